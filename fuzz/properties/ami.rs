@@ -1,6 +1,6 @@
 //! The link to an Asterisk: its lines, and their effect on a driver with monitors and open services.
 
-use lyncpin::config::{Cti, PhoneSystem, Secret};
+use lyncpin::config::{Cti, Secret};
 use lyncpin::csta::{ConnectionId, MonitorObject, Service};
 use lyncpin::cti::{self, Output};
 use lyncpin::id::Moment;
@@ -13,7 +13,7 @@ const NOW: Moment = Moment(1_000_000);
 /// The result does not depend on how the bytes are split, and everything pending ends after its time limit.
 pub fn conversation(data: &[u8]) {
     let mut link = Cti::lab();
-    link.address.system = PhoneSystem::Ami;
+    link.address.system = cti::asterisk::SYSTEM;
     link.astdb = "freepbx".parse().expect("a preset");
     let came = deliveries(data).map(|pieces| {
         let mut driver = cti::driver(&link, &Secret::new("a password"));

@@ -1,6 +1,6 @@
 //! The link to a contact centre: the messages of its HTTP client, and the stream of events.
 
-use lyncpin::config::{Cti, PhoneSystem, Secret};
+use lyncpin::config::{Cti, Secret};
 use lyncpin::csta::{ConnectionId, MonitorObject, Service};
 use lyncpin::cti::icws::sse::EventReader;
 use lyncpin::cti::{self, Output};
@@ -23,7 +23,7 @@ pub fn events(data: &[u8]) {
 /// The result does not depend on how the bytes are split, and each timer is later than the one before.
 pub fn conversation(data: &[u8]) {
     let mut link = Cti::lab();
-    link.address.system = PhoneSystem::Icws;
+    link.address.system = cti::icws::SYSTEM;
     let came = deliveries(data).map(|pieces| {
         let mut driver = cti::driver(&link, &Secret::new("a password"));
         driver.connected();

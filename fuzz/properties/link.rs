@@ -32,11 +32,11 @@ pub fn frames(data: &[u8]) {
 }
 
 pub fn csta(data: &[u8]) {
-    conversation(PhoneSystem::Csta, data);
+    conversation(cti::csta::SYSTEM, data);
 }
 
 pub fn dmcc(data: &[u8]) {
-    conversation(PhoneSystem::Dmcc, data);
+    conversation(cti::dmcc::SYSTEM, data);
 }
 
 /// Each line is a document, after four digits of its invoke id. It arrives while a log-in and services are open.

@@ -92,7 +92,7 @@ fn credentials(link: &Cti, key: impl Fn(&str) -> String, lines: &Lines, found: &
                 .remedy(format!("add a line `{name} = ...`")),
         );
     }
-    for name in facts.ignores.iter().filter(|name| lines.has(&key(name))) {
+    for name in link.address.system.ignores().iter().filter(|name| lines.has(&key(name))) {
         found.push(
             Problem::warning("no_effect", key(name))
                 .allowed(format!("a {}:// link does not use this key", facts.scheme))
@@ -105,9 +105,9 @@ fn credentials(link: &Cti, key: impl Fn(&str) -> String, lines: &Lines, found: &
 const TLS_KEYS: [&str; 5] = ["tls_ca", "tls_name", "tls_cert", "tls_key", "tls_legacy"];
 
 fn tls(link: &Cti, key: impl Fn(&str) -> String, lines: &Lines, found: &mut Vec<Problem>) {
-    let Facts { scheme, tls_port, ignores, .. } = link.address.system.facts();
+    let Facts { scheme, tls_port, uses, .. } = link.address.system.facts();
     if !link.address.secure {
-        let sends_password = link.password().is_some() && !ignores.contains(&"password_file");
+        let sends_password = link.password().is_some() && uses.contains(&"password_file");
         if sends_password && !link.address.is_loopback() {
             let address = CtiAddress { secure: true, port: tls_port, ..link.address.clone() };
             found.push(

@@ -45,7 +45,7 @@ pub use last_good::{LastGood, create_private, write_private};
 pub use ldap_address::LdapAddress;
 pub use load::{CONFIG_BYTES_MAX, Checked, check, examine, examine_users, load, reference};
 pub use phone_page::PhonePage;
-pub use phone_system::PhoneSystem;
+pub use phone_system::{Facts, PhoneSystem};
 pub use pool_address::PoolAddress;
 pub use presence::{Presence, PresencePool};
 pub use problem::{Problem, Severity, sort};

@@ -1,20 +1,15 @@
-//! The phone systems a CTI link can connect to, as plain data. The driver of each is a folder under `src/cti/`.
+//! The kinds of phone systems, as far as the configuration depends on them. Each folder under `src/cti/` adds its own.
 
-/// A kind of phone system.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
-pub enum PhoneSystem {
-    /// CSTA XML over TCP with an application session (ECMA-323 J.2, ECMA-354).
-    #[default]
-    Csta,
-    /// Avaya AES, Device, Media and Call Control: CSTA XML with a log-in and device ids of its own.
-    Dmcc,
-    /// Asterisk and FreePBX: the manager interface.
-    Ami,
-    /// Genesys PureConnect: Interaction Center Web Services.
-    Icws,
-}
+use std::fmt;
+use std::hash::{Hash, Hasher};
 
-/// Properties of a phone system that the configuration depends on.
+/// A kind of phone system. Two with the same scheme are equal.
+#[derive(Clone, Copy)]
+pub struct PhoneSystem(pub &'static Facts);
+
+inventory::collect!(PhoneSystem);
+
+/// Properties of a phone system that code outside its folder depends on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Facts {
     /// Scheme of its addresses. With an `s` appended, the link uses TLS.
@@ -25,86 +20,64 @@ pub struct Facts {
     pub tls_port: u16,
     /// Keys of `[[cti]]` without which a link cannot log in, each with the reason.
     pub needs: &'static [(&'static str, &'static str)],
-    /// Keys of `[[cti]]` that have no effect with this system.
-    pub ignores: &'static [&'static str],
+    /// Keys of `[[cti]]` that this system uses, and not every other one.
+    pub uses: &'static [&'static str],
+    /// It reports people's statuses, and a monitor logs its user on to a station.
+    pub is_contact_centre: bool,
 }
 
 impl PhoneSystem {
-    /// In the order in which guides and messages list them.
-    pub const ALL: [Self; 4] = [Self::Csta, Self::Dmcc, Self::Ami, Self::Icws];
+    /// In the order of their schemes.
+    pub fn all() -> Vec<Self> {
+        let mut all: Vec<Self> = inventory::iter::<Self>().copied().collect();
+        all.sort_by_key(|system| system.0.scheme);
+        all
+    }
 
     pub const fn facts(self) -> Facts {
-        match self {
-            Self::Csta => Facts {
-                scheme: "csta",
-                port: 8800,
-                tls_port: 8800,
-                needs: &[],
-                ignores: &[
-                    "user",
-                    "password_file",
-                    "password_env",
-                    "switch_name",
-                    "cleanup_delay_s",
-                    "dial_context",
-                    "talk_events",
-                    "astdb",
-                    "accounts_file",
-                ],
-            },
-            Self::Dmcc => Facts {
-                scheme: "dmcc",
-                port: 4721,
-                tls_port: 4722,
-                needs: &[
-                    ("user", "asks who logs in"),
-                    ("switch_name", "asks which switch is meant"),
-                    ("password_file", "asks for a password; password_env will do as well"),
-                ],
-                ignores: &["application_session", "dial_context", "talk_events", "astdb", "accounts_file"],
-            },
-            Self::Ami => Facts {
-                scheme: "ami",
-                port: 5038,
-                tls_port: 5039,
-                needs: &[
-                    ("user", "asks who logs in"),
-                    ("password_file", "asks for the secret in manager.conf; password_env will do as well"),
-                ],
-                ignores: &[
-                    "switch_name",
-                    "application_session",
-                    "session_duration_s",
-                    "cleanup_delay_s",
-                    "accounts_file",
-                ],
-            },
-            Self::Icws => Facts {
-                scheme: "icws",
-                port: 8018,
-                tls_port: 8019,
-                needs: &[
-                    ("user", "asks who logs in"),
-                    ("password_file", "asks for a password; password_env will do as well"),
-                    ("accounts_file", "lets each user control their own calls only, so it asks for their accounts"),
-                ],
-                ignores: &[
-                    "switch_name",
-                    "application_session",
-                    "session_duration_s",
-                    "cleanup_delay_s",
-                    "dial_context",
-                    "talk_events",
-                    "astdb",
-                ],
-            },
-        }
+        *self.0
+    }
+
+    /// Keys of `[[cti]]` that only other systems use, in alphabetical order.
+    pub(super) fn ignores(self) -> Vec<&'static str> {
+        let of_all = Self::all().into_iter().flat_map(|system| system.0.uses.iter().copied());
+        let mut keys: Vec<&str> = of_all.filter(|key| !self.0.uses.contains(key)).collect();
+        keys.sort_unstable();
+        keys.dedup();
+        keys
     }
 
     /// The phone system of a scheme, and whether the link uses TLS.
     pub(super) fn of_scheme(scheme: &str) -> Option<(Self, bool)> {
-        let by = |plain: &str| Self::ALL.into_iter().find(|system| system.facts().scheme == plain);
+        let by = |plain: &str| inventory::iter::<Self>().copied().find(|system| system.0.scheme == plain);
         let secure = || by(scheme.strip_suffix('s')?).map(|system| (system, true));
         by(scheme).map(|system| (system, false)).or_else(secure)
+    }
+}
+
+/// Standard CSTA.
+impl Default for PhoneSystem {
+    fn default() -> Self {
+        Self::of_scheme("csta").expect("src/cti/csta is a part of every build").0
+    }
+}
+
+impl PartialEq for PhoneSystem {
+    fn eq(&self, other: &Self) -> bool {
+        self.0.scheme == other.0.scheme
+    }
+}
+
+impl Eq for PhoneSystem {}
+
+impl Hash for PhoneSystem {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        self.0.scheme.hash(state);
+    }
+}
+
+impl fmt::Debug for PhoneSystem {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(self.0.scheme)
     }
 }

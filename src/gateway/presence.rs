@@ -12,7 +12,7 @@ use super::{NodeBackend, StartError};
 use crate::actor::messages::AskCentre;
 use crate::actor::node::Node;
 use crate::admin::{PresencePoolView, PresenceView, TroubleView};
-use crate::config::{Config, LastGood, PhoneSystem, PresencePool};
+use crate::config::{Config, LastGood, PresencePool};
 use crate::cti::centre::CentreAsk;
 use crate::presence::pool::{PoolEvent, PoolRequest, connect};
 use crate::presence::{ConnectPool, PresenceState, RulesFile, Setup, run};
@@ -132,7 +132,7 @@ pub(super) fn presence_child(
 }
 
 fn setup(config: &Arc<Config>, node: &Arc<Node>, presence: &Presence, engine: Option<Arc<dyn TlsEngine>>) -> Setup {
-    let centres = config.cti.iter().filter(|link| link.address.system == PhoneSystem::Icws);
+    let centres = config.cti.iter().filter(|link| link.address.system.facts().is_contact_centre);
     let centres = centres.map(|link| config.system_of(link).map(Arc::from)).collect();
     let shared = || node.clone();
     let (directory, asking, acting, leaving, counting) = (shared(), shared(), shared(), shared(), shared());

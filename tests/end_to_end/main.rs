@@ -7,6 +7,7 @@ mod icws;
 mod links;
 mod listeners;
 mod lost_connections;
+mod new_system;
 mod phone_systems;
 mod rig;
 mod trunk;

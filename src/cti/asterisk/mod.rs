@@ -19,6 +19,7 @@ mod plan;
 mod report;
 mod snapshot;
 mod survey;
+mod system;
 mod view;
 
 #[cfg(test)]
@@ -33,6 +34,7 @@ use self::login::Login;
 use self::monitors::Monitors;
 use self::phones::Phones;
 use self::survey::{SURVEY, Survey};
+pub use self::system::SYSTEM;
 use super::{Driver, LinkBroken, Output, Unsayable};
 use crate::config::{Cti, Secret};
 use crate::csta::{Failure, Outcome, Service};

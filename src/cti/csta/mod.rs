@@ -4,10 +4,12 @@ pub mod app_session;
 pub mod frame;
 pub mod invoke;
 pub(super) mod parameters;
+mod system;
 pub(super) mod wire;
 
 use self::app_session::AppSession;
 use self::parameters::Parameters;
+pub use self::system::SYSTEM;
 use self::wire::{Purpose, Said, Spoken, Wire};
 use super::{Driver, LinkBroken, Output, Unsayable};
 use crate::config::{ApplicationSession, Cti};

@@ -2,11 +2,13 @@
 
 mod devices;
 mod messages;
+mod system;
 
 #[cfg(test)]
 mod tests;
 
 use self::devices::Devices;
+pub use self::system::SYSTEM;
 use super::csta::app_session::{self, AppSession, LoginInfo};
 use super::csta::parameters::Parameters;
 use super::csta::wire::{Purpose, Said, Spoken, Wire};

@@ -26,6 +26,7 @@ mod servers;
 mod sign_in;
 pub mod sse;
 mod status;
+mod system;
 pub mod wire;
 
 #[cfg(test)]
@@ -46,6 +47,7 @@ use self::phone::{Phone, Stage};
 pub use self::refusal::Refusal;
 use self::servers::Servers;
 use self::status::Statuses;
+pub use self::system::SYSTEM;
 use self::wire::{Came, LineReader, Method, Reply, Request, What};
 use super::centre::CentreAsk;
 use super::{Driver, LinkBroken, Output, Unsayable};

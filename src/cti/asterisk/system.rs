@@ -1,0 +1,20 @@
+//! Registers `ami://`.
+
+use super::AsteriskDriver;
+use crate::config::Facts;
+
+register_phone_system! {
+    facts: Facts {
+        scheme: "ami",
+        port: 5038,
+        tls_port: 5039,
+        needs: &[
+            ("user", "asks who logs in"),
+            ("password_file", "asks for the secret in manager.conf; password_env will do as well"),
+        ],
+        uses: &["user", "password_file", "password_env", "dial_context", "talk_events", "astdb"],
+        is_contact_centre: false,
+    },
+    driver: |link, password| Box::new(AsteriskDriver::new(link, password)),
+    connector: None,
+}
