@@ -376,6 +376,9 @@ impl<'s> Worker<'s> {
                 self.leave(&address);
                 continue;
             }
+            if is_new {
+                member.take(Input::RulesChanged);
+            }
             if is_due(member) {
                 member.take(Input::Tick);
             }

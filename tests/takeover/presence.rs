@@ -3,6 +3,7 @@
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
+use std::path::Path;
 use std::time::{Duration, Instant};
 
 use lyncpin::lab::pbx::{PbxLab, Reply, Request, StatusSeen};
@@ -29,6 +30,18 @@ fn address(n: usize) -> String {
 }
 
 impl Site {
+    /// `presence`: the table `[presence]`.
+    async fn start(centre: PbxLab, folder: &Path, presence: &str) -> Self {
+        let pool = PoolLab::start(PoolOptions::default()).await.unwrap();
+        let pools = format!(
+            "[[presence.pools]]\nname = \"pool01\"\naddress = \"tcp://{}\"\ndomain = \"contoso.com\"\n",
+            pool.addresses()[0]
+        );
+        let text = link(&centre, folder) + presence + &pools;
+        let pair = Pair::start_with("wan", USERS, false, Some((&|_| text.clone(), &|n| n.to_string()))).await;
+        Self { pair, centre, pool, expected: BTreeMap::new() }
+    }
+
     async fn statuses(&self) -> Vec<StatusSeen> {
         let users = (0..USERS).map(device).collect();
         match self.centre.control(Request::Statuses { users }).await {
@@ -91,14 +104,7 @@ impl Site {
 fn statuses_and_presences_agree_after_every_failure() {
     pair::run(async {
         let (centre, folder) = (contact_centre().await, tempfile::tempdir().unwrap());
-        let pool = PoolLab::start(PoolOptions::default()).await.unwrap();
-        let presence = format!(
-            "[[presence.pools]]\nname = \"pool01\"\naddress = \"tcp://{}\"\ndomain = \"contoso.com\"\n",
-            pool.addresses()[0]
-        );
-        let text = link(&centre, folder.path()) + &presence;
-        let pair = Pair::start_with("wan", USERS, false, Some((&|_| text.clone(), &|n| n.to_string()))).await;
-        let mut site = Site { pair, centre, pool, expected: BTreeMap::new() };
+        let mut site = Site::start(centre, folder.path(), "").await;
 
         for n in 0..USERS {
             site.at_centre(n, "Available", 3_500).await;
@@ -188,5 +194,34 @@ fn lync_shows_who_is_in_a_call_also_after_the_node_is_lost() {
         pair.kill(2);
         assert!(is_in_call(2) && is_in_call(3));
         pair.stop();
+    });
+}
+
+#[test]
+fn a_changed_rules_file_applies_at_once_and_a_faulty_one_changes_nothing() {
+    pair::run(async {
+        let (centre, folder) = (contact_centre().await, tempfile::tempdir().unwrap());
+        let (rules, shipped) = (folder.path().join("rules.xml"), include_str!("../../deploy/presence.xml"));
+        std::fs::write(&rules, shipped).unwrap();
+        let mut site = Site::start(centre, folder.path(), &format!("[presence]\nrules = {rules:?}\n")).await;
+        site.at_centre(0, "At Lunch", 15_500).await;
+        site.at_centre(1, "Available", 3_500).await;
+        site.agrees("the start").await;
+        site.in_lync(1, 15_500, "Away from desk");
+        site.agrees("a choice in Lync").await;
+
+        let changed = shipped.replace("15500", "12500");
+        std::fs::write(&rules, &changed).unwrap();
+        site.expected.insert(0, ("At Lunch".to_owned(), 12_500));
+        site.agrees("the change of the rules").await;
+
+        let line = 1 + changed.lines().position(|line| line.contains("\"TwoWay\"")).unwrap();
+        std::fs::write(&rules, shipped.replace("\"TwoWay\"", "\"Both\"")).unwrap();
+        let names_line =
+            |id| site.pair.page(id, "/api/v1/node").is_ok_and(|page| page.contains(&format!("line {line}")));
+        until("both nodes name the faulty line", || names_line(1) && names_line(2)).await;
+        site.at_centre(2, "At Lunch", 12_500).await;
+        site.agrees("a faulty file").await;
+        site.pair.stop();
     });
 }

@@ -47,6 +47,15 @@ pub struct Sync {
     /// The contact centre has not shown the last choice in Lync. It is set again at the next news of the person.
     #[serde(default)]
     is_behind: bool,
+    /// Where the person has made their last choice. `None`: both sides show what they showed at first.
+    #[serde(default)]
+    chosen_in: Option<Side>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+enum Side {
+    Centre,
+    Lync,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -84,6 +93,8 @@ pub enum Input {
     },
     /// Another node, or another connection, must repeat what is not confirmed.
     Resume,
+    /// Other rules are in force.
+    RulesChanged,
     /// The deadline has passed.
     Tick,
 }
@@ -138,6 +149,7 @@ impl Sync {
                 effects.extend(waits.map(|told| Effect::Publish(told.presence.clone())));
                 self.set_again(context.now, &mut effects);
             }
+            Input::RulesChanged => self.apply_rules(context, &mut effects),
             Input::Tick => {
                 if self.deadline().is_some_and(|at| at <= context.now) {
                     self.set_again(context.now, &mut effects);
@@ -147,12 +159,24 @@ impl Sync {
         effects
     }
 
+    /// Translates the person's last choice, which stays as it is. Without a choice the contact centre counts, if a rule
+    /// covers its status.
+    fn apply_rules(&mut self, context: &Context<'_>, effects: &mut Vec<Effect>) {
+        let Some(status) = &self.centre else { return };
+        let has_rule = context.rules.to_lync(context.person, status).is_some();
+        match (&self.told, self.chosen_in) {
+            // The person may have chosen something in Lync since. If not, the first look at Lync applies the rules.
+            (Some(told), _) if told.is_published && self.must_see_lync => {}
+            (Some(_), _) | (None, Some(Side::Centre)) => self.tell_lync(context, effects),
+            (None, None) if has_rule => self.tell_lync(context, effects),
+            (None, None | Some(Side::Lync)) => self.follow_lync(context, effects),
+        }
+    }
+
     fn centre_shows(&mut self, status: CentreStatus, context: &Context<'_>, effects: &mut Vec<Effect>) {
         let Some(before) = self.centre.replace(status.clone()) else {
-            if context.rules.to_lync(context.person, &status).is_some() {
-                return self.tell_lync(context, effects);
-            }
-            return self.follow_lync(context, effects);
+            self.chosen_in = None;
+            return self.apply_rules(context, effects);
         };
         let is_behind = std::mem::take(&mut self.is_behind);
         let is_call_changed = before.is_on_phone != status.is_on_phone;
@@ -171,6 +195,7 @@ impl Sync {
                 }
             } else {
                 self.insists = (!self.being_set.is_empty()).then(|| status.id.clone());
+                self.chosen_in = Some(Side::Centre);
             }
             return self.tell_lync(context, effects);
         }
@@ -238,7 +263,7 @@ impl Sync {
         }
         match &before {
             Some(before) if is_alike(before, &shown, context) => return,
-            Some(_) => {}
+            Some(_) => self.chosen_in = Some(Side::Lync),
             None => {
                 let status = self.centre.as_ref();
                 if status.is_some_and(|status| context.rules.to_lync(context.person, status).is_some()) {
