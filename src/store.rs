@@ -11,6 +11,7 @@ use std::pin::Pin;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::task::{Context, Poll};
 
+use lyncpin_cluster::compression::{COMPRESSED_SINCE, compress, expand};
 use lyncpin_cluster::envelope;
 pub use lyncpin_cluster::{
     Change, Claims, Command, CommitError, EnvelopeError, FencedStore, Incarnation, Member, MemoryStore, Notice,
@@ -27,6 +28,8 @@ pub trait RecordBody: Serialize + DeserializeOwned {
     /// JSON pointers to the fields that identify an element of a list and never change. If a newer release
     /// wrote unknown fields into an element, they are restored to the same element.
     const KEYS: &'static [&'static str] = &[];
+    /// Text that most records of this type contain. If there is one, they are compressed. It must never change.
+    const DICTIONARY: &'static [u8] = &[];
 }
 
 /// The records as one incarnation of this node writes them. Cloning is cheap.
@@ -125,11 +128,7 @@ impl Records {
         claims: Claims,
         value: &T,
     ) -> Option<Commit> {
-        let body = {
-            let unknown = self.unknown();
-            envelope::encode(T::KIND, value, unknown.get(key).unwrap_or(&Unknown::default()))
-        };
-        match body {
+        match self.body_of(key, value) {
             Ok(body) if self.is_known(key, expected, &claims, &body) => None,
             Ok(body) => {
                 let body = body.into();
@@ -137,6 +136,14 @@ impl Records {
             }
             Err(why) => Some(Commit(Err(Some(CommitRefused::Unwritable(why))))),
         }
+    }
+
+    fn body_of<T: RecordBody>(&self, key: &str, value: &T) -> Result<Vec<u8>, EnvelopeError> {
+        // Copied, so that other threads do not wait for this one while it writes.
+        let unknown = self.unknown().get(key).cloned().unwrap_or_default();
+        let body = envelope::encode(T::KIND, value, &unknown)?;
+        let is_compressed = !T::DICTIONARY.is_empty() && self.0.store.feature_level() >= COMPRESSED_SINCE;
+        Ok(if is_compressed { compress(body, T::DICTIONARY) } else { body })
     }
 
     /// Confirms that this node still owns a record of this version, before an effect without a change. A leader does
@@ -178,6 +185,13 @@ impl Records {
     /// Makes this node the owner of one record. Returns its new version. Load the record after that.
     pub fn take(&self, key: &str, expected: u64) -> Commit {
         self.propose(Change::Take { writer: self.0.incarnation, key: key.into(), expected })
+    }
+
+    /// As [`Records::take`], for all of these keys and versions or for none.
+    pub async fn take_all(&self, records: impl Iterator<Item = (String, u64)>) -> Result<Vec<u64>, CommitRefused> {
+        let take =
+            |(key, expected): (String, u64)| Change::Take { writer: self.0.incarnation, key: key.into(), expected };
+        self.apply(records.map(take).collect()).await
     }
 
     /// Fences another incarnation permanently. This one inherits its records. Returns their number.
@@ -224,7 +238,7 @@ impl Records {
 
     fn open<T: RecordBody>(&self, record: Record) -> Result<Loaded<T>, Unreadable> {
         let Record { key, owner, version, claims, body } = record;
-        match envelope::decode::<T>(T::KIND, T::KEYS, &body) {
+        match expand(&body, T::DICTIONARY).and_then(|body| envelope::decode::<T>(T::KIND, T::KEYS, &body)) {
             Ok((value, unknown)) => {
                 if unknown.is_empty() {
                     self.unknown().remove(&key);
@@ -241,6 +255,13 @@ impl Records {
         Commit(Ok(self.0.store.propose(Command::Batch { changes: vec![change] })))
     }
 
+    async fn apply(&self, changes: Vec<Change>) -> Result<Vec<u64>, CommitRefused> {
+        match self.store().propose(Command::Batch { changes }).await? {
+            Reply::Applied { versions } => Ok(versions),
+            other => Err(unexpected(other)),
+        }
+    }
+
     fn unknown(&self) -> MutexGuard<'_, BTreeMap<Arc<str>, Unknown>> {
         // Each lock covers one operation on the map, so a panic leaves the map intact.
         self.0.unknown.lock().unwrap_or_else(PoisonError::into_inner)
@@ -249,7 +270,8 @@ impl Records {
 
 /// Reads only those members of `T` that `G` names.
 pub fn part_of<T: RecordBody, G: DeserializeOwned>(record: &Record) -> Result<G, Unreadable> {
-    envelope::decode_partial(T::KIND, &record.body).map_err(|why| Unreadable { key: record.key.clone(), why })
+    let part = expand(&record.body, T::DICTIONARY).and_then(|body| envelope::decode_partial(T::KIND, &body));
+    part.map_err(|why| Unreadable { key: record.key.clone(), why })
 }
 
 /// A change in progress. Resolves to the record's new version. Dropping it does not cancel the change.
@@ -307,126 +329,4 @@ fn unexpected(reply: Reply) -> CommitRefused {
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-    use serde::Deserialize;
-
-    #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-    struct Old {
-        state: String,
-    }
-
-    #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-    struct New {
-        state: String,
-        colour: Option<String>,
-    }
-
-    impl RecordBody for Old {
-        const KIND: u8 = 200;
-    }
-
-    impl RecordBody for New {
-        const KIND: u8 = 200;
-    }
-
-    fn old(state: &str) -> Old {
-        Old { state: state.into() }
-    }
-
-    async fn pair() -> (Records, Records) {
-        let store = Arc::new(MemoryStore::new());
-        (Records::join(store.clone(), "a").await.unwrap(), Records::join(store, "b").await.unwrap())
-    }
-
-    #[tokio::test]
-    async fn a_commit_is_read_back_with_the_version_the_next_one_expects() {
-        let (a, _) = pair().await;
-        let claims = Claims::new([("station/100", "alice")]);
-        let first = a.commit("session/1", 0, claims.clone(), &old("ringing")).await.unwrap();
-        let second = a.commit("session/1", first, claims.clone(), &old("talking")).await.unwrap();
-        assert!(second > first);
-        let loaded = a.load::<Old>("session/1").unwrap().unwrap();
-        let key = "session/1".into();
-        assert_eq!(loaded, Loaded { key, value: old("talking"), version: second, owner: a.incarnation(), claims });
-        a.remove("session/1", second).await.unwrap();
-        assert_eq!(a.load::<Old>("session/1").unwrap(), None);
-    }
-
-    #[tokio::test]
-    async fn an_unchanged_record_is_not_written_again() {
-        let (a, b) = pair().await;
-        let claims = |who: &str| Claims::new([("station/100", who)]);
-        let first = a.commit("session/1", 0, claims("alice"), &old("x")).await.unwrap();
-        assert_eq!(a.commit("session/1", first, claims("alice"), &old("x")).await.unwrap(), first);
-        let second = a.commit("session/1", first, claims("bob"), &old("x")).await.unwrap();
-        assert!(second > first, "its claims are part of it");
-        // A former owner, or a node with an older version, still receives an error.
-        assert!(a.commit("session/1", first, claims("bob"), &old("x")).await.is_err());
-        let taken = b.take("session/1", second).await.unwrap();
-        assert!(a.commit("session/1", taken, claims("bob"), &old("x")).await.is_err());
-    }
-
-    #[tokio::test]
-    async fn a_refusal_names_its_cause() {
-        let (a, b) = pair().await;
-        let station = || Claims::new([("station/100", "alice")]);
-        let version = a.commit("session/1", 0, station(), &old("x")).await.unwrap();
-        let refusal = |result: Result<u64, CommitRefused>| match result {
-            Err(CommitRefused::Refused(refusal)) => refusal,
-            other => panic!("{other:?}"),
-        };
-        let result = a.commit("session/1", version + 1, station(), &old("y")).await;
-        assert_eq!(refusal(result), Refusal::Stale { version });
-        let result = b.commit("session/1", version, station(), &old("y")).await;
-        assert_eq!(refusal(result), Refusal::NotOwner { owner: a.incarnation() });
-        let result = b.commit("session/2", 0, Claims::new([("station/100", "bob")]), &old("y")).await;
-        let (claim, holder, holder_key) = ("station/100".into(), "alice".into(), "session/1".into());
-        assert_eq!(refusal(result), Refusal::Claimed { claim, holder, holder_key });
-    }
-
-    #[tokio::test]
-    async fn the_successor_continues_and_the_fenced_node_stays_refused() {
-        let (a, b) = pair().await;
-        let version = a.commit("session/1", 0, Claims::default(), &old("x")).await.unwrap();
-        assert_eq!(b.fence(a.incarnation()).await.unwrap(), 1);
-        let loaded = b.load::<Old>("session/1").unwrap().unwrap();
-        assert_eq!((loaded.owner, &loaded.value), (b.incarnation(), &old("x")));
-        for expected in [version, loaded.version] {
-            let refused = a.commit("session/1", expected, Claims::default(), &old("y")).await.unwrap_err();
-            let fenced = Refusal::Fenced { incarnation: a.incarnation() };
-            assert!(matches!(refused, CommitRefused::Refused(refusal) if refusal == fenced));
-        }
-        b.commit("session/1", loaded.version, Claims::default(), &old("z")).await.unwrap();
-    }
-
-    #[tokio::test]
-    async fn an_older_node_that_takes_a_record_over_keeps_what_a_newer_one_wrote() {
-        let (newer, older) = pair().await;
-        let value = New { state: "x".into(), colour: Some("red".into()) };
-        newer.commit("session/1", 0, Claims::default(), &value).await.unwrap();
-        older.fence(newer.incarnation()).await.unwrap();
-        let loaded = older.load::<Old>("session/1").unwrap().unwrap();
-        let version = older.commit("session/1", loaded.version, Claims::default(), &old("y")).await.unwrap();
-        older.commit("session/1", version, Claims::default(), &old("z")).await.unwrap();
-        let back = older.load::<New>("session/1").unwrap().unwrap().value;
-        assert_eq!(back, New { state: "z".into(), colour: Some("red".into()) });
-    }
-
-    #[tokio::test]
-    async fn an_unreadable_record_does_not_hide_the_others() {
-        let (a, _) = pair().await;
-        let version = a.commit("session/1", 0, Claims::default(), &old("x")).await.unwrap();
-        let change = Change::Put {
-            writer: a.incarnation(),
-            key: "session/0".into(),
-            expected: 0,
-            claims: Claims::default(),
-            body: vec![9, 9].into(),
-        };
-        a.propose(change).await.unwrap();
-        let all: Vec<_> = a.load_all::<Old>("session/").collect();
-        assert!(matches!(&all[0], Err(unreadable) if &*unreadable.key == "session/0"));
-        assert_eq!(all[1].as_ref().unwrap().version, version);
-    }
-}
+mod tests;

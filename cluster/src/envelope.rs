@@ -25,6 +25,8 @@ pub enum EnvelopeError {
     Version { found: u8 },
     #[error("the body is of type {found}, expected {expected}")]
     Type { expected: u8, found: u8 },
+    #[error("the compressed body is damaged")]
+    Compressed,
     #[error("the body does not fit its type")]
     Json(#[from] serde_json::Error),
 }

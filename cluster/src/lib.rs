@@ -9,6 +9,7 @@
 pub mod apply;
 pub mod backup;
 pub mod body;
+pub mod compression;
 pub mod delta;
 pub mod envelope;
 pub mod farewell;

@@ -86,6 +86,10 @@ pub struct Snapshot {
 }
 
 impl Snapshot {
+    pub fn feature_level(&self) -> u32 {
+        self.feature_level
+    }
+
     /// The records of the whole site alone. No node is active.
     pub fn of_site(mut self) -> Self {
         self.living.clear();

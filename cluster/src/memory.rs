@@ -66,6 +66,10 @@ impl FencedStore for MemoryStore {
         self.0.members()
     }
 
+    fn feature_level(&self) -> u32 {
+        self.0.machine().feature_level()
+    }
+
     fn watch(&self) -> Watch {
         self.0.watch()
     }

@@ -42,7 +42,9 @@ use crate::wire::{Farewell, Hello, PROTOCOL};
 pub use self::local_node::LocalNode;
 
 /// The highest feature level that this version supports. Its features may be used only when [`Node::allows`] it.
-pub const FEATURE_LEVEL: u32 = 3;
+pub const FEATURE_LEVEL: u32 = 4;
+/// The feature level of version 0.1.0.
+pub const FIRST_RELEASED_LEVEL: u32 = 2;
 const FAREWELLS_MAX: usize = 64;
 /// Pause between two requests to the same heir.
 const HAND_OVER_AGAIN_MS: u64 = 50;

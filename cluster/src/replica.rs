@@ -437,6 +437,10 @@ impl FencedStore for Replica {
         self.0.records.members()
     }
 
+    fn feature_level(&self) -> u32 {
+        self.0.records.machine().feature_level()
+    }
+
     fn watch(&self) -> Watch {
         self.0.records.watch()
     }

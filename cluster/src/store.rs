@@ -41,6 +41,9 @@ pub trait FencedStore: Send + Sync {
     /// The active incarnations: joined and not fenced.
     fn members(&self) -> Vec<Member>;
 
+    /// The feature level that every node understands.
+    fn feature_level(&self) -> u32;
+
     /// Notices of everything that is applied here from now on, in log order.
     fn watch(&self) -> Watch;
 }

@@ -18,7 +18,7 @@ use lyncpin::machine::sign_in::{SignIn, sign_in};
 use lyncpin::machine::transaction::Open;
 use lyncpin::sip::Message;
 use lyncpin::store::RecordBody;
-use lyncpin_cluster::envelope;
+use lyncpin_cluster::{Limit, compression, envelope};
 
 const FLOW: FlowId = FlowId(1);
 const BEGAN: Moment = Moment(1_700_000_000_000);
@@ -72,10 +72,15 @@ fn record_of(session: &Session) -> Vec<u8> {
 
 /// A damaged record is refused, or a new owner can continue with it.
 pub fn record(data: &[u8]) {
+    if let Ok(expanded) = compression::expand(data, Session::DICTIONARY) {
+        assert!(expanded.len() <= data.len().max(Limit::BodyBytesMax.value()), "a short block claims much memory");
+    }
     // Adds the envelope's two bytes: a seed has only the JSON after them.
     let body = [&[1, Session::KIND][..], data].concat();
     let Ok((mut session, unknown)) = envelope::decode::<Session>(Session::KIND, Session::KEYS, &body) else { return };
     let written = envelope::encode(Session::KIND, &session, &unknown).expect("a record is JSON");
+    let compressed = compression::compress(written.clone(), Session::DICTIONARY);
+    assert_eq!(compression::expand(&compressed, Session::DICTIONARY).expect("it was just compressed"), written);
     let (again, _) = envelope::decode::<Session>(Session::KIND, Session::KEYS, &written).expect("it was just written");
     assert_eq!(record_of(&again), record_of(&session));
     let cx = Context { rules: &RULES, now: BEGAN };

@@ -1,4 +1,5 @@
 //! Moves sessions to another node, after a failure or as planned.
 
+pub mod successor;
 pub mod switchover;
 pub mod takeover;

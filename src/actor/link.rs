@@ -11,6 +11,8 @@ mod handlers;
 mod inbox;
 mod outputs;
 pub mod phone_probe;
+mod prepared;
+mod services;
 mod sessions;
 mod timers;
 mod trace;
@@ -28,15 +30,17 @@ use tokio::sync::watch;
 use self::connection::Connection;
 use self::inbox::Delivery;
 use self::outputs::OnPhones;
+use self::prepared::Prepared;
+use self::services::{Owner, Pending};
 use self::sessions::Sessions;
 use crate::actor::messages::FromLink;
 use crate::clock::Clock;
 use crate::config::Cti;
-use crate::csta::{Event, EventBody, MonitorObject, Outcome, Service};
+use crate::csta::{Event, EventBody};
 use crate::cti::centre::CentreNews;
-use crate::cti::{AskId, Connector, Driver, LinkFailed};
+use crate::cti::{Connector, Driver, LinkFailed};
 use crate::id::{Moment, SessionId};
-use crate::machine::link::{Effect, Input, Link, LinkState, LinkTiming, Say, ServiceKind, Ticket, Trouble};
+use crate::machine::link::{Effect, Input, Link, LinkState, LinkTiming, Say, Ticket, Trouble};
 use crate::machine::recovery::Recovery;
 use crate::trace::Tap;
 
@@ -44,9 +48,6 @@ use crate::trace::Tap;
 const MAILBOX_MAX: usize = 4_096;
 /// Delay before a full session mailbox is tried again.
 const FLUSH_MS: u64 = 20;
-/// Monitors of ended sessions that are stopped at the same time. The limit leaves room for services when a
-/// thousand users sign out.
-const STOPS_OPEN_MAX: usize = 16;
 
 /// The actor of one link.
 pub struct LinkActor {
@@ -58,6 +59,7 @@ pub struct LinkActor {
     chance: u64,
     connection: Option<Connection>,
     sessions: Sessions,
+    prepared: Prepared,
     recovery: Recovery,
     asks: HashMap<Ticket, Pending>,
     tickets: u64,
@@ -83,38 +85,6 @@ pub struct LinkActor {
     advice: Option<&'static str>,
 }
 
-/// The owner of a ticket, and what its answer changes.
-struct Pending {
-    owner: Owner,
-    /// `None` after it has been sent.
-    service: Option<Service>,
-    effect: OnSuccess,
-}
-
-enum Owner {
-    Session {
-        session: SessionId,
-        ask: AskId,
-    },
-    /// The session has unbound.
-    Nobody,
-    /// The link itself, to stop a monitor.
-    Link,
-}
-
-/// How an answer changes the link's own tables.
-enum OnSuccess {
-    Nothing,
-    /// A monitor runs on this device.
-    Monitor {
-        device: String,
-    },
-    /// This monitor has stopped.
-    MonitorStop {
-        xref: String,
-    },
-}
-
 impl LinkActor {
     pub fn new(config: Cti, driver: Box<dyn Driver>, connector: Arc<dyn Connector>) -> Self {
         Self {
@@ -127,6 +97,7 @@ impl LinkActor {
             chance: seed(),
             connection: None,
             sessions: Sessions::default(),
+            prepared: Prepared::default(),
             asks: HashMap::new(),
             tickets: 0,
             to_stop: VecDeque::new(),
@@ -239,64 +210,18 @@ impl LinkActor {
         }
     }
 
-    fn send(&mut self, ticket: Ticket, now: Moment) -> Vec<Input> {
-        let service = self.asks.get_mut(&ticket).and_then(|pending| pending.service.take());
-        let has_room = self.connection.as_ref().and_then(Connection::room).is_some();
-        let Some(service) = service.filter(|_| has_room && self.may_serve(ticket)) else {
-            return vec![Input::NotTaken { ticket }];
-        };
-        match self.driver.send(ticket, &service, now) {
-            Ok(outputs) => {
-                if let Some(Pending { owner: Owner::Session { session, .. }, .. }) = self.asks.get(&ticket) {
-                    trace::said(&self.tap, &self.config.name, session, service);
-                }
-                outputs.into_iter().filter_map(|output| self.carry_out_output(output)).collect()
-            }
-            Err(unsayable) => {
-                tracing::warn!(link = %self.config.name, %unsayable, "service not sent");
-                vec![Input::NotTaken { ticket }]
-            }
-        }
-    }
-
-    fn settle(&mut self, ticket: Ticket, result: Result<Outcome, LinkFailed>, now: Moment) {
-        let Some(pending) = self.asks.remove(&ticket) else { return };
-        if result == Err(LinkFailed::TimedOut) {
-            self.driver.abandon(ticket, now);
-        }
-        match (&pending.effect, &result) {
-            (OnSuccess::Monitor { device }, Ok(Outcome::MonitorStart { xref, .. })) => {
-                // The PBX has reused the id of a former monitor, which is therefore gone.
-                self.to_stop.retain(|gone| **gone != **xref);
-                match &pending.owner {
-                    Owner::Session { session, .. } => self.sessions.route(session, xref, device),
-                    Owner::Nobody | Owner::Link => self.to_stop.push_back(xref.as_str().into()),
-                }
-            }
-            // Even if the PBX refuses because it has no such monitor.
-            (OnSuccess::MonitorStop { xref }, Ok(_)) => self.sessions.unroute(xref),
-            (OnSuccess::MonitorStop { xref }, Err(LinkFailed::NotSent)) if matches!(pending.owner, Owner::Nobody) => {
-                self.to_stop.push_back(xref.as_str().into());
-            }
-            (OnSuccess::MonitorStop { xref }, Err(LinkFailed::NotSent)) => self.sessions.is_stopping(xref, false),
-            _ => {}
-        }
-        if let Owner::Session { session, .. } = &pending.owner {
-            trace::heard(&self.tap, &self.config.name, session, &result);
-        }
-        match pending.owner {
-            Owner::Session { session, ask } => self.deliver(&session, FromLink::Settled { ask, result }),
-            Owner::Nobody => {}
-            Owner::Link => self.stops_open -= 1,
-        }
-    }
-
     fn report(&mut self, event: Event) {
+        let is_prepared = self.prepared.has(&event.xref);
+        if is_prepared && event.body.call().is_none() {
+            // No snapshot shows the state of the phone itself. A new monitor reports it again.
+            self.prepared.forget(&event.xref);
+            self.to_stop.push_back(event.xref.as_str().into());
+        }
         if event.body == EventBody::MonitorStopped {
             self.to_stop.retain(|stopped| **stopped != *event.xref);
         }
         let Some(session) = self.sessions.routed(&event.xref).cloned() else {
-            self.stray_events += 1;
+            self.stray_events += u64::from(!is_prepared);
             return;
         };
         trace::reported(&self.tap, &self.config.name, &session, &event);
@@ -313,6 +238,7 @@ impl LinkActor {
         tracing::info!(link = %self.config.name, generation, resumed, sessions = self.sessions.len(), "link up");
         self.times_up.fetch_add(1, Ordering::Relaxed);
         self.sessions.begin_generation(resumed);
+        self.to_stop.extend(self.prepared.expire(now.after_ms(prepared::KEPT_MS)));
         if !resumed {
             self.to_stop.clear();
         }
@@ -380,36 +306,6 @@ impl LinkActor {
         self.driven(outputs, ctx);
         self.stop_monitors(ctx);
         self.after_step(ctx);
-    }
-
-    fn ask(&mut self, owner: Owner, service: Service, timeout_ms: u64, ctx: &mut Context<Self>) {
-        self.tickets += 1;
-        let ticket = Ticket(self.tickets);
-        let effect = match &service {
-            Service::MonitorStart { object: MonitorObject::Device(device), .. } => {
-                OnSuccess::Monitor { device: device.clone() }
-            }
-            Service::MonitorStart { object: MonitorObject::Call(call), .. } => {
-                OnSuccess::Monitor { device: call.device.clone() }
-            }
-            Service::MonitorStop { xref } => {
-                self.sessions.is_stopping(xref, true);
-                OnSuccess::MonitorStop { xref: xref.clone() }
-            }
-            _ => OnSuccess::Nothing,
-        };
-        let kind = ServiceKind::of(&service);
-        self.asks.insert(ticket, Pending { owner, service: Some(service), effect });
-        self.step(Input::Ask { ticket, kind, timeout_ms }, ctx);
-    }
-
-    fn stop_monitors(&mut self, ctx: &mut Context<Self>) {
-        while self.machine.state() == LinkState::Up && self.stops_open < STOPS_OPEN_MAX {
-            let Some(xref) = self.to_stop.pop_front() else { return };
-            self.stops_open += 1;
-            let stop = Service::MonitorStop { xref: xref.as_ref().into() };
-            self.ask(Owner::Link, stop, self.config.request_timeout_ms, ctx);
-        }
     }
 }
 

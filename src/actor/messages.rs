@@ -1,8 +1,10 @@
 //! Messages to and between session actors and link actors.
 
+use std::convert::Infallible;
 use std::sync::Arc;
 
 use actix::{Message, MessageResponse, Recipient};
+use tokio::sync::mpsc;
 
 use crate::csta::{Event, Outcome, Service};
 use crate::cti::centre::CentreAsk;
@@ -28,6 +30,16 @@ pub struct Bind {
 #[rtype(result = "()")]
 pub struct Unbind {
     pub session: SessionId,
+}
+
+/// Node → link: start the monitor of a session that is about to come from another node.
+#[derive(Message)]
+#[rtype(result = "()")]
+pub struct Prepare {
+    pub session: SessionId,
+    pub device: String,
+    /// Dropped when the phone system has answered, or if it is not asked.
+    pub pending: mpsc::Sender<Infallible>,
 }
 
 /// Session → link: the session's first call has begun, or its last one has ended.

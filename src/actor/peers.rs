@@ -6,12 +6,12 @@ use std::sync::{Arc, Weak};
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
 
-use crate::actor::failover::switchover;
+use crate::actor::failover::successor;
 use crate::actor::messages::SessionNotice;
 use crate::actor::node::Node;
 use crate::actor::node::flows::FlowHandle;
 use crate::actor::record;
-use crate::actor::router::relay::{Answer, Word};
+use crate::actor::router::relay::{Answer, Offer, Word};
 use crate::actor::router::{self, sign_in};
 use crate::actor::tasks::has_panicked;
 use crate::id::SessionId;
@@ -64,7 +64,9 @@ impl PeerHandler for Hearing {
                     }
                     Answer::Taken
                 }
-                Word::Take { session, version } => switchover::take(&node, &session, version).await,
+                Word::Prepare { sessions } => successor::prepare(&node, sessions).await,
+                Word::Take { session, version } => successor::take(&node, &[Offer { session, version }]).await,
+                Word::TakeAll { offers } => successor::take(&node, &offers).await,
                 Word::Supersede { endpoint, by, began } => {
                     if let Some(older) = node.routes.older_at_endpoint(&endpoint, &by, began) {
                         older.notify(SessionNotice::End(Retire::Superseded));

@@ -22,6 +22,7 @@ impl RecordBody for Session {
     /// fingerprint of their request.
     const KEYS: &'static [&'static str] =
         &["/xref", "/ask", "/cseq", "/fingerprint", "/open/cseq", "/open/fingerprint"];
+    const DICTIONARY: &'static [u8] = include_bytes!("record/level-4.dictionary");
 }
 
 pub fn key(id: &SessionId) -> String {
@@ -58,4 +59,16 @@ pub fn forget(node: &Arc<Node>, session: &Session, version: u64) {
             warn!(session = %id, reason = %problem, "record not removed");
         }
     }));
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::machine::transaction::fingerprint;
+
+    /// Records that are stored refer to its bytes by their positions. Another dictionary needs another feature level.
+    #[test]
+    fn the_dictionary_never_changes() {
+        assert_eq!(fingerprint(Session::DICTIONARY), 0xa46a_e384_8c96_ee24);
+    }
 }

@@ -14,6 +14,7 @@ use std::time::{Duration, Instant};
 
 use futures_util::future::BoxFuture;
 use lyncpin_cluster::backup;
+use lyncpin_cluster::compression::COMPRESSED_SINCE;
 use lyncpin_cluster::membership;
 use lyncpin_cluster::node::{Node, NodeOptions, StartError};
 use lyncpin_cluster::peer::{Relay, Security};
@@ -272,6 +273,9 @@ impl ClusterNode {
         let writer =
             self.0.node.incarnation().ok_or_else(|| invalid("a witness owns no records: ask a node".into()))?;
         replica.catch_up().await.map_err(io::Error::other)?;
+        if snapshot.feature_level() >= COMPRESSED_SINCE && replica.feature_level() < COMPRESSED_SINCE {
+            return Err(invalid("this backup needs a higher feature level: run raise-feature-level first".into()));
+        }
         let (mut of_site, mut records): (Vec<Record>, Vec<Record>) =
             backup::records_of(snapshot).into_iter().partition(|record| record.key.starts_with(SITE));
         let count = records.len();

@@ -144,6 +144,10 @@ impl FencedStore for LoneStore {
         self.memory.members()
     }
 
+    fn feature_level(&self) -> u32 {
+        self.memory.feature_level()
+    }
+
     fn watch(&self) -> Watch {
         self.memory.watch()
     }

@@ -3,10 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use super::{
-    Change, Claims, Command, CommitError, CommitRefused, Loaded, RecordBody, Records, Refusal, Reply, Unreadable,
-    envelope, unexpected,
-};
+use super::{Change, Claims, CommitError, CommitRefused, Loaded, RecordBody, Records, Refusal, Unreadable};
 
 pub use lyncpin_cluster::SITE;
 
@@ -148,21 +145,12 @@ impl Records {
 
     fn change_of<T: RecordBody>(&self, plan: &Plan<T>) -> Result<Change, CommitRefused> {
         let (writer, key, expected) = (self.incarnation(), plan.key.clone(), plan.version);
-        let mut unknown = self.unknown();
         let Some(value) = &plan.value else {
-            unknown.remove(&key);
+            self.unknown().remove(&key);
             return Ok(Change::Delete { writer, key, expected });
         };
-        let body = envelope::encode(T::KIND, value, unknown.get(&key).unwrap_or(&Default::default()));
-        let body = body.map_err(CommitRefused::Unwritable)?.into();
+        let body = self.body_of(&key, value).map_err(CommitRefused::Unwritable)?.into();
         Ok(Change::Put { writer, key, expected, claims: Claims::default(), body })
-    }
-
-    async fn apply(&self, changes: Vec<Change>) -> Result<Vec<u64>, CommitRefused> {
-        match self.store().propose(Command::Batch { changes }).await? {
-            Reply::Applied { versions } => Ok(versions),
-            other => Err(unexpected(other)),
-        }
     }
 }
 
@@ -173,7 +161,7 @@ mod tests {
     use serde::{Deserialize, Serialize};
 
     use super::*;
-    use crate::store::{FencedStore, Member, MemoryStore, Pending, Record, Watch};
+    use crate::store::{Command, FencedStore, Member, MemoryStore, Pending, Record, Reply, Watch};
 
     #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
     struct Tally(Vec<u32>);
@@ -211,6 +199,9 @@ mod tests {
         }
         fn members(&self) -> Vec<Member> {
             self.memory.members()
+        }
+        fn feature_level(&self) -> u32 {
+            self.memory.feature_level()
         }
         fn watch(&self) -> Watch {
             self.memory.watch()

@@ -8,7 +8,7 @@ use std::time::Duration;
 use futures_util::future::join_all;
 use lyncpin::client::{FrontEnd, FrontEndOptions, RccUser, UserOptions};
 use lyncpin::csta::Service;
-use lyncpin::lab::pbx::Request;
+use lyncpin::lab::pbx::{Entry, Happening, Request};
 use tokio::io::AsyncWriteExt;
 use tokio::net::TcpStream;
 
@@ -65,6 +65,39 @@ async fn is_ready_for_switchover(pair: &Pair) {
         tokio::time::sleep(Duration::from_millis(20)).await;
     }
     panic!("{:#}", pair.ctl(1, &["status"]).await.1);
+}
+
+#[test]
+fn a_switchover_prepares_the_monitors_and_takes_many_records_with_one_entry() {
+    const USERS: usize = 64;
+    run(async {
+        let mut pair = Pair::start(USERS).await;
+        let users = pair.users(USERS, 4).await;
+        all_sign_in(&users).await;
+        is_ready_for_switchover(&pair).await;
+        assert!(pair.ctl(2, &["switchover"]).await.0);
+        is_ready_for_switchover(&pair).await;
+        let entries = || pair.metric(2, "lyncpin_cluster_applied_index");
+        let (entries_before, seen) = (entries(), pair.history(0).await.len());
+        let (is_done, told) = pair.ctl(1, &["switchover"]).await;
+        assert!(is_done && told["moved"] == USERS, "{told:#}");
+        assert!(entries() - entries_before < USERS as f64 / 2.0, "{} entries", entries() - entries_before);
+        for user in &users {
+            assert!(user.do_not_disturb().await.unwrap().is_done());
+        }
+        let is_start = |entry: Entry| match entry.what {
+            Happening::Service { service: Service::MonitorStart { .. }, .. } => Some(true),
+            Happening::Service { service: Service::MonitorStop { .. }, .. } => Some(false),
+            _ => None,
+        };
+        let (mut starts, mut stops) = (0, 0);
+        for is_start in pair.history(0).await.into_iter().skip(seen).filter_map(is_start) {
+            *(if is_start { &mut starts } else { &mut stops }) += 1;
+            assert!(stops <= starts, "a phone was without a monitor");
+        }
+        assert_eq!(starts, USERS, "each session uses the monitor that was prepared");
+        pair.stop();
+    });
 }
 
 #[test]

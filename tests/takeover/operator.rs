@@ -163,14 +163,14 @@ fn a_node_older_than_the_feature_level_of_the_cluster_does_not_start() {
         let pair = Pair::start(2).await;
         // A new cluster has no older version to return to.
         let kept = pair.folder().join("data2/feature-level");
-        until("it is written beside the store", || fs::read_to_string(&kept).is_ok_and(|level| level == "3")).await;
+        until("it is written beside the store", || fs::read_to_string(&kept).is_ok_and(|level| level == "4")).await;
         let (is_done, told) = pair.ctl(1, &["raise-feature-level"]).await;
-        assert!(is_done && told["done"] == "the cluster is at feature level 3 already", "{told:#}");
+        assert!(is_done && told["done"] == "the cluster is at feature level 4 already", "{told:#}");
         pair.kill(2);
         // As a later release would leave it.
-        fs::write(&kept, "4").unwrap();
+        fs::write(&kept, "5").unwrap();
         let (is_done, told) = pair.command(2, &["serve", "--config"], &[]);
-        assert!(!is_done && told.contains("the cluster is at feature level 4"), "{told}");
+        assert!(!is_done && told.contains("the cluster is at feature level 5"), "{told}");
         assert!(told.contains("install the version that the other nodes run"), "{told}");
         pair.stop();
     });

@@ -9,7 +9,7 @@ use lyncpin::client::Spread;
 use lyncpin::csta::Features;
 use lyncpin::machine::directory::{Appearance, Directory};
 use lyncpin::machine::rules::{OUT_OF_SERVICE_AFTER_MS, Rules, STATUS_GRACE_MS};
-use lyncpin_cluster::node::FEATURE_LEVEL;
+use lyncpin_cluster::node::{FEATURE_LEVEL, FIRST_RELEASED_LEVEL};
 use lyncpin_cluster::timers::Timers;
 use lyncpin_cluster::{Command, FencedStore, runtime};
 use serde::Serialize;
@@ -138,7 +138,7 @@ impl World {
             net: net.clone(),
             story: story.clone(),
             timers,
-            feature_level: FEATURE_LEVEL - u32::from(plan.raises_at_ms.is_some()),
+            feature_level: if plan.raises_at_ms.is_some() { FIRST_RELEASED_LEVEL } else { FEATURE_LEVEL },
             disk_us: plan.disk_us,
             ended,
             gateway,

@@ -1,24 +1,32 @@
-//! Moves sessions to another node one by one, as planned. Each session stops between two of its inputs. The
-//! other node then takes its record and starts it. Messages for the session are queued meanwhile, so clients
-//! and PBX notice only a pause.
+//! Moves sessions to another node in groups, as planned.
+//!
+//! ```text
+//! this node   serves ─────────────────────▶ stops ─▶ offers a group ─────────────▶ relays what was queued
+//! successor   starts the monitors (Prepare)          takes it with one entry ─▶ serves
+//! ```
+//!
+//! Each session stops between two of its inputs. Its messages are queued until the [`successor`](super::successor) has
+//! taken it, so clients and PBX notice only a pause.
 
+use std::pin::pin;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use futures_util::StreamExt;
+use futures_util::future::join_all;
+use futures_util::{StreamExt, stream};
+use tokio::sync::{mpsc, oneshot};
 use tracing::{info, warn};
 
 use crate::actor::failover::takeover;
 use crate::actor::messages::Given;
 use crate::actor::node::Node;
-use crate::actor::router::relay::{self, Taking};
+use crate::actor::router::relay::{Offer, Taking, Word, ask_successor};
 use crate::actor::{record, router};
 use crate::id::SessionId;
 
-/// Sessions that move at the same time, and share entries of the log. More of them wait for each other; with fewer, the
-/// switchover takes longer. The value comes from one run each with 2, 4, 8 and 32 on a busy machine, which showed no
-/// trend in the pauses. Measure again before you rely on it.
-const ON_THE_WAY_MAX: usize = 8;
+/// Sessions that move at the same time. With more, each waits longer for the others to start; with fewer, the switchover
+/// takes longer.
+const ON_THE_WAY_MAX: usize = 32;
 /// Attempts to stop a session that waits for its PBX. After that it moves anyway: its record contains the
 /// pending services.
 const ASKS: u32 = 100;
@@ -69,11 +77,59 @@ pub struct HandedOver {
 /// or was refused.
 pub async fn hand_over(node: &Arc<Node>, heir: &str, is_wanted: impl Fn() -> bool) -> HandedOver {
     let began = Instant::now();
-    let giving = node.routes.ids().into_iter().map(|id| {
-        let (node, heir, is_wanted) = (node.clone(), heir.to_owned(), &is_wanted);
-        async move { if is_wanted() { give(&node, &id, &heir, is_wanted).await } else { None } }
-    });
-    let mut giving = futures_util::stream::iter(giving).buffer_unordered(ON_THE_WAY_MAX);
+    let (offers, offered) = mpsc::channel(ON_THE_WAY_MAX);
+    let (all, ()) = tokio::join!(give_all(node, heir, offers, &is_wanted), offer_in_groups(node, heir, offered));
+    if all != HandedOver::default() {
+        let (moved, stayed, ms) = (all.moved, all.stayed, all.pause_max.as_millis());
+        info!(heir, moved, stayed, pause_max_ms = ms, took_ms = began.elapsed().as_millis(), "sessions handed over");
+    }
+    all
+}
+
+/// A session that has stopped, and the receiver of the successor's answer.
+type Offered = (Offer, oneshot::Sender<Result<Taking, String>>);
+
+/// Offers the sessions that have stopped. Those that stop meanwhile form the next group.
+async fn offer_in_groups(node: &Arc<Node>, heir: &str, mut offered: mpsc::Receiver<Offered>) {
+    let (mut group, mut takes_groups) = (Vec::new(), true);
+    while offered.recv_many(&mut group, ON_THE_WAY_MAX).await > 0 {
+        let (offers, callers): (Vec<Offer>, Vec<_>) = group.drain(..).unzip();
+        let mut answers = Vec::new();
+        if takes_groups {
+            match ask_successor(node, heir, Word::TakeAll { offers: offers.clone() }).await {
+                Ok(taking) => answers = vec![Ok(taking); offers.len()],
+                // An older version. If the group was taken nevertheless, the offers below are refused.
+                Err(_) => takes_groups = false,
+            }
+        }
+        if !takes_groups {
+            let one = |Offer { session, version }| ask_successor(node, heir, Word::Take { session, version });
+            answers = join_all(offers.into_iter().map(one)).await;
+        }
+        for (caller, answer) in callers.into_iter().zip(answers) {
+            // Err: the switchover was dropped.
+            let _ = caller.send(answer);
+        }
+    }
+}
+
+async fn give_all(
+    node: &Arc<Node>,
+    heir: &str,
+    offers: mpsc::Sender<Offered>,
+    is_wanted: &impl Fn() -> bool,
+) -> HandedOver {
+    let prepare = |sessions: Vec<SessionId>| async move {
+        if is_wanted() {
+            // Err: an older version, whose sessions start their own monitors.
+            let _ = ask_successor(node, heir, Word::Prepare { sessions: sessions.clone() }).await;
+        }
+        stream::iter(sessions)
+    };
+    let prepared = stream::iter(node.routes.ids()).chunks(ON_THE_WAY_MAX).map(prepare).buffered(2).flatten();
+    let offers = &offers;
+    let giving = |id| async move { if is_wanted() { give(node, &id, offers, is_wanted).await } else { None } };
+    let mut giving = pin!(prepared.map(giving).buffer_unordered(ON_THE_WAY_MAX));
     let mut all = HandedOver::default();
     while let Some(given) = giving.next().await {
         match given {
@@ -89,10 +145,6 @@ pub async fn hand_over(node: &Arc<Node>, heir: &str, is_wanted: impl Fn() -> boo
             None => {}
         }
     }
-    if all != HandedOver::default() {
-        let (moved, stayed, ms) = (all.moved, all.stayed, all.pause_max.as_millis());
-        info!(heir, moved, stayed, pause_max_ms = ms, took_ms = began.elapsed().as_millis(), "sessions handed over");
-    }
     all
 }
 
@@ -101,7 +153,7 @@ pub async fn hand_over(node: &Arc<Node>, heir: &str, is_wanted: impl Fn() -> boo
 async fn give(
     node: &Arc<Node>,
     id: &SessionId,
-    heir: &str,
+    offers: &mpsc::Sender<Offered>,
     is_wanted: impl Fn() -> bool,
 ) -> Option<Result<Duration, String>> {
     let mut asks = 0;
@@ -125,7 +177,10 @@ async fn give(
             }
         }
     };
-    let taken = relay::give_to(node, heir, id, version).await;
+    let (caller, answer) = oneshot::channel();
+    // Err: the switchover was dropped, and `answer` reports that.
+    let _ = offers.send((Offer { session: id.clone(), version }, caller)).await;
+    let taken = answer.await.unwrap_or_else(|why| Err(why.to_string()));
     let pause = stopped.elapsed();
     let is_gone = taken == Ok(Taking::Taken) && is_known_elsewhere(node, id).await;
     if !is_gone {
@@ -148,22 +203,4 @@ async fn give(
 async fn is_known_elsewhere(node: &Node, id: &SessionId) -> bool {
     let (key, own) = (record::key(id), node.records.incarnation());
     node.routes.until(KNOWN_WITHIN, || node.records.owner_of(&key) != Some(own)).await
-}
-
-/// Takes a session that another node offers to this one.
-pub async fn take(node: &Arc<Node>, id: &SessionId, version: u64) -> Taking {
-    if node.is_draining() || !node.may_act() || node.is_full() {
-        return Taking::NotNow;
-    }
-    match node.records.take(&record::key(id), version).await {
-        Ok(_) => {
-            node.counters.count("handover", "taken");
-            router::start(node, id);
-            Taking::Taken
-        }
-        Err(refused) => {
-            info!(session = %id, reason = %refused, "a session that was given is not ours to take");
-            Taking::NotMine
-        }
-    }
 }

@@ -22,6 +22,7 @@ impl LinkActor {
     pub fn mail(addr: &Addr<Self>) -> LinkMail {
         LinkMail {
             bind: addr.clone().recipient(),
+            prepare: addr.clone().recipient(),
             unbind: addr.clone().recipient(),
             invoke: addr.clone().recipient(),
             recovered: addr.clone().recipient(),
@@ -39,6 +40,9 @@ impl Handler<Bind> for LinkActor {
     fn handle(&mut self, bind: Bind, ctx: &mut Self::Context) {
         let Bind { session, inbox, has_calls } = bind;
         self.sessions.bind(session.clone(), inbox, has_calls);
+        if let Some((xref, device)) = self.prepared.take(&session) {
+            self.sessions.inherit(&session, &xref, &device);
+        }
         if self.machine.state() == LinkState::Up {
             self.recovery.wait(session, has_calls);
             self.admit(self.clock.now());

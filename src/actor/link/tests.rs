@@ -1,6 +1,7 @@
 //! The link against a scripted PBX at the other end of an in-memory stream, with paused time.
 
 mod drivers;
+mod prepared;
 mod registered;
 mod rig;
 
@@ -12,7 +13,8 @@ use self::rig::{Rig, fast, in_stopped_time, monitor, snapshot};
 use super::*;
 use crate::actor::messages::Lease;
 use crate::actor::node::link_status::{DrainLink, StartLink};
-use crate::csta::Event;
+use crate::csta::{Event, Outcome, Service};
+use crate::cti::AskId;
 
 fn settled(ask: u64, result: Result<Outcome, LinkFailed>) -> FromLink {
     FromLink::Settled { ask: AskId(ask), result }

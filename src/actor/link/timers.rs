@@ -25,6 +25,7 @@ impl LinkActor {
             tracing::debug!(link = %self.config.name, %session, "session has not recovered in its time");
         }
         self.admit(now);
+        self.to_stop.extend(self.prepared.expire(now));
         self.step(Input::Tick, ctx);
         if self.driver_deadline().is_some_and(|deadline| deadline <= now) {
             let outputs = self.driver.tick(now);
@@ -41,9 +42,8 @@ impl LinkActor {
 
     /// A timer that fires too early costs one turn. Moving it with every message would cost more.
     fn arm_wake(&mut self, ctx: &mut Context<Self>) {
-        let deadline =
-            [self.machine.deadline(), self.recovery.deadline(), self.driver_deadline()].into_iter().flatten().min();
-        let Some(deadline) = deadline else { return };
+        let all = [self.machine.deadline(), self.recovery.deadline(), self.prepared.deadline(), self.driver_deadline()];
+        let Some(deadline) = all.into_iter().flatten().min() else { return };
         match self.wake {
             Some((armed, _)) if armed <= deadline => return,
             Some((_, timer)) => drop(ctx.cancel_future(timer)),

@@ -8,13 +8,14 @@ use actix::Recipient;
 use arc_swap::ArcSwapOption;
 
 use super::link_status::AskStatus;
-use crate::actor::messages::{AskCentre, Bind, HasCalls, Invoke, Lease, Recovered, Unbind};
+use crate::actor::messages::{AskCentre, Bind, HasCalls, Invoke, Lease, Prepare, Recovered, Unbind};
 use crate::csta::Features;
 use crate::machine::selection::{LinkCountRefused, Selection};
 
 /// The addresses of a link actor. New after each restart of the actor.
 pub struct LinkMail {
     pub bind: Recipient<Bind>,
+    pub prepare: Recipient<Prepare>,
     pub unbind: Recipient<Unbind>,
     pub invoke: Recipient<Invoke>,
     pub recovered: Recipient<Recovered>,

@@ -29,10 +29,21 @@ pub enum Word {
     SignIn { flow: u64, peer: SocketAddr, secure: bool },
     /// A session has stopped at the sender. The receiver takes it over if its record has this version.
     Take { session: SessionId, version: u64 },
+    /// As `Take`, for several sessions. Version 0.1.0 does not understand it.
+    TakeAll { offers: Vec<Offer> },
+    /// These sessions are offered soon. Version 0.1.0 does not understand it.
+    Prepare { sessions: Vec<SessionId> },
     /// A session of the sender has signed in. The receiver ends an older session of the same endpoint.
     Supersede { endpoint: String, by: SessionId, began: Moment },
     /// This flow of the sender has closed. Messages from it were relayed to the receiver.
     Closed { flow: u64, is_broken: bool },
+}
+
+/// A session that has stopped, and the version of its record.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct Offer {
+    pub session: SessionId,
+    pub version: u64,
 }
 
 impl Word {
@@ -52,7 +63,7 @@ impl Word {
     }
 }
 
-#[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Answer {
     Taken,
     /// The receiver does not own the session, or the flow has closed.
@@ -61,7 +72,7 @@ pub enum Answer {
     NotNow,
 }
 
-/// The answer to [`Word::Take`].
+/// The answer to the messages of a switchover.
 pub type Taking = Answer;
 
 /// A connection of this node has closed. Sessions here and at the other nodes check what they sent over it.
@@ -118,10 +129,9 @@ pub async fn send_to_hop(node: &Arc<Node>, hop: &NextHop, message: &[u8]) -> boo
     false
 }
 
-/// Offers a session that has stopped here to another node.
-pub async fn give_to(node: &Arc<Node>, heir: &str, id: &SessionId, version: u64) -> Result<Taking, String> {
-    let word = Word::Take { session: id.clone(), version }.with(&[]).ok_or("a session that cannot be named")?;
-    say(node, heir, word).await
+/// Sends a message of a switchover to the node that takes the sessions.
+pub async fn ask_successor(node: &Arc<Node>, successor: &str, word: Word) -> Result<Taking, String> {
+    say(node, successor, word.with(&[]).ok_or("a session that cannot be named")?).await
 }
 
 /// Notifies every other data node of a sign-in. This may end an older session of the same endpoint there.

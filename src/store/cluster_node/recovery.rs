@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use lyncpin_cluster::recover;
 pub use lyncpin_cluster::recover::RecoverError;
 
-use super::super::{RecordBody, envelope};
+use super::super::part_of;
 use crate::machine::session::Session;
 
 /// The contents of a stopped node's store.
@@ -52,7 +52,7 @@ impl Survey {
     /// Users with a session in this store.
     pub fn users(&self) -> impl Iterator<Item = String> {
         let sessions = self.0.machine.scan("session/");
-        let read = sessions.filter_map(|record| envelope::decode_partial::<Session>(Session::KIND, &record.body).ok());
+        let read = sessions.filter_map(|record| part_of::<Session, Session>(record).ok());
         read.map(|session| session.appearance.sip)
     }
 }

@@ -13,10 +13,10 @@ use super::*;
 use crate::actor::messages::{Bind, HasCalls, Invoke, Recovered, Unbind};
 use crate::actor::node::link_status::{AskStatus, LinkStatus};
 use crate::config::Secret;
-use crate::csta::{self, DeviceRef, Document, ED3, Payload};
+use crate::csta::{self, DeviceRef, Document, ED3, MonitorObject, Outcome, Payload, Service};
 use crate::cti::csta::app_session::{self, AppSession};
 use crate::cti::csta::frame::{self, Frame, FrameReader};
-use crate::cti::{BoxedStream, Connecting, CtiAddress};
+use crate::cti::{AskId, BoxedStream, Connecting, CtiAddress};
 use crate::machine::link::LoginRefusal;
 
 /// Time-out for everything that a test awaits, in virtual time.

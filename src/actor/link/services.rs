@@ -1,0 +1,142 @@
+//! Services at the phone system: who has asked for each, and what its answer changes.
+
+use std::convert::Infallible;
+
+use actix::prelude::*;
+use tokio::sync::mpsc;
+
+use super::{Connection, LinkActor, trace};
+use crate::actor::messages::FromLink;
+use crate::csta::{MonitorObject, Outcome, Service};
+use crate::cti::{AskId, LinkFailed};
+use crate::id::{Moment, SessionId};
+use crate::machine::link::{Input, LinkState, ServiceKind, Ticket};
+
+/// Monitors of ended sessions that are stopped at the same time. The limit leaves room for services when a
+/// thousand users sign out.
+const STOPS_OPEN_MAX: usize = 16;
+
+/// The owner of a ticket, and what its answer changes.
+pub(super) struct Pending {
+    pub owner: Owner,
+    /// `None` after it has been sent.
+    pub service: Option<Service>,
+    effect: OnSuccess,
+}
+
+pub(super) enum Owner {
+    Session {
+        session: SessionId,
+        ask: AskId,
+    },
+    /// The session is still at another node. `_pending`: see [`Prepare`](crate::actor::messages::Prepare).
+    Prepared {
+        session: SessionId,
+        _pending: mpsc::Sender<Infallible>,
+    },
+    /// The session has unbound.
+    Nobody,
+    /// The link itself, to stop a monitor.
+    Link,
+}
+
+/// How an answer changes the link's own tables.
+enum OnSuccess {
+    Nothing,
+    /// A monitor runs on this device.
+    Monitor {
+        device: String,
+    },
+    /// This monitor has stopped.
+    MonitorStop {
+        xref: String,
+    },
+}
+
+impl LinkActor {
+    pub(super) fn ask(&mut self, owner: Owner, service: Service, timeout_ms: u64, ctx: &mut Context<Self>) {
+        self.tickets += 1;
+        let ticket = Ticket(self.tickets);
+        let effect = match &service {
+            Service::MonitorStart { object: MonitorObject::Device(device), .. } => {
+                OnSuccess::Monitor { device: device.clone() }
+            }
+            Service::MonitorStart { object: MonitorObject::Call(call), .. } => {
+                OnSuccess::Monitor { device: call.device.clone() }
+            }
+            Service::MonitorStop { xref } => {
+                self.sessions.is_stopping(xref, true);
+                OnSuccess::MonitorStop { xref: xref.clone() }
+            }
+            _ => OnSuccess::Nothing,
+        };
+        let kind = ServiceKind::of(&service);
+        self.asks.insert(ticket, Pending { owner, service: Some(service), effect });
+        self.step(Input::Ask { ticket, kind, timeout_ms }, ctx);
+    }
+
+    pub(super) fn stop_monitors(&mut self, ctx: &mut Context<Self>) {
+        while self.machine.state() == LinkState::Up && self.stops_open < STOPS_OPEN_MAX {
+            let Some(xref) = self.to_stop.pop_front() else { return };
+            self.stops_open += 1;
+            let stop = Service::MonitorStop { xref: xref.as_ref().into() };
+            self.ask(Owner::Link, stop, self.config.request_timeout_ms, ctx);
+        }
+    }
+
+    pub(super) fn send(&mut self, ticket: Ticket, now: Moment) -> Vec<Input> {
+        let service = self.asks.get_mut(&ticket).and_then(|pending| pending.service.take());
+        let has_room = self.connection.as_ref().and_then(Connection::room).is_some();
+        let Some(service) = service.filter(|_| has_room && self.may_serve(ticket)) else {
+            return vec![Input::NotTaken { ticket }];
+        };
+        match self.driver.send(ticket, &service, now) {
+            Ok(outputs) => {
+                if let Some(Pending { owner: Owner::Session { session, .. }, .. }) = self.asks.get(&ticket) {
+                    trace::said(&self.tap, &self.config.name, session, service);
+                }
+                outputs.into_iter().filter_map(|output| self.carry_out_output(output)).collect()
+            }
+            Err(unsayable) => {
+                tracing::warn!(link = %self.config.name, %unsayable, "service not sent");
+                vec![Input::NotTaken { ticket }]
+            }
+        }
+    }
+
+    pub(super) fn settle(&mut self, ticket: Ticket, result: Result<Outcome, LinkFailed>, now: Moment) {
+        let Some(pending) = self.asks.remove(&ticket) else { return };
+        if result == Err(LinkFailed::TimedOut) {
+            self.driver.abandon(ticket, now);
+        }
+        match (&pending.effect, &result) {
+            (OnSuccess::Monitor { device }, Ok(Outcome::MonitorStart { xref, .. })) => {
+                // The PBX has reused the id of a former monitor, which is therefore gone.
+                self.to_stop.retain(|gone| **gone != **xref);
+                self.prepared.forget(xref);
+                match &pending.owner {
+                    Owner::Session { session, .. } => self.sessions.route(session, xref, device),
+                    Owner::Prepared { session, .. } if self.prepared.granted(session, xref) => {}
+                    Owner::Prepared { .. } | Owner::Nobody | Owner::Link => {
+                        self.to_stop.push_back(xref.as_str().into())
+                    }
+                }
+            }
+            // Even if the PBX refuses because it has no such monitor.
+            (OnSuccess::MonitorStop { xref }, Ok(_)) => self.sessions.unroute(xref),
+            (OnSuccess::MonitorStop { xref }, Err(LinkFailed::NotSent)) if matches!(pending.owner, Owner::Nobody) => {
+                self.to_stop.push_back(xref.as_str().into());
+            }
+            (OnSuccess::MonitorStop { xref }, Err(LinkFailed::NotSent)) => self.sessions.is_stopping(xref, false),
+            _ => {}
+        }
+        if let Owner::Session { session, .. } = &pending.owner {
+            trace::heard(&self.tap, &self.config.name, session, &result);
+        }
+        match pending.owner {
+            Owner::Session { session, ask } => self.deliver(&session, FromLink::Settled { ask, result }),
+            Owner::Prepared { .. } | Owner::Nobody => {}
+            Owner::Link => self.stops_open -= 1,
+        }
+    }
+}
