@@ -4,7 +4,7 @@
 #
 #   benches/beside_etcd.sh                     64 and 256 writers, three rounds
 #   ROUNDS=1 WRITERS="1 64 256 1024" SECONDS_EACH=3 benches/beside_etcd.sh
-#   LEVELS="3 2" benches/beside_etcd.sh        also at feature level 2
+#   LEVELS="4 2" benches/beside_etcd.sh        also at feature level 2
 #
 # The median of the rounds counts. The etcd client's own share of a processor stands in the last column: what the two
 # processors have left is etcd's.
@@ -13,7 +13,7 @@ cd "$(dirname "$0")/.."
 ROUNDS=${ROUNDS:-3}
 WRITERS=${WRITERS:-64 256}
 SECONDS_EACH=${SECONDS_EACH:-5}
-LEVELS=${LEVELS:-3}
+LEVELS=${LEVELS:-4}
 PORT=${PORT:-21370}
 
 if ! command -v etcd >/dev/null; then

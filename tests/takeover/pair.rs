@@ -15,6 +15,7 @@ use lyncpin::lab::accounts;
 use lyncpin::lab::pair::{Addresses, Settings, WITNESS, config_of};
 use lyncpin::lab::pbx::{Entry, Reply, Request};
 use lyncpin::trace::Line;
+use tempfile::TempDir;
 use tokio::net::TcpStream;
 
 use self::voters::{FIRST, PROGRAM, Phones, Voters};
@@ -36,10 +37,13 @@ pub struct Beside {
     pub links: BTreeMap<u32, String>,
     /// More rows of the users file: `sip,line,device,system`.
     pub users: String,
+    /// TLS between the voters.
+    pub has_tls: bool,
 }
 
 pub struct Pair {
     voters: Voters,
+    _certificates: Option<TempDir>,
     pub phones: Phones,
     cables: Option<Cables>,
     pub sip: BTreeMap<u32, SocketAddr>,
@@ -102,19 +106,29 @@ impl Pair {
         }
         let simulated = phones.links();
         let links = |id| other.map_or_else(|| simulated.clone(), |(cti, _)| cti(id));
+        let certificates = beside.has_tls.then(voter_certificates);
+        let tls = |id| match certificates.as_ref().map(|folder| folder.path().display()) {
+            Some(at) => format!(
+                "[cluster.tls]\ncert = \"{at}/node-{id}.pem\"\nkey = \"{at}/node-{id}.key\"\nca = \"{at}/voters-ca.pem\"\n"
+            ),
+            None => String::new(),
+        };
         let settings = Settings {
             node: "stop_linger_s = 1".into(),
             cluster: format!("pace = \"{pace}\""),
             sip: "keepalive_s = 0".into(),
             sections: Box::new(|id| match id {
-                WITNESS => String::new(),
-                id => links(id) + beside.links.get(&id).map_or("", String::as_str),
+                WITNESS => tls(id),
+                id => tls(id) + &links(id) + beside.links.get(&id).map_or("", String::as_str),
             }),
             ..Settings::default()
         };
         let program = beside.program.clone().unwrap_or(PROGRAM.into());
+        let voters = Voters::start_build(&program, &(csv + &beside.users), addresses, &settings);
+        drop(settings);
         let pair = Self {
-            voters: Voters::start_build(&program, &(csv + &beside.users), addresses, &settings),
+            voters,
+            _certificates: certificates,
             cables,
             sip: (1..).zip(addresses.sip).collect(),
             open: Rc::new(Cell::new(0b110)),
@@ -297,6 +311,13 @@ impl Pair {
     pub fn stop(self) {
         drop(self);
     }
+}
+
+fn voter_certificates() -> TempDir {
+    let folder = tempfile::tempdir().unwrap();
+    let made = Command::new(PROGRAM).arg("certs").arg("--dir").arg(folder.path()).output().unwrap();
+    assert!(made.status.success(), "{made:?}");
+    folder
 }
 
 /// Keeps a connection open while the node accepts connections from the balancer, and closes it when it does not.
