@@ -82,7 +82,7 @@ use crate::actor::failover::takeover::take_over_soon;
 use crate::actor::node::flows::Flows;
 use crate::actor::node::links::Links;
 use crate::actor::node::{Connect, Node};
-use crate::actor::peers::Hearing;
+use crate::actor::peers::PeerReceiver;
 use crate::clock::Clock;
 use crate::config::{Cluster, Config, Problem};
 use crate::cti::centre::CentreBoard;
@@ -289,7 +289,7 @@ impl Gateway {
         }
         let supervisor = plan.start().await?;
         if let Some(pair) = &node.pair {
-            let hearing = Hearing(Arc::downgrade(&node));
+            let hearing = PeerReceiver(Arc::downgrade(&node));
             pair.set_peer_handler(Arc::new(PeerRequests { hearing, backend: Arc::downgrade(&backend) }));
             pair.set_status_source(Arc::new(NodeStatusSource(Arc::downgrade(&backend))));
             take_over_soon(&node);

@@ -4,7 +4,7 @@ use std::future::Future;
 use std::pin::pin;
 use std::task::{Context, Poll, Waker};
 
-use lyncpin::actor::router::relay::Word;
+use lyncpin::actor::router::relay::PeerMessage;
 use lyncpin::transport::read_proxy_header;
 use lyncpin_cluster::machine::{Command, Machine};
 use lyncpin_cluster::snapshot_format::SnapshotDecoder;
@@ -51,9 +51,9 @@ pub fn frames(data: &[u8]) {
 
 /// A message between nodes, and the SIP message in it.
 pub fn relay(data: &[u8]) {
-    let Ok((word, text)) = Word::read(data) else { return };
+    let Ok((word, text)) = PeerMessage::read(data) else { return };
     let written = word.with(&text).expect("what was read can be written");
-    let (again, text_again) = Word::read(&written).expect("what is written can be read");
+    let (again, text_again) = PeerMessage::read(&written).expect("what is written can be read");
     assert_eq!((again.with(&text_again), text_again), (Some(written), text));
 }
 

@@ -13,7 +13,7 @@ pub mod tasks;
 // floor 1
 pub mod node;
 // floor 2
-pub mod happened;
+pub mod history_entries;
 pub mod link;
 pub mod personal_phone;
 pub mod record;

@@ -11,7 +11,7 @@ use crate::actor::messages::SessionNotice;
 use crate::actor::node::Node;
 use crate::actor::node::flows::FlowHandle;
 use crate::actor::record;
-use crate::actor::router::relay::{Answer, Offer, Word};
+use crate::actor::router::relay::{Offer, PeerMessage, PeerReply};
 use crate::actor::router::{self, sign_in};
 use crate::actor::tasks::has_panicked;
 use crate::id::SessionId;
@@ -25,53 +25,53 @@ use crate::store::cluster_node::PeerHandler;
 const FAR_FLOWS_MAX: usize = 50_000;
 
 /// Handles the messages of the other nodes.
-pub struct Hearing(pub Weak<Node>);
+pub struct PeerReceiver(pub Weak<Node>);
 
-impl PeerHandler for Hearing {
+impl PeerHandler for PeerReceiver {
     fn handle(&self, from: String, word: Vec<u8>) -> BoxFuture<'static, Result<Vec<u8>, String>> {
         let node = self.0.upgrade();
         Box::pin(async move {
             let node = node.ok_or("this node has stopped")?;
-            let (word, text) = Word::read(&word)?;
+            let (word, text) = PeerMessage::read(&word)?;
             let answer = match word {
-                Word::Message { flow, peer, secure } => take(&node, from, flow, peer, secure, &text),
-                Word::Outgoing { flow } => {
+                PeerMessage::Message { flow, peer, secure } => take(&node, from, flow, peer, secure, &text),
+                PeerMessage::Outgoing { flow } => {
                     let flow = FlowId(flow);
                     let now = node.clock.now();
                     let is_wanted =
                         Message::parse(&text).is_ok_and(|answer| node.routes.may_answer(now, flow, &answer));
                     match !is_wanted || node.flows.send(flow, text) {
-                        true => Answer::Taken,
-                        false => Answer::NotMine,
+                        true => PeerReply::Taken,
+                        false => PeerReply::NotMine,
                     }
                 }
-                Word::ToHop { host, port, secure } => {
+                PeerMessage::ToHop { host, port, secure } => {
                     let flow = node.flows.to_hop(&NextHop { host, port, secure });
                     match flow.is_some_and(|flow| node.flows.send(flow, text)) {
-                        true => Answer::Taken,
-                        false => Answer::NotMine,
+                        true => PeerReply::Taken,
+                        false => PeerReply::NotMine,
                     }
                 }
-                Word::SignIn { .. } if node.takes_no_more_users() || !node.may_act() => Answer::NotNow,
-                Word::SignIn { flow, peer, secure } => match far_flow(&node, from, flow, peer, secure) {
+                PeerMessage::SignIn { .. } if node.takes_no_more_users() || !node.may_act() => PeerReply::NotNow,
+                PeerMessage::SignIn { flow, peer, secure } => match far_flow(&node, from, flow, peer, secure) {
                     Some(own) => sign_in::take_sign_in(&node, &own, &text),
-                    None => Answer::NotNow,
+                    None => PeerReply::NotNow,
                 },
-                Word::Closed { flow, is_broken } => {
+                PeerMessage::Closed { flow, is_broken } => {
                     let far = node.far_flows.lock().remove(&(from, flow));
                     if let Some(handle) = far.filter(|handle| node.flows.closed(handle.id)) {
                         router::flow_closed(&node, handle.id, is_broken);
                     }
-                    Answer::Taken
+                    PeerReply::Taken
                 }
-                Word::Prepare { sessions } => successor::prepare(&node, sessions).await,
-                Word::Take { session, version } => successor::take(&node, &[Offer { session, version }]).await,
-                Word::TakeAll { offers } => successor::take(&node, &offers).await,
-                Word::Supersede { endpoint, by, began } => {
+                PeerMessage::Prepare { sessions } => successor::prepare(&node, sessions).await,
+                PeerMessage::Take { session, version } => successor::take(&node, &[Offer { session, version }]).await,
+                PeerMessage::TakeAll { offers } => successor::take(&node, &offers).await,
+                PeerMessage::Supersede { endpoint, by, began } => {
                     if let Some(older) = node.routes.older_at_endpoint(&endpoint, &by, began) {
                         older.notify(SessionNotice::End(Retire::Superseded));
                     }
-                    Answer::Taken
+                    PeerReply::Taken
                 }
             };
             serde_json::to_vec(&answer).map_err(|why| why.to_string())
@@ -79,24 +79,24 @@ impl PeerHandler for Hearing {
     }
 }
 
-fn take(node: &Arc<Node>, from: String, flow: u64, peer: SocketAddr, secure: bool, text: &Bytes) -> Answer {
-    let Ok(message) = Message::parse(text) else { return Answer::NotMine };
+fn take(node: &Arc<Node>, from: String, flow: u64, peer: SocketAddr, secure: bool, text: &Bytes) -> PeerReply {
+    let Ok(message) = Message::parse(text) else { return PeerReply::NotMine };
     if is_out_of_dialog(&message) && message.method() == Some("CANCEL") {
         let own = far_flow(node, from, flow, peer, secure);
         return match own.is_some_and(|own| sign_in::cancel_here(node, &own, message)) {
-            true => Answer::Taken,
-            false => Answer::NotMine,
+            true => PeerReply::Taken,
+            false => PeerReply::NotMine,
         };
     }
     let is_ours = |id: &SessionId| node.records.owner_of(&record::key(id)) == Some(node.records.incarnation());
     if !node.routes.session_of(&message).is_some_and(|id| is_ours(&id)) {
-        return Answer::NotMine;
+        return PeerReply::NotMine;
     }
     node.counters.count("relay", "taken");
-    let Some(own) = far_flow(node, from, flow, peer, secure) else { return Answer::NotMine };
+    let Some(own) = far_flow(node, from, flow, peer, secure) else { return PeerReply::NotMine };
     node.tap.heard(|| own.ends(), &message);
     router::receive(node, own.id, Box::new(message));
-    Answer::Taken
+    PeerReply::Taken
 }
 
 /// The flow of this node that represents a flow of another node.
@@ -129,9 +129,9 @@ async fn carry(node: &Node, to: &str, flow: u64, handle: &FlowHandle) {
     while let Some(bytes) = std::future::poll_fn(|cx| handle.outgoing.poll_next(cx)).await {
         let Some(pair) = &node.pair else { break };
         node.tap.said(|| handle.ends(), &bytes);
-        let Some(word) = (Word::Outgoing { flow }).with(&bytes) else { break };
+        let Some(word) = (PeerMessage::Outgoing { flow }).with(&bytes) else { break };
         let answer = pair.send(to, word).await.ok().and_then(|answer| serde_json::from_slice(&answer).ok());
-        if answer != Some(Answer::Taken) {
+        if answer != Some(PeerReply::Taken) {
             break;
         }
     }

@@ -37,7 +37,7 @@ use crate::store::CommitRefused;
 use crate::supervision::child::ChildHandle;
 
 /// Given to the actor by its supervisor.
-pub struct Alive {
+pub struct Supervised {
     pub life: ChildHandle,
     /// Fingerprints of inputs that have crashed this session three times.
     pub parked: Arc<[u64]>,
@@ -64,7 +64,7 @@ pub struct SessionActor {
     /// Effects to execute before the first input: the 200 after a sign-in, or the result of `resume` after a
     /// restart.
     first: Vec<Effect>,
-    alive: Alive,
+    supervised: Supervised,
     is_over: bool,
     /// This session's calls in the node's count.
     calls: CallsOfOne,
@@ -91,7 +91,7 @@ impl SessionActor {
         version: u64,
         last_flows: LastFlows,
         first: Vec<Effect>,
-        alive: Alive,
+        supervised: Supervised,
     ) -> Self {
         Self {
             node,
@@ -106,7 +106,7 @@ impl SessionActor {
             at_work: None,
             open_questions: OpenQuestions::default(),
             first,
-            alive,
+            supervised,
             is_over: false,
             calls: CallsOfOne::default(),
             call_log: CallLog::default(),
@@ -157,11 +157,11 @@ impl SessionActor {
             return false;
         }
         let print = input.fingerprint();
-        if self.alive.parked.contains(&print) {
-            self.turn_away(&input);
+        if self.supervised.parked.contains(&print) {
+            self.refuse_input(&input);
             return true;
         }
-        self.alive.life.begin_input(print);
+        self.supervised.life.begin_input(print);
         self.at_work = match &input {
             Input::Request { flow, message } => Some((*flow, message.clone())),
             _ => None,
@@ -175,12 +175,12 @@ impl SessionActor {
         } else if !self.commit(effects, ctx) {
             return false;
         }
-        self.alive.life.end_input();
+        self.supervised.life.end_input();
         true
     }
 
     /// Answers an input that has crashed this session three times with an error.
-    fn turn_away(&mut self, input: &Input) {
+    fn refuse_input(&mut self, input: &Input) {
         self.node.counters.count("session", "input_parked");
         error!(
             session = %self.session.id,
@@ -242,7 +242,7 @@ impl SessionActor {
 
     fn go_on(&mut self, ctx: &mut Context<Self>) {
         self.is_committing = false;
-        self.alive.life.end_input();
+        self.supervised.life.end_input();
         self.work(ctx);
     }
 
@@ -301,7 +301,7 @@ impl SessionActor {
     }
 
     fn bind(&mut self, ctx: &mut Context<Self>) {
-        self.link = self.node.links.by_name(&self.session.link).and_then(|seat| seat.mail());
+        self.link = self.node.links.by_name(&self.session.link).and_then(|entry| entry.mail());
         match &self.link {
             // Ignores the mailbox's bound: sent once per start of either actor. Without it the session would
             // receive nothing from its link.
@@ -334,7 +334,7 @@ impl SessionActor {
     }
 
     fn look_at_link(&mut self) {
-        if self.node.links.by_name(&self.session.link).is_some_and(|seat| seat.is_up()) {
+        if self.node.links.by_name(&self.session.link).is_some_and(|entry| entry.is_up()) {
             let rules = self.node.rules.load();
             self.session.awaits_its_turn(crate::machine::session::Context { rules: &rules, now: self.now() });
         }

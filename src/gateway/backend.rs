@@ -30,7 +30,7 @@ use crate::actor::failover::takeover::take_over_soon;
 use crate::actor::node::Node;
 use crate::actor::node::last_takeover::Takeover;
 use crate::actor::node::link_status::{AskStatus, LinkStatus};
-use crate::actor::node::links::LinkSeat;
+use crate::actor::node::links::LinkEntry;
 use crate::admin::{
     AccountStore, AdminCommand, Author, Backend, ClusterView, DirectoryColumn, DirectoryEntryView, DomainCheck, Done,
     Figures, HistoryFiguresView, HistoryView, LinkTestView, LinkView, ListedUserView, NodeCommand, NodeView, NotDone,
@@ -243,7 +243,7 @@ impl Backend for NodeBackend {
                 timeout(LINK_ANSWERS_WITHIN, mail.status.send(AskStatus)).await.ok()?.ok()
             });
             let answers = join_all(asked).await;
-            let view = |(seat, answer): (&Arc<LinkSeat>, Option<LinkStatus>)| {
+            let view = |(seat, answer): (&Arc<LinkEntry>, Option<LinkStatus>)| {
                 match answer {
                     Some(status) => LinkView {
                         name: status.name,

@@ -18,7 +18,7 @@ use crate::actor::link::features::FeatureProbe;
 use crate::actor::messages::AskCentre;
 use crate::actor::node::Node;
 use crate::actor::node::link_status::AskStatus;
-use crate::actor::node::links::LinkSeat;
+use crate::actor::node::links::LinkEntry;
 use crate::actor::session::start;
 use crate::actor::tasks::has_panicked;
 use crate::config::{Config, Cti, SecretError};
@@ -117,7 +117,7 @@ pub(super) fn link_child(
             let state = link.watch_state();
             let addr = starter.actor(|_, _| link);
             let mail = Arc::new(LinkActor::mail(&addr));
-            seat.seat(mail.clone());
+            seat.register(mail.clone());
             if node.centre.is_read {
                 // Ignores the mailbox's bound: sent once per run of the link.
                 mail.centre.do_send(AskCentre(CentreAsk::Follow));
@@ -152,7 +152,7 @@ fn phone_names(link: &Cti, node: Arc<Node>, users: Arc<UserList>) -> Arc<dyn Fn(
 
 /// Publishes whether the link is up. Each time that it has been down for `leave_after`, its sessions move to
 /// another link of their phone system, if one is up.
-async fn follow(node: &Node, seat: &LinkSeat, mut state: watch::Receiver<LinkState>, leave_after: Option<Duration>) {
+async fn follow(node: &Node, seat: &LinkEntry, mut state: watch::Receiver<LinkState>, leave_after: Option<Duration>) {
     let leave_at = || leave_after.map(|after| Instant::now() + after);
     let mut given_up_at = leave_at();
     loop {
@@ -182,7 +182,7 @@ async fn follow(node: &Node, seat: &LinkSeat, mut state: watch::Receiver<LinkSta
 }
 
 /// Why the link is down. `None`: the cause is unknown.
-async fn reason(seat: &LinkSeat) -> Option<String> {
+async fn reason(seat: &LinkEntry) -> Option<String> {
     let mail = seat.mail()?;
     timeout(REASON_WITHIN, mail.status.send(AskStatus)).await.ok()?.ok()?.last_error
 }

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use tracing::info;
 
 use super::NodeBackend;
-use crate::actor::peers::Hearing;
+use crate::actor::peers::PeerReceiver;
 use crate::admin::{AdminCommand, Author, Backend, Done, NodeCommand, NotDone};
 use crate::history::{Entry, Kind, Query, Span};
 use crate::logging::AUDIT;
@@ -41,7 +41,7 @@ struct Envelope {
 
 /// Answers another node. Messages of its sessions go to the router.
 pub(super) struct PeerRequests {
-    pub hearing: Hearing,
+    pub hearing: PeerReceiver,
     pub backend: Weak<NodeBackend>,
 }
 

@@ -8,7 +8,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use lyncpin::actor::router::relay::Word;
+use lyncpin::actor::router::relay::PeerMessage;
 use lyncpin::admin::{ClusterView, NodeView};
 use lyncpin::machine::session::Session;
 use lyncpin::store::RecordBody;
@@ -133,7 +133,7 @@ const WORDS: [&str; 6] = [
 fn a_node_of_0_1_0_and_one_of_this_version_understand_each_others_relayed_words() {
     for line in WORDS {
         let (word, text) =
-            Word::read(format!("{line}\nOPTIONS").as_bytes()).unwrap_or_else(|why| panic!("{line}: {why}"));
+            PeerMessage::read(format!("{line}\nOPTIONS").as_bytes()).unwrap_or_else(|why| panic!("{line}: {why}"));
         assert_eq!(text, "OPTIONS");
         let written = word.with(&text).expect("JSON");
         let end = written.iter().position(|byte| *byte == b'\n').expect("a line");

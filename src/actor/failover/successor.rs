@@ -44,7 +44,7 @@ pub async fn prepare(node: &Node, sessions: Vec<SessionId>) -> Taking {
         let outline = record.and_then(|record| part_of::<Session, Outline>(&record).ok());
         let Some(Outline { link, appearance, .. }) = outline.filter(|one| !one.monitors.is_empty()) else { continue };
         let link = node.links.instead_of(&link, appearance.system.as_deref()).or_else(|| node.links.by_name(&link));
-        if let Some(link) = link.and_then(|seat| seat.mail()) {
+        if let Some(link) = link.and_then(|entry| entry.mail()) {
             let device = node.rules.load().device_id(&appearance);
             // Err: the link's mailbox is full, and the session starts its own monitor.
             let _ = link.prepare.try_send(Prepare { session, device, pending: pending.clone() });

@@ -20,7 +20,7 @@ use tracing::{info, warn};
 use crate::actor::failover::takeover;
 use crate::actor::messages::Given;
 use crate::actor::node::Node;
-use crate::actor::router::relay::{Offer, Taking, Word, ask_successor};
+use crate::actor::router::relay::{Offer, PeerMessage, Taking, ask_successor};
 use crate::actor::{record, router};
 use crate::id::SessionId;
 
@@ -35,30 +35,30 @@ const ASK_PAUSE: Duration = Duration::from_millis(20);
 const KNOWN_WITHIN: Duration = Duration::from_secs(2);
 
 /// Marks a session as switching over until this is dropped.
-struct OnItsWay<'a> {
+struct SwitchingOver<'a> {
     node: &'a Arc<Node>,
     id: &'a SessionId,
     /// Set when the caller handles the result. If it is not set, for example after a panic, the session starts
     /// here again if this node still owns it.
-    is_seen_to: bool,
+    is_handled: bool,
 }
 
-impl<'a> OnItsWay<'a> {
+impl<'a> SwitchingOver<'a> {
     fn begin(node: &'a Arc<Node>, id: &'a SessionId) -> Self {
         node.routes.switches_over(id, true);
-        Self { node, id, is_seen_to: false }
+        Self { node, id, is_handled: false }
     }
 
     fn ends(mut self) {
-        self.is_seen_to = true;
+        self.is_handled = true;
     }
 }
 
-impl Drop for OnItsWay<'_> {
+impl Drop for SwitchingOver<'_> {
     fn drop(&mut self) {
         self.node.routes.switches_over(self.id, false);
         router::moved(self.node, self.id);
-        if !self.is_seen_to {
+        if !self.is_handled {
             takeover::take_over_soon(self.node);
         }
     }
@@ -75,13 +75,21 @@ pub struct HandedOver {
 
 /// Moves every session of this node to another one while `is_wanted` returns true. Returns when each has moved
 /// or was refused.
-pub async fn hand_over(node: &Arc<Node>, heir: &str, is_wanted: impl Fn() -> bool) -> HandedOver {
+pub async fn hand_over(node: &Arc<Node>, successor: &str, is_wanted: impl Fn() -> bool) -> HandedOver {
     let began = Instant::now();
     let (offers, offered) = mpsc::channel(ON_THE_WAY_MAX);
-    let (all, ()) = tokio::join!(give_all(node, heir, offers, &is_wanted), offer_in_groups(node, heir, offered));
+    let (all, ()) =
+        tokio::join!(give_all(node, successor, offers, &is_wanted), offer_in_groups(node, successor, offered));
     if all != HandedOver::default() {
         let (moved, stayed, ms) = (all.moved, all.stayed, all.pause_max.as_millis());
-        info!(heir, moved, stayed, pause_max_ms = ms, took_ms = began.elapsed().as_millis(), "sessions handed over");
+        info!(
+            heir = successor,
+            moved,
+            stayed,
+            pause_max_ms = ms,
+            took_ms = began.elapsed().as_millis(),
+            "sessions handed over"
+        );
     }
     all
 }
@@ -90,20 +98,21 @@ pub async fn hand_over(node: &Arc<Node>, heir: &str, is_wanted: impl Fn() -> boo
 type Offered = (Offer, oneshot::Sender<Result<Taking, String>>);
 
 /// Offers the sessions that have stopped. Those that stop meanwhile form the next group.
-async fn offer_in_groups(node: &Arc<Node>, heir: &str, mut offered: mpsc::Receiver<Offered>) {
-    let (mut group, mut takes_groups) = (Vec::new(), true);
+async fn offer_in_groups(node: &Arc<Node>, successor: &str, mut offered: mpsc::Receiver<Offered>) {
+    let (mut group, mut has_groups) = (Vec::new(), true);
     while offered.recv_many(&mut group, ON_THE_WAY_MAX).await > 0 {
         let (offers, callers): (Vec<Offer>, Vec<_>) = group.drain(..).unzip();
         let mut answers = Vec::new();
-        if takes_groups {
-            match ask_successor(node, heir, Word::TakeAll { offers: offers.clone() }).await {
+        if has_groups {
+            match ask_successor(node, successor, PeerMessage::TakeAll { offers: offers.clone() }).await {
                 Ok(taking) => answers = vec![Ok(taking); offers.len()],
                 // An older version. If the group was taken nevertheless, the offers below are refused.
-                Err(_) => takes_groups = false,
+                Err(_) => has_groups = false,
             }
         }
-        if !takes_groups {
-            let one = |Offer { session, version }| ask_successor(node, heir, Word::Take { session, version });
+        if !has_groups {
+            let one =
+                |Offer { session, version }| ask_successor(node, successor, PeerMessage::Take { session, version });
             answers = join_all(offers.into_iter().map(one)).await;
         }
         for (caller, answer) in callers.into_iter().zip(answers) {
@@ -115,14 +124,14 @@ async fn offer_in_groups(node: &Arc<Node>, heir: &str, mut offered: mpsc::Receiv
 
 async fn give_all(
     node: &Arc<Node>,
-    heir: &str,
+    successor: &str,
     offers: mpsc::Sender<Offered>,
     is_wanted: &impl Fn() -> bool,
 ) -> HandedOver {
     let prepare = |sessions: Vec<SessionId>| async move {
         if is_wanted() {
             // Err: an older version, whose sessions start their own monitors.
-            let _ = ask_successor(node, heir, Word::Prepare { sessions: sessions.clone() }).await;
+            let _ = ask_successor(node, successor, PeerMessage::Prepare { sessions: sessions.clone() }).await;
         }
         stream::iter(sessions)
     };
@@ -157,22 +166,22 @@ async fn give(
     is_wanted: impl Fn() -> bool,
 ) -> Option<Result<Duration, String>> {
     let mut asks = 0;
-    let (on_its_way, version, stopped) = loop {
-        let seat = node.routes.session(id)?;
+    let (switching_over, version, stopped) = loop {
+        let entry = node.routes.session(id)?;
         asks += 1;
         // Begins before the session stops: messages that arrive from then on must be queued.
-        let on_its_way = OnItsWay::begin(node, id);
-        match seat.give(asks > ASKS).await {
-            Given::At { version } => break (on_its_way, version, Instant::now()),
+        let switching_over = SwitchingOver::begin(node, id);
+        match entry.give(asks > ASKS).await {
+            Given::At { version } => break (switching_over, version, Instant::now()),
             Given::Busy => {
-                on_its_way.ends();
+                switching_over.ends();
                 if !is_wanted() {
                     return None;
                 }
                 tokio::time::sleep(ASK_PAUSE).await;
             }
             Given::Gone => {
-                on_its_way.ends();
+                switching_over.ends();
                 return None;
             }
         }
@@ -187,7 +196,7 @@ async fn give(
         // The other node may have taken the session although its answer was lost.
         let _ = node.records.store().catch_up().await;
     }
-    on_its_way.ends();
+    switching_over.ends();
     if is_gone || node.records.owner_of(&record::key(id)) != Some(node.records.incarnation()) {
         node.counters.count("handover", "given");
         return Some(Ok(pause));

@@ -46,7 +46,7 @@ pub async fn take_over_always(node: Arc<Node>) -> Infallible {
             () = node.takeovers.requested() => {
                 let lost = node.takeovers.take_lost();
                 let orphans: Arc<[SessionId]> = take_over(&node).await.into();
-                served.extend(lost.into_iter().map(|lost| told_when_served(&node, lost, orphans.clone())));
+                served.extend(lost.into_iter().map(|lost| record_when_served(&node, lost, orphans.clone())));
             }
             Some(()) = served.next() => {}
         }
@@ -76,7 +76,7 @@ async fn take_over(node: &Arc<Node>) -> Vec<SessionId> {
 }
 
 /// Records how long the users of a failed node were without service.
-async fn told_when_served(node: &Node, lost: Lost, orphans: Arc<[SessionId]>) {
+async fn record_when_served(node: &Node, lost: Lost, orphans: Arc<[SessionId]>) {
     until_served(node, &orphans, SERVED_WITHIN).await;
     let Some(pair) = &node.pair else { return };
     node.record_takeover(Takeover {
@@ -160,9 +160,9 @@ pub async fn attend(node: Arc<Node>, pair: ClusterNode, tell_over: watch::Sender
                     tell_over.send_replace(Some("the other node has taken its sessions over".to_owned()));
                     return;
                 }
-                Some(Watched::Notice(Notice::Fenced { incarnation, heir, moved })) => {
+                Some(Watched::Notice(Notice::Fenced { incarnation, heir: successor, moved })) => {
                     router::moved_all(&node);
-                    if heir != own {
+                    if successor != own {
                         continue;
                     }
                     let name = names.remove(&incarnation).map(|name| name.to_string());
@@ -208,7 +208,7 @@ pub async fn attend(node: Arc<Node>, pair: ClusterNode, tell_over: watch::Sender
                 let now = node.may_act();
                 if may_act != Some(now) {
                     let is_first = may_act.replace(now).is_none();
-                    for link in node.links.iter().filter_map(|seat| seat.mail()) {
+                    for link in node.links.iter().filter_map(|entry| entry.mail()) {
                         link.lease.do_send(if now { Lease::Found } else { Lease::Over });
                     }
                     if now && is_first {

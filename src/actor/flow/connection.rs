@@ -26,14 +26,14 @@ where
     S: AsyncRead + AsyncWrite + Unpin,
 {
     /// Notifies the sessions that this flow has closed, even after a panic.
-    struct Carried<'a>(&'a Arc<Node>, FlowId);
-    impl Drop for Carried<'_> {
+    struct CloseGuard<'a>(&'a Arc<Node>, FlowId);
+    impl Drop for CloseGuard<'_> {
         fn drop(&mut self) {
             relay::flow_closed(self.0, self.1, true);
         }
     }
     debug!(peer = %handle.peer, flow = handle.id.0, "flow opened");
-    let carried = Carried(&node, handle.id);
+    let carried = CloseGuard(&node, handle.id);
     let end = flow::run(stream, &handle, node.flow_options, &node.tap, |message| {
         let counter = if message.method().is_some() { &node.counters.requests } else { &node.counters.responses };
         counter.fetch_add(1, Ordering::Relaxed);

@@ -15,7 +15,7 @@ use tracing::{debug, warn};
 
 use crate::actor::flow::connection;
 use crate::actor::node::Node;
-use crate::actor::node::hops::{Told, Wanted};
+use crate::actor::node::hops::{DeliveryStatus, Wanted};
 use crate::actor::router::relay;
 use crate::actor::tasks::has_panicked;
 use crate::machine::effect::NextHop;
@@ -32,13 +32,13 @@ fn leads(node: &Node, hop: NextHop, flow: FlowId) {
     }
     for inbox in node.hops.served(&hop) {
         // Ignores the mailbox's bound: sent once per failure. A session that has ended needs no notification.
-        inbox.do_send(Told::Reachable);
+        inbox.do_send(DeliveryStatus::Reachable);
     }
 }
 
 /// Sends a message over an open flow or a new one. Returns the flow. `None`: the session is notified of the
 /// result later.
-pub fn send(node: &Arc<Node>, hop: NextHop, wanted: Wanted<Recipient<Told>>) -> Option<FlowId> {
+pub fn send(node: &Arc<Node>, hop: NextHop, wanted: Wanted<Recipient<DeliveryStatus>>) -> Option<FlowId> {
     if let Some(flow) = node.flows.to_hop(&hop)
         && node.flows.send(flow, wanted.message.clone())
     {
@@ -81,7 +81,7 @@ async fn open(node: Arc<Node>, hop: NextHop, has_next: bool) {
             for Wanted { cseq, message, inbox, .. } in node.hops.opened(&hop, true) {
                 node.flows.send(handle.id, message.clone());
                 // Ignores the mailbox's bound: sent once per message.
-                inbox.do_send(Told::Sent { cseq, message, flow: handle.id });
+                inbox.do_send(DeliveryStatus::Sent { cseq, message, flow: handle.id });
             }
             leads(&node, hop, handle.id);
             connection::carry(node, stream, handle).await;
@@ -110,15 +110,15 @@ pub async fn open_ahead(node: &Arc<Node>, hop: NextHop) -> std::io::Result<()> {
 }
 
 /// The front end may be connected to another node.
-async fn send_elsewhere(node: Arc<Node>, hop: NextHop, waiting: Vec<Wanted<Recipient<Told>>>) {
+async fn send_elsewhere(node: Arc<Node>, hop: NextHop, waiting: Vec<Wanted<Recipient<DeliveryStatus>>>) {
     let mut is_known = true;
     for Wanted { session, cseq, message, inbox, .. } in waiting {
         is_known = is_known && relay::send_to_hop(&node, &hop, &message).await;
         let told = match is_known {
-            true => Told::Sent { cseq, message, flow: FlowId::GONE },
+            true => DeliveryStatus::Sent { cseq, message, flow: FlowId::GONE },
             false => {
                 node.hops.unserved(&hop, session, inbox.clone());
-                Told::Undelivered { cseq, message }
+                DeliveryStatus::Undelivered { cseq, message }
             }
         };
         // Ignores the mailbox's bound: sent once per message.

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use actix::{Actor, AsyncContext, Context, Handler};
 
 use crate::actor::messages::{Bind, FromLink, Invoke, Recovered};
-use crate::actor::node::links::{LinkMail, LinkSeat};
+use crate::actor::node::links::{LinkEntry, LinkMail};
 use crate::csta::{Outcome, Service};
 use crate::cti::AskId;
 use crate::id::SessionId;
@@ -15,18 +15,18 @@ const ANSWER_TIMEOUT_MS: u64 = 2_000;
 
 /// Binds to its link as a session does, under a name that no session has.
 pub struct FeatureProbe {
-    seat: Arc<LinkSeat>,
+    entry: Arc<LinkEntry>,
     mail: Arc<LinkMail>,
 }
 
 impl FeatureProbe {
     /// For one run of the link's actor. Ends with it.
-    pub fn new(seat: Arc<LinkSeat>, mail: Arc<LinkMail>) -> Self {
-        Self { seat, mail }
+    pub fn new(entry: Arc<LinkEntry>, mail: Arc<LinkMail>) -> Self {
+        Self { entry, mail }
     }
 
     fn id(&self) -> SessionId {
-        SessionId::new(format!("features@{}", self.seat.name))
+        SessionId::new(format!("features@{}", self.entry.name))
     }
 }
 
@@ -52,7 +52,7 @@ impl Handler<FromLink> for FeatureProbe {
                 let _ = self.mail.recovered.try_send(Recovered { session: self.id() });
             }
             FromLink::Settled { result: Ok(Outcome::GetCstaFeatures { features }), .. } => {
-                self.seat.set_features(Some(Arc::new(features)));
+                self.entry.set_features(Some(Arc::new(features)));
             }
             // Refused or unanswered: the former features, or the standard set, stay in use.
             FromLink::Settled { .. } | FromLink::Down | FromLink::Event(_) | FromLink::Missed => {}

@@ -20,10 +20,10 @@ const AWAY_MS: u64 = 1_000;
 /// Notifies a session about its message or about a connection.
 #[derive(Clone, Debug, PartialEq, Eq, Message)]
 #[rtype(result = "()")]
-pub enum Told {
+pub enum DeliveryStatus {
     /// Sent over this flow. `cseq` as in [`Wanted`].
     Sent { cseq: Option<u32>, message: Bytes, flow: FlowId },
-    /// Not sent. [`Told::Reachable`] follows when a connection is open.
+    /// Not sent. [`DeliveryStatus::Reachable`] follows when a connection is open.
     Undelivered { cseq: Option<u32>, message: Bytes },
     /// A request to this hop would now be delivered.
     Reachable,
@@ -41,10 +41,10 @@ pub struct Wanted<I> {
 }
 
 /// Hops to which no flow leads. `I`: the address for the result of a message.
-pub struct Hops<I = Recipient<Told>>(Mutex<HashMap<NextHop, Way<I>>>);
+pub struct Hops<I = Recipient<DeliveryStatus>>(Mutex<HashMap<NextHop, Connecting<I>>>);
 
 /// A hop to which no flow leads.
-struct Way<I> {
+struct Connecting<I> {
     /// The messages that wait while a connection is being opened. `None`: none is being opened.
     opening: Option<Vec<Wanted<I>>>,
     /// No new attempt before this time.
@@ -59,14 +59,14 @@ impl<I> Default for Hops<I> {
     }
 }
 
-impl<I> Default for Way<I> {
+impl<I> Default for Connecting<I> {
     fn default() -> Self {
         Self { opening: None, away: None, unserved: BTreeMap::new() }
     }
 }
 
 impl<I> Hops<I> {
-    fn lock(&self) -> MutexGuard<'_, HashMap<NextHop, Way<I>>> {
+    fn lock(&self) -> MutexGuard<'_, HashMap<NextHop, Connecting<I>>> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -119,19 +119,19 @@ mod tests {
 
     use super::*;
 
-    struct Ear;
+    struct Receiver;
 
-    impl Actor for Ear {
+    impl Actor for Receiver {
         type Context = Context<Self>;
     }
 
-    impl Handler<Told> for Ear {
+    impl Handler<DeliveryStatus> for Receiver {
         type Result = ();
 
-        fn handle(&mut self, _: Told, _: &mut Self::Context) {}
+        fn handle(&mut self, _: DeliveryStatus, _: &mut Self::Context) {}
     }
 
-    fn wanted(ear: &Addr<Ear>, n: u32) -> Wanted<Recipient<Told>> {
+    fn wanted(ear: &Addr<Receiver>, n: u32) -> Wanted<Recipient<DeliveryStatus>> {
         let session = SessionId::new(format!("{n:016x}"));
         let (message, inbox) = (Bytes::from_static(b"INFO"), ear.clone().recipient());
         Wanted { session, cseq: Some(n), message, inbox, has_next: false }
@@ -141,7 +141,7 @@ mod tests {
     async fn one_connection_is_opened_for_all_and_none_for_a_while_after_it_failed() {
         tokio::time::pause();
         let hops = <Hops>::default();
-        let ear = Ear.start();
+        let ear = Receiver.start();
         let hop = NextHop { host: "fe01.contoso.com".to_owned(), port: 5061, secure: true };
         assert!(hops.wait(&hop, wanted(&ear, 1)).is_ok_and(|is_first| is_first));
         assert!(hops.wait(&hop, wanted(&ear, 2)).is_ok_and(|is_first| !is_first));
@@ -158,7 +158,7 @@ mod tests {
     #[actix_rt::test]
     async fn those_who_were_not_served_hear_once_that_the_hop_is_back() {
         let hops = <Hops>::default();
-        let ear = Ear.start();
+        let ear = Receiver.start();
         let hop = NextHop { host: "fe01.contoso.com".to_owned(), port: 5061, secure: true };
         for n in [1, 2, 2] {
             let Wanted { session, inbox, .. } = wanted(&ear, n);

@@ -26,7 +26,7 @@ pub struct LinkMail {
 }
 
 /// One link's entry in the registry.
-pub struct LinkSeat {
+pub struct LinkEntry {
     pub name: String,
     /// The link's phone system; `None`: the default one.
     pub system: Option<String>,
@@ -38,14 +38,14 @@ pub struct LinkSeat {
     times_up: Arc<AtomicU64>,
 }
 
-impl LinkSeat {
+impl LinkEntry {
     /// Shared, because a copy would need 500 bytes per session.
     pub fn mail(&self) -> Option<Arc<LinkMail>> {
         self.mail.load_full()
     }
 
     /// The link's actor has started, for the first time or again.
-    pub fn seat(&self, mail: Arc<LinkMail>) {
+    pub fn register(&self, mail: Arc<LinkMail>) {
         self.mail.store(Some(mail));
     }
 
@@ -84,7 +84,7 @@ impl LinkSeat {
 
 /// All links, in configured order.
 pub struct Links {
-    seats: Vec<Arc<LinkSeat>>,
+    entries: Vec<Arc<LinkEntry>>,
     systems: Vec<System>,
 }
 
@@ -92,16 +92,16 @@ pub struct Links {
 struct System {
     /// `None`: the default phone system.
     name: Option<String>,
-    seats: Vec<Arc<LinkSeat>>,
+    entries: Vec<Arc<LinkEntry>>,
     selection: Mutex<Selection>,
 }
 
 impl Links {
     /// One to eight links, each a name with its phone system. The configuration has checked the count.
     pub fn new(links: impl IntoIterator<Item = (String, Option<String>)>) -> Result<Self, LinkCountRefused> {
-        let (mut seats, mut grouped) = (Vec::new(), BTreeMap::<_, Vec<_>>::new());
+        let (mut entries, mut grouped) = (Vec::new(), BTreeMap::<_, Vec<_>>::new());
         for (name, system) in links {
-            let seat = Arc::new(LinkSeat {
+            let entry = Arc::new(LinkEntry {
                 name,
                 system: system.clone(),
                 mail: ArcSwapOption::empty(),
@@ -110,37 +110,37 @@ impl Links {
                 features: ArcSwapOption::empty(),
                 times_up: Arc::default(),
             });
-            seats.push(seat.clone());
-            grouped.entry(system).or_default().push(seat);
+            entries.push(entry.clone());
+            grouped.entry(system).or_default().push(entry);
         }
-        Selection::new(seats.len())?;
-        let system = |(name, seats): (_, Vec<_>)| {
-            let selection = Mutex::new(Selection::new(seats.len())?);
-            Ok(System { name, seats, selection })
+        Selection::new(entries.len())?;
+        let system = |(name, entries): (_, Vec<_>)| {
+            let selection = Mutex::new(Selection::new(entries.len())?);
+            Ok(System { name, entries, selection })
         };
-        Ok(Self { seats, systems: grouped.into_iter().map(system).collect::<Result<_, _>>()? })
+        Ok(Self { entries, systems: grouped.into_iter().map(system).collect::<Result<_, _>>()? })
     }
 
-    pub fn iter(&self) -> impl Iterator<Item = &Arc<LinkSeat>> {
-        self.seats.iter()
+    pub fn iter(&self) -> impl Iterator<Item = &Arc<LinkEntry>> {
+        self.entries.iter()
     }
 
-    pub fn by_name(&self, name: &str) -> Option<&Arc<LinkSeat>> {
-        self.seats.iter().find(|seat| seat.name == name)
+    pub fn by_name(&self, name: &str) -> Option<&Arc<LinkEntry>> {
+        self.entries.iter().find(|entry| entry.name == name)
     }
 
     /// The link for a new session of a user of this phone system: round robin over the links that are up, or
     /// the first one if none is. `None`: no link leads to this phone system.
-    pub fn pick(&self, system: Option<&str>) -> Option<&Arc<LinkSeat>> {
+    pub fn pick(&self, system: Option<&str>) -> Option<&Arc<LinkEntry>> {
         let system = self.systems.iter().find(|known| known.name.as_deref() == system)?;
-        let up: Vec<bool> = system.seats.iter().map(|seat| seat.is_up()).collect();
+        let up: Vec<bool> = system.entries.iter().map(|entry| entry.is_up()).collect();
         let picked = system.selection.lock().unwrap_or_else(PoisonError::into_inner).pick(&up);
-        system.seats.get(picked.unwrap_or(0))
+        system.entries.get(picked.unwrap_or(0))
     }
 
     /// The link that a session moves to, because its own is not configured here, or is given up while another one
     /// to its phone system is up. `None`: it stays.
-    pub fn instead_of(&self, name: &str, system: Option<&str>) -> Option<&Arc<LinkSeat>> {
+    pub fn instead_of(&self, name: &str, system: Option<&str>) -> Option<&Arc<LinkEntry>> {
         match self.by_name(name) {
             None => self.pick(system),
             Some(own) if own.is_given_up.load(Ordering::Relaxed) => self.pick(system).filter(|other| other.is_up()),
@@ -154,7 +154,7 @@ mod tests {
     use super::*;
 
     fn picked(links: &Links, system: Option<&str>) -> Option<String> {
-        links.pick(system).map(|seat| seat.name.clone())
+        links.pick(system).map(|entry| entry.name.clone())
     }
 
     #[test]
@@ -162,7 +162,7 @@ mod tests {
         let link = |name: &str, system: Option<&str>| (name.to_owned(), system.map(str::to_owned));
         let links = [link("a1", None), link("p1", Some("plant")), link("a2", None), link("p2", Some("plant"))];
         let links = Links::new(links).expect("four links");
-        links.iter().for_each(|seat| seat.set_up(true));
+        links.iter().for_each(|entry| entry.set_up(true));
         let mut turns = Vec::new();
         for _ in 0..3 {
             turns.extend([picked(&links, None), picked(&links, Some("plant"))].into_iter().flatten());
@@ -179,7 +179,7 @@ mod tests {
     fn sessions_leave_a_link_that_is_given_up_while_another_one_of_its_system_is_up() {
         let link = |name: &str, system: Option<&str>| (name.to_owned(), system.map(str::to_owned));
         let links = Links::new([link("a1", None), link("a2", None), link("p1", Some("plant"))]).expect("three links");
-        let instead_of = |name: &str| links.instead_of(name, None).map(|seat| seat.name.clone());
+        let instead_of = |name: &str| links.instead_of(name, None).map(|entry| entry.name.clone());
         let of = |name: &str| links.by_name(name).expect("a link");
         of("p1").set_up(true);
         of("a1").give_up();

@@ -18,7 +18,7 @@ use crate::sip::Message;
 
 /// Messages between nodes. The fields have names, so that a later version can add some.
 #[derive(Debug, Serialize, Deserialize)]
-pub enum Word {
+pub enum PeerMessage {
     /// A message for a session of the receiver. It arrived on this flow of the sender.
     Message { flow: u64, peer: SocketAddr, secure: bool },
     /// A message from a session of the sender, to be sent over this flow of the receiver.
@@ -46,7 +46,7 @@ pub struct Offer {
     pub version: u64,
 }
 
-impl Word {
+impl PeerMessage {
     /// Encodes one line of JSON, followed by the unchanged SIP message.
     pub fn with(&self, text: &[u8]) -> Option<Vec<u8>> {
         let mut bytes = serde_json::to_vec(self).ok()?;
@@ -64,7 +64,7 @@ impl Word {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Answer {
+pub enum PeerReply {
     Taken,
     /// The receiver does not own the session, or the flow has closed.
     NotMine,
@@ -73,7 +73,7 @@ pub enum Answer {
 }
 
 /// The answer to the messages of a switchover.
-pub type Taking = Answer;
+pub type Taking = PeerReply;
 
 /// A connection of this node has closed. Sessions here and at the other nodes check what they sent over it.
 pub fn flow_closed(node: &Arc<Node>, flow: FlowId, is_broken: bool) {
@@ -81,12 +81,12 @@ pub fn flow_closed(node: &Arc<Node>, flow: FlowId, is_broken: bool) {
         router::flow_closed(node, flow, is_broken);
     }
     let Some(pair) = node.pair.clone().filter(|_| node.far_flows.known().remove(&flow)) else { return };
-    let Some(word) = (Word::Closed { flow: flow.0, is_broken }).with(&[]) else { return };
+    let Some(word) = (PeerMessage::Closed { flow: flow.0, is_broken }).with(&[]) else { return };
     let node = node.clone();
     tokio::spawn(async move {
         for name in pair.other_data_nodes() {
             // Err: an older release. Its sessions notice it with their next message.
-            let _ = say(&node, &name, word.clone()).await;
+            let _ = send(&node, &name, word.clone()).await;
         }
     });
 }
@@ -97,11 +97,11 @@ pub async fn relay_to(node: &Arc<Node>, owner: &str, flow: FlowId, text: &[u8]) 
     let Some(pair) = &node.pair else { return false };
     let Some((peer, secure)) = node.flows.peer_of(flow) else { return true };
     node.far_flows.known().insert(flow);
-    let word = Word::Message { flow: flow.0, peer, secure };
+    let word = PeerMessage::Message { flow: flow.0, peer, secure };
     let Some(bytes) = word.with(text) else { return false };
     node.counters.count("relay", "sent");
     match pair.send(owner, bytes).await {
-        Ok(answer) => serde_json::from_slice(&answer).is_ok_and(|answer: Answer| answer == Answer::Taken),
+        Ok(answer) => serde_json::from_slice(&answer).is_ok_and(|answer: PeerReply| answer == PeerReply::Taken),
         Err(_) => false,
     }
 }
@@ -110,18 +110,20 @@ pub async fn relay_to(node: &Arc<Node>, owner: &str, flow: FlowId, text: &[u8]) 
 pub async fn bring_sign_in(node: &Arc<Node>, to: &str, flow: FlowId, invite: &Message) -> bool {
     let Some((peer, secure)) = node.flows.peer_of(flow) else { return true };
     node.far_flows.known().insert(flow);
-    let Some(bytes) = (Word::SignIn { flow: flow.0, peer, secure }).with(&invite.to_bytes()) else { return false };
+    let Some(bytes) = (PeerMessage::SignIn { flow: flow.0, peer, secure }).with(&invite.to_bytes()) else {
+        return false;
+    };
     node.counters.count("relay", "sign_in");
-    say(node, to, bytes).await == Ok(Answer::Taken)
+    send(node, to, bytes).await == Ok(PeerReply::Taken)
 }
 
 /// Asks the other nodes to send a request over one of their flows to this hop. True: a node has sent it.
 pub async fn send_to_hop(node: &Arc<Node>, hop: &NextHop, message: &[u8]) -> bool {
     let Some(pair) = node.pair.clone() else { return false };
     let NextHop { host, port, secure } = hop.clone();
-    let Some(bytes) = (Word::ToHop { host, port, secure }).with(message) else { return false };
+    let Some(bytes) = (PeerMessage::ToHop { host, port, secure }).with(message) else { return false };
     for name in pair.other_data_nodes() {
-        if say(node, &name, bytes.clone()).await == Ok(Answer::Taken) {
+        if send(node, &name, bytes.clone()).await == Ok(PeerReply::Taken) {
             node.counters.count("relay", "to_hop");
             return true;
         }
@@ -130,24 +132,24 @@ pub async fn send_to_hop(node: &Arc<Node>, hop: &NextHop, message: &[u8]) -> boo
 }
 
 /// Sends a message of a switchover to the node that takes the sessions.
-pub async fn ask_successor(node: &Arc<Node>, successor: &str, word: Word) -> Result<Taking, String> {
-    say(node, successor, word.with(&[]).ok_or("a session that cannot be named")?).await
+pub async fn ask_successor(node: &Arc<Node>, successor: &str, word: PeerMessage) -> Result<Taking, String> {
+    send(node, successor, word.with(&[]).ok_or("a session that cannot be named")?).await
 }
 
 /// Notifies every other data node of a sign-in. This may end an older session of the same endpoint there.
 pub fn supersede_elsewhere(node: &Arc<Node>, endpoint: String, by: SessionId, began: Moment) {
     let Some(pair) = node.pair.clone() else { return };
-    let Some(bytes) = (Word::Supersede { endpoint, by, began }).with(&[]) else { return };
+    let Some(bytes) = (PeerMessage::Supersede { endpoint, by, began }).with(&[]) else { return };
     let node = node.clone();
     tokio::spawn(has_panicked("sign-in sent to the other nodes", async move {
         for name in pair.other_data_nodes() {
             // Err: the node has failed. Its older session is superseded when it is taken over.
-            let _ = say(&node, &name, bytes.clone()).await;
+            let _ = send(&node, &name, bytes.clone()).await;
         }
     }));
 }
 
-async fn say(node: &Arc<Node>, to: &str, word: Vec<u8>) -> Result<Answer, String> {
+async fn send(node: &Arc<Node>, to: &str, word: Vec<u8>) -> Result<PeerReply, String> {
     let pair = node.pair.as_ref().ok_or("this node is alone")?;
     let answer = pair.send(to, word).await?;
     serde_json::from_slice(&answer).map_err(|why| why.to_string())

@@ -35,14 +35,14 @@ pub(super) fn arrive(node: &Arc<Node>, flow: &FlowHandle, invite: Box<Message>, 
     if node.takes_no_more_users() {
         return match node.pair.is_some() {
             true => bring_elsewhere(node, flow, invite, open),
-            false => turn_away(node, flow, &open),
+            false => refuse_input(node, flow, &open),
         };
     }
     let Some(id) = fresh_id() else {
         flow.outgoing.push(TryLater::NotCommitted.response(cx.rules, &open).to_bytes());
         return;
     };
-    let link_of = |system: Option<&str>| node.links.pick(system).map(|seat| seat.name.clone());
+    let link_of = |system: Option<&str>| node.links.pick(system).map(|entry| entry.name.clone());
     let choice_of = |user: &str| choice(&node.records, user);
     match sign_in_as_chosen(cx, id.clone(), flow.id, &invite, &open, choice_of, link_of) {
         SignIn::Refused { response, refusal, user } => {
@@ -90,11 +90,11 @@ fn bring_elsewhere(node: &Arc<Node>, flow: &FlowHandle, invite: Box<Message>, op
                 }
             }
         }
-        turn_away(&node, &flow, &open);
+        refuse_input(&node, &flow, &open);
     }));
 }
 
-fn turn_away(node: &Node, flow: &FlowHandle, open: &Open) {
+fn refuse_input(node: &Node, flow: &FlowHandle, open: &Open) {
     node.counters.count("sign_in_refused", if node.is_draining() { "draining" } else { "full" });
     flow.outgoing.push(TryLater::NoMoreUsers.response(&node.rules.load(), open).to_bytes());
 }
@@ -152,17 +152,17 @@ pub(in crate::actor) fn end_cancelled(node: &Arc<Node>, flow: FlowId, session: &
 }
 
 /// As [`arrive`], for an INVITE that another node has relayed. `flow` represents that node's flow.
-pub(in crate::actor) fn take_sign_in(node: &Arc<Node>, flow: &FlowHandle, text: &Bytes) -> relay::Answer {
-    let Ok(invite) = Message::parse(text) else { return relay::Answer::NotMine };
+pub(in crate::actor) fn take_sign_in(node: &Arc<Node>, flow: &FlowHandle, text: &Bytes) -> relay::PeerReply {
+    let Ok(invite) = Message::parse(text) else { return relay::PeerReply::NotMine };
     let Outside::SignIn(open) = outside(&node.rules.load(), flow.id, &invite, SESSIONS_ONLY) else {
-        return relay::Answer::NotMine;
+        return relay::PeerReply::NotMine;
     };
     let invite = Box::new(invite);
     match node.routes.session_of(&invite) {
         Some(session) => router::send_to(node, &session, flow.id, invite),
         None => arrive(node, flow, invite, open),
     }
-    relay::Answer::Taken
+    relay::PeerReply::Taken
 }
 
 fn arrived(

@@ -9,7 +9,7 @@ use bytes::Bytes;
 use super::SessionActor;
 use crate::actor::flow::outbound;
 use crate::actor::node::Node;
-use crate::actor::node::hops::{Told, Wanted};
+use crate::actor::node::hops::{DeliveryStatus, Wanted};
 use crate::id::Moment;
 use crate::machine::effect::NextHop;
 use crate::machine::input::{FlowId, Input};
@@ -30,14 +30,14 @@ pub(super) struct Answers {
     /// The last one, with its time and its flow.
     recent: Option<(Moment, FlowId, Bytes)>,
     /// Answers for which a connection is being opened.
-    on_their_way: VecDeque<OnItsWay>,
+    on_their_way: VecDeque<SwitchingOver>,
     /// Answers that no connection accepted. They are sent over the dialog's next connection.
     undelivered: VecDeque<(Moment, Bytes)>,
     /// Our requests that must not overtake an answer.
     behind: VecDeque<(Message, NextHop)>,
 }
 
-struct OnItsWay {
+struct SwitchingOver {
     answer: Bytes,
     /// Hops that have not been tried.
     hops: VecDeque<NextHop>,
@@ -77,20 +77,20 @@ impl SessionActor {
         }
         let hops =
             Message::parse(&answer).map(|message| self.session.hops_of_answer(&self.node.rules.load(), &message));
-        self.answers.on_their_way.push_back(OnItsWay { answer, hops: hops.unwrap_or_default().into() });
+        self.answers.on_their_way.push_back(SwitchingOver { answer, hops: hops.unwrap_or_default().into() });
         self.try_next_hop(self.answers.on_their_way.len() - 1, ctx);
     }
 
     fn try_next_hop(&mut self, at: usize, ctx: &mut Context<Self>) {
-        let Some(on_its_way) = self.answers.on_their_way.get_mut(at) else { return };
-        let answer = on_its_way.answer.clone();
-        if let Some(hop) = on_its_way.hops.pop_front() {
+        let Some(switching_over) = self.answers.on_their_way.get_mut(at) else { return };
+        let answer = switching_over.answer.clone();
+        if let Some(hop) = switching_over.hops.pop_front() {
             let wanted = Wanted {
                 session: self.session.id.clone(),
                 cseq: None,
                 message: answer.clone(),
                 inbox: ctx.address().recipient(),
-                has_next: !on_its_way.hops.is_empty(),
+                has_next: !switching_over.hops.is_empty(),
             };
             if let Some(flow) = outbound::send(&self.node, hop, wanted) {
                 self.answer_sent(&answer, flow, ctx);
@@ -107,7 +107,7 @@ impl SessionActor {
     }
 
     fn answer_sent(&mut self, answer: &Bytes, flow: FlowId, ctx: &mut Context<Self>) {
-        self.answers.on_their_way.retain(|on_its_way| on_its_way.answer != answer);
+        self.answers.on_their_way.retain(|switching_over| switching_over.answer != answer);
         self.answered_over(flow, answer.clone());
         self.send_behind(ctx);
     }
@@ -127,7 +127,7 @@ impl SessionActor {
     }
 
     /// A request has arrived over this connection.
-    pub(super) fn heard_over(&mut self, flow: FlowId) {
+    pub(super) fn received_over(&mut self, flow: FlowId) {
         self.last_flows.set(flow);
         self.note_sent(flow);
         let now = self.now();
@@ -172,18 +172,18 @@ impl SessionActor {
     }
 
     /// Handles the result of a message that needed a connection, or a change of a connection.
-    pub(super) fn told(&mut self, told: Told, ctx: &mut Context<Self>) {
+    pub(super) fn told(&mut self, told: DeliveryStatus, ctx: &mut Context<Self>) {
         match told {
-            Told::Sent { cseq: Some(_), flow, .. } => self.last_flows.set_requested(flow),
-            Told::Undelivered { cseq: Some(cseq), .. } => self.take(Input::Undeliverable { cseq }, ctx),
-            Told::Sent { cseq: None, message, flow } => self.answer_sent(&message, flow, ctx),
-            Told::Undelivered { cseq: None, message } => {
-                let at = self.answers.on_their_way.iter().position(|on_its_way| on_its_way.answer == message);
+            DeliveryStatus::Sent { cseq: Some(_), flow, .. } => self.last_flows.set_requested(flow),
+            DeliveryStatus::Undelivered { cseq: Some(cseq), .. } => self.take(Input::Undeliverable { cseq }, ctx),
+            DeliveryStatus::Sent { cseq: None, message, flow } => self.answer_sent(&message, flow, ctx),
+            DeliveryStatus::Undelivered { cseq: None, message } => {
+                let at = self.answers.on_their_way.iter().position(|switching_over| switching_over.answer == message);
                 if let Some(at) = at {
                     self.try_next_hop(at, ctx);
                 }
             }
-            Told::Reachable => {
+            DeliveryStatus::Reachable => {
                 for (_, answer) in std::mem::take(&mut self.answers.undelivered) {
                     self.answer_elsewhere(answer, ctx);
                 }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::actor::happened::{length, of_session};
+use crate::actor::history_entries::{length, of_session};
 use crate::actor::node::Node;
 use crate::config::CallRecords;
 use crate::csta::LocalState;

@@ -5,7 +5,7 @@ use tracing::info;
 
 use super::SessionActor;
 use crate::actor::messages::{FromLink, Give, Given, SessionNotice, Unbind};
-use crate::actor::node::hops::Told;
+use crate::actor::node::hops::DeliveryStatus;
 use crate::actor::node::session_handle::Inbound;
 use crate::actor::router;
 use crate::machine::input::{FlowId, Input};
@@ -67,7 +67,7 @@ impl Handler<Inbound> for SessionActor {
         }
         if is_request && flow != FlowId::GONE {
             // Requests only: an answer may arrive over a connection that the dialog no longer uses.
-            self.heard_over(flow);
+            self.received_over(flow);
         }
         let next_attempt = self.session.dialog.is_given_up_by(&message).then(|| message.clone());
         let input = if is_request { Input::Request { flow, message } } else { Input::Response { message } };
@@ -79,10 +79,10 @@ impl Handler<Inbound> for SessionActor {
     }
 }
 
-impl Handler<Told> for SessionActor {
+impl Handler<DeliveryStatus> for SessionActor {
     type Result = ();
 
-    fn handle(&mut self, told: Told, ctx: &mut Self::Context) {
+    fn handle(&mut self, told: DeliveryStatus, ctx: &mut Self::Context) {
         self.told(told, ctx);
     }
 }
@@ -119,7 +119,7 @@ impl Handler<FromLink> for SessionActor {
     fn handle(&mut self, word: FromLink, ctx: &mut Self::Context) {
         let input = match word {
             FromLink::Up { .. } => {
-                let features = self.node.links.by_name(&self.session.link).and_then(|seat| seat.features());
+                let features = self.node.links.by_name(&self.session.link).and_then(|entry| entry.features());
                 Input::LinkUp { features }
             }
             FromLink::Down => Input::LinkDown,

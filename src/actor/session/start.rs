@@ -5,7 +5,7 @@ use std::sync::Arc;
 use actix::AsyncContext;
 use tracing::{error, info};
 
-use super::{Alive, SessionActor};
+use super::{SessionActor, Supervised};
 use crate::actor::messages::{SessionNotice, Unbind};
 use crate::actor::node::Node;
 use crate::actor::node::routes::{Entered, endpoint_key};
@@ -46,7 +46,7 @@ pub fn start(node: &Arc<Node>, id: &SessionId, starter: Starter) {
         info!(session = %id, was = %session.link, link = %other.name, "the session moves to another link of its phone system");
         session.move_to(other.name.clone());
     }
-    session.is_offered(node.links.by_name(&session.link).and_then(|seat| seat.features()));
+    session.is_offered(node.links.by_name(&session.link).and_then(|entry| entry.features()));
     starter.actor(move |ctx, life| {
         let Entered { last_flows, superseded } =
             node.routes.enter(&session, SessionActor::mail(&ctx.address()), accepted.is_some());
@@ -67,7 +67,7 @@ pub fn start(node: &Arc<Node>, id: &SessionId, starter: Starter) {
                 session.resume(Context { rules: &rules, now: node.clock.now() })
             }
         };
-        SessionActor::new(node, session, version, last_flows, first, Alive { life, parked })
+        SessionActor::new(node, session, version, last_flows, first, Supervised { life, parked })
     });
 }
 
@@ -76,7 +76,7 @@ pub fn give_up(node: &Arc<Node>, id: &SessionId) {
     node.routes.remove(id);
     if let Ok(Some(loaded)) = node.records.load::<Session>(&record::key(id)) {
         node.routes.leave(&loaded.value);
-        if let Some(link) = node.links.by_name(&loaded.value.link).and_then(|seat| seat.mail()) {
+        if let Some(link) = node.links.by_name(&loaded.value.link).and_then(|entry| entry.mail()) {
             link.unbind.do_send(Unbind { session: id.clone() });
         }
         record::forget(node, &loaded.value, loaded.version);
