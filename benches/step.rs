@@ -8,14 +8,14 @@ use bytes::Bytes;
 use criterion::{BatchSize, Criterion, criterion_group, criterion_main};
 use lyncpin::csta::{ConnectionId, DeviceRef, Event, EventBody, Features, LocalState, Outcome, RedirectionRef};
 use lyncpin::id::{Moment, SessionId};
-use lyncpin::machine::ask::AskId;
 use lyncpin::machine::directory::{Appearance, Directory};
 use lyncpin::machine::effect::Effect;
 use lyncpin::machine::input::{FlowId, Input};
 use lyncpin::machine::rules::{INFO_TIMEOUT_MS, OUT_OF_SERVICE_AFTER_MS, Rules, STATUS_GRACE_MS};
+use lyncpin::machine::service_request::ServiceId;
 use lyncpin::machine::session::{Context, Session};
 use lyncpin::machine::sign_in::{SignIn, sign_in};
-use lyncpin::machine::transaction::Open;
+use lyncpin::machine::transaction::OpenRequest;
 use lyncpin::sip::Message;
 
 const FLOW: FlowId = FlowId(1);
@@ -59,7 +59,7 @@ fn request(name: &str) -> Input {
     Input::Request { flow: FLOW, message: Box::new(sample(name)) }
 }
 
-fn asked(effects: &[Effect]) -> AskId {
+fn asked(effects: &[Effect]) -> ServiceId {
     let ask = effects.iter().find_map(|effect| match effect {
         Effect::Invoke { ask, .. } => Some(*ask),
         _ => None,
@@ -70,7 +70,7 @@ fn asked(effects: &[Effect]) -> AskId {
 /// Signed in, monitored, with one call ringing.
 fn session(cx: Context<'_>) -> Session {
     let invite = sample("A01-c2g-INVITE-RequestSystemStatus.sip");
-    let open = Open::of(FLOW, &invite).expect("a good INVITE");
+    let open = OpenRequest::of(FLOW, &invite).expect("a good INVITE");
     let id = SessionId::new("gw1-5f7a2c19");
     let SignIn::Welcome { mut session, .. } = sign_in(cx, id, FLOW, &invite, &open, |_| Some("cm1".to_owned())) else {
         panic!("welcome")

@@ -4,7 +4,7 @@ use lyncpin::config::{Cti, Secret};
 use lyncpin::csta::{ConnectionId, MonitorObject, Service};
 use lyncpin::cti::{self, Output};
 use lyncpin::id::Moment;
-use lyncpin::machine::link::{Say, Ticket};
+use lyncpin::machine::link::{LinkRequest, Ticket};
 
 use super::deliveries;
 
@@ -18,7 +18,7 @@ pub fn conversation(data: &[u8]) {
     let came = deliveries(data).map(|pieces| {
         let mut driver = cti::driver(&link, &Secret::new("a password"));
         driver.connected();
-        let opened = [driver.say(Say::Login, NOW), driver.say(Say::AskStatus, NOW)];
+        let opened = [driver.say(LinkRequest::Login, NOW), driver.say(LinkRequest::AskStatus, NOW)];
         assert!(opened.iter().all(Result::is_ok));
         let monitor =
             |device: &str| Service::MonitorStart { object: MonitorObject::Device(device.to_owned()), line: None };

@@ -5,7 +5,7 @@ use lyncpin::csta::{ConnectionId, MonitorObject, Service};
 use lyncpin::cti::icws::sse::EventReader;
 use lyncpin::cti::{self, Output};
 use lyncpin::id::Moment;
-use lyncpin::machine::link::{Say, Ticket};
+use lyncpin::machine::link::{LinkRequest, Ticket};
 
 use super::deliveries;
 
@@ -27,7 +27,7 @@ pub fn conversation(data: &[u8]) {
     let came = deliveries(data).map(|pieces| {
         let mut driver = cti::driver(&link, &Secret::new("a password"));
         driver.connected();
-        let mut came: Vec<Output> = driver.say(Say::Login, NOW).expect("a log-in can be written");
+        let mut came: Vec<Output> = driver.say(LinkRequest::Login, NOW).expect("a log-in can be written");
         let monitor =
             |device: &str| Service::MonitorStart { object: MonitorObject::Device(device.to_owned()), line: None };
         for (ticket, device) in [(1, "5101"), (2, "5102")] {

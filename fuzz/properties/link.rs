@@ -5,7 +5,7 @@ use lyncpin::csta::Service;
 use lyncpin::cti::csta::frame::{self, FRAME_BYTES_MAX, Frame, FrameReader};
 use lyncpin::cti::{self, Output};
 use lyncpin::id::Moment;
-use lyncpin::machine::link::{Say, Ticket};
+use lyncpin::machine::link::{LinkRequest, Ticket};
 
 use super::deliveries;
 
@@ -54,7 +54,7 @@ fn conversation(system: PhoneSystem, data: &[u8]) {
     let came = deliveries(&stream).map(|pieces| {
         let mut driver = cti::driver(&link, &Secret::new("a password"));
         driver.connected();
-        let opened = [driver.say(Say::Login, NOW), driver.say(Say::AskStatus, NOW)];
+        let opened = [driver.say(LinkRequest::Login, NOW), driver.say(LinkRequest::AskStatus, NOW)];
         assert!(opened.iter().all(Result::is_ok));
         let service = Service::SnapshotDevice { device: "5101".into() };
         // A protocol may refuse a service before the log-in.
@@ -63,7 +63,11 @@ fn conversation(system: PhoneSystem, data: &[u8]) {
         for piece in pieces {
             came.extend(driver.received(piece, NOW).ok()?);
         }
-        let _ = (driver.say(Say::ResetTimer, NOW), driver.send(Ticket(2), &service, NOW), driver.say(Say::Logout, NOW));
+        let _ = (
+            driver.say(LinkRequest::ResetTimer, NOW),
+            driver.send(Ticket(2), &service, NOW),
+            driver.say(LinkRequest::Logout, NOW),
+        );
         driver.abandon(Ticket(2), NOW);
         Some(came)
     });

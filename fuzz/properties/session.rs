@@ -7,15 +7,15 @@ use lyncpin::config::Config;
 use lyncpin::csta::{Payload, decode};
 use lyncpin::gateway::rules;
 use lyncpin::id::{Moment, SessionId};
-use lyncpin::machine::ask::AskId;
 use lyncpin::machine::dial_plan::DialPlan;
 use lyncpin::machine::directory::{Appearance, Directory};
 use lyncpin::machine::effect::Effect;
 use lyncpin::machine::input::{FlowId, Input, Retire};
 use lyncpin::machine::rules::Rules;
+use lyncpin::machine::service_request::ServiceId;
 use lyncpin::machine::session::{Context, Session};
 use lyncpin::machine::sign_in::{SignIn, sign_in};
-use lyncpin::machine::transaction::Open;
+use lyncpin::machine::transaction::OpenRequest;
 use lyncpin::sip::Message;
 use lyncpin::store::RecordBody;
 use lyncpin_cluster::{Limit, compression, envelope};
@@ -42,7 +42,7 @@ fn sample(text: &'static str) -> Message {
 fn signed_in() -> Session {
     let cx = Context { rules: &RULES, now: BEGAN };
     let invite = sample(INVITE);
-    let open = Open::of(FLOW, &invite).expect("a good INVITE");
+    let open = OpenRequest::of(FLOW, &invite).expect("a good INVITE");
     match sign_in(cx, SessionId::new("gw1-5f7a2c19"), FLOW, &invite, &open, |_| Some("cm1".to_owned())) {
         SignIn::Welcome { session, .. } => *session,
         SignIn::Refused { response, .. } => panic!("{response:?}"),
@@ -50,7 +50,7 @@ fn signed_in() -> Session {
 }
 
 /// Checks that the session's messages are well-formed. Collects its open services.
-fn carried_out(effects: Vec<Effect>, asks: &mut Vec<AskId>) -> bool {
+fn carried_out(effects: Vec<Effect>, asks: &mut Vec<ServiceId>) -> bool {
     let mut is_over = false;
     for effect in effects {
         match effect {

@@ -40,7 +40,7 @@ use crate::csta::{Event, EventBody};
 use crate::cti::centre::CentreNews;
 use crate::cti::{Connector, Driver, LinkFailed};
 use crate::id::{Moment, SessionId};
-use crate::machine::link::{Effect, Input, Link, LinkState, LinkTiming, Say, Ticket, Trouble};
+use crate::machine::link::{Effect, Input, Link, LinkRequest, LinkState, LinkTiming, Ticket, Trouble};
 use crate::machine::recovery::Recovery;
 use crate::trace::Tap;
 
@@ -177,8 +177,8 @@ impl LinkActor {
                     self.connection = None;
                 }
             }
-            Effect::Say(say) => {
-                if say == Say::Login {
+            Effect::LinkRequest(say) => {
+                if say == LinkRequest::Login {
                     self.driver.connected();
                 }
                 return self.say(say, now);
@@ -197,7 +197,7 @@ impl LinkActor {
     }
 
     /// If a request cannot be written, no answer follows. The machine's deadlines handle that.
-    fn say(&mut self, say: Say, now: Moment) -> Vec<Input> {
+    fn say(&mut self, say: LinkRequest, now: Moment) -> Vec<Input> {
         if self.connection.as_ref().and_then(Connection::room).is_none() {
             return Vec::new();
         }

@@ -8,7 +8,7 @@ use tokio::sync::mpsc;
 
 use crate::csta::{Event, Outcome, Service};
 use crate::cti::centre::CentreAsk;
-use crate::cti::{AskId, LinkFailed};
+use crate::cti::{LinkFailed, ServiceId};
 use crate::id::SessionId;
 use crate::machine::input::{FlowId, Retire};
 
@@ -65,7 +65,7 @@ pub struct Recovered {
 #[rtype(result = "()")]
 pub struct Invoke {
     pub session: SessionId,
-    pub ask: AskId,
+    pub ask: ServiceId,
     pub service: Service,
     pub deadline_ms: u64,
 }
@@ -94,7 +94,7 @@ pub enum FromLink {
     Down,
     /// The result of a service. If a MonitorStart succeeds, the link routes all later messages with its
     /// cross-reference id to this session.
-    Settled { ask: AskId, result: Result<Outcome, LinkFailed> },
+    Settled { ask: ServiceId, result: Result<Outcome, LinkFailed> },
     /// An event of one of this session's monitors. `xref` is assigned by the PBX and valid in this generation.
     Event(Event),
     /// Events for this session were dropped because its mailbox was full: take a snapshot and reconcile.

@@ -7,7 +7,7 @@ use super::csta::invoke::NoInvokeId;
 use super::icws::wire::LineError;
 use crate::csta::Service;
 use crate::id::Moment;
-use crate::machine::link::{Heard, Say, Ticket, Unreadable};
+use crate::machine::link::{LinkRequest, Received, Ticket, Unreadable};
 use crate::machine::phone_book::NamedPhone;
 
 /// Limit of unreadable documents in a row. After that, the peer is probably not the configured PBX.
@@ -17,7 +17,7 @@ pub const UNREADABLE_IN_A_ROW_MAX: u32 = 16;
 #[derive(Clone, Debug, PartialEq)]
 pub enum Output {
     /// For the link itself and its sessions: the result of the log-in, an answer or an event.
-    Heard(Heard),
+    Received(Received),
     /// Bytes for the phone system.
     Write(Vec<u8>),
     /// Bytes of a session's service, or of its next part. If this node may no longer act, they are not
@@ -67,7 +67,7 @@ pub enum Unsayable {
 
 /// The driver of one link. It is kept across connections, so it can resume the last session of a phone system.
 ///
-/// `Heard::Answer` with the ticket of a service completes that service. It may come at once from `send`, if
+/// `Received::Answer` with the ticket of a service completes that service. It may come at once from `send`, if
 /// the driver has the answer itself, or after several exchanges with the phone system.
 pub trait Driver: Send {
     /// A new connection is open. Drops the unfinished message and all open requests of the old one.
@@ -77,7 +77,7 @@ pub trait Driver: Send {
     fn received(&mut self, bytes: &[u8], now: Moment) -> Result<Vec<Output>, LinkBroken>;
 
     /// Encodes one of the link's own requests: log-in, heartbeat, log-out.
-    fn say(&mut self, say: Say, now: Moment) -> Result<Vec<Output>, Unsayable>;
+    fn say(&mut self, say: LinkRequest, now: Moment) -> Result<Vec<Output>, Unsayable>;
 
     /// Starts a service. If it returns an error, no part of the service may have been written.
     fn send(&mut self, ticket: Ticket, service: &Service, now: Moment) -> Result<Vec<Output>, Unsayable>;

@@ -25,7 +25,7 @@ pub mod dmcc;
 pub mod icws;
 
 pub use crate::config::{CtiAddress, PhoneSystem};
-pub use crate::machine::ask::{AskId, LinkFailed};
+pub use crate::machine::service_request::{LinkFailed, ServiceId};
 pub use connector::{BoxedStream, ByteStream, Connecting, Connector};
 pub use driver::{Driver, LinkBroken, Output, UNREADABLE_IN_A_ROW_MAX, Unsayable};
 pub use registry::{Registration, connector, driver};

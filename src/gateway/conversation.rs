@@ -15,7 +15,7 @@ pub use crate::admin::Trouble;
 use crate::config::{Cti, Secret};
 use crate::csta::{Event, Failure, Features, MonitorObject, Outcome, Service};
 use crate::cti::icws::Refusal;
-use crate::cti::{AskId, LinkFailed, driver};
+use crate::cti::{LinkFailed, ServiceId, driver};
 use crate::id::SessionId;
 
 /// Extra time after the login: the phone system may still be starting, or the driver may still be identifying
@@ -118,7 +118,7 @@ impl Conversation {
     /// Sends a service to the phone system and waits for the result.
     pub async fn ask(&mut self, service: Service) -> Result<Outcome, NotDone> {
         self.asked += 1;
-        let ask = AskId(self.asked);
+        let ask = ServiceId(self.asked);
         let deadline_ms = self.answer_within.as_millis() as u64;
         self.link.do_send(Invoke { session: self.session.clone(), ask, service, deadline_ms });
         // The link answers each in time, but events may have filled the queue.

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use super::effect::NextHop;
 use super::rules::Rules;
 use super::session_timer::{Agreed, Asked, Refresher};
-use super::transaction::{Open, RemoteCSeq};
+use super::transaction::{OpenRequest, RemoteCSeq};
 use crate::id::Moment;
 use crate::sip::{Malformed, Message, NameAddr, Uri};
 
@@ -197,7 +197,7 @@ impl Dialog {
     }
 
     /// The 200 to INVITE or UPDATE (RFC 4028 §9): Record-Route of the request, Contact, Allow and the session timer.
-    pub fn accept(&self, open: &Open, record_routes: &[String], rules: &Rules, body: Option<&str>) -> Message {
+    pub fn accept(&self, open: &OpenRequest, record_routes: &[String], rules: &Rules, body: Option<&str>) -> Message {
         let mut message = Message::response(200, "OK");
         for route in record_routes {
             message.headers.push("Record-Route", route);
@@ -222,7 +222,7 @@ impl Dialog {
     }
 
     /// The final answer to an INFO, BYE or OPTIONS.
-    pub fn answer(&self, open: &Open, status: u16, reason: &str, rules: &Rules, body: Option<&str>) -> Message {
+    pub fn answer(&self, open: &OpenRequest, status: u16, reason: &str, rules: &Rules, body: Option<&str>) -> Message {
         let mut message = open.response(status, reason, Some(&self.local_tag));
         message.headers.push("Server", &rules.product);
         with_csta(&mut message, body);

@@ -4,7 +4,7 @@ use super::appearance::Appearance;
 use super::input::FlowId;
 use crate::csta::Service;
 use crate::id::Moment;
-use crate::machine::ask::AskId;
+use crate::machine::service_request::ServiceId;
 use crate::sip::Message;
 
 /// Effects are carried out in order, after the record is committed.
@@ -17,7 +17,7 @@ pub enum Effect {
     /// [`super::input::Input::Undeliverable`] follows.
     Send { message: Message, next_hop: NextHop },
     /// Request a service from the PBX. [`super::input::Input::Settled`] follows by `deadline`.
-    Invoke { ask: AskId, service: Service, deadline: Moment },
+    Invoke { ask: ServiceId, service: Service, deadline: Moment },
     /// This session has recovered; the link may admit the next one.
     Recovered,
     /// The number of calls went to or from zero.

@@ -10,16 +10,17 @@ mod silence;
 #[cfg(test)]
 mod tests;
 
-pub use heartbeat::{Beat, Pulse};
+pub use heartbeat::{Beat, Heartbeat};
 pub use io::{
-    Effect, Heard, Input, Jitter, LinkState, LinkTiming, LoginRefusal, Say, SystemStatus, Ticket, Trouble, Unreadable,
+    Effect, Input, Jitter, LinkRequest, LinkState, LinkTiming, LoginRefusal, Received, SystemStatus, Ticket, Trouble,
+    Unreadable,
 };
 pub use open::OpenAsks;
 pub use silence::ServiceKind;
 
-use self::keep_alive::Vital;
+use self::keep_alive::KeepAlive;
 use self::silence::Silence;
-use super::ask::LinkFailed;
+use super::service_request::LinkFailed;
 use crate::csta::{Failure, Outcome};
 use crate::id::Moment;
 
@@ -46,14 +47,14 @@ pub struct Link {
     last_trouble: Option<Trouble>,
     rtt_ms: Option<u64>,
     open: OpenAsks,
-    habits: Habits,
+    quirks: Quirks,
     silence: Silence,
 }
 
 /// The observed behaviour of the phone system. It is kept when the link reconnects, so that each detection
 /// costs time only once.
 #[derive(Clone, Copy, Debug, Default)]
-struct Habits {
+struct Quirks {
     /// It serves without an application session: it reported its status and did not answer the log-in.
     ignores_login: bool,
     /// Whether it answers RequestSystemStatus; `None`: not known yet.
@@ -78,7 +79,7 @@ enum State {
     },
     /// The session is granted, and the status is not known yet.
     Syncing {
-        vital: Vital,
+        keep_alive: KeepAlive,
         next_question: Moment,
         /// At this time the link serves without a status, or reports why it waits. `None`: it has reported that.
         until: Option<Moment>,
@@ -87,13 +88,13 @@ enum State {
         resumed: bool,
     },
     Up {
-        vital: Vital,
+        keep_alive: KeepAlive,
         since: Moment,
     },
     Draining {
-        vital: Vital,
+        keep_alive: KeepAlive,
         until: Moment,
-        goodbye_said: bool,
+        is_logging_out: bool,
     },
 }
 
@@ -107,7 +108,7 @@ impl Link {
             last_trouble: None,
             rtt_ms: None,
             open: OpenAsks::default(),
-            habits: Habits::default(),
+            quirks: Quirks::default(),
             silence: Silence::default(),
         }
     }
@@ -157,11 +158,11 @@ impl Link {
         let of_state = match &self.state {
             State::Down { next_try } => *next_try,
             State::Connecting { until } | State::Authenticating { until, .. } => Some(*until),
-            State::Syncing { vital, next_question, until, .. } => {
-                [Some(vital.deadline()), Some(*next_question), *until].into_iter().flatten().min()
+            State::Syncing { keep_alive, next_question, until, .. } => {
+                [Some(keep_alive.deadline()), Some(*next_question), *until].into_iter().flatten().min()
             }
-            State::Up { vital, .. } => Some(vital.deadline()),
-            State::Draining { vital, until, .. } => Some(vital.deadline().min(*until)),
+            State::Up { keep_alive, .. } => Some(keep_alive.deadline()),
+            State::Draining { keep_alive, until, .. } => Some(keep_alive.deadline().min(*until)),
         };
         [of_state, self.open.deadline()].into_iter().flatten().min()
     }
@@ -179,8 +180,8 @@ impl Link {
                     Vec::new()
                 }
             }
-            Input::Heard { generation, heard } if self.is_current(generation) => self.heard(heard, now, jitter),
-            Input::Heard { .. } => Vec::new(),
+            Input::Received { generation, heard } if self.is_current(generation) => self.heard(heard, now, jitter),
+            Input::Received { .. } => Vec::new(),
             Input::Ask { ticket, kind, timeout_ms } => self.ask(ticket, kind, timeout_ms, now),
             Input::NotTaken { ticket } => self.settle(ticket, Err(LinkFailed::NotSent), now),
             Input::Tick => self.tick(now, jitter),
@@ -195,10 +196,10 @@ impl Link {
                 self.connect(now)
             }
             // Started again while draining: the connection is kept, unless the logout has been sent.
-            State::Draining { goodbye_said: false, .. } => {
+            State::Draining { is_logging_out: false, .. } => {
                 let old = std::mem::replace(&mut self.state, State::Down { next_try: None });
-                if let State::Draining { vital, .. } = old {
-                    self.state = State::Up { vital, since: now };
+                if let State::Draining { keep_alive, .. } = old {
+                    self.state = State::Up { keep_alive, since: now };
                 }
                 Vec::new()
             }
@@ -211,10 +212,10 @@ impl Link {
         match old {
             // Also during a back-off.
             State::Down { .. } => Vec::new(),
-            State::Up { vital, .. } => {
+            State::Up { keep_alive, .. } => {
                 let until = now.after_ms(self.timing.request_timeout_ms);
-                self.state = State::Draining { vital, until, goodbye_said: false };
-                self.say_goodbye_when_quiet(now)
+                self.state = State::Draining { keep_alive, until, is_logging_out: false };
+                self.log_out_when_idle(now)
             }
             State::Draining { .. } => {
                 self.state = old;
@@ -244,7 +245,7 @@ impl Link {
         }
         if matches!((&self.state, &trouble), (State::Syncing { .. }, Trouble::HeartbeatMissed)) {
             // After an update, the system may no longer answer RequestSystemStatus.
-            self.habits.answers_status = None;
+            self.quirks.answers_status = None;
         }
         // Only `backoff_max_ms` of service reset the back-off, so a link that flaps is not tried at full speed.
         if let State::Up { since, .. } = self.state
@@ -269,54 +270,54 @@ impl Link {
         self.timing.backoff_min_ms.max(1).saturating_mul(doubled).min(cap)
     }
 
-    fn heard(&mut self, heard: Heard, now: Moment, jitter: Jitter) -> Vec<Effect> {
-        let is_alive = !matches!(&heard, Heard::Unreadable { what, .. } if !what.is_well_formed);
-        if let Some(vital) = self.vital_mut().filter(|_| is_alive) {
-            vital.heard(now);
+    fn heard(&mut self, heard: Received, now: Moment, jitter: Jitter) -> Vec<Effect> {
+        let is_alive = !matches!(&heard, Received::Unreadable { what, .. } if !what.is_well_formed);
+        if let Some(keep_alive) = self.keep_alive_mut().filter(|_| is_alive) {
+            keep_alive.heard(now);
         }
         match heard {
-            Heard::Granted { duration_ms, resumed } => self.granted(duration_ms, resumed, now),
-            Heard::LoginRefused(refusal) if matches!(self.state, State::Authenticating { .. }) => {
+            Received::Granted { duration_ms, resumed } => self.granted(duration_ms, resumed, now),
+            Received::LoginRefused(refusal) if matches!(self.state, State::Authenticating { .. }) => {
                 self.lose(Trouble::LoginRefused(refusal), now, jitter)
             }
-            Heard::TimerReset { duration_ms } => {
+            Received::TimerReset { duration_ms } => {
                 self.heartbeat_answered(now);
-                if let Some(vital) = self.vital_mut() {
-                    vital.granted(duration_ms, now);
+                if let Some(keep_alive) = self.keep_alive_mut() {
+                    keep_alive.granted(duration_ms, now);
                 }
                 Vec::new()
             }
-            Heard::TimerRefused => self.lose(Trouble::SessionNotProlonged, now, jitter),
-            Heard::Terminated => self.lose(Trouble::SessionTerminated, now, jitter),
-            Heard::LoggedOut if matches!(self.state, State::Draining { goodbye_said: true, .. }) => {
+            Received::TimerRefused => self.lose(Trouble::SessionNotProlonged, now, jitter),
+            Received::Terminated => self.lose(Trouble::SessionTerminated, now, jitter),
+            Received::LoggedOut if matches!(self.state, State::Draining { is_logging_out: true, .. }) => {
                 self.lose(Trouble::Drained, now, jitter)
             }
-            Heard::Status(status) => {
+            Received::Status(status) => {
                 self.heartbeat_answered(now);
-                self.habits.answers_status = Some(true);
+                self.quirks.answers_status = Some(true);
                 self.status(status, now, jitter)
             }
-            Heard::StatusReport { invoke, status } => {
-                let mut effects = vec![Effect::Say(Say::AnswerStatus { invoke })];
+            Received::StatusReport { invoke, status } => {
+                let mut effects = vec![Effect::LinkRequest(LinkRequest::AnswerStatus { invoke })];
                 effects.extend(self.status(status, now, jitter));
                 effects
             }
-            Heard::Answer { ticket, outcome } => self.settle(ticket, Ok(outcome), now),
-            Heard::Unreadable { ticket: None, .. } => Vec::new(),
-            Heard::Unreadable { ticket: Some(ticket), .. } => {
+            Received::Answer { ticket, outcome } => self.settle(ticket, Ok(outcome), now),
+            Received::Unreadable { ticket: None, .. } => Vec::new(),
+            Received::Unreadable { ticket: Some(ticket), .. } => {
                 // A question changes nothing, so it counts as refused. A command may have been carried out.
                 let is_command = self.open.kind(ticket) == Some(ServiceKind::Command);
                 let refused = Outcome::Failed(Failure::service_not_supported());
                 self.settle(ticket, if is_command { Err(LinkFailed::TimedOut) } else { Ok(refused) }, now)
             }
-            Heard::Event(event) if matches!(self.state, State::Up { .. } | State::Draining { .. }) => {
+            Received::Event(event) if matches!(self.state, State::Up { .. } | State::Draining { .. }) => {
                 vec![Effect::Report(event)]
             }
-            Heard::Noise => {
+            Received::Noise => {
                 self.silence.maybe_late();
                 Vec::new()
             }
-            Heard::LoginRefused(_) | Heard::LoggedOut | Heard::Event(_) => Vec::new(),
+            Received::LoginRefused(_) | Received::LoggedOut | Received::Event(_) => Vec::new(),
         }
     }
 
@@ -341,24 +342,26 @@ impl Link {
             self.silence.broken();
         }
         let mut effects = vec![Effect::Settle { ticket, result }];
-        effects.extend(self.say_goodbye_when_quiet(now));
+        effects.extend(self.log_out_when_idle(now));
         effects
     }
 
-    fn say_goodbye_when_quiet(&mut self, now: Moment) -> Vec<Effect> {
+    fn log_out_when_idle(&mut self, now: Moment) -> Vec<Effect> {
         match &mut self.state {
-            State::Draining { goodbye_said, until, .. } if !*goodbye_said && self.open.is_empty() => {
-                *goodbye_said = true;
+            State::Draining { is_logging_out, until, .. } if !*is_logging_out && self.open.is_empty() => {
+                *is_logging_out = true;
                 *until = now.after_ms(self.timing.request_timeout_ms);
-                vec![Effect::Say(Say::Logout)]
+                vec![Effect::LinkRequest(LinkRequest::Logout)]
             }
             _ => Vec::new(),
         }
     }
 
-    fn vital_mut(&mut self) -> Option<&mut Vital> {
+    fn keep_alive_mut(&mut self) -> Option<&mut KeepAlive> {
         match &mut self.state {
-            State::Syncing { vital, .. } | State::Up { vital, .. } | State::Draining { vital, .. } => Some(vital),
+            State::Syncing { keep_alive, .. } | State::Up { keep_alive, .. } | State::Draining { keep_alive, .. } => {
+                Some(keep_alive)
+            }
             State::Down { .. } | State::Connecting { .. } | State::Authenticating { .. } => None,
         }
     }

@@ -6,7 +6,6 @@
 //! the counterpart for the connection to the PBX.
 
 mod appearance;
-pub mod ask;
 pub mod call;
 pub mod device;
 pub mod dial_plan;
@@ -32,6 +31,7 @@ pub mod refusal;
 pub mod routing;
 pub mod rules;
 pub mod selection;
+pub mod service_request;
 pub mod session;
 pub mod session_timer;
 pub mod sign_in;

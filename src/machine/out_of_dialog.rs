@@ -5,7 +5,7 @@ use super::dialog_kind::DialogKind;
 use super::input::FlowId;
 use super::refusal::TryLater;
 use super::rules::Rules;
-use super::transaction::Open;
+use super::transaction::OpenRequest;
 use crate::mutant::{Mutant, mutant};
 use crate::sip::{Message, Uri, reason_of};
 
@@ -16,11 +16,11 @@ pub enum Outside {
     Ignore,
     Answer(Message),
     /// An INVITE: decide with [`super::sign_in::sign_in`].
-    SignIn(Open),
+    SignIn(OpenRequest),
     /// A CANCEL: 200 if its INVITE is on this node (RFC 3261 §9.2), which only the router can check.
-    Cancel(Open),
+    Cancel(OpenRequest),
     /// For the service that handles this kind of dialog.
-    Serve(DialogKind, Open),
+    Serve(DialogKind, OpenRequest),
 }
 
 /// The state of a node that matters to requests outside a dialog.
@@ -45,7 +45,7 @@ pub fn outside(rules: &Rules, flow: FlowId, request: &Message, node: NodeState<'
 
 fn decide(rules: &Rules, flow: FlowId, request: &Message, node: NodeState<'_>) -> Outside {
     let method = request.method().unwrap_or_default();
-    let open = match Open::of(flow, request) {
+    let open = match OpenRequest::of(flow, request) {
         Ok(open) => open,
         // Without a readable Call-ID and CSeq, the client could not match a response.
         Err(_) => return Outside::Ignore,
@@ -109,7 +109,7 @@ fn sent_by(via: &str) -> Option<&str> {
     via.split(';').next()?.split_ascii_whitespace().nth(1)
 }
 
-impl Open {
+impl OpenRequest {
     /// The response to a request whose dialog is not known. `has_ended`: it ended recently. A BYE then gets
     /// 200: it crossed ours, or the response to its first copy was lost with the flow.
     pub fn response_after_end(&self, rules: &Rules, has_ended: bool) -> Message {

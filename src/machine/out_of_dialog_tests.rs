@@ -182,7 +182,7 @@ fn a_draining_node_sends_balancers_away_and_answers_the_rest_as_ever() {
     assert_eq!(decided(&request("INFO", US, &[TAGGED]), true), "481");
     assert_eq!(decided(&request("ACK", US, &[]), true), "ignored");
     // Signed-in users continue. A 503 would stop their requests too (RFC 3261 §21.5.4).
-    let open = Open::of(FlowId(1), &request("INVITE", US, &[])).expect("a good INVITE");
+    let open = OpenRequest::of(FlowId(1), &request("INVITE", US, &[])).expect("a good INVITE");
     let response = TryLater::NoMoreUsers.response(&rules(), &open);
     assert_eq!((response.status(), response.headers.get("Retry-After")), (Some(480), Some("60")));
 }
@@ -227,7 +227,7 @@ fn each_refused_sign_in_has_its_stable_name_and_status() {
         let contact = format!("Contact: <{user};opaque=user:epid:Q;gruu>");
         let mut invite = request("INVITE", US, &[&from, &contact, "Content-Type: application/csta+xml"]);
         invite.body = line(line_uri).into();
-        let open = Open::of(FlowId(1), &invite).expect("a good INVITE");
+        let open = OpenRequest::of(FlowId(1), &invite).expect("a good INVITE");
         match (sign_in(cx, SessionId::new("51e5"), FlowId(1), &invite, &open, |_| Some("cm1".to_owned())), wanted) {
             (SignIn::Welcome { session, .. }, None) => assert_eq!(session.line, line_uri),
             (SignIn::Refused { response, refusal, user: who }, Some((wanted, status))) => {
@@ -240,7 +240,7 @@ fn each_refused_sign_in_has_its_stable_name_and_status() {
         }
     }
     // Another user's claim on the station is found when the record is committed, after the decision.
-    let open = Open::of(FlowId(1), &request("INVITE", US, &[])).expect("a good INVITE");
+    let open = OpenRequest::of(FlowId(1), &request("INVITE", US, &[])).expect("a good INVITE");
     let station = Refusal::StationInUseByAnotherUser;
     match refuse(cx, &open, station, "sip:bob@contoso.com".into()) {
         SignIn::Refused { response, refusal, .. } => {

@@ -3,7 +3,7 @@
 use std::fmt;
 
 use super::rules::Rules;
-use super::transaction::Open;
+use super::transaction::OpenRequest;
 use crate::sip::{Message, reason_of};
 
 /// A refused sign-in. A value, not an error: the session answers with [`Refusal::status`] and logs the name.
@@ -135,7 +135,7 @@ impl TryLater {
         }
     }
 
-    pub fn response(self, rules: &Rules, open: &Open) -> Message {
+    pub fn response(self, rules: &Rules, open: &OpenRequest) -> Message {
         let (status, retry_after_s) = self.status();
         let mut response = open.response(status, reason_of(status), None);
         response.headers.push("Server", &rules.product);

@@ -12,7 +12,7 @@ use super::rules::T1_MS;
 use super::rules::TIMER_F_MS;
 use super::session::{Context, Session, Unconfirmed};
 use super::session::{interval_too_short, record_routes, unknown_extension, warning};
-use super::transaction::{AnswerBody, Open};
+use super::transaction::{AnswerBody, OpenRequest};
 use crate::csta::{Payload, Service, decode};
 use crate::id::SessionId;
 use crate::sip::{Message, NameAddr, reason_of};
@@ -33,7 +33,7 @@ pub fn sign_in(
     id: SessionId,
     flow: FlowId,
     invite: &Message,
-    open: &Open,
+    open: &OpenRequest,
     link_of: impl FnOnce(Option<&str>) -> Option<String>,
 ) -> SignIn {
     sign_in_as_chosen(cx, id, flow, invite, open, |_| None, link_of)
@@ -46,7 +46,7 @@ pub fn sign_in_as_chosen(
     id: SessionId,
     flow: FlowId,
     invite: &Message,
-    open: &Open,
+    open: &OpenRequest,
     choice_of: impl FnOnce(&str) -> Option<Choice>,
     link_of: impl FnOnce(Option<&str>) -> Option<String>,
 ) -> SignIn {
@@ -115,7 +115,7 @@ pub fn sign_in_as_chosen(
 }
 
 /// The response to a user who may not have the line: 403 or 404, with the stable name of the reason.
-pub fn refuse(cx: Context<'_>, open: &Open, refusal: Refusal, user: String) -> SignIn {
+pub fn refuse(cx: Context<'_>, open: &OpenRequest, refusal: Refusal, user: String) -> SignIn {
     let status = refusal.status();
     let mut response = open.response(status, reason_of(status), None);
     response.headers.push("Server", &cx.rules.product);

@@ -14,7 +14,7 @@ pub const ANSWERED_MAX: usize = 8;
 
 /// An open request: what is needed to answer it later, on this node or after a takeover.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Open {
+pub struct OpenRequest {
     /// The flow for the response. It is valid on this node only.
     #[serde(skip)]
     pub flow: FlowId,
@@ -34,7 +34,7 @@ pub struct Open {
     pub is_past: bool,
     /// Other flows on which the request was received, the latest last.
     #[serde(skip)]
-    pub ways: Vec<Way>,
+    pub ways: Vec<ReplyPath>,
     /// The request is a question, which no record contains: see [`super::session::OpenQuestions`].
     #[serde(skip)]
     pub is_question: bool,
@@ -42,12 +42,12 @@ pub struct Open {
 
 /// A flow, and the Via headers that the response needs there.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Way {
+pub struct ReplyPath {
     pub flow: FlowId,
     pub vias: Vec<String>,
 }
 
-impl Open {
+impl OpenRequest {
     pub fn of(flow: FlowId, request: &Message) -> Result<Self, Malformed> {
         let cseq = request.headers.cseq()?;
         Ok(Self {
@@ -68,25 +68,25 @@ impl Open {
 
     /// The same request was received on another flow. A client repeats a request when its flow is lost. The
     /// copies may arrive in any order, so each is answered.
-    pub fn comes_again(&mut self, later: &Open) {
+    pub fn comes_again(&mut self, later: &OpenRequest) {
         self.ways.retain(|way| way.flow != later.flow);
         let vias = std::mem::replace(&mut self.vias, later.vias.clone());
         let flow = std::mem::replace(&mut self.flow, later.flow);
         if flow != later.flow && flow != FlowId::GONE {
-            self.ways.push(Way { flow, vias });
+            self.ways.push(ReplyPath { flow, vias });
         }
         let many = self.ways.len().saturating_sub(WAYS_MAX);
         self.ways.drain(..many);
     }
 
     /// Whether `later` is a retransmission of this request.
-    pub fn is_repeated_by(&self, later: &Open) -> bool {
+    pub fn is_repeated_by(&self, later: &OpenRequest) -> bool {
         self.print().is_repeated_by(later)
     }
 
-    fn print(&self) -> Print<'_> {
+    fn print(&self) -> Fingerprint<'_> {
         let Self { cseq, method, fingerprint, branch, is_past, .. } = self;
-        Print { cseq: *cseq, method, fingerprint: *fingerprint, branch: *branch, is_past: *is_past }
+        Fingerprint { cseq: *cseq, method, fingerprint: *fingerprint, branch: *branch, is_past: *is_past }
     }
 
     /// A final response without a body. A To without a tag gets one (RFC 3261 §8.2.6.2): the dialog's, or
@@ -109,7 +109,7 @@ impl Open {
     }
 }
 
-impl Open {
+impl OpenRequest {
     /// The same for an INVITE and its CANCEL (RFC 3261 §9.2). It is longer than a session id, so it is never
     /// taken for one.
     fn tag_outside(&self) -> String {
@@ -134,7 +134,7 @@ pub fn invite_key(request: &Message) -> Option<u64> {
 
 /// Identifies a retransmission by number, method and body, because the Vias change on another flow. After the
 /// client has restarted its CSeq, the client's branch must be the same too.
-struct Print<'a> {
+struct Fingerprint<'a> {
     cseq: u32,
     method: &'a str,
     fingerprint: u64,
@@ -142,8 +142,8 @@ struct Print<'a> {
     is_past: bool,
 }
 
-impl Print<'_> {
-    fn is_repeated_by(&self, later: &Open) -> bool {
+impl Fingerprint<'_> {
+    fn is_repeated_by(&self, later: &OpenRequest) -> bool {
         let is_same = self.cseq == later.cseq && self.method == later.method && self.fingerprint == later.fingerprint;
         is_same && (!self.is_past || (self.branch != 0 && self.branch == later.branch))
     }
@@ -175,7 +175,7 @@ pub struct Answered {
     pub fingerprint: u64,
     pub status: u16,
     pub body: AnswerBody,
-    /// As in [`Open`].
+    /// As in [`OpenRequest`].
     #[serde(default)]
     pub branch: u64,
     #[serde(default)]
@@ -183,9 +183,9 @@ pub struct Answered {
 }
 
 impl Answered {
-    fn is_repeated_by(&self, later: &Open) -> bool {
+    fn is_repeated_by(&self, later: &OpenRequest) -> bool {
         let Self { cseq, method, fingerprint, branch, is_past, .. } = self;
-        let print = Print { cseq: *cseq, method, fingerprint: *fingerprint, branch: *branch, is_past: *is_past };
+        let print = Fingerprint { cseq: *cseq, method, fingerprint: *fingerprint, branch: *branch, is_past: *is_past };
         print.is_repeated_by(later)
     }
 }
@@ -268,7 +268,7 @@ pub struct AnsweredRing(VecDeque<Answered>);
 
 impl AnsweredRing {
     /// The response that this request has been given before.
-    pub fn find(&self, later: &Open) -> Option<&Answered> {
+    pub fn find(&self, later: &OpenRequest) -> Option<&Answered> {
         self.0.iter().rev().find(|answered| answered.is_repeated_by(later))
     }
 
@@ -277,7 +277,7 @@ impl AnsweredRing {
         self.0.iter_mut().for_each(|answered| answered.is_past = true);
     }
 
-    pub fn give_back(&mut self) {
+    pub fn shrink(&mut self) {
         self.0.shrink_to_fit();
     }
 
@@ -320,7 +320,7 @@ mod tests {
     fn every_response_has_a_to_tag_and_the_same_request_the_same_one() {
         // RFC 3261 §8.2.6.2, §8.2.7, §9.2.
         let to = |method: &str, via: &str, cseq, tag| {
-            let open = Open::of(FlowId(1), &request(method, via, "a1", cseq)).expect("a good request");
+            let open = OpenRequest::of(FlowId(1), &request(method, via, "a1", cseq)).expect("a good request");
             open.response(481, "", tag).headers.to().expect("a good To").tag().map(str::to_owned)
         };
         let invite = to("INVITE", "SIP/2.0/TLS fe01", 1, None);

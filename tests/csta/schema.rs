@@ -13,7 +13,7 @@ use lyncpin::csta::{
 use lyncpin::cti::csta::frame::{FrameReader, encode as encode_frame};
 use lyncpin::cti::{Output, driver};
 use lyncpin::id::Moment;
-use lyncpin::machine::link::{Say, Ticket};
+use lyncpin::machine::link::{LinkRequest, Ticket};
 use proptest::prelude::*;
 use quick_xml::Reader;
 use quick_xml::events::Event as Markup;
@@ -268,11 +268,11 @@ fn the_links_own_requests_have_the_schemas_types() {
         let service = Service::SnapshotDevice { device: "5101".into() };
         for step in 0..5 {
             let mut outputs = match step {
-                0 => driver.say(Say::Login, now),
-                1 => driver.say(Say::AskStatus, now),
-                2 => driver.say(Say::ResetTimer, now),
+                0 => driver.say(LinkRequest::Login, now),
+                1 => driver.say(LinkRequest::AskStatus, now),
+                2 => driver.say(LinkRequest::ResetTimer, now),
                 3 => driver.send(Ticket(1), &service, now),
-                _ => driver.say(Say::Logout, now),
+                _ => driver.say(LinkRequest::Logout, now),
             }
             .expect("it can be written");
             while !outputs.is_empty() {

@@ -11,7 +11,7 @@ use lyncpin::machine::effect::Effect;
 use lyncpin::machine::input::{FlowId, Input};
 use lyncpin::machine::session::{Context, Session, Waiting};
 use lyncpin::machine::sign_in::{SignIn, sign_in};
-use lyncpin::machine::transaction::Open;
+use lyncpin::machine::transaction::OpenRequest;
 use lyncpin::sip::Message;
 use lyncpin::store::{Claims, MemoryStore, RecordBody, Records};
 use serde::{Deserialize, Serialize};
@@ -50,7 +50,7 @@ fn settled(effects: &[Effect], outcome: Outcome) -> Input {
 /// A monitored session, with two open services and two waiting requests.
 fn busy(cx: Context<'_>) -> Session {
     let invite = sample("A01-c2g-INVITE-RequestSystemStatus.sip");
-    let open = Open::of(FlowId(1), &invite).unwrap();
+    let open = OpenRequest::of(FlowId(1), &invite).unwrap();
     let signed_in = sign_in(cx, SessionId::new(ID), FlowId(1), &invite, &open, |_| Some("cm1".to_owned()));
     let SignIn::Welcome { mut session, .. } = signed_in else { panic!("{signed_in:?}") };
     session.step(cx, request("A04-c2g-ACK.sip"));

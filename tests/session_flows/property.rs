@@ -7,7 +7,7 @@ use lyncpin::csta::{
     CallInSnapshot, ConnectionId, ConnectionListItem, DeviceRef, Event, EventBody, Failure, LocalState, Outcome,
     PartyInSnapshot, Service,
 };
-use lyncpin::cti::{AskId, LinkFailed};
+use lyncpin::cti::{LinkFailed, ServiceId};
 use lyncpin::id::{Moment, SessionId};
 use lyncpin::machine::call::CALLS_MAX;
 use lyncpin::machine::effect::Effect;
@@ -16,7 +16,7 @@ use lyncpin::machine::outbox::{Lane, WAITING_MAX};
 use lyncpin::machine::rules::Rules;
 use lyncpin::machine::session::{Context, MONITORS_MAX, OpenQuestions, Session, UNRECORDED_MAX};
 use lyncpin::machine::sign_in::{SignIn, sign_in};
-use lyncpin::machine::transaction::Open;
+use lyncpin::machine::transaction::OpenRequest;
 use lyncpin::sip::Message;
 use proptest::prelude::*;
 
@@ -65,7 +65,7 @@ struct World {
     lives: u32,
     /// CSeq of our requests that no connection has accepted.
     undelivered: BTreeSet<u32>,
-    open: Vec<(AskId, Service)>,
+    open: Vec<(ServiceId, Service)>,
     generation: u32,
     made: u32,
     /// INFOs by branch: time of the first copy, number of copies, number of responses.
@@ -83,7 +83,7 @@ impl World {
         let mut invite = blank("INVITE", 1, 1, "");
         invite.headers.push("Contact", "<sip:alice@contoso.com;opaque=user:epid:Q;gruu>");
         invite.body = expand("RequestSystemStatus").into();
-        let open = Open::of(FlowId(1), &invite).expect("good");
+        let open = OpenRequest::of(FlowId(1), &invite).expect("good");
         let cx = Context { rules: &rules, now };
         let session = match sign_in(cx, SessionId::new(ID), FlowId(1), &invite, &open, |_| Some("cm1".to_owned())) {
             SignIn::Welcome { session, .. } => *session,
@@ -489,11 +489,11 @@ impl World {
         assert!(s.outbox.waiting.len() <= WAITING_MAX + 1);
         assert!(s.asked.len() <= OPEN_MAX && s.waiting.len() <= OPEN_MAX);
         assert!(s.monitors.len() <= MONITORS_MAX);
-        assert!(s.calls.0.len() <= CALLS_MAX && s.natives.len() <= 4 * CALLS_MAX);
+        assert!(s.calls.0.len() <= CALLS_MAX && s.pbx_call_ids.len() <= 4 * CALLS_MAX);
         let is_empty = s.outbox.lane == Lane::Idle && s.outbox.waiting.is_empty() && s.outbox.returned.is_none();
         let is_empty = is_empty && s.outbox.returned_next.is_empty();
         if is_empty && !s.monitors.is_empty() {
-            assert_eq!(s.shown, s.calls, "nothing is left to be told");
+            assert_eq!(s.reported_calls, s.calls, "nothing is left to be told");
         }
         // Many inputs change nothing, and this is the slowest check.
         if self.state != self.restored {
@@ -552,10 +552,10 @@ impl World {
         }
         let seen: BTreeMap<String, LocalState> = self
             .session
-            .shown
+            .reported_calls
             .0
             .iter()
-            .map(|(id, call)| (self.session.natives.get(id).cloned().unwrap_or_else(|| id.clone()), call.local))
+            .map(|(id, call)| (self.session.pbx_call_ids.get(id).cloned().unwrap_or_else(|| id.clone()), call.local))
             .collect();
         let wanted: BTreeMap<String, LocalState> = truth
             .iter()

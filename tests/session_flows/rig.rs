@@ -9,7 +9,7 @@ use lyncpin::csta::{
     CallInSnapshot, ConnectionId, DeviceRef, Event, EventBody, Features, LocalState, Outcome, PartyInSnapshot, Payload,
     decode, encode,
 };
-use lyncpin::cti::{AskId, LinkFailed};
+use lyncpin::cti::{LinkFailed, ServiceId};
 use lyncpin::id::{Moment, SessionId};
 use lyncpin::machine::directory::{Appearance, Directory};
 use lyncpin::machine::effect::Effect;
@@ -17,7 +17,7 @@ use lyncpin::machine::input::{FlowId, Input, Retire};
 use lyncpin::machine::rules::Rules;
 use lyncpin::machine::session::{Context, OpenQuestions, Session};
 use lyncpin::machine::sign_in::{SignIn, sign_in};
-use lyncpin::machine::transaction::Open;
+use lyncpin::machine::transaction::OpenRequest;
 use lyncpin::sip::{Message, StartLine};
 
 use super::notation::{ID, LINE, compact, event, expand};
@@ -98,8 +98,8 @@ pub struct Rig {
     /// The message sent with each of our CSeq numbers. A number is never used for two different messages.
     sent: BTreeMap<u32, Bytes>,
     hop: String,
-    open: VecDeque<AskId>,
-    failed: Option<AskId>,
+    open: VecDeque<ServiceId>,
+    failed: Option<ServiceId>,
     generation: u32,
     /// The link is up, but the session has not been notified yet.
     is_link_ahead: bool,
@@ -340,7 +340,7 @@ impl Rig {
             return self.arrives(flow, invite);
         }
         let invite = Message::parse(&invite.to_bytes()).expect("the rig writes good SIP");
-        let open = Open::of(flow, &invite).expect("a good INVITE");
+        let open = OpenRequest::of(flow, &invite).expect("a good INVITE");
         let cx = Context { rules: &self.rules, now: self.now };
         match sign_in(cx, SessionId::new(ID), flow, &invite, &open, |_| Some("cm1".to_owned())) {
             SignIn::Welcome { session, effects } => {
@@ -475,7 +475,7 @@ impl Rig {
         let session = self.session.as_ref().expect("signed in");
         let calls: Vec<String> =
             session.calls.0.iter().map(|(id, call)| format!("{id}={}", call.local.as_str())).collect();
-        let agree = if session.calls == session.shown { "agree" } else { "differ" };
+        let agree = if session.calls == session.reported_calls { "agree" } else { "differ" };
         self.say(&format!("views {agree}: {}", if calls.is_empty() { "no call".to_owned() } else { calls.join(" ") }));
     }
 

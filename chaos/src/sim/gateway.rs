@@ -90,7 +90,7 @@ pub struct Node {
     /// The features of the PBX, once it has reported them.
     pub features: RefCell<Option<Arc<Features>>>,
     pub link: RefCell<Option<LinkSender>>,
-    pub asks: RefCell<BTreeMap<u64, (SessionId, lyncpin::machine::ask::AskId)>>,
+    pub asks: RefCell<BTreeMap<u64, (SessionId, lyncpin::machine::service_request::ServiceId)>>,
     pub xrefs: RefCell<BTreeMap<String, SessionId>>,
     tickets: Cell<u64>,
     /// Sessions that are notified of changes of the link.
@@ -265,7 +265,7 @@ impl Node {
             self.xrefs.borrow_mut().clear();
             let lost: Vec<u64> = self.asks.borrow().keys().copied().collect();
             for ticket in lost {
-                self.settled(ticket, Err(lyncpin::machine::ask::LinkFailed::Lost));
+                self.settled(ticket, Err(lyncpin::machine::service_request::LinkFailed::Lost));
             }
             for session in self.bound.borrow().iter() {
                 self.tell(session, Mail::Input(SessionInput::LinkDown.into()));
@@ -279,7 +279,7 @@ impl Node {
         self.tickets.get()
     }
 
-    pub fn settled(&self, ticket: u64, result: Result<Outcome, lyncpin::machine::ask::LinkFailed>) {
+    pub fn settled(&self, ticket: u64, result: Result<Outcome, lyncpin::machine::service_request::LinkFailed>) {
         let Some((session, ask)) = self.asks.borrow_mut().remove(&ticket) else { return };
         if let Ok(Outcome::MonitorStart { xref, .. }) = &result {
             self.xrefs.borrow_mut().insert(xref.clone(), session.clone());

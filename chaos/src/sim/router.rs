@@ -11,7 +11,7 @@ use lyncpin::machine::out_of_dialog::{Outside, SESSIONS_ONLY, outside};
 use lyncpin::machine::refusal::TryLater;
 use lyncpin::machine::routing::{Accepted, Effect, Input, NotRouted, Owner, Sequence, View};
 use lyncpin::machine::sign_in::{SignIn, sign_in};
-use lyncpin::machine::transaction::{Open, invite_key};
+use lyncpin::machine::transaction::{OpenRequest, invite_key};
 use lyncpin::sip::Message;
 use lyncpin::store::{CommitRefused, Incarnation, Refusal};
 use lyncpin_cluster::runtime;
@@ -150,7 +150,7 @@ fn refuse(node: &Node, flow: FlowId, request: &Message, why: NotRouted) {
     if matches!(request.method(), None | Some("ACK" | "BENOTIFY")) {
         return;
     }
-    let Ok(open) = Open::of(flow, request) else { return };
+    let Ok(open) = OpenRequest::of(flow, request) else { return };
     let response = match why {
         NotRouted::Later(why) => why.response(&node.common.rules, &open),
         NotRouted::NoDialog { has_ended } => open.response_after_end(&node.common.rules, has_ended),
@@ -173,7 +173,7 @@ fn out_of_dialog(node: &Rc<Node>, flow: FlowId, request: Box<Message>) {
     }
 }
 
-fn arrive(node: &Rc<Node>, flow: FlowId, invite: Box<Message>, open: Open) {
+fn arrive(node: &Rc<Node>, flow: FlowId, invite: Box<Message>, open: OpenRequest) {
     let id = SessionId::new(format!("{:016x}", runtime::chance()));
     match sign_in(node.cx(&node.common.rules), id.clone(), flow, &invite, &open, |_| Some("cm1".to_owned())) {
         SignIn::Refused { response, .. } => drop(node.flows.send(flow, response.to_bytes())),

@@ -7,7 +7,7 @@ use actix::{Actor, AsyncContext, Context, Handler};
 use crate::actor::messages::{Bind, FromLink, Invoke, Recovered};
 use crate::actor::node::links::{LinkEntry, LinkMail};
 use crate::csta::{Outcome, Service};
-use crate::cti::AskId;
+use crate::cti::ServiceId;
 use crate::id::SessionId;
 
 /// If the PBX does not answer within this time, the standard set is used.
@@ -46,7 +46,7 @@ impl Handler<FromLink> for FeatureProbe {
         match word {
             FromLink::Up { .. } => {
                 let service = Service::GetCstaFeatures { line: None };
-                let ask = Invoke { session: self.id(), ask: AskId(1), service, deadline_ms: ANSWER_TIMEOUT_MS };
+                let ask = Invoke { session: self.id(), ask: ServiceId(1), service, deadline_ms: ANSWER_TIMEOUT_MS };
                 // If the link's mailbox is full, the request is repeated when the link comes up again.
                 let _ = self.mail.invoke.try_send(ask);
                 let _ = self.mail.recovered.try_send(Recovered { session: self.id() });

@@ -8,7 +8,7 @@ use super::{Connection, LinkActor, Owner};
 use crate::actor::messages::FromLink;
 use crate::cti::centre::CentreNews;
 use crate::cti::{LinkBroken, Output};
-use crate::machine::link::{Heard, Input, Ticket, Trouble};
+use crate::machine::link::{Input, Received, Ticket, Trouble};
 use crate::machine::phone_book::NamedPhone;
 
 /// Error texts remembered, so that each is logged once. If there are more, no further one is logged.
@@ -50,11 +50,11 @@ impl LinkActor {
     pub(super) fn carry_out_output(&mut self, output: Output) -> Option<Input> {
         let generation = self.machine.generation();
         let is_written = match output {
-            Output::Heard(heard) => {
-                if let Heard::Unreadable { what, .. } = &heard {
+            Output::Received(heard) => {
+                if let Received::Unreadable { what, .. } = &heard {
                     self.not_understood(&what.why);
                 }
-                return Some(Input::Heard { generation, heard });
+                return Some(Input::Received { generation, heard });
             }
             Output::Write(bytes) => self.write(bytes),
             Output::WriteFor { ticket, bytes } => !self.may_serve(ticket) || self.write(bytes),
@@ -77,7 +77,7 @@ impl LinkActor {
                 if let Some(session) = xref.and_then(|xref| self.sessions.routed(&xref).cloned()) {
                     self.deliver(&session, FromLink::Missed);
                 }
-                return Some(Input::Heard { generation, heard: Heard::Unreadable { ticket: None, what } });
+                return Some(Input::Received { generation, heard: Received::Unreadable { ticket: None, what } });
             }
         };
         (!is_written).then_some(Input::Closed { generation, trouble: Trouble::PbxNotReading })

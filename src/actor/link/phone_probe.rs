@@ -10,7 +10,7 @@ use tokio::sync::oneshot;
 use crate::actor::messages::{Bind, FromLink, Invoke, Recovered, Unbind};
 use crate::actor::node::links::LinkMail;
 use crate::csta::{EventBody, MonitorObject, Outcome, Service};
-use crate::cti::AskId;
+use crate::cti::ServiceId;
 use crate::id::SessionId;
 
 /// Time-out for the whole answer.
@@ -72,7 +72,8 @@ impl Handler<FromLink> for PhoneProbe {
                     let service = Service::MonitorStart { object: MonitorObject::Device(device.clone()), line: None };
                     let (session, deadline_ms) = (self.id.clone(), ANSWER_TIMEOUT.as_millis() as u64);
                     // If the link's mailbox is full, this phone stays unknown.
-                    let _ = self.mail.invoke.try_send(Invoke { session, ask: AskId(at as u64), service, deadline_ms });
+                    let _ =
+                        self.mail.invoke.try_send(Invoke { session, ask: ServiceId(at as u64), service, deadline_ms });
                 }
                 let _ = self.mail.recovered.try_send(Recovered { session: self.id.clone() });
             }

@@ -8,7 +8,7 @@ use tokio::sync::mpsc;
 use super::{Connection, LinkActor, trace};
 use crate::actor::messages::FromLink;
 use crate::csta::{MonitorObject, Outcome, Service};
-use crate::cti::{AskId, LinkFailed};
+use crate::cti::{LinkFailed, ServiceId};
 use crate::id::{Moment, SessionId};
 use crate::machine::link::{Input, LinkState, ServiceKind, Ticket};
 
@@ -27,7 +27,7 @@ pub(super) struct Pending {
 pub(super) enum Owner {
     Session {
         session: SessionId,
-        ask: AskId,
+        ask: ServiceId,
     },
     /// The session is still at another node. `_pending`: see [`Prepare`](crate::actor::messages::Prepare).
     Prepared {

@@ -14,10 +14,10 @@ use super::*;
 use crate::actor::messages::Lease;
 use crate::actor::node::link_status::{DrainLink, StartLink};
 use crate::csta::{Event, Outcome, Service};
-use crate::cti::AskId;
+use crate::cti::ServiceId;
 
 fn settled(ask: u64, result: Result<Outcome, LinkFailed>) -> FromLink {
-    FromLink::Settled { ask: AskId(ask), result }
+    FromLink::Settled { ask: ServiceId(ask), result }
 }
 
 fn monitoring(xref: &str) -> Result<Outcome, LinkFailed> {

@@ -7,18 +7,18 @@ use tokio::sync::mpsc;
 
 use super::flows::FlowHandle;
 use crate::machine::dialog_kind::DialogKind;
-use crate::machine::transaction::Open;
+use crate::machine::transaction::OpenRequest;
 use crate::sip::Message;
 
 /// Requests that can wait for one service. The next ones are answered 500 with Retry-After.
 const WAITING_MAX: usize = 1_024;
 
-/// A request for a service, which answers it over `flow` with [`Open::response`]. ACK and BENOTIFY have no answer.
+/// A request for a service, which answers it over `flow` with [`OpenRequest::response`]. ACK and BENOTIFY have no answer.
 #[derive(Debug)]
 pub struct DialogRequest {
     pub flow: FlowHandle,
     pub request: Box<Message>,
-    pub open: Open,
+    pub open: OpenRequest,
 }
 
 /// The service of each kind of dialog. Requests of a kind without one are refused as if this gateway did not know

@@ -4,7 +4,7 @@ use crate::actor::node::Node;
 use crate::machine::input::FlowId;
 use crate::machine::refusal::TryLater;
 use crate::machine::routing::NotRouted;
-use crate::machine::transaction::Open;
+use crate::machine::transaction::OpenRequest;
 use crate::sip::{Message, reason_of};
 
 /// If the session may run again, the client's dialog must survive. If the session has ended, the answer is 481.
@@ -33,11 +33,11 @@ pub fn answer_500(node: &Node, flow: FlowId, request: &Message) {
     answer(node, flow, request, |open| open.response(500, reason_of(500), None));
 }
 
-fn answer(node: &Node, flow: FlowId, request: &Message, response: impl FnOnce(&Open) -> Message) {
+fn answer(node: &Node, flow: FlowId, request: &Message, response: impl FnOnce(&OpenRequest) -> Message) {
     if matches!(request.method(), None | Some("ACK" | "BENOTIFY")) {
         return;
     }
-    if let Ok(open) = Open::of(flow, request) {
+    if let Ok(open) = OpenRequest::of(flow, request) {
         respond(node, flow, &response(&open));
     }
 }

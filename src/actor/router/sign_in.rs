@@ -23,13 +23,13 @@ use crate::machine::refusal::{Refusal, TryLater};
 use crate::machine::routing::Accepted;
 use crate::machine::session::{Context, Session};
 use crate::machine::sign_in::{SignIn, refuse, sign_in_as_chosen};
-use crate::machine::transaction::{Open, invite_key};
+use crate::machine::transaction::{OpenRequest, invite_key};
 use crate::sip::{Message, reason_of};
 use crate::store::{CommitRefused, Refusal as StoreRefusal};
 use crate::trace::{masked, masked_head};
 
 /// Handles a sign-in: decides, commits the record with its claims, then starts the session.
-pub(super) fn arrive(node: &Arc<Node>, flow: &FlowHandle, invite: Box<Message>, open: Open) {
+pub(super) fn arrive(node: &Arc<Node>, flow: &FlowHandle, invite: Box<Message>, open: OpenRequest) {
     let cx_rules = node.rules.load();
     let cx = Context { rules: &cx_rules, now: node.clock.now() };
     if node.takes_no_more_users() {
@@ -80,7 +80,7 @@ pub(super) fn arrive(node: &Arc<Node>, flow: &FlowHandle, invite: Box<Message>, 
 }
 
 /// This node accepts no more users. Another node signs the user in, and the front end keeps its connection.
-fn bring_elsewhere(node: &Arc<Node>, flow: &FlowHandle, invite: Box<Message>, open: Open) {
+fn bring_elsewhere(node: &Arc<Node>, flow: &FlowHandle, invite: Box<Message>, open: OpenRequest) {
     let (node, flow) = (node.clone(), flow.clone());
     tokio::spawn(has_panicked("sign-in at the other node", async move {
         if let Some(pair) = node.pair.clone() {
@@ -94,13 +94,13 @@ fn bring_elsewhere(node: &Arc<Node>, flow: &FlowHandle, invite: Box<Message>, op
     }));
 }
 
-fn refuse_input(node: &Node, flow: &FlowHandle, open: &Open) {
+fn refuse_input(node: &Node, flow: &FlowHandle, open: &OpenRequest) {
     node.counters.count("sign_in_refused", if node.is_draining() { "draining" } else { "full" });
     flow.outgoing.push(TryLater::NoMoreUsers.response(&node.rules.load(), open).to_bytes());
 }
 
 /// A CANCEL is answered where its INVITE is, which can be another node (RFC 3261 §9.2).
-pub(super) fn cancel(node: &Arc<Node>, flow: &FlowHandle, request: Box<Message>, open: &Open) {
+pub(super) fn cancel(node: &Arc<Node>, flow: &FlowHandle, request: Box<Message>, open: &OpenRequest) {
     if cancel_here(node, flow, (*request).clone()) {
         return;
     }
@@ -123,7 +123,7 @@ pub(super) fn cancel(node: &Arc<Node>, flow: &FlowHandle, request: Box<Message>,
 /// False: the INVITE is not at this node.
 pub(in crate::actor) fn cancel_here(node: &Arc<Node>, flow: &FlowHandle, request: Message) -> bool {
     if let Some(id) = invite_key(&request).and_then(|key| node.routes.sign_ins(|sign_ins| sign_ins.cancel(key))) {
-        if let Ok(open) = Open::of(flow.id, &request) {
+        if let Ok(open) = OpenRequest::of(flow.id, &request) {
             // The To tag is that of the answer to the INVITE.
             let mut response = open.response(200, reason_of(200), Some(id.as_str()));
             response.headers.push("Server", &node.rules.load().product);
@@ -170,7 +170,7 @@ fn arrived(
     flow: &FlowHandle,
     session: &Session,
     effects: Vec<Effect>,
-    (open, invite): (&Open, Box<Message>),
+    (open, invite): (&OpenRequest, Box<Message>),
     done: Result<u64, CommitRefused>,
 ) {
     let rules = node.rules.load();

@@ -14,8 +14,8 @@ use crate::trace::masked;
 impl SessionActor {
     /// Updates the node's calls. Returns how many of this session's calls are new to the node.
     pub(super) fn count_calls(&mut self) -> usize {
-        let natives = &self.session.natives;
-        let ids = self.session.calls.0.keys().map(|id| natives.get(id).unwrap_or(id).as_str());
+        let pbx_call_ids = &self.session.pbx_call_ids;
+        let ids = self.session.calls.0.keys().map(|id| pbx_call_ids.get(id).unwrap_or(id).as_str());
         self.call_log.follow(&self.node, &self.session);
         self.node.calls.replace(&mut self.calls, ids)
     }

@@ -4,7 +4,7 @@ use super::block::{Action, Block};
 use super::channel::IN_PLACE_OF;
 use super::job::{Finish, Goal, Job, OBEDIENCE_MS, PATIENCE_MS, Step};
 use super::plan::{self, Planner};
-use super::{AsteriskDriver, Heard, Output, Ticket};
+use super::{AsteriskDriver, Output, Received, Ticket};
 use crate::csta::{DeviceRef, EventBody, Failure, Outcome, Service};
 use crate::id::Moment;
 
@@ -31,7 +31,7 @@ impl AsteriskDriver {
             Ok(plan) => plan,
             Err(failure) => {
                 let outcome = Outcome::Failed(failure);
-                return said.push(Output::Heard(Heard::Answer { ticket, outcome }));
+                return said.push(Output::Received(Received::Answer { ticket, outcome }));
             }
         };
         if let (Finish::Is(outcome), Some(number)) = (&finish, plan::dialled(service))
@@ -166,7 +166,7 @@ impl AsteriskDriver {
     fn fail(&mut self, ticket: Ticket, failure: Failure, said: &mut Vec<Output>) {
         self.jobs.remove(&ticket);
         let outcome = Outcome::Failed(failure);
-        said.push(Output::Heard(Heard::Answer { ticket, outcome }));
+        said.push(Output::Received(Received::Answer { ticket, outcome }));
     }
 
     fn finish(&mut self, ticket: Ticket, now: Moment, said: &mut Vec<Output>) {
@@ -188,7 +188,7 @@ impl AsteriskDriver {
             Finish::DoNotDisturb => Outcome::GetDoNotDisturb { on: is_set },
             Finish::Messages => Outcome::GetMessageWaitingIndicator { on: Some(is_set) },
         };
-        said.push(Output::Heard(Heard::Answer { ticket, outcome }));
+        said.push(Output::Received(Received::Answer { ticket, outcome }));
         if let Some(event) = event {
             self.monitors.tell(&job.device, &event, said);
         }

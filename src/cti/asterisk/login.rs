@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 use super::block::{Action, Block};
-use super::{Heard, Output, Say, SystemStatus};
+use super::{LinkRequest, Output, Received, SystemStatus};
 use crate::id::Moment;
 use crate::machine::link::LoginRefusal;
 
@@ -52,17 +52,17 @@ impl Login {
         Self { reports_boot: self.reports_boot, ..Self::default() }
     }
 
-    pub fn say(&mut self, say: Say, user: &str, secret: &str, now: Moment) -> Option<Output> {
+    pub fn say(&mut self, say: LinkRequest, user: &str, secret: &str, now: Moment) -> Option<Output> {
         let (action, id) = match say {
-            Say::Login => {
+            LinkRequest::Login => {
                 self.boots_until = (!self.reports_boot).then(|| now.after_ms(BOOTED_WITHIN_MS));
                 let login = Action::new("Login").with("Username", user).with("Secret", secret);
                 (login.with("Events", "system,call"), LOGIN)
             }
-            Say::AskStatus => (Action::new("Ping"), PING),
-            Say::Logout => (Action::new("Logoff"), LOGOFF),
+            LinkRequest::AskStatus => (Action::new("Ping"), PING),
+            LinkRequest::Logout => (Action::new("Logoff"), LOGOFF),
             // The session does not expire, and Asterisk sends no requests of its own.
-            Say::ResetTimer | Say::AnswerStatus { .. } => return None,
+            LinkRequest::ResetTimer | LinkRequest::AnswerStatus { .. } => return None,
         };
         Some(Output::Write(action.written(id)))
     }
@@ -75,7 +75,7 @@ impl Login {
                 let list = Action::new("Status").with("Variables", VARIABLES).written(STATUS);
                 Some(Output::Write(rights.chain(list).collect()))
             }
-            LOGIN => Some(Output::Heard(Heard::LoginRefused(match block.get("Message") {
+            LOGIN => Some(Output::Received(Received::LoginRefused(match block.get("Message") {
                 "" => LoginRefusal::Unspecified,
                 // Asterisk does not tell which of them is wrong, or whether the user may not log in from here.
                 "Authentication failed" => LoginRefusal::InvalidApplicationInfo,
@@ -83,12 +83,12 @@ impl Login {
             }))),
             STATUS if !is_success => Some(self.finished()),
             LISTED => Some(self.finished()),
-            PING if self.is_booted => Some(Output::Heard(Heard::Status(SystemStatus::Usable))),
+            PING if self.is_booted => Some(Output::Received(Received::Status(SystemStatus::Usable))),
             PING => {
                 self.is_awaited = true;
-                self.reports_boot.then_some(Output::Heard(Heard::Status(SystemStatus::Unusable)))
+                self.reports_boot.then_some(Output::Received(Received::Status(SystemStatus::Unusable)))
             }
-            LOGOFF => Some(Output::Heard(Heard::LoggedOut)),
+            LOGOFF => Some(Output::Received(Received::LoggedOut)),
             id => {
                 let right = RIGHTS.iter().map(|(_, right)| *right).find(|right| *right == id);
                 if block.get("Message") == "Permission denied" {
@@ -110,10 +110,10 @@ impl Login {
 
     /// Grants the log-in, or refuses it with the missing permissions.
     fn finished(&self) -> Output {
-        Output::Heard(if self.missing.is_empty() {
-            Heard::Granted { duration_ms: 0, resumed: false }
+        Output::Received(if self.missing.is_empty() {
+            Received::Granted { duration_ms: 0, resumed: false }
         } else {
-            Heard::LoginRefused(LoginRefusal::MissingRights(format!("write = {}", self.missing.join(",")).into()))
+            Received::LoginRefused(LoginRefusal::MissingRights(format!("write = {}", self.missing.join(",")).into()))
         })
     }
 
@@ -126,7 +126,7 @@ impl Login {
     fn serves(&mut self) -> Option<Output> {
         self.is_booted = true;
         self.boots_until = None;
-        std::mem::take(&mut self.is_awaited).then_some(Output::Heard(Heard::Status(SystemStatus::Usable)))
+        std::mem::take(&mut self.is_awaited).then_some(Output::Received(Received::Status(SystemStatus::Usable)))
     }
 
     pub fn deadline(&self) -> Option<Moment> {

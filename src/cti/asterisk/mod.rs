@@ -39,7 +39,7 @@ use super::{Driver, LinkBroken, Output, Unsayable};
 use crate::config::{Cti, Secret};
 use crate::csta::{Failure, Outcome, Service};
 use crate::id::Moment;
-use crate::machine::link::{Heard, Say, SystemStatus, Ticket};
+use crate::machine::link::{LinkRequest, Received, SystemStatus, Ticket};
 
 /// The dial plan context that we write at run time, for holding and conferences.
 const CONTEXT: &str = "lyncpin";
@@ -80,7 +80,7 @@ impl AsteriskDriver {
         }
         match event {
             "FullyBooted" => said.extend(self.login.booted()),
-            "Shutdown" => said.push(Output::Heard(Heard::Status(SystemStatus::Unusable))),
+            "Shutdown" => said.push(Output::Received(Received::Status(SystemStatus::Unusable))),
             "StatusComplete" => said.push(Login::listed(&self.channels.end_list())),
             "DBGetResponse" => self.answered(block, now, said),
             "OriginateResponse" => self.originated(block, now, said),
@@ -200,13 +200,13 @@ impl Driver for AsteriskDriver {
         Ok(said)
     }
 
-    fn say(&mut self, say: Say, now: Moment) -> Result<Vec<Output>, Unsayable> {
+    fn say(&mut self, say: LinkRequest, now: Moment) -> Result<Vec<Output>, Unsayable> {
         let user = self.link.user().unwrap_or_default();
         Ok(self.login.say(say, user, self.password.reveal(), now).into_iter().collect())
     }
 
     fn send(&mut self, ticket: Ticket, service: &Service, now: Moment) -> Result<Vec<Output>, Unsayable> {
-        let answer = |outcome: Outcome| Ok(vec![Output::Heard(Heard::Answer { ticket, outcome })]);
+        let answer = |outcome: Outcome| Ok(vec![Output::Received(Received::Answer { ticket, outcome })]);
         match service {
             Service::RequestSystemStatus { .. } => {
                 answer(Outcome::RequestSystemStatus { system_status: "normal".to_owned() })

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use super::channels::{Change, Channels};
 use super::report::{Ending, Endings, events};
 use super::view::{Legs, legs};
-use super::{Heard, Output};
+use super::{Output, Received};
 use crate::csta::{DeviceRef, Event, EventBody, LocalState};
 use crate::id::Moment;
 
@@ -196,7 +196,7 @@ fn keep_ends(told: &Legs, legs: &mut Legs) {
 
 impl Monitor {
     fn tell(&self, event: &EventBody, said: &mut Vec<Output>) {
-        let of = |xref: &String| Output::Heard(Heard::Event(Event { xref: xref.clone(), body: event.clone() }));
+        let of = |xref: &String| Output::Received(Received::Event(Event { xref: xref.clone(), body: event.clone() }));
         said.extend(self.xrefs.iter().map(of));
     }
 }

@@ -21,7 +21,7 @@ fn driver() -> AsteriskDriver {
 fn written(outputs: &[Output]) -> String {
     let bytes = outputs.iter().filter_map(|output| match output {
         Output::Write(bytes) | Output::WriteToAct(bytes) | Output::WriteFor { bytes, .. } => Some(bytes.clone()),
-        Output::Heard(_)
+        Output::Received(_)
         | Output::EventUnreadable { .. }
         | Output::Phones { .. }
         | Output::Advise(_)
@@ -37,7 +37,7 @@ fn receive(driver: &mut AsteriskDriver, text: &str) -> Vec<Output> {
 
 fn refused_rights(denied: &[&str]) -> Vec<Output> {
     let mut driver = driver();
-    driver.say(Say::Login, NOW).unwrap();
+    driver.say(LinkRequest::Login, NOW).unwrap();
     driver.received(BANNER.as_bytes(), NOW).unwrap();
     let tried =
         written(&receive(&mut driver, "Response: Success\nActionID: login\nMessage: Authentication accepted\n\n"));
@@ -55,17 +55,17 @@ fn refused_rights(denied: &[&str]) -> Vec<Output> {
 
 #[test]
 fn a_login_asks_for_the_events_it_needs_and_tries_the_rights() {
-    let login = driver().say(Say::Login, NOW).unwrap();
+    let login = driver().say(LinkRequest::Login, NOW).unwrap();
     let expected =
         "Action: Login\r\nUsername: lyncpin\r\nSecret: secret\r\nEvents: system,call\r\nActionID: login\r\n\r\n";
     assert_eq!(written(&login), expected);
-    assert_eq!(refused_rights(&[]), [Output::Heard(Heard::Granted { duration_ms: 0, resumed: false })]);
+    assert_eq!(refused_rights(&[]), [Output::Received(Received::Granted { duration_ms: 0, resumed: false })]);
 }
 
 #[test]
 fn a_missing_right_is_named() {
     let refusal = LoginRefusal::MissingRights("write = originate,system".into());
-    assert_eq!(refused_rights(&["system", "originate"]), [Output::Heard(Heard::LoginRefused(refusal))]);
+    assert_eq!(refused_rights(&["system", "originate"]), [Output::Received(Received::LoginRefused(refusal))]);
 }
 
 #[test]
@@ -77,19 +77,19 @@ fn a_wrong_secret_is_a_refused_login() {
         let mut driver = driver();
         driver.received(BANNER.as_bytes(), NOW).unwrap();
         let said = receive(&mut driver, &format!("Response: Error\nActionID: login\nMessage: {words}\n\n"));
-        assert_eq!(said, [Output::Heard(Heard::LoginRefused(refusal))]);
+        assert_eq!(said, [Output::Received(Received::LoginRefused(refusal))]);
     }
 }
 
 #[test]
 fn an_asterisk_that_does_not_say_that_it_has_started_serves_after_a_warning() {
     let mut driver = driver();
-    driver.say(Say::Login, NOW).unwrap();
+    driver.say(LinkRequest::Login, NOW).unwrap();
     driver.received(BANNER.as_bytes(), NOW).unwrap();
-    driver.say(Say::AskStatus, NOW).unwrap();
+    driver.say(LinkRequest::AskStatus, NOW).unwrap();
     assert_eq!(receive(&mut driver, "Response: Success\nActionID: ping\nPing: Pong\n\n"), []);
     let said = driver.tick(driver.deadline().unwrap()).unwrap();
-    let [Output::Advise(advice), Output::Heard(Heard::Status(SystemStatus::Usable))] = &said[..] else {
+    let [Output::Advise(advice), Output::Received(Received::Status(SystemStatus::Usable))] = &said[..] else {
         panic!("{said:?}")
     };
     assert!(advice.contains("read = system,call"));
@@ -99,15 +99,15 @@ fn an_asterisk_that_does_not_say_that_it_has_started_serves_after_a_warning() {
 #[test]
 fn an_asterisk_that_starts_again_is_waited_for() {
     let mut driver = driver();
-    driver.say(Say::Login, NOW).unwrap();
+    driver.say(LinkRequest::Login, NOW).unwrap();
     driver.received(BANNER.as_bytes(), NOW).unwrap();
     receive(&mut driver, "Event: FullyBooted\nStatus: Fully Booted\n\n");
     let pong = "Response: Success\nActionID: ping\nPing: Pong\n\n";
-    let status = |status| vec![Output::Heard(Heard::Status(status))];
+    let status = |status| vec![Output::Received(Received::Status(status))];
     assert_eq!(receive(&mut driver, pong), status(SystemStatus::Usable));
     assert_eq!(receive(&mut driver, "Event: Shutdown\nRestart: True\n\n"), status(SystemStatus::Unusable));
     driver.connected();
-    driver.say(Say::Login, NOW).unwrap();
+    driver.say(LinkRequest::Login, NOW).unwrap();
     driver.received(BANNER.as_bytes(), NOW).unwrap();
     assert_eq!(receive(&mut driver, pong), status(SystemStatus::Unusable));
     assert_eq!(driver.deadline(), None);
@@ -141,7 +141,7 @@ fn a_call_answered_a_moment_ago_is_transferred_once_its_ends_are_joined() {
              Exten: {exten}\nUniqueid: {device}.1\nLinkedid: 5101.1\n{more}\n"
         )
     };
-    driver.say(Say::Login, NOW).unwrap();
+    driver.say(LinkRequest::Login, NOW).unwrap();
     driver.received(BANNER.as_bytes(), NOW).unwrap();
     receive(&mut driver, "Event: FullyBooted\nStatus: Fully Booted\n\n");
     for (event, device, state) in [
@@ -261,7 +261,7 @@ fn a_survey_that_is_refused_or_not_answered_ends() {
 fn each_monitor_of_a_phone_stops_by_itself() {
     let mut driver = driver();
     driver.received(BANNER.as_bytes(), NOW).unwrap();
-    let answer = |ticket, outcome| Output::Heard(Heard::Answer { ticket, outcome });
+    let answer = |ticket, outcome| Output::Received(Received::Answer { ticket, outcome });
     for (ticket, xref) in [(1, "1"), (2, "2")] {
         let monitor = Service::MonitorStart { object: MonitorObject::Device("5101".into()), line: None };
         driver.send(Ticket(ticket), &monitor, NOW).unwrap();
@@ -275,7 +275,7 @@ fn each_monitor_of_a_phone_stops_by_itself() {
     assert_eq!(driver.send(Ticket(4), &stop, NOW).unwrap(), [answer(Ticket(4), unknown)]);
     let said = receive(&mut driver, "Event: DeviceStateChange\nDevice: Custom:DND5101\nState: BUSY\n\n");
     let body = EventBody::DoNotDisturb { device: DeviceRef::device("5101"), on: true };
-    assert_eq!(said, [Output::Heard(Heard::Event(Event { xref: "2".into(), body }))]);
+    assert_eq!(said, [Output::Received(Received::Event(Event { xref: "2".into(), body }))]);
 }
 
 #[test]

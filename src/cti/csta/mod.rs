@@ -15,7 +15,7 @@ use super::{Driver, LinkBroken, Output, Unsayable};
 use crate::config::{ApplicationSession, Cti};
 use crate::csta::{ED3, ED4, ED5, Failure, Outcome, Service};
 use crate::id::Moment;
-use crate::machine::link::{Heard, LoginRefusal, Say, SystemStatus, Ticket, Unreadable};
+use crate::machine::link::{LinkRequest, LoginRefusal, Received, SystemStatus, Ticket, Unreadable};
 
 const APPLICATION_ID: &str = "lyncpin";
 
@@ -45,30 +45,30 @@ impl CstaDriver {
         {
             let bytes = self.wire.ask(Purpose::Service(*ticket), service, now)?;
             // `Noise`: the refusal also proves that the phone system responds.
-            return Ok(vec![Output::WriteFor { ticket: *ticket, bytes }, Output::Heard(Heard::Noise)]);
+            return Ok(vec![Output::WriteFor { ticket: *ticket, bytes }, Output::Received(Received::Noise)]);
         }
         Ok(vec![match spoken {
-            Spoken::Answer { purpose: Purpose::Login, said } => Output::Heard(self.logged_in(said)),
+            Spoken::Answer { purpose: Purpose::Login, said } => Output::Received(self.logged_in(said)),
             other => understood(&self.wire, other)?,
         }])
     }
 
-    fn logged_in(&mut self, said: Said) -> Heard {
+    fn logged_in(&mut self, said: Said) -> Received {
         match said {
             Said::Session(AppSession::Started { session_id, protocol_version, duration_s }) => {
                 self.session_id = Some(session_id);
                 self.wire.granted(&protocol_version);
-                Heard::Granted { duration_ms: u64::from(duration_s) * 1000, resumed: false }
+                Received::Granted { duration_ms: u64::from(duration_s) * 1000, resumed: false }
             }
             // The system has no application sessions (ECMA-354 is optional) and serves without them.
             Said::Outcome(Outcome::Failed(failure)) if failure == Failure::service_not_supported() => NO_SESSION,
-            refused => Heard::LoginRefused(refusal(refused)),
+            refused => Received::LoginRefused(refusal(refused)),
         }
     }
 }
 
 /// Result of the log-in on a link without an application session.
-const NO_SESSION: Heard = Heard::Granted { duration_ms: 0, resumed: false };
+const NO_SESSION: Received = Received::Granted { duration_ms: 0, resumed: false };
 
 /// Why the log-in was refused, with the phone system's own text if it sent any.
 pub(super) fn refusal(said: Said) -> LoginRefusal {
@@ -95,13 +95,15 @@ impl Driver for CstaDriver {
         Ok(outputs)
     }
 
-    fn say(&mut self, say: Say, now: Moment) -> Result<Vec<Output>, Unsayable> {
+    fn say(&mut self, say: LinkRequest, now: Moment) -> Result<Vec<Output>, Unsayable> {
         match (say, &self.session_id) {
-            (Say::Login, _) if self.session == ApplicationSession::None => return Ok(vec![Output::Heard(NO_SESSION)]),
-            (Say::Logout, None) => return Ok(vec![Output::Heard(Heard::LoggedOut)]),
+            (LinkRequest::Login, _) if self.session == ApplicationSession::None => {
+                return Ok(vec![Output::Received(NO_SESSION)]);
+            }
+            (LinkRequest::Logout, None) => return Ok(vec![Output::Received(Received::LoggedOut)]),
             _ => {}
         }
-        if say == Say::Login {
+        if say == LinkRequest::Login {
             let start = AppSession::Start {
                 application_id: APPLICATION_ID.into(),
                 login: None,
@@ -142,25 +144,25 @@ pub(super) fn for_the_switch(service: &Service) -> Service {
 /// Encodes the link's own requests except the log-in, which each driver encodes itself.
 pub(super) fn said(
     wire: &mut Wire,
-    say: Say,
+    say: LinkRequest,
     session_id: Option<&str>,
     duration_s: u32,
     now: Moment,
 ) -> Result<Vec<u8>, Unsayable> {
     let session_id = || session_id.map(str::to_owned).ok_or(Unsayable::NoSession);
     match say {
-        Say::Login => Err(Unsayable::NoSession),
-        Say::ResetTimer => {
+        LinkRequest::Login => Err(Unsayable::NoSession),
+        LinkRequest::ResetTimer => {
             let reset = AppSession::ResetTimer { session_id: session_id()?, duration_s };
             wire.invokes.abandon(now, |purpose| *purpose == Purpose::ResetTimer);
             wire.request(Purpose::ResetTimer, &app_session::write(&reset), now)
         }
-        Say::AskStatus => {
+        LinkRequest::AskStatus => {
             wire.invokes.abandon(now, |purpose| *purpose == Purpose::Status);
             wire.ask(Purpose::Status, Service::RequestSystemStatus { line: None }, now)
         }
-        Say::AnswerStatus { invoke } => wire.answer(invoke, Outcome::SystemStatus),
-        Say::Logout => {
+        LinkRequest::AnswerStatus { invoke } => wire.answer(invoke, Outcome::SystemStatus),
+        LinkRequest::Logout => {
             let stop = AppSession::Stop { session_id: session_id()? };
             wire.request(Purpose::Logout, &app_session::write(&stop), now)
         }
@@ -174,51 +176,51 @@ pub(super) fn understood(wire: &Wire, spoken: Spoken) -> Result<Output, LinkBrok
         Spoken::Service { invoke, service: Service::SystemStatus { system_status } } => {
             // An unknown status does not mean "out of service".
             let status = SystemStatus::named(&system_status).unwrap_or(SystemStatus::Usable);
-            Heard::StatusReport { invoke, status }
+            Received::StatusReport { invoke, status }
         }
         Spoken::Service { invoke, .. } => {
             let refusal = Outcome::Failed(Failure::Operation("serviceNotSupported".into()));
             return Ok(Output::Write(wire.answer(invoke, refusal)?));
         }
-        Spoken::Event(event) => Heard::Event(event),
+        Spoken::Event(event) => Received::Event(event),
         Spoken::EventUnreadable { xref, what } => return Ok(Output::EventUnreadable { xref, what }),
-        Spoken::Terminated => Heard::Terminated,
-        Spoken::Noise => Heard::Noise,
+        Spoken::Terminated => Received::Terminated,
+        Spoken::Noise => Received::Noise,
     };
-    Ok(Output::Heard(heard))
+    Ok(Output::Received(heard))
 }
 
 fn odd(why: &str) -> Unreadable {
     Unreadable { why: why.into(), is_well_formed: true }
 }
 
-fn answered(purpose: Purpose, said: Said) -> Heard {
+fn answered(purpose: Purpose, said: Said) -> Received {
     match (purpose, said) {
-        (Purpose::Service(ticket), Said::Outcome(outcome)) => Heard::Answer { ticket, outcome },
-        (Purpose::Service(ticket), Said::Unreadable(what)) => Heard::Unreadable { ticket: Some(ticket), what },
+        (Purpose::Service(ticket), Said::Outcome(outcome)) => Received::Answer { ticket, outcome },
+        (Purpose::Service(ticket), Said::Unreadable(what)) => Received::Unreadable { ticket: Some(ticket), what },
         (Purpose::Service(ticket), Said::Session(_) | Said::Other(_)) => {
-            Heard::Unreadable { ticket: Some(ticket), what: odd("the answer belongs to another service") }
+            Received::Unreadable { ticket: Some(ticket), what: odd("the answer belongs to another service") }
         }
         (Purpose::Status, Said::Outcome(Outcome::RequestSystemStatus { system_status })) => {
             match SystemStatus::named(&system_status) {
-                Some(status) => Heard::Status(status),
+                Some(status) => Received::Status(status),
                 None => {
                     let what = odd(&format!("{system_status:?} is not a systemStatus of ECMA-323"));
-                    Heard::Unreadable { ticket: None, what }
+                    Received::Unreadable { ticket: None, what }
                 }
             }
         }
         // An answer without a status still proves that the system responds.
-        (Purpose::Status, Said::Unreadable(what)) if what.is_well_formed => Heard::Status(SystemStatus::Usable),
-        (_, Said::Unreadable(what)) => Heard::Unreadable { ticket: None, what },
+        (Purpose::Status, Said::Unreadable(what)) if what.is_well_formed => Received::Status(SystemStatus::Usable),
+        (_, Said::Unreadable(what)) => Received::Unreadable { ticket: None, what },
         // A switch that refuses this request still responds, and has no other way to report that it serves.
-        (Purpose::Status, Said::Outcome(Outcome::Failed(_))) => Heard::Status(SystemStatus::Usable),
+        (Purpose::Status, Said::Outcome(Outcome::Failed(_))) => Received::Status(SystemStatus::Usable),
         (Purpose::ResetTimer, Said::Session(AppSession::TimerReset { duration_s })) => {
-            Heard::TimerReset { duration_ms: u64::from(duration_s) * 1000 }
+            Received::TimerReset { duration_ms: u64::from(duration_s) * 1000 }
         }
-        (Purpose::ResetTimer, Said::Session(AppSession::ResetRefused { .. })) => Heard::TimerRefused,
-        (Purpose::Logout, _) => Heard::LoggedOut,
-        _ => Heard::Noise,
+        (Purpose::ResetTimer, Said::Session(AppSession::ResetRefused { .. })) => Received::TimerRefused,
+        (Purpose::Logout, _) => Received::LoggedOut,
+        _ => Received::Noise,
     }
 }
 
@@ -243,40 +245,44 @@ mod tests {
     fn logged_in() -> CstaDriver {
         let mut driver = CstaDriver::new(&Cti::default());
         driver.connected();
-        let (invoke, _) = document(&driver.say(Say::Login, NOW).unwrap());
+        let (invoke, _) = document(&driver.say(LinkRequest::Login, NOW).unwrap());
         let started = "<StartApplicationSessionPosResponse><sessionID>7</sessionID>\
             <actualProtocolVersion>3.0</actualProtocolVersion><actualSessionDuration>60</actualSessionDuration>\
             </StartApplicationSessionPosResponse>";
-        let granted = Heard::Granted { duration_ms: 60_000, resumed: false };
-        assert_eq!(reply(&mut driver, invoke, started), [Output::Heard(granted)]);
+        let granted = Received::Granted { duration_ms: 60_000, resumed: false };
+        assert_eq!(reply(&mut driver, invoke, started), [Output::Received(granted)]);
         driver
     }
 
     #[test]
     fn a_session_is_prolonged_and_closed_by_its_id() {
         let mut driver = logged_in();
-        let (invoke, reset) = document(&driver.say(Say::ResetTimer, NOW).unwrap());
+        let (invoke, reset) = document(&driver.say(LinkRequest::ResetTimer, NOW).unwrap());
         assert!(reset.contains("<sessionID>7</sessionID><requestedSessionDuration>180</requestedSessionDuration>"));
         let body = "<ResetApplicationSessionTimerPosResponse><actualSessionDuration>90</actualSessionDuration>\
             </ResetApplicationSessionTimerPosResponse>";
-        assert_eq!(reply(&mut driver, invoke, body), [Output::Heard(Heard::TimerReset { duration_ms: 90_000 })]);
-        let (_, stop) = document(&driver.say(Say::Logout, NOW).unwrap());
+        assert_eq!(reply(&mut driver, invoke, body), [Output::Received(Received::TimerReset { duration_ms: 90_000 })]);
+        let (_, stop) = document(&driver.say(LinkRequest::Logout, NOW).unwrap());
         assert!(stop.contains("<sessionEndReason><definedEndReason>normal</definedEndReason></sessionEndReason>"));
         driver.connected();
-        assert_eq!(driver.say(Say::ResetTimer, NOW), Err(Unsayable::NoSession), "the session died with its connection");
+        assert_eq!(
+            driver.say(LinkRequest::ResetTimer, NOW),
+            Err(Unsayable::NoSession),
+            "the session died with its connection"
+        );
     }
 
     #[test]
     fn the_status_is_understood_asked_for_or_not() {
         let mut driver = logged_in();
         for (word, status) in [("normal", SystemStatus::Usable), ("disabled", SystemStatus::Unusable)] {
-            let (invoke, _) = document(&driver.say(Say::AskStatus, NOW).unwrap());
+            let (invoke, _) = document(&driver.say(LinkRequest::AskStatus, NOW).unwrap());
             let body = format!(
                 "<RequestSystemStatusResponse><systemStatus>{word}</systemStatus></RequestSystemStatusResponse>"
             );
-            assert_eq!(reply(&mut driver, invoke, &body), [Output::Heard(Heard::Status(status))]);
+            assert_eq!(reply(&mut driver, invoke, &body), [Output::Received(Received::Status(status))]);
             let body = format!("<SystemStatus><systemStatus>{word}</systemStatus></SystemStatus>");
-            assert_eq!(reply(&mut driver, 3, &body), [Output::Heard(Heard::StatusReport { invoke: 3, status })]);
+            assert_eq!(reply(&mut driver, 3, &body), [Output::Received(Received::StatusReport { invoke: 3, status })]);
         }
     }
 
@@ -284,18 +290,18 @@ mod tests {
     fn an_answer_without_a_status_is_one_and_an_unreadable_one_is_not() {
         let mut driver = logged_in();
         let mut ask = |body: &str| {
-            let (invoke, _) = document(&driver.say(Say::AskStatus, NOW).unwrap());
+            let (invoke, _) = document(&driver.say(LinkRequest::AskStatus, NOW).unwrap());
             reply(&mut driver, invoke, body).remove(0)
         };
         for empty in [
             "<RequestSystemStatusResponse/>",
             "<RequestSystemStatusResponse><systemStatus/></RequestSystemStatusResponse>",
         ] {
-            assert_eq!(ask(empty), Output::Heard(Heard::Status(SystemStatus::Usable)), "{empty}");
+            assert_eq!(ask(empty), Output::Received(Received::Status(SystemStatus::Usable)), "{empty}");
         }
         let word = "<RequestSystemStatusResponse><systemStatus>fine</systemStatus></RequestSystemStatusResponse>";
         for (body, is_well_formed) in [(word, true), ("<RequestSystemStatusResponse>", false)] {
-            let Output::Heard(Heard::Unreadable { ticket: None, what }) = ask(body) else { panic!("{body}") };
+            let Output::Received(Received::Unreadable { ticket: None, what }) = ask(body) else { panic!("{body}") };
             assert_eq!(what.is_well_formed, is_well_formed, "{}", what.why);
         }
     }
@@ -312,7 +318,7 @@ mod tests {
         );
         let why = "SnapshotDeviceResponse lacks its mandatory crossRefIDorSnapshotData".into();
         let what = Unreadable { why, is_well_formed: true };
-        assert_eq!(heard, [Output::Heard(Heard::Unreadable { ticket: Some(Ticket(4)), what })]);
+        assert_eq!(heard, [Output::Received(Received::Unreadable { ticket: Some(Ticket(4)), what })]);
     }
 
     #[test]
@@ -330,30 +336,30 @@ mod tests {
         ];
         for (body, words) in cases {
             let mut driver = CstaDriver::new(&Cti::default());
-            let (invoke, _) = document(&driver.say(Say::Login, NOW).unwrap());
+            let (invoke, _) = document(&driver.say(LinkRequest::Login, NOW).unwrap());
             let heard = reply(&mut driver, invoke, body);
-            let [Output::Heard(Heard::LoginRefused(refusal))] = &heard[..] else { panic!("{heard:?}") };
+            let [Output::Received(Received::LoginRefused(refusal))] = &heard[..] else { panic!("{heard:?}") };
             assert_eq!(refusal.to_string(), words);
         }
     }
 
     #[test]
     fn a_system_without_application_sessions_needs_no_login() {
-        let granted = [Output::Heard(Heard::Granted { duration_ms: 0, resumed: false })];
+        let granted = [Output::Received(Received::Granted { duration_ms: 0, resumed: false })];
         let mut driver = CstaDriver::new(&Cti::default());
-        let (invoke, _) = document(&driver.say(Say::Login, NOW).unwrap());
+        let (invoke, _) = document(&driver.say(LinkRequest::Login, NOW).unwrap());
         let unknown = "<CSTAErrorCode><operation>serviceNotSupported</operation></CSTAErrorCode>";
         assert_eq!(reply(&mut driver, invoke, unknown), granted);
         let mut driver = CstaDriver::new(&Cti { application_session: ApplicationSession::None, ..Cti::default() });
-        assert_eq!(driver.say(Say::Login, NOW).unwrap(), granted);
-        assert_eq!(driver.say(Say::Logout, NOW).unwrap(), [Output::Heard(Heard::LoggedOut)]);
+        assert_eq!(driver.say(LinkRequest::Login, NOW).unwrap(), granted);
+        assert_eq!(driver.say(LinkRequest::Logout, NOW).unwrap(), [Output::Received(Received::LoggedOut)]);
     }
 
     #[test]
     fn an_unanswered_question_does_not_keep_its_number_in_use() {
         let mut driver = logged_in();
         for _ in 0..10 {
-            driver.say(Say::AskStatus, NOW).unwrap();
+            driver.say(LinkRequest::AskStatus, NOW).unwrap();
         }
         assert_eq!(driver.wire.invokes.open_count(), 1);
     }
@@ -380,14 +386,18 @@ mod tests {
         assert!(first.contains("<correlatorData><string>3336</string></correlatorData>"), "{first}");
         let refusal = "<CSTAErrorCode><operation>parameterNotSupported</operation></CSTAErrorCode>";
         let outputs = reply(&mut driver, invoke, refusal);
-        let [again @ Output::WriteFor { ticket: Ticket(7), .. }, Output::Heard(Heard::Noise)] = &outputs[..] else {
+        let [again @ Output::WriteFor { ticket: Ticket(7), .. }, Output::Received(Received::Noise)] = &outputs[..]
+        else {
             panic!("{outputs:?}")
         };
         let (invoke, second) = document(std::slice::from_ref(again));
         assert_eq!(second, first.replace("<correlatorData><string>3336</string></correlatorData>", ""));
         let placed = "<MakeCallResponse><callingDevice><callID>1</callID></callingDevice></MakeCallResponse>";
         let outcome = Outcome::MakeCall { calling: crate::csta::ConnectionId::new("1", "") };
-        assert_eq!(reply(&mut driver, invoke, placed), [Output::Heard(Heard::Answer { ticket: Ticket(7), outcome })]);
+        assert_eq!(
+            reply(&mut driver, invoke, placed),
+            [Output::Received(Received::Answer { ticket: Ticket(7), outcome })]
+        );
         assert_eq!(document(&driver.send(Ticket(8), &call, NOW).unwrap()).1, second, "the link remembers");
     }
 

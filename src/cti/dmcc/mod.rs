@@ -18,7 +18,7 @@ use crate::config::{Cti, Secret};
 use crate::csta::tree::Tree;
 use crate::csta::{self, Failure, Outcome, Payload, Service};
 use crate::id::Moment;
-use crate::machine::link::{Heard, Say, SystemStatus, Ticket};
+use crate::machine::link::{LinkRequest, Received, SystemStatus, Ticket};
 
 const APPLICATION_ID: &str = "lyncpin";
 /// Requested protocol versions, best first. The AES grants one, and that string is then the namespace.
@@ -135,7 +135,7 @@ impl DmccDriver {
         if let Spoken::Answer { purpose: Purpose::Service(ticket), said: Said::Outcome(outcome) } = &spoken
             && let Some(service) = self.parameters.again(*ticket, outcome)
         {
-            return Ok(vec![self.say_service(*ticket, service, now)?, Output::Heard(Heard::Noise)]);
+            return Ok(vec![self.say_service(*ticket, service, now)?, Output::Received(Received::Noise)]);
         }
         match spoken {
             Spoken::Answer { purpose: Purpose::Login, said } => self.logged_in(said, now),
@@ -148,32 +148,32 @@ impl DmccDriver {
                 if let Said::Outcome(Outcome::SystemRegister { register_id }) = said {
                     self.register = Register::Granted(register_id);
                 }
-                Ok(vec![Output::Write(self.ask_status(now)?), Output::Heard(Heard::Noise)])
+                Ok(vec![Output::Write(self.ask_status(now)?), Output::Received(Received::Noise)])
             }
             Spoken::Terminated => {
                 self.session_id = None;
-                Ok(vec![Output::Heard(Heard::Terminated)])
+                Ok(vec![Output::Received(Received::Terminated)])
             }
             other => {
                 let mut what = understood(&self.wire, other)?;
                 match &mut what {
-                    Output::Heard(Heard::Answer { outcome, .. }) => {
+                    Output::Received(Received::Answer { outcome, .. }) => {
                         outcome.for_each_connection_mut(|connection| self.devices.show_connection(connection));
                         outcome.for_each_device_mut(|device| self.devices.show_device(device));
                         outcome.for_each_device_text_mut(|device| self.devices.show(device));
                     }
-                    Output::Heard(Heard::Event(event)) => {
+                    Output::Received(Received::Event(event)) => {
                         event.for_each_connection_mut(|connection| self.devices.show_connection(connection));
                         event.for_each_device_mut(|device| self.devices.show_device(device));
                         event.for_each_device_text_mut(|device| self.devices.show(device));
                     }
                     // The AES itself is in service, or it would not answer. So the status is that of the switch.
-                    Output::Heard(Heard::Status(status) | Heard::StatusReport { status, .. })
+                    Output::Received(Received::Status(status) | Received::StatusReport { status, .. })
                         if *status == SystemStatus::Unusable =>
                     {
                         *status = SystemStatus::SwitchLost;
                     }
-                    Output::Heard(Heard::TimerRefused | Heard::LoggedOut) => self.session_id = None,
+                    Output::Received(Received::TimerRefused | Received::LoggedOut) => self.session_id = None,
                     _ => {}
                 }
                 Ok(vec![what])
@@ -207,7 +207,7 @@ impl DmccDriver {
                 self.step = LoginStep::Fresh;
                 Ok(vec![Output::Write(self.login("", now)?)])
             }
-            refused => Ok(vec![Output::Heard(Heard::LoginRefused(refusal(refused)))]),
+            refused => Ok(vec![Output::Received(Received::LoginRefused(refusal(refused)))]),
         }
     }
 
@@ -217,7 +217,7 @@ impl DmccDriver {
         if !resumed {
             self.devices.clear();
         }
-        Output::Heard(Heard::Granted { duration_ms: self.granted_ms, resumed })
+        Output::Received(Received::Granted { duration_ms: self.granted_ms, resumed })
     }
 
     fn switch_name(&self) -> &str {
@@ -259,12 +259,12 @@ impl DmccDriver {
                 self.say_what_waited(now)
             }
             (None, Said::Outcome(outcome)) => {
-                Ok(self.refuse_waiting(device, |ticket| Heard::Answer { ticket, outcome: outcome.clone() }))
+                Ok(self.refuse_waiting(device, |ticket| Received::Answer { ticket, outcome: outcome.clone() }))
             }
             (None, _) => {
                 // The services themselves were never sent.
                 let outcome = Outcome::Failed(Failure::resource_out_of_service());
-                Ok(self.refuse_waiting(device, |ticket| Heard::Answer { ticket, outcome: outcome.clone() }))
+                Ok(self.refuse_waiting(device, |ticket| Received::Answer { ticket, outcome: outcome.clone() }))
             }
         }
     }
@@ -296,18 +296,18 @@ impl DmccDriver {
             said.push(self.say_service(ticket, service, now)?);
         }
         // `Noise`: the answer also proves that the AES responds.
-        said.push(Output::Heard(Heard::Noise));
+        said.push(Output::Received(Received::Noise));
         Ok(said)
     }
 
-    fn refuse_waiting(&mut self, device: &str, refusal: impl Fn(Ticket) -> Heard) -> Vec<Output> {
+    fn refuse_waiting(&mut self, device: &str, refusal: impl Fn(Ticket) -> Received) -> Vec<Output> {
         self.devices.forget_question(device);
         let (refused, waiting): (Vec<_>, Vec<_>) = std::mem::take(&mut self.waiting)
             .into_iter()
             .partition(|waiting| self.devices.unnamed(&waiting.service).iter().any(|unnamed| unnamed == device));
         self.waiting = waiting;
-        let mut said: Vec<_> = refused.into_iter().map(|waiting| Output::Heard(refusal(waiting.ticket))).collect();
-        said.push(Output::Heard(Heard::Noise));
+        let mut said: Vec<_> = refused.into_iter().map(|waiting| Output::Received(refusal(waiting.ticket))).collect();
+        said.push(Output::Received(Received::Noise));
         said
     }
 
@@ -344,10 +344,10 @@ impl Driver for DmccDriver {
         Ok(said)
     }
 
-    fn say(&mut self, say: Say, now: Moment) -> Result<Vec<Output>, Unsayable> {
+    fn say(&mut self, say: LinkRequest, now: Moment) -> Result<Vec<Output>, Unsayable> {
         let bytes = match say {
-            Say::Login => self.begin_login(now),
-            Say::AskStatus => self.ask_status(now),
+            LinkRequest::Login => self.begin_login(now),
+            LinkRequest::AskStatus => self.ask_status(now),
             say => said(&mut self.wire, say, self.session_id.as_deref(), self.link.session_duration_s, now),
         };
         Ok(vec![Output::Write(bytes?)])

@@ -33,7 +33,7 @@ fn written(outputs: &[Output]) -> Vec<(u16, String)> {
 fn bytes_of(output: &Output) -> Option<&[u8]> {
     match output {
         Output::Write(bytes) | Output::WriteToAct(bytes) | Output::WriteFor { bytes, .. } => Some(bytes),
-        Output::Heard(_)
+        Output::Received(_)
         | Output::EventUnreadable { .. }
         | Output::Phones { .. }
         | Output::Advise(_)
@@ -59,12 +59,12 @@ fn refused() -> String {
 }
 
 fn granted(resumed: bool) -> Output {
-    Output::Heard(Heard::Granted { duration_ms: 60_000, resumed })
+    Output::Received(Received::Granted { duration_ms: 60_000, resumed })
 }
 
 fn logged_in(session_id: &str) -> DmccDriver {
     let mut driver = driver();
-    let (invoke, _) = one(&driver.say(Say::Login, NOW).unwrap());
+    let (invoke, _) = one(&driver.say(LinkRequest::Login, NOW).unwrap());
     assert_eq!(reply(&mut driver, invoke, &started(session_id)).last(), Some(&granted(false)));
     driver
 }
@@ -80,7 +80,7 @@ fn named(driver: &mut DmccDriver, device: &str, opaque: &str) {
 #[test]
 fn a_first_login_names_user_and_password_and_puts_a_monitor_on_the_session() {
     let mut driver = driver();
-    let (invoke, login) = one(&driver.say(Say::Login, NOW).unwrap());
+    let (invoke, login) = one(&driver.say(LinkRequest::Login, NOW).unwrap());
     assert!(login.contains("<avaya:userName>gateway</avaya:userName><avaya:password>secret</avaya:password>"));
     assert!(login.contains("<avaya:sessionID/>"), "{login}");
     let said = reply(&mut driver, invoke, &started("S1"));
@@ -103,7 +103,7 @@ fn a_first_login_names_user_and_password_and_puts_a_monitor_on_the_session() {
 fn a_lost_session_is_resumed_by_its_id() {
     let mut driver = logged_in("S1");
     driver.connected();
-    let (invoke, login) = one(&driver.say(Say::Login, NOW).unwrap());
+    let (invoke, login) = one(&driver.say(LinkRequest::Login, NOW).unwrap());
     assert!(login.contains("<avaya:sessionID>S1</avaya:sessionID>"));
     assert_eq!(reply(&mut driver, invoke, &started("S1")), [granted(true)]);
 }
@@ -112,7 +112,7 @@ fn a_lost_session_is_resumed_by_its_id() {
 fn a_session_that_is_gone_is_replaced_and_its_monitors_are_moved() {
     let mut driver = logged_in("S1");
     driver.connected();
-    let (invoke, _) = one(&driver.say(Say::Login, NOW).unwrap());
+    let (invoke, _) = one(&driver.say(LinkRequest::Login, NOW).unwrap());
     let (invoke, login) = written(&reply(&mut driver, invoke, &refused())).remove(0);
     assert!(login.contains("<avaya:sessionID/>"));
     let said = reply(&mut driver, invoke, &started("S2"));
@@ -130,23 +130,23 @@ fn a_session_that_is_gone_is_replaced_and_its_monitors_are_moved() {
 fn monitors_that_cannot_be_moved_leave_a_fresh_session() {
     let mut driver = logged_in("S1");
     driver.connected();
-    let (invoke, _) = one(&driver.say(Say::Login, NOW).unwrap());
+    let (invoke, _) = one(&driver.say(LinkRequest::Login, NOW).unwrap());
     let (invoke, _) = written(&reply(&mut driver, invoke, &refused())).remove(0);
     let (invoke, _) = written(&reply(&mut driver, invoke, &started("S2"))).remove(1);
     let failed = "<CSTAErrorCode><operation>invalidSessionID</operation></CSTAErrorCode>";
     assert_eq!(reply(&mut driver, invoke, failed), [granted(false)]);
     // After the next loss, the driver resumes the new session.
     driver.connected();
-    assert!(one(&driver.say(Say::Login, NOW).unwrap()).1.contains("<avaya:sessionID>S2</avaya:sessionID>"));
+    assert!(one(&driver.say(LinkRequest::Login, NOW).unwrap()).1.contains("<avaya:sessionID>S2</avaya:sessionID>"));
 }
 
 #[test]
 fn a_fresh_login_that_is_refused_is_refused() {
     let mut driver = logged_in("S1");
     driver.connected();
-    let (invoke, _) = one(&driver.say(Say::Login, NOW).unwrap());
+    let (invoke, _) = one(&driver.say(LinkRequest::Login, NOW).unwrap());
     let (invoke, _) = written(&reply(&mut driver, invoke, &refused())).remove(0);
-    let refusal = Output::Heard(Heard::LoginRefused(LoginRefusal::InvalidApplicationInfo));
+    let refusal = Output::Received(Received::LoginRefused(LoginRefusal::InvalidApplicationInfo));
     assert_eq!(reply(&mut driver, invoke, &refused()), [refusal]);
 }
 
@@ -155,20 +155,20 @@ fn an_old_session_is_requested_only_a_few_times() {
     let mut driver = logged_in("S1");
     for _ in 0..RESUMPTIONS_MAX {
         driver.connected();
-        assert!(one(&driver.say(Say::Login, NOW).unwrap()).1.contains("<avaya:sessionID>S1<"));
+        assert!(one(&driver.say(LinkRequest::Login, NOW).unwrap()).1.contains("<avaya:sessionID>S1<"));
     }
     driver.connected();
-    assert!(one(&driver.say(Say::Login, NOW).unwrap()).1.contains("<avaya:sessionID/>"));
+    assert!(one(&driver.say(LinkRequest::Login, NOW).unwrap()).1.contains("<avaya:sessionID/>"));
 }
 
 #[test]
 fn a_session_that_was_ended_is_not_resumed() {
     let mut driver = logged_in("S1");
-    let (invoke, _) = one(&driver.say(Say::Logout, NOW).unwrap());
+    let (invoke, _) = one(&driver.say(LinkRequest::Logout, NOW).unwrap());
     let stopped = String::from_utf8(app_session::write(&AppSession::Stopped)).unwrap();
-    assert_eq!(reply(&mut driver, invoke, &stopped), [Output::Heard(Heard::LoggedOut)]);
+    assert_eq!(reply(&mut driver, invoke, &stopped), [Output::Received(Received::LoggedOut)]);
     driver.connected();
-    assert!(one(&driver.say(Say::Login, NOW).unwrap()).1.contains("<avaya:sessionID/>"));
+    assert!(one(&driver.say(LinkRequest::Login, NOW).unwrap()).1.contains("<avaya:sessionID/>"));
 }
 
 #[test]
@@ -193,7 +193,10 @@ fn a_device_is_asked_for_once_and_the_services_wait() {
     assert!(said[1].1.contains(&format!("<snapshotObject{opaque}/snapshotObject>")), "{}", said[1].1);
     let xref = "<MonitorStartResponse><monitorCrossRefID>3</monitorCrossRefID></MonitorStartResponse>";
     let outcome = Outcome::MonitorStart { xref: "3".into(), existing_calls: None };
-    assert_eq!(reply(&mut driver, said[0].0, xref), [Output::Heard(Heard::Answer { ticket: Ticket(1), outcome })]);
+    assert_eq!(
+        reply(&mut driver, said[0].0, xref),
+        [Output::Received(Received::Answer { ticket: Ticket(1), outcome })]
+    );
 }
 
 #[test]
@@ -203,7 +206,7 @@ fn a_device_the_aes_refuses_fails_its_services_and_may_be_asked_again() {
     let (invoke, _) = one(&driver.send(Ticket(1), &snapshot, NOW).unwrap());
     let failed = "<CSTAErrorCode><operation>invalidDeviceID</operation></CSTAErrorCode>";
     let said = reply(&mut driver, invoke, failed);
-    assert!(matches!(&said[0], Output::Heard(Heard::Answer { ticket: Ticket(1), outcome: Outcome::Failed(_) })));
+    assert!(matches!(&said[0], Output::Received(Received::Answer { ticket: Ticket(1), outcome: Outcome::Failed(_) })));
     assert_eq!(written(&driver.send(Ticket(2), &snapshot, NOW).unwrap()).len(), 1);
 }
 
@@ -216,7 +219,7 @@ fn a_device_that_is_never_answered_does_not_block_the_next_question() {
     let again = one(&driver.send(Ticket(2), &snapshot, NOW).unwrap());
     assert_ne!(again.0, invoke);
     let late = "<GetThirdPartyDeviceIdResponse><device>77:CM1</device></GetThirdPartyDeviceIdResponse>";
-    assert_eq!(reply(&mut driver, invoke, late), [Output::Heard(Heard::Noise)]);
+    assert_eq!(reply(&mut driver, invoke, late), [Output::Received(Received::Noise)]);
 }
 
 #[test]
@@ -230,7 +233,7 @@ fn events_name_extensions_and_services_name_ids() {
         <calledDevice><deviceIdentifier>5101:CM1:0.0.0.0:0</deviceIdentifier></calledDevice>\
         <lastRedirectionDevice><notKnown/></lastRedirectionDevice>\
         <localConnectionInfo>connected</localConnectionInfo><cause>normal</cause></EstablishedEvent>";
-    let [Output::Heard(Heard::Event(Event { xref, body }))] = &reply(&mut driver, 9999, event)[..] else {
+    let [Output::Received(Received::Event(Event { xref, body }))] = &reply(&mut driver, 9999, event)[..] else {
         panic!("not an event")
     };
     let EventBody::Established { connection, answering, calling, local, .. } = body else { panic!("{body:?}") };
@@ -246,11 +249,11 @@ fn events_name_extensions_and_services_name_ids() {
 #[test]
 fn an_aes_is_asked_for_the_state_of_its_switch() {
     let mut driver = logged_in("S1");
-    let (invoke, register) = one(&driver.say(Say::AskStatus, NOW).unwrap());
+    let (invoke, register) = one(&driver.say(LinkRequest::AskStatus, NOW).unwrap());
     assert!(register.contains("<SystemRegister ") && register.contains("<avaya:switchName>CM1</avaya:switchName>"));
     let granted = "<SystemRegisterResponse><sysStatRegisterID>50001</sysStatRegisterID></SystemRegisterResponse>";
     let said = reply(&mut driver, invoke, granted);
-    assert_eq!(said.last(), Some(&Output::Heard(Heard::Noise)), "a sign of life, and not yet a status");
+    assert_eq!(said.last(), Some(&Output::Received(Received::Noise)), "a sign of life, and not yet a status");
     let (invoke, question) = written(&said).remove(0);
     let expected = concat!(
         "<sysStatRegisterID>50001</sysStatRegisterID><extensions><privateData><private>",
@@ -262,29 +265,32 @@ fn an_aes_is_asked_for_the_state_of_its_switch() {
     let status = |word: &str| {
         format!("<RequestSystemStatusResponse><systemStatus>{word}</systemStatus></RequestSystemStatusResponse>")
     };
-    assert_eq!(reply(&mut driver, invoke, &status("normal")), [Output::Heard(Heard::Status(SystemStatus::Usable))]);
-    let (invoke, again) = one(&driver.say(Say::AskStatus, NOW).unwrap());
+    assert_eq!(
+        reply(&mut driver, invoke, &status("normal")),
+        [Output::Received(Received::Status(SystemStatus::Usable))]
+    );
+    let (invoke, again) = one(&driver.say(LinkRequest::AskStatus, NOW).unwrap());
     assert_eq!(again, question, "it registers once");
     assert_eq!(
         reply(&mut driver, invoke, &status("disabled")),
-        [Output::Heard(Heard::Status(SystemStatus::SwitchLost))]
+        [Output::Received(Received::Status(SystemStatus::SwitchLost))]
     );
     let report = "<SystemStatus><systemStatus>disabled</systemStatus></SystemStatus>";
-    let lost = Heard::StatusReport { invoke: 3, status: SystemStatus::SwitchLost };
-    assert_eq!(reply(&mut driver, 3, report), [Output::Heard(lost)]);
+    let lost = Received::StatusReport { invoke: 3, status: SystemStatus::SwitchLost };
+    assert_eq!(reply(&mut driver, 3, report), [Output::Received(lost)]);
 }
 
 #[test]
 fn an_aes_without_system_register_is_asked_all_the_same() {
     let mut driver = logged_in("S1");
-    let (invoke, _) = one(&driver.say(Say::AskStatus, NOW).unwrap());
+    let (invoke, _) = one(&driver.say(LinkRequest::AskStatus, NOW).unwrap());
     let failed = "<CSTAErrorCode><operation>serviceNotSupported</operation></CSTAErrorCode>";
     let (_, question) = written(&reply(&mut driver, invoke, failed)).remove(0);
     assert!(question.contains("<RequestSystemStatus ") && !question.contains("sysStatRegisterID"), "{question}");
     driver.connected();
-    driver.say(Say::Login, NOW).unwrap();
+    driver.say(LinkRequest::Login, NOW).unwrap();
     assert!(
-        one(&driver.say(Say::AskStatus, NOW).unwrap()).1.contains("<SystemRegister "),
+        one(&driver.say(LinkRequest::AskStatus, NOW).unwrap()).1.contains("<SystemRegister "),
         "a new connection registers"
     );
 }

@@ -8,7 +8,7 @@ use serde_json::Value;
 use super::phone::{Consultation, Phone, Stage};
 use super::plan::{Finish, Plan, Planner, Step};
 use super::wire::{Came, Method};
-use super::{Heard, IcwsDriver, Output, Purpose};
+use super::{IcwsDriver, Output, Purpose, Received};
 use crate::csta::{ConnectionId, Failure, Outcome, Service};
 use crate::id::Moment;
 use crate::machine::link::Ticket;
@@ -27,7 +27,7 @@ pub struct Job {
 impl IcwsDriver {
     pub(super) fn begin(&mut self, ticket: Ticket, service: &Service, said: &mut Vec<Output>) {
         let mut refuse = |failure: Failure| {
-            said.push(Output::Heard(Heard::Answer { ticket, outcome: Outcome::Failed(failure) }));
+            said.push(Output::Received(Received::Answer { ticket, outcome: Outcome::Failed(failure) }));
         };
         let found = self.phones.get_key_value(device_of(service)).map(|(device, _)| device.clone());
         let Some(device) = found else { return refuse(Failure::invalid_device_id()) };
@@ -63,7 +63,7 @@ impl IcwsDriver {
             Some(phone) => finished(&job, phone, body, &self.statuses),
             None => Outcome::Failed(Failure::resource_out_of_service()),
         };
-        said.push(Output::Heard(Heard::Answer { ticket, outcome }));
+        said.push(Output::Received(Received::Answer { ticket, outcome }));
     }
 
     pub(super) fn job_answered(&mut self, ticket: Ticket, came: Came, now: Moment, said: &mut Vec<Output>) {
@@ -85,7 +85,7 @@ impl IcwsDriver {
             phone.endings.remove(call);
         }
         let outcome = Outcome::Failed(failure(status, &job.finish));
-        said.push(Output::Heard(Heard::Answer { ticket, outcome }));
+        said.push(Output::Received(Received::Answer { ticket, outcome }));
         if matches!(status, 401 | 410) {
             self.session_lost(&job.device, now, said);
         }

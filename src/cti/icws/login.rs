@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 use super::wire::{Came, Method, What};
-use super::{Heard, IcwsDriver, Output, Purpose};
+use super::{IcwsDriver, Output, Purpose, Received};
 use crate::id::Moment;
 use crate::machine::link::LoginRefusal;
 
@@ -54,7 +54,7 @@ impl Login {
     pub fn granted(&mut self) -> Option<Output> {
         let is_complete = self.has_statuses && self.has_messages && !self.is_granted;
         self.is_granted |= is_complete;
-        is_complete.then_some(Output::Heard(Heard::Granted { duration_ms: 0, resumed: false }))
+        is_complete.then_some(Output::Received(Received::Granted { duration_ms: 0, resumed: false }))
     }
 }
 
@@ -79,7 +79,7 @@ impl IcwsDriver {
                         true => LoginRefusal::InvalidApplicationInfo,
                         false => LoginRefusal::Application(words.into()),
                     };
-                    return said.push(Output::Heard(Heard::LoginRefused(refusal)));
+                    return said.push(Output::Received(Received::LoginRefused(refusal)));
                 }
                 if words.is_empty() { format!("answers {status}") } else { words }
             }
@@ -92,7 +92,7 @@ impl IcwsDriver {
     fn try_next(&mut self, why: &str, now: Moment, said: &mut Vec<Output>) {
         match self.servers.next(why) {
             Ok(_) => said.push(self.attempt(now)),
-            Err(all) => said.push(Output::Heard(Heard::LoginRefused(LoginRefusal::NoServerActive(all.into())))),
+            Err(all) => said.push(Output::Received(Received::LoginRefused(LoginRefusal::NoServerActive(all.into())))),
         }
     }
 
@@ -135,20 +135,20 @@ impl IcwsDriver {
         };
         match came {
             Came::Message { message } => {
-                said.push(Output::Heard(Heard::Noise));
+                said.push(Output::Received(Received::Noise));
                 self.message(&message, now, said);
             }
-            Came::Alive => said.push(Output::Heard(Heard::Noise)),
+            Came::Alive => said.push(Output::Received(Received::Noise)),
             Came::Answer { status: 200, .. } => {
                 // The request stays open for the messages.
                 self.open.insert(request, Purpose::Listen);
                 self.login.has_messages = true;
                 said.extend(self.login.granted());
             }
-            Came::Answer { status: 401 | 410, .. } => said.push(Output::Heard(Heard::Terminated)),
+            Came::Answer { status: 401 | 410, .. } => said.push(Output::Received(Received::Terminated)),
             // A server or a proxy that does not stream.
             Came::Answer { .. } => self.poll(now, said),
-            Came::Failed { .. } if !self.login.has_messages => said.push(Output::Heard(Heard::Terminated)),
+            Came::Failed { .. } if !self.login.has_messages => said.push(Output::Received(Received::Terminated)),
             // A proxy may end long streams. Messages may be missing, so all calls are requested again. If the server
             // is gone, the next requests fail, too.
             Came::Failed { .. } => {
@@ -167,12 +167,12 @@ impl IcwsDriver {
         match came {
             Came::Answer { status: 200, body } => {
                 // No JSON is the page of a proxy.
-                said.extend((!body.is_null()).then_some(Output::Heard(Heard::Noise)));
+                said.extend((!body.is_null()).then_some(Output::Received(Received::Noise)));
                 self.login.poll_at = Some(now.after_ms(POLL_MS));
                 self.message(&body, now, said);
             }
             Came::Answer { status: 500.., .. } => self.login.poll_at = Some(now.after_ms(POLL_MS)),
-            _ => said.push(Output::Heard(Heard::Terminated)),
+            _ => said.push(Output::Received(Received::Terminated)),
         }
     }
 

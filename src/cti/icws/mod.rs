@@ -54,7 +54,7 @@ use super::{Driver, LinkBroken, Output, Unsayable};
 use crate::config::Cti;
 use crate::csta::{ConnectionId, DeviceRef, EventBody, Failure, MonitorObject, Outcome, Service};
 use crate::id::Moment;
-use crate::machine::link::{Heard, Say, SystemStatus, Ticket, Unreadable};
+use crate::machine::link::{LinkRequest, Received, SystemStatus, Ticket, Unreadable};
 
 /// Delay before the list of watched users is sent, so that many sign-ins cause one request.
 const WATCH_AFTER_MS: u64 = 200;
@@ -150,7 +150,7 @@ impl IcwsDriver {
             Some(Purpose::Listen) => self.listened(reply.id, reply.came, now, said),
             Some(Purpose::Poll) => self.polled(reply.came, now, said),
             Some(Purpose::Check) => said.extend(checked(&reply.came)),
-            Some(Purpose::LogOut) => said.push(Output::Heard(Heard::LoggedOut)),
+            Some(Purpose::LogOut) => said.push(Output::Received(Received::LoggedOut)),
             Some(Purpose::SignIn(device, stage)) => self.signed_in(&device, stage, reply.came, now, said),
             Some(Purpose::KeepAlive(device)) => self.kept_alive(&device, &reply.came, now, said),
             Some(Purpose::Job(ticket)) => self.job_answered(ticket, reply.came, now, said),
@@ -183,7 +183,7 @@ impl IcwsDriver {
             "connectionStateChangeMessage" => {
                 let state = &message["newConnectionState"];
                 if state.as_u64() == Some(2) || state.as_str().is_some_and(|state| state.eq_ignore_ascii_case("down")) {
-                    said.push(Output::Heard(Heard::Terminated));
+                    said.push(Output::Received(Received::Terminated));
                 }
             }
             _ => {}
@@ -230,17 +230,17 @@ impl IcwsDriver {
 /// The answer to the check of the gateway's own session.
 fn checked(came: &Came) -> Option<Output> {
     let Came::Answer { status, body } = came else { return None };
-    Some(Output::Heard(match status {
-        200 if body["connectionState"].as_u64() == Some(2) => Heard::Terminated,
-        200 if body.is_object() => Heard::Status(SystemStatus::Usable),
-        401 | 403 | 404 | 410 => Heard::Terminated,
-        503 => Heard::Status(SystemStatus::Unusable),
+    Some(Output::Received(match status {
+        200 if body["connectionState"].as_u64() == Some(2) => Received::Terminated,
+        200 if body.is_object() => Received::Status(SystemStatus::Usable),
+        401 | 403 | 404 | 410 => Received::Terminated,
+        503 => Received::Status(SystemStatus::Unusable),
         // The page of a proxy proves nothing about the contact centre.
         200 | 502 | 504 => {
             let why = format!("the answer to the heartbeat is no JSON, and its status is {status}").into();
-            Heard::Unreadable { ticket: None, what: Unreadable { why, is_well_formed: false } }
+            Received::Unreadable { ticket: None, what: Unreadable { why, is_well_formed: false } }
         }
-        _ => Heard::Noise,
+        _ => Received::Noise,
     }))
 }
 
@@ -270,16 +270,16 @@ impl Driver for IcwsDriver {
         Ok(said)
     }
 
-    fn say(&mut self, say: Say, now: Moment) -> Result<Vec<Output>, Unsayable> {
+    fn say(&mut self, say: LinkRequest, now: Moment) -> Result<Vec<Output>, Unsayable> {
         Ok(match say {
-            Say::Login => {
+            LinkRequest::Login => {
                 self.servers.begin();
                 vec![self.attempt(now)]
             }
-            Say::AskStatus => {
+            LinkRequest::AskStatus => {
                 vec![Output::Write(self.resource("", Purpose::Check, Method::Get, "/connection", Value::Null))]
             }
-            Say::Logout => {
+            LinkRequest::Logout => {
                 let phones: Vec<Arc<str>> = self.phones.keys().cloned().collect();
                 let mut said: Vec<Output> = phones.iter().map(|device| self.log_out(device)).collect();
                 said.push(Output::Write(self.resource(
@@ -291,7 +291,7 @@ impl Driver for IcwsDriver {
                 )));
                 said
             }
-            Say::ResetTimer | Say::AnswerStatus { .. } => Vec::new(),
+            LinkRequest::ResetTimer | LinkRequest::AnswerStatus { .. } => Vec::new(),
         })
     }
 
@@ -315,7 +315,7 @@ impl Driver for IcwsDriver {
                 return Ok(said);
             }
         };
-        said.push(Output::Heard(Heard::Answer { ticket, outcome }));
+        said.push(Output::Received(Received::Answer { ticket, outcome }));
         Ok(said)
     }
 

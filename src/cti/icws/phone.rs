@@ -8,7 +8,7 @@ use super::queue::{Leg, Legs, Queue};
 use super::refusal::Refusal;
 use super::report::{Ending, Endings, events};
 use super::status::UserStatus;
-use super::{Heard, Output};
+use super::{Output, Received};
 use crate::csta::{
     CallInSnapshot, ConnectionId, DeviceRef, Event, EventBody, Failure, LocalState, Outcome, PartyInSnapshot, Service,
 };
@@ -97,7 +97,7 @@ impl Phone {
     }
 
     pub fn tell(&self, body: &EventBody, said: &mut Vec<Output>) {
-        let of = |xref: &String| Output::Heard(Heard::Event(Event { xref: xref.clone(), body: body.clone() }));
+        let of = |xref: &String| Output::Received(Received::Event(Event { xref: xref.clone(), body: body.clone() }));
         said.extend(self.xrefs.iter().map(of));
     }
 

@@ -9,7 +9,7 @@ use super::phone::{Phone, Stage};
 use super::queue::ATTRIBUTES;
 use super::refusal::{CLIENT_LICENCE, Refusal};
 use super::wire::{Came, Method, What, segment};
-use super::{Heard, IcwsDriver, Output, Purpose, WATCH_AFTER_MS};
+use super::{IcwsDriver, Output, Purpose, Received, WATCH_AFTER_MS};
 use crate::csta::{Failure, Outcome};
 use crate::id::Moment;
 use crate::machine::link::Ticket;
@@ -29,7 +29,7 @@ impl IcwsDriver {
     pub(super) fn monitor_start(&mut self, ticket: Ticket, device: &str, now: Moment, said: &mut Vec<Output>) {
         if self.phones.len() >= PHONES_MAX && !self.phones.contains_key(device) {
             let outcome = Outcome::Failed(Failure::overall_monitor_limit_exceeded());
-            return said.push(Output::Heard(Heard::Answer { ticket, outcome }));
+            return said.push(Output::Received(Received::Answer { ticket, outcome }));
         }
         let name: Arc<str> = self.phones.get_key_value(device).map_or_else(|| device.into(), |(name, _)| name.clone());
         let phone = self.phones.entry(name.clone()).or_insert_with(|| Phone::new(now));
@@ -75,7 +75,7 @@ impl IcwsDriver {
             phone.xrefs.push(xref.clone());
             self.monitors.insert(xref.clone(), device.clone());
             let outcome = Outcome::MonitorStart { xref, existing_calls: None };
-            said.push(Output::Heard(Heard::Answer { ticket, outcome }));
+            said.push(Output::Received(Received::Answer { ticket, outcome }));
         }
     }
 
@@ -187,7 +187,7 @@ impl IcwsDriver {
         let failure = refusal.map_or_else(Failure::resource_out_of_service, Refusal::failure);
         let services = std::mem::take(&mut phone.services).into_iter().map(|(ticket, _)| ticket);
         for ticket in std::mem::take(&mut phone.waiting).into_iter().chain(services) {
-            said.push(Output::Heard(Heard::Answer { ticket, outcome: Outcome::Failed(failure.clone()) }));
+            said.push(Output::Received(Received::Answer { ticket, outcome: Outcome::Failed(failure.clone()) }));
         }
         said.extend(refusal.map(|refusal| Output::Advise(refusal.advice())));
         phone.is_in_service(device, false, said);

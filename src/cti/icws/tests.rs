@@ -13,7 +13,7 @@ use crate::machine::phone_book::NamedPhone;
 use crate::machine::presence::CentreStatus;
 
 const NOW: Moment = Moment(1_000_000);
-const GRANTED: Output = Output::Heard(Heard::Granted { duration_ms: 0, resumed: false });
+const GRANTED: Output = Output::Received(Received::Granted { duration_ms: 0, resumed: false });
 
 /// A driver, and the requests that it has written.
 struct Talk {
@@ -32,7 +32,7 @@ impl Talk {
     }
 
     fn log_in(&mut self) {
-        let said = self.driver.say(Say::Login, self.now).unwrap();
+        let said = self.driver.say(LinkRequest::Login, self.now).unwrap();
         assert_eq!(self.kept(said), []);
     }
 
@@ -45,7 +45,7 @@ impl Talk {
                     let lines = bytes.split(|byte| *byte == b'\n').filter(|line| !line.is_empty());
                     self.asked.extend(lines.map(|line| serde_json::from_slice::<Request>(line).unwrap()));
                 }
-                Output::Heard(Heard::Noise) => {}
+                Output::Received(Received::Noise) => {}
                 other => rest.push(other),
             }
         }
@@ -164,7 +164,7 @@ fn monitor() -> Service {
 }
 
 fn answer(ticket: u64, outcome: Outcome) -> Output {
-    Output::Heard(Heard::Answer { ticket: Ticket(ticket), outcome })
+    Output::Received(Received::Answer { ticket: Ticket(ticket), outcome })
 }
 
 fn call(id: &str, state: &str) -> Value {
@@ -186,7 +186,7 @@ fn the_log_in_finds_the_active_server() {
     talk.reply(late, Came::LoggedIn { body: Value::Null, station: None, remote_number: None });
     let (id, _) = talk.next("", "LogIn ic3");
     let said = talk.reply(id, Came::Failed { why: "connection refused".into() });
-    let [Output::Heard(Heard::LoginRefused(refusal))] = &said[..] else { panic!("{said:?}") };
+    let [Output::Received(Received::LoginRefused(refusal))] = &said[..] else { panic!("{said:?}") };
     let words = "no server accepts the log-in: ic1: answers 503; ic2: no answer; ic3: connection refused";
     assert_eq!((refusal.to_string().as_str(), talk.asked.len()), (words, 0));
 }
@@ -195,9 +195,12 @@ fn the_log_in_finds_the_active_server() {
 fn a_wrong_password_is_a_refused_log_in() {
     let refused = json!({"errorId": "error.request.connection.authenticationFailure", "message": "failed"});
     let said = Talk::new().answer("", "LogIn ic1", 400, refused);
-    assert_eq!(said, [Output::Heard(Heard::LoginRefused(LoginRefusal::InvalidApplicationInfo))]);
+    assert_eq!(said, [Output::Received(Received::LoginRefused(LoginRefusal::InvalidApplicationInfo))]);
     let said = Talk::new().answer("", "LogIn ic1", 403, json!({"message": "no licence for ICWS"}));
-    assert_eq!(said, [Output::Heard(Heard::LoginRefused(LoginRefusal::Application("no licence for ICWS".into())))]);
+    assert_eq!(
+        said,
+        [Output::Received(Received::LoginRefused(LoginRefusal::Application("no licence for ICWS".into())))]
+    );
 }
 
 /// A proxy in front of a contact centre that is gone may answer with a page of its own.
@@ -205,15 +208,17 @@ fn a_wrong_password_is_a_refused_log_in() {
 fn the_page_of_a_proxy_is_no_heartbeat() {
     let (mut talk, _) = Talk::up();
     let mut ask = |status, body| {
-        let said = talk.driver.say(Say::AskStatus, talk.now).unwrap();
+        let said = talk.driver.say(LinkRequest::AskStatus, talk.now).unwrap();
         assert_eq!(talk.kept(said), []);
         talk.answer("", "GET /connection", status, body)
     };
-    assert_eq!(ask(200, json!({"connectionState": 1})), [Output::Heard(Heard::Status(SystemStatus::Usable))]);
-    assert_eq!(ask(200, json!({"connectionState": 2})), [Output::Heard(Heard::Terminated)]);
+    assert_eq!(ask(200, json!({"connectionState": 1})), [Output::Received(Received::Status(SystemStatus::Usable))]);
+    assert_eq!(ask(200, json!({"connectionState": 2})), [Output::Received(Received::Terminated)]);
     for status in [200, 502, 504] {
         let said = ask(status, Value::Null);
-        let [Output::Heard(Heard::Unreadable { ticket: None, what })] = &said[..] else { panic!("{status}: {said:?}") };
+        let [Output::Received(Received::Unreadable { ticket: None, what })] = &said[..] else {
+            panic!("{status}: {said:?}")
+        };
         assert!(!what.is_well_formed && what.why.contains(&status.to_string()), "{}", what.why);
     }
 }
@@ -237,7 +242,7 @@ fn a_server_that_does_not_stream_is_polled() {
     talk.tick();
     let down = json!([{"__type": "urn:inin.com:connection:connectionStateChangeMessage", "newConnectionState": 2}]);
     let said = talk.answer("", "GET /messaging/messages", 200, down);
-    assert_eq!(said, [Output::Heard(Heard::Terminated)]);
+    assert_eq!(said, [Output::Received(Received::Terminated)]);
 }
 
 /// Messages may be missing each time, so everything is listed again.
@@ -347,7 +352,7 @@ fn a_third_party_is_added_to_the_conference_that_exists() {
         "__type": "queueContentsMessage", "subscriptionId": "5101", "isDelta": true, "interactionsRemoved": ["1001"],
     });
     let said = talk.message(stream, left);
-    let [Output::Heard(Heard::Event(event))] = &said[..] else { panic!("{said:?}") };
+    let [Output::Received(Received::Event(event))] = &said[..] else { panic!("{said:?}") };
     let EventBody::ConnectionCleared { connection, local, .. } = &event.body else { panic!("{event:?}") };
     assert_eq!((connection, local), (&ConnectionId::new("1001", "61001"), &Some(LocalState::Connected)));
 }
@@ -356,7 +361,7 @@ fn a_third_party_is_added_to_the_conference_that_exists() {
 fn a_service_that_the_contact_centre_lacks_is_not_offered() {
     let (mut talk, _) = Talk::monitored(json!([]));
     let said = talk.send(2, &Service::GetCstaFeatures { line: None });
-    let [Output::Heard(Heard::Answer { outcome: Outcome::GetCstaFeatures { features }, .. })] = &said[..] else {
+    let [Output::Received(Received::Answer { outcome: Outcome::GetCstaFeatures { features }, .. })] = &said[..] else {
         panic!()
     };
     let offered =

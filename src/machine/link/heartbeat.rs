@@ -6,7 +6,7 @@ use crate::id::Moment;
 /// PBX, whose kernel keeps the connection open, is detected after `(misses_max + 1) * interval_ms` of silence. Each
 /// heartbeat has its whole interval, so a node that was frozen itself does not give up the PBX when it resumes.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Pulse {
+pub struct Heartbeat {
     interval_ms: u64,
     misses_max: u32,
     due: Moment,
@@ -24,7 +24,7 @@ pub enum Beat {
     Dead,
 }
 
-impl Pulse {
+impl Heartbeat {
     pub fn new(interval_ms: u64, misses_max: u32, now: Moment) -> Self {
         let interval_ms = interval_ms.max(1);
         Self { interval_ms, misses_max: misses_max.max(1), due: now.after_ms(interval_ms), asked: 0, asked_at: None }
@@ -69,7 +69,7 @@ mod tests {
 
     #[test]
     fn three_missed_answers_are_a_failure_and_any_message_counts_as_one() {
-        let mut pulse = Pulse::new(100, 3, Moment(0));
+        let mut pulse = Heartbeat::new(100, 3, Moment(0));
         assert_eq!(pulse.beat(Moment(99)), Beat::Quiet);
         for at in [100, 200, 300] {
             assert_eq!(pulse.beat(Moment(at)), Beat::Ask);
@@ -82,9 +82,9 @@ mod tests {
 
     #[test]
     fn a_node_that_slept_asks_before_it_judges() {
-        let mut pulse = Pulse::new(100, 1, Moment(0));
+        let mut pulse = Heartbeat::new(100, 1, Moment(0));
         assert_eq!(pulse.beat(Moment(100)), Beat::Ask);
-        let mut pulse = Pulse::new(100, 1, Moment(0));
+        let mut pulse = Heartbeat::new(100, 1, Moment(0));
         assert_eq!(pulse.beat(Moment(9_000)), Beat::Ask);
         assert_eq!(pulse.beat(Moment(9_000)), Beat::Quiet);
         assert_eq!(pulse.beat(Moment(9_100)), Beat::Dead);
@@ -92,7 +92,7 @@ mod tests {
 
     #[test]
     fn a_busy_link_asks_nothing() {
-        let mut pulse = Pulse::new(100, 3, Moment(0));
+        let mut pulse = Heartbeat::new(100, 3, Moment(0));
         for at in (0..10_000).step_by(99) {
             assert_eq!(pulse.beat(Moment(at)), Beat::Quiet);
             pulse.heard(Moment(at));

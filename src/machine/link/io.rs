@@ -2,8 +2,8 @@
 
 use crate::config::Cti;
 use crate::csta::{Event, Outcome};
-use crate::machine::ask::LinkFailed;
 use crate::machine::link::ServiceKind;
+use crate::machine::service_request::LinkFailed;
 
 /// Identifies one request on one link; never used twice in a process.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -65,7 +65,7 @@ pub enum Input {
     /// The transport could not connect, or was closed.
     Closed { generation: u64, trouble: Trouble },
     /// The driver received a message on the connection of this generation.
-    Heard { generation: u64, heard: Heard },
+    Received { generation: u64, heard: Received },
     /// Send a service to the PBX and settle it within `timeout_ms`, at most the link's own `request_timeout_ms`.
     Ask { ticket: Ticket, kind: ServiceKind, timeout_ms: u64 },
     /// The connection or the driver rejected the service of `Effect::Send`; nothing was sent.
@@ -76,7 +76,7 @@ pub enum Input {
 
 /// A message of the PBX, as far as it concerns the link itself.
 #[derive(Clone, Debug, PartialEq)]
-pub enum Heard {
+pub enum Received {
     /// The application session is granted. `resumed`: the PBX kept the monitors of the previous one.
     /// `duration_ms` 0: it does not expire.
     Granted {
@@ -274,7 +274,7 @@ impl Trouble {
 
 /// Messages of the link itself; the driver encodes them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Say {
+pub enum LinkRequest {
     Login,
     ResetTimer,
     AskStatus,
@@ -291,7 +291,7 @@ pub enum Effect {
     Disconnect {
         generation: u64,
     },
-    Say(Say),
+    LinkRequest(LinkRequest),
     /// Send the ticket's service. If that is not possible, [`Input::NotTaken`] follows.
     Send {
         ticket: Ticket,

@@ -1,13 +1,13 @@
 //! Timers of a link: heartbeats, the application session's timer, and time-outs.
 
-use super::{Beat, Effect, Jitter, Link, LinkTiming, Pulse, Say, ServiceKind, State, Trouble};
+use super::{Beat, Effect, Heartbeat, Jitter, Link, LinkRequest, LinkTiming, ServiceKind, State, Trouble};
 use crate::id::Moment;
-use crate::machine::ask::LinkFailed;
+use crate::machine::service_request::LinkFailed;
 
 /// Keep-alive state of a logged-in connection.
 #[derive(Debug)]
-pub(super) struct Vital {
-    pub(super) pulse: Pulse,
+pub(super) struct KeepAlive {
+    pub(super) pulse: Heartbeat,
     /// When to extend the application session; `None`: it does not expire.
     reset_at: Option<Moment>,
     duration_ms: u64,
@@ -15,9 +15,9 @@ pub(super) struct Vital {
     is_unresponsive: bool,
 }
 
-impl Vital {
+impl KeepAlive {
     pub(super) fn new(timing: &LinkTiming, now: Moment) -> Self {
-        let pulse = Pulse::new(timing.heartbeat_ms, timing.heartbeat_misses_max, now);
+        let pulse = Heartbeat::new(timing.heartbeat_ms, timing.heartbeat_misses_max, now);
         Self { pulse, reset_at: None, duration_ms: 0, is_unresponsive: false }
     }
 
@@ -40,7 +40,7 @@ impl Vital {
 impl Link {
     pub(super) fn tick(&mut self, now: Moment, jitter: Jitter) -> Vec<Effect> {
         let mut effects = self.expire(now);
-        effects.extend(self.say_goodbye_when_quiet(now));
+        effects.extend(self.log_out_when_idle(now));
         match &mut self.state {
             State::Down { next_try: Some(next_try) } if *next_try <= now => effects.extend(self.connect(now)),
             State::Connecting { until } if *until <= now => {
@@ -72,8 +72,8 @@ impl Link {
             effects.push(Effect::Settle { ticket, result: Err(LinkFailed::TimedOut) });
             if kind == ServiceKind::CallSnapshot {
                 wants_heartbeat |= self.silence.suspect();
-            } else if let Some(vital) = self.vital_mut() {
-                vital.is_unresponsive = true;
+            } else if let Some(keep_alive) = self.keep_alive_mut() {
+                keep_alive.is_unresponsive = true;
             }
         }
         if wants_heartbeat {
@@ -91,24 +91,24 @@ impl Link {
             }
             _ => false,
         };
-        let answers_heartbeat = self.habits.answers_heartbeat;
-        let Some(vital) = self.vital_mut() else { return Vec::new() };
+        let answers_heartbeat = self.quirks.answers_heartbeat;
+        let Some(keep_alive) = self.keep_alive_mut() else { return Vec::new() };
         let mut effects = Vec::new();
-        if let Some(reset_at) = vital.reset_at
+        if let Some(reset_at) = keep_alive.reset_at
             && reset_at <= now
         {
             // Without an answer, the next attempt follows after another quarter of the duration, before the PBX
             // ends the session.
-            vital.reset_at = Some(now.after_ms((vital.duration_ms / 4).max(1)));
-            effects.push(Effect::Say(Say::ResetTimer));
+            keep_alive.reset_at = Some(now.after_ms((keep_alive.duration_ms / 4).max(1)));
+            effects.push(Effect::LinkRequest(LinkRequest::ResetTimer));
         }
-        match vital.pulse.beat(now) {
+        match keep_alive.pulse.beat(now) {
             // A PBX that never answered a heartbeat only counts as failed if it leaves services unanswered too.
-            Beat::Dead if answers_heartbeat || vital.is_unresponsive => {
+            Beat::Dead if answers_heartbeat || keep_alive.is_unresponsive => {
                 return self.lose(Trouble::HeartbeatMissed, now, jitter);
             }
             Beat::Dead => {
-                vital.pulse.heard(now);
+                keep_alive.pulse.heard(now);
                 effects.extend(self.heartbeat(now));
             }
             Beat::Ask => effects.extend(self.heartbeat(now)),
@@ -120,16 +120,20 @@ impl Link {
 
     /// A request that this phone system answers: for its status, or else for a longer session.
     fn heartbeat(&mut self, now: Moment) -> Option<Effect> {
-        let hides_status = self.habits.answers_status == Some(false);
-        let vital = self.vital_mut()?;
-        vital.pulse.asked(now);
-        Some(Effect::Say(if hides_status && vital.duration_ms > 0 { Say::ResetTimer } else { Say::AskStatus }))
+        let hides_status = self.quirks.answers_status == Some(false);
+        let keep_alive = self.keep_alive_mut()?;
+        keep_alive.pulse.asked(now);
+        Some(Effect::LinkRequest(if hides_status && keep_alive.duration_ms > 0 {
+            LinkRequest::ResetTimer
+        } else {
+            LinkRequest::AskStatus
+        }))
     }
 
     pub(super) fn heartbeat_answered(&mut self, now: Moment) {
-        self.habits.answers_heartbeat = true;
+        self.quirks.answers_heartbeat = true;
         self.silence.heartbeat_answered();
-        if let Some(rtt_ms) = self.vital_mut().and_then(|vital| vital.pulse.answered(now)) {
+        if let Some(rtt_ms) = self.keep_alive_mut().and_then(|keep_alive| keep_alive.pulse.answered(now)) {
             self.rtt_ms = Some(rtt_ms);
         }
     }

@@ -1,7 +1,7 @@
 //! Log-in: from a new connection to a link in service.
 
-use super::keep_alive::Vital;
-use super::{Effect, Jitter, Link, Say, State, SystemStatus, Trouble};
+use super::keep_alive::KeepAlive;
+use super::{Effect, Jitter, Link, LinkRequest, State, SystemStatus, Trouble};
 use crate::id::Moment;
 
 impl Link {
@@ -11,38 +11,38 @@ impl Link {
         }
         let until = now.after_ms(self.timing.request_timeout_ms.max(1));
         self.state = State::Authenticating { until, is_in_service: false };
-        vec![Effect::Say(Say::Login)]
+        vec![Effect::LinkRequest(LinkRequest::Login)]
     }
 
     /// The log-in timed out. A phone system that has reported on its own that it is in service needs no
     /// application session.
     pub(super) fn login_unanswered(&mut self, now: Moment, jitter: Jitter) -> Vec<Effect> {
         if matches!(self.state, State::Authenticating { is_in_service: true, .. }) {
-            self.habits.ignores_login = true;
-            return self.come_up(Vital::new(&self.timing, now), false, now);
+            self.quirks.ignores_login = true;
+            return self.come_up(KeepAlive::new(&self.timing, now), false, now);
         }
         self.lose(Trouble::LoginTimedOut, now, jitter)
     }
 
     pub(super) fn granted(&mut self, duration_ms: u64, resumed: bool, now: Moment) -> Vec<Effect> {
-        self.habits.ignores_login = false;
+        self.quirks.ignores_login = false;
         if !matches!(self.state, State::Authenticating { .. }) {
             // A late grant: the link already serves without a session.
-            if let Some(vital) = self.vital_mut() {
-                vital.granted(duration_ms, now);
+            if let Some(keep_alive) = self.keep_alive_mut() {
+                keep_alive.granted(duration_ms, now);
             }
             return Vec::new();
         }
-        let mut vital = Vital::new(&self.timing, now);
-        vital.granted(duration_ms, now);
-        vital.pulse.asked(now);
-        let mut effects = vec![Effect::Say(Say::AskStatus)];
-        if self.habits.answers_status == Some(false) {
-            effects.extend(self.come_up(vital, resumed, now));
+        let mut keep_alive = KeepAlive::new(&self.timing, now);
+        keep_alive.granted(duration_ms, now);
+        keep_alive.pulse.asked(now);
+        let mut effects = vec![Effect::LinkRequest(LinkRequest::AskStatus)];
+        if self.quirks.answers_status == Some(false) {
+            effects.extend(self.come_up(keep_alive, resumed, now));
         } else {
             let next_question = now.after_ms(self.timing.heartbeat_ms.max(1));
             let until = Some(now.after_ms(self.status_within_ms()));
-            self.state = State::Syncing { vital, next_question, until, is_out_of_service: false, resumed };
+            self.state = State::Syncing { keep_alive, next_question, until, is_out_of_service: false, resumed };
         }
         effects
     }
@@ -57,11 +57,11 @@ impl Link {
     /// that it is out of service, or has answered such requests before. Then the link waits, and reports this once.
     pub(super) fn status_overdue(&mut self, now: Moment) -> Vec<Effect> {
         let State::Syncing { until, is_out_of_service, .. } = &mut self.state else { return Vec::new() };
-        let trouble = match (*is_out_of_service, self.habits.answers_status) {
+        let trouble = match (*is_out_of_service, self.quirks.answers_status) {
             (true, _) => self.last_trouble.clone().unwrap_or(Trouble::SystemNotInService),
             (false, Some(true)) => Trouble::StatusUnanswered,
             (false, _) => {
-                self.habits.answers_status = Some(false);
+                self.quirks.answers_status = Some(false);
                 return self.synced(now);
             }
         };
@@ -75,8 +75,8 @@ impl Link {
         match &mut self.state {
             State::Authenticating { is_in_service, .. } => {
                 *is_in_service = serves;
-                match serves && self.habits.ignores_login {
-                    true => self.come_up(Vital::new(&self.timing, now), false, now),
+                match serves && self.quirks.ignores_login {
+                    true => self.come_up(KeepAlive::new(&self.timing, now), false, now),
                     false => Vec::new(),
                 }
             }
@@ -95,7 +95,7 @@ impl Link {
 
     fn synced(&mut self, now: Moment) -> Vec<Effect> {
         match std::mem::replace(&mut self.state, State::Down { next_try: None }) {
-            State::Syncing { vital, resumed, .. } => self.come_up(vital, resumed, now),
+            State::Syncing { keep_alive, resumed, .. } => self.come_up(keep_alive, resumed, now),
             other => {
                 self.state = other;
                 Vec::new()
@@ -104,8 +104,8 @@ impl Link {
     }
 
     /// Every session now takes a snapshot, which shows what was lost in the meantime.
-    fn come_up(&mut self, vital: Vital, resumed: bool, now: Moment) -> Vec<Effect> {
-        self.state = State::Up { vital, since: now };
+    fn come_up(&mut self, keep_alive: KeepAlive, resumed: bool, now: Moment) -> Vec<Effect> {
+        self.state = State::Up { keep_alive, since: now };
         vec![Effect::Up { generation: self.generation, resumed }]
     }
 }

@@ -1,6 +1,6 @@
 //! Transcripts of the link's state machine: inputs and effects.
 
-mod habits;
+mod quirks;
 
 use super::*;
 use crate::csta::{Event, EventBody, Outcome};
@@ -29,9 +29,9 @@ impl Rig {
         self.link.step(input, self.now, Jitter::NONE)
     }
 
-    fn heard(&mut self, heard: Heard) -> Vec<Effect> {
+    fn heard(&mut self, heard: Received) -> Vec<Effect> {
         let generation = self.link.generation();
-        self.step(Input::Heard { generation, heard })
+        self.step(Input::Received { generation, heard })
     }
 
     /// Advances to the next deadline of the state machine.
@@ -51,8 +51,8 @@ impl Rig {
         let mut rig = Self::new();
         rig.step(Input::Start);
         rig.step(Input::Connected { generation: 1 });
-        rig.heard(Heard::Granted { duration_ms: 0, resumed: false });
-        rig.heard(Heard::Status(SystemStatus::Usable));
+        rig.heard(Received::Granted { duration_ms: 0, resumed: false });
+        rig.heard(Received::Status(SystemStatus::Usable));
         assert_eq!(rig.link.state(), LinkState::Up);
         rig
     }
@@ -66,8 +66,8 @@ fn settled(number: u64, result: Result<Outcome, LinkFailed>) -> Effect {
     Effect::Settle { ticket: Ticket(number), result }
 }
 
-fn answer(number: u64) -> Heard {
-    Heard::Answer { ticket: Ticket(number), outcome: Outcome::AnswerCall }
+fn answer(number: u64) -> Received {
+    Received::Answer { ticket: Ticket(number), outcome: Outcome::AnswerCall }
 }
 
 fn event() -> Event {
@@ -78,14 +78,14 @@ fn event() -> Event {
 fn a_link_comes_up_in_four_steps() {
     let mut rig = Rig::new();
     assert_eq!(rig.step(Input::Start), [Effect::Connect { generation: 1 }]);
-    assert_eq!(rig.step(Input::Connected { generation: 1 }), [Effect::Say(Say::Login)]);
+    assert_eq!(rig.step(Input::Connected { generation: 1 }), [Effect::LinkRequest(LinkRequest::Login)]);
     assert_eq!(rig.link.state(), LinkState::Authenticating);
-    let granted = Heard::Granted { duration_ms: 60_000, resumed: false };
-    assert_eq!(rig.heard(granted), [Effect::Say(Say::AskStatus)]);
+    let granted = Received::Granted { duration_ms: 60_000, resumed: false };
+    assert_eq!(rig.heard(granted), [Effect::LinkRequest(LinkRequest::AskStatus)]);
     assert_eq!(rig.link.state(), LinkState::Syncing);
     rig.now = rig.now.after_ms(12);
     let up = Effect::Up { generation: 1, resumed: false };
-    assert_eq!(rig.heard(Heard::Status(SystemStatus::Usable)), [up]);
+    assert_eq!(rig.heard(Received::Status(SystemStatus::Usable)), [up]);
     assert_eq!((rig.link.state(), rig.link.heartbeat_rtt_ms()), (LinkState::Up, Some(12)));
 }
 
@@ -96,7 +96,7 @@ fn a_refused_login_rests_and_is_shown() {
     rig.step(Input::Connected { generation: 1 });
     let trouble = Trouble::LoginRefused(LoginRefusal::InvalidApplicationInfo);
     assert_eq!(
-        rig.heard(Heard::LoginRefused(LoginRefusal::InvalidApplicationInfo)),
+        rig.heard(Received::LoginRefused(LoginRefusal::InvalidApplicationInfo)),
         [Effect::Disconnect { generation: 1 }, Effect::Down { trouble: trouble.clone() }]
     );
     assert_eq!((rig.link.state(), rig.link.last_trouble()), (LinkState::Down, Some(&trouble)));
@@ -126,17 +126,17 @@ fn a_system_out_of_service_is_asked_again_and_again_on_the_same_connection() {
     let mut rig = Rig::new();
     rig.step(Input::Start);
     rig.step(Input::Connected { generation: 1 });
-    rig.heard(Heard::Granted { duration_ms: 0, resumed: false });
+    rig.heard(Received::Granted { duration_ms: 0, resumed: false });
     for _ in 0..10 {
-        assert_eq!(rig.heard(Heard::Status(SystemStatus::Unusable)), []);
+        assert_eq!(rig.heard(Received::Status(SystemStatus::Unusable)), []);
         assert_eq!(rig.step(ask(1)), [settled(1, Err(LinkFailed::NotSent))]);
         let (waited, effects) = rig.next();
-        assert_eq!((waited, effects.last()), (1_000, Some(&Effect::Say(Say::AskStatus))));
+        assert_eq!((waited, effects.last()), (1_000, Some(&Effect::LinkRequest(LinkRequest::AskStatus))));
     }
     assert_eq!(rig.link.state(), LinkState::Syncing);
     assert_eq!(rig.link.last_trouble(), Some(&Trouble::SystemNotInService));
-    let report = Heard::StatusReport { invoke: 4, status: SystemStatus::Usable };
-    let answer = Effect::Say(Say::AnswerStatus { invoke: 4 });
+    let report = Received::StatusReport { invoke: 4, status: SystemStatus::Usable };
+    let answer = Effect::LinkRequest(LinkRequest::AnswerStatus { invoke: 4 });
     assert_eq!(rig.heard(report), [answer, Effect::Up { generation: 1, resumed: false }]);
 }
 
@@ -145,9 +145,9 @@ fn a_system_that_goes_out_of_service_takes_the_link_down() {
     let mut rig = Rig::up();
     rig.step(ask(1));
     assert_eq!(
-        rig.heard(Heard::StatusReport { invoke: 9, status: SystemStatus::Unusable }),
+        rig.heard(Received::StatusReport { invoke: 9, status: SystemStatus::Unusable }),
         [
-            Effect::Say(Say::AnswerStatus { invoke: 9 }),
+            Effect::LinkRequest(LinkRequest::AnswerStatus { invoke: 9 }),
             Effect::Disconnect { generation: 1 },
             settled(1, Err(LinkFailed::Lost)),
             Effect::Down { trouble: Trouble::SystemNotInService },
@@ -158,8 +158,8 @@ fn a_system_that_goes_out_of_service_takes_the_link_down() {
 #[test]
 fn lost_events_are_passed_on() {
     let mut rig = Rig::up();
-    let report = Heard::StatusReport { invoke: 9, status: SystemStatus::Lossy };
-    assert_eq!(rig.heard(report), [Effect::Say(Say::AnswerStatus { invoke: 9 }), Effect::EventsLost]);
+    let report = Received::StatusReport { invoke: 9, status: SystemStatus::Lossy };
+    assert_eq!(rig.heard(report), [Effect::LinkRequest(LinkRequest::AnswerStatus { invoke: 9 }), Effect::EventsLost]);
     assert_eq!(rig.link.state(), LinkState::Up);
 }
 
@@ -168,7 +168,7 @@ fn a_silent_pbx_is_dead_after_three_missed_heartbeats() {
     let mut rig = Rig::up();
     rig.step(Input::Ask { ticket: Ticket(1), kind: ServiceKind::Command, timeout_ms: 60_000 });
     for _ in 0..3 {
-        assert_eq!(rig.next(), (1_000, vec![Effect::Say(Say::AskStatus)]));
+        assert_eq!(rig.next(), (1_000, vec![Effect::LinkRequest(LinkRequest::AskStatus)]));
     }
     rig.now = rig.now.after_ms(999);
     assert_eq!(rig.step(Input::Tick), []);
@@ -190,7 +190,7 @@ fn any_message_postpones_the_heartbeat() {
     for _ in 0..20 {
         rig.now = rig.now.after_ms(900);
         assert_eq!(rig.step(Input::Tick), []);
-        assert_eq!(rig.heard(Heard::Event(event())), [Effect::Report(event())]);
+        assert_eq!(rig.heard(Received::Event(event())), [Effect::Report(event())]);
     }
 }
 
@@ -199,20 +199,20 @@ fn the_session_is_prolonged_at_half_its_time_and_again_when_unanswered() {
     let mut rig = Rig::new();
     rig.step(Input::Start);
     rig.step(Input::Connected { generation: 1 });
-    rig.heard(Heard::Granted { duration_ms: 800, resumed: false });
-    rig.heard(Heard::Status(SystemStatus::Usable));
-    assert_eq!(rig.next(), (400, vec![Effect::Say(Say::ResetTimer)]));
-    assert_eq!(rig.next(), (200, vec![Effect::Say(Say::ResetTimer)]));
-    assert_eq!(rig.heard(Heard::TimerReset { duration_ms: 1_000 }), []);
-    assert_eq!(rig.next(), (500, vec![Effect::Say(Say::ResetTimer)]));
+    rig.heard(Received::Granted { duration_ms: 800, resumed: false });
+    rig.heard(Received::Status(SystemStatus::Usable));
+    assert_eq!(rig.next(), (400, vec![Effect::LinkRequest(LinkRequest::ResetTimer)]));
+    assert_eq!(rig.next(), (200, vec![Effect::LinkRequest(LinkRequest::ResetTimer)]));
+    assert_eq!(rig.heard(Received::TimerReset { duration_ms: 1_000 }), []);
+    assert_eq!(rig.next(), (500, vec![Effect::LinkRequest(LinkRequest::ResetTimer)]));
     let down = Effect::Down { trouble: Trouble::SessionNotProlonged };
-    assert_eq!(rig.heard(Heard::TimerRefused), [Effect::Disconnect { generation: 1 }, down]);
+    assert_eq!(rig.heard(Received::TimerRefused), [Effect::Disconnect { generation: 1 }, down]);
 }
 
 #[test]
 fn a_terminated_session_and_an_end_of_file_are_the_same_loss() {
     for (input, trouble) in [
-        (Input::Heard { generation: 1, heard: Heard::Terminated }, Trouble::SessionTerminated),
+        (Input::Received { generation: 1, heard: Received::Terminated }, Trouble::SessionTerminated),
         (Input::Closed { generation: 1, trouble: Trouble::ClosedByPbx }, Trouble::ClosedByPbx),
     ] {
         let mut rig = Rig::up();
@@ -228,15 +228,15 @@ fn late_input_of_an_old_generation_is_dropped() {
     rig.step(ask(1));
     rig.closed();
     rig.next();
-    for late in [answer(1), Heard::Event(event()), Heard::Terminated, Heard::Status(SystemStatus::Usable)] {
-        assert_eq!(rig.step(Input::Heard { generation: 1, heard: late }), []);
+    for late in [answer(1), Received::Event(event()), Received::Terminated, Received::Status(SystemStatus::Usable)] {
+        assert_eq!(rig.step(Input::Received { generation: 1, heard: late }), []);
     }
     rig.step(Input::Connected { generation: 2 });
     let before = rig.link.state();
     assert_eq!(rig.step(Input::Closed { generation: 1, trouble: Trouble::ClosedByPbx }), []);
     assert_eq!(rig.step(Input::Connected { generation: 1 }), [Effect::Disconnect { generation: 1 }]);
-    let granted = Heard::Granted { duration_ms: 0, resumed: false };
-    assert_eq!(rig.step(Input::Heard { generation: 1, heard: granted }), []);
+    let granted = Received::Granted { duration_ms: 0, resumed: false };
+    assert_eq!(rig.step(Input::Received { generation: 1, heard: granted }), []);
     assert_eq!(rig.link.state(), before);
 }
 
@@ -250,7 +250,7 @@ fn each_ask_is_settled_exactly_once() {
     assert_eq!(rig.step(Input::NotTaken { ticket: Ticket(2) }), [settled(2, Err(LinkFailed::NotSent))]);
     rig.step(ask(3));
     rig.now = rig.now.after_ms(3_000);
-    rig.heard(Heard::Noise);
+    rig.heard(Received::Noise);
     assert_eq!(rig.step(Input::Tick), [settled(3, Err(LinkFailed::TimedOut))]);
     assert_eq!(rig.heard(answer(3)), [], "too late");
     assert_eq!(rig.link.outstanding(), 0);
@@ -306,8 +306,8 @@ fn only_a_good_while_of_service_forgives_earlier_tries() {
     let come_up = |rig: &mut Rig| {
         let generation = rig.link.generation();
         rig.step(Input::Connected { generation });
-        rig.heard(Heard::Granted { duration_ms: 0, resumed: false });
-        rig.heard(Heard::Status(SystemStatus::Usable));
+        rig.heard(Received::Granted { duration_ms: 0, resumed: false });
+        rig.heard(Received::Status(SystemStatus::Usable));
     };
     let mut rig = Rig::up();
     let mut waits = Vec::new();
@@ -329,10 +329,10 @@ fn a_drained_link_finishes_logs_out_and_stays_down() {
     assert_eq!(rig.step(Input::Drain), []);
     assert_eq!(rig.link.state(), LinkState::Draining);
     assert_eq!(rig.step(ask(2)), [settled(2, Err(LinkFailed::NotSent))]);
-    assert_eq!(rig.heard(Heard::Event(event())), [Effect::Report(event())]);
-    assert_eq!(rig.heard(answer(1)), [settled(1, Ok(Outcome::AnswerCall)), Effect::Say(Say::Logout)]);
+    assert_eq!(rig.heard(Received::Event(event())), [Effect::Report(event())]);
+    assert_eq!(rig.heard(answer(1)), [settled(1, Ok(Outcome::AnswerCall)), Effect::LinkRequest(LinkRequest::Logout)]);
     assert_eq!(
-        rig.heard(Heard::LoggedOut),
+        rig.heard(Received::LoggedOut),
         [Effect::Disconnect { generation: 1 }, Effect::Down { trouble: Trouble::Drained }]
     );
     assert_eq!((rig.link.state(), rig.link.deadline()), (LinkState::Down, None));
@@ -344,7 +344,10 @@ fn draining_ends_even_if_the_pbx_does_not_answer() {
     let mut rig = Rig::up();
     rig.step(Input::Ask { ticket: Ticket(1), kind: ServiceKind::Command, timeout_ms: 500 });
     rig.step(Input::Drain);
-    assert_eq!(rig.next(), (500, vec![settled(1, Err(LinkFailed::TimedOut)), Effect::Say(Say::Logout)]));
+    assert_eq!(
+        rig.next(),
+        (500, vec![settled(1, Err(LinkFailed::TimedOut)), Effect::LinkRequest(LinkRequest::Logout)])
+    );
     for _ in 0..3 {
         rig.next();
     }
@@ -380,7 +383,7 @@ fn a_start_during_the_drain_keeps_the_connection() {
 fn a_server_without_its_phone_system_is_left_and_named() {
     let mut rig = Rig::up();
     let down = Effect::Down { trouble: Trouble::SwitchLost };
-    assert_eq!(rig.heard(Heard::Status(SystemStatus::SwitchLost)), [Effect::Disconnect { generation: 1 }, down]);
+    assert_eq!(rig.heard(Received::Status(SystemStatus::SwitchLost)), [Effect::Disconnect { generation: 1 }, down]);
     let trouble = rig.link.last_trouble().map(ToString::to_string).unwrap_or_default();
     assert_eq!(trouble, "the server answers, but has lost its own connection to the phone system");
 }

@@ -34,7 +34,8 @@ pub struct Sync {
     centre: Option<CentreStatus>,
     lync: Option<LyncPresence>,
     /// What Lync is to show because of the contact centre. `None`: the person has chosen something in Lync since.
-    told: Option<Told>,
+    #[serde(rename = "told")]
+    publication: Option<Publication>,
     /// Statuses that were sent to the contact centre and have not been seen there, oldest first.
     being_set: Vec<BeingSet>,
     /// The status that the person has chosen in the contact centre while another one was being set.
@@ -59,7 +60,7 @@ enum Side {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-struct Told {
+struct Publication {
     presence: LyncPresence,
     is_published: bool,
     /// Whether Lync has shown it. If the computer is not used, Lync may continue to show "away".
@@ -136,17 +137,19 @@ impl Sync {
             Input::Centre(status) => self.centre_shows(status, context, &mut effects),
             Input::Lync { presence, is_own } => self.lync_shows(presence, is_own, context, &mut effects),
             Input::Published(presence) => {
-                if let Some(told) = self.told.as_mut().filter(|told| told.presence == presence) {
-                    told.is_published = true;
+                if let Some(publication) =
+                    self.publication.as_mut().filter(|publication| publication.presence == presence)
+                {
+                    publication.is_published = true;
                     self.lync = Some(presence);
                 }
             }
-            Input::NotPublished => self.told = None,
+            Input::NotPublished => self.publication = None,
             Input::NotSet { status } => self.being_set.retain(|one| !is_same(&one.status, &status)),
             Input::Resume => {
                 self.must_see_lync = true;
-                let waits = self.told.iter().filter(|told| !told.is_published);
-                effects.extend(waits.map(|told| Effect::Publish(told.presence.clone())));
+                let waits = self.publication.iter().filter(|publication| !publication.is_published);
+                effects.extend(waits.map(|publication| Effect::Publish(publication.presence.clone())));
                 self.set_again(context.now, &mut effects);
             }
             Input::RulesChanged => self.apply_rules(context, &mut effects),
@@ -164,11 +167,11 @@ impl Sync {
     fn apply_rules(&mut self, context: &Context<'_>, effects: &mut Vec<Effect>) {
         let Some(status) = &self.centre else { return };
         let has_rule = context.rules.to_lync(context.person, status).is_some();
-        match (&self.told, self.chosen_in) {
+        match (&self.publication, self.chosen_in) {
             // The person may have chosen something in Lync since. If not, the first look at Lync applies the rules.
-            (Some(told), _) if told.is_published && self.must_see_lync => {}
-            (Some(_), _) | (None, Some(Side::Centre)) => self.tell_lync(context, effects),
-            (None, None) if has_rule => self.tell_lync(context, effects),
+            (Some(publication), _) if publication.is_published && self.must_see_lync => {}
+            (Some(_), _) | (None, Some(Side::Centre)) => self.publish(context, effects),
+            (None, None) if has_rule => self.publish(context, effects),
             (None, None | Some(Side::Lync)) => self.follow_lync(context, effects),
         }
     }
@@ -197,7 +200,7 @@ impl Sync {
                 self.insists = (!self.being_set.is_empty()).then(|| status.id.clone());
                 self.chosen_in = Some(Side::Centre);
             }
-            return self.tell_lync(context, effects);
+            return self.publish(context, effects);
         }
         if is_behind {
             self.follow_lync(context, effects);
@@ -206,16 +209,17 @@ impl Sync {
             self.being_set.drain(..=at);
         }
         let is_text_changed = (&before.text, before.is_in_queue) != (&status.text, status.is_in_queue);
-        let shows_call = self.told.as_ref().is_some_and(|told| told.presence.token == CALL_TOKEN);
+        let shows_call = self.publication.as_ref().is_some_and(|publication| publication.presence.token == CALL_TOKEN);
         // The person may have chosen something in Lync since. A new text must not replace that.
-        let may_follow = self.told.as_ref().is_some_and(|told| !told.is_published || !self.must_see_lync);
+        let may_follow =
+            self.publication.as_ref().is_some_and(|publication| !publication.is_published || !self.must_see_lync);
         if is_call_changed && (status.is_on_phone || shows_call) || (is_text_changed && may_follow) {
-            self.tell_lync(context, effects);
+            self.publish(context, effects);
         }
     }
 
     /// Lets Lync show the status or the call.
-    fn tell_lync(&mut self, context: &Context<'_>, effects: &mut Vec<Effect>) {
+    fn publish(&mut self, context: &Context<'_>, effects: &mut Vec<Effect>) {
         let Some(status) = &self.centre else { return };
         let presence = match context.rules.to_lync(context.person, status) {
             Some(presence) if presence.token == CALL_TOKEN => {
@@ -237,14 +241,14 @@ impl Sync {
                 None => return,
             },
         };
-        if self.told.as_ref().is_some_and(|told| told.presence == presence) {
+        if self.publication.as_ref().is_some_and(|publication| publication.presence == presence) {
             return;
         }
-        let is_shown = self.told.is_none() && self.lync.as_ref() == Some(&presence);
+        let is_shown = self.publication.is_none() && self.lync.as_ref() == Some(&presence);
         if !is_shown {
             effects.push(Effect::Publish(presence.clone()));
         }
-        self.told = Some(Told { presence, is_published: is_shown, is_shown, over: self.lync.clone() });
+        self.publication = Some(Publication { presence, is_published: is_shown, is_shown, over: self.lync.clone() });
     }
 
     fn lync_shows(&mut self, shown: LyncPresence, is_own: bool, context: &Context<'_>, effects: &mut Vec<Effect>) {
@@ -254,12 +258,12 @@ impl Sync {
         }
         let is_first = std::mem::take(&mut self.must_see_lync);
         if !is_own && self.is_expected(&shown, context) {
-            return self.tell_new_text(is_first, context, effects);
+            return self.publish_new_text(is_first, context, effects);
         }
         let before = self.lync.replace(shown.clone());
-        if let Some(told) = self.told.as_mut().filter(|_| is_own) {
-            told.is_shown |= told.presence.availability == shown.availability;
-            return self.tell_new_text(is_first, context, effects);
+        if let Some(publication) = self.publication.as_mut().filter(|_| is_own) {
+            publication.is_shown |= publication.presence.availability == shown.availability;
+            return self.publish_new_text(is_first, context, effects);
         }
         match &before {
             Some(before) if is_alike(before, &shown, context) => return,
@@ -271,34 +275,35 @@ impl Sync {
                 }
             }
         }
-        (self.told, self.before_call) = (None, None);
+        (self.publication, self.before_call) = (None, None);
         self.follow_lync(context, effects);
     }
 
     /// Publishes a text that changed before `is_first`, the first look at Lync: the person has chosen nothing else since.
-    fn tell_new_text(&mut self, is_first: bool, context: &Context<'_>, effects: &mut Vec<Effect>) {
-        if is_first && self.told.is_some() {
-            self.tell_lync(context, effects);
+    fn publish_new_text(&mut self, is_first: bool, context: &Context<'_>, effects: &mut Vec<Effect>) {
+        if is_first && self.publication.is_some() {
+            self.publish(context, effects);
         }
     }
 
     /// Whether the person has not chosen this presence: it follows from what we published.
     fn is_expected(&mut self, shown: &LyncPresence, context: &Context<'_>) -> bool {
-        let Some(told) = &mut self.told else { return false };
-        if !told.is_published {
+        let Some(publication) = &mut self.publication else { return false };
+        if !publication.is_published {
             // Of two changes at the same time, that of the contact centre counts: it is being published.
             return true;
         }
-        let is_chosen = told.presence != LyncPresence::default();
-        if is_chosen && is_alike(&told.presence, shown, context) {
-            told.is_shown = true;
-        } else if told.is_shown || (is_chosen && !told.over.as_ref().is_none_or(|over| is_alike(over, shown, context)))
+        let is_chosen = publication.presence != LyncPresence::default();
+        if is_chosen && is_alike(&publication.presence, shown, context) {
+            publication.is_shown = true;
+        } else if publication.is_shown
+            || (is_chosen && !publication.over.as_ref().is_none_or(|over| is_alike(over, shown, context)))
         {
             return false;
         }
         self.lync = Some(shown.clone());
         if !is_chosen {
-            self.told = None;
+            self.publication = None;
         }
         true
     }

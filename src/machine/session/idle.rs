@@ -32,7 +32,7 @@ impl Session {
     /// Whether every field that the phone system can change is empty. The other fields change only with a message to
     /// the client or from it.
     fn is_idle(&self) -> bool {
-        let has_calls = !(self.calls.is_empty() && self.shown.is_empty() && self.natives.is_empty());
+        let has_calls = !(self.calls.is_empty() && self.reported_calls.is_empty() && self.pbx_call_ids.is_empty());
         let has_requests = !(self.asked.is_empty() && self.waiting.is_empty());
         let has_news = !self.outbox.is_quiet() || self.outbox.lane != Lane::Idle;
         !has_calls && !has_requests && !has_news && !self.is_out_of_service && !self.is_do_not_disturb

@@ -44,10 +44,10 @@ use super::input::{Input, Retire};
 use super::outbox::Outbox;
 use super::profile::Profile;
 use super::rules::Rules;
-use super::transaction::{AnsweredRing, Open};
+use super::transaction::{AnsweredRing, OpenRequest};
 use crate::csta::{ConnectionId, Service};
 use crate::id::{Moment, SessionId};
-use crate::machine::ask::AskId;
+use crate::machine::service_request::ServiceId;
 
 /// Monitors one dialog may hold.
 pub const MONITORS_MAX: usize = 8;
@@ -73,9 +73,11 @@ pub struct Session {
     #[serde(default)]
     pub calls_began: BTreeMap<String, Moment>,
     /// The calls as the client knows them, from the events that it was sent.
-    pub shown: Calls,
+    #[serde(rename = "shown")]
+    pub reported_calls: Calls,
     /// Client call id → PBX call id, where they differ.
-    pub natives: BTreeMap<String, String>,
+    #[serde(rename = "natives")]
+    pub pbx_call_ids: BTreeMap<String, String>,
     #[serde(serialize_with = "question::recorded")]
     pub asked: Vec<Asked>,
     /// Requests that wait for the link to be usable.
@@ -120,8 +122,8 @@ pub struct Monitor {
 /// never sent again, so it is carried out at most once.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Asked {
-    pub ask: AskId,
-    pub open: Open,
+    pub ask: ServiceId,
+    pub open: OpenRequest,
     pub namespace: String,
     /// With the PBX's ids and device names.
     pub service: Service,
@@ -139,7 +141,7 @@ pub struct Asked {
 /// A client's service that was received while the link was not ready.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Waiting {
-    pub open: Open,
+    pub open: OpenRequest,
     pub namespace: String,
     pub service: Service,
     pub until: Moment,
@@ -148,7 +150,7 @@ pub struct Waiting {
 /// The 200 to the INVITE, repeated until it is confirmed (RFC 3261 §13.3.1.4).
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Unconfirmed {
-    pub open: Open,
+    pub open: OpenRequest,
     pub record_routes: Vec<String>,
     pub body: String,
     pub repeat_at: Moment,
@@ -184,8 +186,8 @@ impl Session {
             monitors: Vec::new(),
             calls: Calls::default(),
             calls_began: BTreeMap::new(),
-            shown: Calls::default(),
-            natives: BTreeMap::new(),
+            reported_calls: Calls::default(),
+            pbx_call_ids: BTreeMap::new(),
             asked: Vec::new(),
             waiting: Vec::new(),
             answered: AnsweredRing::default(),
@@ -237,7 +239,7 @@ impl Session {
         if let Some(end) = effects.iter().position(|effect| matches!(effect, Effect::End(_))) {
             effects.truncate(end + 1);
         }
-        self.give_back();
+        self.shrink();
         if was_idle {
             self.judge_idle(&effects);
         }
@@ -259,7 +261,7 @@ impl Session {
     }
 
     /// Frees the unused capacity of an idle session: four open requests take more memory than everything else in it.
-    fn give_back(&mut self) {
+    fn shrink(&mut self) {
         if self.asked.is_empty() {
             self.asked = Vec::new();
         }
@@ -270,8 +272,8 @@ impl Session {
             self.outbox.waiting = VecDeque::new();
         }
         self.monitors.shrink_to_fit();
-        self.answered.give_back();
-        self.questions.answered.give_back();
+        self.answered.shrink();
+        self.questions.answered.shrink();
     }
 
     /// When to call `step` with `Tick` at the latest.
@@ -335,11 +337,11 @@ impl Session {
 
     /// Id of a client's service. A call that the service begins carries this id as correlator data. The next id is in
     /// the record, so a question gets one of the session's own ids.
-    fn next_ask(&mut self, cx: Context<'_>, open: &Open) -> AskId {
+    fn next_ask(&mut self, cx: Context<'_>, open: &OpenRequest) -> ServiceId {
         if open.is_question {
             return self.pbx.next_ask(cx.now);
         }
-        let ask = AskId(self.next_ask);
+        let ask = ServiceId(self.next_ask);
         self.next_ask += 1;
         ask
     }

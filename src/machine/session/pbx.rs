@@ -21,16 +21,16 @@ use self::events::Since;
 use super::{Context, MONITORS_MAX, Session};
 use crate::csta::{CallInSnapshot, DeviceRef, EventBody, Failure, Features, MonitorObject, Outcome, Service};
 use crate::id::Moment;
-use crate::machine::ask::{AskId, LinkFailed};
 use crate::machine::call::{CALLS_MAX, Calls};
 use crate::machine::effect::{Effect, Note};
 use crate::machine::reconcile::reconcile;
+use crate::machine::service_request::{LinkFailed, ServiceId};
 use crate::mutant::{Mutant, mutant};
 
 /// Most events kept while a snapshot is pending, or while a MakeCall has no answer yet.
 pub const EARLY_MAX: usize = 64;
 /// A refused monitor or snapshot is tried again after this time.
-pub const TRUTH_RETRY_MS: u64 = 30_000;
+pub const SNAPSHOT_RETRY_MS: u64 = 30_000;
 /// Retry time if the PBX did not answer. Until it does, the client's view may be wrong, and open commands are
 /// unsettled.
 pub const SILENCE_RETRY_MS: u64 = 2_000;
@@ -55,7 +55,7 @@ pub struct Pbx {
     /// Calls that began while a snapshot was pending.
     begun: Vec<String>,
     /// The pending MonitorStop.
-    stopping: Option<AskId>,
+    stopping: Option<ServiceId>,
     /// Request another snapshot after the pending one.
     again: bool,
     retry_at: Option<Moment>,
@@ -78,14 +78,14 @@ enum View {
 
 #[derive(Clone, Debug, PartialEq)]
 enum Sync {
-    Monitor(AskId),
-    Snapshot(AskId),
-    Calls { open: Vec<(AskId, CallInSnapshot)>, truth: Truth },
+    Monitor(ServiceId),
+    Snapshot(ServiceId),
+    Calls { open: Vec<(ServiceId, CallInSnapshot)>, snapshot: Snapshot },
 }
 
 /// The calls of a snapshot, as far as received.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub(super) struct Truth {
+pub(super) struct Snapshot {
     pub calls: Calls,
     /// There is, or may be, an unknown call that belongs to no known command. A MakeCall without an answer may
     /// have begun it.
@@ -104,9 +104,9 @@ const OWN_ASKS: u64 = 1 << 63;
 impl Pbx {
     /// Id of a service that does not change the record, so that it needs no write: one of the session's own, or a
     /// question of the client. The id contains the time: a late answer from before a restart does not match.
-    pub(super) fn next_ask(&mut self, now: Moment) -> AskId {
+    pub(super) fn next_ask(&mut self, now: Moment) -> ServiceId {
         self.last_ask = (self.last_ask + 1).max(OWN_ASKS | (now.0 << 8));
-        AskId(self.last_ask)
+        ServiceId(self.last_ask)
     }
 
     pub(super) fn is_down(&self) -> bool {
@@ -131,7 +131,7 @@ impl Pbx {
         self.features.as_deref()
     }
 
-    pub(super) fn is_ours(&self, ask: AskId) -> bool {
+    pub(super) fn is_ours(&self, ask: ServiceId) -> bool {
         self.stopping == Some(ask)
             || match &self.view {
                 View::Syncing(Sync::Monitor(own) | Sync::Snapshot(own)) => *own == ask,
@@ -188,7 +188,7 @@ impl Session {
         self.lose_asked(cx, effects);
         if self.monitors.is_empty() && !self.waiting.iter().any(|w| matches!(w.service, Service::MonitorStart { .. })) {
             self.pbx.retry_at = None;
-            self.settle_without_truth(cx, effects);
+            self.settle_without_snapshot(cx, effects);
             effects.push(Effect::Recovered);
             self.back_in_service(cx, effects);
             self.serve_waiting(cx, effects);
@@ -216,7 +216,7 @@ impl Session {
         match &self.pbx.view {
             View::Up if self.pbx.is_monitored() => self.ask_snapshot(cx, effects),
             View::Up => {
-                self.settle_without_truth(cx, effects);
+                self.settle_without_snapshot(cx, effects);
                 effects.push(Effect::Recovered);
             }
             View::Syncing(_) => self.pbx.again = true,
@@ -248,7 +248,7 @@ impl Session {
         self.pbx.retry_at = None;
     }
 
-    fn invoke(&mut self, cx: Context<'_>, service: Service, effects: &mut Vec<Effect>) -> AskId {
+    fn invoke(&mut self, cx: Context<'_>, service: Service, effects: &mut Vec<Effect>) -> ServiceId {
         let ask = self.pbx.next_ask(cx.now);
         effects.push(Effect::Invoke { ask, service, deadline: cx.now.after_ms(cx.rules.request_timeout_ms) });
         ask
@@ -257,15 +257,15 @@ impl Session {
     pub(super) fn stop_pbx_monitor(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
         // Also without a link: the client knows its calls from this monitor only.
         self.calls = Calls::default();
-        self.shown = Calls::default();
-        self.natives.clear();
+        self.reported_calls = Calls::default();
+        self.pbx_call_ids.clear();
         self.pbx.forget_events();
         self.is_out_of_service = false;
         let Some(xref) = self.pbx.xref.take() else { return };
         let ask = self.invoke(cx, Service::MonitorStop { xref }, effects);
         self.pbx.stopping = Some(ask);
         if matches!(self.pbx.view, View::Syncing(_)) {
-            self.settle_without_truth(cx, effects);
+            self.settle_without_snapshot(cx, effects);
             self.sync_done(cx, effects);
         }
     }
@@ -273,7 +273,7 @@ impl Session {
     pub(super) fn on_own_settled(
         &mut self,
         cx: Context<'_>,
-        ask: AskId,
+        ask: ServiceId,
         result: Result<Outcome, LinkFailed>,
         effects: &mut Vec<Effect>,
     ) {
@@ -304,10 +304,10 @@ impl Session {
                 effects.push(Effect::Note(Note::MonitorFailed));
                 if !self.monitors.is_empty() {
                     self.pbx.retry_at =
-                        Some(cx.now.after_ms(if is_silent { SILENCE_RETRY_MS } else { TRUTH_RETRY_MS }));
+                        Some(cx.now.after_ms(if is_silent { SILENCE_RETRY_MS } else { SNAPSHOT_RETRY_MS }));
                 }
                 if !is_silent || self.monitors.is_empty() {
-                    self.settle_without_truth(cx, effects);
+                    self.settle_without_snapshot(cx, effects);
                 }
                 self.sync_done(cx, effects);
             }
@@ -329,24 +329,24 @@ impl Session {
                         return self.ask_known_calls(cx, effects);
                     }
                     Ok(_) => {
-                        self.pbx.retry_at = Some(cx.now.after_ms(TRUTH_RETRY_MS));
-                        self.settle_without_truth(cx, effects);
+                        self.pbx.retry_at = Some(cx.now.after_ms(SNAPSHOT_RETRY_MS));
+                        self.settle_without_snapshot(cx, effects);
                     }
                 }
                 self.sync_done(cx, effects);
             }
-            (View::Syncing(Sync::Calls { mut open, mut truth }), result) => {
+            (View::Syncing(Sync::Calls { mut open, mut snapshot }), result) => {
                 if let Some(at) = open.iter().position(|(own, _)| *own == ask) {
                     let (_, call) = open.remove(at);
                     if result.is_err() {
                         self.pbx.retry_at = Some(cx.now.after_ms(SILENCE_RETRY_MS));
                     }
-                    self.take_snapshot(cx, &call, result.ok(), &mut truth);
+                    self.take_snapshot(cx, &call, result.ok(), &mut snapshot);
                 }
                 if open.is_empty() {
-                    self.truth_known(cx, truth, effects);
+                    self.snapshot_known(cx, snapshot, effects);
                 } else {
-                    self.pbx.view = View::Syncing(Sync::Calls { open, truth });
+                    self.pbx.view = View::Syncing(Sync::Calls { open, snapshot });
                 }
             }
             (view, _) => self.pbx.view = view,
@@ -393,7 +393,7 @@ impl Session {
                 self.enqueue_for(xref, event, effects);
             }
         } else if self.monitors.len() == 1 {
-            self.shown = self.calls.clone();
+            self.reported_calls = self.calls.clone();
         }
         if self.pbx.is_down() && self.is_out_of_service {
             self.enqueue_for(xref, self.out_of_service_event(), effects);

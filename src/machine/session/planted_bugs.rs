@@ -32,7 +32,7 @@ impl Session {
             self.outbox.waiting.clear();
             self.outbox.unanswered.clear();
             self.outbox.lane = Lane::Idle;
-            self.shown = self.calls.clone();
+            self.reported_calls = self.calls.clone();
         }
         if mutant(Mutant::EventTwice)
             && let Lane::InFlight(flight) = &self.outbox.lane

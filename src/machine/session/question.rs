@@ -17,10 +17,10 @@ use serde::{Serialize, Serializer};
 
 use super::{Asked, Context, Session, Waiting};
 use crate::csta::{Failure, Outcome};
-use crate::machine::ask::LinkFailed;
 use crate::machine::effect::Effect;
 use crate::machine::input::FlowId;
-use crate::machine::transaction::{AnsweredRing, Open, Order, RemoteCSeq, fingerprint};
+use crate::machine::service_request::LinkFailed;
+use crate::machine::transaction::{AnsweredRing, OpenRequest, Order, RemoteCSeq, fingerprint};
 use crate::sip::Message;
 
 /// The questions so far. Not part of the record.
@@ -40,25 +40,25 @@ impl Questions {
     }
 }
 
-impl AsRef<Open> for Asked {
-    fn as_ref(&self) -> &Open {
+impl AsRef<OpenRequest> for Asked {
+    fn as_ref(&self) -> &OpenRequest {
         &self.open
     }
 }
 
-impl AsRef<Open> for Waiting {
-    fn as_ref(&self) -> &Open {
+impl AsRef<OpenRequest> for Waiting {
+    fn as_ref(&self) -> &OpenRequest {
         &self.open
     }
 }
 
 /// Serializes a list of open requests for the record: without the questions.
-pub(super) fn recorded<R: AsRef<Open> + Serialize, S: Serializer>(
+pub(super) fn recorded<R: AsRef<OpenRequest> + Serialize, S: Serializer>(
     requests: &[R],
     serializer: S,
 ) -> Result<S::Ok, S::Error> {
     let is_recorded = |request: &&R| {
-        let open: &Open = request.as_ref();
+        let open: &OpenRequest = request.as_ref();
         !open.is_question
     };
     serializer.collect_seq(requests.iter().filter(is_recorded))
@@ -97,7 +97,7 @@ impl Session {
         result: Result<Outcome, LinkFailed>,
         effects: &mut Vec<Effect>,
     ) {
-        let learned = |session: &Self| (session.is_do_not_disturb, session.calls.len(), session.natives.clone());
+        let learned = |session: &Self| (session.is_do_not_disturb, session.calls.len(), session.pbx_call_ids.clone());
         let before = learned(self);
         let outcome = result.unwrap_or_else(|_| Outcome::Failed(Failure::resource_out_of_service()));
         self.answer_asked(cx, asked, outcome, effects);
@@ -105,7 +105,7 @@ impl Session {
     }
 
     /// The questions without an answer.
-    fn open_questions(&self) -> impl Iterator<Item = &Open> {
+    fn open_questions(&self) -> impl Iterator<Item = &OpenRequest> {
         let asked = self.asked.iter().map(|asked| &asked.open);
         asked.chain(self.waiting.iter().map(|waiting| &waiting.open)).filter(|open| open.is_question)
     }
@@ -136,7 +136,7 @@ impl OpenQuestions {
         let Some((flow, message)) = request else { return };
         let Ok(cseq) = message.headers.cseq() else { return };
         // A refused request can have the number of an open question, and must not replace it.
-        let is_it = |open: &Open| {
+        let is_it = |open: &OpenRequest| {
             (open.cseq, &open.method) == (cseq.number, &cseq.method) && open.fingerprint == fingerprint(&message.body)
         };
         if !session.open_questions().any(is_it) {

@@ -40,8 +40,8 @@ impl Session {
             let now = event.call().map(state);
             event.set_local(now);
         }
-        let Self { natives, calls, pbx, .. } = self;
-        natives.retain(|ours, _| calls.contains(ours) || ended.contains(ours) || pbx.awaits_call(ours));
+        let Self { pbx_call_ids, calls, pbx, .. } = self;
+        pbx_call_ids.retain(|ours, _| calls.contains(ours) || ended.contains(ours) || pbx.awaits_call(ours));
         self.enqueue(cx, event, effects);
         if cx.rules.switches(&self.dialog.user_agent).extra_clear_after_transfer {
             for call in ended {
@@ -105,7 +105,7 @@ impl Session {
             return;
         }
         self.pbx.call_began(&connection.call);
-        for view in [&mut self.calls, &mut self.shown] {
+        for view in [&mut self.calls, &mut self.reported_calls] {
             view.0.entry(connection.call.clone()).or_insert_with(|| Call::new(LocalState::Initiated));
         }
     }
@@ -138,7 +138,7 @@ impl Session {
     /// Queues the events that lead from the client's view to the present calls, as many as fit. The rest
     /// follows after these.
     fn catch_up_after_overflow(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
-        let mut events = reconcile(&self.line, &self.shown, &self.calls);
+        let mut events = reconcile(&self.line, &self.reported_calls, &self.calls);
         let room = self.outbox.room() / self.monitors.len();
         self.outbox.is_stale = events.len() > room;
         events.truncate(room);
@@ -187,7 +187,7 @@ impl Session {
                 let is_first = self.monitors.first().is_some_and(|monitor| monitor.xref == *xref);
                 if is_first && flight.cseq > highest {
                     let line = self.line.clone();
-                    self.shown.apply(&line, body);
+                    self.reported_calls.apply(&line, body);
                 }
                 let xml = self.event_xml(xref, body);
                 self.dialog.request("INFO", cx.rules, Some(&xml), true)

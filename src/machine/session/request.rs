@@ -10,7 +10,7 @@ use crate::machine::media;
 use crate::machine::refusal::TryLater;
 use crate::machine::rules::{T1_MS, T2_MS};
 use crate::machine::session_timer::Asked;
-use crate::machine::transaction::{AnswerBody, Answered, Open, Order, RemoteCSeq, Way};
+use crate::machine::transaction::{AnswerBody, Answered, OpenRequest, Order, RemoteCSeq, ReplyPath};
 use crate::sip::{Message, reason_of};
 
 impl Session {
@@ -25,7 +25,7 @@ impl Session {
         if request.method() == Some("ACK") {
             return;
         }
-        let Ok(open) = Open::of(flow, request) else { return };
+        let Ok(open) = OpenRequest::of(flow, request) else { return };
         if request.method() != Some(open.method.as_str()) {
             // RFC 3261 §8.1.1.5: the method in CSeq is the request's.
             let response = self.dialog.answer(&open, 400, reason_of(400), cx.rules, None);
@@ -96,7 +96,13 @@ impl Session {
     /// Handles a retransmission; true if `request` is one. If the first copy was answered, the same response is
     /// sent again. If it is still open, the response will go to every flow on which a copy was received. A copy
     /// whose flow is closed changes nothing.
-    fn answer_repeated(&mut self, cx: Context<'_>, open: &Open, request: &Message, effects: &mut Vec<Effect>) -> bool {
+    fn answer_repeated(
+        &mut self,
+        cx: Context<'_>,
+        open: &OpenRequest,
+        request: &Message,
+        effects: &mut Vec<Effect>,
+    ) -> bool {
         let is_gone = open.flow == FlowId::GONE;
         if let Some(earlier) = self.open_requests().find(|earlier| earlier.is_repeated_by(open)) {
             if !is_gone {
@@ -136,14 +142,14 @@ impl Session {
         true
     }
 
-    fn open_requests(&mut self) -> impl Iterator<Item = &mut Open> {
+    fn open_requests(&mut self) -> impl Iterator<Item = &mut OpenRequest> {
         let asked = self.asked.iter_mut().map(|asked| &mut asked.open);
         asked.chain(self.waiting.iter_mut().map(|waiting| &mut waiting.open))
     }
 
     /// Checks the CSeq number. RFC 3261 §12.2.2 requires 500 for a lower one. Dialogs over several flows and
     /// pidgin-sipe send lower ones, which `cseq_tolerant` accepts.
-    fn take_cseq(&mut self, cx: Context<'_>, open: &Open, effects: &mut Vec<Effect>) -> bool {
+    fn take_cseq(&mut self, cx: Context<'_>, open: &OpenRequest, effects: &mut Vec<Effect>) -> bool {
         let (seen, order) = (self.highest_cseq(), self.order_of(open.cseq));
         let accepted = match order {
             Order::Next => true,
@@ -178,14 +184,14 @@ impl Session {
     }
 
     /// Whether this is the dialog's first INVITE by another path (RFC 3261 §8.2.2.2): no To tag, but another branch.
-    fn is_merged(&self, open: &Open, request: &Message) -> bool {
+    fn is_merged(&self, open: &OpenRequest, request: &Message) -> bool {
         open.method == "INVITE"
             && request.headers.to().is_ok_and(|to| to.tag().is_none())
             && self.dialog.invite_branch != branch_of(request)
     }
 
     /// The INVITE was answered at once, so a CANCEL has no effect (RFC 3261 §9.2). It has the INVITE's CSeq.
-    fn on_cancel(&mut self, cx: Context<'_>, open: &Open, request: &Message, effects: &mut Vec<Effect>) {
+    fn on_cancel(&mut self, cx: Context<'_>, open: &OpenRequest, request: &Message, effects: &mut Vec<Effect>) {
         let status = if self.dialog.invite_branch == branch_of(request) { 200 } else { 481 };
         let message = self.dialog.answer(open, status, reason_of(status), cx.rules, None);
         effects.push(reply(open, message));
@@ -193,7 +199,7 @@ impl Session {
 
     /// Session refresh (RFC 4028) and route repair (MS-SIPRE 3.7.5): 200 with the session timer, and with the
     /// system status if requested.
-    fn on_refresh(&mut self, cx: Context<'_>, open: &Open, request: &Message, effects: &mut Vec<Effect>) {
+    fn on_refresh(&mut self, cx: Context<'_>, open: &OpenRequest, request: &Message, effects: &mut Vec<Effect>) {
         if let Some(response) = interval_too_short(cx, open, request) {
             self.respond(open, response, effects);
             return;
@@ -230,7 +236,12 @@ impl Session {
     }
 
     /// The body of an INVITE or UPDATE must be RequestSystemStatus. Returns its namespace, or the error response.
-    fn read_status_request(&self, cx: Context<'_>, open: &Open, request: &Message) -> Result<String, Box<Message>> {
+    fn read_status_request(
+        &self,
+        cx: Context<'_>,
+        open: &OpenRequest,
+        request: &Message,
+    ) -> Result<String, Box<Message>> {
         if let Some(accepted) = media::unreadable(request) {
             return Err(Box::new(self.unsupported_media(cx, open, accepted)));
         }
@@ -246,7 +257,13 @@ impl Session {
     }
 
     /// True: it is a question that leaves no trace in the record.
-    fn on_info(&mut self, cx: Context<'_>, mut open: Open, request: &Message, effects: &mut Vec<Effect>) -> bool {
+    fn on_info(
+        &mut self,
+        cx: Context<'_>,
+        mut open: OpenRequest,
+        request: &Message,
+        effects: &mut Vec<Effect>,
+    ) -> bool {
         if media::is_ignored(request) {
             let response = self.dialog.answer(&open, 200, reason_of(200), cx.rules, None);
             self.respond(&open, response, effects);
@@ -295,7 +312,7 @@ impl Session {
     pub(super) fn answer_service(
         &mut self,
         cx: Context<'_>,
-        open: &Open,
+        open: &OpenRequest,
         namespace: &str,
         outcome: Outcome,
         effects: &mut Vec<Effect>,
@@ -307,13 +324,13 @@ impl Session {
     }
 
     /// Sends a final response, and keeps it without its body.
-    pub(super) fn respond(&mut self, open: &Open, response: Message, effects: &mut Vec<Effect>) {
+    pub(super) fn respond(&mut self, open: &OpenRequest, response: Message, effects: &mut Vec<Effect>) {
         let status = response.status().unwrap_or_default();
         self.remember(open, status, AnswerBody::None);
         effects.push(reply(open, response));
     }
 
-    pub(in crate::machine) fn remember(&mut self, open: &Open, status: u16, mut body: AnswerBody) {
+    pub(in crate::machine) fn remember(&mut self, open: &OpenRequest, status: u16, mut body: AnswerBody) {
         if let AnswerBody::Xml(xml) = &mut body {
             // The encoder allocates a kilobyte.
             xml.shrink_to_fit();
@@ -330,13 +347,13 @@ impl Session {
         });
     }
 
-    fn unsupported_media(&self, cx: Context<'_>, open: &Open, (name, value): (&str, &str)) -> Message {
+    fn unsupported_media(&self, cx: Context<'_>, open: &OpenRequest, (name, value): (&str, &str)) -> Message {
         let mut response = self.dialog.answer(open, 415, reason_of(415), cx.rules, None);
         response.headers.push(name, value);
         response
     }
 
-    fn bad_body(&self, cx: Context<'_>, open: &Open, why: &str) -> Message {
+    fn bad_body(&self, cx: Context<'_>, open: &OpenRequest, why: &str) -> Message {
         let mut response = self.dialog.answer(open, 400, reason_of(400), cx.rules, None);
         response.headers.push("Warning", warning(cx, why));
         response
@@ -360,8 +377,8 @@ impl Session {
 }
 
 /// Sends the response on every flow on which the request was received.
-pub(super) fn reply(open: &Open, message: Message) -> Effect {
-    let by_way = |way: &Way| {
+pub(super) fn reply(open: &OpenRequest, message: Message) -> Effect {
+    let by_way = |way: &ReplyPath| {
         let mut copy = message.clone();
         copy.headers.remove("Via");
         way.vias.iter().rev().for_each(|via| copy.headers.insert_first("Via", via));
@@ -372,7 +389,11 @@ pub(super) fn reply(open: &Open, message: Message) -> Effect {
 }
 
 /// 422 if the client requests a session interval below our Min-SE (RFC 4028 §9).
-pub(in crate::machine) fn interval_too_short(cx: Context<'_>, open: &Open, request: &Message) -> Option<Message> {
+pub(in crate::machine) fn interval_too_short(
+    cx: Context<'_>,
+    open: &OpenRequest,
+    request: &Message,
+) -> Option<Message> {
     Asked::by(request).is_too_short(cx.rules).then(|| {
         let mut response = open.response(422, reason_of(422), None);
         response.headers.push("Server", &cx.rules.product);

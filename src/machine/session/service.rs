@@ -3,17 +3,17 @@
 use super::request::{reply, xml};
 use super::{Asked, Context, MONITORS_MAX, Monitor, Session, Waiting};
 use crate::csta::{ConnectionId, Failure, Features, MonitorObject, Outcome, Payload, Service};
-use crate::machine::ask::{AskId, LinkFailed};
 use crate::machine::call::CALLS_MAX;
 use crate::machine::effect::{Effect, Note};
 use crate::machine::number::NumberError;
 use crate::machine::refusal::TryLater;
+use crate::machine::service_request::{LinkFailed, ServiceId};
 use crate::machine::tel::Tel;
-use crate::machine::transaction::{AnswerBody, Open};
+use crate::machine::transaction::{AnswerBody, OpenRequest};
 use crate::sip::reason_of;
 
 /// Most replacement ids, for calls whose PBX id no client accepts. Those of ended calls are removed first.
-pub const NATIVES_MAX: usize = 4 * CALLS_MAX;
+pub const PBX_CALL_IDS_MAX: usize = 4 * CALLS_MAX;
 
 impl Session {
     /// Handles one CSTA service of the client. The outcome is sent in the 200 to `open`, now or when the PBX
@@ -21,7 +21,7 @@ impl Session {
     pub(super) fn serve(
         &mut self,
         cx: Context<'_>,
-        open: Open,
+        open: OpenRequest,
         namespace: String,
         service: Service,
         effects: &mut Vec<Effect>,
@@ -96,11 +96,17 @@ impl Session {
     }
 
     /// Grants a monitor. Its cross-reference id is unique over nodes and restarts, because the session id is.
-    pub(super) fn grant_monitor(&mut self, cx: Context<'_>, open: &Open, namespace: String, effects: &mut Vec<Effect>) {
+    pub(super) fn grant_monitor(
+        &mut self,
+        cx: Context<'_>,
+        open: &OpenRequest,
+        namespace: String,
+        effects: &mut Vec<Effect>,
+    ) {
         let xref = format!("{}{:02x}", self.id, self.next_xref);
         self.next_xref += 1;
         if self.monitors.is_empty() {
-            self.shown = Default::default();
+            self.reported_calls = Default::default();
             self.start_keepalive(cx);
         }
         self.monitors.push(Monitor { xref: xref.clone(), namespace: namespace.clone() });
@@ -114,7 +120,14 @@ impl Session {
         self.monitor_granted(cx, &xref, effects);
     }
 
-    fn monitor_stop(&mut self, cx: Context<'_>, open: &Open, namespace: &str, xref: &str, effects: &mut Vec<Effect>) {
+    fn monitor_stop(
+        &mut self,
+        cx: Context<'_>,
+        open: &OpenRequest,
+        namespace: &str,
+        xref: &str,
+        effects: &mut Vec<Effect>,
+    ) {
         let Some(at) = self.monitors.iter().position(|monitor| monitor.xref == xref) else {
             let failure = Outcome::Failed(Failure::invalid_monitor_cross_ref_id());
             return self.answer_service(cx, open, namespace, failure, effects);
@@ -196,7 +209,7 @@ impl Session {
 
     /// Translates a service for the PBX. A connection is found by its call id alone, because clients shorten or
     /// swap device ids.
-    fn in_pbx_words(&self, cx: Context<'_>, mut service: Service, ask: AskId) -> Result<Service, Failure> {
+    fn in_pbx_words(&self, cx: Context<'_>, mut service: Service, ask: ServiceId) -> Result<Service, Failure> {
         if let Some(leaf) = Features::of_service(&service) {
             let is_offered =
                 self.pbx.features().is_none_or(|offered| offered.offers(leaf)) && cx.rules.features.offers(leaf);
@@ -265,7 +278,7 @@ impl Session {
     pub(super) fn on_settled(
         &mut self,
         cx: Context<'_>,
-        ask: AskId,
+        ask: ServiceId,
         result: Result<Outcome, LinkFailed>,
         effects: &mut Vec<Effect>,
     ) {
@@ -366,18 +379,18 @@ impl Session {
 
     /// The client's id for a call, given the PBX's id.
     pub(super) fn name_of(&self, native: &str) -> String {
-        let named = self.natives.iter().find(|(_, theirs)| *theirs == native);
+        let named = self.pbx_call_ids.iter().find(|(_, theirs)| *theirs == native);
         named.map_or_else(|| native.to_owned(), |(ours, _)| ours.clone())
     }
 
     pub(super) fn native_call(&self, call: &str) -> String {
-        self.natives.get(call).cloned().unwrap_or_else(|| call.to_owned())
+        self.pbx_call_ids.get(call).cloned().unwrap_or_else(|| call.to_owned())
     }
 
     /// The client's id for a call of the PBX: the PBX's own id if clients accept it (printable, at most 32
     /// characters), else a replacement.
     pub(super) fn client_call(&mut self, native: &str) -> String {
-        if let Some((ours, _)) = self.natives.iter().find(|(_, theirs)| *theirs == native) {
+        if let Some((ours, _)) = self.pbx_call_ids.iter().find(|(_, theirs)| *theirs == native) {
             return ours.clone();
         }
         let is_plain = |c: char| c.is_ascii_alphanumeric() || "._-:+@".contains(c);
@@ -385,10 +398,10 @@ impl Session {
             return native.to_owned();
         }
         let ours = format!("c{:x}", crate::machine::transaction::fingerprint(native.as_bytes()));
-        if self.natives.len() >= NATIVES_MAX {
-            self.natives.retain(|ours, _| self.calls.contains(ours));
+        if self.pbx_call_ids.len() >= PBX_CALL_IDS_MAX {
+            self.pbx_call_ids.retain(|ours, _| self.calls.contains(ours));
         }
-        self.natives.insert(ours.clone(), native.to_owned());
+        self.pbx_call_ids.insert(ours.clone(), native.to_owned());
         ours
     }
 }

@@ -1,7 +1,7 @@
 //! Settles commands whose answer was lost: the PBX's state shows whether they were carried out. They are never
 //! sent again.
 
-use super::pbx::Truth;
+use super::pbx::Snapshot;
 use super::service::is_about_no_call;
 use super::{Asked, Context, Session};
 use crate::csta::{ConnectionId, DeviceRef, Failure, LocalState, Outcome, Service};
@@ -127,17 +127,17 @@ impl Session {
     }
 
     /// Answers every unsettled command from the snapshot.
-    pub(super) fn settle(&mut self, cx: Context<'_>, truth: &mut Truth, effects: &mut Vec<Effect>) {
+    pub(super) fn settle(&mut self, cx: Context<'_>, snapshot: &mut Snapshot, effects: &mut Vec<Effect>) {
         let is_due = |asked: &mut Asked| asked.is_unsettled || asked.found.is_some();
         let unsettled: Vec<Asked> = self.asked.extract_if(.., is_due).collect();
         for mut asked in unsettled {
-            if asked.found.is_none() && self.is_unverified(&asked, truth) {
+            if asked.found.is_none() && self.is_unverified(&asked, snapshot) {
                 let cleared = self.cleared_unseen(&asked);
                 // The PBX is asked again. For a call that was to be cleared, it is not asked a third time.
-                let is_open = truth.is_silent && (cleared.is_none() || asked.missed_at.is_none());
+                let is_open = snapshot.is_silent && (cleared.is_none() || asked.missed_at.is_none());
                 if let Some(call) = cleared {
                     asked.missed_at.get_or_insert(cx.now);
-                    truth.calls.0.retain(|id, _| is_open || *id != call);
+                    snapshot.calls.0.retain(|id, _| is_open || *id != call);
                 }
                 match is_open {
                     true => self.asked.push(asked),
@@ -145,7 +145,7 @@ impl Session {
                 }
                 continue;
             }
-            let verdict = self.verdict(&asked, truth);
+            let verdict = self.verdict(&asked, snapshot);
             if verdict == Verdict::NotDone && self.may_be_on_its_way(cx, &mut asked) {
                 self.asked.push(asked);
                 continue;
@@ -237,7 +237,7 @@ impl Session {
     }
 
     /// No snapshot is available: the response reports the result of the command as unknown.
-    pub(super) fn settle_without_truth(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
+    pub(super) fn settle_without_snapshot(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
         let unsettled: Vec<Asked> = self.asked.extract_if(.., |asked| asked.is_unsettled).collect();
         for asked in unsettled {
             self.answer_unknown(cx, &asked, effects);
@@ -291,27 +291,27 @@ impl Session {
     }
 
     /// Whether the command concerns a call that the snapshot could not verify.
-    fn is_unverified(&self, asked: &Asked, truth: &Truth) -> bool {
+    fn is_unverified(&self, asked: &Asked, snapshot: &Snapshot) -> bool {
         let mut is_unverified = false;
         asked.service.clone().for_each_connection_mut(|connection| {
-            is_unverified |= truth.unverified.iter().any(|call| self.native_call(call) == connection.call);
+            is_unverified |= snapshot.unverified.iter().any(|call| self.native_call(call) == connection.call);
         });
         is_unverified
     }
 
-    fn verdict(&self, asked: &Asked, truth: &Truth) -> Verdict {
-        let find = |connection: &ConnectionId| truth.calls.0.get(&self.name_of(&connection.call));
+    fn verdict(&self, asked: &Asked, snapshot: &Snapshot) -> Verdict {
+        let find = |connection: &ConnectionId| snapshot.calls.0.get(&self.name_of(&connection.call));
         let when = |holds: bool, outcome: Outcome| if holds { Verdict::Done(outcome) } else { Verdict::NotDone };
         let is = |call: Option<&Call>, state: LocalState| call.is_some_and(|call| call.local == state);
         match &asked.service {
             Service::MakeCall { .. } => match &asked.found {
                 Some(calling) => Verdict::Done(Outcome::MakeCall { calling: calling.clone() }),
-                None if truth.has_strangers => Verdict::CannotTell,
+                None if snapshot.has_strangers => Verdict::CannotTell,
                 None => Verdict::NotDone,
             },
             Service::ConsultationCall { .. } => match &asked.found {
                 Some(initiated) => Verdict::Done(Outcome::ConsultationCall { initiated: initiated.clone() }),
-                None if truth.has_strangers => Verdict::CannotTell,
+                None if snapshot.has_strangers => Verdict::CannotTell,
                 None => Verdict::NotDone,
             },
             Service::AnswerCall { call } => when(is(find(call), LocalState::Connected), Outcome::AnswerCall),

@@ -4,7 +4,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use super::*;
 use crate::cti::{Driver, LinkBroken, Output, Unsayable};
-use crate::machine::link::{Heard, SystemStatus};
+use crate::machine::link::{Received, SystemStatus};
 
 /// Time that a phone system of this kind needs to settle after its last answer.
 const SETTLES_MS: u64 = 300;
@@ -34,10 +34,10 @@ impl Driver for Lines {
         Ok(Vec::new())
     }
 
-    fn say(&mut self, say: Say, _: Moment) -> Result<Vec<Output>, Unsayable> {
+    fn say(&mut self, say: LinkRequest, _: Moment) -> Result<Vec<Output>, Unsayable> {
         Ok(match say {
-            Say::Login => vec![Output::Heard(Heard::Granted { duration_ms: 0, resumed: false })],
-            Say::AskStatus => vec![Output::Heard(Heard::Status(SystemStatus::Usable))],
+            LinkRequest::Login => vec![Output::Received(Received::Granted { duration_ms: 0, resumed: false })],
+            LinkRequest::AskStatus => vec![Output::Received(Received::Status(SystemStatus::Usable))],
             _ => Vec::new(),
         })
     }
@@ -45,7 +45,7 @@ impl Driver for Lines {
     fn send(&mut self, ticket: Ticket, service: &Service, _: Moment) -> Result<Vec<Output>, Unsayable> {
         if matches!(service, Service::GetDoNotDisturb { .. }) {
             let outcome = Outcome::GetDoNotDisturb { on: false };
-            return Ok(vec![Output::Heard(Heard::Answer { ticket, outcome })]);
+            return Ok(vec![Output::Received(Received::Answer { ticket, outcome })]);
         }
         self.open = Some(ticket);
         Ok(vec![Output::WriteFor { ticket, bytes: b"first\n".to_vec() }])
@@ -61,7 +61,7 @@ impl Driver for Lines {
 
     fn tick(&mut self, _: Moment) -> Result<Vec<Output>, LinkBroken> {
         self.done_at = None;
-        let answer = |ticket| Output::Heard(Heard::Answer { ticket, outcome: Outcome::AnswerCall });
+        let answer = |ticket| Output::Received(Received::Answer { ticket, outcome: Outcome::AnswerCall });
         Ok(self.open.take().map(answer).into_iter().collect())
     }
 }

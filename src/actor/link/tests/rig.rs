@@ -16,7 +16,7 @@ use crate::config::Secret;
 use crate::csta::{self, DeviceRef, Document, ED3, MonitorObject, Outcome, Payload, Service};
 use crate::cti::csta::app_session::{self, AppSession};
 use crate::cti::csta::frame::{self, Frame, FrameReader};
-use crate::cti::{AskId, BoxedStream, Connecting, CtiAddress};
+use crate::cti::{BoxedStream, Connecting, CtiAddress, ServiceId};
 use crate::machine::link::LoginRefusal;
 
 /// Time-out for everything that a test awaits, in virtual time.
@@ -134,7 +134,7 @@ impl Rig {
     }
 
     pub(super) fn invoke_within(&self, session: &str, ask: u64, service: Service, deadline_ms: u64) {
-        let invoke = Invoke { session: SessionId::new(session), ask: AskId(ask), service, deadline_ms };
+        let invoke = Invoke { session: SessionId::new(session), ask: ServiceId(ask), service, deadline_ms };
         self.link.try_send(invoke).unwrap();
     }
 

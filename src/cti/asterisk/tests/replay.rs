@@ -23,8 +23,8 @@ const BEGAN: Moment = Moment(1_700_000_000_000);
 
 fn shown(output: &Output) -> String {
     let mut text = match output {
-        Output::Heard(Heard::Event(event)) => format!("told [{}] {:?}", event.xref, event.body),
-        Output::Heard(Heard::Answer { ticket, outcome }) => format!("told #{} {outcome:?}", ticket.0),
+        Output::Received(Received::Event(event)) => format!("told [{}] {:?}", event.xref, event.body),
+        Output::Received(Received::Answer { ticket, outcome }) => format!("told #{} {outcome:?}", ticket.0),
         other => format!("told {other:?}"),
     };
     for (long, short) in [
@@ -58,7 +58,7 @@ fn replayed(recorded: &str) -> String {
             }
         }
     };
-    let outputs = driver.say(Say::Login, now).unwrap();
+    let outputs = driver.say(LinkRequest::Login, now).unwrap();
     say(&mut text, outputs, now);
     let mut lines = recorded.lines().peekable();
     while let Some(line) = lines.next() {
@@ -94,7 +94,7 @@ fn replayed(recorded: &str) -> String {
                 if kind == "again" {
                     driver.connected();
                 }
-                driver.say(if kind == "again" { Say::Login } else { Say::AskStatus }, now).unwrap()
+                driver.say(if kind == "again" { LinkRequest::Login } else { LinkRequest::AskStatus }, now).unwrap()
             }
             "at" | "#" => {
                 writeln!(text, "{line}").unwrap();

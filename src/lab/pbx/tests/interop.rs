@@ -4,7 +4,7 @@ use super::*;
 use crate::config::{Cti, Secret};
 use crate::cti::{Driver, Output};
 use crate::id::Moment;
-use crate::machine::link::{Heard, Say, SystemStatus, Ticket};
+use crate::machine::link::{LinkRequest, Received, SystemStatus, Ticket};
 
 const NOW: Moment = Moment(0);
 
@@ -16,7 +16,7 @@ fn driver(address: &str) -> Box<dyn Driver> {
 struct Line {
     driver: Box<dyn Driver>,
     stream: TcpStream,
-    heard: std::collections::VecDeque<Heard>,
+    heard: std::collections::VecDeque<Received>,
 }
 
 impl Line {
@@ -31,7 +31,7 @@ impl Line {
         Self::connect(driver, address).await
     }
 
-    async fn say(&mut self, say: Say) {
+    async fn say(&mut self, say: LinkRequest) {
         let outputs = self.driver.say(say, NOW).unwrap();
         self.carry_out(outputs).await;
     }
@@ -44,7 +44,7 @@ impl Line {
     async fn carry_out(&mut self, outputs: Vec<Output>) {
         for output in outputs {
             match output {
-                Output::Heard(heard) => self.heard.push_back(heard),
+                Output::Received(heard) => self.heard.push_back(heard),
                 Output::Write(bytes) | Output::WriteToAct(bytes) | Output::WriteFor { bytes, .. } => {
                     self.stream.write_all(&bytes).await.unwrap();
                 }
@@ -56,11 +56,11 @@ impl Line {
         }
     }
 
-    async fn next(&mut self) -> Heard {
+    async fn next(&mut self) -> Received {
         let mut bytes = [0; 4096];
         loop {
             match self.heard.pop_front() {
-                Some(Heard::Noise) => continue,
+                Some(Received::Noise) => continue,
                 Some(heard) => return heard,
                 None => {}
             }
@@ -74,7 +74,7 @@ impl Line {
 
     async fn answer(&mut self) -> Outcome {
         match self.next().await {
-            Heard::Answer { outcome, .. } => outcome,
+            Received::Answer { outcome, .. } => outcome,
             other => panic!("{other:?}"),
         }
     }
@@ -91,7 +91,7 @@ impl Line {
         let mut events = Vec::new();
         for _ in 0..count {
             match self.next().await {
-                Heard::Event(event) => events.push(format!("{} {}", event.xref, short(&event.body))),
+                Received::Event(event) => events.push(format!("{} {}", event.xref, short(&event.body))),
                 other => panic!("{other:?}"),
             }
         }
@@ -100,12 +100,12 @@ impl Line {
 }
 
 async fn talk(line: &mut Line) {
-    line.say(Say::Login).await;
-    assert_eq!(line.next().await, Heard::Granted { duration_ms: 180_000, resumed: false });
-    line.say(Say::AskStatus).await;
-    assert_eq!(line.next().await, Heard::Status(SystemStatus::Usable));
-    line.say(Say::ResetTimer).await;
-    assert_eq!(line.next().await, Heard::TimerReset { duration_ms: 180_000 });
+    line.say(LinkRequest::Login).await;
+    assert_eq!(line.next().await, Received::Granted { duration_ms: 180_000, resumed: false });
+    line.say(LinkRequest::AskStatus).await;
+    assert_eq!(line.next().await, Received::Status(SystemStatus::Usable));
+    line.say(LinkRequest::ResetTimer).await;
+    assert_eq!(line.next().await, Received::TimerReset { duration_ms: 180_000 });
     assert_eq!([line.monitor("5101").await, line.monitor("5102").await], ["0", "1"]);
     line.send(2, make_call("5101", "5102")).await;
     let Outcome::MakeCall { calling } = line.answer().await else { panic!() };
@@ -130,7 +130,7 @@ async fn the_standard_driver_logs_in_monitors_and_calls() {
     let mut line = Line::connect(driver, pbx.addresses()[0]).await;
     talk(&mut line).await;
     pbx.control(Request::Terminate { link: "pbx1".into() }).await;
-    assert_eq!(line.next().await, Heard::Terminated);
+    assert_eq!(line.next().await, Received::Terminated);
 }
 
 #[tokio::test]
@@ -141,8 +141,8 @@ async fn the_dmcc_driver_resumes_and_after_a_restart_begins_again() {
     talk(&mut line).await;
 
     let mut line = line.reconnect(pbx.addresses()[0]).await;
-    line.say(Say::Login).await;
-    assert_eq!(line.next().await, Heard::Granted { duration_ms: 180_000, resumed: true });
+    line.say(LinkRequest::Login).await;
+    assert_eq!(line.next().await, Received::Granted { duration_ms: 180_000, resumed: true });
     pbx.control(Request::Answer { device: Some("5102".into()), call: None }).await;
     assert_eq!(
         line.events(2).await,
@@ -151,7 +151,7 @@ async fn the_dmcc_driver_resumes_and_after_a_restart_begins_again() {
 
     pbx.control(Request::Restart { link: None, forget_calls: false }).await;
     let mut line = line.reconnect(pbx.addresses()[0]).await;
-    line.say(Say::Login).await;
-    assert_eq!(line.next().await, Heard::Granted { duration_ms: 180_000, resumed: false });
+    line.say(LinkRequest::Login).await;
+    assert_eq!(line.next().await, Received::Granted { duration_ms: 180_000, resumed: false });
     assert_eq!(line.monitor("5101").await, "2");
 }

@@ -1,8 +1,8 @@
 //! Requests that the pool sends to us.
 
 use super::Pool;
+use super::io::Effect;
 use super::wire::Owner;
-use super::words::Effect;
 use crate::sip::{Message, reason_of};
 
 const ALLOW: &str = "OPTIONS, NOTIFY, BENOTIFY";

@@ -7,6 +7,7 @@
 mod answer;
 mod endpoint;
 mod incoming;
+mod io;
 mod own;
 mod person;
 mod series;
@@ -14,7 +15,6 @@ mod table;
 mod timers;
 mod watch;
 mod wire;
-mod words;
 
 #[cfg(test)]
 mod tests;
@@ -29,7 +29,7 @@ use self::wire::{Owner, Purpose, Timer, Wire};
 use crate::id::Moment;
 use crate::sip::{Message, reason_of};
 
-pub use self::words::{Choice, Effect, Input, PoolEvent, PoolMemory, PoolRequest, Settings};
+pub use self::io::{Choice, Effect, Input, PoolEvent, PoolMemory, PoolRequest, Settings};
 
 /// Sign-ins that are open at the same time.
 const SIGN_INS_MAX: usize = 50;

@@ -1,7 +1,7 @@
 //! One person's presence: what Lync has, what we want there, and what we have reported.
 
+use super::io::{Choice, PoolMemory};
 use super::table::Table;
-use super::words::{Choice, PoolMemory};
 use crate::id::Moment;
 use crate::machine::presence::LyncPresence;
 use crate::machine::presence::document::{

@@ -4,10 +4,10 @@ use std::sync::Arc;
 
 use super::answer::Verdict;
 use super::endpoint::Endpoint;
+use super::io::{PoolEvent, PoolMemory};
 use super::own::{Next, OwnPresence, Repair};
 use super::series::{Series, add_notification_extensions, expires_s};
 use super::wire::{Owner, Purpose, Timer, Wire};
-use super::words::{PoolEvent, PoolMemory};
 use crate::id::Moment;
 use crate::machine::presence::LyncPresence;
 use crate::machine::presence::document::{

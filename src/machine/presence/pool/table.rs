@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::words::Choice;
+use super::io::Choice;
 use crate::machine::presence::LyncPresence;
 use crate::machine::presence::document::{
     CONTAINERS, Categories, Category, ExpireType, Publication, State, StateKind, USER_STATE,

@@ -5,10 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::answer::Verdict;
+use super::io::PoolEvent;
 use super::person::Person;
 use super::series::{Series, add_notification_extensions, expires_s};
 use super::wire::{Owner, Purpose, Timer, Wire};
-use super::words::PoolEvent;
 use crate::id::Moment;
 use crate::machine::presence::LyncPresence;
 use crate::machine::presence::document::{

@@ -4,9 +4,9 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
+use super::io::{Effect, PoolEvent, Settings};
 use super::series::Series;
 use super::timers::Timers;
-use super::words::{Effect, PoolEvent, Settings};
 use crate::id::Moment;
 use crate::sip::Message;
 

@@ -6,8 +6,8 @@
 //!
 //! The file has the format of Genesys' Lync integration, so an existing one works unchanged.
 
-mod doubts;
 mod read;
+mod warnings;
 
 #[cfg(test)]
 mod tests;

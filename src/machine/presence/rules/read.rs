@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
-use super::doubts::doubts;
+use super::warnings::doubts;
 use super::{Condition, Configuration, Mapping, Profile, Rules, Scope, UserState, UserType};
 use crate::config::Problem;
 use crate::csta::tree::{Element, Tree};

@@ -22,12 +22,12 @@ impl Session {
         }
         // No snapshot of the new phone shows whether the former one has done them.
         self.asked.iter_mut().for_each(|asked| asked.is_unsettled = true);
-        self.settle_without_truth(cx, effects);
+        self.settle_without_snapshot(cx, effects);
         for event in reconcile(&self.line, &self.calls, &Calls::default()) {
             self.report(cx, event, effects);
         }
         self.calls = Calls::default();
-        self.natives.clear();
+        self.pbx_call_ids.clear();
         self.pbx.forget_events();
         self.pbx.begun.clear();
         self.pbx.again = false;

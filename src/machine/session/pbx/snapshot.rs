@@ -1,7 +1,7 @@
 //! Reads a snapshot, and reports the differences to the client.
 
 use super::super::{Context, Session};
-use super::{Sync, TRUTH_RETRY_MS, Truth, View};
+use super::{SNAPSHOT_RETRY_MS, Snapshot, Sync, View};
 use crate::csta::{CallInSnapshot, ConnectionId, DeviceRef, EventBody, Failure, LocalState, Outcome, Service};
 use crate::machine::call::{CALLS_MAX, Call, Calls};
 use crate::machine::effect::{Effect, Note};
@@ -10,7 +10,7 @@ use crate::machine::reconcile::reconcile;
 impl Session {
     pub(super) fn ask_calls(&mut self, cx: Context<'_>, calls: Vec<CallInSnapshot>, effects: &mut Vec<Effect>) {
         let has_strangers = calls.len() > CALLS_MAX;
-        self.ask_each(cx, calls, Truth { has_strangers, ..Truth::default() }, effects);
+        self.ask_each(cx, calls, Snapshot { has_strangers, ..Snapshot::default() }, effects);
     }
 
     /// For a PBX that does not list the calls of a device, or would list them in parts. Requests each known call, so
@@ -24,11 +24,11 @@ impl Session {
             states: vec![call.local],
         });
         let known = known.collect();
-        let truth = Truth { has_strangers: true, is_from_memory: true, ..Truth::default() };
-        self.ask_each(cx, known, truth, effects);
+        let snapshot = Snapshot { has_strangers: true, is_from_memory: true, ..Snapshot::default() };
+        self.ask_each(cx, known, snapshot, effects);
     }
 
-    fn ask_each(&mut self, cx: Context<'_>, calls: Vec<CallInSnapshot>, truth: Truth, effects: &mut Vec<Effect>) {
+    fn ask_each(&mut self, cx: Context<'_>, calls: Vec<CallInSnapshot>, snapshot: Snapshot, effects: &mut Vec<Effect>) {
         let mut open = Vec::new();
         for call in calls.into_iter().take(CALLS_MAX) {
             if call.states.first() == Some(&LocalState::Null) {
@@ -38,24 +38,24 @@ impl Session {
             open.push((ask, call));
         }
         if open.is_empty() {
-            self.truth_known(cx, truth, effects);
+            self.snapshot_known(cx, snapshot, effects);
         } else {
-            self.pbx.view = View::Syncing(Sync::Calls { open, truth });
+            self.pbx.view = View::Syncing(Sync::Calls { open, snapshot });
         }
     }
 
-    /// Adds one call to `truth`, translated for the client. Without a usable answer to SnapshotCall, the state
+    /// Adds one call to `snapshot`, translated for the client. Without a usable answer to SnapshotCall, the state
     /// from SnapshotDevice is used.
     pub(super) fn take_snapshot(
         &mut self,
         cx: Context<'_>,
         found: &CallInSnapshot,
         answer: Option<Outcome>,
-        truth: &mut Truth,
+        snapshot: &mut Snapshot,
     ) {
         let id = self.client_call(&found.connection.call);
         let mut call = Call::new(found.states.first().copied().unwrap_or(LocalState::Connected));
-        if truth.is_from_memory {
+        if snapshot.is_from_memory {
             match &answer {
                 // The parties include the monitored device, unless its connection was cleared.
                 Some(Outcome::SnapshotCall { parties, .. }) if !parties.is_empty() => call.local = LocalState::Null,
@@ -63,13 +63,13 @@ impl Session {
                 _ => {
                     let is_refused_now = |failure: &Failure| *failure != Failure::service_not_supported();
                     match &answer {
-                        None => truth.is_silent = true,
+                        None => snapshot.is_silent = true,
                         Some(Outcome::Failed(failure)) if is_refused_now(failure) => {
-                            self.pbx.retry_at = self.pbx.retry_at.or(Some(cx.now.after_ms(TRUTH_RETRY_MS)));
+                            self.pbx.retry_at = self.pbx.retry_at.or(Some(cx.now.after_ms(SNAPSHOT_RETRY_MS)));
                         }
                         Some(_) => {}
                     }
-                    truth.unverified.insert(id.clone());
+                    snapshot.unverified.insert(id.clone());
                 }
             }
         }
@@ -107,41 +107,41 @@ impl Session {
             }
             is_stranger &= !self.settle_by_intent(cx, correlator.as_deref(), &call, &found.connection);
         }
-        truth.has_strangers |= is_stranger;
+        snapshot.has_strangers |= is_stranger;
         if call.local != LocalState::Null {
-            truth.calls.0.insert(id, call);
+            snapshot.calls.0.insert(id, call);
         }
     }
 
     /// The snapshot is complete: settles open commands, reports the differences to the client, and continues
     /// with everything that waited.
-    pub(super) fn truth_known(&mut self, cx: Context<'_>, mut truth: Truth, effects: &mut Vec<Effect>) {
-        self.settle(cx, &mut truth, effects);
-        let mut truth = truth.calls;
+    pub(super) fn snapshot_known(&mut self, cx: Context<'_>, mut snapshot: Snapshot, effects: &mut Vec<Effect>) {
+        self.settle(cx, &mut snapshot, effects);
+        let mut snapshot = snapshot.calls;
         // Calls that an answer began after the snapshot was taken; their events follow.
         for call in std::mem::take(&mut self.pbx.begun) {
-            if let Some(known) = self.calls.0.get(&call).filter(|_| !truth.contains(&call)) {
-                truth.0.insert(call, known.clone());
+            if let Some(known) = self.calls.0.get(&call).filter(|_| !snapshot.contains(&call)) {
+                snapshot.0.insert(call, known.clone());
             }
         }
         for since in std::mem::take(&mut self.pbx.since) {
-            truth.apply(&self.line, &since.event);
+            snapshot.apply(&self.line, &since.event);
         }
-        self.hide_unanswered(&mut truth);
+        self.hide_unanswered(&mut snapshot);
         if std::mem::take(&mut self.pbx.is_first_look) && !cx.rules.switches(&self.dialog.user_agent).catch_up_events {
-            self.calls = truth.clone();
-            self.shown = truth;
+            self.calls = snapshot.clone();
+            self.reported_calls = snapshot;
         } else {
-            let events = reconcile(&self.line, &self.calls, &truth);
+            let events = reconcile(&self.line, &self.calls, &snapshot);
             if !events.is_empty() {
                 effects.push(Effect::Note(Note::Reconciled { events: events.len() }));
             }
             for event in events {
                 self.report(cx, event, effects);
             }
-            self.calls = truth;
+            self.calls = snapshot;
         }
-        self.natives.retain(|ours, _| self.calls.contains(ours));
+        self.pbx_call_ids.retain(|ours, _| self.calls.contains(ours));
         self.pbx.view = View::Up;
         self.replay_synced(cx, effects);
         if std::mem::take(&mut self.pbx.again) {
@@ -152,16 +152,16 @@ impl Session {
 
     /// Hides new outgoing calls while a MakeCall has no answer. One of them may be its call, and the client
     /// must receive that answer first. Another snapshot is requested afterwards.
-    fn hide_unanswered(&mut self, truth: &mut Calls) {
+    fn hide_unanswered(&mut self, snapshot: &mut Calls) {
         if !self.is_placing_call() {
             return;
         }
         let is_incoming = |call: &Call| {
             call.local == LocalState::Alerting || call.calling.as_device().is_some_and(|calling| calling != self.line)
         };
-        let before = truth.len();
-        truth.0.retain(|id, call| self.calls.contains(id) || is_incoming(call));
-        self.pbx.has_hidden |= truth.len() < before;
+        let before = snapshot.len();
+        snapshot.0.retain(|id, call| self.calls.contains(id) || is_incoming(call));
+        self.pbx.has_hidden |= snapshot.len() < before;
     }
 
     /// Reports the events that had to wait for the snapshot, and those of a call whose MakeCall it has settled.

@@ -68,10 +68,10 @@ impl Play {
         // Another node reads the state back.
         let stored = serde_json::to_string(&self.sync).unwrap();
         self.sync = serde_json::from_str(&stored).unwrap();
-        effects.into_iter().map(|effect| self.told(effect)).collect()
+        effects.into_iter().map(|effect| self.publication(effect)).collect()
     }
 
-    fn told(&mut self, effect: Effect) -> String {
+    fn publication(&mut self, effect: Effect) -> String {
         match effect {
             Effect::Publish(presence) => {
                 self.published = presence.clone();

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 /// Identifies a service that a session requests from its link; unique within the session. The record holds it
 /// while a client's service is open.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-pub struct AskId(pub u64);
+pub struct ServiceId(pub u64);
 
 /// Why a service has no outcome.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]

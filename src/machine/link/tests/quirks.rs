@@ -3,13 +3,13 @@
 use super::*;
 use crate::csta::Failure;
 
-fn unreadable(ticket: Option<u64>, is_well_formed: bool) -> Heard {
+fn unreadable(ticket: Option<u64>, is_well_formed: bool) -> Received {
     let what = Unreadable { why: "it lacks an element".into(), is_well_formed };
-    Heard::Unreadable { ticket: ticket.map(Ticket), what }
+    Received::Unreadable { ticket: ticket.map(Ticket), what }
 }
 
-fn granted(duration_ms: u64) -> Heard {
-    Heard::Granted { duration_ms, resumed: false }
+fn granted(duration_ms: u64) -> Received {
+    Received::Granted { duration_ms, resumed: false }
 }
 
 fn up(generation: u64) -> Effect {
@@ -43,22 +43,22 @@ impl Rig {
 #[test]
 fn a_granted_session_is_enough_to_serve() {
     let mut rig = Rig::connected();
-    assert_eq!(rig.heard(granted(60_000)), [Effect::Say(Say::AskStatus)]);
+    assert_eq!(rig.heard(granted(60_000)), [Effect::LinkRequest(LinkRequest::AskStatus)]);
     let began = rig.now;
     let served = loop {
         let (_, effects) = rig.next();
-        if effects != [Effect::Say(Say::AskStatus)] {
+        if effects != [Effect::LinkRequest(LinkRequest::AskStatus)] {
             break effects;
         }
     };
     assert_eq!((served, rig.now.ms_from(began)), (vec![up(1)], 3 * TIMING.heartbeat_ms));
     // From now on, the session's timer is the heartbeat.
-    assert_eq!(rig.next().1, [Effect::Say(Say::ResetTimer)]);
-    assert_eq!(rig.heard(Heard::TimerReset { duration_ms: 60_000 }), []);
+    assert_eq!(rig.next().1, [Effect::LinkRequest(LinkRequest::ResetTimer)]);
+    assert_eq!(rig.heard(Received::TimerReset { duration_ms: 60_000 }), []);
     assert!(rig.link.heartbeat_rtt_ms().is_some());
     // The next connection does not wait for a status.
     rig.reconnect();
-    assert_eq!(rig.heard(granted(60_000)), [Effect::Say(Say::AskStatus), up(2)]);
+    assert_eq!(rig.heard(granted(60_000)), [Effect::LinkRequest(LinkRequest::AskStatus), up(2)]);
 }
 
 #[test]
@@ -75,7 +75,7 @@ fn a_status_that_cannot_be_read_is_neither_a_heartbeat_nor_waited_for_permanentl
 
     let mut rig = Rig::up();
     for _ in 0..3 {
-        assert_eq!(rig.next(), (1_000, vec![Effect::Say(Say::AskStatus)]));
+        assert_eq!(rig.next(), (1_000, vec![Effect::LinkRequest(LinkRequest::AskStatus)]));
         assert_eq!(rig.heard(unreadable(None, false)), []);
     }
     let down = Effect::Down { trouble: Trouble::HeartbeatMissed };
@@ -88,12 +88,12 @@ fn a_link_that_waits_for_its_phone_system_reports_the_cause_once() {
     rig.heard(granted(0));
     let mut said = Vec::new();
     for _ in 0..20 {
-        rig.heard(Heard::Status(SystemStatus::Unusable));
-        said.extend(rig.next().1.into_iter().filter(|effect| *effect != Effect::Say(Say::AskStatus)));
+        rig.heard(Received::Status(SystemStatus::Unusable));
+        said.extend(rig.next().1.into_iter().filter(|effect| *effect != Effect::LinkRequest(LinkRequest::AskStatus)));
     }
     assert_eq!(said, [Effect::Waiting { trouble: Trouble::SystemNotInService }]);
     assert_eq!(rig.link.state(), LinkState::Syncing);
-    assert_eq!(rig.heard(Heard::Status(SystemStatus::Usable)), [up(1)]);
+    assert_eq!(rig.heard(Received::Status(SystemStatus::Usable)), [up(1)]);
 }
 
 #[test]
@@ -103,7 +103,7 @@ fn a_status_that_was_answered_before_is_waited_for_until_heartbeats_are_missed()
     rig.heard(granted(0));
     let mut said = Vec::new();
     while rig.link.state() == LinkState::Syncing {
-        said.extend(rig.next().1.into_iter().filter(|effect| *effect != Effect::Say(Say::AskStatus)));
+        said.extend(rig.next().1.into_iter().filter(|effect| *effect != Effect::LinkRequest(LinkRequest::AskStatus)));
     }
     let trouble = Trouble::HeartbeatMissed;
     let lost = [Effect::Disconnect { generation: 2 }, Effect::Down { trouble }];
@@ -120,8 +120,8 @@ fn a_status_that_was_answered_before_is_waited_for_until_heartbeats_are_missed()
 
 #[test]
 fn without_application_sessions_a_reported_status_is_enough() {
-    let report = || Heard::StatusReport { invoke: 7, status: SystemStatus::Usable };
-    let answer = || Effect::Say(Say::AnswerStatus { invoke: 7 });
+    let report = || Received::StatusReport { invoke: 7, status: SystemStatus::Usable };
+    let answer = || Effect::LinkRequest(LinkRequest::AnswerStatus { invoke: 7 });
     let mut rig = Rig::connected();
     assert_eq!(rig.heard(report()), [answer()]);
     assert_eq!(rig.next(), (TIMING.request_timeout_ms, vec![up(1)]));
@@ -130,13 +130,13 @@ fn without_application_sessions_a_reported_status_is_enough() {
     assert_eq!(rig.heard(report()), [answer(), up(2)]);
     // A session that is granted late is extended like any other.
     assert_eq!(rig.heard(granted(800)), []);
-    assert_eq!(rig.next(), (400, vec![Effect::Say(Say::ResetTimer)]));
+    assert_eq!(rig.next(), (400, vec![Effect::LinkRequest(LinkRequest::ResetTimer)]));
 }
 
 #[test]
 fn a_system_out_of_service_does_not_replace_the_login() {
     let mut rig = Rig::connected();
-    rig.heard(Heard::StatusReport { invoke: 7, status: SystemStatus::Unusable });
+    rig.heard(Received::StatusReport { invoke: 7, status: SystemStatus::Unusable });
     let down = Effect::Down { trouble: Trouble::LoginTimedOut };
     assert_eq!(rig.next().1, [Effect::Disconnect { generation: 1 }, down]);
 }
@@ -172,8 +172,8 @@ fn after_two_silences_call_snapshots_are_refused_at_once() {
     for number in 1..=2 {
         let unanswered = settled(number, Err(LinkFailed::TimedOut));
         // The heartbeat distinguishes a system without the service from a frozen one.
-        assert_eq!(rig.snapshot_unanswered(number), [unanswered, Effect::Say(Say::AskStatus)]);
-        rig.heard(Heard::Status(SystemStatus::Usable));
+        assert_eq!(rig.snapshot_unanswered(number), [unanswered, Effect::LinkRequest(LinkRequest::AskStatus)]);
+        rig.heard(Received::Status(SystemStatus::Usable));
     }
     let ask = |number| Input::Ask { ticket: Ticket(number), kind: ServiceKind::CallSnapshot, timeout_ms: 500 };
     let refused = || Ok(Outcome::Failed(Failure::service_not_supported()));
@@ -181,9 +181,9 @@ fn after_two_silences_call_snapshots_are_refused_at_once() {
     // A new connection tries once.
     rig.reconnect();
     rig.heard(granted(0));
-    rig.heard(Heard::Status(SystemStatus::Usable));
+    rig.heard(Received::Status(SystemStatus::Usable));
     rig.snapshot_unanswered(4);
-    rig.heard(Heard::Status(SystemStatus::Usable));
+    rig.heard(Received::Status(SystemStatus::Usable));
     assert_eq!(rig.step(ask(5)), [settled(5, refused())]);
 }
 
@@ -193,14 +193,14 @@ fn a_system_that_was_frozen_or_has_answered_before_is_asked_again() {
     for number in 1..=5 {
         rig.snapshot_unanswered(number);
         // It resumes: the late answer comes first.
-        rig.heard(Heard::Noise);
-        rig.heard(Heard::Status(SystemStatus::Usable));
+        rig.heard(Received::Noise);
+        rig.heard(Received::Status(SystemStatus::Usable));
     }
     let ticket = Ticket(6);
     rig.step(Input::Ask { ticket, kind: ServiceKind::CallSnapshot, timeout_ms: 500 });
     rig.heard(answer(6));
     for number in 7..=9 {
         assert_eq!(rig.snapshot_unanswered(number), [settled(number, Err(LinkFailed::TimedOut))]);
-        rig.heard(Heard::Status(SystemStatus::Usable));
+        rig.heard(Received::Status(SystemStatus::Usable));
     }
 }
