@@ -18,7 +18,7 @@ pub fn conversation(data: &[u8]) {
     let came = deliveries(data).map(|pieces| {
         let mut driver = cti::driver(&link, &Secret::new("a password"));
         driver.connected();
-        let opened = [driver.say(LinkRequest::Login, NOW), driver.say(LinkRequest::AskStatus, NOW)];
+        let opened = [driver.send_own(LinkRequest::Login, NOW), driver.send_own(LinkRequest::AskStatus, NOW)];
         assert!(opened.iter().all(Result::is_ok));
         let monitor =
             |device: &str| Service::MonitorStart { object: MonitorObject::Device(device.to_owned()), line: None };

@@ -27,7 +27,7 @@ pub fn conversation(data: &[u8]) {
     let came = deliveries(data).map(|pieces| {
         let mut driver = cti::driver(&link, &Secret::new("a password"));
         driver.connected();
-        let mut came: Vec<Output> = driver.say(LinkRequest::Login, NOW).expect("a log-in can be written");
+        let mut came: Vec<Output> = driver.send_own(LinkRequest::Login, NOW).expect("a log-in can be written");
         let monitor =
             |device: &str| Service::MonitorStart { object: MonitorObject::Device(device.to_owned()), line: None };
         for (ticket, device) in [(1, "5101"), (2, "5102")] {

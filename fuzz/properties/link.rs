@@ -54,7 +54,7 @@ fn conversation(system: PhoneSystem, data: &[u8]) {
     let came = deliveries(&stream).map(|pieces| {
         let mut driver = cti::driver(&link, &Secret::new("a password"));
         driver.connected();
-        let opened = [driver.say(LinkRequest::Login, NOW), driver.say(LinkRequest::AskStatus, NOW)];
+        let opened = [driver.send_own(LinkRequest::Login, NOW), driver.send_own(LinkRequest::AskStatus, NOW)];
         assert!(opened.iter().all(Result::is_ok));
         let service = Service::SnapshotDevice { device: "5101".into() };
         // A protocol may refuse a service before the log-in.
@@ -64,9 +64,9 @@ fn conversation(system: PhoneSystem, data: &[u8]) {
             came.extend(driver.received(piece, NOW).ok()?);
         }
         let _ = (
-            driver.say(LinkRequest::ResetTimer, NOW),
+            driver.send_own(LinkRequest::ResetTimer, NOW),
             driver.send(Ticket(2), &service, NOW),
-            driver.say(LinkRequest::Logout, NOW),
+            driver.send_own(LinkRequest::Logout, NOW),
         );
         driver.abandon(Ticket(2), NOW);
         Some(came)

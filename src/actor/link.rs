@@ -177,11 +177,11 @@ impl LinkActor {
                     self.connection = None;
                 }
             }
-            Effect::LinkRequest(say) => {
-                if say == LinkRequest::Login {
+            Effect::LinkRequest(request) => {
+                if request == LinkRequest::Login {
                     self.driver.connected();
                 }
-                return self.say(say, now);
+                return self.send_own(request, now);
             }
             Effect::Send { ticket } => return self.send(ticket, now),
             Effect::Settle { ticket, result } => self.settle(ticket, result, now),
@@ -197,14 +197,14 @@ impl LinkActor {
     }
 
     /// If a request cannot be written, no answer follows. The machine's deadlines handle that.
-    fn say(&mut self, say: LinkRequest, now: Moment) -> Vec<Input> {
+    fn send_own(&mut self, request: LinkRequest, now: Moment) -> Vec<Input> {
         if self.connection.as_ref().and_then(Connection::room).is_none() {
             return Vec::new();
         }
-        match self.driver.say(say, now) {
+        match self.driver.send_own(request, now) {
             Ok(outputs) => outputs.into_iter().filter_map(|output| self.carry_out_output(output)).collect(),
-            Err(unsayable) => {
-                tracing::warn!(link = %self.config.name, ?say, %unsayable, "sentence not said");
+            Err(error) => {
+                tracing::warn!(link = %self.config.name, say = ?request, unsayable = %error, "sentence not said");
                 Vec::new()
             }
         }

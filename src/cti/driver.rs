@@ -49,12 +49,12 @@ pub enum LinkBroken {
     Unreadable,
     /// The driver could not write the next request of an exchange.
     #[error(transparent)]
-    Unsayable(#[from] Unsayable),
+    EncodeError(#[from] EncodeError),
 }
 
 /// The request was not written, and none is open.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum Unsayable {
+pub enum EncodeError {
     #[error(transparent)]
     TooLong(#[from] TooLong),
     #[error(transparent)]
@@ -77,10 +77,10 @@ pub trait Driver: Send {
     fn received(&mut self, bytes: &[u8], now: Moment) -> Result<Vec<Output>, LinkBroken>;
 
     /// Encodes one of the link's own requests: log-in, heartbeat, log-out.
-    fn say(&mut self, say: LinkRequest, now: Moment) -> Result<Vec<Output>, Unsayable>;
+    fn send_own(&mut self, request: LinkRequest, now: Moment) -> Result<Vec<Output>, EncodeError>;
 
     /// Starts a service. If it returns an error, no part of the service may have been written.
-    fn send(&mut self, ticket: Ticket, service: &Service, now: Moment) -> Result<Vec<Output>, Unsayable>;
+    fn send(&mut self, ticket: Ticket, service: &Service, now: Moment) -> Result<Vec<Output>, EncodeError>;
 
     /// Gives up a service: a late answer is ignored, and its remaining requests are not written.
     fn abandon(&mut self, ticket: Ticket, now: Moment);

@@ -27,5 +27,5 @@ pub mod icws;
 pub use crate::config::{CtiAddress, PhoneSystem};
 pub use crate::machine::service_request::{LinkFailed, ServiceId};
 pub use connector::{BoxedStream, ByteStream, Connecting, Connector};
-pub use driver::{Driver, LinkBroken, Output, UNREADABLE_IN_A_ROW_MAX, Unsayable};
+pub use driver::{Driver, EncodeError, LinkBroken, Output, UNREADABLE_IN_A_ROW_MAX};
 pub use registry::{Registration, connector, driver};

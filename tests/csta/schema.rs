@@ -268,11 +268,11 @@ fn the_links_own_requests_have_the_schemas_types() {
         let service = Service::SnapshotDevice { device: "5101".into() };
         for step in 0..5 {
             let mut outputs = match step {
-                0 => driver.say(LinkRequest::Login, now),
-                1 => driver.say(LinkRequest::AskStatus, now),
-                2 => driver.say(LinkRequest::ResetTimer, now),
+                0 => driver.send_own(LinkRequest::Login, now),
+                1 => driver.send_own(LinkRequest::AskStatus, now),
+                2 => driver.send_own(LinkRequest::ResetTimer, now),
                 3 => driver.send(Ticket(1), &service, now),
-                _ => driver.say(LinkRequest::Logout, now),
+                _ => driver.send_own(LinkRequest::Logout, now),
             }
             .expect("it can be written");
             while !outputs.is_empty() {

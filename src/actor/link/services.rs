@@ -97,8 +97,8 @@ impl LinkActor {
                 }
                 outputs.into_iter().filter_map(|output| self.carry_out_output(output)).collect()
             }
-            Err(unsayable) => {
-                tracing::warn!(link = %self.config.name, %unsayable, "service not sent");
+            Err(error) => {
+                tracing::warn!(link = %self.config.name, unsayable = %error, "service not sent");
                 vec![Input::NotTaken { ticket }]
             }
         }

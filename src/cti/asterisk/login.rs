@@ -52,8 +52,8 @@ impl Login {
         Self { reports_boot: self.reports_boot, ..Self::default() }
     }
 
-    pub fn say(&mut self, say: LinkRequest, user: &str, secret: &str, now: Moment) -> Option<Output> {
-        let (action, id) = match say {
+    pub fn send_own(&mut self, request: LinkRequest, user: &str, secret: &str, now: Moment) -> Option<Output> {
+        let (action, id) = match request {
             LinkRequest::Login => {
                 self.boots_until = (!self.reports_boot).then(|| now.after_ms(BOOTED_WITHIN_MS));
                 let login = Action::new("Login").with("Username", user).with("Secret", secret);

@@ -35,7 +35,7 @@ use self::monitors::Monitors;
 use self::phones::Phones;
 use self::survey::{SURVEY, Survey};
 pub use self::system::SYSTEM;
-use super::{Driver, LinkBroken, Output, Unsayable};
+use super::{Driver, EncodeError, LinkBroken, Output};
 use crate::config::{Cti, Secret};
 use crate::csta::{Failure, Outcome, Service};
 use crate::id::Moment;
@@ -200,12 +200,12 @@ impl Driver for AsteriskDriver {
         Ok(said)
     }
 
-    fn say(&mut self, say: LinkRequest, now: Moment) -> Result<Vec<Output>, Unsayable> {
+    fn send_own(&mut self, request: LinkRequest, now: Moment) -> Result<Vec<Output>, EncodeError> {
         let user = self.link.user().unwrap_or_default();
-        Ok(self.login.say(say, user, self.password.reveal(), now).into_iter().collect())
+        Ok(self.login.send_own(request, user, self.password.reveal(), now).into_iter().collect())
     }
 
-    fn send(&mut self, ticket: Ticket, service: &Service, now: Moment) -> Result<Vec<Output>, Unsayable> {
+    fn send(&mut self, ticket: Ticket, service: &Service, now: Moment) -> Result<Vec<Output>, EncodeError> {
         let answer = |outcome: Outcome| Ok(vec![Output::Received(Received::Answer { ticket, outcome })]);
         match service {
             Service::RequestSystemStatus { .. } => {

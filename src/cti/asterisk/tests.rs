@@ -37,7 +37,7 @@ fn receive(driver: &mut AsteriskDriver, text: &str) -> Vec<Output> {
 
 fn refused_rights(denied: &[&str]) -> Vec<Output> {
     let mut driver = driver();
-    driver.say(LinkRequest::Login, NOW).unwrap();
+    driver.send_own(LinkRequest::Login, NOW).unwrap();
     driver.received(BANNER.as_bytes(), NOW).unwrap();
     let tried =
         written(&receive(&mut driver, "Response: Success\nActionID: login\nMessage: Authentication accepted\n\n"));
@@ -55,7 +55,7 @@ fn refused_rights(denied: &[&str]) -> Vec<Output> {
 
 #[test]
 fn a_login_asks_for_the_events_it_needs_and_tries_the_rights() {
-    let login = driver().say(LinkRequest::Login, NOW).unwrap();
+    let login = driver().send_own(LinkRequest::Login, NOW).unwrap();
     let expected =
         "Action: Login\r\nUsername: lyncpin\r\nSecret: secret\r\nEvents: system,call\r\nActionID: login\r\n\r\n";
     assert_eq!(written(&login), expected);
@@ -84,9 +84,9 @@ fn a_wrong_secret_is_a_refused_login() {
 #[test]
 fn an_asterisk_that_does_not_say_that_it_has_started_serves_after_a_warning() {
     let mut driver = driver();
-    driver.say(LinkRequest::Login, NOW).unwrap();
+    driver.send_own(LinkRequest::Login, NOW).unwrap();
     driver.received(BANNER.as_bytes(), NOW).unwrap();
-    driver.say(LinkRequest::AskStatus, NOW).unwrap();
+    driver.send_own(LinkRequest::AskStatus, NOW).unwrap();
     assert_eq!(receive(&mut driver, "Response: Success\nActionID: ping\nPing: Pong\n\n"), []);
     let said = driver.tick(driver.deadline().unwrap()).unwrap();
     let [Output::Advise(advice), Output::Received(Received::Status(SystemStatus::Usable))] = &said[..] else {
@@ -99,7 +99,7 @@ fn an_asterisk_that_does_not_say_that_it_has_started_serves_after_a_warning() {
 #[test]
 fn an_asterisk_that_starts_again_is_waited_for() {
     let mut driver = driver();
-    driver.say(LinkRequest::Login, NOW).unwrap();
+    driver.send_own(LinkRequest::Login, NOW).unwrap();
     driver.received(BANNER.as_bytes(), NOW).unwrap();
     receive(&mut driver, "Event: FullyBooted\nStatus: Fully Booted\n\n");
     let pong = "Response: Success\nActionID: ping\nPing: Pong\n\n";
@@ -107,7 +107,7 @@ fn an_asterisk_that_starts_again_is_waited_for() {
     assert_eq!(receive(&mut driver, pong), status(SystemStatus::Usable));
     assert_eq!(receive(&mut driver, "Event: Shutdown\nRestart: True\n\n"), status(SystemStatus::Unusable));
     driver.connected();
-    driver.say(LinkRequest::Login, NOW).unwrap();
+    driver.send_own(LinkRequest::Login, NOW).unwrap();
     driver.received(BANNER.as_bytes(), NOW).unwrap();
     assert_eq!(receive(&mut driver, pong), status(SystemStatus::Unusable));
     assert_eq!(driver.deadline(), None);
@@ -141,7 +141,7 @@ fn a_call_answered_a_moment_ago_is_transferred_once_its_ends_are_joined() {
              Exten: {exten}\nUniqueid: {device}.1\nLinkedid: 5101.1\n{more}\n"
         )
     };
-    driver.say(LinkRequest::Login, NOW).unwrap();
+    driver.send_own(LinkRequest::Login, NOW).unwrap();
     driver.received(BANNER.as_bytes(), NOW).unwrap();
     receive(&mut driver, "Event: FullyBooted\nStatus: Fully Booted\n\n");
     for (event, device, state) in [

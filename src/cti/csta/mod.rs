@@ -10,8 +10,8 @@ pub(super) mod wire;
 use self::app_session::AppSession;
 use self::parameters::Parameters;
 pub use self::system::SYSTEM;
-use self::wire::{Purpose, Said, Spoken, Wire};
-use super::{Driver, LinkBroken, Output, Unsayable};
+use self::wire::{Content, Decoded, Purpose, Wire};
+use super::{Driver, EncodeError, LinkBroken, Output};
 use crate::config::{ApplicationSession, Cti};
 use crate::csta::{ED3, ED4, ED5, Failure, Outcome, Service};
 use crate::id::Moment;
@@ -39,29 +39,29 @@ impl CstaDriver {
         }
     }
 
-    fn understood(&mut self, spoken: Spoken, now: Moment) -> Result<Vec<Output>, LinkBroken> {
-        if let Spoken::Answer { purpose: Purpose::Service(ticket), said: Said::Outcome(outcome) } = &spoken
+    fn understood(&mut self, decoded: Decoded, now: Moment) -> Result<Vec<Output>, LinkBroken> {
+        if let Decoded::Answer { purpose: Purpose::Service(ticket), said: Content::Outcome(outcome) } = &decoded
             && let Some(service) = self.parameters.again(*ticket, outcome)
         {
             let bytes = self.wire.ask(Purpose::Service(*ticket), service, now)?;
             // `Noise`: the refusal also proves that the phone system responds.
             return Ok(vec![Output::WriteFor { ticket: *ticket, bytes }, Output::Received(Received::Noise)]);
         }
-        Ok(vec![match spoken {
-            Spoken::Answer { purpose: Purpose::Login, said } => Output::Received(self.logged_in(said)),
+        Ok(vec![match decoded {
+            Decoded::Answer { purpose: Purpose::Login, said } => Output::Received(self.logged_in(said)),
             other => understood(&self.wire, other)?,
         }])
     }
 
-    fn logged_in(&mut self, said: Said) -> Received {
+    fn logged_in(&mut self, said: Content) -> Received {
         match said {
-            Said::Session(AppSession::Started { session_id, protocol_version, duration_s }) => {
+            Content::Session(AppSession::Started { session_id, protocol_version, duration_s }) => {
                 self.session_id = Some(session_id);
                 self.wire.granted(&protocol_version);
                 Received::Granted { duration_ms: u64::from(duration_s) * 1000, resumed: false }
             }
             // The system has no application sessions (ECMA-354 is optional) and serves without them.
-            Said::Outcome(Outcome::Failed(failure)) if failure == Failure::service_not_supported() => NO_SESSION,
+            Content::Outcome(Outcome::Failed(failure)) if failure == Failure::service_not_supported() => NO_SESSION,
             refused => Received::LoginRefused(refusal(refused)),
         }
     }
@@ -71,11 +71,11 @@ impl CstaDriver {
 const NO_SESSION: Received = Received::Granted { duration_ms: 0, resumed: false };
 
 /// Why the log-in was refused, with the phone system's own text if it sent any.
-pub(super) fn refusal(said: Said) -> LoginRefusal {
+pub(super) fn refusal(said: Content) -> LoginRefusal {
     match said {
-        Said::Session(AppSession::StartRefused(refusal)) => refusal,
-        Said::Outcome(Outcome::Failed(failure)) => LoginRefusal::Application(failure.to_string().into()),
-        Said::Unreadable(what) => LoginRefusal::Unreadable(what.why),
+        Content::Session(AppSession::StartRefused(refusal)) => refusal,
+        Content::Outcome(Outcome::Failed(failure)) => LoginRefusal::Application(failure.to_string().into()),
+        Content::Unreadable(what) => LoginRefusal::Unreadable(what.why),
         _ => LoginRefusal::Unspecified,
     }
 }
@@ -89,21 +89,21 @@ impl Driver for CstaDriver {
 
     fn received(&mut self, bytes: &[u8], now: Moment) -> Result<Vec<Output>, LinkBroken> {
         let mut outputs = Vec::new();
-        for spoken in self.wire.read(bytes)? {
-            outputs.extend(self.understood(spoken, now)?);
+        for decoded in self.wire.read(bytes)? {
+            outputs.extend(self.understood(decoded, now)?);
         }
         Ok(outputs)
     }
 
-    fn say(&mut self, say: LinkRequest, now: Moment) -> Result<Vec<Output>, Unsayable> {
-        match (say, &self.session_id) {
+    fn send_own(&mut self, request: LinkRequest, now: Moment) -> Result<Vec<Output>, EncodeError> {
+        match (request, &self.session_id) {
             (LinkRequest::Login, _) if self.session == ApplicationSession::None => {
                 return Ok(vec![Output::Received(NO_SESSION)]);
             }
             (LinkRequest::Logout, None) => return Ok(vec![Output::Received(Received::LoggedOut)]),
             _ => {}
         }
-        if say == LinkRequest::Login {
+        if request == LinkRequest::Login {
             let start = AppSession::Start {
                 application_id: APPLICATION_ID.into(),
                 login: None,
@@ -113,11 +113,11 @@ impl Driver for CstaDriver {
             let login = self.wire.request(Purpose::Login, &app_session::write(&start), now)?;
             return Ok(vec![Output::Write(login)]);
         }
-        let bytes = said(&mut self.wire, say, self.session_id.as_deref(), self.duration_s, now)?;
+        let bytes = said(&mut self.wire, request, self.session_id.as_deref(), self.duration_s, now)?;
         Ok(vec![Output::Write(bytes)])
     }
 
-    fn send(&mut self, ticket: Ticket, service: &Service, now: Moment) -> Result<Vec<Output>, Unsayable> {
+    fn send(&mut self, ticket: Ticket, service: &Service, now: Moment) -> Result<Vec<Output>, EncodeError> {
         let service = self.parameters.first(ticket, for_the_switch(service));
         let bytes = self.wire.ask(Purpose::Service(ticket), service, now)?;
         Ok(vec![Output::WriteFor { ticket, bytes }])
@@ -144,14 +144,14 @@ pub(super) fn for_the_switch(service: &Service) -> Service {
 /// Encodes the link's own requests except the log-in, which each driver encodes itself.
 pub(super) fn said(
     wire: &mut Wire,
-    say: LinkRequest,
+    request: LinkRequest,
     session_id: Option<&str>,
     duration_s: u32,
     now: Moment,
-) -> Result<Vec<u8>, Unsayable> {
-    let session_id = || session_id.map(str::to_owned).ok_or(Unsayable::NoSession);
-    match say {
-        LinkRequest::Login => Err(Unsayable::NoSession),
+) -> Result<Vec<u8>, EncodeError> {
+    let session_id = || session_id.map(str::to_owned).ok_or(EncodeError::NoSession);
+    match request {
+        LinkRequest::Login => Err(EncodeError::NoSession),
         LinkRequest::ResetTimer => {
             let reset = AppSession::ResetTimer { session_id: session_id()?, duration_s };
             wire.invokes.abandon(now, |purpose| *purpose == Purpose::ResetTimer);
@@ -170,22 +170,22 @@ pub(super) fn said(
 }
 
 /// Interprets the documents that all CSTA drivers share. Answers to a driver's own requests are `Noise` here.
-pub(super) fn understood(wire: &Wire, spoken: Spoken) -> Result<Output, LinkBroken> {
-    let heard = match spoken {
-        Spoken::Answer { purpose, said } => answered(purpose, said),
-        Spoken::Service { invoke, service: Service::SystemStatus { system_status } } => {
+pub(super) fn understood(wire: &Wire, decoded: Decoded) -> Result<Output, LinkBroken> {
+    let heard = match decoded {
+        Decoded::Answer { purpose, said } => answered(purpose, said),
+        Decoded::Service { invoke, service: Service::SystemStatus { system_status } } => {
             // An unknown status does not mean "out of service".
             let status = SystemStatus::named(&system_status).unwrap_or(SystemStatus::Usable);
             Received::StatusReport { invoke, status }
         }
-        Spoken::Service { invoke, .. } => {
+        Decoded::Service { invoke, .. } => {
             let refusal = Outcome::Failed(Failure::Operation("serviceNotSupported".into()));
             return Ok(Output::Write(wire.answer(invoke, refusal)?));
         }
-        Spoken::Event(event) => Received::Event(event),
-        Spoken::EventUnreadable { xref, what } => return Ok(Output::EventUnreadable { xref, what }),
-        Spoken::Terminated => Received::Terminated,
-        Spoken::Noise => Received::Noise,
+        Decoded::Event(event) => Received::Event(event),
+        Decoded::EventUnreadable { xref, what } => return Ok(Output::EventUnreadable { xref, what }),
+        Decoded::Terminated => Received::Terminated,
+        Decoded::Noise => Received::Noise,
     };
     Ok(Output::Received(heard))
 }
@@ -194,14 +194,14 @@ fn odd(why: &str) -> Unreadable {
     Unreadable { why: why.into(), is_well_formed: true }
 }
 
-fn answered(purpose: Purpose, said: Said) -> Received {
+fn answered(purpose: Purpose, said: Content) -> Received {
     match (purpose, said) {
-        (Purpose::Service(ticket), Said::Outcome(outcome)) => Received::Answer { ticket, outcome },
-        (Purpose::Service(ticket), Said::Unreadable(what)) => Received::Unreadable { ticket: Some(ticket), what },
-        (Purpose::Service(ticket), Said::Session(_) | Said::Other(_)) => {
+        (Purpose::Service(ticket), Content::Outcome(outcome)) => Received::Answer { ticket, outcome },
+        (Purpose::Service(ticket), Content::Unreadable(what)) => Received::Unreadable { ticket: Some(ticket), what },
+        (Purpose::Service(ticket), Content::Session(_) | Content::Other(_)) => {
             Received::Unreadable { ticket: Some(ticket), what: odd("the answer belongs to another service") }
         }
-        (Purpose::Status, Said::Outcome(Outcome::RequestSystemStatus { system_status })) => {
+        (Purpose::Status, Content::Outcome(Outcome::RequestSystemStatus { system_status })) => {
             match SystemStatus::named(&system_status) {
                 Some(status) => Received::Status(status),
                 None => {
@@ -211,14 +211,14 @@ fn answered(purpose: Purpose, said: Said) -> Received {
             }
         }
         // An answer without a status still proves that the system responds.
-        (Purpose::Status, Said::Unreadable(what)) if what.is_well_formed => Received::Status(SystemStatus::Usable),
-        (_, Said::Unreadable(what)) => Received::Unreadable { ticket: None, what },
+        (Purpose::Status, Content::Unreadable(what)) if what.is_well_formed => Received::Status(SystemStatus::Usable),
+        (_, Content::Unreadable(what)) => Received::Unreadable { ticket: None, what },
         // A switch that refuses this request still responds, and has no other way to report that it serves.
-        (Purpose::Status, Said::Outcome(Outcome::Failed(_))) => Received::Status(SystemStatus::Usable),
-        (Purpose::ResetTimer, Said::Session(AppSession::TimerReset { duration_s })) => {
+        (Purpose::Status, Content::Outcome(Outcome::Failed(_))) => Received::Status(SystemStatus::Usable),
+        (Purpose::ResetTimer, Content::Session(AppSession::TimerReset { duration_s })) => {
             Received::TimerReset { duration_ms: u64::from(duration_s) * 1000 }
         }
-        (Purpose::ResetTimer, Said::Session(AppSession::ResetRefused { .. })) => Received::TimerRefused,
+        (Purpose::ResetTimer, Content::Session(AppSession::ResetRefused { .. })) => Received::TimerRefused,
         (Purpose::Logout, _) => Received::LoggedOut,
         _ => Received::Noise,
     }
@@ -245,7 +245,7 @@ mod tests {
     fn logged_in() -> CstaDriver {
         let mut driver = CstaDriver::new(&Cti::default());
         driver.connected();
-        let (invoke, _) = document(&driver.say(LinkRequest::Login, NOW).unwrap());
+        let (invoke, _) = document(&driver.send_own(LinkRequest::Login, NOW).unwrap());
         let started = "<StartApplicationSessionPosResponse><sessionID>7</sessionID>\
             <actualProtocolVersion>3.0</actualProtocolVersion><actualSessionDuration>60</actualSessionDuration>\
             </StartApplicationSessionPosResponse>";
@@ -257,17 +257,17 @@ mod tests {
     #[test]
     fn a_session_is_prolonged_and_closed_by_its_id() {
         let mut driver = logged_in();
-        let (invoke, reset) = document(&driver.say(LinkRequest::ResetTimer, NOW).unwrap());
+        let (invoke, reset) = document(&driver.send_own(LinkRequest::ResetTimer, NOW).unwrap());
         assert!(reset.contains("<sessionID>7</sessionID><requestedSessionDuration>180</requestedSessionDuration>"));
         let body = "<ResetApplicationSessionTimerPosResponse><actualSessionDuration>90</actualSessionDuration>\
             </ResetApplicationSessionTimerPosResponse>";
         assert_eq!(reply(&mut driver, invoke, body), [Output::Received(Received::TimerReset { duration_ms: 90_000 })]);
-        let (_, stop) = document(&driver.say(LinkRequest::Logout, NOW).unwrap());
+        let (_, stop) = document(&driver.send_own(LinkRequest::Logout, NOW).unwrap());
         assert!(stop.contains("<sessionEndReason><definedEndReason>normal</definedEndReason></sessionEndReason>"));
         driver.connected();
         assert_eq!(
-            driver.say(LinkRequest::ResetTimer, NOW),
-            Err(Unsayable::NoSession),
+            driver.send_own(LinkRequest::ResetTimer, NOW),
+            Err(EncodeError::NoSession),
             "the session died with its connection"
         );
     }
@@ -276,7 +276,7 @@ mod tests {
     fn the_status_is_understood_asked_for_or_not() {
         let mut driver = logged_in();
         for (word, status) in [("normal", SystemStatus::Usable), ("disabled", SystemStatus::Unusable)] {
-            let (invoke, _) = document(&driver.say(LinkRequest::AskStatus, NOW).unwrap());
+            let (invoke, _) = document(&driver.send_own(LinkRequest::AskStatus, NOW).unwrap());
             let body = format!(
                 "<RequestSystemStatusResponse><systemStatus>{word}</systemStatus></RequestSystemStatusResponse>"
             );
@@ -290,7 +290,7 @@ mod tests {
     fn an_answer_without_a_status_is_one_and_an_unreadable_one_is_not() {
         let mut driver = logged_in();
         let mut ask = |body: &str| {
-            let (invoke, _) = document(&driver.say(LinkRequest::AskStatus, NOW).unwrap());
+            let (invoke, _) = document(&driver.send_own(LinkRequest::AskStatus, NOW).unwrap());
             reply(&mut driver, invoke, body).remove(0)
         };
         for empty in [
@@ -336,7 +336,7 @@ mod tests {
         ];
         for (body, words) in cases {
             let mut driver = CstaDriver::new(&Cti::default());
-            let (invoke, _) = document(&driver.say(LinkRequest::Login, NOW).unwrap());
+            let (invoke, _) = document(&driver.send_own(LinkRequest::Login, NOW).unwrap());
             let heard = reply(&mut driver, invoke, body);
             let [Output::Received(Received::LoginRefused(refusal))] = &heard[..] else { panic!("{heard:?}") };
             assert_eq!(refusal.to_string(), words);
@@ -347,19 +347,19 @@ mod tests {
     fn a_system_without_application_sessions_needs_no_login() {
         let granted = [Output::Received(Received::Granted { duration_ms: 0, resumed: false })];
         let mut driver = CstaDriver::new(&Cti::default());
-        let (invoke, _) = document(&driver.say(LinkRequest::Login, NOW).unwrap());
+        let (invoke, _) = document(&driver.send_own(LinkRequest::Login, NOW).unwrap());
         let unknown = "<CSTAErrorCode><operation>serviceNotSupported</operation></CSTAErrorCode>";
         assert_eq!(reply(&mut driver, invoke, unknown), granted);
         let mut driver = CstaDriver::new(&Cti { application_session: ApplicationSession::None, ..Cti::default() });
-        assert_eq!(driver.say(LinkRequest::Login, NOW).unwrap(), granted);
-        assert_eq!(driver.say(LinkRequest::Logout, NOW).unwrap(), [Output::Received(Received::LoggedOut)]);
+        assert_eq!(driver.send_own(LinkRequest::Login, NOW).unwrap(), granted);
+        assert_eq!(driver.send_own(LinkRequest::Logout, NOW).unwrap(), [Output::Received(Received::LoggedOut)]);
     }
 
     #[test]
     fn an_unanswered_question_does_not_keep_its_number_in_use() {
         let mut driver = logged_in();
         for _ in 0..10 {
-            driver.say(LinkRequest::AskStatus, NOW).unwrap();
+            driver.send_own(LinkRequest::AskStatus, NOW).unwrap();
         }
         assert_eq!(driver.wire.invokes.open_count(), 1);
     }

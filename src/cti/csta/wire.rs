@@ -5,7 +5,7 @@ use super::app_session::{self, AppSession};
 use super::frame::{self, EVENT_ID, Frame, FrameReader};
 use super::invoke::InvokeTable;
 use crate::csta::{self, ED3, Event, Namespace, Outcome, Payload, Service, XmlError};
-use crate::cti::{LinkBroken, UNREADABLE_IN_A_ROW_MAX, Unsayable};
+use crate::cti::{EncodeError, LinkBroken, UNREADABLE_IN_A_ROW_MAX};
 use crate::id::Moment;
 use crate::machine::link::{Ticket, Unreadable};
 
@@ -29,8 +29,8 @@ pub(in crate::cti) enum Purpose {
 
 /// One classified document.
 #[derive(Debug, PartialEq)]
-pub(in crate::cti) enum Spoken {
-    Answer { purpose: Purpose, said: Said },
+pub(in crate::cti) enum Decoded {
+    Answer { purpose: Purpose, said: Content },
     Service { invoke: u16, service: Service },
     Event(Event),
     EventUnreadable { xref: Option<String>, what: Unreadable },
@@ -39,7 +39,7 @@ pub(in crate::cti) enum Spoken {
 }
 
 #[derive(Debug, PartialEq)]
-pub(in crate::cti) enum Said {
+pub(in crate::cti) enum Content {
     Outcome(Outcome),
     Session(AppSession),
     /// A document that only one driver uses.
@@ -80,11 +80,16 @@ impl Wire {
         &self.namespace
     }
 
-    pub(in crate::cti) fn request(&mut self, purpose: Purpose, body: &[u8], now: Moment) -> Result<Vec<u8>, Unsayable> {
+    pub(in crate::cti) fn request(
+        &mut self,
+        purpose: Purpose,
+        body: &[u8],
+        now: Moment,
+    ) -> Result<Vec<u8>, EncodeError> {
         let invoke = self.invokes.open(purpose, now)?;
         frame::encode(invoke, body).map_err(|too_long| {
             self.invokes.answered(invoke);
-            Unsayable::TooLong(too_long)
+            EncodeError::TooLong(too_long)
         })
     }
 
@@ -93,16 +98,16 @@ impl Wire {
         purpose: Purpose,
         service: Service,
         now: Moment,
-    ) -> Result<Vec<u8>, Unsayable> {
+    ) -> Result<Vec<u8>, EncodeError> {
         let body = csta::encode(&Payload::Service(service), &self.namespace);
         self.request(purpose, &body, now)
     }
 
-    pub(in crate::cti) fn answer(&self, invoke: u16, outcome: Outcome) -> Result<Vec<u8>, Unsayable> {
+    pub(in crate::cti) fn answer(&self, invoke: u16, outcome: Outcome) -> Result<Vec<u8>, EncodeError> {
         Ok(frame::encode(invoke, &csta::encode(&Payload::Outcome(outcome), &self.namespace))?)
     }
 
-    pub(in crate::cti) fn read(&mut self, bytes: &[u8]) -> Result<Vec<Spoken>, LinkBroken> {
+    pub(in crate::cti) fn read(&mut self, bytes: &[u8]) -> Result<Vec<Decoded>, LinkBroken> {
         let frames = self.frames(bytes)?;
         frames.into_iter().map(|frame| self.sort(frame)).collect()
     }
@@ -114,7 +119,7 @@ impl Wire {
     }
 
     /// Classifies a document by its content, not by its invoke id. A PBX may use our ids for its own requests.
-    pub(in crate::cti) fn sort(&mut self, frame: Frame) -> Result<Spoken, LinkBroken> {
+    pub(in crate::cti) fn sort(&mut self, frame: Frame) -> Result<Decoded, LinkBroken> {
         let invoke = frame.invoke;
         let payload = match csta::decode(&frame.body) {
             Ok(document) => document.payload.said_by_switch(),
@@ -122,28 +127,28 @@ impl Wire {
         };
         self.unreadable_in_a_row = 0;
         Ok(match payload {
-            Payload::Event(event) => Spoken::Event(event),
-            Payload::Service(service) => Spoken::Service { invoke, service },
-            Payload::Outcome(outcome) => self.answered(invoke, Said::Outcome(outcome)),
+            Payload::Event(event) => Decoded::Event(event),
+            Payload::Service(service) => Decoded::Service { invoke, service },
+            Payload::Outcome(outcome) => self.answered(invoke, Content::Outcome(outcome)),
             Payload::Unknown { root } => match app_session::read(&frame.body) {
-                Ok(Some(AppSession::Terminated { .. })) => Spoken::Terminated,
-                Ok(Some(document)) if document.is_response() => self.answered(invoke, Said::Session(document)),
-                Ok(None) if root.ends_with("Response") => self.answered(invoke, Said::Other(frame.body)),
-                Ok(_) | Err(_) => Spoken::Noise,
+                Ok(Some(AppSession::Terminated { .. })) => Decoded::Terminated,
+                Ok(Some(document)) if document.is_response() => self.answered(invoke, Content::Session(document)),
+                Ok(None) if root.ends_with("Response") => self.answered(invoke, Content::Other(frame.body)),
+                Ok(_) | Err(_) => Decoded::Noise,
             },
         })
     }
 
-    fn answered(&mut self, invoke: u16, said: Said) -> Spoken {
+    fn answered(&mut self, invoke: u16, said: Content) -> Decoded {
         match self.invokes.answered(invoke) {
-            Some(purpose) => Spoken::Answer { purpose, said },
-            None => Spoken::Noise,
+            Some(purpose) => Decoded::Answer { purpose, said },
+            None => Decoded::Noise,
         }
     }
 
     /// The frame was valid, so the connection continues. But the session that waits for this document must
     /// learn that it is lost.
-    fn unreadable(&mut self, frame: &Frame, error: &XmlError) -> Result<Spoken, LinkBroken> {
+    fn unreadable(&mut self, frame: &Frame, error: &XmlError) -> Result<Decoded, LinkBroken> {
         let root = error.as_bad_parameter().map(|(root, _)| root);
         let what = Unreadable { why: error.to_string().into(), is_well_formed: root.is_some() };
         self.unreadable_in_a_row = if what.is_well_formed { 0 } else { self.unreadable_in_a_row + 1 };
@@ -152,16 +157,16 @@ impl Wire {
         }
         let xref = text_of(&frame.body, "monitorCrossRefID");
         Ok(match root {
-            Some("SystemStatus") => Spoken::Service {
+            Some("SystemStatus") => Decoded::Service {
                 invoke: frame.invoke,
                 service: Service::SystemStatus { system_status: String::new() },
             },
-            Some(root) if root.ends_with("Response") => self.answered(frame.invoke, Said::Unreadable(what)),
-            Some(root) if root.ends_with("Event") => Spoken::EventUnreadable { xref, what },
-            Some(_) => Spoken::Noise,
-            None if frame.invoke == EVENT_ID => Spoken::EventUnreadable { xref, what },
-            None => match self.answered(frame.invoke, Said::Unreadable(what.clone())) {
-                Spoken::Noise => Spoken::EventUnreadable { xref, what },
+            Some(root) if root.ends_with("Response") => self.answered(frame.invoke, Content::Unreadable(what)),
+            Some(root) if root.ends_with("Event") => Decoded::EventUnreadable { xref, what },
+            Some(_) => Decoded::Noise,
+            None if frame.invoke == EVENT_ID => Decoded::EventUnreadable { xref, what },
+            None => match self.answered(frame.invoke, Content::Unreadable(what.clone())) {
+                Decoded::Noise => Decoded::EventUnreadable { xref, what },
                 answer => answer,
             },
         })
@@ -192,7 +197,7 @@ mod tests {
         wire.ask(Purpose::Status, Service::RequestSystemStatus { line: None }, Moment(0)).unwrap();
         let bytes = framed(1, "<SystemStatus><systemStatus>normal</systemStatus></SystemStatus>");
         let service = Service::SystemStatus { system_status: "normal".into() };
-        assert_eq!(wire.read(&bytes).unwrap(), [Spoken::Service { invoke: 1, service }]);
+        assert_eq!(wire.read(&bytes).unwrap(), [Decoded::Service { invoke: 1, service }]);
         assert_eq!(wire.invokes.open_count(), 1);
     }
 
@@ -201,7 +206,7 @@ mod tests {
         let body = "<MonitorStop><monitorCrossRefID>0</monitorCrossRefID></MonitorStop>";
         let event = Event { xref: "0".into(), body: EventBody::MonitorStopped };
         for invoke in [9999, 3] {
-            assert_eq!(Wire::default().read(&framed(invoke, body)).unwrap(), [Spoken::Event(event.clone())]);
+            assert_eq!(Wire::default().read(&framed(invoke, body)).unwrap(), [Decoded::Event(event.clone())]);
         }
     }
 
@@ -209,13 +214,13 @@ mod tests {
     fn an_unreadable_event_names_its_monitor_and_an_unreadable_answer_its_request() {
         let mut wire = Wire::default();
         let torn = "<DeliveredEvent><monitorCrossRefID>17</monitorCrossRefID><connection>";
-        let [Spoken::EventUnreadable { xref: Some(xref), what }] = &wire.read(&framed(9999, torn)).unwrap()[..] else {
+        let [Decoded::EventUnreadable { xref: Some(xref), what }] = &wire.read(&framed(9999, torn)).unwrap()[..] else {
             panic!("not an event")
         };
         assert_eq!((xref.as_str(), what.is_well_formed), ("17", false));
         wire.ask(Purpose::Service(Ticket(5)), Service::SystemRegister, Moment(0)).unwrap();
         let read = wire.read(&framed(1, "<MakeCallResponse>")).unwrap();
-        let [Spoken::Answer { purpose: Purpose::Service(Ticket(5)), said: Said::Unreadable(_) }] = &read[..] else {
+        let [Decoded::Answer { purpose: Purpose::Service(Ticket(5)), said: Content::Unreadable(_) }] = &read[..] else {
             panic!("{read:?}")
         };
     }
@@ -225,7 +230,7 @@ mod tests {
         let mut wire = Wire::default();
         wire.ask(Purpose::Service(Ticket(5)), Service::SystemRegister, Moment(0)).unwrap();
         let service = Service::SystemStatus { system_status: String::new() };
-        assert_eq!(wire.read(&framed(1, "<SystemStatus/>")).unwrap(), [Spoken::Service { invoke: 1, service }]);
+        assert_eq!(wire.read(&framed(1, "<SystemStatus/>")).unwrap(), [Decoded::Service { invoke: 1, service }]);
         assert_eq!(wire.invokes.open_count(), 1);
     }
 
@@ -235,7 +240,7 @@ mod tests {
         for _ in 1..UNREADABLE_IN_A_ROW_MAX {
             assert!(matches!(
                 wire.read(&framed(4, "hello")).unwrap()[..],
-                [Spoken::EventUnreadable { xref: None, .. }]
+                [Decoded::EventUnreadable { xref: None, .. }]
             ));
         }
         assert_eq!(wire.read(&framed(4, "hello")), Err(LinkBroken::Unreadable));

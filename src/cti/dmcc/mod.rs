@@ -11,9 +11,9 @@ use self::devices::Devices;
 pub use self::system::SYSTEM;
 use super::csta::app_session::{self, AppSession, LoginInfo};
 use super::csta::parameters::Parameters;
-use super::csta::wire::{Purpose, Said, Spoken, Wire};
+use super::csta::wire::{Content, Decoded, Purpose, Wire};
 use super::csta::{for_the_switch, refusal, said, understood};
-use super::{Driver, LinkBroken, Output, Unsayable};
+use super::{Driver, EncodeError, LinkBroken, Output};
 use crate::config::{Cti, Secret};
 use crate::csta::tree::Tree;
 use crate::csta::{self, Failure, Outcome, Payload, Service};
@@ -99,7 +99,7 @@ impl DmccDriver {
     }
 
     /// Resumes the last session up to `RESUMPTIONS_MAX` times, then starts a new one.
-    fn begin_login(&mut self, now: Moment) -> Result<Vec<u8>, Unsayable> {
+    fn begin_login(&mut self, now: Moment) -> Result<Vec<u8>, EncodeError> {
         if self.resumptions >= RESUMPTIONS_MAX {
             self.old_session = None;
         }
@@ -116,7 +116,7 @@ impl DmccDriver {
         }
     }
 
-    fn login(&mut self, session_id: &str, now: Moment) -> Result<Vec<u8>, Unsayable> {
+    fn login(&mut self, session_id: &str, now: Moment) -> Result<Vec<u8>, EncodeError> {
         let start = AppSession::Start {
             application_id: APPLICATION_ID.into(),
             login: Some(LoginInfo {
@@ -131,26 +131,26 @@ impl DmccDriver {
         self.wire.request(Purpose::Login, &app_session::write(&start), now)
     }
 
-    fn understood(&mut self, spoken: Spoken, now: Moment) -> Result<Vec<Output>, LinkBroken> {
-        if let Spoken::Answer { purpose: Purpose::Service(ticket), said: Said::Outcome(outcome) } = &spoken
+    fn understood(&mut self, decoded: Decoded, now: Moment) -> Result<Vec<Output>, LinkBroken> {
+        if let Decoded::Answer { purpose: Purpose::Service(ticket), said: Content::Outcome(outcome) } = &decoded
             && let Some(service) = self.parameters.again(*ticket, outcome)
         {
             return Ok(vec![self.say_service(*ticket, service, now)?, Output::Received(Received::Noise)]);
         }
-        match spoken {
-            Spoken::Answer { purpose: Purpose::Login, said } => self.logged_in(said, now),
-            Spoken::Answer { purpose: Purpose::TransferMonitors, said } => {
-                let moved = matches!(&said, Said::Other(body) if is_root(body, "TransferMonitorObjectsResponse"));
+        match decoded {
+            Decoded::Answer { purpose: Purpose::Login, said } => self.logged_in(said, now),
+            Decoded::Answer { purpose: Purpose::TransferMonitors, said } => {
+                let moved = matches!(&said, Content::Other(body) if is_root(body, "TransferMonitorObjectsResponse"));
                 Ok(vec![self.granted(moved)])
             }
-            Spoken::Answer { purpose: Purpose::DeviceId { device }, said } => self.device_named(&device, &said, now),
-            Spoken::Answer { purpose: Purpose::Register, said } => {
-                if let Said::Outcome(Outcome::SystemRegister { register_id }) = said {
+            Decoded::Answer { purpose: Purpose::DeviceId { device }, said } => self.device_named(&device, &said, now),
+            Decoded::Answer { purpose: Purpose::Register, said } => {
+                if let Content::Outcome(Outcome::SystemRegister { register_id }) = said {
                     self.register = Register::Granted(register_id);
                 }
                 Ok(vec![Output::Write(self.ask_status(now)?), Output::Received(Received::Noise)])
             }
-            Spoken::Terminated => {
+            Decoded::Terminated => {
                 self.session_id = None;
                 Ok(vec![Output::Received(Received::Terminated)])
             }
@@ -181,9 +181,9 @@ impl DmccDriver {
         }
     }
 
-    fn logged_in(&mut self, said: Said, now: Moment) -> Result<Vec<Output>, LinkBroken> {
+    fn logged_in(&mut self, said: Content, now: Moment) -> Result<Vec<Output>, LinkBroken> {
         match said {
-            Said::Session(AppSession::Started { session_id, protocol_version, duration_s }) => {
+            Content::Session(AppSession::Started { session_id, protocol_version, duration_s }) => {
                 self.wire.granted(&protocol_version);
                 self.granted_ms = u64::from(duration_s) * 1000;
                 self.resumptions = 0;
@@ -203,7 +203,7 @@ impl DmccDriver {
                 }
                 Ok(said)
             }
-            Said::Session(AppSession::StartRefused(_)) if self.step == LoginStep::Resuming => {
+            Content::Session(AppSession::StartRefused(_)) if self.step == LoginStep::Resuming => {
                 self.step = LoginStep::Fresh;
                 Ok(vec![Output::Write(self.login("", now)?)])
             }
@@ -226,7 +226,7 @@ impl DmccDriver {
 
     /// Registers for reports of the switch's state; after that, requests the state. It does so even if the
     /// AES refused the registration.
-    fn ask_status(&mut self, now: Moment) -> Result<Vec<u8>, Unsayable> {
+    fn ask_status(&mut self, now: Moment) -> Result<Vec<u8>, EncodeError> {
         let (purpose, message) = match &self.register {
             Register::NotAsked => {
                 (Purpose::Register, messages::system_register(self.wire.namespace(), self.switch_name()))
@@ -244,9 +244,9 @@ impl DmccDriver {
         self.wire.request(purpose, &message, now)
     }
 
-    fn device_named(&mut self, device: &str, said: &Said, now: Moment) -> Result<Vec<Output>, LinkBroken> {
+    fn device_named(&mut self, device: &str, said: &Content, now: Moment) -> Result<Vec<Output>, LinkBroken> {
         let named = match said {
-            Said::Other(body) => Tree::parse(body).ok().and_then(|tree| {
+            Content::Other(body) => Tree::parse(body).ok().and_then(|tree| {
                 let root = tree.root();
                 let found = root.child("device").filter(|_| root.name() == "GetThirdPartyDeviceIdResponse");
                 found.map(|device| device.word().into_owned()).filter(|opaque| !opaque.is_empty())
@@ -258,7 +258,7 @@ impl DmccDriver {
                 self.devices.named(device, &opaque);
                 self.say_what_waited(now)
             }
-            (None, Said::Outcome(outcome)) => {
+            (None, Content::Outcome(outcome)) => {
                 Ok(self.refuse_waiting(device, |ticket| Received::Answer { ticket, outcome: outcome.clone() }))
             }
             (None, _) => {
@@ -269,7 +269,7 @@ impl DmccDriver {
         }
     }
 
-    fn device_question(&mut self, device: &str, now: Moment) -> Result<Vec<u8>, Unsayable> {
+    fn device_question(&mut self, device: &str, now: Moment) -> Result<Vec<u8>, EncodeError> {
         let question = messages::device_question(self.switch_name(), device);
         self.wire.request(Purpose::DeviceId { device: device.to_owned() }, &question, now)
     }
@@ -311,7 +311,7 @@ impl DmccDriver {
         said
     }
 
-    fn say_service(&mut self, ticket: Ticket, mut service: Service, now: Moment) -> Result<Output, Unsayable> {
+    fn say_service(&mut self, ticket: Ticket, mut service: Service, now: Moment) -> Result<Output, EncodeError> {
         service.for_each_device_mut(|device| self.devices.hide(device));
         service.for_each_connection_mut(|connection| self.devices.hide(&mut connection.device));
         let payload = Payload::Service(service);
@@ -338,39 +338,39 @@ impl Driver for DmccDriver {
     fn received(&mut self, bytes: &[u8], now: Moment) -> Result<Vec<Output>, LinkBroken> {
         let mut said = Vec::new();
         for frame in self.wire.frames(bytes)? {
-            let spoken = self.wire.sort(frame)?;
-            said.extend(self.understood(spoken, now)?);
+            let decoded = self.wire.sort(frame)?;
+            said.extend(self.understood(decoded, now)?);
         }
         Ok(said)
     }
 
-    fn say(&mut self, say: LinkRequest, now: Moment) -> Result<Vec<Output>, Unsayable> {
-        let bytes = match say {
+    fn send_own(&mut self, request: LinkRequest, now: Moment) -> Result<Vec<Output>, EncodeError> {
+        let bytes = match request {
             LinkRequest::Login => self.begin_login(now),
             LinkRequest::AskStatus => self.ask_status(now),
-            say => said(&mut self.wire, say, self.session_id.as_deref(), self.link.session_duration_s, now),
+            request => said(&mut self.wire, request, self.session_id.as_deref(), self.link.session_duration_s, now),
         };
         Ok(vec![Output::Write(bytes?)])
     }
 
     /// Requests the missing device ids, or sends the service itself if none is missing.
-    fn send(&mut self, ticket: Ticket, service: &Service, now: Moment) -> Result<Vec<Output>, Unsayable> {
+    fn send(&mut self, ticket: Ticket, service: &Service, now: Moment) -> Result<Vec<Output>, EncodeError> {
         let service = self.parameters.first(ticket, for_the_switch(service));
         let unnamed = self.devices.unnamed(&service);
         if unnamed.is_empty() {
             return Ok(vec![self.say_service(ticket, service, now)?]);
         }
         if self.waiting.len() >= WAITING_MAX {
-            return Err(Unsayable::DevicesFull);
+            return Err(EncodeError::DevicesFull);
         }
         let mut bytes = Vec::new();
         for device in &unnamed {
             if self.devices.ask(device) {
                 match self.device_question(device, now) {
                     Ok(question) => bytes.extend(question),
-                    Err(unsayable) => {
+                    Err(error) => {
                         self.forget_idle_questions(&unnamed, now);
-                        return Err(unsayable);
+                        return Err(error);
                     }
                 }
             }

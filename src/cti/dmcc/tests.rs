@@ -64,7 +64,7 @@ fn granted(resumed: bool) -> Output {
 
 fn logged_in(session_id: &str) -> DmccDriver {
     let mut driver = driver();
-    let (invoke, _) = one(&driver.say(LinkRequest::Login, NOW).unwrap());
+    let (invoke, _) = one(&driver.send_own(LinkRequest::Login, NOW).unwrap());
     assert_eq!(reply(&mut driver, invoke, &started(session_id)).last(), Some(&granted(false)));
     driver
 }
@@ -80,7 +80,7 @@ fn named(driver: &mut DmccDriver, device: &str, opaque: &str) {
 #[test]
 fn a_first_login_names_user_and_password_and_puts_a_monitor_on_the_session() {
     let mut driver = driver();
-    let (invoke, login) = one(&driver.say(LinkRequest::Login, NOW).unwrap());
+    let (invoke, login) = one(&driver.send_own(LinkRequest::Login, NOW).unwrap());
     assert!(login.contains("<avaya:userName>gateway</avaya:userName><avaya:password>secret</avaya:password>"));
     assert!(login.contains("<avaya:sessionID/>"), "{login}");
     let said = reply(&mut driver, invoke, &started("S1"));
@@ -103,7 +103,7 @@ fn a_first_login_names_user_and_password_and_puts_a_monitor_on_the_session() {
 fn a_lost_session_is_resumed_by_its_id() {
     let mut driver = logged_in("S1");
     driver.connected();
-    let (invoke, login) = one(&driver.say(LinkRequest::Login, NOW).unwrap());
+    let (invoke, login) = one(&driver.send_own(LinkRequest::Login, NOW).unwrap());
     assert!(login.contains("<avaya:sessionID>S1</avaya:sessionID>"));
     assert_eq!(reply(&mut driver, invoke, &started("S1")), [granted(true)]);
 }
@@ -112,7 +112,7 @@ fn a_lost_session_is_resumed_by_its_id() {
 fn a_session_that_is_gone_is_replaced_and_its_monitors_are_moved() {
     let mut driver = logged_in("S1");
     driver.connected();
-    let (invoke, _) = one(&driver.say(LinkRequest::Login, NOW).unwrap());
+    let (invoke, _) = one(&driver.send_own(LinkRequest::Login, NOW).unwrap());
     let (invoke, login) = written(&reply(&mut driver, invoke, &refused())).remove(0);
     assert!(login.contains("<avaya:sessionID/>"));
     let said = reply(&mut driver, invoke, &started("S2"));
@@ -130,21 +130,23 @@ fn a_session_that_is_gone_is_replaced_and_its_monitors_are_moved() {
 fn monitors_that_cannot_be_moved_leave_a_fresh_session() {
     let mut driver = logged_in("S1");
     driver.connected();
-    let (invoke, _) = one(&driver.say(LinkRequest::Login, NOW).unwrap());
+    let (invoke, _) = one(&driver.send_own(LinkRequest::Login, NOW).unwrap());
     let (invoke, _) = written(&reply(&mut driver, invoke, &refused())).remove(0);
     let (invoke, _) = written(&reply(&mut driver, invoke, &started("S2"))).remove(1);
     let failed = "<CSTAErrorCode><operation>invalidSessionID</operation></CSTAErrorCode>";
     assert_eq!(reply(&mut driver, invoke, failed), [granted(false)]);
     // After the next loss, the driver resumes the new session.
     driver.connected();
-    assert!(one(&driver.say(LinkRequest::Login, NOW).unwrap()).1.contains("<avaya:sessionID>S2</avaya:sessionID>"));
+    assert!(
+        one(&driver.send_own(LinkRequest::Login, NOW).unwrap()).1.contains("<avaya:sessionID>S2</avaya:sessionID>")
+    );
 }
 
 #[test]
 fn a_fresh_login_that_is_refused_is_refused() {
     let mut driver = logged_in("S1");
     driver.connected();
-    let (invoke, _) = one(&driver.say(LinkRequest::Login, NOW).unwrap());
+    let (invoke, _) = one(&driver.send_own(LinkRequest::Login, NOW).unwrap());
     let (invoke, _) = written(&reply(&mut driver, invoke, &refused())).remove(0);
     let refusal = Output::Received(Received::LoginRefused(LoginRefusal::InvalidApplicationInfo));
     assert_eq!(reply(&mut driver, invoke, &refused()), [refusal]);
@@ -155,20 +157,20 @@ fn an_old_session_is_requested_only_a_few_times() {
     let mut driver = logged_in("S1");
     for _ in 0..RESUMPTIONS_MAX {
         driver.connected();
-        assert!(one(&driver.say(LinkRequest::Login, NOW).unwrap()).1.contains("<avaya:sessionID>S1<"));
+        assert!(one(&driver.send_own(LinkRequest::Login, NOW).unwrap()).1.contains("<avaya:sessionID>S1<"));
     }
     driver.connected();
-    assert!(one(&driver.say(LinkRequest::Login, NOW).unwrap()).1.contains("<avaya:sessionID/>"));
+    assert!(one(&driver.send_own(LinkRequest::Login, NOW).unwrap()).1.contains("<avaya:sessionID/>"));
 }
 
 #[test]
 fn a_session_that_was_ended_is_not_resumed() {
     let mut driver = logged_in("S1");
-    let (invoke, _) = one(&driver.say(LinkRequest::Logout, NOW).unwrap());
+    let (invoke, _) = one(&driver.send_own(LinkRequest::Logout, NOW).unwrap());
     let stopped = String::from_utf8(app_session::write(&AppSession::Stopped)).unwrap();
     assert_eq!(reply(&mut driver, invoke, &stopped), [Output::Received(Received::LoggedOut)]);
     driver.connected();
-    assert!(one(&driver.say(LinkRequest::Login, NOW).unwrap()).1.contains("<avaya:sessionID/>"));
+    assert!(one(&driver.send_own(LinkRequest::Login, NOW).unwrap()).1.contains("<avaya:sessionID/>"));
 }
 
 #[test]
@@ -249,7 +251,7 @@ fn events_name_extensions_and_services_name_ids() {
 #[test]
 fn an_aes_is_asked_for_the_state_of_its_switch() {
     let mut driver = logged_in("S1");
-    let (invoke, register) = one(&driver.say(LinkRequest::AskStatus, NOW).unwrap());
+    let (invoke, register) = one(&driver.send_own(LinkRequest::AskStatus, NOW).unwrap());
     assert!(register.contains("<SystemRegister ") && register.contains("<avaya:switchName>CM1</avaya:switchName>"));
     let granted = "<SystemRegisterResponse><sysStatRegisterID>50001</sysStatRegisterID></SystemRegisterResponse>";
     let said = reply(&mut driver, invoke, granted);
@@ -269,7 +271,7 @@ fn an_aes_is_asked_for_the_state_of_its_switch() {
         reply(&mut driver, invoke, &status("normal")),
         [Output::Received(Received::Status(SystemStatus::Usable))]
     );
-    let (invoke, again) = one(&driver.say(LinkRequest::AskStatus, NOW).unwrap());
+    let (invoke, again) = one(&driver.send_own(LinkRequest::AskStatus, NOW).unwrap());
     assert_eq!(again, question, "it registers once");
     assert_eq!(
         reply(&mut driver, invoke, &status("disabled")),
@@ -283,14 +285,14 @@ fn an_aes_is_asked_for_the_state_of_its_switch() {
 #[test]
 fn an_aes_without_system_register_is_asked_all_the_same() {
     let mut driver = logged_in("S1");
-    let (invoke, _) = one(&driver.say(LinkRequest::AskStatus, NOW).unwrap());
+    let (invoke, _) = one(&driver.send_own(LinkRequest::AskStatus, NOW).unwrap());
     let failed = "<CSTAErrorCode><operation>serviceNotSupported</operation></CSTAErrorCode>";
     let (_, question) = written(&reply(&mut driver, invoke, failed)).remove(0);
     assert!(question.contains("<RequestSystemStatus ") && !question.contains("sysStatRegisterID"), "{question}");
     driver.connected();
-    driver.say(LinkRequest::Login, NOW).unwrap();
+    driver.send_own(LinkRequest::Login, NOW).unwrap();
     assert!(
-        one(&driver.say(LinkRequest::AskStatus, NOW).unwrap()).1.contains("<SystemRegister "),
+        one(&driver.send_own(LinkRequest::AskStatus, NOW).unwrap()).1.contains("<SystemRegister "),
         "a new connection registers"
     );
 }

@@ -21,7 +21,7 @@ use tokio::task::{JoinHandle, JoinSet};
 use super::accounts::{Account, Accounts};
 use super::http::{Answer, Call, Http, NoAnswer};
 use super::sse::{Event, EventReader};
-use super::wire::{Came, Method, Reply, Request, What, written};
+use super::wire::{Arrival, Method, Reply, Request, What, written};
 use crate::config::Cti;
 use crate::cti::{BoxedStream, Connecting, Connector, CtiAddress};
 
@@ -172,10 +172,10 @@ impl Client {
         let came = match (what, session) {
             (What::LogIn { host }, _) => self.log_in(id, &name, host).await,
             (What::Accounts, _) => match self.accounts.people() {
-                Ok(accounts) => Came::Accounts { accounts },
-                Err(why) => Came::Failed { why: why.to_string() },
+                Ok(accounts) => Arrival::Accounts { accounts },
+                Err(why) => Arrival::Failed { why: why.to_string() },
             },
-            (_, None) => Came::Answer { status: StatusCode::UNAUTHORIZED.as_u16(), body: Value::Null },
+            (_, None) => Arrival::Answer { status: StatusCode::UNAUTHORIZED.as_u16(), body: Value::Null },
             (What::Resource { method, path, body }, Some(session)) => {
                 let call = session.call(method, &path, &body, JSON);
                 answered(self.http.call(&session.host, call).await)
@@ -198,11 +198,11 @@ impl Client {
         Ok(Some(Account { user, password, station: None, remote_number: None, kind: None }))
     }
 
-    async fn log_in(&self, id: u64, name: &str, host: String) -> Came {
+    async fn log_in(&self, id: u64, name: &str, host: String) -> Arrival {
         let account = match self.account(name) {
             Ok(Some(account)) => account,
-            Ok(None) => return Came::NoAccount,
-            Err(why) => return Came::Failed { why },
+            Ok(None) => return Arrival::NoAccount,
+            Err(why) => return Arrival::Failed { why },
         };
         let body = json!({
             "__type": "urn:inin.com:connection:icAuthConnectionRequestSettings",
@@ -220,7 +220,7 @@ impl Client {
         let session =
             Session { host, id: text("sessionId"), token: text("csrfToken"), cookie: cookie(&answer.headers) };
         if session.id.is_empty() || session.token.is_empty() {
-            return Came::Failed { why: "the log-in was accepted without a session".to_owned() };
+            return Arrival::Failed { why: "the log-in was accepted without a session".to_owned() };
         }
         if let Some(members) = body.as_object_mut() {
             members.remove("csrfToken");
@@ -237,23 +237,23 @@ impl Client {
             let call = session.call(Method::Delete, "/connection", &Value::Null, JSON);
             let _ = self.http.call(&session.host, call).await;
         }
-        Came::LoggedIn { body, station: account.station, remote_number: account.remote_number }
+        Arrival::LoggedIn { body, station: account.station, remote_number: account.remote_number }
     }
 
     /// Passes on the session's messages. Returns when the stream has ended.
-    async fn listen(&self, id: u64, session: &Session, replies: &mpsc::Sender<Reply>) -> Came {
+    async fn listen(&self, id: u64, session: &Session, replies: &mpsc::Sender<Reply>) -> Arrival {
         let call = session.call(Method::Get, "/messaging/messages", &Value::Null, "text/event-stream");
         let (response, _connection) = match self.http.stream(&session.host, call).await {
             Ok(streaming) => streaming,
-            Err(why) => return Came::Failed { why: why.to_string() },
+            Err(why) => return Arrival::Failed { why: why.to_string() },
         };
         let kind = response.headers().get(CONTENT_TYPE).and_then(|kind| kind.to_str().ok()).unwrap_or_default();
         let is_stream = response.status() == StatusCode::OK && kind.starts_with("text/event-stream");
         if !is_stream {
             let status = if response.status().is_success() { StatusCode::NOT_ACCEPTABLE } else { response.status() };
-            return Came::Answer { status: status.as_u16(), body: Value::Null };
+            return Arrival::Answer { status: status.as_u16(), body: Value::Null };
         }
-        let came = Came::Answer { status: StatusCode::OK.as_u16(), body: Value::Null };
+        let came = Arrival::Answer { status: StatusCode::OK.as_u16(), body: Value::Null };
         let mut is_read = replies.send(Reply { id, came }).await.is_ok();
         let (mut body, mut events) = (response.into_body(), EventReader::default());
         let why = loop {
@@ -269,10 +269,10 @@ impl Client {
             for event in events {
                 let came = match event {
                     Event::Data(text) => match serde_json::from_str(&text) {
-                        Ok(message) => Came::Message { message },
-                        Err(_) => Came::Alive,
+                        Ok(message) => Arrival::Message { message },
+                        Err(_) => Arrival::Alive,
                     },
-                    Event::Comment => Came::Alive,
+                    Event::Comment => Arrival::Alive,
                 };
                 is_read &= replies.send(Reply { id, came }).await.is_ok();
             }
@@ -280,7 +280,7 @@ impl Client {
                 break "the link has gone".to_owned();
             }
         };
-        Came::Failed { why }
+        Arrival::Failed { why }
     }
 }
 
@@ -328,9 +328,9 @@ fn json_of(answer: &Answer) -> Value {
     serde_json::from_slice(&answer.body).unwrap_or_default()
 }
 
-fn answered(answer: Result<Answer, NoAnswer>) -> Came {
+fn answered(answer: Result<Answer, NoAnswer>) -> Arrival {
     match answer {
-        Ok(answer) => Came::Answer { status: answer.status.as_u16(), body: json_of(&answer) },
-        Err(why) => Came::Failed { why: why.to_string() },
+        Ok(answer) => Arrival::Answer { status: answer.status.as_u16(), body: json_of(&answer) },
+        Err(why) => Arrival::Failed { why: why.to_string() },
     }
 }

@@ -7,7 +7,7 @@ use serde_json::Value;
 
 use super::phone::{Consultation, Phone, Stage};
 use super::plan::{Finish, Plan, Planner, Step};
-use super::wire::{Came, Method};
+use super::wire::{Arrival, Method};
 use super::{IcwsDriver, Output, Purpose, Received};
 use crate::csta::{ConnectionId, Failure, Outcome, Service};
 use crate::id::Moment;
@@ -66,9 +66,9 @@ impl IcwsDriver {
         said.push(Output::Received(Received::Answer { ticket, outcome }));
     }
 
-    pub(super) fn job_answered(&mut self, ticket: Ticket, came: Came, now: Moment, said: &mut Vec<Output>) {
+    pub(super) fn job_answered(&mut self, ticket: Ticket, came: Arrival, now: Moment, said: &mut Vec<Output>) {
         let (status, body) = match came {
-            Came::Answer { status, body } => (status, body),
+            Arrival::Answer { status, body } => (status, body),
             // The request may have taken effect: the link's time-out settles the service by the calls themselves.
             _ => return,
         };

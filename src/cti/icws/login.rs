@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use super::wire::{Came, Method, What};
+use super::wire::{Arrival, Method, What};
 use super::{IcwsDriver, Output, Purpose, Received};
 use crate::id::Moment;
 use crate::machine::link::LoginRefusal;
@@ -66,11 +66,11 @@ impl IcwsDriver {
         Output::Write(line)
     }
 
-    pub(super) fn logged_in(&mut self, came: Came, now: Moment, said: &mut Vec<Output>) {
+    pub(super) fn logged_in(&mut self, came: Arrival, now: Moment, said: &mut Vec<Output>) {
         self.login.attempt = None;
         let why = match came {
-            Came::LoggedIn { body, .. } => return self.opened(&body, now, said),
-            Came::Answer { status, body } => {
+            Arrival::LoggedIn { body, .. } => return self.opened(&body, now, said),
+            Arrival::Answer { status, body } => {
                 self.servers.learn(&body, false);
                 let words: String = body["message"].as_str().unwrap_or_default().chars().take(WORDS_MAX).collect();
                 if (400..500).contains(&status) {
@@ -83,8 +83,12 @@ impl IcwsDriver {
                 }
                 if words.is_empty() { format!("answers {status}") } else { words }
             }
-            Came::Failed { why } => why,
-            Came::NoAccount | Came::Message { .. } | Came::Alive | Came::Accounts { .. } | Came::Names { .. } => return,
+            Arrival::Failed { why } => why,
+            Arrival::NoAccount
+            | Arrival::Message { .. }
+            | Arrival::Alive
+            | Arrival::Accounts { .. }
+            | Arrival::Names { .. } => return,
         };
         self.try_next(&why, now, said);
     }
@@ -129,29 +133,29 @@ impl IcwsDriver {
         said.extend(self.login.granted());
     }
 
-    pub(super) fn listened(&mut self, request: u64, came: Came, now: Moment, said: &mut Vec<Output>) {
+    pub(super) fn listened(&mut self, request: u64, came: Arrival, now: Moment, said: &mut Vec<Output>) {
         let Some(since) = self.login.stream.as_ref().filter(|one| one.request == request).map(|one| one.since) else {
             return;
         };
         match came {
-            Came::Message { message } => {
+            Arrival::Message { message } => {
                 said.push(Output::Received(Received::Noise));
                 self.message(&message, now, said);
             }
-            Came::Alive => said.push(Output::Received(Received::Noise)),
-            Came::Answer { status: 200, .. } => {
+            Arrival::Alive => said.push(Output::Received(Received::Noise)),
+            Arrival::Answer { status: 200, .. } => {
                 // The request stays open for the messages.
                 self.open.insert(request, Purpose::Listen);
                 self.login.has_messages = true;
                 said.extend(self.login.granted());
             }
-            Came::Answer { status: 401 | 410, .. } => said.push(Output::Received(Received::Terminated)),
+            Arrival::Answer { status: 401 | 410, .. } => said.push(Output::Received(Received::Terminated)),
             // A server or a proxy that does not stream.
-            Came::Answer { .. } => self.poll(now, said),
-            Came::Failed { .. } if !self.login.has_messages => said.push(Output::Received(Received::Terminated)),
+            Arrival::Answer { .. } => self.poll(now, said),
+            Arrival::Failed { .. } if !self.login.has_messages => said.push(Output::Received(Received::Terminated)),
             // A proxy may end long streams. Messages may be missing, so all calls are requested again. If the server
             // is gone, the next requests fail, too.
-            Came::Failed { .. } => {
+            Arrival::Failed { .. } => {
                 self.login.has_messages = false;
                 match now.ms_from(since) >= STREAM_MIN_MS {
                     true => said.push(self.listen(now)),
@@ -159,19 +163,19 @@ impl IcwsDriver {
                 }
                 self.subscribe_again(said);
             }
-            Came::LoggedIn { .. } | Came::NoAccount | Came::Accounts { .. } | Came::Names { .. } => {}
+            Arrival::LoggedIn { .. } | Arrival::NoAccount | Arrival::Accounts { .. } | Arrival::Names { .. } => {}
         }
     }
 
-    pub(super) fn polled(&mut self, came: Came, now: Moment, said: &mut Vec<Output>) {
+    pub(super) fn polled(&mut self, came: Arrival, now: Moment, said: &mut Vec<Output>) {
         match came {
-            Came::Answer { status: 200, body } => {
+            Arrival::Answer { status: 200, body } => {
                 // No JSON is the page of a proxy.
                 said.extend((!body.is_null()).then_some(Output::Received(Received::Noise)));
                 self.login.poll_at = Some(now.after_ms(POLL_MS));
                 self.message(&body, now, said);
             }
-            Came::Answer { status: 500.., .. } => self.login.poll_at = Some(now.after_ms(POLL_MS)),
+            Arrival::Answer { status: 500.., .. } => self.login.poll_at = Some(now.after_ms(POLL_MS)),
             _ => said.push(Output::Received(Received::Terminated)),
         }
     }

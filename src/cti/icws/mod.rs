@@ -48,9 +48,9 @@ pub use self::refusal::Refusal;
 use self::servers::Servers;
 use self::status::Statuses;
 pub use self::system::SYSTEM;
-use self::wire::{Came, LineReader, Method, Reply, Request, What};
+use self::wire::{Arrival, LineReader, Method, Reply, Request, What};
 use super::centre::CentreAsk;
-use super::{Driver, LinkBroken, Output, Unsayable};
+use super::{Driver, EncodeError, LinkBroken, Output};
 use crate::config::Cti;
 use crate::csta::{ConnectionId, DeviceRef, EventBody, Failure, MonitorObject, Outcome, Service};
 use crate::id::Moment;
@@ -135,13 +135,13 @@ impl IcwsDriver {
     fn came(&mut self, reply: Reply, now: Moment, said: &mut Vec<Output>) {
         // A message arrives with the id of the request for all messages, which stays open.
         let purpose = match reply.came {
-            Came::Message { .. } | Came::Alive => self.open.get(&reply.id).cloned(),
+            Arrival::Message { .. } | Arrival::Alive => self.open.get(&reply.id).cloned(),
             _ => self.open.remove(&reply.id),
         };
         match purpose {
             Some(Purpose::LogIn) if self.login.is_attempt(reply.id) => self.logged_in(reply.came, now, said),
             Some(Purpose::StatusList) => {
-                if let Came::Answer { status: 200, body } = &reply.came {
+                if let Arrival::Answer { status: 200, body } = &reply.came {
                     self.statuses.read(body);
                 }
                 self.login.has_statuses = true;
@@ -228,8 +228,8 @@ impl IcwsDriver {
 }
 
 /// The answer to the check of the gateway's own session.
-fn checked(came: &Came) -> Option<Output> {
-    let Came::Answer { status, body } = came else { return None };
+fn checked(came: &Arrival) -> Option<Output> {
+    let Arrival::Answer { status, body } = came else { return None };
     Some(Output::Received(match status {
         200 if body["connectionState"].as_u64() == Some(2) => Received::Terminated,
         200 if body.is_object() => Received::Status(SystemStatus::Usable),
@@ -270,8 +270,8 @@ impl Driver for IcwsDriver {
         Ok(said)
     }
 
-    fn say(&mut self, say: LinkRequest, now: Moment) -> Result<Vec<Output>, Unsayable> {
-        Ok(match say {
+    fn send_own(&mut self, request: LinkRequest, now: Moment) -> Result<Vec<Output>, EncodeError> {
+        Ok(match request {
             LinkRequest::Login => {
                 self.servers.begin();
                 vec![self.attempt(now)]
@@ -295,7 +295,7 @@ impl Driver for IcwsDriver {
         })
     }
 
-    fn send(&mut self, ticket: Ticket, service: &Service, now: Moment) -> Result<Vec<Output>, Unsayable> {
+    fn send(&mut self, ticket: Ticket, service: &Service, now: Moment) -> Result<Vec<Output>, EncodeError> {
         let mut said = Vec::new();
         let outcome = match service {
             Service::RequestSystemStatus { .. } => Outcome::RequestSystemStatus { system_status: "normal".to_owned() },

@@ -1,6 +1,6 @@
 //! The names of all users, for the company directory: it also has people without Lync.
 
-use super::wire::{Came, What};
+use super::wire::{Arrival, What};
 use super::{IcwsDriver, Output, Purpose};
 use crate::id::Moment;
 
@@ -32,7 +32,7 @@ impl IcwsDriver {
 }
 
 /// If the list cannot be read, the former names stay.
-pub(super) fn names_read(came: Came) -> Option<Output> {
-    let Came::Names { phones } = came else { return None };
+pub(super) fn names_read(came: Arrival) -> Option<Output> {
+    let Arrival::Names { phones } = came else { return None };
     Some(Output::Phones { phones, is_all: true })
 }

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use serde_json::{Value, json};
 
 use super::status::Statuses;
-use super::wire::{Came, Method, Reply, What, segment};
+use super::wire::{Arrival, Method, Reply, What, segment};
 use super::{IcwsDriver, Output, Purpose};
 use crate::cti::centre::{CentreAccount, CentreAsk, CentreNews};
 use crate::id::Moment;
@@ -136,8 +136,8 @@ impl IcwsDriver {
     }
 
     /// `None`: the file cannot be read now, and the former accounts stay in use.
-    pub(super) fn accounts_read(&mut self, came: Came, said: &mut Vec<Output>) {
-        let Came::Accounts { accounts } = came else { return };
+    pub(super) fn accounts_read(&mut self, came: Arrival, said: &mut Vec<Output>) {
+        let Arrival::Accounts { accounts } = came else { return };
         let people = &mut self.people;
         if people.is_subscribed && people.accounts == accounts {
             return;
@@ -197,10 +197,10 @@ impl IcwsDriver {
     ) {
         let is_last = self.people.being_set.get(&device).is_some_and(|open| open.request == reply.id);
         let open = if is_last { self.people.being_set.remove(&device) } else { None };
-        let is_accepted = matches!(reply.came, Came::Answer { status: 200..300, .. });
+        let is_accepted = matches!(reply.came, Arrival::Answer { status: 200..300, .. });
         // The same status again would replace what the person has chosen since.
         let next = open.and_then(|open| open.next).filter(|next| !is_accepted || *next != status);
-        if let Came::Answer { status: code @ (400 | 403 | 404), body } = &reply.came {
+        if let Arrival::Answer { status: code @ (400 | 403 | 404), body } = &reply.came {
             let words: String = body["message"].as_str().unwrap_or_default().chars().take(WHY_CHARS_MAX).collect();
             let why = if words.is_empty() { format!("it answers {code}") } else { words };
             said.push(Output::Centre(CentreNews::NotSet { device: device.clone(), status, why }));

@@ -8,7 +8,7 @@ use super::login::is_about_account;
 use super::phone::{Phone, Stage};
 use super::queue::ATTRIBUTES;
 use super::refusal::{CLIENT_LICENCE, Refusal};
-use super::wire::{Came, Method, What, segment};
+use super::wire::{Arrival, Method, What, segment};
 use super::{IcwsDriver, Output, Purpose, Received, WATCH_AFTER_MS};
 use crate::csta::{Failure, Outcome};
 use crate::id::Moment;
@@ -107,13 +107,13 @@ impl IcwsDriver {
         &mut self,
         device: &Arc<str>,
         stage: Stage,
-        came: Came,
+        came: Arrival,
         now: Moment,
         said: &mut Vec<Output>,
     ) {
         let Some(phone) = self.phones.get_mut(device).filter(|phone| phone.stage == stage) else { return };
         match (stage, came) {
-            (Stage::LoggingIn, Came::LoggedIn { body, station, remote_number }) => {
+            (Stage::LoggingIn, Arrival::LoggedIn { body, station, remote_number }) => {
                 body["userID"].as_str().unwrap_or_default().clone_into(&mut phone.user);
                 let settings = match &remote_number {
                     Some(number) => json!({
@@ -132,12 +132,12 @@ impl IcwsDriver {
                 };
                 said.extend(self.step(device, Stage::TakingStation, Method::Put, "/connection/station", settings));
             }
-            (Stage::LoggingIn, Came::NoAccount) => self.refused(device, Some(Refusal::AccountNotFound), now, said),
-            (Stage::LoggingIn, Came::Answer { status, body }) => {
+            (Stage::LoggingIn, Arrival::NoAccount) => self.refused(device, Some(Refusal::AccountNotFound), now, said),
+            (Stage::LoggingIn, Arrival::Answer { status, body }) => {
                 let is_account = status < 500 && (status == 401 || is_about_account(&body));
                 self.refused(device, is_account.then_some(Refusal::LogInRefused), now, said);
             }
-            (Stage::TakingStation, Came::Answer { status, body }) => {
+            (Stage::TakingStation, Arrival::Answer { status, body }) => {
                 phone.station_refused = Refusal::of_station(status, &body);
                 if phone.station_refused == Some(Refusal::StationNotFound) {
                     return self.refused(device, Some(Refusal::StationNotFound), now, said);
@@ -146,7 +146,7 @@ impl IcwsDriver {
                 let licences = json!({"licenseList": [CLIENT_LICENCE]});
                 said.extend(self.step(device, Stage::TakingLicence, Method::Post, "/licenses", licences));
             }
-            (Stage::TakingLicence, Came::Answer { status, body }) => {
+            (Stage::TakingLicence, Arrival::Answer { status, body }) => {
                 if let Some(refusal) = Refusal::of_licence(status, &body).or(phone.station_refused) {
                     return self.refused(device, Some(refusal), now, said);
                 }
@@ -155,7 +155,7 @@ impl IcwsDriver {
                 said.extend(self.step(device, stage, Method::Put, &path, queue));
                 self.watch_at.get_or_insert(now.after_ms(WATCH_AFTER_MS));
             }
-            (Stage::Subscribing { .. }, Came::Answer { status: 200..300, .. }) => {
+            (Stage::Subscribing { .. }, Arrival::Answer { status: 200..300, .. }) => {
                 phone.stage = Stage::Subscribing { is_granted: true };
                 self.has_calls(device, now, said);
             }
@@ -201,8 +201,8 @@ impl IcwsDriver {
         }
     }
 
-    pub(super) fn kept_alive(&mut self, device: &Arc<str>, came: &Came, now: Moment, said: &mut Vec<Output>) {
-        if matches!(came, Came::Answer { status: 401 | 410, .. }) {
+    pub(super) fn kept_alive(&mut self, device: &Arc<str>, came: &Arrival, now: Moment, said: &mut Vec<Output>) {
+        if matches!(came, Arrival::Answer { status: 401 | 410, .. }) {
             self.session_lost(device, now, said);
         }
     }

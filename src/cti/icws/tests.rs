@@ -32,7 +32,7 @@ impl Talk {
     }
 
     fn log_in(&mut self) {
-        let said = self.driver.say(LinkRequest::Login, self.now).unwrap();
+        let said = self.driver.send_own(LinkRequest::Login, self.now).unwrap();
         assert_eq!(self.kept(said), []);
     }
 
@@ -68,7 +68,7 @@ impl Talk {
         (id, body)
     }
 
-    fn reply(&mut self, id: u64, came: Came) -> Vec<Output> {
+    fn reply(&mut self, id: u64, came: Arrival) -> Vec<Output> {
         let said = self.driver.received(&written(&Reply { id, came }), self.now).unwrap();
         self.kept(said)
     }
@@ -77,12 +77,12 @@ impl Talk {
     #[track_caller]
     fn answer(&mut self, session: &str, wanted: &str, status: u16, body: Value) -> Vec<Output> {
         let (id, _) = self.next(session, wanted);
-        self.reply(id, Came::Answer { status, body })
+        self.reply(id, Arrival::Answer { status, body })
     }
 
     fn logged_in(&mut self, session: &str, host: &str, body: Value) -> Vec<Output> {
         let (id, _) = self.next(session, &format!("LogIn {host}"));
-        self.reply(id, Came::LoggedIn { body, station: None, remote_number: None })
+        self.reply(id, Arrival::LoggedIn { body, station: None, remote_number: None })
     }
 
     fn tick(&mut self) -> Vec<Output> {
@@ -113,17 +113,17 @@ impl Talk {
         ]});
         assert_eq!(talk.answer("", "GET /status/status-messages", 200, statuses), []);
         let (stream, _) = talk.next("", "Listen");
-        assert_eq!(talk.reply(stream, Came::Answer { status: 200, body: Value::Null }), [GRANTED]);
+        assert_eq!(talk.reply(stream, Arrival::Answer { status: 200, body: Value::Null }), [GRANTED]);
         assert_eq!(talk.tick(), []);
         let (names, _) = talk.next("", "Names");
         let phones = vec![NamedPhone { device: "5101".into(), name: "Ann Beck".into(), number: "5101".into() }];
-        let said = talk.reply(names, Came::Names { phones: phones.clone() });
+        let said = talk.reply(names, Arrival::Names { phones: phones.clone() });
         assert_eq!(said, [Output::Phones { phones, is_all: true }]);
         (talk, stream)
     }
 
     fn message(&mut self, stream: u64, message: Value) -> Vec<Output> {
-        self.reply(stream, Came::Message { message })
+        self.reply(stream, Arrival::Message { message })
     }
 
     fn queue(&mut self, stream: u64, is_delta: bool, added: Value) -> Vec<Output> {
@@ -152,7 +152,7 @@ impl Talk {
         assert_eq!(queue["queueIds"], json!([{"queueType": 1, "queueName": "ann"}]));
         // The list of calls may overtake the answer.
         assert_eq!(talk.queue(stream, false, calls), []);
-        let said = talk.reply(id, Came::Answer { status: 200, body: Value::Null });
+        let said = talk.reply(id, Arrival::Answer { status: 200, body: Value::Null });
         let outcome = Outcome::MonitorStart { xref: "1".into(), existing_calls: None };
         assert_eq!(said, [answer(1, outcome)]);
         (talk, stream)
@@ -183,9 +183,9 @@ fn the_log_in_finds_the_active_server() {
     // This one does not answer, and its late answer changes nothing.
     let (late, _) = talk.next("", "LogIn ic2");
     assert_eq!(talk.tick(), []);
-    talk.reply(late, Came::LoggedIn { body: Value::Null, station: None, remote_number: None });
+    talk.reply(late, Arrival::LoggedIn { body: Value::Null, station: None, remote_number: None });
     let (id, _) = talk.next("", "LogIn ic3");
-    let said = talk.reply(id, Came::Failed { why: "connection refused".into() });
+    let said = talk.reply(id, Arrival::Failed { why: "connection refused".into() });
     let [Output::Received(Received::LoginRefused(refusal))] = &said[..] else { panic!("{said:?}") };
     let words = "no server accepts the log-in: ic1: answers 503; ic2: no answer; ic3: connection refused";
     assert_eq!((refusal.to_string().as_str(), talk.asked.len()), (words, 0));
@@ -208,7 +208,7 @@ fn a_wrong_password_is_a_refused_log_in() {
 fn the_page_of_a_proxy_is_no_heartbeat() {
     let (mut talk, _) = Talk::up();
     let mut ask = |status, body| {
-        let said = talk.driver.say(LinkRequest::AskStatus, talk.now).unwrap();
+        let said = talk.driver.send_own(LinkRequest::AskStatus, talk.now).unwrap();
         assert_eq!(talk.kept(said), []);
         talk.answer("", "GET /connection", status, body)
     };
@@ -249,7 +249,7 @@ fn a_server_that_does_not_stream_is_polled() {
 #[test]
 fn a_stream_that_a_proxy_ends_is_opened_again_and_one_that_fails_at_once_is_replaced_by_polls() {
     let (mut talk, stream) = Talk::monitored(json!([]));
-    let ended = || Came::Failed { why: "the stream of messages has ended".into() };
+    let ended = || Arrival::Failed { why: "the stream of messages has ended".into() };
     let lists_everything = |talk: &mut Talk| {
         talk.next("", "Put /messaging/subscriptions/queues/5101");
         talk.next("", "Put /messaging/subscriptions/status/user-statuses");
@@ -258,7 +258,7 @@ fn a_stream_that_a_proxy_ends_is_opened_again_and_one_that_fails_at_once_is_repl
     assert_eq!(talk.reply(stream, ended()), []);
     let (second, _) = talk.next("", "Listen");
     lists_everything(&mut talk);
-    assert_eq!(talk.reply(second, Came::Answer { status: 200, body: Value::Null }), []);
+    assert_eq!(talk.reply(second, Arrival::Answer { status: 200, body: Value::Null }), []);
     talk.now = talk.now.after_ms(100);
     assert_eq!(talk.reply(second, ended()), []);
     lists_everything(&mut talk);
@@ -293,7 +293,7 @@ fn a_user_whose_session_has_ended_is_logged_in_again_and_services_wait_for_it() 
     talk.answer("", "Put /messaging/subscriptions/queues/5101", 200, Value::Null);
     let (id, body) = talk.next("5101", "Post /interactions/1001/hold");
     assert_eq!(body, json!({"on": true}));
-    assert_eq!(talk.reply(id, Came::Answer { status: 202, body: Value::Null }), [answer(2, Outcome::HoldCall)]);
+    assert_eq!(talk.reply(id, Arrival::Answer { status: 202, body: Value::Null }), [answer(2, Outcome::HoldCall)]);
 }
 
 #[test]
@@ -323,7 +323,7 @@ fn a_service_whose_answer_is_lost_has_no_outcome() {
     let (mut talk, _) = Talk::monitored(json!([call("1001", "C")]));
     talk.send(2, &Service::HoldCall { call: at("1001") });
     let (id, _) = talk.next("5101", "Post /interactions/1001/hold");
-    assert_eq!(talk.reply(id, Came::Failed { why: "the connection broke".into() }), []);
+    assert_eq!(talk.reply(id, Arrival::Failed { why: "the connection broke".into() }), []);
     assert_eq!(talk.asked, []);
 }
 
@@ -396,7 +396,7 @@ fn everybody_with_an_account_is_followed_and_their_status_can_be_set() {
         talk.kept(said)
     };
     let account = CentreAccount { user: "Ann".into(), kind: Default::default() };
-    let accounts = || Came::Accounts { accounts: [("5101".into(), account.clone())].into() };
+    let accounts = || Arrival::Accounts { accounts: [("5101".into(), account.clone())].into() };
     assert_eq!(ask(&mut talk, CentreAsk::Follow), []);
     let (id, _) = talk.next("", "Accounts");
     assert_eq!(talk.reply(id, accounts()), []);

@@ -49,11 +49,11 @@ pub enum Method {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Reply {
     pub id: u64,
-    pub came: Came,
+    pub came: Arrival,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub enum Came {
+pub enum Arrival {
     /// The session is open. `station` and `remote_number` are those of the accounts file.
     LoggedIn { body: Value, station: Option<String>, remote_number: Option<String> },
     /// Any other answer of the server. `body` is `null` if it has none.

@@ -3,7 +3,7 @@
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use super::*;
-use crate::cti::{Driver, LinkBroken, Output, Unsayable};
+use crate::cti::{Driver, EncodeError, LinkBroken, Output};
 use crate::machine::link::{Received, SystemStatus};
 
 /// Time that a phone system of this kind needs to settle after its last answer.
@@ -34,15 +34,15 @@ impl Driver for Lines {
         Ok(Vec::new())
     }
 
-    fn say(&mut self, say: LinkRequest, _: Moment) -> Result<Vec<Output>, Unsayable> {
-        Ok(match say {
+    fn send_own(&mut self, request: LinkRequest, _: Moment) -> Result<Vec<Output>, EncodeError> {
+        Ok(match request {
             LinkRequest::Login => vec![Output::Received(Received::Granted { duration_ms: 0, resumed: false })],
             LinkRequest::AskStatus => vec![Output::Received(Received::Status(SystemStatus::Usable))],
             _ => Vec::new(),
         })
     }
 
-    fn send(&mut self, ticket: Ticket, service: &Service, _: Moment) -> Result<Vec<Output>, Unsayable> {
+    fn send(&mut self, ticket: Ticket, service: &Service, _: Moment) -> Result<Vec<Output>, EncodeError> {
         if matches!(service, Service::GetDoNotDisturb { .. }) {
             let outcome = Outcome::GetDoNotDisturb { on: false };
             return Ok(vec![Output::Received(Received::Answer { ticket, outcome })]);

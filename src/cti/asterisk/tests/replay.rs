@@ -47,7 +47,7 @@ fn replayed(recorded: &str) -> String {
     let mut driver = AsteriskDriver::new(&link, &Secret::new("lab"));
     driver.connected();
     let (mut text, mut now) = (String::new(), BEGAN);
-    let say = |text: &mut String, outputs: Vec<Output>, now: Moment| {
+    let request = |text: &mut String, outputs: Vec<Output>, now: Moment| {
         for output in outputs {
             match output {
                 Output::Write(bytes) | Output::WriteFor { bytes, .. } => {
@@ -58,8 +58,8 @@ fn replayed(recorded: &str) -> String {
             }
         }
     };
-    let outputs = driver.say(LinkRequest::Login, now).unwrap();
-    say(&mut text, outputs, now);
+    let outputs = driver.send_own(LinkRequest::Login, now).unwrap();
+    request(&mut text, outputs, now);
     let mut lines = recorded.lines().peekable();
     while let Some(line) = lines.next() {
         let (kind, rest) = line.split_once(' ').unwrap_or((line, ""));
@@ -70,7 +70,7 @@ fn replayed(recorded: &str) -> String {
         while let Some(at) = driver.deadline().filter(|at| *at <= until) {
             now = at.max(now);
             let outputs = driver.tick(now).unwrap();
-            say(&mut text, outputs, now);
+            request(&mut text, outputs, now);
         }
         now = until;
         let outputs = match kind {
@@ -94,7 +94,7 @@ fn replayed(recorded: &str) -> String {
                 if kind == "again" {
                     driver.connected();
                 }
-                driver.say(if kind == "again" { LinkRequest::Login } else { LinkRequest::AskStatus }, now).unwrap()
+                driver.send_own(if kind == "again" { LinkRequest::Login } else { LinkRequest::AskStatus }, now).unwrap()
             }
             "at" | "#" => {
                 writeln!(text, "{line}").unwrap();
@@ -102,12 +102,12 @@ fn replayed(recorded: &str) -> String {
             }
             _ => Vec::new(),
         };
-        say(&mut text, outputs, now);
+        request(&mut text, outputs, now);
     }
     // Services and events end within seconds. The survey of the phones goes on.
     while let Some(at) = driver.deadline().filter(|at| *at < now.after_ms(9_000)) {
         let outputs = driver.tick(at).unwrap();
-        say(&mut text, outputs, at);
+        request(&mut text, outputs, at);
     }
     text
 }

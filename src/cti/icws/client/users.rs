@@ -4,7 +4,7 @@ use hyper::header::{CONTENT_RANGE, HeaderMap, RANGE};
 use serde_json::Value;
 
 use super::{Client, JSON, Session, answered, json_of};
-use crate::cti::icws::wire::{Came, Method};
+use crate::cti::icws::wire::{Arrival, Method};
 use crate::machine::phone_book::NamedPhone;
 use crate::machine::user_list::PERSON_CHARS_MAX;
 
@@ -16,7 +16,7 @@ const USERS_MAX: usize = 20_000;
 
 impl Client {
     /// The names of all users who have an extension.
-    pub(super) async fn names(&self, session: &Session) -> Came {
+    pub(super) async fn names(&self, session: &Session) -> Arrival {
         let (mut first, mut phones) = (0, Vec::new());
         loop {
             let mut call = session.call(Method::Get, USERS, &Value::Null, JSON);
@@ -32,7 +32,7 @@ impl Client {
             phones.extend(users.iter().filter_map(named));
             first += users.len();
             if users.is_empty() || first >= total(&answer.headers).min(USERS_MAX) {
-                return Came::Names { phones };
+                return Arrival::Names { phones };
             }
         }
     }

@@ -5,12 +5,12 @@ use serde_json::{Value, json};
 use super::Talk;
 use crate::cti::Driver;
 use crate::cti::centre::{CentreAccount, CentreAsk};
-use crate::cti::icws::wire::Came;
+use crate::cti::icws::wire::Arrival;
 
 const SET: &str = "Put /status/user-statuses/Ann";
 
-fn accepted() -> Came {
-    Came::Answer { status: 202, body: Value::Null }
+fn accepted() -> Arrival {
+    Arrival::Answer { status: 202, body: Value::Null }
 }
 
 /// Everybody is followed, and Ann has an account.
@@ -20,7 +20,7 @@ fn following() -> Talk {
     assert_eq!(talk.kept(said), []);
     let (id, _) = talk.next("", "Accounts");
     let account = CentreAccount { user: "Ann".into(), kind: Default::default() };
-    assert_eq!(talk.reply(id, Came::Accounts { accounts: [("5101".into(), account)].into() }), []);
+    assert_eq!(talk.reply(id, Arrival::Accounts { accounts: [("5101".into(), account)].into() }), []);
     talk.next("", "Put /messaging/subscriptions/status/user-statuses");
     talk
 }
@@ -61,7 +61,7 @@ fn a_status_does_not_wait_for_a_lost_answer() {
     set(&mut talk, "Do Not disturb");
     let first = sets(&mut talk, "Do Not disturb");
     set(&mut talk, "Do Not disturb");
-    assert_eq!(talk.reply(first, Came::Failed { why: "no answer in time".to_owned() }), []);
+    assert_eq!(talk.reply(first, Arrival::Failed { why: "no answer in time".to_owned() }), []);
     let second = sets(&mut talk, "Do Not disturb");
     talk.now = talk.now.after_ms(5_000);
     set(&mut talk, "Available");

@@ -31,8 +31,8 @@ impl Line {
         Self::connect(driver, address).await
     }
 
-    async fn say(&mut self, say: LinkRequest) {
-        let outputs = self.driver.say(say, NOW).unwrap();
+    async fn send_own(&mut self, say: LinkRequest) {
+        let outputs = self.driver.send_own(say, NOW).unwrap();
         self.carry_out(outputs).await;
     }
 
@@ -100,11 +100,11 @@ impl Line {
 }
 
 async fn talk(line: &mut Line) {
-    line.say(LinkRequest::Login).await;
+    line.send_own(LinkRequest::Login).await;
     assert_eq!(line.next().await, Received::Granted { duration_ms: 180_000, resumed: false });
-    line.say(LinkRequest::AskStatus).await;
+    line.send_own(LinkRequest::AskStatus).await;
     assert_eq!(line.next().await, Received::Status(SystemStatus::Usable));
-    line.say(LinkRequest::ResetTimer).await;
+    line.send_own(LinkRequest::ResetTimer).await;
     assert_eq!(line.next().await, Received::TimerReset { duration_ms: 180_000 });
     assert_eq!([line.monitor("5101").await, line.monitor("5102").await], ["0", "1"]);
     line.send(2, make_call("5101", "5102")).await;
@@ -141,7 +141,7 @@ async fn the_dmcc_driver_resumes_and_after_a_restart_begins_again() {
     talk(&mut line).await;
 
     let mut line = line.reconnect(pbx.addresses()[0]).await;
-    line.say(LinkRequest::Login).await;
+    line.send_own(LinkRequest::Login).await;
     assert_eq!(line.next().await, Received::Granted { duration_ms: 180_000, resumed: true });
     pbx.control(Request::Answer { device: Some("5102".into()), call: None }).await;
     assert_eq!(
@@ -151,7 +151,7 @@ async fn the_dmcc_driver_resumes_and_after_a_restart_begins_again() {
 
     pbx.control(Request::Restart { link: None, forget_calls: false }).await;
     let mut line = line.reconnect(pbx.addresses()[0]).await;
-    line.say(LinkRequest::Login).await;
+    line.send_own(LinkRequest::Login).await;
     assert_eq!(line.next().await, Received::Granted { duration_ms: 180_000, resumed: false });
     assert_eq!(line.monitor("5101").await, "2");
 }
