@@ -1,14 +1,14 @@
 //! Requests of operators to the admin API, and the masking of users' messages in traces.
 
-use lyncpin::admin::{ClusterView, LogLevelWish, TraceWish};
+use lyncpin::admin::{ClusterView, LogLevelRequest, TraceRequest};
 use lyncpin::trace::{masked, masked_head, masked_xml};
 
 /// Requests are read or refused. A masked text is as long as its source.
 pub fn words(data: &[u8]) {
-    if let Ok(wish) = serde_json::from_slice::<TraceWish>(data) {
-        assert_eq!(serde_json::from_slice::<TraceWish>(&serde_json::to_vec(&wish).expect("JSON")).ok(), Some(wish));
+    if let Ok(wish) = serde_json::from_slice::<TraceRequest>(data) {
+        assert_eq!(serde_json::from_slice::<TraceRequest>(&serde_json::to_vec(&wish).expect("JSON")).ok(), Some(wish));
     }
-    let _ = serde_json::from_slice::<LogLevelWish>(data);
+    let _ = serde_json::from_slice::<LogLevelRequest>(data);
     let _ = serde_json::from_slice::<ClusterView>(data);
     let Ok(text) = std::str::from_utf8(data) else { return };
     for shown in [masked(text), masked_head(text), masked_xml(text)] {

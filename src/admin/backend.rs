@@ -99,7 +99,7 @@ pub struct Author {
 /// A request to trace a user.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct TraceWish {
+pub struct TraceRequest {
     /// A user's SIP address or its part before the `@`, a Line URI, a number or a device.
     pub who: String,
     /// Show whole numbers instead of their last two digits.
@@ -259,7 +259,7 @@ pub trait Backend: Send + Sync + 'static {
     fn backup(&self) -> BoxFuture<'_, Result<Vec<u8>, NotDone>>;
 
     /// Traces the messages of one user until the result is dropped. Reads every record, like `sessions`.
-    fn trace(&self, wish: TraceWish) -> Result<Tracing, NotDone> {
+    fn trace(&self, wish: TraceRequest) -> Result<Tracing, NotDone> {
         Err(NotDone::Refused(format!("this node serves no users; ask a data node about {}", wish.who)))
     }
 

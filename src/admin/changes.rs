@@ -7,7 +7,7 @@ use crate::history::{Entry, Kind};
 
 /// The user whom a request concerned. Its handler adds it to the response, because the address has only an id.
 #[derive(Clone, Debug)]
-pub(super) struct Concerned(pub String);
+pub(super) struct AuditTarget(pub String);
 
 /// Each route that changes something, in plain words. Empty: it is no change, or is recorded by the node that carries
 /// it out.

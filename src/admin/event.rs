@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::view::{CallView, Judgement, LinkView, RefusalView, SessionView, TakeoverView};
+use super::view::{CallView, LinkView, Readiness, RefusalView, SessionView, TakeoverView};
 
 /// One change. A reader ignores a kind that it does not know.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -27,8 +27,8 @@ pub enum Event {
     /// How many failures the pair can survive, and which operations it is ready for.
     Pair {
         spare_failures: usize,
-        ready_for_switchover: Judgement,
-        ready_for_upgrade: Judgement,
+        ready_for_switchover: Readiness,
+        ready_for_upgrade: Readiness,
     },
     /// The load of a node, at most once a second for each node.
     Load {

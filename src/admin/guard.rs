@@ -13,7 +13,7 @@ use axum::response::Response;
 use futures_util::StreamExt;
 use tracing::info;
 
-use super::changes::{Concerned, change_of};
+use super::changes::{AuditTarget, change_of};
 use super::identity::{Identity, identify, signed_in};
 use super::masking::masked_answer;
 use super::problem::problem;
@@ -81,7 +81,8 @@ pub async fn guard(
         let response = next.run(request).await;
         info!(target: AUDIT, operator, proof, peer = %from, what, status = response.status().as_u16(), "audit: an operator changed something");
         if let Some(entry) = entry.filter(|_| response.status().is_success()) {
-            let user = response.extensions().get::<Concerned>().map(|Concerned(user)| user.clone()).unwrap_or_default();
+            let user =
+                response.extensions().get::<AuditTarget>().map(|AuditTarget(user)| user.clone()).unwrap_or_default();
             backend.record(Entry { by: operator, user, ..entry });
         }
         response

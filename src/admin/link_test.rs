@@ -15,20 +15,20 @@ const PHONE_CHARS_MAX: usize = 128;
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(super) struct Wish {
+pub(super) struct LinkTestRequest {
     /// As the phone system names it. Empty: only the login is tested.
     #[serde(default)]
     phone: String,
 }
 
-impl RequestBody for Wish {
+impl RequestBody for LinkTestRequest {
     const EXAMPLE: &str = r#"{"phone": "5101"}"#;
 }
 
 pub(super) async fn test(
     State(state): Shared,
     Path(link): Path<String>,
-    JsonBody(Wish { phone }): JsonBody<Wish>,
+    JsonBody(LinkTestRequest { phone }): JsonBody<LinkTestRequest>,
 ) -> Response {
     let phone = phone.trim().to_owned();
     if phone.chars().count() > PHONE_CHARS_MAX || phone.chars().any(char::is_control) {

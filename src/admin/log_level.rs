@@ -30,14 +30,14 @@ pub struct LogLevelView {
 /// A request to change the log filter.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct LogLevelWish {
+pub struct LogLevelRequest {
     /// `None`: restore the configured filter.
     pub filter: Option<String>,
     #[serde(default)]
     pub for_s: Option<u64>,
 }
 
-impl RequestBody for LogLevelWish {
+impl RequestBody for LogLevelRequest {
     const EXAMPLE: &str = r#"{"filter": "info,lyncpin::actor=debug", "for_s": 600}"#;
 }
 
@@ -58,7 +58,7 @@ pub(super) async fn show() -> Response {
 pub(super) async fn change(
     ConnectInfo(Caller(from)): ConnectInfo<Caller>,
     Extension(Identity { name: operator, .. }): Extension<Identity>,
-    JsonBody(wish): JsonBody<LogLevelWish>,
+    JsonBody(wish): JsonBody<LogLevelRequest>,
 ) -> Response {
     if wish.for_s.is_some_and(|seconds| !(1..=FOR_S_MAX).contains(&seconds)) {
         return problem(StatusCode::BAD_REQUEST, format!("expected \"for_s\" from 1 to {FOR_S_MAX}"));

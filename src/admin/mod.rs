@@ -48,10 +48,10 @@ mod write_timeout;
 pub use account_book::{Account, AccountBook, SignIn};
 pub use account_store::{AccountStore, AccountsChange};
 pub use accounts::{AccountChange, AccountView, NewAccount};
-pub use backend::{AdminCommand, Author, Backend, NodeCommand, NotDone, TRACE_S_MAX, TraceWish, TroubleSource};
+pub use backend::{AdminCommand, Author, Backend, NodeCommand, NotDone, TRACE_S_MAX, TraceRequest, TroubleSource};
 pub use domain_check::{DomainCheck, DomainRefusal, DomainRole, DomainSignIn};
 pub use event::{Event, NodeEvent};
-pub use log_level::{LogLevelView, LogLevelWish};
+pub use log_level::{LogLevelRequest, LogLevelView};
 pub use metrics::{Figures, names as metric_names, seconds_until};
 pub use password::hash_of;
 pub use phone::{
@@ -71,6 +71,6 @@ pub use view::users::{
     EnteredUser, ImportChangeView, ImportView, ListedUserView, RowProblemView, UserColumn, UserSourceView,
 };
 pub use view::{
-    CallView, ClusterView, Done, DrainEndedView, DrainedView, Judgement, LinkView, NearestView, NodeView, RefusalView,
+    CallView, ClusterView, Done, DrainEndedView, DrainedView, LinkView, NearestView, NodeView, Readiness, RefusalView,
     SeenNode, ServiceView, SessionColumn, SessionView, TakeoverView, TroubleView, UsersFileView, UsersView, VoterView,
 };

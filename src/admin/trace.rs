@@ -12,8 +12,8 @@ use futures_util::stream;
 use tokio::time::timeout;
 use tracing::info;
 
-use super::backend::{NotDone, TRACE_S_MAX, TraceWish};
-use super::changes::Concerned;
+use super::backend::{NotDone, TRACE_S_MAX, TraceRequest};
+use super::changes::AuditTarget;
 use super::identity::Identity;
 use super::json_body::{JsonBody, RequestBody};
 use super::problem::problem;
@@ -24,7 +24,7 @@ use crate::trace::{Tracing, masked};
 /// After this time without a line, an empty one is sent. This detects whether the client is still connected.
 const SILENCE_MAX: Duration = Duration::from_secs(5);
 
-impl RequestBody for TraceWish {
+impl RequestBody for TraceRequest {
     const EXAMPLE: &str = r#"{"who": "alice@contoso.com", "shows_numbers": false, "for_s": 600}"#;
 }
 
@@ -32,13 +32,13 @@ pub(super) async fn begin(
     State(state): Shared,
     ConnectInfo(Caller(from)): ConnectInfo<Caller>,
     Extension(Identity { name: operator, .. }): Extension<Identity>,
-    JsonBody(wish): JsonBody<TraceWish>,
+    JsonBody(wish): JsonBody<TraceRequest>,
 ) -> Response {
     if wish.who.trim().is_empty() || !(1..=TRACE_S_MAX).contains(&wish.for_s) {
         let expected = format!("expected whom to follow in \"who\", and \"for_s\" from 1 to {TRACE_S_MAX}");
         return problem(StatusCode::BAD_REQUEST, expected);
     }
-    let TraceWish { who, shows_numbers, for_s } = wish.clone();
+    let TraceRequest { who, shows_numbers, for_s } = wish.clone();
     let begun = match state.scans.run(state.backend().clone(), |backend| backend.trace(wish)).await {
         Ok(begun) => begun,
         Err(unanswered) => return unanswered.into_response(),
@@ -49,7 +49,7 @@ pub(super) async fn begin(
             // A number may have been typed instead of an address.
             let user = if who.contains('@') { who } else { masked(&who) };
             let kind = [(header::CONTENT_TYPE, "application/x-ndjson"), (header::CACHE_CONTROL, "no-store")];
-            (kind, Extension(Concerned(user)), Body::from_stream(stream::unfold(tracing, next))).into_response()
+            (kind, Extension(AuditTarget(user)), Body::from_stream(stream::unfold(tracing, next))).into_response()
         }
         Err(NotDone::Refused(why)) => problem(StatusCode::CONFLICT, why),
         Err(NotDone::Failed(why)) => problem(StatusCode::SERVICE_UNAVAILABLE, why),

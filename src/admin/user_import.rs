@@ -21,7 +21,7 @@ use crate::machine::user_list::{ListedUser, Source};
 const SHOWN_MAX: usize = 200;
 
 #[derive(Deserialize)]
-pub(super) struct How {
+pub(super) struct ImportOptions {
     /// Its end tells the format.
     #[serde(default = "csv")]
     name: String,
@@ -37,13 +37,13 @@ fn csv() -> String {
     "users.csv".to_owned()
 }
 
-pub(super) async fn import(State(state): Shared, Query(how): Query<How>, request: Request) -> Response {
+pub(super) async fn import(State(state): Shared, Query(how): Query<ImportOptions>, request: Request) -> Response {
     let bytes_max = state.backend().users_config().file_bytes_max;
     let Ok(bytes) = to_bytes(request.into_body(), bytes_max).await else {
         let why = format!("the file has more than [users] file_bytes_max = {bytes_max} bytes, or was cut off");
         return problem(StatusCode::PAYLOAD_TOO_LARGE, why);
     };
-    let How { name, dry_run, replace } = how;
+    let ImportOptions { name, dry_run, replace } = how;
     let compared = state.scans.run(state.backend().clone(), move |backend| compare(backend, &name, &bytes, replace));
     let (users, mut view) = match compared.await {
         Ok(Ok(compared)) => compared,

@@ -10,7 +10,7 @@ use axum::{Extension, Json, Router};
 use serde::{Deserialize, Serialize};
 
 use super::backend::{AdminCommand, Backend, NotDone};
-use super::changes::Concerned;
+use super::changes::AuditTarget;
 use super::json_body::{JsonBody, RequestBody};
 use super::problem::problem;
 use super::state::{AdminState, Shared};
@@ -116,7 +116,7 @@ async fn save(state: &AdminState, id: String, expected: u64, user: EnteredUser) 
         return unfit(faults);
     }
     let appearance = user.appearance.clone();
-    let concerned = Extension(Concerned(appearance.sip.clone()));
+    let concerned = Extension(AuditTarget(appearance.sip.clone()));
     match state.backend().execute(AdminCommand::SaveUser { user: Box::new(user), expected }).await {
         Ok(done) if id.is_empty() => {
             (concerned, Json(SavedUser { id: id_of(state, appearance).await, done: done.done })).into_response()
@@ -133,7 +133,7 @@ async fn remove(
 ) -> Response {
     let user = current(&state, id.clone()).await.map(|user| user.user).unwrap_or_default();
     match state.backend().execute(AdminCommand::RemoveUser { id: id.clone(), expected: version }).await {
-        Ok(done) => (Extension(Concerned(user)), Json(SavedUser { id, done: done.done })).into_response(),
+        Ok(done) => (Extension(AuditTarget(user)), Json(SavedUser { id, done: done.done })).into_response(),
         Err(why) => not_done(&state, id, why).await,
     }
 }

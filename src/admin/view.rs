@@ -162,8 +162,8 @@ pub struct ClusterView {
     pub nodes: Vec<SeenNode>,
     /// How many more voters may fail before no node can serve.
     pub spare_failures: usize,
-    pub ready_for_switchover: Judgement,
-    pub ready_for_upgrade: Judgement,
+    pub ready_for_switchover: Readiness,
+    pub ready_for_upgrade: Readiness,
     /// `None`: no node is empty after a drain, or no other node serves.
     #[serde(default)]
     pub drained: Option<DrainedView>,
@@ -186,12 +186,12 @@ pub struct SeenNode {
 
 /// Yes, or no with every reason.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Judgement {
+pub struct Readiness {
     pub is_so: bool,
     pub reasons: Vec<String>,
 }
 
-impl Judgement {
+impl Readiness {
     pub fn of(reasons: Vec<String>) -> Self {
         Self { is_so: reasons.is_empty(), reasons }
     }

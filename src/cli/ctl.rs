@@ -23,7 +23,7 @@ use self::recover::Recover;
 pub(super) use self::table::table;
 use self::trace::Trace;
 use super::duration;
-use crate::admin::{ClusterView, Done, LinkView, LogLevelView, LogLevelWish, NodeView, RefusalView, SessionView};
+use crate::admin::{ClusterView, Done, LinkView, LogLevelRequest, LogLevelView, NodeView, RefusalView, SessionView};
 use crate::config::write_private;
 
 /// Operate a running node or pair: status, sessions, links, drain, switchover, backup.
@@ -169,7 +169,7 @@ impl Ctl {
             What::LogLevel { filter, length, reset } => {
                 let path = "/api/v1/log-level";
                 let level = if *reset || filter.is_some() {
-                    let wish = LogLevelWish { filter: filter.clone(), for_s: length.map(|length| length.as_secs()) };
+                    let wish = LogLevelRequest { filter: filter.clone(), for_s: length.map(|length| length.as_secs()) };
                     call.send(Method::Put, path, &serde_json::to_vec(&wish).unwrap_or_default())?
                 } else {
                     call.get(path)?

@@ -12,7 +12,7 @@ use tracing::{error, info, warn};
 
 use super::check_config::Report;
 use super::opening::with_admin_api;
-use super::signals::{self, Signals, Wish};
+use super::signals::{self, Request, Signals};
 use super::{end_at_once, exit_watch, notify};
 use crate::config::{Config, LastGood, Lines, Problem, load};
 use crate::directory::{DirectoryWatch, NO_COPY};
@@ -197,8 +197,8 @@ async fn until_told(mut gateway: Gateway, mut signals: Signals, is_demo: bool) -
         tokio::select! {
             wish = signals.next() => match wish {
                 // The demo has no files to reload, so SIGHUP means that its terminal was closed.
-                Wish::Reload if !is_demo => signals::reload(backend.clone()),
-                Wish::Reload | Wish::Stop => break ExitCode::SUCCESS,
+                Request::Reload if !is_demo => signals::reload(backend.clone()),
+                Request::Reload | Request::Stop => break ExitCode::SUCCESS,
             },
             () = gateway.failed() => break ExitCode::FAILURE,
             () = &mut living => break ExitCode::FAILURE,

@@ -22,7 +22,7 @@ pub struct Signals {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Wish {
+pub enum Request {
     Stop,
     Reload,
 }
@@ -47,12 +47,12 @@ impl Signals {
         }
     }
 
-    pub async fn next(&mut self) -> Wish {
+    pub async fn next(&mut self) -> Request {
         tokio::select! {
-            _ = self.hangup.recv() => Wish::Reload,
-            _ = self.interrupt.recv() => Wish::Stop,
-            _ = self.terminate.recv() => Wish::Stop,
-            _ = self.quit.recv() => Wish::Stop,
+            _ = self.hangup.recv() => Request::Reload,
+            _ = self.interrupt.recv() => Request::Stop,
+            _ = self.terminate.recv() => Request::Stop,
+            _ = self.quit.recv() => Request::Stop,
         }
     }
 

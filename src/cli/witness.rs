@@ -11,7 +11,7 @@ use tracing::{error, info};
 use super::check_config::Report;
 use super::opening::with_admin_api;
 use super::serve::{chain, report_problem};
-use super::signals::{self, Signals, Wish};
+use super::signals::{self, Request, Signals};
 use super::{end_at_once, notify};
 use crate::config::{LastGood, load};
 use crate::gateway::WitnessBackend;
@@ -73,8 +73,8 @@ impl Witness {
             let code = loop {
                 tokio::select! {
                     wish = signals.next() => match wish {
-                        Wish::Reload => signals::reload(backend.clone()),
-                        Wish::Stop => break ExitCode::SUCCESS,
+                        Request::Reload => signals::reload(backend.clone()),
+                        Request::Stop => break ExitCode::SUCCESS,
                     },
                     () = &mut living => break ExitCode::FAILURE,
                     Ok(why) = failed.wait_for(Option::is_some) => {

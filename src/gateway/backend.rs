@@ -34,7 +34,7 @@ use crate::actor::node::links::LinkEntry;
 use crate::admin::{
     AccountStore, AdminCommand, Author, Backend, ClusterView, DirectoryColumn, DirectoryEntryView, DomainCheck, Done,
     Figures, HistoryFiguresView, HistoryView, LinkTestView, LinkView, ListedUserView, NodeCommand, NodeView, NotDone,
-    PhoneDesk, RefusalView, ServiceView, SessionColumn, SessionView, TakeoverView, TraceWish, TroubleSource,
+    PhoneDesk, RefusalView, ServiceView, SessionColumn, SessionView, TakeoverView, TraceRequest, TroubleSource,
     UserColumn, UserSourceView,
 };
 use crate::config::Users;
@@ -370,7 +370,7 @@ impl Backend for NodeBackend {
         Box::pin(async move { cluster_status::backup(self.pair()?).await })
     }
 
-    fn trace(&self, wish: TraceWish) -> Result<Tracing, NotDone> {
+    fn trace(&self, wish: TraceRequest) -> Result<Tracing, NotDone> {
         follow(&self.node, &self.name, &wish)
     }
 

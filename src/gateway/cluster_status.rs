@@ -11,7 +11,7 @@ use super::backend::ms;
 use super::troubles::{mind_the_difference, users_differ};
 use crate::actor::node::last_takeover::Takeover;
 use crate::admin::{
-    AdminCommand, Backend, ClusterView, Done, DrainedView, Judgement, NodeView, NotDone, RefusalView, SeenNode,
+    AdminCommand, Backend, ClusterView, Done, DrainedView, NodeView, NotDone, Readiness, RefusalView, SeenNode,
     ServiceView, TakeoverView, TroubleView,
 };
 use crate::store::cluster_node::{ClusterNode, FEATURE_LEVEL, StatusSource};
@@ -74,8 +74,8 @@ pub(super) async fn cluster_view(pair: &ClusterNode, own: NodeView) -> ClusterVi
         epoch,
         feature_level: status.feature_level,
         leader: status.leader,
-        ready_for_switchover: Judgement::of(against_switchover(&nodes)),
-        ready_for_upgrade: Judgement::of(against_upgrade(&nodes, &troubles, spare_failures)),
+        ready_for_switchover: Readiness::of(against_switchover(&nodes)),
+        ready_for_upgrade: Readiness::of(against_upgrade(&nodes, &troubles, spare_failures)),
         spare_failures,
         drained: drained(&nodes),
         troubles,

@@ -5,14 +5,14 @@ use std::time::Duration;
 use super::session_summary::{SessionSummary, session_summaries};
 use crate::actor::node::Node;
 use crate::actor::record;
-use crate::admin::{NotDone, TraceWish};
+use crate::admin::{NotDone, TraceRequest};
 use crate::id::SessionId;
 use crate::machine::directory::Directory;
 use crate::machine::directory::address_of_record;
 use crate::store::Loaded;
 use crate::trace::{Tracing, What, Whom};
 
-pub(super) fn follow(node: &Node, name: &str, wish: &TraceWish) -> Result<Tracing, NotDone> {
+pub(super) fn follow(node: &Node, name: &str, wish: &TraceRequest) -> Result<Tracing, NotDone> {
     let who = wish.who.trim();
     let whom = found(&node.rules.load().directory, who).ok_or_else(|| {
         NotDone::Refused(format!(

@@ -6,7 +6,7 @@ use std::net::TcpStream;
 use std::time::Duration;
 
 use lyncpin::admin::{
-    Account, AccountStore, CallView, Done, DrainEndedView, DrainedView, Event, Judgement, LinkView, NodeEvent,
+    Account, AccountStore, CallView, Done, DrainEndedView, DrainedView, Event, LinkView, NodeEvent, Readiness,
     RefusalView, Role, SessionView, TakeoverView, TroubleView, hash_of,
 };
 use serde_json::{Value, json};
@@ -243,7 +243,7 @@ async fn what_is_done_is_told_as_the_document_says() {
 fn after(event: &Event, told: &Value) -> Option<Event> {
     let call =
         || CallView { state: "hold".into(), with: vec!["5102".into()], names: vec!["Bob".into()], since_ms: None };
-    let judgement = || Judgement::of(vec!["node2 does not answer".into()]);
+    let judgement = || Readiness::of(vec!["node2 does not answer".into()]);
     let one = |name: &str| told[name][0].clone();
     let takeover =
         TakeoverView { at_ms: 1, is_planned: true, from: None, to: "node1".into(), moved: 1, stayed: 0, gap_ms: 1 };

@@ -4,7 +4,7 @@ use std::io::{self, Write};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use crate::admin::{
-    CallView, ClusterView, Judgement, LinkView, NearestView, NodeView, PresencePoolView, RefusalView, ServiceView,
+    CallView, ClusterView, LinkView, NearestView, NodeView, PresencePoolView, Readiness, RefusalView, ServiceView,
     SessionView, TakeoverView, TroubleView, TrunkPeerView,
 };
 
@@ -142,7 +142,7 @@ fn takeover(last: &TakeoverView) -> String {
     }
 }
 
-fn judged(out: &mut impl Write, what: &str, judgement: &Judgement) -> io::Result<()> {
+fn judged(out: &mut impl Write, what: &str, judgement: &Readiness) -> io::Result<()> {
     if judgement.is_so {
         return writeln!(out, "Ready for {what}.");
     }

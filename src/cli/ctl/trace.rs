@@ -8,7 +8,7 @@ use clap::Args;
 
 use super::Failed;
 use super::call::Call;
-use crate::admin::{TRACE_S_MAX, TraceWish};
+use crate::admin::{TRACE_S_MAX, TraceRequest};
 use crate::cli::duration;
 use crate::config::create_private;
 use crate::trace::{Capture, Line, Way, What};
@@ -49,7 +49,7 @@ impl Trace {
             Capture::begin(BufWriter::new(create_private(path).map_err(unwritable)?)).map_err(unwritable)
         });
         let mut capture = capture.take().transpose()?;
-        let wish = TraceWish { who: self.who.clone(), shows_numbers: self.show_numbers, for_s };
+        let wish = TraceRequest { who: self.who.clone(), shows_numbers: self.show_numbers, for_s };
         // Cannot fail: every field can be serialized.
         let wish = serde_json::to_vec(&wish).unwrap_or_default();
         let mut lines = call.stream("/api/v1/trace", &wish)?;

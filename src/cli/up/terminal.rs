@@ -43,7 +43,7 @@ enum News {
 
 /// The command in one line.
 #[derive(Clone, Debug, PartialEq, Eq)]
-enum Wish {
+enum Request {
     Call(String),
     Answer,
     Hold,
@@ -120,7 +120,7 @@ impl Terminal {
         Ok(true)
     }
 
-    fn read(&self, line: &str) -> Result<(String, RccUser, Wish), String> {
+    fn read(&self, line: &str) -> Result<(String, RccUser, Request), String> {
         let (phone, rest) = line.split_once(char::is_whitespace).unwrap_or((line, ""));
         let Some((number, user)) = self.users.iter().find(|(number, _)| number == phone) else {
             let numbers: Vec<&str> = self.users.iter().map(|(number, _)| number.as_str()).collect();
@@ -131,32 +131,32 @@ impl Terminal {
     }
 }
 
-fn wish(text: &str) -> Option<Wish> {
+fn wish(text: &str) -> Option<Request> {
     let (word, rest) = text.trim().split_once(char::is_whitespace).unwrap_or((text.trim(), ""));
     let number = rest.trim().to_owned();
     Some(match word {
-        "call" | "dial" if !number.is_empty() => Wish::Call(number),
-        "transfer" if !number.is_empty() => Wish::Transfer(number),
-        "answer" => Wish::Answer,
-        "hold" => Wish::Hold,
-        "resume" | "retrieve" => Wish::Resume,
-        "end" | "hangup" => Wish::End,
+        "call" | "dial" if !number.is_empty() => Request::Call(number),
+        "transfer" if !number.is_empty() => Request::Transfer(number),
+        "answer" => Request::Answer,
+        "hold" => Request::Hold,
+        "resume" | "retrieve" => Request::Resume,
+        "end" | "hangup" => Request::End,
         _ => return None,
     })
 }
 
-async fn carry_out(user: &RccUser, wish: &Wish) -> Result<(), String> {
+async fn carry_out(user: &RccUser, wish: &Request) -> Result<(), String> {
     let first = |phases: &[Phase]| {
         let found = phases.iter().find_map(|phase| user.with_view(|view| view.in_phase(*phase)));
         found.ok_or_else(|| "there is no such call at this phone".to_owned())
     };
     let done: Result<Reply, Unanswered> = match wish {
-        Wish::Call(number) => user.make_call(&format!("tel:{number}")).await,
-        Wish::Answer => user.answer(&first(&[Phase::Alerting])?).await,
-        Wish::Hold => user.hold(&first(&[Phase::Talking])?).await,
-        Wish::Resume => user.retrieve(&first(&[Phase::Held])?).await,
-        Wish::Transfer(number) => user.blind_transfer(&first(&[Phase::Talking])?, &format!("tel:{number}")).await,
-        Wish::End => {
+        Request::Call(number) => user.make_call(&format!("tel:{number}")).await,
+        Request::Answer => user.answer(&first(&[Phase::Alerting])?).await,
+        Request::Hold => user.hold(&first(&[Phase::Talking])?).await,
+        Request::Resume => user.retrieve(&first(&[Phase::Held])?).await,
+        Request::Transfer(number) => user.blind_transfer(&first(&[Phase::Talking])?, &format!("tel:{number}")).await,
+        Request::End => {
             const ORDER: [Phase; 9] = [
                 Phase::Talking,
                 Phase::Ringing,
@@ -236,9 +236,9 @@ mod tests {
 
     #[test]
     fn a_typed_line_becomes_a_command_for_the_phone() {
-        assert_eq!(wish(" call +49 89 123 "), Some(Wish::Call("+49 89 123".into())));
-        assert_eq!(wish("transfer 5103"), Some(Wish::Transfer("5103".into())));
-        assert_eq!([wish("answer"), wish("end")], [Some(Wish::Answer), Some(Wish::End)]);
+        assert_eq!(wish(" call +49 89 123 "), Some(Request::Call("+49 89 123".into())));
+        assert_eq!(wish("transfer 5103"), Some(Request::Transfer("5103".into())));
+        assert_eq!([wish("answer"), wish("end")], [Some(Request::Answer), Some(Request::End)]);
         assert_eq!([wish("call"), wish("sing"), wish("")], [None, None, None]);
     }
 }
