@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use serde::Serialize;
 
-use super::word;
+use super::classify;
 use crate::csta::{ConnectionId, ConnectionListItem, DeviceRef, Event, EventBody, LocalState};
 
 /// Limit of stored ended calls. They show that an event arrived after its call had ended.
@@ -432,13 +432,13 @@ impl Call {
     fn check(&mut self, body: &EventBody, is_own: bool, surprises: &mut Vec<Surprise>) {
         let event = body.name();
         let call = || self.id.clone();
-        if self.last.as_deref() == Some(body) && !word::may_repeat(body) {
+        if self.last.as_deref() == Some(body) && !classify::may_repeat(body) {
             surprises.push(Surprise::Repeated { call: call(), event });
             return;
         }
         let after = self.events.last().copied().unwrap_or("nothing");
-        let rank = word::set_up_rank(body);
-        if rank != 0 && rank < self.set_up_rank && !word::rings_again(body) {
+        let rank = classify::set_up_rank(body);
+        if rank != 0 && rank < self.set_up_rank && !classify::rings_again(body) {
             surprises.push(Surprise::OutOfOrder { call: call(), event, after });
         }
         let was_held = self.local == LocalState::Hold;

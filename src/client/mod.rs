@@ -6,6 +6,7 @@
 //! task answers and applies events. So 20,000 users fit in one process.
 
 mod call_view;
+mod classify;
 mod core;
 mod dialog;
 #[cfg(test)]
@@ -25,7 +26,6 @@ mod services;
 mod tests;
 mod user;
 mod violation;
-mod word;
 
 pub use call_view::{Call, CallView, Missed, Party, Phase, Surprise};
 pub use dialog::is_for_now;

@@ -11,7 +11,7 @@ use super::dialog::{self, Dialog};
 use super::front_end::FlowId;
 use super::history::{Operation, OperationResult, What};
 use super::seat::Seat;
-use super::{Direction, EventAnswer, RefreshMethod, Violation, word};
+use super::{Direction, EventAnswer, RefreshMethod, Violation, classify};
 use crate::csta::{self, ConnectionId, Failure, Features, MonitorObject, Outcome, Payload, Service};
 use crate::sip::Message;
 
@@ -257,7 +257,7 @@ impl RccUser {
         let shared = &self.seat.front_end;
         shared.note(&self.seat.name, || {
             let (op, target) = match &service {
-                Some(service) => (service.name(), word::target(service)),
+                Some(service) => (service.name(), classify::target(service)),
                 None => (method, None),
             };
             let call =

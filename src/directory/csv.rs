@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
+use super::boolean::truth;
 use super::records::Record;
 use super::row::{Place, Row};
 use super::table::{Column, Table};
-use super::truth::truth;
 use crate::config::{Problem, SAVE_AS_UTF8, Text};
 use crate::machine::directory::Appearance;
 use crate::machine::tel::Tel;

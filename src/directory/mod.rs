@@ -5,6 +5,7 @@
 //! [`crate::machine::directory`] has the lookups.
 
 pub mod active_directory;
+mod boolean;
 mod contacts;
 mod copy;
 mod csv;
@@ -18,7 +19,6 @@ mod row;
 mod seen_file;
 mod spreadsheet;
 mod table;
-mod truth;
 mod watch;
 
 pub use crate::machine::directory::{Appearance, AppearanceRef, Directory};

@@ -4,15 +4,15 @@ use std::path::Path;
 use std::time::SystemTime;
 
 /// Modification time and length of a file; `None` if there is no file.
-type Print = Option<(SystemTime, u64)>;
+type Stamp = Option<(SystemTime, u64)>;
 
 /// A file that is checked from time to time.
 #[derive(Debug, Default)]
 pub(super) struct SeenFile {
     /// The file as last read, valid or not.
-    read: Print,
+    read: Stamp,
     /// The file at the last check.
-    last: Print,
+    last: Stamp,
 }
 
 /// Result of one check.
@@ -49,7 +49,7 @@ impl SeenFile {
         self.read_as(now, path, read)
     }
 
-    fn read_as<T>(&mut self, now: Print, path: Option<&Path>, read: impl FnOnce() -> T) -> Looked<T> {
+    fn read_as<T>(&mut self, now: Stamp, path: Option<&Path>, read: impl FnOnce() -> T) -> Looked<T> {
         let content = read();
         let after = print(path);
         if after != now {
@@ -67,7 +67,7 @@ impl SeenFile {
     }
 }
 
-fn print(file: Option<&Path>) -> Print {
+fn print(file: Option<&Path>) -> Stamp {
     let data = std::fs::metadata(file?).ok()?;
     Some((data.modified().ok()?, data.len()))
 }

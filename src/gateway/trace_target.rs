@@ -10,7 +10,7 @@ use crate::id::SessionId;
 use crate::machine::directory::Directory;
 use crate::machine::directory::address_of_record;
 use crate::store::Loaded;
-use crate::trace::{Tracing, What, Whom};
+use crate::trace::{Filter, Tracing, What};
 
 pub(super) fn follow(node: &Node, name: &str, wish: &TraceRequest) -> Result<Tracing, NotDone> {
     let who = wish.who.trim();
@@ -43,11 +43,11 @@ pub(super) fn follow(node: &Node, name: &str, wish: &TraceRequest) -> Result<Tra
 }
 
 /// A full SIP address is traced even if it is not in the directory: the trace then shows why the user is refused.
-fn found(directory: &Directory, who: &str) -> Option<Whom> {
+fn found(directory: &Directory, who: &str) -> Option<Filter> {
     let is_uri = who.get(..4).is_some_and(|scheme| scheme.eq_ignore_ascii_case("tel:"));
     if !is_uri && address_of_record(who).is_some() {
         let devices = directory.appearances_of(who).map(|entry| entry.device.to_owned());
-        return Some(Whom::new([who.to_owned()], devices));
+        return Some(Filter::new([who.to_owned()], devices));
     }
     let devices: Vec<_> = directory
         .systems()
@@ -65,7 +65,7 @@ fn found(directory: &Directory, who: &str) -> Option<Whom> {
     let entries: Vec<_> = directory.iter().filter(is_meant).collect();
     let users = entries.iter().map(|entry| entry.sip.to_owned());
     let devices = entries.iter().map(|entry| entry.device.to_owned());
-    (!entries.is_empty()).then(|| Whom::new(users, devices))
+    (!entries.is_empty()).then(|| Filter::new(users, devices))
 }
 
 #[cfg(test)]

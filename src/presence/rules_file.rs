@@ -16,7 +16,7 @@ const COPY: &str = "presence.xml";
 const KEY: &str = "presence.rules";
 
 /// Time and size of the file. `None`: there is none.
-type Print = Option<(SystemTime, u64)>;
+type Stamp = Option<(SystemTime, u64)>;
 
 /// Rules that were read, their text, and warnings.
 struct Good {
@@ -36,8 +36,8 @@ pub struct RulesFile {
 
 #[derive(Default)]
 struct Seen {
-    read: Print,
-    last: Print,
+    read: Stamp,
+    last: Stamp,
 }
 
 /// The faults and warnings of the configured file, for `check-config`.
@@ -142,7 +142,7 @@ impl RulesFile {
         }
     }
 
-    fn read(&self, seen: &mut Seen, now: Print) {
+    fn read(&self, seen: &mut Seen, now: Stamp) {
         let Some(path) = &self.path else { return };
         seen.read = now;
         match load(path) {
@@ -164,7 +164,7 @@ impl RulesFile {
         }
     }
 
-    fn print(&self) -> Print {
+    fn print(&self) -> Stamp {
         let found = fs::metadata(self.path.as_ref()?).ok()?;
         Some((found.modified().ok()?, found.len()))
     }

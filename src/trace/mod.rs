@@ -5,22 +5,22 @@
 //! trace never delays an actor: if its reader is too slow, lines are dropped, and the reader receives their
 //! number.
 
+mod filter;
 mod hep;
 mod line;
 mod mask;
 mod pcap;
 mod tap;
-mod whom;
 
 #[cfg(test)]
 mod tests;
 
+pub use filter::Filter;
 pub use hep::{Collector, packet};
 pub use line::{Line, Way, What};
 pub use mask::{masked, masked_head, masked_xml, strictly_masked, strictly_masked_head};
 pub use pcap::Capture;
 pub use tap::{TRACE_LINES_MAX, Tap, TooMany, Tracing};
-pub use whom::Whom;
 
 use std::net::SocketAddr;
 

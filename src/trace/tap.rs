@@ -11,7 +11,7 @@ use tokio::time::{Instant, timeout_at};
 use super::hep::Collector;
 use super::line::{Line, Way, What};
 use super::mask::{masked_message, masked_xml};
-use super::{Ends, Whom};
+use super::{Ends, Filter};
 use crate::id::SessionId;
 use crate::sip::Message;
 
@@ -38,7 +38,7 @@ pub struct Tap {
 
 #[derive(Debug)]
 struct Trace {
-    whom: Whom,
+    whom: Filter,
     shows_numbers: bool,
     lines: mpsc::Sender<(u64, Line)>,
     /// Lines dropped since the last one that was accepted.
@@ -68,7 +68,7 @@ impl Tap {
     /// Traces `whom` for `length`, or until the result is dropped. `first` is the first line.
     pub fn begin(
         self: &Arc<Self>,
-        whom: Whom,
+        whom: Filter,
         first: What,
         shows_numbers: bool,
         length: Duration,

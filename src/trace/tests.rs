@@ -44,8 +44,8 @@ fn begun() -> What {
     }
 }
 
-fn alice() -> Whom {
-    Whom::new(["sip:Alice@contoso.com".to_owned()], ["5101".to_owned()])
+fn alice() -> Filter {
+    Filter::new(["sip:Alice@contoso.com".to_owned()], ["5101".to_owned()])
 }
 
 fn hear(tap: &Tap) {

@@ -169,7 +169,7 @@ pub(super) fn client_config(pem: &ClientPem, options: &ClientTlsOptions) -> Resu
     }
     let provider = Arc::new(ring::default_provider());
     let standard = WebPkiServerVerifier::builder_with_provider(Arc::new(roots), Arc::clone(&provider));
-    let judge = ServerJudge { standard: standard.build().map_err(|_| bad())?, trusted };
+    let judge = ServerVerifier { standard: standard.build().map_err(|_| bad())?, trusted };
     let builder = ClientConfig::builder_with_provider(provider)
         .with_protocol_versions(&[&rustls::version::TLS13, &rustls::version::TLS12])?
         .dangerous()
@@ -195,12 +195,12 @@ pub(super) fn client_config(pem: &ClientPem, options: &ClientTlsOptions) -> Resu
 /// The rules of rustls, with two exceptions that phone systems need: many have a self-signed certificate, and
 /// many have their name only in the common name.
 #[derive(Debug)]
-struct ServerJudge {
+struct ServerVerifier {
     standard: Arc<WebPkiServerVerifier>,
     trusted: Vec<CertificateDer<'static>>,
 }
 
-impl ServerCertVerifier for ServerJudge {
+impl ServerCertVerifier for ServerVerifier {
     fn verify_server_cert(
         &self,
         end_entity: &CertificateDer<'_>,

@@ -17,7 +17,7 @@ use tokio::net::TcpStream;
 use tokio_rustls::{TlsAcceptor, TlsConnector};
 
 use super::tls::{Material, Pem, Pending, Reloading};
-use super::verifier::{ClientJudge, ServerJudge};
+use super::verifier::{ClientVerifier, ServerVerifier};
 use super::weak::Weak;
 use super::{
     CertificateFacts, ClientCertificates, FileForm, Refused, Reloaded, Secured, Stream, TlsClient, TlsEngine, TlsError,
@@ -149,7 +149,7 @@ impl Material for Configs {
 
         let verifier: Arc<dyn ClientCertVerifier> = match options.clients {
             ClientCertificates::NotAsked => WebPkiClientVerifier::no_client_auth(),
-            ClientCertificates::Optional | ClientCertificates::Required => Arc::new(ClientJudge {
+            ClientCertificates::Optional | ClientCertificates::Required => Arc::new(ClientVerifier {
                 hints: roots.subjects(),
                 roots: Arc::clone(&roots),
                 authorities: Arc::clone(&authorities),
@@ -170,7 +170,7 @@ impl Material for Configs {
         let mut client = ClientConfig::builder_with_provider(Arc::clone(&provider))
             .with_protocol_versions(versions)?
             .dangerous()
-            .with_custom_certificate_verifier(Arc::new(ServerJudge::new(roots, provider, authorities)?))
+            .with_custom_certificate_verifier(Arc::new(ServerVerifier::new(roots, provider, authorities)?))
             .with_client_auth_cert(chain, key()?)
             .map_err(key_error)?;
         client.resumption = Resumption::disabled();

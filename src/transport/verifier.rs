@@ -20,7 +20,7 @@ use super::{ClientPurpose, NamePattern, TlsError};
 /// rustls' own verifier requires clientAuth if there is an extended key usage, which most certificates of Lync
 /// front ends do not have. It also accepts a certificate without any purpose.
 #[derive(Debug)]
-pub(super) struct ClientJudge {
+pub(super) struct ClientVerifier {
     pub roots: Arc<RootCertStore>,
     /// The certificates of the roots, because [`RootCertStore`] does not keep all of their data.
     pub authorities: Arc<[CertificateDer<'static>]>,
@@ -31,7 +31,7 @@ pub(super) struct ClientJudge {
     pub is_mandatory: bool,
 }
 
-impl ClientCertVerifier for ClientJudge {
+impl ClientCertVerifier for ClientVerifier {
     fn client_auth_mandatory(&self) -> bool {
         self.is_mandatory
     }
@@ -99,12 +99,12 @@ impl ClientCertVerifier for ClientJudge {
 
 /// rustls' own verifier for servers. If a certificate is refused because it is weak, the error says why.
 #[derive(Debug)]
-pub(super) struct ServerJudge {
+pub(super) struct ServerVerifier {
     inner: Arc<WebPkiServerVerifier>,
     authorities: Arc<[CertificateDer<'static>]>,
 }
 
-impl ServerJudge {
+impl ServerVerifier {
     pub fn new(
         roots: Arc<RootCertStore>,
         provider: Arc<CryptoProvider>,
@@ -116,7 +116,7 @@ impl ServerJudge {
     }
 }
 
-impl ServerCertVerifier for ServerJudge {
+impl ServerCertVerifier for ServerVerifier {
     fn verify_server_cert(
         &self,
         end_entity: &CertificateDer<'_>,

@@ -6,7 +6,7 @@ use std::fmt;
 use super::attributes::{AttributeFile, Attributes, Field};
 use super::entry::Entry;
 use crate::config::{Config, EXTENSION, Text};
-use crate::directory::truth::truth;
+use crate::directory::boolean::truth;
 use crate::machine::directory::{Appearance, Fault};
 use crate::machine::phone_book::Contact;
 use crate::machine::tel::Tel;

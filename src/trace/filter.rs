@@ -12,14 +12,14 @@ const SESSIONS_MAX: usize = 1_024;
 
 /// Users by address, devices by name, and the sessions that belong to them.
 #[derive(Debug, Default)]
-pub struct Whom {
+pub struct Filter {
     /// `alice@contoso.com`, in lower case.
     pub users: Vec<String>,
     pub devices: Vec<String>,
     sessions: Mutex<HashSet<SessionId>>,
 }
 
-impl Whom {
+impl Filter {
     /// `users`: SIP addresses, with or without a scheme. Anything else is ignored.
     pub fn new(users: impl IntoIterator<Item = String>, devices: impl IntoIterator<Item = String>) -> Self {
         let mut users: Vec<String> = users.into_iter().filter_map(|user| address(&user)).collect();
