@@ -19,7 +19,7 @@ use crate::store::cluster_node::ClusterNode;
 use crate::supervision::child::Exit;
 use crate::supervision::spec::ChildSpec;
 use crate::transport::{Accepted, ConnectOptions, Connector, KeptEngine, Listener};
-use crate::trunk::{Moved, REQUESTS_MAX, Reading, Request, Setup, TrunkState, Word, connect, is_in_set_up, run};
+use crate::trunk::{Moved, PeerMessage, REQUESTS_MAX, Reading, Request, Setup, TrunkState, connect, is_in_set_up, run};
 
 /// Connections that wait for the child, which may be restarting.
 const ACCEPTED_MAX: usize = 64;
@@ -113,11 +113,11 @@ impl Trunk {
 
     /// Answers another node. `None`: the child does not answer.
     pub fn heard(&self, message: &[u8]) -> BoxFuture<'static, Result<Vec<u8>, String>> {
-        let (read, requests) = (Word::read(message), self.0.requests.clone());
+        let (read, requests) = (PeerMessage::read(message), self.0.requests.clone());
         Box::pin(async move {
             let (word, text) = read?;
             let (answer, said) = oneshot::channel();
-            let sent = requests.send(Request::Word { word, text, answer }).await;
+            let sent = requests.send(Request::PeerMessage { word, text, answer }).await;
             sent.map_err(|_| "this node has stopped")?;
             let said = said.await.map_err(|_| "its trunk has just been restarted")?;
             serde_json::to_vec(&said).map_err(|why| why.to_string())

@@ -14,8 +14,8 @@ mod calls;
 mod homes;
 mod person;
 pub mod pool;
+mod pool_entry;
 mod rules_file;
-mod seat;
 mod shown;
 mod state;
 #[cfg(test)]

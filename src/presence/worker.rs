@@ -21,7 +21,7 @@ use super::calls::Calls;
 use super::homes::Homes;
 use super::person::{Member, PREFIX, PersonRecord, address_of, remove, store};
 use super::pool::{PoolEvent, PoolMemory, PoolRequest};
-use super::seat::{Known, Seat};
+use super::pool_entry::{Known, PoolEntry};
 use super::state::{PresenceState, State};
 use super::working_node::{release, until_chosen};
 use crate::clock::Clock;
@@ -106,7 +106,7 @@ struct Worker<'s> {
     calls: Calls,
     people: BTreeMap<Arc<str>, Member>,
     homes: Homes,
-    seats: Vec<Seat>,
+    seats: Vec<PoolEntry>,
     events: Receiver<(usize, PoolEvent)>,
     storing: FuturesUnordered<LocalBoxFuture<'static, Stored>>,
     /// The connections to the pools. They end with the worker.
@@ -122,7 +122,7 @@ impl<'s> Worker<'s> {
         for (at, pool) in setup.pools.iter().enumerate() {
             let (requests, waiting) = channel(POOL_QUEUE_MAX);
             let (tell, mut told) = channel(POOL_QUEUE_MAX);
-            seats.push(Seat::new(&pool.name, requests));
+            seats.push(PoolEntry::new(&pool.name, requests));
             let (connection, report) = ((setup.connect)(pool.clone(), waiting, tell), report.clone());
             let reporting = async move {
                 while let Some(event) = told.recv().await {

@@ -21,7 +21,7 @@ pub fn key(id: &str) -> String {
 }
 
 /// One call at this node.
-pub struct Seat {
+pub struct CallEntry {
     /// As it is stored, unless `effects` wait.
     pub call: Box<Call>,
     /// Of its record. 0: there is none yet.
@@ -39,7 +39,7 @@ pub struct Seat {
     peers: Vec<String>,
 }
 
-impl Seat {
+impl CallEntry {
     pub fn new(call: Box<Call>, version: u64) -> Self {
         Self {
             call,
@@ -61,7 +61,7 @@ impl Seat {
 
 #[derive(Default)]
 pub struct Calls {
-    seats: HashMap<Arc<str>, Seat>,
+    seats: HashMap<Arc<str>, CallEntry>,
     index: HashMap<Key, Arc<str>>,
     due: BTreeSet<(Moment, Arc<str>)>,
     /// Calls with each peer.
@@ -82,11 +82,11 @@ impl Calls {
         self.seats.values().filter(|seat| !seat.peers.is_empty()).count()
     }
 
-    pub fn get(&self, id: &str) -> Option<&Seat> {
+    pub fn get(&self, id: &str) -> Option<&CallEntry> {
         self.seats.get(id)
     }
 
-    pub fn get_mut(&mut self, id: &str) -> Option<&mut Seat> {
+    pub fn get_mut(&mut self, id: &str) -> Option<&mut CallEntry> {
         self.seats.get_mut(id)
     }
 
@@ -98,7 +98,7 @@ impl Calls {
         self.index.get(key).cloned()
     }
 
-    pub fn insert(&mut self, id: Arc<str>, seat: Seat) {
+    pub fn insert(&mut self, id: Arc<str>, seat: CallEntry) {
         self.seats.insert(id.clone(), seat);
         self.changed(&id);
     }
@@ -129,7 +129,7 @@ impl Calls {
         }
     }
 
-    pub fn remove(&mut self, id: &Arc<str>) -> Option<Seat> {
+    pub fn remove(&mut self, id: &Arc<str>) -> Option<CallEntry> {
         let mut seat = self.seats.remove(id)?;
         for key in seat.keys.drain(..) {
             self.index.remove(&key);

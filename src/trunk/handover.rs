@@ -18,9 +18,9 @@ use tokio::time::{Instant, sleep};
 use tracing::info;
 
 use super::Request;
-use super::calls::{PREFIX, Seat, key};
+use super::calls::{CallEntry, PREFIX, key};
+use super::peer_message::{Answer, PeerMessage};
 use super::serving_nodes;
-use super::word::{Answer, Word};
 use super::worker::Worker;
 use crate::machine::input::FlowId;
 use crate::machine::trunk::{Call, Input, begins_call, key_of};
@@ -57,7 +57,7 @@ pub enum Given {
 pub struct Handover {
     plan: Option<Plan>,
     /// Calls that were offered.
-    giving: HashMap<Arc<str>, Seat>,
+    giving: HashMap<Arc<str>, CallEntry>,
     /// Calls that are being taken from other nodes.
     taking: HashSet<Arc<str>>,
     asking: FuturesUnordered<LocalBoxFuture<'static, Given>>,
@@ -93,7 +93,7 @@ impl Worker<'_> {
                 self.handover.plan = Some(Plan { heir, until, moved: Moved::default(), done });
                 self.give();
             }
-            Request::Word { word: Word::Take { call, version }, answer, .. } => {
+            Request::PeerMessage { word: PeerMessage::Take { call, version }, answer, .. } => {
                 if !self.may_act() || (self.setup.is_leaving)() {
                     // Err: the other node does not wait any more.
                     let _ = answer.send(Answer::NotNow);
@@ -101,7 +101,7 @@ impl Worker<'_> {
                 }
                 self.take(call.into(), version, Some(answer));
             }
-            Request::Word { word, text, answer } => {
+            Request::PeerMessage { word, text, answer } => {
                 let said = self.heard(word, &text);
                 // Err: the other node does not wait any more.
                 let _ = answer.send(said);
@@ -110,8 +110,8 @@ impl Worker<'_> {
     }
 
     /// Another node passes a message on.
-    fn heard(&mut self, word: Word, text: &Bytes) -> Answer {
-        if let Word::Sent { flow } = word {
+    fn heard(&mut self, word: PeerMessage, text: &Bytes) -> Answer {
+        if let PeerMessage::Sent { flow } = word {
             return match self.connections.send(FlowId(flow), text.clone()) {
                 true => Answer::Taken,
                 false => Answer::NotMine,
@@ -119,14 +119,14 @@ impl Worker<'_> {
         }
         let Ok(message) = Message::parse(text).map(Box::new) else { return Answer::NotMine };
         match word {
-            Word::Begins { flow, peer } if begins_call(&message) => {
+            PeerMessage::Begins { flow, peer } if begins_call(&message) => {
                 if !self.may_act() || (self.setup.is_leaving)() {
                     return Answer::NotNow;
                 }
                 self.begin(FlowId(flow), &peer.into(), message);
                 Answer::Taken
             }
-            Word::Received { call, flow, .. } => {
+            PeerMessage::Received { call, flow, .. } => {
                 let id = match call {
                     Some(call) => {
                         Some(Arc::<str>::from(call)).filter(|id| !self.handover.is_moving(id) && self.resume(id))
@@ -154,7 +154,7 @@ impl Worker<'_> {
                 continue;
             }
             let Some(seat) = self.calls.remove(&id) else { continue };
-            let word = Word::Take { call: id.to_string(), version: seat.version };
+            let word = PeerMessage::Take { call: id.to_string(), version: seat.version };
             let (asking, records) = ((self.setup.ask)(&heir, word.with(&[])), self.setup.records.clone());
             self.handover.giving.insert(id.clone(), seat);
             self.handover.asking.push(Box::pin(async move {
@@ -206,7 +206,7 @@ impl Worker<'_> {
                 let said = match loaded {
                     Some(loaded) => {
                         (self.setup.count)("taken_over");
-                        self.calls.insert(id.clone(), Seat::new(Box::new(loaded.value), loaded.version));
+                        self.calls.insert(id.clone(), CallEntry::new(Box::new(loaded.value), loaded.version));
                         Answer::Taken
                     }
                     None => Answer::NotMine,

@@ -14,7 +14,7 @@ use futures_util::stream::FuturesUnordered;
 use tokio::time::{Instant, sleep};
 
 use super::calls::key;
-use super::word::{Answer, Word};
+use super::peer_message::{Answer, PeerMessage};
 use super::worker::Worker;
 use crate::machine::input::FlowId;
 use crate::machine::trunk::{Call, Input, Key, begins_call, id_of, key_of};
@@ -256,13 +256,15 @@ impl Worker<'_> {
     fn offer(&mut self, lane: &Lane, nodes: Vec<Arc<str>>) {
         let Some(first) = self.lanes.first(lane) else { return };
         let bytes = match (&first.parcel, lane) {
-            (Parcel::Sent { message, .. }, Lane::Flow(flow)) => Word::Sent { flow: flow.0 }.with(&message.to_bytes()),
+            (Parcel::Sent { message, .. }, Lane::Flow(flow)) => {
+                PeerMessage::Sent { flow: flow.0 }.with(&message.to_bytes())
+            }
             (Parcel::Received { flow, peer, message }, lane) => {
                 let (flow, peer) = (flow.0, peer.to_string());
                 let word = match lane {
-                    Lane::New(_) if message.method() == Some("INVITE") => Word::Begins { flow, peer },
-                    Lane::Call(id) => Word::Received { call: Some(id.to_string()), flow, peer },
-                    _ => Word::Received { call: None, flow, peer },
+                    Lane::New(_) if message.method() == Some("INVITE") => PeerMessage::Begins { flow, peer },
+                    Lane::Call(id) => PeerMessage::Received { call: Some(id.to_string()), flow, peer },
+                    _ => PeerMessage::Received { call: None, flow, peer },
                 };
                 word.with(&message.to_bytes())
             }

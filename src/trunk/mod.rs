@@ -16,12 +16,12 @@ mod connection;
 mod connections;
 mod handover;
 mod lanes;
+mod peer_message;
 mod probes;
 mod serving_nodes;
 mod state;
 #[cfg(test)]
 mod tests;
-mod word;
 mod worker;
 mod writing;
 
@@ -36,8 +36,8 @@ pub use self::calls::{PREFIX, is_in_set_up};
 pub use self::connection::Reading;
 pub use self::connections::connect;
 pub use self::handover::Moved;
+pub use self::peer_message::{Answer, BEGIN, PeerMessage};
 pub use self::state::{PeerState, State, TrunkState};
-pub use self::word::{Answer, BEGIN, Word};
 pub use self::worker::run;
 use crate::clock::Clock;
 use crate::config::{Trunk, TrunkPeer};
@@ -59,7 +59,7 @@ pub type Ask = Box<dyn Fn(&str, Vec<u8>) -> BoxFuture<'static, Result<Vec<u8>, S
 /// What the node asks of the worker.
 pub enum Request {
     /// Another node has sent this.
-    Word { word: Word, text: Bytes, answer: oneshot::Sender<Answer> },
+    PeerMessage { word: PeerMessage, text: Bytes, answer: oneshot::Sender<Answer> },
     /// Gives all calls to this node, as planned.
     HandOver { heir: String, done: oneshot::Sender<Moved> },
 }

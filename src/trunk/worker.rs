@@ -18,7 +18,7 @@ use tokio::sync::mpsc;
 use tokio::time::{Instant, MissedTickBehavior, interval, sleep_until};
 use tracing::{debug, error, info, warn};
 
-use super::calls::{Calls, PREFIX, Seat, key};
+use super::calls::{CallEntry, Calls, PREFIX, key};
 use super::connections::{Connections, Event, Way, whose};
 use super::handover::Handover;
 use super::lanes::Lanes;
@@ -241,7 +241,7 @@ impl<'s> Worker<'s> {
             Ok(Begun::Call { call, effects }) => {
                 (self.setup.count)("begun");
                 self.peers.began(now);
-                let mut seat = Seat::new(call, 0);
+                let mut seat = CallEntry::new(call, 0);
                 seat.invite = Some((flow, invite));
                 self.calls.insert(id.clone(), seat);
                 self.store(&id, effects);
@@ -375,7 +375,7 @@ impl<'s> Worker<'s> {
                     let id: Arc<str> = loaded.key.strip_prefix(PREFIX).unwrap_or(&loaded.key).into();
                     if self.calls.get(&id).is_none() && !self.handover.is_moving(&id) {
                         resumed += 1;
-                        self.calls.insert(id.clone(), Seat::new(Box::new(loaded.value), loaded.version));
+                        self.calls.insert(id.clone(), CallEntry::new(Box::new(loaded.value), loaded.version));
                         self.input(&id, Input::Resume);
                     }
                 }
@@ -398,7 +398,7 @@ impl<'s> Worker<'s> {
             && loaded.owner == self.setup.records.incarnation()
         {
             (self.setup.count)("taken_over");
-            self.calls.insert(id.clone(), Seat::new(Box::new(loaded.value), loaded.version));
+            self.calls.insert(id.clone(), CallEntry::new(Box::new(loaded.value), loaded.version));
             self.input(id, Input::Resume);
         }
         self.calls.get(id).is_some()

@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 use tokio::sync::{mpsc, oneshot};
 use tokio::task::{AbortHandle, LocalSet};
 
-use super::super::{PREFIX, REQUESTS_MAX, Reading, Request, Setup, TrunkState, Word, connect, run};
+use super::super::{PREFIX, PeerMessage, REQUESTS_MAX, Reading, Request, Setup, TrunkState, connect, run};
 use crate::clock::Clock;
 use crate::config::{Config, check};
 use crate::directory::dial_plan;
@@ -175,10 +175,10 @@ impl Site {
             ask: Box::new(move |to, message| {
                 let node = all.borrow().get(to).cloned();
                 Box::pin(async move {
-                    let (word, text) = Word::read(&message)?;
+                    let (word, text) = PeerMessage::read(&message)?;
                     let (answer, said) = oneshot::channel();
                     let node = node.ok_or("it does not answer")?;
-                    node.send(Request::Word { word, text, answer }).await.map_err(|why| why.to_string())?;
+                    node.send(Request::PeerMessage { word, text, answer }).await.map_err(|why| why.to_string())?;
                     serde_json::to_vec(&said.await.map_err(|why| why.to_string())?).map_err(|why| why.to_string())
                 })
             }),

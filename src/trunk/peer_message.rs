@@ -9,7 +9,7 @@ pub const BEGIN: &[u8] = b"{\"trunk\":";
 /// The fields have names, so that a later version can add some.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Word {
+pub enum PeerMessage {
     /// A message of a peer for a call of the receiver. It has arrived on this flow of the sender. Without `call`, the
     /// receiver finds the call by the message: a CANCEL.
     Received { call: Option<String>, flow: u64, peer: String },
@@ -36,7 +36,7 @@ struct Envelope<T> {
     trunk: T,
 }
 
-impl Word {
+impl PeerMessage {
     /// One line of JSON, followed by the SIP message.
     pub fn with(self, text: &[u8]) -> Vec<u8> {
         let mut bytes = serde_json::to_vec(&Envelope { trunk: self }).unwrap_or_default();
@@ -58,11 +58,11 @@ mod tests {
 
     #[test]
     fn a_word_is_one_line_before_its_message() {
-        let word = Word::Received { call: Some("5f".to_owned()), flow: 7, peer: "med\n01".to_owned() };
+        let word = PeerMessage::Received { call: Some("5f".to_owned()), flow: 7, peer: "med\n01".to_owned() };
         let bytes = word.clone().with(b"BYE sip:a SIP/2.0\r\n\r\n");
         assert!(bytes.starts_with(BEGIN));
-        assert_eq!(Word::read(&bytes), Ok((word, Bytes::from_static(b"BYE sip:a SIP/2.0\r\n\r\n"))));
-        assert!(Word::read(b"{\"trunk\":{\"sent\":{\"flow\":1}}}").is_err(), "no message");
-        assert!(Word::read(b"{\"trunk\":{\"sung\":{}}}\n").is_err(), "a newer version's word");
+        assert_eq!(PeerMessage::read(&bytes), Ok((word, Bytes::from_static(b"BYE sip:a SIP/2.0\r\n\r\n"))));
+        assert!(PeerMessage::read(b"{\"trunk\":{\"sent\":{\"flow\":1}}}").is_err(), "no message");
+        assert!(PeerMessage::read(b"{\"trunk\":{\"sung\":{}}}\n").is_err(), "a newer version's word");
     }
 }

@@ -19,7 +19,7 @@ pub enum Known {
     Watched,
 }
 
-pub struct Seat {
+pub struct PoolEntry {
     requests: Sender<PoolRequest>,
     /// For each person the last request about their registration, then the last publication.
     waiting: BTreeMap<(Arc<str>, bool), PoolRequest>,
@@ -28,7 +28,7 @@ pub struct Seat {
     pub state: PoolState,
 }
 
-impl Seat {
+impl PoolEntry {
     pub fn new(name: &str, requests: Sender<PoolRequest>) -> Self {
         let why = Some("not connected yet".to_owned());
         let state = PoolState { name: name.to_owned(), why, ..PoolState::default() };
