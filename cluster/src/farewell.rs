@@ -16,14 +16,14 @@ const TAKEN_WITHIN: Duration = Duration::from_millis(200);
 
 /// Everything that another process needs to send a voter's farewell.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct LastWord {
+pub struct ExitMessage {
     pub(crate) hello: Hello,
     pub(crate) farewell: Farewell,
     /// The other voters' ids and addresses.
     pub(crate) others: BTreeMap<u64, String>,
 }
 
-impl LastWord {
+impl ExitMessage {
     /// Keeps connections to the other voters open until `ended` resolves. `true`: the voter has certainly stopped.
     /// Only then is the farewell sent.
     pub async fn say_after(&self, security: Security, ended: impl Future<Output = bool>) {

@@ -199,7 +199,7 @@ impl Machine {
         self.incarnation += 1;
         let incarnation = Incarnation(self.incarnation);
         self.living.insert(incarnation, node);
-        let inherited = former.map_or(0, |former| self.bequeath(former, incarnation));
+        let inherited = former.map_or(0, |former| self.pass_records(former, incarnation));
         Reply::Joined { incarnation, inherited }
     }
 
@@ -211,11 +211,11 @@ impl Machine {
         if incarnation.0 == 0 || incarnation.0 > self.incarnation {
             return Err(Refusal::NotGranted { incarnation });
         }
-        Ok(self.bequeath(incarnation, heir))
+        Ok(self.pass_records(incarnation, heir))
     }
 
     /// Returns the number of records that the new owner must serve.
-    fn bequeath(&mut self, from: Incarnation, to: Incarnation) -> u64 {
+    fn pass_records(&mut self, from: Incarnation, to: Incarnation) -> u64 {
         self.living.remove(&from);
         if mutant(Mutant::RecordsDieWithOwner) {
             self.records.retain(|_, record| record.owner != from);

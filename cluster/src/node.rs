@@ -148,7 +148,8 @@ impl Node {
             // An interrupted start created it under a new id.
             false => {
                 let damaged = opened.damaged.clone();
-                let (log, identity) = opening::anew(opened, &options.folder, options.id, 0, FEATURE_LEVEL).await?;
+                let (log, identity) =
+                    opening::replace_unused(opened, &options.folder, options.id, 0, FEATURE_LEVEL).await?;
                 Opened { log, identity, is_blank: true, damaged }
             }
         };
@@ -166,7 +167,7 @@ impl Node {
                 let feature_level = understand.min(options.feature_level);
                 let (log, identity) = match feature_level < FILES_SINCE {
                     // An older version must be able to open the store.
-                    true => opening::anew(opened, &options.folder, options.id, 0, feature_level).await?,
+                    true => opening::replace_unused(opened, &options.folder, options.id, 0, feature_level).await?,
                     false => (opened.log, opened.identity),
                 };
                 Self::begin(options, log, identity, listener, StartMode::Bootstrap { births, feature_level }).await
@@ -181,7 +182,8 @@ impl Node {
                     id,
                     "this node has no records and asks to be taken in under a fresh id"
                 );
-                let (log, identity) = opening::anew(opened, &options.folder, id, epoch, feature_level).await?;
+                let (log, identity) =
+                    opening::replace_unused(opened, &options.folder, id, epoch, feature_level).await?;
                 let listener = ClusterListener::open(&options, &identity, birth).await?;
                 let links = Links::new(options.security.clone(), listener.hello.clone(), mpsc::channel(1).0);
                 let discovery = Discovery::to(&links, &options.voters, options.id);

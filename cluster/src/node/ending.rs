@@ -3,7 +3,7 @@
 use std::sync::PoisonError;
 
 use super::Node;
-use crate::farewell::{self, LastWord};
+use crate::farewell::{self, ExitMessage};
 use crate::log::store_folder;
 use crate::raft::Role;
 use crate::wire::Farewell;
@@ -49,9 +49,9 @@ impl Node {
     }
 
     /// For a process that watches this one. `None`: this node has not joined, so there is nothing to report.
-    pub fn last_word(&self) -> Option<LastWord> {
+    pub fn last_word(&self) -> Option<ExitMessage> {
         self.incarnation()?;
-        Some(LastWord {
+        Some(ExitMessage {
             hello: self.0.links.hello().clone(),
             farewell: self.farewell(),
             others: self.0.links.addresses_of_others(),

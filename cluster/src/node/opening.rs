@@ -91,7 +91,7 @@ fn open_now(folder: &Path, cluster_id: &str, own_seat: u64) -> Result<(Log, Iden
 }
 
 /// Replaces a store that was never used by one under another id, for a cluster at this feature level.
-pub(super) async fn anew(
+pub(super) async fn replace_unused(
     opened: Opened,
     folder: &Path,
     node_id: u64,

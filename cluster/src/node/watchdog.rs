@@ -33,7 +33,7 @@ pub async fn watch(local: Arc<LocalNode>) {
     let raft = local.replica().raft().clone();
     let began = Instant::now();
     let mut campaigns = false;
-    let mut reign: Option<Reign> = None;
+    let mut reign: Option<Leadership> = None;
     loop {
         let pause = if local.replica().is_leader() { HAND_OVER_TICK_MS } else { TICK_MS };
         tokio::select! {
@@ -42,7 +42,7 @@ pub async fn watch(local: Arc<LocalNode>) {
             () = local.replica().lease().older_log() => be_elected(&local).await,
         }
         if local.replica().is_leader() {
-            reign.get_or_insert_with(Reign::begin).look(&local);
+            reign.get_or_insert_with(Leadership::begin).look(&local);
             let heir = up_to_date(&local).filter(|_| !mutant(Mutant::WitnessKeepsLeading));
             if let Some(heir) = heir {
                 // Err: the voter has stopped.
@@ -68,12 +68,12 @@ pub async fn watch(local: Arc<LocalNode>) {
 }
 
 /// The time for which the witness leads.
-struct Reign {
+struct Leadership {
     since: Instant,
     is_told: bool,
 }
 
-impl Reign {
+impl Leadership {
     fn begin() -> Self {
         tracing::info!("the witness leads until a data node has all of its log");
         Self { since: Instant::now(), is_told: false }

@@ -42,7 +42,7 @@ impl Acceptor {
         let address = listener.local_addr()?;
         let (stop, stopped) = watch::channel(false);
         let listener = Arc::new(listener);
-        let door = Arc::new(Door { security, own, service, strangers: Semaphore::new(STRANGERS_MAX) });
+        let door = Arc::new(Shared { security, own, service, strangers: Semaphore::new(STRANGERS_MAX) });
         let accepting = move || accept(listener.clone(), door.clone(), stopped.clone());
         let task = tokio::spawn(again_after_panic("cluster listener", accepting));
         Ok(Self { address, stop, task })
@@ -61,14 +61,14 @@ impl Acceptor {
     }
 }
 
-struct Door {
+struct Shared {
     security: Security,
     own: Hello,
     service: watch::Receiver<Option<Arc<Service>>>,
     strangers: Semaphore,
 }
 
-async fn accept(listener: Arc<TcpListener>, door: Arc<Door>, mut stopped: watch::Receiver<bool>) {
+async fn accept(listener: Arc<TcpListener>, door: Arc<Shared>, mut stopped: watch::Receiver<bool>) {
     let mut connections = JoinSet::new();
     loop {
         tokio::select! {
@@ -92,7 +92,7 @@ async fn accept(listener: Arc<TcpListener>, door: Arc<Door>, mut stopped: watch:
     }
 }
 
-impl Door {
+impl Shared {
     async fn welcome(&self, socket: tokio::net::TcpStream, peer: SocketAddr) -> io::Result<()> {
         let Ok(place) = self.strangers.try_acquire() else {
             return Err(io::Error::other("too many strangers at the door"));

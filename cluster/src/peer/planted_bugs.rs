@@ -11,13 +11,13 @@ use crate::mutant::{Mutant, mutant};
 
 /// The verifier, or one that accepts every certificate.
 pub fn verifier(honest: Arc<dyn ClientCertVerifier>) -> Arc<dyn ClientCertVerifier> {
-    if mutant(Mutant::AnyCertificate) { Arc::new(Credulous(honest)) } else { honest }
+    if mutant(Mutant::AnyCertificate) { Arc::new(AcceptsAny(honest)) } else { honest }
 }
 
 #[derive(Debug)]
-struct Credulous(Arc<dyn ClientCertVerifier>);
+struct AcceptsAny(Arc<dyn ClientCertVerifier>);
 
-impl ClientCertVerifier for Credulous {
+impl ClientCertVerifier for AcceptsAny {
     fn root_hint_subjects(&self) -> &[DistinguishedName] {
         &[]
     }

@@ -21,7 +21,7 @@ impl Oracle {
         incarnation.0 > 0 && self.nodes.get(incarnation.0 as usize - 1).is_some_and(|(_, lives)| *lives)
     }
 
-    fn bequeath(&mut self, from: Incarnation, to: Incarnation) -> u64 {
+    fn pass_records(&mut self, from: Incarnation, to: Incarnation) -> u64 {
         if let Some((_, lives)) = self.nodes.get_mut((from.0 as usize).wrapping_sub(1)) {
             *lives = false;
         }
@@ -44,7 +44,7 @@ impl Oracle {
                 let former = self.nodes.iter().rposition(|(name, lives)| **name == **node && *lives);
                 self.nodes.push((node.to_string(), true));
                 let incarnation = Incarnation(self.nodes.len() as u64);
-                let inherited = former.map_or(0, |at| self.bequeath(Incarnation(at as u64 + 1), incarnation));
+                let inherited = former.map_or(0, |at| self.pass_records(Incarnation(at as u64 + 1), incarnation));
                 Reply::Joined { incarnation, inherited }
             }
             Command::Fence { heir, .. } if !self.lives(*heir) => refused(0, Refusal::Fenced { incarnation: *heir }),
@@ -54,7 +54,7 @@ impl Oracle {
             Command::Fence { incarnation, .. } if !(1..=self.nodes.len() as u64).contains(&incarnation.0) => {
                 refused(0, Refusal::NotGranted { incarnation: *incarnation })
             }
-            Command::Fence { incarnation, heir } => Reply::Fenced { moved: self.bequeath(*incarnation, *heir) },
+            Command::Fence { incarnation, heir } => Reply::Fenced { moved: self.pass_records(*incarnation, *heir) },
             Command::Batch { changes } => {
                 let mut next = self.clone();
                 let mut versions = Vec::new();

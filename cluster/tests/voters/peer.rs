@@ -89,7 +89,7 @@ fn hello(from: u64, to: u64) -> Hello {
     }
 }
 
-struct Door {
+struct Shared {
     address: SocketAddr,
     heard: Arc<AtomicUsize>,
     acceptor: Acceptor,
@@ -97,7 +97,7 @@ struct Door {
     _service: watch::Sender<Option<Arc<Service>>>,
 }
 
-impl Door {
+impl Shared {
     async fn open(security: Security) -> Self {
         let (tell_farewells, farewells) = mpsc::channel(1);
         let links = Links::new(security.clone(), hello(1, 0), tell_farewells);
@@ -142,7 +142,7 @@ async fn voters_of_one_authority_speak_and_answers_find_their_questions() {
     let authority = Authority::new();
     let (_a, one) = authority.voter(&node_name(1), &authority, (2020, 2090));
     let (_b, two) = authority.voter(&node_name(2), &authority, (2020, 2090));
-    let door = Door::open(one).await;
+    let door = Shared::open(one).await;
     let link = door.link(two, hello(2, 1));
     let many = futures_util::future::join_all((0..500_u16).map(|n| {
         let link = link.clone();
@@ -162,7 +162,7 @@ async fn voters_of_one_authority_speak_and_answers_find_their_questions() {
 async fn two_hundred_intruders_say_nothing_that_is_heard() {
     let (authority, stranger) = (Authority::new(), Authority::new());
     let (_a, one) = authority.voter(&node_name(1), &authority, (2020, 2090));
-    let door = Door::open(one).await;
+    let door = Shared::open(one).await;
     let always = (2020, 2090);
     let others = [
         ("another authority's", stranger.voter(&node_name(2), &authority, always), hello(2, 1)),
@@ -201,7 +201,7 @@ async fn two_hundred_intruders_say_nothing_that_is_heard() {
 
 #[tokio::test]
 async fn frames_that_are_none_end_their_connection_and_nothing_else() {
-    let door = Door::open(Security::Loopback).await;
+    let door = Shared::open(Security::Loopback).await;
     let good = door.link(Security::Loopback, hello(2, 1));
     say(&good, b"before").await.unwrap();
     let greeting = wire::frame(Kind::Hello, 0, &wire::encode(&hello(2, 1)));
@@ -237,7 +237,7 @@ async fn frames_that_are_none_end_their_connection_and_nothing_else() {
 
 #[tokio::test]
 async fn a_crowd_at_the_door_is_bounded_and_passes() {
-    let door = Door::open(Security::Loopback).await;
+    let door = Shared::open(Security::Loopback).await;
     // These connections send nothing: 64 may wait, the others are closed at once.
     let mut crowd = Vec::new();
     for _ in 0..200 {
@@ -255,7 +255,7 @@ async fn a_crowd_at_the_door_is_bounded_and_passes() {
 
 #[tokio::test]
 async fn a_farewell_names_the_life_that_is_over_and_comes_from_whom_the_connection_is() {
-    let mut door = Door::open(Security::Loopback).await;
+    let mut door = Shared::open(Security::Loopback).await;
     let farewell = Farewell { life: Some(Incarnation(7)) };
     door.link(Security::Loopback, hello(2, 1)).ask(Kind::Farewell, &wire::encode(&farewell), PATIENCE).await.unwrap();
     assert_eq!(door.farewells.recv().await, Some((2, farewell)));

@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 use std::sync::atomic::Ordering;
 
-use lyncpin_cluster::farewell::LastWord;
+use lyncpin_cluster::farewell::ExitMessage;
 use serde::{Deserialize, Serialize};
 
 use super::{ClusterNode, ClusterNodeError, certificates};
@@ -11,7 +11,7 @@ use super::{ClusterNode, ClusterNodeError, certificates};
 /// All the watcher needs. Changes with the membership and the certificates.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ExitNotice {
-    last_word: LastWord,
+    last_word: ExitMessage,
     /// Certificate, key and authority; `None`: every voter is on this machine.
     tls: Option<[PathBuf; 3]>,
     /// How often those files were read again.
