@@ -1,10 +1,10 @@
 //! The recorded history of a run: one JSON object a line, and a seal at the end.
 
+pub mod convert;
 mod faults;
 mod message;
 mod presence;
 mod trunk;
-pub mod words;
 
 use std::collections::BTreeMap;
 use std::io::{self, BufRead, Write};

@@ -11,11 +11,11 @@ use super::shell::run;
 const IMAGE_MB: u64 = 320;
 
 /// The file system that has the images of all nodes' disks.
-pub struct Cellar {
+pub struct ImageStore {
     folder: PathBuf,
 }
 
-impl Cellar {
+impl ImageStore {
     /// Call this in a separate mount namespace: the mounts and loop devices are removed together with it.
     pub fn make(folder: &Path) -> Result<Self, LiveError> {
         let (ground, below) = (folder.join("ground"), folder.join("cellar"));

@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 
 use clap::Args;
 
-use super::disk::Cellar;
+use super::disk::ImageStore;
 use super::network::{self, Network};
 use super::site::Site;
 use super::switch::{Action, Match};
@@ -196,7 +196,7 @@ fn disks(inside: bool, folder: &Path) -> Result<Vec<(&'static str, String)>, Liv
     if !inside {
         return Err(LiveError::Unavailable("disks of our own"));
     }
-    let cellar = Cellar::make(folder)?;
+    let cellar = ImageStore::make(folder)?;
     let point = folder.join("disk");
     let mut disk = cellar.disk(1, &point)?;
     let full = disk.fill()?;

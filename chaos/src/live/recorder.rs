@@ -8,8 +8,8 @@ use lyncpin::client::{self, Direction, FlowId, RccUser, Tap};
 use lyncpin::lab::workload::Results;
 use lyncpin::sip::Message as SipMessage;
 
-pub use crate::history::words::device_of;
-use crate::history::words::of_client;
+pub use crate::history::convert::device_of;
+use crate::history::convert::of_client;
 use crate::history::{self, Done, Entry, Message, Phase, What};
 
 /// Normal effects of a takeover: it skips numbers, and repeats messages that may not have arrived. The checks at

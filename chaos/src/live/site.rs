@@ -16,7 +16,7 @@ use lyncpin::lab::views::{PhoneCalls, by_phone};
 use super::balancer::{BalancerProcess, Make};
 use super::branch_office::Exchange;
 use super::config::{self, Addresses, FIRST, VOTERS, WITNESS};
-use super::disk::{Cellar, Disk};
+use super::disk::{Disk, ImageStore};
 use super::network::{self, Network};
 use super::observer::Observers;
 use super::pbx_history::PbxHistory;
@@ -76,7 +76,7 @@ pub struct Site {
     pub products: Products,
     pub slack: u64,
     users: usize,
-    _cellar: Option<Cellar>,
+    _cellar: Option<ImageStore>,
 }
 
 impl Site {
@@ -128,7 +128,7 @@ impl Site {
             head_timeout_s: options.head_timeout_s,
         };
         config::write(&folder, users, &addresses)?;
-        let cellar = if has_disks { Some(Cellar::make(&folder)?) } else { None };
+        let cellar = if has_disks { Some(ImageStore::make(&folder)?) } else { None };
         let mut disks = BTreeMap::new();
         for node in 1..=VOTERS {
             if let Some(cellar) = &cellar {

@@ -10,9 +10,9 @@ use clap::{Args, ValueEnum};
 use serde_json::json;
 
 use super::batch::{Batch, run_plan};
-use super::did::Did;
 use super::plan::{Plan, Profile};
 use super::run::Outcome;
+use super::work_done::Did;
 
 #[derive(Debug, Args)]
 pub struct SimArgs {

@@ -8,8 +8,8 @@ use lyncpin_cluster::wire::Farewell;
 use tokio::task::spawn_local;
 use tokio::time::sleep;
 
-use super::dice;
 use super::plan::{ALL, DATA, Fault, Planned};
+use super::random;
 use super::run::World;
 use super::story::tell;
 use crate::fault::Kind;
@@ -125,7 +125,7 @@ impl World {
         let id = self.machine(node).borrow().id;
         let life = self.machine(node).borrow().running().and_then(|running| running.incarnation.get());
         self.stop(node);
-        if dice::happens(SILENT_PERMILLE) {
+        if random::happens(SILENT_PERMILLE) {
             return tell!(self.story, "node {node} ends without a farewell");
         }
         for other in ALL.into_iter().filter(|other| *other != node) {
@@ -133,7 +133,7 @@ impl World {
                 continue;
             }
             let Some(running) = self.machine(other).borrow().running() else { continue };
-            let delay = Duration::from_micros(dice::within(FAREWELL_US));
+            let delay = Duration::from_micros(random::within(FAREWELL_US));
             let farewells = running.farewells.clone();
             spawn_local(async move {
                 sleep(delay).await;
@@ -147,7 +147,7 @@ impl World {
         self.stop(node);
         let mut machine = self.machine(node).borrow_mut();
         let unsynced = machine.disk.unsynced();
-        let lost = machine.disk.cut_power(dice::within(0..unsynced as u64 + 1) as usize);
+        let lost = machine.disk.cut_power(random::within(0..unsynced as u64 + 1) as usize);
         machine.disk.lie(false);
         if lost > 0 && !mutant(Mutant::NoFsync) {
             tell!(

@@ -26,13 +26,13 @@ use tokio::sync::mpsc;
 use tokio::task::spawn_local;
 use tokio::time::{Instant, sleep};
 
-use super::dice;
 use super::host::{self, Running};
 use super::net::Net;
 use super::pbx::{Asker, FromPbx, LinkSender, Pbx};
+use super::random;
 use super::relay::{self, FarFlows};
 use super::router;
-use super::serve::Ear;
+use super::serve::PeerHandler;
 use super::session;
 use super::story::{Story, tell};
 use super::users::Hub;
@@ -270,7 +270,7 @@ impl Node {
             for session in self.bound.borrow().iter() {
                 self.tell(session, Mail::Input(SessionInput::LinkDown.into()));
             }
-            sleep(Duration::from_millis(dice::within(50..300))).await;
+            sleep(Duration::from_millis(random::within(50..300))).await;
         }
     }
 
@@ -291,12 +291,12 @@ impl Node {
 /// Data nodes of one run.
 pub struct DataNodes(pub Rc<Common>);
 
-struct Hearing {
+struct PeerReceiver {
     common: Rc<Common>,
     machine: u64,
 }
 
-impl Ear for Hearing {
+impl PeerHandler for PeerReceiver {
     fn heard(&self, from: u64, word: Vec<u8>) -> LocalBoxFuture<'static, Vec<u8>> {
         let node = self.common.nodes.borrow().get(&self.machine).cloned();
         Box::pin(async move { relay::hear(node, from, &word) })
@@ -304,8 +304,8 @@ impl Ear for Hearing {
 }
 
 impl host::Gateway for DataNodes {
-    fn ear(&self, machine: u64) -> Rc<dyn Ear> {
-        Rc::new(Hearing { common: self.0.clone(), machine })
+    fn ear(&self, machine: u64) -> Rc<dyn PeerHandler> {
+        Rc::new(PeerReceiver { common: self.0.clone(), machine })
     }
 
     fn run(&self, running: Rc<Running>) -> LocalBoxFuture<'static, ()> {

@@ -27,10 +27,10 @@ use tokio::sync::{mpsc, oneshot};
 use tokio::task::LocalSet;
 use tokio::time::sleep;
 
-use super::dice;
 use super::disk::{Handle, SimDisk};
 use super::net::Net;
-use super::serve::{self, Ear};
+use super::random;
+use super::serve::{self, PeerHandler};
 use super::story::{Story, tell};
 
 const FAREWELLS_MAX: usize = 64;
@@ -109,7 +109,7 @@ pub struct Setting {
 
 /// The part of a data node beside consensus.
 pub trait Gateway {
-    fn ear(&self, machine: u64) -> Rc<dyn Ear>;
+    fn ear(&self, machine: u64) -> Rc<dyn PeerHandler>;
     /// Runs from the node's join until it is dropped.
     fn run(&self, running: Rc<Running>) -> LocalBoxFuture<'static, ()>;
 }
@@ -273,7 +273,7 @@ impl Machine {
 async fn turns(log: Log, disk_us: u64) {
     loop {
         log.waits().await;
-        sleep(Duration::from_micros(dice::within(0..disk_us))).await;
+        sleep(Duration::from_micros(random::within(0..disk_us))).await;
         log.write_waiting();
     }
 }

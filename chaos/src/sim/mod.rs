@@ -6,14 +6,11 @@
 //! detector and watchdog.
 
 pub mod batch;
-mod calm;
 pub mod cli;
-mod dice;
-mod did;
 pub mod disk;
-mod doubt;
 mod faults;
 mod gateway;
+mod healing;
 mod hops;
 pub mod host;
 pub mod net;
@@ -21,7 +18,9 @@ mod notes;
 mod ops;
 mod pbx;
 pub mod plan;
+mod random;
 mod relay;
+mod resolve;
 mod router;
 mod run;
 pub mod serve;
@@ -29,6 +28,7 @@ mod session;
 mod shrink;
 pub mod story;
 mod users;
+mod work_done;
 
 pub use plan::{Plan, Profile};
 pub use run::{Outcome, Violation, run};

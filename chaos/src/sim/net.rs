@@ -21,7 +21,7 @@ use openraft::storage::Snapshot;
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::{sleep, timeout};
 
-use super::dice;
+use super::random;
 
 /// As in the product's links. openraft's own time limit for an append is one heartbeat.
 const APPEND_MS: u64 = 2_000;
@@ -43,14 +43,14 @@ pub enum Question {
     Propose(Command),
     ReadIndex,
     /// A message between gateways.
-    Word(Vec<u8>),
+    PeerMessage(Vec<u8>),
 }
 
 impl Question {
     /// Commands and gateway messages use a stream, which neither loses nor duplicates them.
     /// Consensus must tolerate both.
     fn is_streamed(&self) -> bool {
-        matches!(self, Self::Propose(_) | Self::Word(_) | Self::ReadIndex)
+        matches!(self, Self::Propose(_) | Self::PeerMessage(_) | Self::ReadIndex)
     }
 
     /// Appends are retransmitted, too, because the next entries wait for them. If one were lost, nothing could be
@@ -67,7 +67,7 @@ pub enum Answer {
     TransferLeader(TransferLeaderResponse<Types>),
     Propose(Proposed),
     ReadIndex(Result<Option<u64>, CommitError>),
-    Word(Vec<u8>),
+    PeerMessage(Vec<u8>),
 }
 
 /// Why there is no response.
@@ -116,7 +116,7 @@ impl Reply {
 
 /// How the network behaves in this run.
 #[derive(Clone, Debug)]
-pub struct Weather {
+pub struct Conditions {
     pub delay_us: std::ops::Range<u64>,
     /// How many of a thousand packets take `late_us` instead.
     pub late_permille: u64,
@@ -137,7 +137,7 @@ pub struct Net(Arc<Mutex<State>>);
 type Packet = Box<dyn FnOnce() + Send>;
 
 struct State {
-    weather: Weather,
+    weather: Conditions,
     /// By machine: the id of the voter that listens there, and its queue.
     doors: BTreeMap<u64, (u64, mpsc::UnboundedSender<Arrived>)>,
     /// Routes (from, to) on which every packet is lost.
@@ -150,7 +150,7 @@ struct State {
 }
 
 impl Net {
-    pub fn new(weather: Weather) -> Self {
+    pub fn new(weather: Conditions) -> Self {
         let (doors, cut, held) = (BTreeMap::new(), BTreeSet::new(), BTreeMap::new());
         Self(Arc::new(Mutex::new(State { weather, doors, cut, held, asked: Vec::new(), packets: 0 })))
     }
@@ -202,14 +202,14 @@ impl Net {
     pub fn release(&self, from: u64, to: u64) {
         let packets = self.lock().held.remove(&(from, to)).unwrap_or_default();
         for packet in packets {
-            self.after(dice::within(0..20_000), from, to, packet);
+            self.after(random::within(0..20_000), from, to, packet);
         }
     }
 
     pub fn calm(&self) {
         let mut state = self.lock();
         state.weather =
-            Weather { delay_us: 200..1_500, late_permille: 0, late_us: 1..2, lost_permille: 0, twice_permille: 0 };
+            Conditions { delay_us: 200..1_500, late_permille: 0, late_us: 1..2, lost_permille: 0, twice_permille: 0 };
     }
 
     /// Delivers a packet, loses it, or holds it back.
@@ -222,12 +222,12 @@ impl Net {
                 return;
             }
             let weather = &state.weather;
-            let is_lost = dice::happens(weather.lost_permille);
+            let is_lost = random::happens(weather.lost_permille);
             if state.cut.contains(&(from, to)) || is_lost && !is_sent_again {
                 return;
             }
-            let is_late = dice::happens(weather.late_permille);
-            dice::within(match (is_lost, is_late) {
+            let is_late = random::happens(weather.late_permille);
+            random::within(match (is_lost, is_late) {
                 (true, _) => SENT_AGAIN_US,
                 (false, true) => weather.late_us.clone(),
                 (false, false) => weather.delay_us.clone(),
@@ -249,7 +249,7 @@ impl Net {
     pub async fn ask(&self, from: u64, to: u64, question: Question, within: Duration) -> Result<Answer, NoAnswer> {
         let (tell, told) = oneshot::channel();
         let tell = Arc::new(Mutex::new(Some(tell)));
-        let twice = dice::happens(self.lock().weather.twice_permille);
+        let twice = random::happens(self.lock().weather.twice_permille);
         if twice && !question.is_streamed() {
             self.put(from, to, question.clone(), tell.clone());
         }

@@ -6,7 +6,7 @@ use lyncpin::client::{self, Direction, FlowId, Tap};
 use lyncpin::sip;
 use tokio::time::Instant;
 
-use crate::history::words::of_client;
+use crate::history::convert::of_client;
 use crate::history::{Entry, Message, Phase, What};
 
 /// Locked because a client may report from any thread. A run has one thread.

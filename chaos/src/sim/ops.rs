@@ -12,10 +12,10 @@ use lyncpin_cluster::record::{Change, Claims};
 use lyncpin_cluster::store::FencedStore;
 use tokio::time::{sleep, timeout};
 
-use super::dice;
 use super::host::{Machine, Running};
 use super::notes::Notes;
 use super::plan::Plan;
+use super::random;
 use super::story::{Story, tell};
 use crate::history::{StoreOp, StoreResult, What};
 
@@ -56,14 +56,14 @@ impl Client {
     /// Runs operations one after the other until `until_ms`.
     pub async fn write_and_read(self, plan: Rc<Plan>, until_ms: u64) {
         while self.story.now_ms() < until_ms {
-            sleep(Duration::from_millis(dice::within(1..plan.pace_ms))).await;
-            let key = key(dice::within(0..plan.keys));
-            if dice::happens(350) {
+            sleep(Duration::from_millis(random::within(1..plan.pace_ms))).await;
+            let key = key(random::within(0..plan.keys));
+            if random::happens(350) {
                 self.read(key).await;
                 continue;
             }
             // At once, so that they share entries of the log. Of two writes to one record, one is refused.
-            let written = if dice::happens(150) { keys(&plan).chain(keys(&plan)).collect() } else { vec![key] };
+            let written = if random::happens(150) { keys(&plan).chain(keys(&plan)).collect() } else { vec![key] };
             let results = join_all(written.iter().map(|key| self.write(key.clone()))).await;
             // If a write was not acknowledged, the client catches up and reads.
             for (key, result) in written.into_iter().zip(results) {
@@ -95,7 +95,7 @@ impl Client {
         // The version that the writer read. It is reported at once, because the outcome may never arrive.
         let seen = Rc::new(Cell::new((0, 0)));
         let tells = seen.clone();
-        let late = dice::happens(80).then(|| self.writers.once.borrow().get(&key).copied()).flatten();
+        let late = random::happens(80).then(|| self.writers.once.borrow().get(&key).copied()).flatten();
         let asked = self.machine.borrow().ask(move |running: Rc<Running>| async move {
             let Some(writer) = running.incarnation.get() else { return StoreResult::Refused };
             let held = running.replica.read(&own).map_or(0, |record| record.version);
@@ -115,7 +115,7 @@ impl Client {
             Ok(None) | Err(_) => StoreResult::Unknown,
         };
         let (writer, expected) = seen.get();
-        if expected > 0 && dice::happens(300) {
+        if expected > 0 && random::happens(300) {
             self.writers.once.borrow_mut().insert(key.clone(), expected);
         }
         tell!(self.story, "write {key} {value} over {expected} as {writer}: {result:?}");

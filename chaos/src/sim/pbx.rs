@@ -12,8 +12,8 @@ use lyncpin::lab::pbx::{Due, Model, ModelOptions};
 use tokio::sync::mpsc;
 use tokio::time::{Instant, sleep_until};
 
-use super::dice;
 use super::notes::Notes;
+use super::random;
 use super::story::{Story, tell};
 use crate::history::{Asked, What};
 
@@ -191,7 +191,7 @@ impl State {
     }
 
     fn delay(&self) -> Duration {
-        Duration::from_millis(dice::within(self.takes_ms.clone()))
+        Duration::from_millis(random::within(self.takes_ms.clone()))
     }
 
     fn take(&mut self, post: Post, agenda: &mut Agenda, turn: &mut u64) {
@@ -216,7 +216,7 @@ impl State {
                     }
                 }
                 agenda.retain(|_, happens| match happens {
-                    Happens::Arrives { link, .. } => !cut.contains(link) || dice::happens(500),
+                    Happens::Arrives { link, .. } => !cut.contains(link) || random::happens(500),
                     Happens::Returns { link, .. } => !cut.contains(link),
                     Happens::Due(_) => true,
                 });

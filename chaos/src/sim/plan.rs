@@ -5,8 +5,8 @@ use std::fmt;
 use clap::ValueEnum;
 use serde::{Deserialize, Serialize};
 
-use super::dice::Dice;
-use super::net::Weather;
+use super::net::Conditions;
+use super::random::Random;
 
 /// A kind of simulated environment.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, ValueEnum)]
@@ -116,7 +116,7 @@ pub struct Planned {
 pub struct Plan {
     pub seed: u64,
     pub profile: Profile,
-    pub weather: Weather,
+    pub weather: Conditions,
     pub faults: Vec<Planned>,
     /// Faults start before this time. At this time all are repaired.
     pub faults_until_ms: u64,
@@ -145,26 +145,26 @@ impl Plan {
         if profile == Profile::Lease {
             return Self::within_a_lease(seed);
         }
-        let mut dice = Dice::new(match profile {
+        let mut random = Random::new(match profile {
             Profile::Mixed | Profile::Lease => seed,
             Profile::Fence => seed ^ 0xfe_4ce,
             Profile::Stores => seed ^ 0x57_04e5,
             Profile::Churn => seed ^ 0xc4_1234,
         });
         let is_fence = profile == Profile::Fence;
-        let far = dice.within(1..30) * 100;
-        let weather = Weather {
+        let far = random.within(1..30) * 100;
+        let weather = Conditions {
             delay_us: 100..100 + far,
-            late_permille: if dice.one_in(2) { dice.within(1..40) } else { 0 },
-            late_us: 5_000..5_000 + dice.within(5..400) * 1_000,
-            lost_permille: if dice.one_in(3) { dice.within(1..30) } else { 0 },
-            twice_permille: if dice.one_in(2) { dice.within(1..60) } else { 0 },
+            late_permille: if random.one_in(2) { random.within(1..40) } else { 0 },
+            late_us: 5_000..5_000 + random.within(5..400) * 1_000,
+            lost_permille: if random.one_in(3) { random.within(1..30) } else { 0 },
+            twice_permille: if random.one_in(2) { random.within(1..60) } else { 0 },
         };
-        let faults_until_ms = dice.within(3_000..5_000);
-        let count = if is_fence { dice.within(2..5) } else { dice.within(1..7) };
+        let faults_until_ms = random.within(3_000..5_000);
+        let count = if is_fence { random.within(2..5) } else { random.within(1..7) };
         let mut faults: Vec<Planned> = match profile {
-            Profile::Stores => around_a_store(&mut dice),
-            _ => (0..count).map(|_| planned(&mut dice, is_fence, faults_until_ms)).collect(),
+            Profile::Stores => around_a_store(&mut random),
+            _ => (0..count).map(|_| planned(&mut random, is_fence, faults_until_ms)).collect(),
         };
         faults.sort_by_key(|planned| planned.at_ms);
         // Three voters do not survive the loss of two stores.
@@ -177,15 +177,15 @@ impl Plan {
             weather,
             faults,
             faults_until_ms,
-            lan_timers: dice.one_in(2),
-            keys: dice.within(2..6),
-            pace_ms: dice.within(10..60),
-            pbx_ms: if is_fence || dice.one_in(4) { 1..dice.within(50..600) } else { 1..dice.within(3..40) },
-            users: dice.within(2..5),
+            lan_timers: random.one_in(2),
+            keys: random.within(2..6),
+            pace_ms: random.within(10..60),
+            pbx_ms: if is_fence || random.one_in(4) { 1..random.within(50..600) } else { 1..random.within(3..40) },
+            users: random.within(2..5),
             leaves_permille: if profile == Profile::Churn { 200 } else { 0 },
-            front_us: if dice.one_in(2) { dice.within(1_000..20_000) } else { dice.within(1..1_000) },
-            disk_us: if dice.one_in(2) { dice.within(200..8_000) } else { 0 },
-            raises_at_ms: dice.one_in(4).then(|| dice.within(400..faults_until_ms)),
+            front_us: if random.one_in(2) { random.within(1_000..20_000) } else { random.within(1..1_000) },
+            disk_us: if random.one_in(2) { random.within(200..8_000) } else { 0 },
+            raises_at_ms: random.one_in(4).then(|| random.within(400..faults_until_ms)),
         }
     }
 }
@@ -203,17 +203,17 @@ impl Plan {
     /// Users without pauses, a PBX that answers at once, and a suitable network: a response can leave before a
     /// silence, while the commit of its record arrives after it.
     fn within_a_lease(seed: u64) -> Self {
-        let mut dice = Dice::new(seed ^ 0x1ea5e);
+        let mut random = Random::new(seed ^ 0x1ea5e);
         let faults_until_ms = 5_000;
         let mut faults = Vec::new();
-        let mut at_ms = dice.within(500..900);
+        let mut at_ms = random.within(500..900);
         while at_ms + SILENCE_EVERY_MS < faults_until_ms {
-            faults.push(Planned { at_ms, lasts_ms: dice.within(SILENCE_MS), fault: Fault::HoldLeader });
+            faults.push(Planned { at_ms, lasts_ms: random.within(SILENCE_MS), fault: Fault::HoldLeader });
             faults.push(Planned { at_ms: at_ms + SWITCHOVER_AFTER_MS, lasts_ms: 10, fault: Fault::Switchover });
-            at_ms += SILENCE_EVERY_MS + dice.within(0..60);
+            at_ms += SILENCE_EVERY_MS + random.within(0..60);
         }
         let (late_permille, late_us, lost_permille, twice_permille) = (0, 1..2, 0, 0);
-        let weather = Weather { delay_us: 1_000..9_000, late_permille, late_us, lost_permille, twice_permille };
+        let weather = Conditions { delay_us: 1_000..9_000, late_permille, late_us, lost_permille, twice_permille };
         Self {
             seed,
             profile: Profile::Lease,
@@ -236,34 +236,34 @@ impl Plan {
 /// One of two cases. A node's log gets entries that no other node has; they are truncated when it is connected
 /// again, and then the node is killed. Or the witness lags, and one of the two data nodes loses its disk; it comes
 /// back when the other one is cut off.
-fn around_a_store(dice: &mut Dice) -> Vec<Planned> {
-    let node = *dice.pick(&DATA);
+fn around_a_store(random: &mut Random) -> Vec<Planned> {
+    let node = *random.pick(&DATA);
     let other = 3 - node;
-    let from = dice.within(500..1_200);
-    let is_cut_off = dice.one_in(2);
-    let lasts = if is_cut_off { dice.within(300..900) } else { dice.within(100..500) };
+    let from = random.within(500..1_200);
+    let is_cut_off = random.one_in(2);
+    let lasts = if is_cut_off { random.within(300..900) } else { random.within(100..500) };
     let until = from + lasts;
     let planned = |at_ms, lasts_ms, fault| Planned { at_ms, lasts_ms, fault };
     if is_cut_off {
         return vec![
             planned(from, lasts, Fault::Isolate { node }),
-            planned(until + dice.within(5..300), dice.within(100..400), Fault::Kill { node }),
+            planned(until + random.within(5..300), random.within(100..400), Fault::Kill { node }),
         ];
     }
     vec![
-        planned(from, lasts + dice.within(1..30), Fault::Isolate { node: 3 }),
-        planned(until - dice.within(20..90), dice.within(100..200), Fault::LostDisk { node: other }),
-        planned(until, dice.within(1_500..2_500), Fault::Isolate { node }),
+        planned(from, lasts + random.within(1..30), Fault::Isolate { node: 3 }),
+        planned(until - random.within(20..90), random.within(100..200), Fault::LostDisk { node: other }),
+        planned(until, random.within(1_500..2_500), Fault::Isolate { node }),
     ]
 }
 
-fn planned(dice: &mut Dice, is_fence: bool, until_ms: u64) -> Planned {
-    let node = if dice.one_in(5) { 3 } else { *dice.pick(&DATA) };
-    let other = *dice.pick(&ALL.map(|id| if id == node { id % 3 + 1 } else { id }));
+fn planned(random: &mut Random, is_fence: bool, until_ms: u64) -> Planned {
+    let node = if random.one_in(5) { 3 } else { *random.pick(&DATA) };
+    let other = *random.pick(&ALL.map(|id| if id == node { id % 3 + 1 } else { id }));
     let fault = if is_fence {
-        let node = *dice.pick(&DATA);
+        let node = *random.pick(&DATA);
         let other = 3 - node;
-        match dice.within(0..15) {
+        match random.within(0..15) {
             // The leader's messages are late, but by less than a lease: its responses reach a node that may act.
             10.. => Fault::Hold { from: other, to: node },
             0..=3 => Fault::Pause { node },
@@ -274,7 +274,7 @@ fn planned(dice: &mut Dice, is_fence: bool, until_ms: u64) -> Planned {
             _ => Fault::Switchover,
         }
     } else {
-        match dice.within(0..22) {
+        match random.within(0..22) {
             0..=3 => Fault::Kill { node },
             4..=5 => Fault::PowerCut { node },
             6 => Fault::Blackout,
@@ -285,14 +285,14 @@ fn planned(dice: &mut Dice, is_fence: bool, until_ms: u64) -> Planned {
             15 => Fault::LyingDisk { node },
             16 => Fault::LostDisk { node },
             17..=18 => Fault::Switchover,
-            19..=20 => Fault::LinkLost { node: *dice.pick(&DATA) },
+            19..=20 => Fault::LinkLost { node: *random.pick(&DATA) },
             _ => Fault::CutLog { node },
         }
     };
-    let at_ms = dice.within(400..until_ms - 300);
-    if is_fence && matches!(fault, Fault::Hold { to, .. } if to != 3) && !dice.one_in(4) {
-        return Planned { at_ms, lasts_ms: dice.within(180..290), fault };
+    let at_ms = random.within(400..until_ms - 300);
+    if is_fence && matches!(fault, Fault::Hold { to, .. } if to != 3) && !random.one_in(4) {
+        return Planned { at_ms, lasts_ms: random.within(180..290), fault };
     }
-    let lasts_ms = if dice.one_in(3) { dice.within(10..200) } else { dice.within(200..1_800) };
+    let lasts_ms = if random.one_in(3) { random.within(10..200) } else { random.within(200..1_800) };
     Planned { at_ms, lasts_ms, fault }
 }

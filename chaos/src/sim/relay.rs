@@ -22,7 +22,7 @@ use super::router;
 const WORD_MS: u64 = 2_000;
 
 #[derive(Serialize, Deserialize)]
-enum Word {
+enum PeerMessage {
     /// A message for a session of the receiver. It arrived on this flow of the sender.
     Message { flow: u64, text: String },
     /// A session of the sender sends this over a flow of the receiver.
@@ -44,13 +44,13 @@ pub async fn relay_to(node: &Rc<Node>, owner: &str, flow: FlowId, text: &[u8]) -
         return true;
     }
     let text = String::from_utf8_lossy(text).into_owned();
-    say(node, owner, &Word::Message { flow: flow.0, text }).await
+    say(node, owner, &PeerMessage::Message { flow: flow.0, text }).await
 }
 
 /// Asks the other nodes to send a request over a flow to this hop. `true`: one of them did.
 pub async fn send_to_hop(node: &Rc<Node>, hop: &NextHop, message: &[u8]) -> bool {
     let NextHop { host, port, secure } = hop.clone();
-    let word = Word::ToHop { host, port, secure, text: String::from_utf8_lossy(message).into_owned() };
+    let word = PeerMessage::ToHop { host, port, secure, text: String::from_utf8_lossy(message).into_owned() };
     let others = DATA.into_iter().filter(|other| *other != node.running.machine).map(|other| voter(other).name);
     for name in others {
         if say(node, &name, &word).await {
@@ -66,33 +66,33 @@ pub fn flow_closed(node: &Rc<Node>, flow: FlowId) {
     let node = node.clone();
     spawn_local(async move {
         for other in DATA.into_iter().filter(|other| *other != node.running.machine) {
-            say(&node, &voter(other).name, &Word::Closed { flow: flow.0 }).await;
+            say(&node, &voter(other).name, &PeerMessage::Closed { flow: flow.0 }).await;
         }
     });
 }
 
-async fn say(node: &Rc<Node>, to: &str, word: &Word) -> bool {
+async fn say(node: &Rc<Node>, to: &str, word: &PeerMessage) -> bool {
     let Some(id) = node.running.life.named(to) else { return false };
     let Ok(word) = serde_json::to_vec(word) else { return false };
     let own = node.running.replica.id();
-    let asked = node.common.net.ask(own, id, Question::Word(word), Duration::from_millis(WORD_MS)).await;
-    matches!(asked, Ok(Answer::Word(answer)) if answer == b"taken")
+    let asked = node.common.net.ask(own, id, Question::PeerMessage(word), Duration::from_millis(WORD_MS)).await;
+    matches!(asked, Ok(Answer::PeerMessage(answer)) if answer == b"taken")
 }
 
 /// Handles a message of another node; `None`: this node is starting.
 pub fn hear(node: Option<Rc<Node>>, from: u64, word: &[u8]) -> Vec<u8> {
     let taken = node.is_some_and(|node| match serde_json::from_slice(word) {
-        Ok(Word::Message { flow, text }) => take(&node, from, flow, text),
-        Ok(Word::Outgoing { flow, text }) => {
+        Ok(PeerMessage::Message { flow, text }) => take(&node, from, flow, text),
+        Ok(PeerMessage::Outgoing { flow, text }) => {
             let (flow, text) = (FlowId(flow), text.into_bytes().into());
             let is_wanted = Message::parse(&text).is_ok_and(|message| node.may_answer(flow, &message));
             !is_wanted || node.flows.send(flow, text)
         }
-        Ok(Word::ToHop { host, port, secure, text }) => {
+        Ok(PeerMessage::ToHop { host, port, secure, text }) => {
             let flow = node.flows.to_hop(&NextHop { host, port, secure });
             flow.is_some_and(|flow| node.flows.send(flow, text.into_bytes().into()))
         }
-        Ok(Word::Closed { flow }) => {
+        Ok(PeerMessage::Closed { flow }) => {
             let far = node.far_flows.borrow_mut().remove(&(from, flow));
             far.iter().for_each(|handle| node.flow_closed(handle.id));
             true
@@ -130,7 +130,7 @@ async fn carry(node: Rc<Node>, to: u64, flow: u64, handle: FlowHandle) {
     while let Some(bytes) = std::future::poll_fn(|cx| handle.outgoing.poll_next(cx)).await {
         let name = node.running.life.voters().get(&to).map(|voter| voter.name.clone()).unwrap_or_default();
         let text = String::from_utf8_lossy(&bytes).into_owned();
-        if !say(&node, &name, &Word::Outgoing { flow, text }).await {
+        if !say(&node, &name, &PeerMessage::Outgoing { flow, text }).await {
             break;
         }
     }

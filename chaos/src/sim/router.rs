@@ -18,9 +18,9 @@ use lyncpin_cluster::runtime;
 use tokio::sync::mpsc::UnboundedSender;
 use tokio::task::spawn_local;
 
-use super::doubt;
 use super::gateway::{Mail, Node};
 use super::relay;
+use super::resolve;
 use super::story::tell;
 
 impl View for Node {
@@ -184,7 +184,7 @@ fn arrive(node: &Rc<Node>, flow: FlowId, invite: Box<Message>, open: OpenRequest
             spawn_local(async move {
                 let mut done = commit.await;
                 if done.as_ref().is_err_and(|why| !why.is_definite())
-                    && let Some(version) = doubt::is_committed(&node, &id, Expected::written(&session)).await
+                    && let Some(version) = resolve::is_committed(&node, &id, Expected::written(&session)).await
                 {
                     done = Ok(version);
                 }

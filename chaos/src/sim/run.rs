@@ -18,8 +18,6 @@ use tokio::sync::mpsc;
 use tokio::task::{LocalSet, spawn_local};
 use tokio::time::{Instant, sleep, timeout};
 
-use super::dice;
-use super::did::Did;
 use super::gateway::{Common, DataNodes};
 use super::host::{Gateway, Machine, RESTART_MS, Setting};
 use super::net::Net;
@@ -27,8 +25,10 @@ use super::notes::Notes;
 use super::ops::{self, Client, Writers};
 use super::pbx::Pbx;
 use super::plan::{ALL, DATA, Plan, Profile};
+use super::random;
 use super::story::{Story, tell};
 use super::users::{self, Hub, Machines, Numbers, Person};
+use super::work_done::Did;
 use crate::check::{self, Breach};
 use crate::history::{History, Phase, Run, StoreOp, What};
 
@@ -122,7 +122,7 @@ impl World {
         let phones = (users::device(1), plan.users as usize);
         let (pbx, work) = Pbx::new(&phones.0, phones.1, plan.pbx_ms.clone(), story.clone(), notes.clone());
         spawn_local(work);
-        let spread = if dice::happens(300) { Spread::ByMessage } else { Spread::ByUser };
+        let spread = if random::happens(300) { Spread::ByMessage } else { Spread::ByUser };
         let (hub, start_hub) = Hub::new(spread, plan.front_us, notes.clone());
         let common = Rc::new(Common {
             rules: rules(plan.users),

@@ -7,12 +7,16 @@ use tokio::sync::mpsc;
 use super::net::{Answer, Arrived, Question};
 
 /// Receives the messages of other gateways.
-pub trait Ear {
+pub trait PeerHandler {
     fn heard(&self, from: u64, word: Vec<u8>) -> futures_util::future::LocalBoxFuture<'static, Vec<u8>>;
 }
 
 /// Answers until the node is dropped. Requests run concurrently.
-pub async fn serve(replica: Replica, mut arriving: mpsc::UnboundedReceiver<Arrived>, ear: std::rc::Rc<dyn Ear>) {
+pub async fn serve(
+    replica: Replica,
+    mut arriving: mpsc::UnboundedReceiver<Arrived>,
+    ear: std::rc::Rc<dyn PeerHandler>,
+) {
     while let Some(arrived) = arriving.recv().await {
         let (replica, ear) = (replica.clone(), ear.clone());
         tokio::task::spawn_local(async move {
@@ -25,7 +29,7 @@ pub async fn serve(replica: Replica, mut arriving: mpsc::UnboundedReceiver<Arriv
 }
 
 /// `None`: the voter has stopped.
-async fn answer(replica: &Replica, ear: &dyn Ear, from: u64, question: Question) -> Option<Answer> {
+async fn answer(replica: &Replica, ear: &dyn PeerHandler, from: u64, question: Question) -> Option<Answer> {
     let raft = replica.raft();
     match question {
         Question::Append(request) | Question::Heartbeat(request) => {
@@ -45,6 +49,6 @@ async fn answer(replica: &Replica, ear: &dyn Ear, from: u64, question: Question)
         }
         Question::Propose(command) => Some(Answer::Propose(replica.propose_here(command).await)),
         Question::ReadIndex => Some(Answer::ReadIndex(replica.read_index_here().await)),
-        Question::Word(word) => Some(Answer::Word(ear.heard(from, word).await)),
+        Question::PeerMessage(word) => Some(Answer::PeerMessage(ear.heard(from, word).await)),
     }
 }

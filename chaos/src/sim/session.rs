@@ -17,9 +17,9 @@ use tokio::sync::mpsc;
 use tokio::task::spawn_local;
 use tokio::time::{sleep, timeout};
 
-use super::doubt;
 use super::gateway::{Mail, Node};
 use super::hops;
+use super::resolve;
 use super::router;
 use super::story::tell;
 
@@ -188,7 +188,7 @@ impl Carrier {
             false if self.session.is_to_be_recorded() => Expected::written(&self.session),
             false => Expected::Unchanged(self.version),
         };
-        if let Some(version) = doubt::is_committed(&self.node, &self.session.id, expected).await {
+        if let Some(version) = resolve::is_committed(&self.node, &self.session.id, expected).await {
             self.carry_all_out(version, effects);
             return !is_over;
         }

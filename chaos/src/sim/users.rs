@@ -13,9 +13,9 @@ use tokio::sync::mpsc;
 use tokio::task::spawn_local;
 use tokio::time::sleep;
 
-use super::dice;
 use super::gateway::Node;
 use super::notes::Notes;
+use super::random;
 use super::story::{Story, tell};
 use crate::history::What;
 
@@ -108,7 +108,7 @@ impl Hub {
         let mut next = turn;
         loop {
             next += 1;
-            let machine = 1 + (next + dice::within(0..2)) % 2;
+            let machine = 1 + (next + random::within(0..2)) % 2;
             let Some(machine) = [machine, 3 - machine].into_iter().find(|machine| machines.is_well(*machine)) else {
                 sleep(Duration::from_millis(HEALTH_MS)).await;
                 continue;
@@ -119,7 +119,7 @@ impl Hub {
                 machines.accept(machine, stream);
                 self.clone().carry(Pipe { near, far, machine }, machines.clone()).await;
             }
-            sleep(Duration::from_millis(dice::within(5..40))).await;
+            sleep(Duration::from_millis(random::within(5..40))).await;
         }
     }
 
@@ -133,8 +133,8 @@ impl Hub {
     async fn pour(&self, mut from: impl AsyncRead + Unpin, mut to: impl AsyncWrite + Unpin, is_up: impl Fn() -> bool) {
         let mut piece = vec![0; PIPE_BYTES];
         while let Ok(length @ 1..) = from.read(&mut piece).await {
-            sleep(Duration::from_micros(dice::within(0..self.0.takes_us.get()))).await;
-            if (!is_up() && dice::happens(500)) || to.write_all(&piece[..length]).await.is_err() {
+            sleep(Duration::from_micros(random::within(0..self.0.takes_us.get()))).await;
+            if (!is_up() && random::happens(500)) || to.write_all(&piece[..length]).await.is_err() {
                 break;
             }
         }
@@ -165,7 +165,7 @@ impl Hub {
 
     /// Opens a connection from a node to the front end.
     pub async fn dial(&self, node: &Rc<Node>) -> Option<FlowId> {
-        sleep(Duration::from_micros(dice::within(0..self.0.takes_us.get()))).await;
+        sleep(Duration::from_micros(random::within(0..self.0.takes_us.get()))).await;
         if self.0.flows.get() >= FLOWS_MAX {
             return None;
         }
@@ -203,7 +203,7 @@ impl Person {
     /// Signs in and makes calls until `until_ms`.
     pub async fn live(self: Rc<Self>, until_ms: u64, pace_ms: u64) {
         while self.story.now_ms() < until_ms {
-            sleep(Duration::from_millis(dice::within(5..pace_ms * 4))).await;
+            sleep(Duration::from_millis(random::within(5..pace_ms * 4))).await;
             if !self.client.is_signed_in() {
                 self.sign_in().await;
                 continue;
@@ -213,12 +213,12 @@ impl Person {
             match calls.first() {
                 // Without sign-outs no random number is drawn for them, so that the other
                 // profiles' runs do not change.
-                _ if self.leaves_permille > 0 && dice::happens(self.leaves_permille) => self.sign_out_and_in().await,
-                None if dice::happens(850) => self.make_call().await,
+                _ if self.leaves_permille > 0 && random::happens(self.leaves_permille) => self.sign_out_and_in().await,
+                None if random::happens(850) => self.make_call().await,
                 Some((call, local)) => self.work_on(call, *local).await,
                 None => {
                     let device = self.client.line();
-                    let on = dice::happens(500);
+                    let on = random::happens(500);
                     self.ask(Service::SetDoNotDisturb { device: device.clone(), on }, "").await;
                     self.ask(Service::GetDoNotDisturb { device }, "").await;
                 }
@@ -231,7 +231,7 @@ impl Person {
         let told = signed_in.as_ref().map(|_| ()).map_err(ToString::to_string);
         tell!(self.story, "user {} signs in: {told:?}", self.number);
         if signed_in.is_err() {
-            sleep(Duration::from_millis(dice::within(50..200))).await;
+            sleep(Duration::from_millis(random::within(50..200))).await;
             return false;
         }
         let (call_id, tag) = (self.client.call_id().to_string(), self.client.remote_tag().unwrap_or_default());
@@ -244,7 +244,7 @@ impl Person {
         self.notes.add(What::SignedOut { user: device(self.number) });
         let told = self.client.sign_out().await.map(|_| ()).map_err(|why| why.to_string());
         tell!(self.story, "user {} signs out: {told:?}", self.number);
-        sleep(Duration::from_millis(dice::within(5..200))).await;
+        sleep(Duration::from_millis(random::within(5..200))).await;
         while !self.sign_in().await {}
     }
 
@@ -258,8 +258,8 @@ impl Person {
     async fn work_on(&self, call: &str, local: LocalState) {
         let connection = ConnectionId::new(call, self.client.line());
         let service = match local {
-            LocalState::Connected if dice::happens(400) => Service::HoldCall { call: connection },
-            LocalState::Hold if dice::happens(600) => Service::RetrieveCall { call: connection },
+            LocalState::Connected if random::happens(400) => Service::HoldCall { call: connection },
+            LocalState::Hold if random::happens(600) => Service::RetrieveCall { call: connection },
             _ => Service::ClearConnection { connection, reason: None },
         };
         self.ask(service, call).await;

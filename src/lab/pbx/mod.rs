@@ -10,6 +10,7 @@ mod calling;
 mod check;
 mod control;
 mod device;
+mod documents;
 mod fault;
 mod flow;
 mod history;
@@ -26,7 +27,6 @@ mod settings;
 mod shared;
 mod talking;
 mod view;
-mod words;
 
 #[cfg(test)]
 mod tests;

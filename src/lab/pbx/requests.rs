@@ -5,7 +5,7 @@ use super::control::{CallSeen, LinkSeen, PAGE_MAX, PartySeen, Reply, Request, Re
 use super::fault::Faults;
 use super::history::{Did, Happening};
 use super::model::Applied;
-use super::{call::PartyKind, words};
+use super::{call::PartyKind, documents};
 use crate::csta::{ConnectionId, LocalState, Outcome, Service};
 use crate::cti::csta::frame;
 
@@ -251,7 +251,7 @@ impl Board {
             };
             let invoke = end.next_invoke;
             end.next_invoke = if invoke == frame::REQUEST_ID_MAX { frame::REQUEST_ID_MIN } else { invoke + 1 };
-            self.send(flow, invoke, &words::terminated(&name), None);
+            self.send(flow, invoke, &documents::terminated(&name), None);
         }
         self.end_sessions(link);
     }

@@ -1,11 +1,11 @@
 //! Handles the documents that arrive over a link.
 
 use super::board::Board;
+use super::documents;
 use super::history::{Did, Happening};
 use super::model::Applied;
 use super::options::{Snapshots, Unknown};
 use super::session::Dialect;
-use super::words;
 use crate::csta::writer::Writer;
 use crate::csta::{
     DeviceRef, Failure, MonitorObject, Namespace, Outcome, Payload, Service, XmlError, decode, encode, namespace,
@@ -15,7 +15,7 @@ use crate::cti::csta::frame::Frame;
 /// A received document, interpreted as far as possible without the board.
 pub enum Arrived {
     Service(Box<Service>, Namespace),
-    Session(words::Asked),
+    Session(documents::Asked),
     /// An answer to one of our own requests, or an event, which a PBX ignores.
     Ignored,
     /// Well-formed, but unknown or wrong, with the failure for the answer.
@@ -29,11 +29,11 @@ pub fn understand(frame: &Frame) -> Arrived {
             Payload::Service(Service::MonitorStart { object: MonitorObject::Device(device), .. })
                 if device.is_empty() =>
             {
-                Arrived::Session(words::Asked::MonitorSession)
+                Arrived::Session(documents::Asked::MonitorSession)
             }
             Payload::Service(service) => Arrived::Service(Box::new(service), document.namespace),
             Payload::Outcome(_) | Payload::Event(_) => Arrived::Ignored,
-            Payload::Unknown { .. } => match words::read(&frame.body) {
+            Payload::Unknown { .. } => match documents::read(&frame.body) {
                 Some(asked) => Arrived::Session(asked),
                 None => Arrived::Wrong(document.namespace, "serviceNotSupported"),
             },

@@ -8,9 +8,9 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 use super::board::{Board, Life, Monitor, Task};
+use super::documents::{self, Asked, DMCC_NAMESPACE, SESSION_NAMESPACE, Start};
 use super::history::{Happening, SessionTurn};
 use super::options::Sessions;
-use super::words::{self, Asked, DMCC_NAMESPACE, SESSION_NAMESPACE, Start};
 use crate::csta::Namespace;
 
 /// Interval at which an overdue session of a frozen link is checked again.
@@ -71,9 +71,9 @@ impl Board {
                     let peer = self.flows.get(&flow).map(|end| end.peer);
                     self.record_turn(id, peer, SessionTurn::Stopped);
                     self.end_session(id);
-                    words::done("StopApplicationSessionPosResponse", SESSION_NAMESPACE)
+                    documents::done("StopApplicationSessionPosResponse", SESSION_NAMESPACE)
                 }
-                None => words::refused("StopApplicationSessionNegResponse", "invalidSessionID"),
+                None => documents::refused("StopApplicationSessionNegResponse", "invalidSessionID"),
             },
             Asked::DeviceId { extension, switch } => {
                 // Any number gets an id, as on a real server, because services also refer to outside numbers by id.
@@ -90,21 +90,21 @@ impl Board {
                     kept.clone_from(&switch);
                 }
                 let name = format!("{number}:{kept}::0");
-                words::device_id(&name)
+                documents::device_id(&name)
             }
             Asked::MonitorSession => {
                 let session = self.flows.get(&flow).and_then(|end| end.session).and_then(|id| self.sessions.get(&id));
                 match session {
-                    Some(Session { dialect: Dialect::Dmcc { .. }, name, .. }) => words::session_monitored(name),
+                    Some(Session { dialect: Dialect::Dmcc { .. }, name, .. }) => documents::session_monitored(name),
                     _ => return self.refuse(flow, invoke, crate::csta::namespace(crate::csta::ED3), "invalidDeviceID"),
                 }
             }
-            Asked::ReleaseDeviceId => words::done("ReleaseDeviceIdResponse", DMCC_NAMESPACE),
+            Asked::ReleaseDeviceId => documents::done("ReleaseDeviceIdResponse", DMCC_NAMESPACE),
             Asked::TransferMonitors { from, to } => {
                 if !self.transfer_monitors(flow, &from, &to) {
                     return self.refuse(flow, invoke, crate::csta::namespace(DMCC_NAMESPACE), "objectNotKnown");
                 }
-                words::done("TransferMonitorObjectsResponse", DMCC_NAMESPACE)
+                documents::done("TransferMonitorObjectsResponse", DMCC_NAMESPACE)
             }
         };
         self.answer(flow, invoke, &body);
@@ -139,7 +139,7 @@ impl Board {
                 turn: SessionTurn::Refused,
             };
             self.record(what);
-            return words::refused(REFUSED, error);
+            return documents::refused(REFUSED, error);
         }
         if let Some(before) = before.filter(|before| Some(*before) != resumed) {
             self.record_turn(before, Some(peer), SessionTurn::Stopped);
@@ -158,7 +158,7 @@ impl Board {
         self.record_turn(id, Some(peer), turn);
         let version = start.protocol_version.as_deref().unwrap_or(crate::csta::ED3);
         let name = self.sessions.get(&id).map(|session| session.name.clone()).unwrap_or_default();
-        words::started(&name, version, duration_s)
+        documents::started(&name, version, duration_s)
     }
 
     fn resumable(&self, link: usize, name: &str) -> Option<u64> {
@@ -218,11 +218,11 @@ impl Board {
 
     fn reset_timer(&mut self, flow: u64, name: &str, duration_s: u64) -> Vec<u8> {
         let Some(id) = self.session_of(flow, name) else {
-            return words::refused("ResetApplicationSessionTimerNegResponse", "invalidSessionID");
+            return documents::refused("ResetApplicationSessionTimerNegResponse", "invalidSessionID");
         };
         let duration_s = self.granted(duration_s);
         self.prolong(id, duration_s);
-        words::timer_reset(duration_s)
+        documents::timer_reset(duration_s)
     }
 
     /// Ends a session whose time has expired, and closes its connection without a message, as observed on a

@@ -6,9 +6,9 @@ use lyncpin_cluster::runtime;
 
 /// An independent stream: its numbers do not depend on the events of the run.
 #[derive(Clone, Debug)]
-pub struct Dice(u64);
+pub struct Random(u64);
 
-impl Dice {
+impl Random {
     pub fn new(seed: u64) -> Self {
         Self(seed)
     }
