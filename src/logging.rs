@@ -76,7 +76,7 @@ pub fn start(log: &Log) {
         // Cannot fail: `try_init` succeeds only once in a process.
         let _ = FILTER.set(Filter { handle, configured, now });
         if is_wrong {
-            warn!("LYNCPIN_LOG is not taken, the configured level is: {BadFilter}");
+            warn!("LYNCPIN_LOG is rejected, the configured level applies: {BadFilter}");
         }
     }
 }

@@ -91,13 +91,13 @@ pub(crate) async fn lead(replica: &Replica, links: &Links, change: Change) -> io
             let former = refuse_if_taken(replica, links, id).await?;
             let swap = [ChangeMembers::AddVoterIds([id].into()), without(replica, &former)];
             commit(raft, Step::Vote(ChangeMembers::Batch(swap.into()))).await?;
-            tracing::info!(node = id, replaces = ?former, "a voter was taken in");
+            tracing::info!(node = id, replaces = ?former, "a voter was added");
         }
         Change::Remove { id } => {
             let _alone = replica.one_change().await;
             refuse_if_needed(replica, links, id).await?;
             commit(raft, Step::Vote(without(replica, &[id].into()))).await?;
-            tracing::info!(node = id, "a voter was let go");
+            tracing::info!(node = id, "a voter was removed");
         }
     }
     Ok(())
@@ -116,7 +116,7 @@ pub(crate) async fn finish(replica: &Replica) -> io::Result<()> {
     }
     let on_its_way = Step::Vote(ChangeMembers::AddVoterIds(BTreeSet::new()));
     commit(replica.raft(), on_its_way).await?;
-    tracing::info!("a change of who votes had been left half-way and is finished");
+    tracing::info!("an interrupted membership change was completed");
     Ok(())
 }
 

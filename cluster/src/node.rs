@@ -177,11 +177,7 @@ impl Node {
                 // Messages for the seat's first id must not reach the node that now starts under a new one.
                 listener.acceptor.stop().await;
                 let id = membership::fresh_id(options.id)?;
-                tracing::warn!(
-                    seat = options.id,
-                    id,
-                    "this node has no records and asks to be taken in under a fresh id"
-                );
+                tracing::warn!(seat = options.id, id, "this node has no records and asks to join under a new id");
                 let (log, identity) =
                     opening::replace_unused(opened, &options.folder, id, epoch, feature_level).await?;
                 let listener = ClusterListener::open(&options, &identity, birth).await?;

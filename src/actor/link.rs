@@ -204,7 +204,7 @@ impl LinkActor {
         match self.driver.send_own(request, now) {
             Ok(outputs) => outputs.into_iter().filter_map(|output| self.carry_out_output(output)).collect(),
             Err(error) => {
-                tracing::warn!(link = %self.config.name, say = ?request, unsayable = %error, "sentence not said");
+                tracing::warn!(link = %self.config.name, say = ?request, unsayable = %error, "request of the link not sent");
                 Vec::new()
             }
         }

@@ -125,7 +125,7 @@ pub fn start(node: &Arc<Node>, id: &SessionId) {
     let Some(sessions) = node.sessions.get() else { return };
     // Err: the session is already starting, or the node is full. The session's next request tries again.
     if let Err(problem) = sessions.start(id.clone()) {
-        tracing::debug!(session = %id, reason = %problem, key = record::key(id), "not begun");
+        tracing::debug!(session = %id, reason = %problem, key = record::key(id), "session not started");
     }
 }
 

@@ -182,7 +182,7 @@ async fn reload(State(state): Shared) -> Response {
     if let Some(engine) = state.certificate.clone()
         && let Ok(Err(why)) = tokio::task::spawn_blocking(move || engine.reload()).await
     {
-        let why = format!("the certificate of the admin API is not taken, the old one stays in use: {why}");
+        let why = format!("the certificate of the admin API is rejected, the old one stays in use: {why}");
         return answer(Err(NotDone::Failed(why)));
     }
     answer(state.backend().execute(AdminCommand::Reload).await)

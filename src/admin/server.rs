@@ -203,7 +203,7 @@ pub fn check_secret(secret: Secret) -> Result<(), StartError> {
 fn reloaded(outcome: Result<(), TlsError>) {
     match outcome {
         Ok(()) => info!("the certificate of the admin API was reloaded"),
-        Err(why) => error!("the new certificate of the admin API is not taken, the old one stays in use: {why}"),
+        Err(why) => error!("the new certificate of the admin API is rejected, the old one stays in use: {why}"),
     }
 }
 

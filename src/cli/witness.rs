@@ -78,7 +78,7 @@ impl Witness {
                     },
                     () = &mut living => break ExitCode::FAILURE,
                     Ok(why) = failed.wait_for(Option::is_some) => {
-                        error!(reason = why.clone().unwrap_or_default(), "the witness ends");
+                        error!(reason = why.clone().unwrap_or_default(), "the witness exits");
                         end_at_once()
                     }
                 }

@@ -65,7 +65,7 @@ pub(super) fn sessions(node: &Arc<Node>, threads: &WorkerThreads) -> DynamicSupe
             SessionEvent::ExecutorHung { executor } => {
                 error!(place = executor, "a session thread does not answer; restart the gateway, the peer takes over");
             }
-            SessionEvent::StillRunning { children } => warn!(children, "sessions left behind at the end"),
+            SessionEvent::StillRunning { children } => warn!(children, "some sessions did not stop"),
         }
     });
     plan.children_max = node.sessions_max;
@@ -275,7 +275,7 @@ pub(super) async fn take_reload(node: &Node, directory: &DirectoryWatch, list: &
         }
         Reload::Kept { problems } => {
             for problem in problems {
-                error!("the users file is not taken, the users of before stay in use until it is fixed: {problem}");
+                error!("the users file is rejected, the previous users stay in use until it is fixed: {problem}");
             }
         }
     }
@@ -289,7 +289,7 @@ pub(super) fn certificates_child(child: &'static str, config: &Config, engine: A
             starter.local_task(move |mut stop, _| async move {
                 let report = |outcome: Result<(), TlsError>| match outcome {
                     Ok(()) => info!("certificates reloaded; connections from now on use them"),
-                    Err(problem) => error!("the new certificates are not taken, the old ones stay in use: {problem}"),
+                    Err(problem) => error!("the new certificates are rejected, the old ones stay in use: {problem}"),
                 };
                 let watching = async {
                     match period.is_zero() {

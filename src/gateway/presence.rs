@@ -195,7 +195,7 @@ async fn serve(
                 let name = pool.name.clone();
                 let report = move |outcome: Result<(), TlsError>| match outcome {
                     Ok(()) => tracing::info!(pool = name, "certificates reloaded; connections from now on use them"),
-                    Err(why) => tracing::error!(pool = name, "the new certificates are not taken: {why}"),
+                    Err(why) => tracing::error!(pool = name, "the new certificates are rejected: {why}"),
                 };
                 watch(own, period, report).await;
             }

@@ -28,10 +28,10 @@ impl NodeBackend {
         }
         let contacts = self.contacts.look(true).await;
         let users = users
-            .map_err(|why| NotDone::Failed(format!("the users file is not taken, the old one stays in use:\n{why}")))?;
+            .map_err(|why| NotDone::Failed(format!("the users file is rejected, the old one stays in use:\n{why}")))?;
         let contacts = contacts.map_err(|faults| {
             let faults: Vec<String> = faults.iter().map(ToString::to_string).collect();
-            NotDone::Failed(format!("the contacts file is not taken, the old one stays in use:\n{}", faults.join("\n")))
+            NotDone::Failed(format!("the contacts file is rejected, the old one stays in use:\n{}", faults.join("\n")))
         })?;
         if let Err(why) = between_voters {
             let why = format!("the certificates between voters are not taken, the old ones stay in use: {why}");
@@ -46,9 +46,7 @@ impl NodeBackend {
                 let done = format!("{users} users{contacts} and the certificates are as their files have them");
                 Ok(Done::told(done + &newer.unwrap_or_default()))
             }
-            Err(why) => {
-                Err(NotDone::Failed(format!("the certificates are not taken, the old ones stay in use: {why}")))
-            }
+            Err(why) => Err(NotDone::Failed(format!("the certificates are rejected, the old ones stay in use: {why}"))),
         }
     }
 }

@@ -99,7 +99,7 @@ impl FailureDetector {
             }
         };
         if let Some(heir) = heir {
-            tracing::info!(node = id, heir, "the leader has said farewell: election at once");
+            tracing::info!(node = id, heir, "the leader has exited: election at once");
             // Err: the vote has changed meanwhile, or the voter has stopped.
             let _ = raft.handle_transfer_leader(TransferLeaderRequest::new(vote, heir, None)).await;
         }

@@ -43,7 +43,7 @@ pub(super) async fn finish_changes(node: Node) {
         if looks >= HALF_WAY_LOOKS
             && let Err(why) = crate::membership::finish(node.replica()).await
         {
-            tracing::debug!(%why, "a change of who votes is half-way; it is tried again");
+            tracing::debug!(%why, "a membership change is incomplete; retrying");
         }
     }
 }
@@ -55,13 +55,13 @@ pub(super) async fn ask_to_be_added(node: Node, discovery: Discovery, own: Voter
     loop {
         for link in discovery.links() {
             if crate::membership::voters_of(node.replica()).contains(&node.id()) {
-                tracing::info!(id = node.id(), "this node was taken in and votes");
+                tracing::info!(id = node.id(), "this node has joined and votes");
                 return;
             }
             if let Err(why) = link.ask(Kind::Membership, &question, Duration::from_millis(TAKEN_IN_MS)).await {
                 let why = why.to_string();
                 if why != told {
-                    tracing::info!(node = link.to(), why, "not taken in yet");
+                    tracing::info!(node = link.to(), why, "not joined yet");
                     told = why;
                 }
             }

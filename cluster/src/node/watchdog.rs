@@ -52,7 +52,7 @@ pub async fn watch(local: Arc<LocalNode>) {
         }
         if let Some(reign) = reign.take() {
             local.replica().lease().end_leadership();
-            tracing::info!(led_ms = reign.since.elapsed().as_millis(), "the witness leads no longer");
+            tracing::info!(led_ms = reign.since.elapsed().as_millis(), "the witness is no longer the leader");
         }
         let silence = local.replica().lease().silence().unwrap_or_else(|| began.elapsed());
         let is_silent = silence > local.replica().timers().lease() * SILENCE_LEASES;

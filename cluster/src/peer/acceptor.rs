@@ -132,7 +132,7 @@ impl Shared {
         match refusal {
             None => Ok((stream, hello)),
             Some(why) => {
-                tracing::warn!(%peer, node = hello.from, %why, "a voter was turned away");
+                tracing::warn!(%peer, node = hello.from, %why, "a voter was rejected");
                 Err(io::Error::new(io::ErrorKind::PermissionDenied, why))
             }
         }

@@ -248,7 +248,7 @@ impl Shared {
                     }
                 });
             }
-            tracing::warn!(node = self.options.to, %why, "the other voter is not one of ours");
+            tracing::warn!(node = self.options.to, %why, "the other voter belongs to another cluster");
             return Err(io::Error::new(io::ErrorKind::PermissionDenied, why));
         }
         *self.heard.lock().unwrap_or_else(PoisonError::into_inner) = Some(heard);

@@ -100,7 +100,7 @@ impl Handler<Invoke> for LinkActor {
     fn handle(&mut self, invoke: Invoke, ctx: &mut Self::Context) {
         let Invoke { session, ask, service, deadline_ms } = invoke;
         if !self.sessions.is_bound(&session) {
-            return tracing::debug!(link = %self.config.name, %session, "a session asks that is not bound");
+            return tracing::debug!(link = %self.config.name, %session, "service of an unbound session dropped");
         }
         if self.machine.state() == LinkState::Up
             && let Service::MonitorStart { object: MonitorObject::Device(device), .. } = &service

@@ -61,7 +61,7 @@ pub async fn is_committed(node: Arc<Node>, id: SessionId, expected: Expected) ->
                 let found = node.records.load::<Session>(&key).ok()?;
                 let Some(version) = expected.met_by(found.as_ref(), own) else {
                     let found = found.map(|found| (found.owner, found.version));
-                    tracing::debug!(session = %id, ?found, "not what was to be committed");
+                    tracing::debug!(session = %id, ?found, "the record differs from the intended commit");
                     return None;
                 };
                 if node.may_act() {

@@ -184,7 +184,7 @@ fn arrived(
             let accepted = Accepted { flow: flow.id, first: effects };
             node.routes.sign_ins(|sign_ins| sign_ins.committed(&session.id, accepted));
             if let Err(problem) = sessions.start(session.id.clone()) {
-                warn!(user = %session.appearance.sip, reason = %problem, "sign-in not begun");
+                warn!(user = %session.appearance.sip, reason = %problem, "sign-in not started");
                 node.routes.sign_ins(|sign_ins| sign_ins.remove(&session.id));
                 record::forget(node, session, version);
                 flow.outgoing.push(TryLater::NoMoreUsers.response(cx.rules, open).to_bytes());

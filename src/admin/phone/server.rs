@@ -19,7 +19,7 @@ impl AdminServer {
         let config = config.listeners();
         let reloaded = |outcome: Result<(), TlsError>| match outcome {
             Ok(()) => info!("the certificate of the phone page was reloaded"),
-            Err(why) => error!("the new certificate of the phone page is not taken, the old one stays in use: {why}"),
+            Err(why) => error!("the new certificate of the phone page is rejected, the old one stays in use: {why}"),
         };
         let certificate = engine(&config, copies, "phone_page")?;
         let app = Router::new().merge(page::phone_routes()).merge(routes(PhoneState::new(self.slot.clone())));

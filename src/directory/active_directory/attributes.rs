@@ -195,7 +195,7 @@ impl AttributeFile {
             }
             Err(faults) => {
                 for fault in faults {
-                    tracing::error!("the attribute file is not taken, the last good attributes stay in use: {fault}");
+                    tracing::error!("the attribute file is rejected, the last good attributes stay in use: {fault}");
                 }
                 false
             }
