@@ -23,7 +23,7 @@ fi
 
 target=${CARGO_TARGET_DIR:-$PWD/target}
 CARGO_TARGET_DIR="$target/etcd_put" cargo build --quiet --release --manifest-path benches/etcd_put/Cargo.toml
-cargo bench --quiet -p lyncpin-cluster --bench commits --no-run
+cargo bench --quiet --workspace --bench commits --no-run
 folder=$(mktemp -d)
 members=
 
@@ -69,7 +69,7 @@ while [ "$round" -lt "$ROUNDS" ]; do
     stop_etcd
     for level in $LEVELS; do
         WRITERS=$(echo "$WRITERS" | tr ' ' ',') SECONDS=$SECONDS_EACH LEVELS=$level \
-            cargo bench --quiet -p lyncpin-cluster --bench commits | grep -E '^\| +[0-9]' >>"$folder/$level.rows"
+            cargo bench --quiet --workspace --bench commits | grep -E '^\| +[0-9]' >>"$folder/$level.rows"
     done
 done
 

@@ -2,9 +2,9 @@
 //! Clients, phone system and all voters share the machine's cores and its disk.
 //!
 //! ```sh
-//! cargo bench --bench goals                            # everything; builds the released version the first time
-//! cargo bench --bench goals -- cost memory             # some parts: cost switchover memory drills store
-//! BESIDE=/path/to/lyncpin cargo bench --bench goals    # other builds instead, separated by colons
+//! cargo bench --workspace --bench goals                            # everything; builds the released version the first time
+//! cargo bench --workspace --bench goals -- cost memory             # some parts: cost switchover memory drills store
+//! BESIDE=/path/to/lyncpin cargo bench --workspace --bench goals    # other builds instead, separated by colons
 //! ```
 
 #![allow(dead_code, reason = "the pair is the tests', which ask more of it")]

@@ -29,7 +29,7 @@ pub fn measure(record_bytes: &[f64], table: &mut Table) {
     }
     let restart = |(level, bytes): (&String, &f64)| {
         let mut bench = Command::new(env!("CARGO"));
-        bench.args(["bench", "--quiet", "-p", "lyncpin-cluster", "--bench", "restart"]);
+        bench.args(["bench", "--quiet", "--workspace", "--bench", "restart"]);
         let rows = output_of(bench.env("LEVELS", level).env("BYTES", bytes.to_string()).env("TIMES", "3"));
         last_cell(&rows, &[(0, "all three")])
     };
