@@ -91,7 +91,10 @@ fn calls_at_a_contact_centre_outlive_the_node_and_its_server() {
         let consulted = carol.until(PATIENCE, |view| view.in_phase(Phase::Alerting)).await.expect("it rings");
         assert!(carol.answer(&consulted).await.unwrap().is_done());
         sees(alice, &second, Some(Phase::Talking)).await;
+        let ups = pair.said(1, "link up");
         pair.restart(1).await;
+        // Without its link, the node would rightly refuse the transfer.
+        until("the link is up again", || pair.said(1, "link up") > ups).await;
         pair.kill(2);
         let both = (ConnectionId::new(call.as_str(), alice.line()), ConnectionId::new(second.as_str(), alice.line()));
         let done = alice.invoke(Service::TransferCall { held: both.0, active: both.1 }).await.unwrap();
