@@ -38,6 +38,10 @@ pub fn check(history: &History) -> Checked {
         observed += 1;
         let actors = sessions.entry((user, asked.session.as_deref())).or_default();
         let actor = (asked.node, asked.life);
+        // At a switchover the next owner starts its monitor first. The simulation has no switchovers.
+        if asked.service == "MonitorStart" && !history.run.is_simulated && !actors.contains_key(&actor) {
+            continue;
+        }
         let own = actors.entry(actor).or_insert(Acts { first_us: at_us, last_us: at_us });
         own.last_us = at_us;
         let began_us = own.first_us;
@@ -103,6 +107,14 @@ mod tests {
     fn an_owner_that_was_succeeded_may_not_even_look() {
         let bad = Golden::default().pbx_asked((1, 1), "10001").pbx_asked((2, 1), "10001").looked((1, 1), "10001");
         broken(check, &bad, "SnapshotDevice for user 10001 came from node 1");
+    }
+
+    #[test]
+    fn the_next_owner_may_start_its_monitor_early_and_a_former_one_may_not_start_any() {
+        let prepared = || Golden::default().pbx_asked((1, 1), "10001").monitored((2, 1), "10001");
+        let moved = || prepared().pbx_asked((1, 1), "10001").looked((2, 1), "10001");
+        holds(check, &moved());
+        broken(check, &moved().monitored((1, 1), "10001"), "MonitorStart for user 10001 came from node 1");
     }
 
     #[test]

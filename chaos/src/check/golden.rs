@@ -158,8 +158,16 @@ impl Golden {
         self.add(What::Asked(Asked { node, life, user, session, service, number: None, was_done: true }))
     }
 
-    pub fn looked(self, (node, life): (u32, u32), user: &str) -> Self {
-        let (user, service) = (Some(user.to_owned()), "SnapshotDevice".to_owned());
+    pub fn looked(self, actor: (u32, u32), user: &str) -> Self {
+        self.pbx_received("SnapshotDevice", actor, user)
+    }
+
+    pub fn monitored(self, actor: (u32, u32), user: &str) -> Self {
+        self.pbx_received("MonitorStart", actor, user)
+    }
+
+    fn pbx_received(self, service: &str, (node, life): (u32, u32), user: &str) -> Self {
+        let (user, service) = (Some(user.to_owned()), service.to_owned());
         self.add(What::Asked(Asked { node, life, user, session: None, service, number: None, was_done: true }))
     }
 
