@@ -242,6 +242,21 @@ fn the_history_of_both_nodes_is_shown_by_either_and_commands_reach_the_other_one
     });
 }
 
+#[test]
+fn a_broken_users_file_forbids_an_upgrade() {
+    run(async {
+        let pair = Pair::start(2).await;
+        let is_ready = |status: &Value| status["cluster"]["ready_for_upgrade"]["is_so"] == true;
+        told(&pair, 1, &["status"], is_ready).await;
+        let file = pair.folder().join("users.csv");
+        std::fs::write(&file, std::fs::read_to_string(&file).unwrap() + "x\n").unwrap();
+        assert!(!pair.ctl(1, &["reload"]).await.0);
+        let status = told(&pair, 1, &["status"], |status| !is_ready(status)).await;
+        assert!(status["cluster"]["ready_for_upgrade"]["reasons"].to_string().contains("users file"), "{status:#}");
+        pair.stop();
+    });
+}
+
 /// Regression: in two of four runs the node's API could not report this, because it accepted no connections.
 #[test]
 fn a_node_without_file_descriptors_says_so_and_still_answers_its_operator() {
