@@ -61,6 +61,8 @@ pub struct Pbx {
     retry_at: Option<Moment>,
     /// The present synchronisation has granted the client's first monitor.
     is_first_look: bool,
+    /// A service has timed out on this link, and no snapshot was answered completely since.
+    pub(super) is_silent: bool,
     last_ask: u64,
 }
 
@@ -184,6 +186,7 @@ impl Session {
         self.pbx.stopping = None;
         self.pbx.forget_events();
         self.pbx.again = false;
+        self.pbx.is_silent = false;
         self.pbx.view = View::Up;
         self.lose_asked(cx, effects);
         if self.monitors.is_empty() && !self.waiting.iter().any(|w| matches!(w.service, Service::MonitorStart { .. })) {

@@ -282,6 +282,7 @@ impl Session {
         result: Result<Outcome, LinkFailed>,
         effects: &mut Vec<Effect>,
     ) {
+        self.pbx.is_silent |= result == Err(LinkFailed::TimedOut);
         if self.pbx.is_ours(ask) {
             self.on_own_settled(cx, ask, result, effects);
             return self.pump(cx, effects);

@@ -279,9 +279,9 @@ impl Session {
     pub(super) fn tick_asked(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
         let due: Vec<Asked> = self.asked.extract_if(.., |asked| cx.now >= asked.answer_by).collect();
         for asked in &due {
-            match self.pbx.is_ready() {
+            match self.pbx.is_ready() && (self.pbx.is_silent || !asked.is_unsettled) {
                 true => self.answer_unknown(cx, asked, effects),
-                // The link may return much later, and the call may still exist then.
+                // An outage has used up the time. The call may still exist, and the next snapshot shows that.
                 false => self.answer_504(cx, asked, effects),
             }
         }
