@@ -1,13 +1,13 @@
 #!/usr/bin/env bash
 # Calls through the trunk of one node and through Kamailio with its dialog module, one after the other, on this machine's
-# loopback over TCP. SIPp is both sides: ringing, answer, hold, clear. Printed are the processor time for a call, and the
-# memory for a call that lasts.
+# loopback over TCP. SIPp is both sides: ringing, answer, hold, clear. Printed are the processor time for a call, the calls
+# a second with 1,500 at a time, and the memory for a call that lasts.
 #
 #   benches/trunk.sh
-#   RATE=500 CALLS=20000 LASTING=10000 benches/trunk.sh
+#   RATE=200 CALLS=20000 LASTING=10000 benches/trunk.sh
 set -euo pipefail
 cd "$(dirname "$0")/.."
-RATE=${RATE:-200} CALLS=${CALLS:-4000} LASTING=${LASTING:-4000} PORT=${PORT:-21500}
+RATE=${RATE:-500} CALLS=${CALLS:-4000} LASTING=${LASTING:-4000} PORT=${PORT:-21500}
 lyncpin=${LYNCPIN:-target/release/lyncpin}
 for program in kamailio sipp "$lyncpin"; do
     command -v "$program" >/dev/null || { echo "$program is not here: apt-get install kamailio sip-tester; cargo build --release" >&2; exit 2; }
@@ -56,6 +56,7 @@ loadmodule "sl.so"
 loadmodule "rr.so"
 loadmodule "pv.so"
 loadmodule "siputils.so"
+loadmodule "textops.so"
 loadmodule "dialog.so"
 modparam("dialog", "hash_size", 16384)
 modparam("dialog", "db_mode", 0)
@@ -83,36 +84,46 @@ kib() { for pid in $(of "$1"); do awk '/^Pss:/ { print $2 }' "/proc/$pid/smaps_r
 common=(-t t1 -nostdin -l 100000 -r "$RATE" -s +14255550199)
 called=(127.0.0.1 "${common[@]}" -i 127.0.0.3 -p "$((PORT + 3))")
 
+# Ends SIPp without a word to the server.
+end() { { kill -9 "$@" && wait "$@"; } 2>/dev/null || true; }
+
 measure() { # name port pid
-    local name=$1 port=$2 pid=$3 before after memory far near
+    local name=$1 port=$2 pid=$3 used memory began far near
     local caller=("127.0.0.1:$port" "${common[@]}" -i 127.0.0.2)
-    sipp "${called[@]}" -sf tests/sipp/trunk-called.xml >"$work/called.out" 2>&1 &
-    far=$!
-    sleep 1
-    before=$(ticks "$pid")
-    if ! sipp "${caller[@]}" -sf tests/sipp/trunk-caller.xml -m "$CALLS" >"$work/caller.out" 2>&1; then
-        tail -n 30 "$work/caller.out"
-        echo "$name: calls have failed" >&2
-        exit 1
-    fi
-    after=$(ticks "$pid")
-    kill -9 "$far"
+    # Memory first: later calls would use what earlier ones have freed.
     sipp "${called[@]}" -sf "$work/trunk-called.xml" >"$work/called.out" 2>&1 &
     far=$!
     sleep 1
     memory=$(kib "$pid")
     sipp "${caller[@]}" -sf "$work/trunk-caller.xml" -m "$LASTING" >"$work/caller.out" 2>&1 &
     near=$!
-    sleep "$((LASTING / RATE + 5))"
+    sleep "$((LASTING / RATE + 2))"
     memory=$(($(kib "$pid") - memory))
-    kill -9 "$near" "$far"
-    awk -v name="$name" -v ticks="$((after - before))" -v hz="$(getconf CLK_TCK)" -v calls="$CALLS" -v kib="$memory" -v lasting="$LASTING" \
-        'BEGIN { printf "| %s | %.2f ms | %.1f KiB |\n", name, 1000 * ticks / hz / calls, kib / lasting }'
+    end "$near" "$far"
+
+    sipp "${called[@]}" -sf tests/sipp/trunk-called.xml >"$work/called.out" 2>&1 &
+    far=$!
+    sleep 1
+    calls() {
+        sipp "${caller[@]}" -sf tests/sipp/trunk-caller.xml -m "$CALLS" "$@" >"$work/caller.out" 2>&1 && return
+        tail -n 30 "$work/caller.out"
+        echo "$name: calls have failed" >&2
+        exit 1
+    }
+    used=$(ticks "$pid")
+    calls
+    used=$(($(ticks "$pid") - used))
+    began=$EPOCHREALTIME
+    calls -r 10000 -l 1500
+    awk -v name="$name" -v ticks="$used" -v hz="$(getconf CLK_TCK)" -v calls="$CALLS" -v began="$began" -v now="$EPOCHREALTIME" \
+        -v kib="$memory" -v lasting="$LASTING" \
+        'BEGIN { printf "| %s | %.2f ms | %.0f | %.1f KiB |\n", name, 1000 * ticks / hz / calls, calls / (now - began), kib / lasting }'
+    end "$far"
 }
 
-echo "$CALLS calls, $RATE/s; then $LASTING that last"
-echo "| server | processor time for a call | memory for a call |"
-echo "|---|---|---|"
+echo "$LASTING calls that last, $CALLS at $RATE/s, and $CALLS as fast as possible"
+echo "| server | processor time for a call | calls a second | memory for a call |"
+echo "|---|---|---|---|"
 "$lyncpin" serve --config "$work/lyncpin.toml" >"$work/lyncpin.log" 2>&1 &
 gateway=$!
 kamailio -DD -E -m 1024 -M 32 -f "$work/kamailio.cfg" -Y "$work" >"$work/kamailio.log" 2>&1 &
