@@ -7,6 +7,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
+use lyncpin::client::RccUser;
 use serde_json::{Value, json};
 
 use super::pair::{PATIENCE, Pair, run};
@@ -22,6 +23,17 @@ async fn status(pair: &Pair, id: u32, is_so: impl Fn(&Value) -> bool) -> Value {
         tokio::time::sleep(Duration::from_millis(20)).await;
     }
     panic!("node {id}: {status:#}");
+}
+
+/// If the leader is lost during a sign-in, the other node asks the client to try again.
+async fn signs_in_after_a_kill(user: &RccUser) {
+    let signing_in = async {
+        while let Err(why) = user.sign_in().await {
+            assert!(format!("{why:?}").contains("status: 503"), "the other node has the user, too: {why}");
+            tokio::time::sleep(Duration::from_millis(100)).await;
+        }
+    };
+    tokio::time::timeout(PATIENCE, signing_in).await.expect("the user signs in");
 }
 
 /// The users file without its last user.
@@ -63,7 +75,7 @@ fn a_users_file_changed_on_one_node_serves_at_both_and_an_old_one_does_not_come_
         assert!(pair.ctl(1, &["reload"]).await.0);
         status(&pair, 2, |status| count(status) == Some(4)).await;
         pair.kill(1);
-        users[3].sign_in().await.expect("node 2 has the user, too");
+        signs_in_after_a_kill(&users[3]).await;
         pair.stop();
     });
 }
@@ -149,7 +161,7 @@ fn entered_users_survive_their_node_and_no_acknowledged_change_is_lost() {
         assert_eq!((entered.0, &entered.1["id"]), (200, &json!(ID)), "{entered:?}");
         status(&pair, 2, |status| count(status) == Some(4)).await;
         pair.kill(1);
-        users[3].sign_in().await.expect("node 2 serves the user");
+        signs_in_after_a_kill(&users[3]).await;
         pair.restart(1).await;
 
         let is_over = Arc::new(AtomicBool::new(false));
