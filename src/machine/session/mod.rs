@@ -14,7 +14,6 @@
 //! in the record: see [`OpenQuestions`].
 
 mod hops;
-mod idle;
 mod keepalive;
 mod pbx;
 #[cfg(feature = "mutants")]
@@ -26,6 +25,7 @@ mod request;
 mod service;
 mod settle;
 mod snapshot;
+mod unchanged;
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -212,7 +212,7 @@ impl Session {
         let mut effects = Vec::new();
         let had_calls = !self.calls.is_empty();
         self.judge(cx.now, &input);
-        let was_idle = self.is_idle_before(&input);
+        let phone = self.phone_before(&input);
         match input {
             Input::Request { flow, message } => self.on_request(cx, flow, &message, &mut effects),
             Input::Response { message } => self.on_response(cx, &message, &mut effects),
@@ -240,8 +240,8 @@ impl Session {
             effects.truncate(end + 1);
         }
         self.shrink();
-        if was_idle {
-            self.judge_idle(&effects);
+        if let Some(before) = phone {
+            self.judge_unchanged(&before, &effects);
         }
         if self.is_to_be_recorded {
             self.is_written = true;

@@ -1,0 +1,66 @@
+//! If a link fails and returns, the records of most sessions stay as they are. That is found here by a look at the calls.
+//! To write the record and compare it took half of the time in which thousands of monitors were started again.
+
+use std::collections::BTreeMap;
+
+use super::Session;
+use crate::machine::call::Calls;
+use crate::machine::effect::Effect;
+use crate::machine::input::Input;
+use crate::machine::outbox::Lane;
+
+/// The fields that the phone system can change in a quiet session. The others change only with a message to the client
+/// or from it.
+#[derive(PartialEq)]
+pub(super) struct Phone {
+    calls: Calls,
+    reported_calls: Calls,
+    pbx_call_ids: BTreeMap<String, String>,
+    is_out_of_service: bool,
+    is_do_not_disturb: bool,
+}
+
+impl Session {
+    /// This session was read from the record that its sign-in has just written, so nothing is to be resumed.
+    pub fn begin_as_recorded(&mut self) {
+        self.is_written = true;
+    }
+
+    /// The session moves to another link of its phone system. The next step that is about this link is recorded.
+    pub fn move_to(&mut self, link: String) {
+        self.link = link;
+        self.is_written = false;
+    }
+
+    /// Before a step. `Some`: it may leave the record as it is.
+    pub(super) fn phone_before(&self, input: &Input) -> Option<Phone> {
+        let is_about_link =
+            matches!(input, Input::LinkUp { .. } | Input::LinkDown | Input::Missed | Input::Settled { .. });
+        (is_about_link && self.is_written && self.is_quiet()).then(|| self.phone())
+    }
+
+    /// After such a step: whether it has left the record as it is.
+    pub(super) fn judge_unchanged(&mut self, before: &Phone, effects: &[Effect]) {
+        let is_for_link =
+            |effect: &Effect| matches!(effect, Effect::Invoke { .. } | Effect::Recovered | Effect::Note(_));
+        if self.is_quiet() && effects.iter().all(is_for_link) && self.phone() == *before {
+            self.is_to_be_recorded = false;
+            self.is_to_be_confirmed = effects.iter().any(|effect| matches!(effect, Effect::Invoke { .. }));
+        }
+    }
+
+    /// No request of the client is open, and nothing waits to be sent to it.
+    fn is_quiet(&self) -> bool {
+        self.asked.is_empty() && self.waiting.is_empty() && self.outbox.is_quiet() && self.outbox.lane == Lane::Idle
+    }
+
+    fn phone(&self) -> Phone {
+        Phone {
+            calls: self.calls.clone(),
+            reported_calls: self.reported_calls.clone(),
+            pbx_call_ids: self.pbx_call_ids.clone(),
+            is_out_of_service: self.is_out_of_service,
+            is_do_not_disturb: self.is_do_not_disturb,
+        }
+    }
+}
