@@ -12,7 +12,7 @@ use std::time::{Duration, Instant};
 use futures_util::future::join_all;
 use lyncpin::client::RccUser;
 use lyncpin::csta::Service;
-use support::{Lab, Plan};
+use support::gateway::{Lab, Plan};
 
 const RUN: Duration = Duration::from_secs(3);
 const ROUNDS: usize = 3;

@@ -5,20 +5,18 @@
 //!
 //! `BESIDE=/path/to/lyncpin` measures another build in the same run: both take turns in each round.
 
-#![allow(dead_code, reason = "the pair is the tests', which ask more of it")]
-
-#[path = "../tests/takeover/lines.rs"]
-mod lines;
-#[path = "../tests/takeover/pair.rs"]
-mod pair;
+#[allow(dead_code, reason = "the goals use the rest")]
 #[path = "goals/place.rs"]
 mod place;
+#[path = "../tests/support/mod.rs"]
+mod support;
 
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 use futures_util::future::join_all;
 use lyncpin::client::RccUser;
+use support::pair;
 
 const RUN: Duration = Duration::from_secs(2);
 const ROUNDS: usize = 3;

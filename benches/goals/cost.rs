@@ -10,8 +10,8 @@ use lyncpin::lab::ports::free_address;
 use lyncpin::lab::process::{Launch, Process};
 use lyncpin::lab::workload::talk;
 
-use crate::pair::{PATIENCE, Pair, answers};
-use crate::place::{self, processor_us, users_at};
+use crate::place::{self, consensus_us, processor_us, users_at};
+use crate::support::pair::{PATIENCE, Pair, answers};
 use crate::table::{Goal, Table, median};
 
 const RUN: Duration = Duration::from_secs(2);
@@ -41,6 +41,8 @@ struct Place<'p> {
 #[derive(Clone, Copy)]
 struct Cost {
     processor_us: f64,
+    /// Its part that keeps the pair together: the other voters, and consensus at the users' node.
+    standing_by_us: f64,
     entries: f64,
     per_second: f64,
 }
@@ -51,10 +53,11 @@ impl<'p> Place<'p> {
         Self { pair: Some(pair), processes: [1, 2, 3].map(|id| pair.pid(id)).to_vec(), users, _front_end }
     }
 
-    /// Processor time and log entries so far.
-    fn used(&self) -> (f64, f64) {
+    /// Processor time, log entries, and time for standing by, so far.
+    fn used(&self) -> (f64, f64, f64) {
         let entries = self.pair.map_or(0.0, |pair| pair.metric(1, "lyncpin_cluster_applied_index"));
-        (self.processes.iter().copied().map(processor_us).sum(), entries)
+        let (serving, others) = (self.processes[0], self.processes[1..].iter().copied().map(processor_us).sum::<f64>());
+        (processor_us(serving) + others, entries, consensus_us(serving) + others)
     }
 
     async fn round(&self, work: Work) -> Cost {
@@ -62,7 +65,12 @@ impl<'p> Place<'p> {
         let parties = self.users.chunks(if matches!(work, Work::Call) { 2 } else { 1 });
         let count: f64 = join_all(parties.map(|users| repeat(work, users, began + RUN))).await.iter().sum();
         let (per_second, after) = (count / began.elapsed().as_secs_f64(), self.used());
-        Cost { processor_us: (after.0 - before.0) / count, entries: (after.1 - before.1) / count, per_second }
+        Cost {
+            processor_us: (after.0 - before.0) / count,
+            standing_by_us: (after.2 - before.2) / count,
+            entries: (after.1 - before.1) / count,
+            per_second,
+        }
     }
 }
 
@@ -95,6 +103,7 @@ async fn costs(places: &[Place<'_>], work: Work) -> Vec<Cost> {
     }
     let middle = |rounds: Vec<Cost>| Cost {
         processor_us: median(rounds.iter().map(|cost| cost.processor_us)),
+        standing_by_us: median(rounds.iter().map(|cost| cost.standing_by_us)),
         entries: median(rounds.iter().map(|cost| cost.entries)),
         per_second: median(rounds.iter().map(|cost| cost.per_second)),
     };
@@ -162,6 +171,9 @@ pub async fn measure(builds: &[PathBuf], table: &mut Table) {
     let (of_pairs, alone) = questions.split_at(builds.len());
     let times_alone = of_pairs.iter().zip(alone).map(|(pair, alone)| pair.processor_us / alone.processor_us);
     table.add("question: processor time of all voters, times one node alone", Goal::AtMost(1.1), times_alone);
+    let serving =
+        of_pairs.iter().zip(alone).map(|(pair, alone)| (pair.processor_us - pair.standing_by_us) / alone.processor_us);
+    table.add("the same without standby, witness and the serving node's consensus", Goal::None, serving);
     table.add("question: log entries", Goal::AtMost(0.0), of_pairs.iter().map(|cost| cost.entries));
     table.add("questions a second", Goal::None, of_pairs.iter().map(|cost| cost.per_second));
 }

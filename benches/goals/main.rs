@@ -7,23 +7,20 @@
 //! BESIDE=/path/to/lyncpin cargo bench --workspace --bench goals    # other builds instead, separated by colons
 //! ```
 
-#![allow(dead_code, reason = "the pair is the tests', which ask more of it")]
-
 mod cost;
 mod drills;
-#[path = "../../tests/takeover/lines.rs"]
-mod lines;
 mod memory;
-#[path = "../../tests/takeover/pair.rs"]
-mod pair;
 mod place;
 mod store;
+#[path = "../../tests/support/mod.rs"]
+mod support;
 mod switchover;
 mod table;
 
 use std::path::PathBuf;
 use std::process::{Command, Stdio};
 
+use support::pair;
 use table::Table;
 
 /// The standard output of a program that must succeed.

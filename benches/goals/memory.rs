@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use lyncpin_cluster::backup;
 
-use crate::pair::Pair;
 use crate::place::{self, users_at};
+use crate::support::pair::Pair;
 use crate::table::{Goal, Table, median};
 
 const USERS: usize = 10_000;

@@ -8,7 +8,7 @@ use futures_util::future::join_all;
 use lyncpin::client::{FrontEnd, FrontEndOptions, RccUser};
 use tokio::time::sleep;
 
-use crate::pair::{Beside, Pair, account};
+use crate::support::pair::{Beside, Pair, account};
 
 /// Limit of concurrent sign-ins.
 const AT_A_TIME: usize = 32;
@@ -60,4 +60,15 @@ pub fn processor_us(pid: u32) -> f64 {
     // The program's name may contain any character. After it, utime and stime are the 12th and 13th fields.
     let fields = stat.rsplit(')').next().unwrap_or_default().split_whitespace().skip(11).take(2);
     fields.map(|field| field.parse::<f64>().expect("a number")).sum::<f64>() * TICK_US
+}
+
+/// The part of [`processor_us`] that the threads of consensus have used.
+pub fn consensus_us(pid: u32) -> f64 {
+    let threads = std::fs::read_dir(format!("/proc/{pid}/task")).expect("it runs on Linux").flatten();
+    let used = |thread: std::fs::DirEntry| {
+        let read = |name| std::fs::read_to_string(thread.path().join(name)).ok();
+        let ns: f64 = read("schedstat")?.split(' ').next()?.parse().ok()?;
+        (read("comm")? == "cluster\n").then_some(ns / 1_000.0)
+    };
+    threads.filter_map(used).sum()
 }

@@ -8,8 +8,8 @@ use futures_util::future::join_all;
 use lyncpin::client::RccUser;
 use tokio::time::sleep;
 
-use crate::pair::Pair;
 use crate::place::{self, sign_in, switch_over, until_ready};
+use crate::support::pair::Pair;
 use crate::table::{Goal, Table, median, percentile};
 
 const ROUNDS: usize = 5;

@@ -1,252 +1,355 @@
-//! Two nodes and a witness as processes, over a simulated PBX in the test. Its methods panic if they fail.
+//! The processes of a pair, the PBX, and the users' connections.
 
-// Each test program uses its own part of this.
-#![allow(dead_code)]
-
-use std::io::{Read, Write};
-use std::net::TcpStream;
-use std::path::Path;
+use std::cell::Cell;
+use std::collections::BTreeMap;
+use std::io::{BufRead, BufReader};
+use std::net::SocketAddr;
+use std::ops::Deref;
+use std::path::PathBuf;
+use std::process::{Command, Stdio};
+use std::rc::Rc;
 use std::time::Duration;
 
-use lyncpin::client::RccUser;
-use lyncpin::csta::Service;
-use lyncpin::lab::accounts::users_csv;
-use lyncpin::lab::pair::{Addresses, Pair, Settings, configure, csta_links, log_of, name_of};
-use lyncpin::lab::pbx::{
-    DeviceRange, Did, Entry, Happening, OutsideDoes, OutsideRule, PbxLab, PbxOptions, Reply, Request,
-};
-use lyncpin::lab::pbx_control::PbxControl;
-use lyncpin::lab::process::Process;
-use lyncpin::lab::views::{by_phone, difference};
+use lyncpin::client::{FrontEnd, FrontEndOptions, RccUser, Spread, UserOptions};
+use lyncpin::lab::accounts;
+use lyncpin::lab::pair::{Addresses, Settings, WITNESS, config_of};
+use lyncpin::lab::pbx::{Entry, Reply, Request};
+use lyncpin::trace::Line;
 use tempfile::TempDir;
+use tokio::net::TcpStream;
 
-pub const PATIENCE: Duration = Duration::from_secs(30);
-/// Extension of the first user.
-pub const FIRST: usize = 10_001;
-pub const PROGRAM: &str = env!("CARGO_BIN_EXE_lyncpin");
-/// Lines that say nothing about a failed test.
-const CHATTER: [&str; 3] = ["RaftCore", "session opened", "cannot reach the front end"];
+use super::lines::Cables;
+use super::voters::{self, FIRST, PROGRAM, Phones, Voters};
+pub use super::voters::{PATIENCE, device, run};
 
-/// Runs one test at a time: several pairs would have to share two cores.
-pub fn run(test: impl Future<Output = ()>) {
-    use std::sync::{Mutex, PoisonError};
-    static ALONE: Mutex<()> = Mutex::new(());
-    let _alone = ALONE.lock().unwrap_or_else(PoisonError::into_inner);
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
-    tokio::task::LocalSet::new().block_on(&runtime, test);
+/// See [`Pair::start_with`].
+pub type OtherSystem<'a> = (&'a dyn Fn(u32) -> String, &'a dyn Fn(usize) -> String);
+
+/// Phone systems and users in addition to those of most tests, or another build.
+#[derive(Default)]
+pub struct Beside {
+    /// `None`: the build under test.
+    pub program: Option<PathBuf>,
+    /// More `[[cti]]` tables for each node.
+    pub links: BTreeMap<u32, String>,
+    /// More rows of the users file: `sip,line,device,system`.
+    pub users: String,
+    /// TLS between the voters.
+    pub has_tls: bool,
 }
 
-pub async fn until(what: &str, is_so: impl AsyncFn() -> bool) {
-    let waiting = async {
-        while !is_so().await {
-            tokio::time::sleep(Duration::from_millis(5)).await;
+pub struct Pair {
+    voters: Voters,
+    _certificates: Option<TempDir>,
+    pub phones: Phones,
+    cables: Option<Cables>,
+    pub sip: BTreeMap<u32, SocketAddr>,
+    /// The nodes that accept connections from the balancer, as bits.
+    open: Rc<Cell<u32>>,
+    front_ends: Vec<FrontEnd>,
+}
+
+impl Deref for Pair {
+    type Target = Voters;
+
+    fn deref(&self) -> &Voters {
+        &self.voters
+    }
+}
+
+/// The `n`-th user.
+pub fn account(n: usize) -> UserOptions {
+    accounts::account(FIRST + n)
+}
+
+impl Pair {
+    pub async fn start(users: usize) -> Self {
+        Self::start_at("wan", users, false).await
+    }
+
+    /// `pace`: the timers of the voters. On a busy machine a node with the default loses its lease now and then.
+    /// `can_be_cut`: the connections between the voters pass through the test, which can cut them.
+    pub async fn start_at(pace: &str, users: usize, can_be_cut: bool) -> Self {
+        Self::start_with(pace, users, can_be_cut, None).await
+    }
+
+    /// `other`: a phone system instead of the simulated PBX, as the `[[cti]]` tables of each node, and the
+    /// device of each number there.
+    pub async fn start_with(pace: &str, users: usize, can_be_cut: bool, other: Option<OtherSystem<'_>>) -> Self {
+        Self::start_beside(pace, users, can_be_cut, other, Beside::default()).await
+    }
+
+    pub async fn start_beside(
+        pace: &str,
+        users: usize,
+        can_be_cut: bool,
+        other: Option<OtherSystem<'_>>,
+        beside: Beside,
+    ) -> Self {
+        let phones = Phones::start(users).await;
+        // Version 0.1.0 does not know the last column.
+        let mut csv = format!("sip,line,device{}\n", if beside.program.is_some() { "" } else { ",system" });
+        for n in 0..users {
+            csv += &accounts::row(FIRST + n, &other.map_or_else(|| device(n), |(_, device)| device(FIRST + n)));
         }
-    };
-    assert!(tokio::time::timeout(PATIENCE, waiting).await.is_ok(), "not within {PATIENCE:?}: {what}");
-}
-
-/// Prints the end of a log, because a test has failed.
-pub fn tell_tail(log: &Path) {
-    let text = std::fs::read_to_string(log).unwrap_or_default();
-    let is_news = |line: &&str| !CHATTER.iter().any(|words| line.contains(words));
-    let tail: Vec<&str> = text.lines().filter(is_news).rev().take(50).collect();
-    eprintln!("--- {}", log.display());
-    tail.iter().rev().for_each(|line| eprintln!("{line}"));
-}
-
-/// The phone of the `n`-th user.
-pub fn device(n: usize) -> String {
-    (FIRST + n).to_string()
-}
-
-/// The simulated PBX. Outside numbers with +1206 answer, those with +1503 keep ringing.
-pub struct Phones {
-    pub pbx: PbxLab,
-    control: PbxControl,
-}
-
-impl Phones {
-    pub async fn start(count: usize) -> Self {
-        let mut options = PbxOptions::with_links(2);
-        options.control = Some(([127, 0, 0, 1], 0).into());
-        options.devices = vec![DeviceRange { first: FIRST.to_string(), count }];
-        options.history_entries_max = 1_000_000;
-        options.model.ring_timeout_ms = None;
-        let outside = [("+1206", OutsideDoes::AnswerAfterMs(20)), ("+1503", OutsideDoes::RingOn)];
-        options.model.outside = outside.map(|(prefix, does)| OutsideRule { prefix: prefix.into(), does }).into();
-        let pbx = PbxLab::start(options).await.unwrap();
-        let control = PbxControl::at(pbx.control_address().unwrap());
-        Self { pbx, control }
-    }
-
-    /// The `[[cti]]` tables for it.
-    pub fn links(&self) -> String {
-        csta_links(self.pbx.addresses(), "backoff_min_ms = 20\n")
-    }
-
-    pub async fn ask(&self, request: Request) -> Reply {
-        self.control.ask(&request).await.unwrap()
-    }
-
-    /// The history after this entry.
-    pub async fn history(&self, after: u64) -> Vec<Entry> {
-        self.control.history(after).await.unwrap()
-    }
-
-    /// Every number that was dialled, once for each time.
-    pub async fn dialled(&self) -> Vec<String> {
-        let number = |entry: Entry| match entry.what {
-            Happening::Service { service: Service::MakeCall { called, .. }, did: Did::Ok | Did::Call(_), .. } => {
-                Some(called)
-            }
-            _ => None,
+        let mut addresses = Addresses::free().unwrap();
+        let cables = match can_be_cut {
+            true => Some(Cables::lay(&(1..).zip(addresses.voters[0]).collect()).await),
+            false => None,
         };
-        self.history(0).await.into_iter().filter_map(number).collect()
-    }
-
-    /// Waits until every user's calls match the PBX's. `users` begin with the first one.
-    pub async fn views_are_true(&self, users: &[RccUser]) {
-        let mut differ = Vec::new();
-        for _ in 0..1_500 {
-            let phones = by_phone(self.control.calls().await.unwrap());
-            let of_user = |(n, user)| difference(user, phones.get(&device(n)));
-            differ = users.iter().enumerate().filter_map(of_user).collect();
-            if differ.is_empty() {
-                return;
-            }
-            tokio::time::sleep(Duration::from_millis(20)).await;
-        }
-        panic!("ghosts:\n{}", differ.join("\n"));
-    }
-}
-
-/// The processes. Those that end by themselves are restarted, as by a service manager.
-pub struct Voters {
-    pair: Pair,
-    folder: TempDir,
-}
-
-impl Drop for Voters {
-    fn drop(&mut self) {
-        if std::thread::panicking() {
-            for id in 1..=3 {
-                // Its view of the cluster often explains the failure.
-                let cluster = self.page(id, "/api/v1/cluster").unwrap_or_else(|why| why.to_string());
-                let state = self.pair.voter(id, |voter| voter.state());
-                eprintln!("--- {}, {state:?}: {cluster}", name_of(id));
-                tell_tail(&self.log(id));
+        if let Some(cables) = &cables {
+            for (id, other) in (1..=3).flat_map(|id| (1..=3).map(move |other| (id, other))).filter(|(a, b)| a != b) {
+                addresses.voters[id as usize - 1][other as usize - 1] = cables.address(id, other);
             }
         }
-    }
-}
-
-impl Voters {
-    /// The users file of `users` users.
-    pub fn users_csv(users: usize) -> String {
-        users_csv(FIRST..FIRST + users)
-    }
-
-    pub fn start(csv: &str, addresses: Addresses, settings: &Settings<'_>) -> Self {
-        Self::start_build(Path::new(PROGRAM), csv, addresses, settings)
-    }
-
-    /// `program`: `lyncpin`, perhaps of another version.
-    pub fn start_build(program: &Path, csv: &str, addresses: Addresses, settings: &Settings<'_>) -> Self {
-        let folder = tempfile::tempdir().unwrap();
-        std::fs::write(folder.path().join("users.csv"), csv).unwrap();
-        configure(folder.path(), &addresses, settings).unwrap();
-        let pair = Pair::start(program, folder.path(), addresses).unwrap();
-        tokio::task::spawn_local(pair.keep_running());
-        Self { pair, folder }
-    }
-
-    pub fn folder(&self) -> &Path {
-        self.folder.path()
-    }
-
-    fn log(&self, id: u32) -> std::path::PathBuf {
-        log_of(self.folder(), id)
-    }
-
-    /// How often the voter's log contains this text.
-    pub fn said(&self, id: u32, words: &str) -> usize {
-        std::fs::read_to_string(self.log(id)).unwrap_or_default().matches(words).count()
-    }
-
-    /// The address at which a node listens for SIP.
-    pub fn sip_address(&self, id: u32) -> std::net::SocketAddr {
-        self.pair.addresses.sip[id as usize - 1]
+        let simulated = phones.links();
+        let links = |id| other.map_or_else(|| simulated.clone(), |(cti, _)| cti(id));
+        let certificates = beside.has_tls.then(voter_certificates);
+        let tls = |id| match certificates.as_ref().map(|folder| folder.path().display()) {
+            Some(at) => format!(
+                "[cluster.tls]\ncert = \"{at}/node-{id}.pem\"\nkey = \"{at}/node-{id}.key\"\nca = \"{at}/voters-ca.pem\"\n"
+            ),
+            None => String::new(),
+        };
+        let settings = Settings {
+            node: "stop_linger_s = 1".into(),
+            cluster: format!("pace = \"{pace}\""),
+            sip: "keepalive_s = 0".into(),
+            sections: Box::new(|id| match id {
+                WITNESS => tls(id),
+                id => tls(id) + &links(id) + beside.links.get(&id).map_or("", String::as_str),
+            }),
+            ..Settings::default()
+        };
+        let program = beside.program.clone().unwrap_or(PROGRAM.into());
+        let voters = Voters::start_build(&program, &(csv + &beside.users), addresses, &settings);
+        drop(settings);
+        let pair = Self {
+            voters,
+            _certificates: certificates,
+            cables,
+            sip: (1..).zip(addresses.sip).collect(),
+            open: Rc::new(Cell::new(0b110)),
+            front_ends: Vec::new(),
+            phones,
+        };
+        for id in 1..=2 {
+            pair.until_it_serves(id).await;
+        }
+        pair
     }
 
-    pub fn admin_address(&self, id: u32) -> std::net::SocketAddr {
-        self.pair.addresses.admin.unwrap()[id as usize - 1]
+    /// Waits until the node answers OPTIONS with 200, which means that it may act.
+    pub async fn until_it_serves(&self, id: u32) {
+        let address = self.sip[&id];
+        let serves = async {
+            while !answers(address).await {
+                tokio::time::sleep(Duration::from_millis(10)).await;
+            }
+        };
+        assert!(tokio::time::timeout(PATIENCE, serves).await.is_ok(), "node {id} does not serve");
     }
 
-    pub fn page(&self, id: u32, path: &str) -> std::io::Result<String> {
-        let mut stream = TcpStream::connect(self.admin_address(id))?;
-        stream.set_read_timeout(Some(Duration::from_secs(5)))?;
-        write!(stream, "GET {path} HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n")?;
-        let mut page = String::new();
-        stream.read_to_string(&mut page)?;
-        Ok(page)
+    /// Users of this number of front ends. Each front end has a connection to either node, as through a balancer.
+    pub async fn users(&mut self, count: usize, front_ends: usize) -> Vec<RccUser> {
+        self.users_who(count, front_ends, Spread::ByUser).await
     }
 
-    /// `lyncpin ctl` for one voter, without its arguments.
-    pub fn ctl_command(&self, id: u32) -> std::process::Command {
-        self.pair.ctl_command(id)
+    pub async fn users_who(&mut self, count: usize, front_ends: usize, spread: Spread) -> Vec<RccUser> {
+        for n in 0..front_ends {
+            let options = FrontEndOptions {
+                repeats_on_flow_loss: true,
+                spread,
+                ..FrontEndOptions::front_end(&format!("fe{n:02}.contoso.com"))
+            };
+            let front_end = FrontEnd::new(options);
+            self.front_ends.push(front_end.clone());
+            for id in [1, 2] {
+                tokio::task::spawn_local(stay_connected(front_end.clone(), self.sip[&id], id, self.open.clone()));
+            }
+            until("it is connected", || front_end.flows().len() == 2).await;
+        }
+        (0..count).map(|n| self.front_ends[n % front_ends].user(account(n))).collect()
     }
 
-    /// Runs `lyncpin ctl` for one voter. It must succeed.
-    pub async fn order(&self, id: u32, what: &str) {
-        self.pair.ctl(id, what).await.unwrap();
+    /// One more user of the first front end.
+    pub fn user(&self, options: UserOptions) -> RccUser {
+        self.front_ends[0].user(options)
     }
 
-    pub fn spawn(&self, id: u32) {
-        self.pair.voter(id, Process::start).unwrap();
+    /// Runs `lyncpin ctl` at one node. Returns whether it succeeded, and its output.
+    pub async fn ctl(&self, id: u32, what: &[&str]) -> (bool, serde_json::Value) {
+        let mut command = self.ctl_command(id);
+        command.arg("--json").args(what);
+        let run = tokio::task::spawn_blocking(move || command.output().unwrap()).await.unwrap();
+        let said = serde_json::from_slice(&run.stdout).unwrap_or_else(|why| panic!("{why}: {run:?}"));
+        (run.status.success(), said)
     }
 
-    /// Number of starts so far.
-    pub fn starts(&self, id: u32) -> u32 {
-        self.pair.voter(id, |voter| voter.starts)
+    /// Starts a trace of a user at one node for this number of seconds, and collects its lines.
+    pub async fn trace(&self, id: u32, user: &str, seconds: u32) -> tokio::task::JoinHandle<Vec<Line>> {
+        let mut command = self.ctl_command(id);
+        command.args(["--json", "trace", user, "--for", &format!("{seconds}s")]);
+        let mut child = command.stdout(Stdio::piped()).spawn().unwrap();
+        let mut lines = BufReader::new(child.stdout.take().unwrap()).lines();
+        let read = |line: std::io::Result<String>| serde_json::from_str(&line.unwrap()).unwrap();
+        let (first, lines) = tokio::task::spawn_blocking(move || (lines.next().map(read), lines)).await.unwrap();
+        tokio::task::spawn_blocking(move || {
+            let all = first.into_iter().chain(lines.map(read)).collect();
+            assert!(child.wait().unwrap().success());
+            all
+        })
     }
 
-    /// Kills a voter with `kill -9`. It stays down until it is spawned.
-    pub fn kill(&self, id: u32) {
-        self.pair.kill(id).unwrap();
+    /// One sample of a node's metrics.
+    pub fn metric(&self, id: u32, name: &str) -> f64 {
+        let page = self.page(id, "/metrics").unwrap();
+        let sample = page.lines().find_map(|line| line.strip_prefix(name)?.trim().parse().ok());
+        sample.unwrap_or_else(|| panic!("no {name} in {page}"))
     }
 
-    /// Stops a voter with SIGTERM, as a service manager does before an upgrade, and checks its exit status. It stays
-    /// down until it is spawned.
-    pub async fn end(&self, id: u32) {
+    /// Runs `lyncpin` with this node's configuration. Returns whether it succeeded, and its output and errors.
+    pub fn command(&self, id: u32, before: &[&str], after: &[&str]) -> (bool, String) {
+        let run = Command::new(PROGRAM).args(before).arg(config_of(self.folder(), id)).args(after).output().unwrap();
+        let said = [run.stdout, run.stderr].map(|bytes| String::from_utf8(bytes).unwrap()).concat();
+        (run.status.success(), said)
+    }
+
+    /// Deletes the node's data, as if its disk were lost.
+    pub fn wipe(&self, id: u32) {
+        std::fs::remove_dir_all(self.folder().join(format!("data{id}"))).unwrap();
+    }
+
+    /// Restarts nodes that have ended, and waits until those with users serve.
+    pub async fn start_again(&self, ids: &[u32]) {
+        ids.iter().for_each(|id| self.spawn(*id));
+        for id in ids.iter().filter(|id| **id < 3) {
+            self.until_it_serves(*id).await;
+        }
+    }
+
+    pub async fn restart(&self, id: u32) {
+        self.open.set(self.open.get() | 1 << id);
+        self.spawn(id);
+        self.until_it_serves(id).await;
+        for front_end in &self.front_ends {
+            until("it is connected to both", || front_end.flows().len() == 2).await;
+        }
+    }
+
+    pub fn freeze(&self, id: u32) {
         self.hold_down(id);
-        self.signal(id, "TERM");
-        until("it ends", async || self.has_ended(id)).await;
-        let status = self.pair.voter(id, Process::exit_status).unwrap();
-        assert!(status.success(), "{}: {status}", name_of(id));
+        self.signal(id, "STOP");
     }
 
-    /// The id of a running voter's process.
-    pub fn pid(&self, id: u32) -> u32 {
-        self.pair.pid(id).unwrap()
+    /// Cuts a node off from the other voters, in both directions. Clients and PBX still reach it.
+    pub fn cut_off(&self, id: u32) {
+        self.hold_down(id);
+        self.cables.as_ref().expect("laid at the start").cut(id);
     }
 
-    pub fn resident_bytes(&self, id: u32) -> u64 {
-        let status = std::fs::read_to_string(format!("/proc/{}/status", self.pid(id))).unwrap();
-        let kib = status.lines().find_map(|line| line.strip_prefix("VmRSS:")).unwrap();
-        kib.trim().trim_end_matches(" kB").parse::<u64>().unwrap() * 1024
+    pub fn heal(&self) {
+        self.cables.as_ref().expect("laid at the start").heal();
     }
 
-    pub fn has_ended(&self, id: u32) -> bool {
-        self.pair.voter(id, Process::exit_status).is_some()
+    pub fn thaw(&self, id: u32) {
+        self.signal(id, "CONT");
     }
 
-    /// If the voter ends by itself, it stays down until it is spawned.
-    pub fn hold_down(&self, id: u32) {
-        self.pair.voter(id, |voter| voter.is_held_down = true);
+    /// Acts as a balancer whose health check fails: ends the node's connections, and opens no new ones there.
+    pub fn leave(&self, id: u32) {
+        self.open.set(self.open.get() & !(1 << id));
     }
 
-    /// Sends a signal by its name, such as `STOP`.
-    pub fn signal(&self, id: u32, name: &str) {
-        self.pair.signal(id, name).unwrap();
+    /// From now on every response of the PBX has this delay.
+    pub async fn delay(&self, ms: u64) {
+        for link in ["pbx1", "pbx2"] {
+            let reply = self.desk(Request::Delay { link: link.into(), ms }).await;
+            assert!(reply.is_ok(), "{reply:?}");
+        }
     }
+
+    pub async fn desk(&self, request: Request) -> Reply {
+        self.phones.ask(request).await
+    }
+
+    /// Activity at the phones while a node is down: in the first round a call ends, and in each
+    /// round another phone rings.
+    pub async fn desk_changes(&self, round: usize) {
+        if round == 0 {
+            self.desk(Request::Hangup { device: device(0), call: None }).await;
+        }
+        self.desk(Request::Ring { device: device(22 + round % 2), from: Some("+14165550199".into()) }).await;
+    }
+
+    /// Waits until every user's calls match the PBX's.
+    pub async fn views_are_true(&self, users: &[RccUser]) {
+        self.phones.views_are_true(users).await;
+    }
+
+    /// The PBX's history after this entry.
+    pub async fn history(&self, after: u64) -> Vec<Entry> {
+        self.phones.history(after).await
+    }
+
+    /// Every number that the PBX has dialled, once for each time.
+    pub async fn dialled(&self) -> Vec<String> {
+        self.phones.dialled().await
+    }
+
+    pub async fn nothing_was_dialled_twice(&self) {
+        let mut outside: Vec<String> =
+            self.dialled().await.into_iter().filter(|number| number.contains("206555")).collect();
+        let all = outside.len();
+        outside.sort();
+        outside.dedup();
+        assert_eq!(outside.len(), all, "a number was dialled twice");
+    }
+
+    pub fn stop(self) {
+        drop(self);
+    }
+}
+
+fn voter_certificates() -> TempDir {
+    let folder = tempfile::tempdir().unwrap();
+    let made = Command::new(PROGRAM).arg("certs").arg("--dir").arg(folder.path()).output().unwrap();
+    assert!(made.status.success(), "{made:?}");
+    folder
+}
+
+/// Keeps a connection open while the node accepts connections from the balancer, and closes it when it does not.
+async fn stay_connected(front_end: FrontEnd, address: SocketAddr, id: u32, open: Rc<Cell<u32>>) {
+    loop {
+        if open.get() & 1 << id != 0
+            && let Ok(flow) = front_end.connect(address).await
+        {
+            while front_end.flows().contains(&flow) {
+                if open.get() & 1 << id == 0 {
+                    front_end.close(flow);
+                }
+                tokio::time::sleep(Duration::from_millis(5)).await;
+            }
+        }
+        tokio::time::sleep(Duration::from_millis(5)).await;
+    }
+}
+
+pub async fn answers(address: SocketAddr) -> bool {
+    use tokio::io::{AsyncReadExt, AsyncWriteExt};
+    const OPTIONS: &[u8] = b"OPTIONS sip:rccgw@localhost SIP/2.0\r\nVia: SIP/2.0/TCP 127.0.0.1;branch=z9hG4bK1\r\n\
+        Max-Forwards: 70\r\nFrom: <sip:lb@contoso.com>;tag=m1\r\nTo: <sip:rccgw@localhost>\r\nCall-ID: c1\r\n\
+        CSeq: 1 OPTIONS\r\nContent-Length: 0\r\n\r\n";
+    let asked = async {
+        let mut stream = TcpStream::connect(address).await.ok()?;
+        stream.write_all(OPTIONS).await.ok()?;
+        let mut answer = [0; 12];
+        stream.read_exact(&mut answer).await.ok()?;
+        Some(&answer == b"SIP/2.0 200 ")
+    };
+    tokio::time::timeout(Duration::from_secs(1), asked).await.ok().flatten().unwrap_or(false)
+}
+
+pub async fn until(what: &str, is_so: impl Fn() -> bool) {
+    voters::until(what, async || is_so()).await;
 }

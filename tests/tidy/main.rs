@@ -19,9 +19,9 @@ const LONG_FILES: &[(&str, &str)] = &[
     ("src/actor/link/tests.rs", "one scenario after the other over one rig"),
     ("src/supervision/dynamic/tests.rs", "one scenario after the other over one rig"),
     ("src/supervision/running/tests.rs", "one scenario after the other over one rig"),
-    ("tests/link_loss.rs", "one scenario after the other over one lab"),
-    ("tests/session_flows/property.rs", "the generator and the law it is held to are read together"),
-    ("tests/session_flows/rig.rs", "one player for every line of the transcripts' notation"),
+    ("tests/node/link_loss.rs", "one scenario after the other over one lab"),
+    ("tests/protocol/session_flows/property.rs", "the generator and the law it is held to are read together"),
+    ("tests/protocol/session_flows/rig.rs", "one player for every line of the transcripts' notation"),
 ];
 
 /// Words that are allowed only in some folders or files, and why.

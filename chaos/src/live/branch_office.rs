@@ -24,7 +24,7 @@ use super::recorder::{Recorder, device_of};
 use crate::history::{Asked, Difference, What};
 use crate::random::Rng;
 
-#[path = "../../../tests/asterisk/lab.rs"]
+#[path = "../../../tests/support/asterisk_lab.rs"]
 mod lab;
 
 /// A running Asterisk with its phones.

@@ -127,7 +127,7 @@ mod tests {
 
     use super::*;
 
-    /// The power-cut tests in `tests/log.rs` use their own sync function; this test covers the one in production. A
+    /// The power-cut tests in `tests/records/log.rs` use their own sync function; this test covers the one in production. A
     /// pipe cannot be synced, which only a real call detects (fsync(2): EINVAL; sled's own call gives ESPIPE).
     #[test]
     fn a_store_is_synced_by_the_kernel_s_own_call() {

@@ -1,0 +1,47 @@
+//! Deleted accounts among 5,000.
+
+use lyncpin::directory::active_directory::ActiveDirectory;
+
+use super::administrator::Administrator;
+use super::lab::{EVERYBODY, Lab, until};
+use super::reading::{is_user, user};
+
+/// Reads everybody.
+async fn read(lab: &Lab, account: &str) -> ActiveDirectory {
+    let mut directory = lab.directory(&format!("base = \"DC=contoso,DC=test\"\n{account}"));
+    assert_eq!(directory.read().await, Ok(true));
+    assert_eq!(directory.users().count(), (1..=EVERYBODY).filter(|number| is_user(*number)).count());
+    directory
+}
+
+#[tokio::test]
+async fn a_deleted_account_is_noticed_with_and_without_the_right_to_see_it() {
+    let Some(lab) = Lab::start() else { return };
+    let mut administrator = Administrator::of(&lab).await;
+    let password = tempfile::NamedTempFile::new().unwrap();
+    std::fs::write(password.path(), "Admin-Passw0rd\n").unwrap();
+    let with_right = format!("user = \"Administrator@contoso.test\"\npassword_file = {:?}", password.path());
+    let (mut reader, mut trusted) = (read(&lab, "").await, read(&lab, &with_right).await);
+
+    administrator.delete(15).await;
+    administrator.delete(4997).await;
+    assert_eq!((reader.sees_deleted().await, trusted.sees_deleted().await), (false, true));
+    assert_eq!(trusted.read().await, Ok(true));
+    assert!([15, 4997].iter().all(|number| user(&trusted, *number).is_none()));
+    until("the deletions", &mut reader, |reader| [15, 4997].iter().all(|number| user(reader, *number).is_none())).await;
+    assert_eq!(reader.users().count(), trusted.users().count());
+}
+
+#[tokio::test]
+async fn accounts_that_are_moved_with_their_container_leave_the_base() {
+    let Some(lab) = Lab::start() else { return };
+    let mut administrator = Administrator::of(&lab).await;
+    let mut directory = lab.directory("");
+    directory.read().await.unwrap();
+    assert!(user(&directory, 1).is_some() && user(&directory, 2).is_some());
+    administrator.move_container("OU=München,OU=People,DC=contoso,DC=test", "DC=contoso,DC=test").await;
+    until("the people of the container", &mut directory, |directory| user(directory, 1).is_none()).await;
+    assert!(user(&directory, 2).is_some());
+    administrator.move_container("OU=München,DC=contoso,DC=test", "OU=People,DC=contoso,DC=test").await;
+    until("their return", &mut directory, |directory| user(directory, 1).is_some()).await;
+}

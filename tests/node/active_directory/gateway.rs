@@ -1,0 +1,86 @@
+//! A node whose users come from Active Directory.
+
+use std::path::Path;
+use std::sync::Arc;
+use std::time::Duration;
+
+use lyncpin::admin::{Backend, UserSourceView};
+use lyncpin::config::{LastGood, Lines, check};
+use lyncpin::directory::active_directory::LeftOutAccounts;
+use lyncpin::directory::{Appearance, DirectoryWatch};
+use lyncpin::gateway::{self, Gateway, Options};
+use lyncpin::machine::user_list::Source;
+
+use super::administrator::Administrator;
+use super::lab::Lab;
+
+const PATIENCE: Duration = Duration::from_secs(120);
+
+/// Starts a node that keeps its records in this folder.
+pub async fn start(folder: &Path, active_directory: &str) -> Gateway {
+    let text = format!(
+        "[node]\ndata_dir = {folder:?}\n[sip]\nlisten = [\"tcp://127.0.0.1:0\"]\n\
+         [[cti]]\nname = \"cm1\"\naddress = \"csta://127.0.0.1:1\"\n\
+         [[user]]\nsip = \"sip:alice@contoso.test\"\nline = \"tel:5101\"\ndevice = \"5101\"\n{active_directory}"
+    );
+    let config = check(&text).unwrap();
+    let (directory, _) = DirectoryWatch::begin(&config, &Lines::default(), LastGood::of(&config)).unwrap();
+    Gateway::start(config, Arc::new(directory), Options::default()).await.unwrap()
+}
+
+/// The entry that a sign-in of this user finds.
+fn entry(gateway: &Gateway, number: usize) -> Option<Appearance> {
+    let directory = gateway.node().rules.load().directory.clone();
+    directory.appearance(&format!("sip:user{number}@contoso.test"), None).ok()
+}
+
+fn source(gateway: &Gateway) -> UserSourceView {
+    let sources = gateway.backend().user_sources();
+    sources.into_iter().find(|source| source.source == Source::ActiveDirectory).unwrap()
+}
+
+pub async fn until(what: &str, is_so: impl Fn() -> bool) {
+    let waiting = async {
+        while !is_so() {
+            tokio::time::sleep(Duration::from_millis(20)).await;
+        }
+    };
+    assert!(tokio::time::timeout(PATIENCE, waiting).await.is_ok(), "not within {PATIENCE:?}: {what}");
+}
+
+#[test]
+fn users_of_active_directory_sign_in_and_stay_while_it_is_down() {
+    let Some(mut lab) = Lab::start() else { return };
+    let folder = tempfile::tempdir().unwrap();
+    gateway::block_on(async {
+        let mut administrator = Administrator::of(&lab).await;
+        let gateway = start(folder.path(), &lab.settings("poll_s = 1")).await;
+        until("a user of the domain", || entry(&gateway, 1).is_some()).await;
+        let is_told = |reason: &LeftOutAccounts| {
+            reason.why == "there is no Line URI" && reason.named.iter().any(|user| user == "sip:user3@contoso.test")
+        };
+        until("why an account is no user", || source(&gateway).left_out.iter().any(is_told)).await;
+        administrator.set(1, "msRTCSIP-Line", "tel:+493023125777;ext=777").await;
+        until("the new line", || entry(&gateway, 1).is_some_and(|user| user.device == "777")).await;
+        lab.tell("stop");
+        until("the trouble", || source(&gateway).problem.is_some()).await;
+        assert!(source(&gateway).users > 800 && source(&gateway).remedy.is_some() && entry(&gateway, 1).is_some());
+        lab.tell("start");
+        until("the end of the trouble", || source(&gateway).problem.is_none()).await;
+        gateway.stop().await;
+
+        let without = start(folder.path(), "").await;
+        until("the missing section", || source(&without).problem.is_some()).await;
+        assert!(entry(&without, 1).is_some(), "perhaps the section was lost by mistake");
+        without.stop().await;
+
+        let removed = start(folder.path(), "[active_directory]\nservers = []").await;
+        // Users, their source and the directory in use change one after the other.
+        let is_removed = || {
+            let source = source(&removed);
+            entry(&removed, 1).is_none() && (source.users, source.problem) == (0, None)
+        };
+        until("the users are removed", is_removed).await;
+        removed.stop().await;
+    });
+}

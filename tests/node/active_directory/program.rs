@@ -1,0 +1,52 @@
+//! `lyncpin check-directory`.
+
+use std::process::{Command, Output};
+
+use serde_json::Value;
+
+use super::lab::{Lab, shared};
+
+fn check(lab: &Lab, settings: &str, arguments: &[&str]) -> Output {
+    let folder = tempfile::tempdir().unwrap();
+    std::fs::write(folder.path().join("lyncpin.toml"), lab.settings(settings)).unwrap();
+    let mut command = Command::new(env!("CARGO_BIN_EXE_lyncpin"));
+    command.arg("check-directory").args(arguments).current_dir(folder.path()).output().unwrap()
+}
+
+fn text(bytes: &[u8]) -> &str {
+    std::str::from_utf8(bytes).unwrap()
+}
+
+#[test]
+fn it_shows_users_with_masked_numbers_and_who_is_left_out() {
+    let Some(lab) = shared() else { return };
+    let filter = "filter = \"(|(sAMAccountName=user7)(sAMAccountName=user3))\"";
+    let output = check(lab, filter, &[]);
+    let report = text(&output.stdout);
+    assert!(output.status.success(), "{report}{}", text(&output.stderr));
+    for part in [
+        "read as reader@contoso.test",
+        "1 user, 1 of them with a license\n  sip:user7@contoso.test  tel:+xxxxxxxxxxxxxx;ext=xxx07  phone xxx07",
+        "Şahin, Françoise",
+        "1 left out, although remote call control is enabled\n  1: there is no Line URI -> ",
+        "\n    sip:user3@contoso.test\n",
+    ] {
+        assert!(report.contains(part), "{part}\n{report}");
+    }
+    assert!(text(&check(lab, filter, &["--numbers"]).stdout).contains("tel:+49302312510007;ext=10007"));
+    let report: Value = serde_json::from_slice(&check(lab, "", &["--json"]).stdout).unwrap();
+    let users = report["users"].as_array().unwrap();
+    assert!(users.len() > 800 && report["works"] == true && report["left_out"][0]["remedy"].is_string());
+}
+
+#[test]
+fn a_fault_is_reported_with_its_remedy_and_the_exit_status() {
+    let Some(lab) = shared() else { return };
+    let expired = check(lab, "user = \"expired@contoso.test\"", &[]);
+    assert_eq!(expired.status.code(), Some(1));
+    let report = text(&expired.stdout);
+    assert!(report.contains("the account has expired -> set \"Account expires\" to \"Never\""), "{report}");
+    let wrong = check(lab, "filter = \"(company=\"", &[]);
+    assert_eq!(wrong.status.code(), Some(1));
+    assert!(text(&wrong.stderr).contains("active_directory.filter"), "{}", text(&wrong.stderr));
+}

@@ -1,0 +1,140 @@
+//! People who sign in to the admin API with their domain account.
+
+use std::net::SocketAddr;
+use std::sync::Arc;
+use std::time::Duration;
+
+use lyncpin::admin::{Account, AdminServer, Backend, Role, hash_of};
+use lyncpin::config::{Admin, Secret};
+use lyncpin::directory::active_directory::{DomainAccounts, LogOn, NotSignedIn};
+use lyncpin::gateway;
+use lyncpin::transport::library_tls;
+use serde_json::{Value, json};
+use ureq::http::Request;
+
+use super::administrator::Administrator;
+use super::gateway::{start, until};
+use super::lab::Lab;
+
+const PASSWORD: &str = "Person-Passw0rd";
+/// `Phones` contains it, so its members are in a group in a group.
+const INNER_GROUP: &str = "CN=Berlin Phones,OU=Groups,DC=contoso,DC=test";
+
+fn ask(at: SocketAddr, token: &str, method: &str, path: &str, body: Value) -> (u16, Value) {
+    let request = Request::builder().method(method).uri(format!("http://{at}{path}"));
+    let request = request.header("authorization", format!("Bearer {token}")).header("lyncpin-operator", "test");
+    let config = ureq::Agent::config_builder().http_status_as_error(false).proxy(None);
+    let agent: ureq::Agent = config.timeout_global(Some(Duration::from_secs(60))).build().into();
+    let mut answer = agent.run(request.body(body.to_string()).unwrap()).unwrap();
+    let text = answer.body_mut().read_to_string().unwrap();
+    (answer.status().as_u16(), serde_json::from_str(&text).unwrap_or(Value::String(text)))
+}
+
+async fn sign_in(at: SocketAddr, name: &str, password: &str) -> (u16, Value) {
+    let body = json!({ "name": name, "password": password });
+    tokio::task::spawn_blocking(move || ask(at, "", "POST", "/api/v1/sign-in", body)).await.unwrap()
+}
+
+async fn me(at: SocketAddr, token: &Value) -> (u16, Value) {
+    let token = token.as_str().unwrap().to_owned();
+    tokio::task::spawn_blocking(move || ask(at, &token, "GET", "/api/v1/me", Value::Null)).await.unwrap()
+}
+
+#[tokio::test]
+async fn each_refusal_has_its_reason_for_the_log() {
+    let Some(mut lab) = Lab::start() else { return };
+    let mut administrator = Administrator::of(&lab).await;
+    for user in [7, 8, 25] {
+        administrator.set_password(user, PASSWORD).await;
+    }
+    let authority = lab.authority();
+    let tls = Arc::new(move || library_tls(Some(&authority)).map_err(|why| why.to_string()));
+    // StartTLS, although the password of the reader may go in clear.
+    let servers = format!("servers = [\"ldap://{}\"]", lab.address);
+    let accounts = DomainAccounts::new(lab.config(&servers).active_directory, tls);
+    let groups = ["Phones".to_owned()];
+    let check = async |name: &str, password: &str| accounts.sign_in(name, &Secret::new(password), &groups).await;
+    let person = check("user7", PASSWORD).await.unwrap();
+    assert_eq!((person.name.as_str(), person.sip.as_deref()), ("user7@contoso.test", Some("sip:user7@contoso.test")));
+    for name in ["USER7", r"CONTOSO\user7", "user7@contoso.test"] {
+        assert_eq!(check(name, PASSWORD).await.as_ref(), Ok(&person), "{name}");
+    }
+    let refused = |user: &str, why| Err(NotSignedIn::LogOn { account: format!("{user}@contoso.test"), why });
+    assert_eq!(check("user7", "wrong").await, refused("user7", LogOn::Wrong));
+    assert_eq!(check("user25", PASSWORD).await, refused("user25", LogOn::Disabled));
+    let account = "user8@contoso.test".to_owned();
+    assert_eq!(check("user8", PASSWORD).await, Err(NotSignedIn::NoGroup { account }));
+    for (name, password) in [("user7", ""), ("nobody", PASSWORD), ("user7)(cn=*", PASSWORD), ("*", PASSWORD), ("", "")]
+    {
+        assert_eq!(check(name, password).await, Err(NotSignedIn::Unknown), "{name}");
+    }
+    let ids = [person.id.clone(), "no id".to_owned()];
+    assert_eq!(accounts.usable(&ids, &groups).await, Ok(vec![person]));
+    lab.tell("stop");
+    assert!(matches!(check("user7", PASSWORD).await, Err(NotSignedIn::Down(_))));
+}
+
+#[test]
+fn people_sign_in_through_their_groups_and_local_accounts_also_while_the_domain_is_down() {
+    let Some(mut lab) = Lab::start() else { return };
+    let folder = tempfile::tempdir().unwrap();
+    gateway::block_on(async {
+        let mut administrator = Administrator::of(&lab).await;
+        for user in [5, 7, 8, 10] {
+            administrator.set_password(user, PASSWORD).await;
+        }
+        let settings = "poll_s = 1\noperator_group = \"Phones\"\nadministrator_group = \"Domain Admins\"";
+        let page = "[phone_page]\nlisten = [\"tcp://127.0.0.1:1\"]\n";
+        let gateway = start(folder.path(), &(lab.settings(settings) + page)).await;
+        let backend = gateway.backend();
+        let password = hash_of(PASSWORD).unwrap();
+        let grace = Account { name: "grace".into(), role: Role::Viewer, password, user: None };
+        backend.accounts().unwrap().change(Box::new(move |book| book.add(grace.clone()))).await.unwrap();
+        let config = Admin { listen: vec!["tcp://127.0.0.1:0".parse().unwrap()], ..Admin::default() };
+        let server = AdminServer::start(&config, backend).await.unwrap();
+        let at = server.addresses()[0];
+
+        let (status, told) = sign_in(at, "user7", PASSWORD).await;
+        assert_eq!((status, &told["name"], &told["role"]), (200, &json!("user7@contoso.test"), &json!("operator")));
+        let other = sign_in(at, r"CONTOSO\user5", PASSWORD).await.1;
+        let proof = json!({ "name": "user7@contoso.test", "role": "operator", "proof": "domain" });
+        assert_eq!(me(at, &told["token"]).await, (200, proof));
+        let wrong = sign_in(at, "user7", "wrong").await;
+        assert_eq!(wrong.0, 401);
+        for (name, password) in [("user7", ""), ("user8", PASSWORD), ("nobody", PASSWORD), ("grace", "wrong")] {
+            assert_eq!(sign_in(at, name, password).await, wrong, "a stranger does not learn why: {name}");
+        }
+
+        // The phone page needs no group, but a phone.
+        let phone = async |name: &str, password: &str| {
+            let body = json!({ "name": name, "password": password });
+            let asking = move || ask(at, "", "POST", "/api/v1/phone/sign-in", body);
+            tokio::task::spawn_blocking(asking).await.unwrap()
+        };
+        let is_listed = || gateway.node().rules.load().directory.appearance("sip:user8@contoso.test", None).is_ok();
+        until("the users are read", is_listed).await;
+        let (status, person) = phone("user8", PASSWORD).await;
+        assert_eq!((status, &person["user"]), (200, &json!("sip:user8@contoso.test")));
+        assert_eq!(
+            (phone("user8", "wrong").await.0, phone("user8", "").await.0, phone("user10", PASSWORD).await.0),
+            (401, 401, 403)
+        );
+
+        administrator.leave_group(7, INNER_GROUP).await;
+        let leaving = async {
+            while me(at, &told["token"]).await.0 == 200 {
+                tokio::time::sleep(Duration::from_millis(100)).await;
+            }
+        };
+        tokio::time::timeout(Duration::from_secs(60), leaving).await.expect("who has left the group is signed out");
+        assert_eq!(me(at, &other["token"]).await.0, 200);
+
+        lab.tell("stop");
+        let (status, told) = sign_in(at, "user5", PASSWORD).await;
+        assert!(status == 401 && told["error"].as_str().is_some_and(|why| why.contains("does not answer")), "{told}");
+        assert_eq!(sign_in(at, "grace", PASSWORD).await.0, 200);
+        assert_eq!(me(at, &other["token"]).await.0, 200, "who is signed in stays so");
+        drop(server);
+        gateway.stop().await;
+    });
+}

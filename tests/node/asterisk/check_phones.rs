@@ -1,0 +1,42 @@
+//! `lyncpin check-phones` at a real Asterisk.
+
+use std::process::Command;
+
+use super::rig::{Wanted, block_on, link, until, user};
+use crate::support::asterisk::{numbers, shared, tell};
+use crate::support::asterisk_lab::Lab;
+
+/// Returns whether everything needed works, and the report.
+fn check(lab: &Lab, wanted: Wanted<'_>, phone: usize, arguments: &str) -> (bool, String) {
+    let folder = tempfile::tempdir().unwrap();
+    let settings = ["[sip]\ntrusted_peers = [\"192.0.2.10\"]\n", &link("pbx", lab, wanted), &user(phone, "")].concat();
+    std::fs::write(folder.path().join("lyncpin.toml"), settings).unwrap();
+    std::fs::write(folder.path().join("secret"), wanted.secret).unwrap();
+    let mut command = Command::new(env!("CARGO_BIN_EXE_lyncpin"));
+    command.args(["check-phones", "lyncpin.toml", "--phone", &phone.to_string()]).args(arguments.split_whitespace());
+    let output = command.current_dir(folder.path()).output().unwrap();
+    let report = [output.stdout, output.stderr].map(|bytes| String::from_utf8(bytes).unwrap()).concat();
+    (output.status.success(), report)
+}
+
+#[test]
+fn a_call_proves_what_users_can_do_with_a_phone() {
+    let Some(lab) = shared() else { return };
+    let phones = numbers(2);
+    tell(lab, &format!("phones {} {}", phones.start, phones.len()));
+    let (works, report) = check(lab, Wanted::default(), phones.start, &format!("--ring-from {}", phones.start + 1));
+    let proven = "see calls, make calls, answer calls, end calls, hold calls, resume calls";
+    assert!(works && report.lines().any(|line| line.contains("works") && line.contains(proven)), "{report}");
+    let is_free = |phone: usize| lab.calls_of(&phone.to_string()).unwrap().is_empty();
+    block_on(until("nothing is left of the call", || phones.clone().all(is_free)));
+}
+
+#[test]
+fn a_missing_permission_and_an_unknown_phone_are_named() {
+    let Some(lab) = shared() else { return };
+    let phone = numbers(1).start;
+    let (works, report) = check(lab, Wanted { account: "without-originate", ..Wanted::default() }, phone, "");
+    assert!(!works && report.contains("write = originate"), "{report}");
+    let (works, report) = check(lab, Wanted::default(), phone, "--phone 5999");
+    assert!(!works && report.contains("it has no phone 5999"), "{report}");
+}

@@ -1,0 +1,243 @@
+//! A gateway with a link to a real Asterisk, and persons who each have a Lync client and a desk phone.
+
+use std::collections::BTreeSet;
+use std::ops::Deref;
+
+use lyncpin::client::{Call, CallView, FrontEnd, Phase, RccUser, Reply};
+use lyncpin::lab::accounts::{account, line_of};
+use lyncpin::lab::workload;
+
+use super::gateway::Gateway;
+use crate::support::asterisk::{PATIENCE, numbers, shared, tell, until_so};
+use crate::support::asterisk_lab::{Lab, PhoneCall};
+
+/// The set-up of a test.
+#[derive(Clone, Copy)]
+pub struct Wanted<'a> {
+    pub phones: usize,
+    /// The kind of phones, see `phones.py`.
+    pub mode: &'a str,
+    /// `ami`, or `amis` for TLS.
+    pub scheme: &'a str,
+    /// The AMI account.
+    pub account: &'a str,
+    pub secret: &'a str,
+    /// Further lines of `[[cti]]`.
+    pub cti: &'a str,
+}
+
+impl Default for Wanted<'_> {
+    fn default() -> Self {
+        Self { phones: 2, mode: "", scheme: "ami", account: "lyncpin", secret: "lab", cti: "" }
+    }
+}
+
+pub struct Site<'a> {
+    pub lab: &'a Lab,
+    pub gateway: Gateway,
+    pub people: Vec<Person<'a>>,
+}
+
+/// A user with a client and a phone.
+pub struct Person<'a> {
+    lab: &'a Lab,
+    pub phone: String,
+    client: RccUser,
+}
+
+impl Deref for Person<'_> {
+    type Target = RccUser;
+
+    fn deref(&self) -> &RccUser {
+        &self.client
+    }
+}
+
+/// Runs a test on the shared node. All persons are signed in. At the end no call may be left, and no client may
+/// have seen a violation.
+pub fn with<const N: usize>(mode: &str, test: impl AsyncFnOnce(&Site<'_>, &[Person<'_>; N])) {
+    let Some(lab) = shared() else { return };
+    with_wanted(lab, Wanted { phones: N, mode, ..Wanted::default() }, async |site| {
+        site.sign_in().await;
+        let people = site.people.as_slice().try_into().expect("as many as wanted");
+        test(site, people).await;
+        site.is_quiet().await;
+    });
+}
+
+/// Runs a test with a separate gateway. The link need not come up.
+pub fn with_wanted(lab: &Lab, wanted: Wanted<'_>, test: impl AsyncFnOnce(&Site<'_>)) {
+    block_on(async {
+        let phones = numbers(wanted.phones);
+        tell(lab, &format!("phones {} {} {}", phones.start, phones.len(), wanted.mode));
+        let tables = link("pbx", lab, wanted) + &phones.clone().map(|phone| user(phone, "")).collect::<String>();
+        let gateway = Gateway::start(&tables, wanted.secret);
+        let front_end = gateway.front_end().await;
+        let people = phones.map(|phone| Person::new(lab, phone, &front_end)).collect();
+        test(&Site { lab, gateway, people }).await;
+    });
+}
+
+pub fn block_on(test: impl Future<Output = ()>) {
+    tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap().block_on(test);
+}
+
+impl Site<'_> {
+    pub async fn sign_in(&self) {
+        until("the link is up", || self.gateway.is_up()).await;
+        for person in &self.people {
+            person.sign_in().await.unwrap();
+        }
+    }
+
+    /// Sends a command to the simulated outside line.
+    pub fn outside(&self, command: &str) {
+        tell(self.lab, &format!("outside {command}"));
+    }
+
+    /// How often Asterisk has called an outside number.
+    pub fn dialled(&self, number: &str) -> u64 {
+        tell(self.lab, "dialled")[number].as_u64().unwrap_or_default()
+    }
+
+    /// Waits until no client and no phone has a call, and checks that the clients have seen no violation.
+    pub async fn is_quiet(&self) {
+        for person in &self.people {
+            person.phone_has(&[]).await;
+            person.shows(&[]).await;
+            assert_eq!(person.violations(), [], "{}", person.name());
+        }
+    }
+}
+
+/// A `[[cti]]` table.
+pub fn link(name: &str, lab: &Lab, Wanted { scheme, account, cti, .. }: Wanted<'_>) -> String {
+    let host = &lab.hosts[0];
+    format!(
+        "[[cti]]\nname = \"{name}\"\naddress = \"{scheme}://{account}@{host}\"\npassword_file = \"secret\"\n\
+         backoff_min_ms = 50\nbackoff_max_ms = 500\nastdb = \"freepbx\"\n{cti}\n"
+    )
+}
+
+/// A `[[user]]` table, with further lines `more`.
+pub fn user(phone: usize, more: &str) -> String {
+    let line = line_of(phone);
+    format!("[[user]]\nsip = \"sip:user{phone}@contoso.com\"\nline = \"{line}\"\ndevice = \"{phone}\"\n{more}\n")
+}
+
+impl<'a> Person<'a> {
+    pub fn new(lab: &'a Lab, phone: usize, front_end: &FrontEnd) -> Self {
+        Self { lab, phone: phone.to_string(), client: front_end.user(account(phone)) }
+    }
+
+    /// Acts at the phone itself.
+    pub fn at_phone(&self, command: &str) {
+        tell(self.lab, &format!("{} {command}", self.phone));
+    }
+
+    pub fn phone_calls(&self) -> Vec<PhoneCall> {
+        self.lab.calls_of(&self.phone).unwrap()
+    }
+
+    /// Waits until the phone has calls in these states, in any order.
+    pub async fn phone_has(&self, states: &[&str]) {
+        let wanted = sorted(states.iter().map(|state| (*state).to_owned()));
+        let now = || sorted(self.phone_calls().into_iter().map(|call| call.state));
+        let what = || format!("phone {} has {:?}, not {states:?}", self.phone, self.phone_calls());
+        until_so(what, || now() == wanted).await;
+    }
+
+    /// Waits until Asterisk has joined the ends of all calls of this phone. Clients show a call as connected a moment
+    /// earlier, and until then Asterisk refuses the phone's transfer key.
+    pub async fn is_joined(&self) {
+        let name = format!("PJSIP/{}-", self.phone);
+        let joined = || {
+            let channels = tell(self.lab, "channels");
+            let mut own = channels
+                .as_array()
+                .into_iter()
+                .flatten()
+                .filter(|one| one["channel"].as_str().is_some_and(|channel| channel.starts_with(&name)))
+                .peekable();
+            own.peek().is_some() && own.all(|one| one["bridge"] != "")
+        };
+        until_so(|| format!("the calls of phone {} are joined: {}", self.phone, tell(self.lab, "channels")), joined)
+            .await;
+    }
+
+    /// Waits until the client shows calls in exactly these phases. Returns their ids in this order.
+    pub async fn shows(&self, phases: &[Phase]) -> Vec<String> {
+        let look = |view: &CallView| {
+            let mut left: Vec<_> = view.calls().iter().map(|call| (call.phase(), call.id.clone())).collect();
+            let mut take = |phase: &Phase| {
+                let at = left.iter().position(|(own, _)| own == phase)?;
+                Some(left.remove(at).1)
+            };
+            let found: Option<Vec<String>> = phases.iter().map(&mut take).collect();
+            found.filter(|_| left.is_empty())
+        };
+        let found = self.until(PATIENCE, look).await;
+        found.unwrap_or_else(|| panic!("{} shows {:#?}, not {phases:?}", self.name(), self.view().calls()))
+    }
+
+    /// Waits until the client shows one call, in this phase.
+    pub async fn shows_one(&self, phase: Phase) -> String {
+        self.shows(&[phase]).await.remove(0)
+    }
+
+    /// Waits until the client shows this call in this phase.
+    pub async fn shows_call(&self, call: &str, phase: Phase) {
+        let found = self.until(PATIENCE, |view| (view.phase(call)? == phase).then_some(())).await;
+        assert!(found.is_some(), "{} shows {:#?}, and {call} is not {phase:?}", self.name(), self.view().calls());
+    }
+
+    /// Waits until the client shows one call, with exactly these parties.
+    pub async fn talks_to(&self, others: &[&Self]) -> String {
+        let others: BTreeSet<String> = others.iter().map(|other| other.phone.clone()).collect();
+        let found = self.until(PATIENCE, |view| match view.calls() {
+            [call] if call.phase() == Phase::Talking && numbers_in(call) == others => Some(call.id.clone()),
+            _ => None,
+        });
+        found.await.unwrap_or_else(|| panic!("{} shows {:#?}, not {others:?}", self.name(), self.view().calls()))
+    }
+
+    /// The events that the client has received for a call that it still shows.
+    pub fn events_of(&self, call: &str) -> Vec<&'static str> {
+        self.with_view(|view| view.call(call).map(|call| call.events.clone()).unwrap_or_default())
+    }
+
+    /// The numbers of the other parties of a call.
+    pub fn parties_of(&self, call: &str) -> BTreeSet<String> {
+        self.with_view(|view| view.call(call).map(numbers_in)).unwrap_or_default()
+    }
+}
+
+fn numbers_in(call: &Call) -> BTreeSet<String> {
+    let number = |device: &str| match device.split_once(";ext=") {
+        Some((_, extension)) => extension.to_owned(),
+        None => device.trim_start_matches("tel:").split(';').next().unwrap_or_default().to_owned(),
+    };
+    call.parties.iter().map(|party| number(&party.device)).collect()
+}
+
+/// Asserts that the service was carried out. Returns the id of its call, if any.
+pub fn done(answer: Result<Reply, lyncpin::client::Unanswered>) -> String {
+    let reply = answer.unwrap();
+    assert!(reply.is_done(), "{:?}", reply.refusal());
+    reply.call().map(|call| call.call.clone()).unwrap_or_default()
+}
+
+fn sorted(states: impl Iterator<Item = String>) -> Vec<String> {
+    let mut states: Vec<String> = states.collect();
+    states.sort();
+    states
+}
+
+pub async fn until(what: &str, is_so: impl Fn() -> bool) {
+    until_so(|| what.to_owned(), is_so).await;
+}
+
+/// Connects two persons in a call, and waits until both clients show it. Returns its id on either side.
+pub async fn talk(caller: &Person<'_>, callee: &Person<'_>) -> (String, String) {
+    workload::talk(caller, callee, PATIENCE).await.unwrap()
+}

@@ -1,0 +1,227 @@
+//! Accounts: signing in, what each role may do, and what a viewer does not see.
+
+use std::io::{BufRead, BufReader, Write};
+use std::net::{SocketAddr, TcpStream};
+use std::process::{Command, Stdio};
+use std::time::Duration;
+
+use lyncpin::admin::Role;
+use serde_json::{Value, json};
+use ureq::http::Request;
+
+use super::told::{Door, PASSWORD};
+use crate::support::pair::{Pair, run, until};
+
+/// Sends one request. Returns status and body.
+fn ask(at: SocketAddr, token: &str, method: &str, path: &str, body: Value) -> (u16, Value) {
+    let mut request = Request::builder().method(method).uri(format!("http://{at}{path}"));
+    if !token.is_empty() {
+        request = request.header("authorization", format!("Bearer {token}"));
+    }
+    let request = request.header("lyncpin-operator", "mallory").body(body.to_string()).unwrap();
+    let config = ureq::Agent::config_builder().http_status_as_error(false).proxy(None);
+    let agent: ureq::Agent = config.timeout_global(Some(Duration::from_secs(60))).build().into();
+    let mut answer = agent.run(request).unwrap();
+    let text = answer.body_mut().read_to_string().unwrap();
+    (answer.status().as_u16(), serde_json::from_str(&text).unwrap_or(Value::String(text)))
+}
+
+fn sign_in(at: SocketAddr, name: &str, password: &str) -> (u16, Value) {
+    ask(at, "", "POST", "/api/v1/sign-in", json!({ "name": name, "password": password }))
+}
+
+fn token_of(at: SocketAddr, name: &str) -> String {
+    let (status, told) = sign_in(at, name, PASSWORD);
+    assert_eq!(status, 200, "{told}");
+    told["token"].as_str().unwrap().to_owned()
+}
+
+#[tokio::test]
+async fn each_role_may_do_what_it_is_for() {
+    let door = Door::open("", Some("a long enough token")).await;
+    let at = door.address();
+    let roles = [Role::Viewer, Role::Operator, Role::Administrator];
+    for role in Role::ALL {
+        door.add_account(role.name(), role).await;
+    }
+    assert_eq!(sign_in(at, "user", PASSWORD).0, 401, "only on the phone page");
+    let tokens = roles.map(|role| token_of(at, role.name()));
+    // 409: the node was asked and has refused, as this one always does.
+    for (method, path, expected) in [
+        ("GET", "/api/v1/node", [200, 200, 200]),
+        ("GET", "/metrics", [200, 200, 200]),
+        ("POST", "/api/v1/drain", [403, 409, 409]),
+        ("DELETE", "/api/v1/drain", [403, 409, 409]),
+        ("POST", "/api/v1/switchover", [403, 409, 409]),
+        ("POST", "/api/v1/reload", [403, 409, 409]),
+        ("POST", "/api/v1/trace", [403, 400, 400]),
+        ("DELETE", "/api/v1/voters/3", [403, 403, 409]),
+        ("POST", "/api/v1/restore", [403, 403, 409]),
+        ("GET", "/api/v1/backup", [403, 403, 200]),
+        ("GET", "/api/v1/accounts", [403, 403, 200]),
+        ("DELETE", "/api/v1/accounts/nobody", [403, 403, 409]),
+    ] {
+        let answers = tokens.each_ref().map(|token| ask(at, token, method, path, json!({})).0);
+        assert_eq!(answers, expected, "{method} {path}");
+    }
+}
+
+#[tokio::test]
+async fn a_sign_in_lasts_until_it_is_ended_and_names_its_account() {
+    let door = Door::open("", Some("a long enough token")).await;
+    let at = door.address();
+    door.add_account("grace", Role::Operator).await;
+    let (status, told) = sign_in(at, " Grace ", PASSWORD);
+    assert_eq!((status, &told["name"], &told["role"]), (200, &json!("grace"), &json!("operator")));
+    let token = told["token"].as_str().unwrap();
+    let me = |token: &str| ask(at, token, "GET", "/api/v1/me", Value::Null);
+    // Not the name in the header.
+    assert_eq!(me(token), (200, json!({ "name": "grace", "role": "operator", "proof": "password" })));
+    let by_token = json!({ "name": "mallory", "role": "administrator", "proof": "token" });
+    assert_eq!(me("a long enough token"), (200, by_token));
+    let other = token_of(at, "grace");
+    assert_eq!(ask(at, token, "DELETE", "/api/v1/sign-in", Value::Null).0, 200);
+    assert_eq!((me(token).0, me(&other).0), (401, 200));
+    assert_eq!(ask(at, "a long enough token", "DELETE", "/api/v1/sign-in", Value::Null).0, 409);
+    // Pages left open with an ended sign-in lock no address out.
+    assert!((0..30).all(|_| me(token).0 == 401));
+    assert_eq!(me("a long enough token").0, 200);
+}
+
+#[tokio::test]
+async fn names_and_passwords_cannot_be_guessed() {
+    let door = Door::open("", Some("a long enough token")).await;
+    let at = door.address();
+    door.add_account("grace", Role::Viewer).await;
+    let wrong = sign_in(at, "grace", "wrong");
+    assert_eq!(wrong.0, 401);
+    assert_eq!(sign_in(at, "nobody", "wrong"), wrong, "the answer does not say which names exist");
+    // Its own sign-in does not let an insider go on guessing.
+    token_of(at, "grace");
+    let answers: Vec<u16> = (0..10).map(|n| sign_in(at, "grace", &format!("guess {n}")).0).collect();
+    assert_eq!(answers, [[401; 8].as_slice(), &[429; 2]].concat());
+    assert_eq!(sign_in(at, "grace", PASSWORD).0, 429, "even the right one, for a minute");
+    assert_eq!(ask(at, "a long enough token", "GET", "/api/v1/node", Value::Null).0, 200);
+}
+
+#[tokio::test]
+async fn accounts_are_changed_through_the_api_and_the_last_administrator_stays() {
+    let door = Door::open("", None).await;
+    let at = door.address();
+    let accounts =
+        |method: &str, name: &str, body: Value| ask(at, "", method, &format!("/api/v1/accounts{name}"), body);
+    let new = |name: &str, password: &str| json!({ "name": name, "role": "administrator", "password": password });
+    let (status, told) = accounts("POST", "", new("ada", "short"));
+    assert!(status == 409 && told["error"].as_str().is_some_and(|why| why.contains("12 characters")), "{told}");
+    assert_eq!(accounts("POST", "", new("ada", PASSWORD)).0, 200);
+    assert_eq!(accounts("POST", "", new("Ada", PASSWORD)).0, 409, "one account, two spellings");
+    assert_eq!(accounts("POST", "", json!({ "name": "x", "role": "king", "password": PASSWORD })).0, 400);
+    let token = token_of(at, "ada");
+    let listed = json!([{ "name": "ada", "role": "administrator", "sign_ins": 1, "user": null }]);
+    assert_eq!(accounts("GET", "", Value::Null), (200, listed));
+    for (method, body) in [("DELETE", Value::Null), ("PUT", json!({ "role": "viewer" }))] {
+        let (status, told) = accounts(method, "/ada", body);
+        assert!(
+            status == 409 && told["error"].as_str().is_some_and(|why| why.contains("last administrator")),
+            "{told}"
+        );
+    }
+    assert_eq!(accounts("PUT", "/ada", json!({ "password": "another long password" })).0, 200);
+    assert_eq!(ask(at, &token, "GET", "/api/v1/me", Value::Null).0, 401, "the old password is worth nothing");
+    assert_eq!((sign_in(at, "ada", PASSWORD).0, sign_in(at, "ada", "another long password").0), (401, 200));
+}
+
+#[tokio::test]
+async fn people_change_their_own_password_and_stay_signed_in_there() {
+    let door = Door::open("", Some("a long enough token")).await;
+    let at = door.address();
+    door.add_account("grace", Role::Viewer).await;
+    let [here, there] = [token_of(at, "grace"), token_of(at, "grace")];
+    let change = |token: &str, old: &str, new: &str| {
+        ask(at, token, "PUT", "/api/v1/me/password", json!({ "old": old, "new": new }))
+    };
+    assert_eq!(change("a long enough token", PASSWORD, "another long password").0, 409, "a token is no account");
+    for (old, new, why) in [("wrong", "another long password", "old password"), (PASSWORD, "short", "12 characters")] {
+        let (status, told) = change(&here, old, new);
+        assert!(status == 409 && told["error"].as_str().is_some_and(|told| told.contains(why)), "{told}");
+    }
+    assert_eq!(change(&here, PASSWORD, "another long password").0, 200);
+    let me = |token: &str| ask(at, token, "GET", "/api/v1/me", Value::Null).0;
+    assert_eq!((me(&here), me(&there)), (200, 401));
+    assert_eq!((sign_in(at, "grace", PASSWORD).0, sign_in(at, "grace", "another long password").0), (401, 200));
+}
+
+#[tokio::test]
+async fn a_viewer_sees_numbers_masked_also_in_events_which_end_with_the_account() {
+    let door = Door::open("", Some("a long enough token")).await;
+    let at = door.address();
+    door.add_account("help.desk", Role::Viewer).await;
+    let number = "14255550101";
+    let line = format!("tel:+{number};ext=10101");
+    door.backend.change(|told| {
+        for session in told["sessions"].as_array_mut().unwrap() {
+            (session["line"], session["device"]) = (json!(line), json!("10101"));
+        }
+        told["refusals"][0]["remedy"] = json!(format!("give {line} to a user"));
+    });
+    let token = token_of(at, "help.desk");
+    let mut numbers = 0;
+    for path in
+        ["node", "cluster", "sessions", "links", "refusals", "log-level", "me"].map(|name| format!("/api/v1/{name}"))
+    {
+        let (whole, masked) =
+            ["a long enough token", &token].map(|token| ask(at, token, "GET", &path, Value::Null)).into();
+        assert_eq!(whole.0, masked.0, "{path}");
+        numbers += whole.1.to_string().matches(number).count();
+        assert!(
+            !masked.1.to_string().contains(number) && !masked.1.to_string().contains("10101"),
+            "{path}: {}",
+            masked.1
+        );
+    }
+    assert_eq!(numbers, 4, "an operator sees them");
+
+    let mut stream = TcpStream::connect(at).unwrap();
+    stream.set_read_timeout(Some(Duration::from_secs(60))).unwrap();
+    write!(stream, "GET /api/v1/events HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer {token}\r\n\r\n").unwrap();
+    let mut events = BufReader::new(stream).lines().map_while(Result::ok);
+    assert!(events.any(|line| line == "event: hello"));
+    let account = "/api/v1/accounts/help.desk";
+    assert_eq!(ask(at, "a long enough token", "DELETE", account, Value::Null).0, 200);
+    // The end of the body: an empty chunk.
+    assert!(events.any(|line| line == "0"), "the stream has ended");
+}
+
+/// Runs `lyncpin ctl` with this text as its standard input.
+fn ctl(at: SocketAddr, what: &[&str], input: &str) -> (bool, String) {
+    let mut command = Command::new(env!("CARGO_BIN_EXE_lyncpin"));
+    command.args(["ctl", "--admin", &format!("http://{at}")]).args(what);
+    let mut child = command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
+    child.stdin.take().unwrap().write_all(input.as_bytes()).unwrap();
+    let run = child.wait_with_output().unwrap();
+    (run.status.success(), String::from_utf8([run.stdout, run.stderr].concat()).unwrap())
+}
+
+#[test]
+fn a_sign_in_outlives_the_node_where_it_began() {
+    run(async {
+        let pair = Pair::start(1).await;
+        let [one, other] = [1, 2].map(|id| pair.admin_address(id));
+        let add = ["account", "add", "grace", "--role", "administrator"];
+        let (is_done, told) = ctl(one, &add, &format!("{PASSWORD}\n"));
+        assert!(is_done && told == "grace may sign in as administrator\n", "{told}");
+        let token = token_of(one, "grace");
+        let me = |at: SocketAddr| ask(at, &token, "GET", "/api/v1/me", Value::Null).0;
+        until("node 2 knows the sign-in", || me(other) == 200).await;
+        pair.kill(1);
+        assert_eq!(me(other), 200);
+        // The record of the accounts belonged to the node that was killed.
+        until("accounts can be changed again", || sign_in(other, "grace", PASSWORD).0 == 200).await;
+        let (is_done, told) = ctl(other, &["--sign-in", "grace", "account", "list"], &format!("{PASSWORD}\n"));
+        assert!(is_done && told == "grace                     administrator  signed in\n", "{told}");
+        let (is_done, told) = ctl(other, &["account", "password", "grace"], "another long password\n");
+        assert!(is_done && told.contains("must sign in again"), "{told}");
+        assert_eq!((me(other), sign_in(other, "grace", "another long password").0), (401, 200));
+        pair.stop();
+    });
+}

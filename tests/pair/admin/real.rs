@@ -1,0 +1,291 @@
+//! An operator's requests and commands at a real pair: two nodes and a witness as processes, a
+//! PBX, and users with calls.
+
+use std::io::Write;
+use std::net::TcpStream;
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use lyncpin::client::RccUser;
+use serde_json::{Value, json};
+
+use super::stranger::intrude;
+use crate::support::pair::{PATIENCE, Pair, run, until};
+
+async fn signed_in(pair: &mut Pair, count: usize) -> Vec<RccUser> {
+    let users = pair.users(count, 2).await;
+    // On a busy machine a node may lose its quorum for a moment. It then asks the clients to try again later.
+    let signing_in = users.iter().map(|user| async {
+        while let Err(why) = user.sign_in().await {
+            assert!(format!("{why:?}").contains("503"), "{}: {why}", user.name());
+            tokio::time::sleep(Duration::from_millis(200)).await;
+        }
+    });
+    assert!(tokio::time::timeout(PATIENCE, join_all(signing_in)).await.is_ok(), "they do not sign in");
+    users
+}
+
+/// Repeats a request until its response is as expected.
+async fn told(pair: &Pair, id: u32, what: &[&str], is_so: impl Fn(&Value) -> bool) -> Value {
+    let mut told = Value::Null;
+    for _ in 0..500 {
+        told = pair.ctl(id, what).await.1;
+        if is_so(&told) {
+            return told;
+        }
+        tokio::time::sleep(Duration::from_millis(20)).await;
+    }
+    panic!("{what:?}: {told:#}");
+}
+
+/// Regression: hyper drops a handler when its client disconnects. The switchover stopped half-way, and no node
+/// served the sessions that had already left theirs.
+#[test]
+fn a_switchover_whose_operator_goes_away_goes_on_to_its_end() {
+    run(async {
+        let mut pair = Pair::start(16).await;
+        let users = signed_in(&mut pair, 16).await;
+        told(&pair, 1, &["status"], |status| status["cluster"]["ready_for_switchover"]["is_so"] == true).await;
+        // Sessions with open services cannot move yet. The operator disconnects meanwhile.
+        pair.delay(1_000).await;
+        let numbers: Vec<String> = (0..4).map(|n| format!("tel:+1206555000{n}")).collect();
+        let placing = join_all(users.iter().zip(&numbers).map(|(user, number)| user.make_call(number)));
+        let going_away = async {
+            tokio::time::sleep(Duration::from_millis(100)).await;
+            let mut operator = TcpStream::connect(pair.admin_address(1)).unwrap();
+            let head = "POST /api/v1/switchover HTTP/1.1\r\nHost: localhost\r\nlyncpin-operator: grace\r\nContent-Length: 0\r\n\r\n";
+            operator.write_all(head.as_bytes()).unwrap();
+            until("it has begun", || pair.said(1, "an operator begins to change something") == 1).await;
+            assert_eq!(pair.said(1, "an operator changed something"), 0, "it is under way");
+            drop(operator);
+        };
+        let (placed, ()) = tokio::join!(placing, going_away);
+        assert!(placed.into_iter().all(|placed| placed.expect("an answer").is_done()), "each call is placed");
+        pair.delay(0).await;
+        until("its end is audited", || pair.said(1, "an operator changed something") == 1).await;
+        let found = told(&pair, 2, &["sessions"], |found| found["total"] == 16).await;
+        let elsewhere: Vec<&Value> =
+            found["sessions"].as_array().unwrap().iter().filter(|session| session["node"] != "node2").collect();
+        assert!(elsewhere.is_empty(), "{elsewhere:#?}");
+        for refreshed in join_all(users.iter().map(RccUser::refresh)).await {
+            refreshed.expect("somebody serves it");
+        }
+        pair.views_are_true(&users).await;
+        pair.stop();
+    });
+}
+
+#[test]
+fn calls_refusals_a_broken_users_file_and_a_start_without_a_quorum_are_told() {
+    run(async {
+        let mut pair = Pair::start(4).await;
+        let users = signed_in(&mut pair, 4).await;
+        assert!(users[0].make_call("tel:+12065550100").await.unwrap().is_done());
+        // The caller's side may already be connected while the called phone still rings.
+        let is_talking = |found: &Value| found["sessions"][0]["calls"][0]["with"][0].is_string();
+        let found = told(&pair, 2, &["sessions", "user10001"], is_talking).await;
+        let call = &found["sessions"][0]["calls"][0];
+        assert!(call["with"][0].as_str().is_some_and(|with| with.ends_with("xx00")), "{call:#}");
+        assert!(call["since_ms"].as_u64() > Some(1_700_000_000_000), "{call:#}");
+
+        intrude(pair.sip_address(1)).await;
+        for asked in [1, 2, 3] {
+            let refusals = told(&pair, asked, &["refusals"], |refusals| refusals[0].is_object()).await;
+            let refused = &refusals[0];
+            assert_eq!((&refused["node"], &refused["line"]), (&json!("node1"), &json!("tel:+14255559999;ext=9999")));
+            assert_eq!(refusals.as_array().map(Vec::len), Some(1), "{refusals:#}");
+        }
+
+        // An operator who adds an invalid row gets the error at once.
+        let file = pair.folder().join("users.csv");
+        let good = std::fs::read_to_string(&file).unwrap();
+        std::fs::write(&file, format!("{good}sip:new@contoso.com,tel:+1,,,true\n")).unwrap();
+        let (is_done, said) = pair.ctl(1, &["reload"]).await;
+        let why = said["error"].as_str().unwrap_or_default();
+        assert!(!is_done && why.contains("the old one stays in use") && why.contains("line 6"), "{said:#}");
+        std::fs::write(&file, &good).unwrap();
+        let (is_done, said) = pair.ctl(1, &["reload"]).await;
+        assert!(is_done && said["done"].as_str().is_some_and(|done| done.starts_with("4 users")), "{said:#}");
+
+        // A row without a user. Both nodes are restarted with this file, as happens by design after fencing.
+        std::fs::write(&file, format!("{good}x\n")).unwrap();
+        for id in [1, 2] {
+            pair.kill(id);
+            pair.restart(id).await;
+        }
+        let status = told(&pair, 1, &["status"], |status| {
+            let nodes = status["cluster"]["nodes"].as_array();
+            nodes.is_some_and(|nodes| nodes.iter().filter(|node| node["says"]["troubles"][0].is_object()).count() == 2)
+        });
+        let status = status.await;
+        let trouble = &status["node"]["troubles"][0];
+        let (says, remedy) = (trouble["says"].as_str().unwrap(), trouble["remedy"].as_str().unwrap());
+        assert!(says.contains("the last good one with 4 users") && says.contains("line 6"), "{trouble:#}");
+        assert!(remedy.contains("check-config"), "{trouble:#}");
+        let upgrade = &status["cluster"]["ready_for_upgrade"];
+        assert!(upgrade["is_so"] == false && upgrade["reasons"].to_string().contains("users file"), "{upgrade:#}");
+        assert_eq!(pair.metric(1, "lyncpin_input_broken{input=\"users_file\"}"), 1.0);
+        assert!(pair.said(1, "starting with what was good last") > 0 && pair.said(1, "csv_fields") == 0);
+        for user in &users {
+            user.refresh().await.expect("its users are served");
+        }
+
+        // The file is corrected, and node2 gets another one.
+        std::fs::write(&file, &good).unwrap();
+        let own = pair.folder().join("node2.toml");
+        let text = std::fs::read_to_string(&own).unwrap().replace("\"users.csv\"", "\"other.csv\"");
+        std::fs::write(&own, text).unwrap();
+        let more = format!("{good}sip:newcomer@contoso.com,tel:+14255559998;ext=9998,9998\n");
+        std::fs::write(pair.folder().join("other.csv"), more).unwrap();
+        pair.kill(2);
+        pair.restart(2).await;
+        assert!(pair.ctl(1, &["reload"]).await.0);
+        let differ = |status: &Value| status["cluster"]["troubles"][0]["what"] == "users_differ";
+        let status = told(&pair, 1, &["status"], differ).await;
+        let says = status["cluster"]["troubles"][0]["says"].as_str().unwrap();
+        assert!(says.contains("node1 has 4 users, node2 has 5 users"), "{says}");
+        assert_eq!(
+            (&status["node"]["troubles"], &status["cluster"]["ready_for_upgrade"]["is_so"]),
+            (&json!([]), &json!(false))
+        );
+        intrude(pair.sip_address(1)).await;
+        for asked in [1, 2, 3] {
+            let refusals = told(&pair, asked, &["refusals"], |refusals| refusals[0].is_object()).await;
+            let remedy = refusals[0]["remedy"].as_str().unwrap();
+            assert!(remedy.contains("node1 has 4 users, node2 has 5 users"), "{remedy}");
+        }
+
+        // After a power cut, one machine starts before the others.
+        (1..=3).for_each(|id| pair.kill(id));
+        pair.spawn(1);
+        let waits = "starting: waits for a quorum; voters 2 and 3 do not answer";
+        until("its door is open", || pair.page(1, "/livez").is_ok_and(|page| page.contains("200 OK"))).await;
+        until("it says what it waits for", || pair.page(1, "/readyz").is_ok_and(|page| page.contains(waits))).await;
+        let readiness = pair.page(1, "/readyz").unwrap();
+        assert!(readiness.starts_with("HTTP/1.1 503 "), "{readiness}");
+        let (_, status) = pair.ctl(1, &["status"]).await;
+        assert_eq!(status["node"]["service"]["not_ready"], json!([waits]), "{status:#}");
+        let (is_done, said) = pair.ctl(1, &["drain"]).await;
+        assert!(!is_done && said["error"].as_str().is_some_and(|why| why.contains(waits)), "{said:#}");
+        pair.spawn(2);
+        pair.until_it_serves(1).await;
+        told(&pair, 1, &["status"], |status| status["cluster"]["leader"].is_u64()).await;
+        pair.stop();
+    });
+}
+
+/// Sends a request that changes something, as the administrator grace.
+fn order(pair: &Pair, id: u32, path: &str) -> String {
+    let mut stream = TcpStream::connect(pair.admin_address(id)).unwrap();
+    let head = format!(
+        "POST {path} HTTP/1.1\r\nHost: localhost\r\nlyncpin-operator: grace\r\nContent-Length: 0\r\nConnection: close\r\n\r\n"
+    );
+    stream.write_all(head.as_bytes()).unwrap();
+    std::io::read_to_string(stream).unwrap()
+}
+
+#[test]
+fn the_history_of_both_nodes_is_shown_by_either_and_commands_reach_the_other_one() {
+    run(async {
+        let mut pair = Pair::start(4).await;
+        let users = signed_in(&mut pair, 4).await;
+        assert!(users[0].make_call("tel:+12065550100").await.unwrap().is_done());
+        intrude(pair.sip_address(1)).await;
+        let has = |found: &Value, kind: &str, node: &str, says: &str| {
+            let mut entries = found["entries"].as_array().unwrap().iter();
+            entries.any(|entry| {
+                entry["kind"] == kind && entry["node"] == node && entry["says"].as_str().unwrap().contains(says)
+            })
+        };
+        for asked in [1, 2, 3] {
+            told(&pair, asked, &["history"], |found| {
+                let kinds = [("refusal", "refused"), ("node", "started, version")];
+                kinds.iter().all(|(kind, says)| has(found, kind, "node1", says))
+                    && has(found, "node", "node2", "started")
+                    && (has(found, "session", "node1", "signed in") || has(found, "session", "node2", "signed in"))
+            })
+            .await;
+        }
+
+        let answer = order(&pair, 1, "/api/v1/nodes/node2/reload");
+        assert!(answer.starts_with("HTTP/1.1 200 ") && answer.contains("certificates are as their files"), "{answer}");
+        until("node 2 writes the audit line", || pair.said(2, "an operator changed something") == 1).await;
+        let reloaded = |found: &Value| has(found, "change", "node2", "reloaded users and certificates");
+        let found = told(&pair, 1, &["history", "grace"], reloaded).await;
+        assert_eq!((found["entries"].as_array().unwrap().len(), &found["entries"][0]["by"]), (1, &json!("grace")));
+        let answer = order(&pair, 1, "/api/v1/nodes/node9/drain");
+        assert!(answer.starts_with("HTTP/1.1 409 ") && answer.contains("no node node9"), "{answer}");
+
+        told(&pair, 1, &["status"], |status| status["cluster"]["ready_for_switchover"]["is_so"] == true).await;
+        let answer = order(&pair, 1, "/api/v1/nodes/node2/drain");
+        assert!(answer.contains("node2 can be stopped now"), "{answer}");
+        told(&pair, 1, &["status"], |status| status["cluster"]["drained"]["can_be_stopped"] == "node2").await;
+
+        // Entries are written within a second. A process that is killed earlier loses them.
+        let files = || std::fs::read_dir(pair.folder().join("data2/history")).into_iter().flatten().flatten();
+        let has_written = |words: &str| {
+            files()
+                .any(|file| std::fs::read(file.path()).is_ok_and(|text| String::from_utf8_lossy(&text).contains(words)))
+        };
+        until("node 2 has written its history", || has_written("drained the node")).await;
+        pair.kill(2);
+        let is_missing = |found: &Value| {
+            found["missing"][0]["node"] == "node2" && has(found, "node", "node1", "node2 does not answer")
+        };
+        told(&pair, 1, &["history"], is_missing).await;
+        pair.restart(2).await;
+        // Its entries from before are still there.
+        told(&pair, 1, &["history"], |found| found["missing"] == json!([]) && reloaded(found)).await;
+        let (_, table) = pair.command(1, &["ctl", "--config"], &["history", "--csv"]);
+        assert!(table.contains("\"grace\"") && table.contains("\"refusal\""), "{table}");
+        pair.stop();
+    });
+}
+
+#[test]
+fn a_broken_users_file_forbids_an_upgrade() {
+    run(async {
+        let pair = Pair::start(2).await;
+        let is_ready = |status: &Value| status["cluster"]["ready_for_upgrade"]["is_so"] == true;
+        told(&pair, 1, &["status"], is_ready).await;
+        let file = pair.folder().join("users.csv");
+        std::fs::write(&file, std::fs::read_to_string(&file).unwrap() + "x\n").unwrap();
+        assert!(!pair.ctl(1, &["reload"]).await.0);
+        let status = told(&pair, 1, &["status"], |status| !is_ready(status)).await;
+        assert!(status["cluster"]["ready_for_upgrade"]["reasons"].to_string().contains("users file"), "{status:#}");
+        pair.stop();
+    });
+}
+
+/// Regression: in two of four runs the node's API could not report this, because it accepted no connections.
+#[test]
+fn a_node_without_file_descriptors_says_so_and_still_answers_its_operator() {
+    run(async {
+        let mut pair = Pair::start(2).await;
+        let users = signed_in(&mut pair, 2).await;
+        let pid = pair.pid(1);
+        let limit = |files: usize| {
+            let command = ["--pid".to_owned(), pid.to_string(), format!("--nofile={files}:")];
+            assert!(std::process::Command::new("prlimit").args(command).status().unwrap().success());
+        };
+        let open = std::fs::read_dir(format!("/proc/{pid}/fd")).unwrap().count();
+        limit(open + 1);
+        let is_told = |page: &str, words: &str| pair.page(1, page).is_ok_and(|page| page.contains(words));
+        until("it is not ready", || is_told("/readyz", "no file descriptor")).await;
+        // Operators with open connections do not lock others out.
+        let held: Vec<TcpStream> = (0..5).map(|_| TcpStream::connect(pair.admin_address(1)).unwrap()).collect();
+        assert_eq!(pair.metric(1, "lyncpin_ready"), 0.0);
+        assert_eq!(pair.metric(1, "lyncpin_open_files_max"), (open + 1) as f64);
+        for asked in [1, 2] {
+            let why = |status: &Value| status["cluster"]["nodes"][0]["says"]["service"]["not_ready"].to_string();
+            told(&pair, asked, &["status"], |status| why(status).contains("LimitNOFILE")).await;
+        }
+        drop(held);
+        for user in &users {
+            user.refresh().await.expect("who is connected is served");
+        }
+        limit(4_096);
+        until("it is ready again", || is_told("/readyz", "200 OK")).await;
+        pair.stop();
+    });
+}

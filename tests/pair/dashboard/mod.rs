@@ -1,0 +1,89 @@
+//! The admin page in a real browser: with a node whose status the test sets, and with a real pair during failures.
+
+mod asked;
+mod browser;
+mod directory;
+mod history;
+mod looks;
+mod phone;
+mod real;
+mod sign_in;
+pub mod stranger;
+pub mod told;
+mod users;
+mod views;
+
+use browser::Browser;
+
+use crate::support::pair;
+
+/// One browser for all tests of a kind, because its start takes longer than the tests.
+#[test]
+fn the_page_shows_what_it_is_told() {
+    if !browser::is_here() {
+        return;
+    }
+    pair::run(async {
+        let browser = Browser::start().await;
+        looks::whatever_is_told_stays_text(&browser).await;
+        looks::every_word_can_be_read_in_either_light(&browser).await;
+        looks::a_phone_shows_all_without_going_sideways(&browser).await;
+        looks::a_node_that_starts_says_what_it_waits_for(&browser).await;
+        looks::a_pair_without_a_pbx_is_told_as_one_trouble(&browser).await;
+        looks::what_must_be_fixed_is_told_before_anything_else(&browser).await;
+        looks::the_machine_that_may_be_stopped_is_named(&browser).await;
+        looks::a_witness_shows_the_pair_and_nothing_it_does_not_know(&browser).await;
+        views::the_address_selects_the_view(&browser).await;
+        views::settings_show_certificates_before_they_expire(&browser).await;
+        users::a_user_is_found_and_the_card_has_the_whole_story(&browser).await;
+        users::an_account_of_active_directory_that_is_no_user_is_found_with_the_reason(&browser).await;
+        users::a_user_is_added_with_the_keyboard_alone(&browser).await;
+        users::a_change_by_another_administrator_is_shown_and_not_overwritten(&browser).await;
+        users::an_import_shows_its_faulty_rows_before_it_changes_anything(&browser).await;
+        users::a_long_list_has_a_bounded_number_of_rows(&browser).await;
+        users::lists_are_sorted_with_the_keyboard(&browser).await;
+        users::texts_of_users_and_sources_stay_text(&browser).await;
+        directory::people_are_found_as_one_types(&browser).await;
+        directory::texts_of_people_stay_text(&browser).await;
+        history::the_history_is_searched_and_its_graphs_are_read_with_the_keyboard(&browser).await;
+        history::a_missing_part_is_named_and_texts_stay_text(&browser).await;
+        history::a_phone_is_tested_and_the_other_node_gets_commands(&browser).await;
+        directory::a_refused_sign_in_has_the_entry_that_was_meant(&browser).await;
+        asked::the_token_is_asked_for_and_kept_in_the_tab(&browser).await;
+        sign_in::a_viewer_is_offered_nothing_that_is_refused(&browser).await;
+        sign_in::an_administrator_adds_changes_and_removes_accounts(&browser).await;
+        asked::a_lost_node_is_told_and_found_again(&browser).await;
+        asked::a_node_that_says_nothing_is_told_too(&browser).await;
+    });
+}
+
+#[test]
+fn the_page_follows_a_real_pair() {
+    if browser::is_here() {
+        pair::run(real::the_page_follows_a_pair_that_is_hit());
+    }
+}
+
+#[test]
+fn a_node_is_drained_with_the_keyboard_alone() {
+    if browser::is_here() {
+        pair::run(real::a_node_is_drained_with_the_keyboard_alone());
+    }
+}
+
+#[test]
+fn a_person_chooses_a_phone_and_uses_it_while_its_node_is_killed() {
+    if browser::is_here() {
+        pair::run(phone::a_person_chooses_a_phone_and_uses_it_while_its_node_is_killed());
+    }
+}
+
+#[test]
+fn calls_are_held_transferred_and_forwarded() {
+    pair::run(phone::calls_are_held_transferred_and_forwarded());
+}
+
+#[test]
+fn nobody_controls_the_phone_of_another_person() {
+    pair::run(phone::nobody_controls_the_phone_of_another_person());
+}

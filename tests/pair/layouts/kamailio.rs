@@ -1,0 +1,211 @@
+//! Behind Kamailio as a SIP proxy, with the files of `deploy/kamailio`. The front ends keep their connections. The
+//! proxy detects a failed node, and sends an unanswered request to the other one.
+
+use std::fs;
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+use std::process::Command;
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use lyncpin::client::{EventAnswer, FrontEnd};
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::net::TcpStream;
+
+use super::front_end::front_end;
+use super::laboratory::Laboratory;
+use super::pair::{self, NodeOptions, PATIENCE, Pair, free_address, until};
+use super::part::{Part, is_here, shipped};
+use super::scenario::{Proxy, behind};
+
+/// Kamailio distinguishes front ends from nodes by their addresses.
+const FRONT_ENDS: IpAddr = IpAddr::V4(Ipv4Addr::new(127, 0, 0, 2));
+
+struct Kamailio {
+    lab: Laboratory,
+    part: Part,
+    address: SocketAddr,
+    /// The address for keepalived's checks.
+    alive: SocketAddr,
+    nodes: [String; 2],
+}
+
+impl Proxy for Kamailio {
+    const NAME: &str = "kamailio";
+    const USERS: usize = 16;
+    const TALKING: usize = 8;
+
+    fn is_here() -> bool {
+        // Joining an absolute path to a folder leaves it unchanged.
+        let tls = "/usr/lib/x86_64-linux-gnu/kamailio/modules/tls.so";
+        is_here("kamailio", "kamailio") && is_here(tls, "kamailio-tls-modules")
+    }
+
+    type Lab = Laboratory;
+
+    /// The pair's name must resolve to this machine.
+    fn lab() -> Laboratory {
+        Laboratory::make("localhost")
+    }
+
+    fn nodes(lab: &Laboratory) -> NodeOptions<'_> {
+        lab.nodes("", &["localhost"])
+    }
+
+    async fn start(pair: &Pair, lab: Laboratory) -> Self {
+        let folder = tempfile::tempdir().unwrap();
+        let (address, alive) = (free_address(), free_address());
+        let nodes = [1, 2].map(|id| pair.sip_address(id).to_string());
+        let list = folder.path().join("dispatcher.list").display().to_string();
+        let text = shipped(
+            "kamailio/dispatcher.list",
+            &[("192.0.2.31:5065", nodes[0].clone()), ("192.0.2.32:5065", nodes[1].clone())],
+        );
+        fs::write(&list, text).unwrap();
+        let text = shipped(
+            "kamailio/kamailio.cfg",
+            &[
+                ("tls:192.0.2.20:5065", format!("tls:{address}")),
+                ("rccgw.contoso.com:5065;", format!("localhost:{};", address.port())),
+                ("127.0.0.1:5066", alive.to_string()),
+                ("/etc/kamailio/tls.cfg", folder.path().join("tls.cfg").display().to_string()),
+                ("192.0.2.10/32,192.0.2.11/32", "127.0.0.2/32".into()),
+                ("192.0.2.31/32,192.0.2.32/32", "127.0.0.1/32".into()),
+                ("/etc/kamailio/dispatcher.list", list),
+                ("unix:/run/kamailio/kamailio_ctl", format!("unix:{}", folder.path().join("ctl").display())),
+                // Only in the file's comments, which show settings for the nodes.
+                ("192.0.2.30", "127.0.0.1".into()),
+            ],
+        );
+        fs::write(folder.path().join("kamailio.cfg"), text).unwrap();
+        let own = [("lyncpin.pem", "sip.pem"), ("lyncpin.key", "sip.key"), ("lyncpin-ca.pem", "sip-ca.pem")];
+        let own = own.map(|(example, real)| (format!("/etc/kamailio/{example}"), lab.path(real)));
+        let own: Vec<(&str, String)> = own.iter().map(|(example, real)| (example.as_str(), real.clone())).collect();
+        fs::write(folder.path().join("tls.cfg"), shipped("kamailio/tls.cfg", &own)).unwrap();
+        let part = Part::start("kamailio", folder, |folder| {
+            let file = |name: &str| folder.join(name).display().to_string();
+            let fixed = ["-DD", "-E", "-Y"].map(str::to_owned);
+            let (runs, files) = (file(""), ["-f".into(), file("kamailio.cfg"), "-P".into(), file("pid")]);
+            fixed.into_iter().chain([runs]).chain(files).collect()
+        });
+        let kamailio = Self { lab, part, address, alive, nodes };
+        for id in 1..=2 {
+            kamailio.until_up(id).await;
+        }
+        kamailio
+    }
+
+    async fn front_ends(&self) -> Vec<FrontEnd> {
+        join_all((0..2).map(|_| front_end(FRONT_ENDS, self.address, Some(self.lab.tls())))).await
+    }
+
+    /// Whether its OPTIONS checks find a node up: active, and probed.
+    fn is_up(&self, id: u32) -> bool {
+        let socket = format!("unix:{}", self.part.folder().join("ctl").display());
+        let Ok(told) = Command::new("kamcmd").args(["-s", &socket, "dispatcher.list"]).output() else { return false };
+        let told = String::from_utf8_lossy(&told.stdout).into_owned();
+        let node = format!("sip:{};", self.nodes[id as usize - 1]);
+        let flags = told.split("URI: ").find(|entry| entry.starts_with(&node));
+        flags.is_some_and(|entry| entry.contains("FLAGS: AP"))
+    }
+}
+
+#[test]
+fn behind_kamailio_a_node_is_killed_and_nobody_signs_in_again() {
+    behind::<Kamailio>(async |site| {
+        for (round, victim) in [1, 2, 1].into_iter().enumerate() {
+            site.kill(round, victim).await;
+        }
+        for front_end in &site.front_ends {
+            assert_eq!(front_end.flows_lost(), 0, "the proxy keeps the connections: {:?}", front_end.trouble());
+        }
+    });
+}
+
+#[test]
+fn behind_kamailio_a_frozen_nodes_users_go_on_at_the_other_one() {
+    behind::<Kamailio>(async |site| {
+        site.freeze(1).await;
+        site.thaw(1).await;
+    });
+}
+
+#[test]
+fn behind_kamailio_each_node_is_restarted_and_nobody_signs_in_again() {
+    behind::<Kamailio>(async |site| {
+        for (round, id) in [1, 2, 1, 2].into_iter().enumerate() {
+            site.restart(round, id).await;
+        }
+    });
+}
+
+#[test]
+fn behind_kamailio_each_node_is_drained_and_nobody_signs_in_again() {
+    behind::<Kamailio>(async |site| {
+        for (round, id) in [1, 2].into_iter().enumerate() {
+            site.drain(round, id).await;
+        }
+    });
+}
+
+#[test]
+fn behind_kamailio_nodes_die_and_are_restarted_while_users_call() {
+    behind::<Kamailio>(async |site| site.lose_nodes_while_users_call().await);
+}
+
+/// The time-out after which Kamailio sends a request to the other node must not apply to a client's response.
+/// Regression: Kamailio answered 408 for the client after 2 s, and the node repeated the event endlessly.
+#[test]
+fn behind_kamailio_a_client_that_does_not_answer_hears_each_event_once() {
+    behind::<Kamailio>(async |site| {
+        let slow = site.users.at(Kamailio::TALKING);
+        slow.answer_events(EventAnswer::Silent);
+        let (heard, wrong) = (slow.events(), slow.violations().len());
+        site.pair.ring(Kamailio::TALKING).await;
+        slow.until(PATIENCE, |view| (!view.calls().is_empty()).then_some(())).await.expect("it rings");
+        // Twice the time-out, and some more.
+        tokio::time::sleep(Duration::from_secs(5)).await;
+        assert_eq!((slow.events() - heard, &slow.violations()[wrong..]), (1, &[][..]));
+    });
+}
+
+/// Its service manager restarts it. The version in Debian 12 can crash: see `tcp_children` in its file.
+#[test]
+fn kamailio_is_killed_and_nobody_signs_in_again() {
+    behind::<Kamailio>(async |site| {
+        for round in 0..2 {
+            let died = site.proxy.part.pid().unwrap();
+            // Killing one of its processes is enough.
+            let killed = Command::new("pkill").args(["-KILL", "-P", &died.to_string(), "-o"]).status().unwrap();
+            assert!(killed.success());
+            site.pair.ring(Kamailio::TALKING + round).await;
+            until("it is started again", async || site.proxy.part.pid().is_some_and(|pid| pid != died)).await;
+            site.users.all_go_on(&site.pair).await;
+            site.users.hold_and_retrieve(round).await;
+        }
+    });
+}
+
+#[test]
+fn keepalived_learns_from_kamailio_whether_a_node_serves() {
+    if !Kamailio::is_here() {
+        return;
+    }
+    pair::run(async {
+        let lab = Kamailio::lab();
+        let pair = Pair::start(2, &Kamailio::nodes(&lab)).await;
+        let kamailio = Kamailio::start(&pair, lab).await;
+        let says = async || {
+            let asked = async {
+                let mut stream = TcpStream::connect(kamailio.alive).await?;
+                stream.write_all(b"GET / HTTP/1.1\r\nHost: localhost\r\n\r\n").await?;
+                let mut status = [0; 12];
+                stream.read_exact(&mut status).await?;
+                std::io::Result::Ok(String::from_utf8_lossy(&status[9..]).into_owned())
+            };
+            asked.await.unwrap()
+        };
+        until("Kamailio has a node", async || says().await == "200").await;
+        (1..=2).for_each(|id| pair.kill(id));
+        until("Kamailio has no node", async || says().await == "503").await;
+    });
+}

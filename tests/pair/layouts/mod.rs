@@ -1,0 +1,12 @@
+//! The pair behind other programs, with the configuration files of `deploy/`. Nodes are killed, frozen and
+//! restarted one at a time while users make calls, and no session is lost.
+
+mod calling;
+mod front_end;
+mod haproxy;
+mod kamailio;
+mod laboratory;
+mod ordeal;
+mod pair;
+mod part;
+mod scenario;

@@ -1,0 +1,114 @@
+//! The actions of users in every layout, and the checks afterwards.
+
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use lyncpin::client::{Phase, RccUser, SignInError, Unanswered, Violation};
+
+use super::calling::Calling;
+use super::pair::{PATIENCE, Pair};
+
+/// The gateway's tag and the monitor of each user. They must never change.
+type Identity = (Option<String>, Option<String>);
+
+pub struct Users {
+    all: Vec<RccUser>,
+    were: Vec<Identity>,
+}
+
+impl Users {
+    pub async fn sign_in(all: Vec<RccUser>) -> Self {
+        join_all(all.iter().map(sign_in)).await;
+        let were = all.iter().map(|user| (user.remote_tag(), user.xref())).collect();
+        Self { all, were }
+    }
+
+    /// The first `users` users talk to each other in pairs.
+    pub async fn talk(&self, users: usize) {
+        for two in self.all[..users].chunks(2) {
+            talk(&two[0], &two[1]).await;
+        }
+    }
+
+    /// Checks that every user's dialog still works and is the same, and that every view matches the PBX.
+    pub async fn all_go_on(&self, pair: &Pair) {
+        join_all(self.all.iter().map(|user| insist(user, async || user.refresh().await))).await;
+        for (user, was) in self.all.iter().zip(&self.were) {
+            assert_eq!((user.remote_tag(), user.xref()), *was, "{}", user.name());
+            let grave: Vec<_> = user
+                .violations()
+                .into_iter()
+                .filter(|one| !(one.is_explained_by_takeover() || is_proxied(one)))
+                .collect();
+            assert_eq!(grave, [], "{}", user.name());
+        }
+        pair.phones.views_are_true(&self.all).await;
+    }
+
+    /// A talking user puts its call on hold and retrieves it.
+    pub async fn hold_and_retrieve(&self, user: usize) {
+        let user = &self.all[user];
+        let call = user.view().calls().first().map(|call| call.id.clone()).expect("a call");
+        assert!(insist(user, async || user.hold(&call).await).await.is_done());
+        assert!(insist(user, async || user.retrieve(&call).await).await.is_done());
+    }
+
+    pub fn at(&self, user: usize) -> &RccUser {
+        &self.all[user]
+    }
+
+    /// Users from `first` on place one call after the other.
+    pub fn keep_calling(&self, first: usize) -> Calling {
+        Calling::begin(&self.all[first..])
+    }
+}
+
+/// A proxy adds its own Record-Route. This is no fault of the gateway.
+fn is_proxied(violation: &Violation) -> bool {
+    matches!(violation, Violation::RecordRouteNotCopied { .. })
+}
+
+/// Repeats a request while the response is "try later", which means that nothing was done. A busy machine may lose
+/// its quorum for a moment. A request that may have been carried out is not repeated.
+async fn insist<T>(user: &RccUser, ask: impl AsyncFn() -> Result<T, Unanswered>) -> T {
+    let asking = async {
+        loop {
+            match ask().await {
+                Ok(answer) => return answer,
+                Err(why) if why.is_for_now() => tokio::time::sleep(Duration::from_millis(100)).await,
+                Err(why) => panic!("{}: {why}", user.name()),
+            }
+        }
+    };
+    let name = user.name();
+    tokio::time::timeout(PATIENCE, asking).await.unwrap_or_else(|_| panic!("{name}: refused for {PATIENCE:?}"))
+}
+
+/// As `insist`. A sign-in that was refused half-way starts again.
+async fn sign_in(user: &RccUser) {
+    let signing_in = async {
+        loop {
+            match user.sign_in().await {
+                Ok(_) => return,
+                Err(SignInError::Invite(why) | SignInError::Service { why, .. }) if why.is_for_now() => {
+                    tokio::time::sleep(Duration::from_millis(100)).await;
+                }
+                Err(why) => panic!("{}: {why}", user.name()),
+            }
+        }
+    };
+    let name = user.name();
+    tokio::time::timeout(PATIENCE, signing_in).await.unwrap_or_else(|_| panic!("{name}: refused for {PATIENCE:?}"));
+}
+
+/// One user calls, the other answers.
+async fn talk(caller: &RccUser, callee: &RccUser) {
+    let placed = insist(caller, async || caller.make_call(&callee.line()).await).await;
+    assert!(placed.is_done(), "{:?}", placed.refusal());
+    let call = placed.call().unwrap().call.clone();
+    let theirs = callee.until(PATIENCE, |view| view.in_phase(Phase::Alerting)).await.expect("it rings");
+    assert!(insist(callee, async || callee.answer(&theirs).await).await.is_done());
+    for (user, id) in [(caller, &call), (callee, &theirs)] {
+        user.until(PATIENCE, |view| (view.phase(id)? == Phase::Talking).then_some(())).await.expect("they talk");
+    }
+}

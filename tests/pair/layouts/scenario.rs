@@ -1,0 +1,145 @@
+//! Scenarios for a pair behind any proxy: users sign in and talk, and nodes are killed, frozen and
+//! restarted one at a time.
+
+use lyncpin::client::FrontEnd;
+use tokio::net::TcpStream;
+
+use super::ordeal::Users;
+use super::pair::{self, NodeOptions, Pair, until};
+use super::part::is_here;
+
+const SERVER: &str = "sip:rccgw@rccgw.contoso.com";
+
+/// A program in front of the pair.
+pub trait Proxy: Sized {
+    /// Name of the program, and of its Debian package.
+    const NAME: &str;
+    const USERS: usize;
+    /// Users with a lower number talk to each other.
+    const TALKING: usize;
+
+    fn is_here() -> bool {
+        is_here(Self::NAME, Self::NAME)
+    }
+
+    /// Shared by the proxy and the nodes: certificates.
+    type Lab;
+
+    fn lab() -> Self::Lab;
+
+    /// The nodes' settings for this proxy.
+    fn nodes(lab: &Self::Lab) -> NodeOptions<'_>;
+
+    /// Starts the proxy, and waits until its health checks find both nodes up.
+    async fn start(pair: &Pair, lab: Self::Lab) -> Self;
+
+    /// The front ends that its scenarios need.
+    async fn front_ends(&self) -> Vec<FrontEnd>;
+
+    /// Whether its health check finds a node up.
+    fn is_up(&self, id: u32) -> bool;
+
+    async fn until_up(&self, id: u32) {
+        until("the proxy finds the node well", async || self.is_up(id)).await;
+    }
+}
+
+/// A pair behind its proxy, with signed-in users who talk.
+pub struct Site<P> {
+    pub pair: Pair,
+    pub proxy: P,
+    pub front_ends: Vec<FrontEnd>,
+    pub users: Users,
+}
+
+/// Runs a scenario behind `P`, if that is installed.
+pub fn behind<P: Proxy>(scenario: impl AsyncFnOnce(&Site<P>)) {
+    if !P::is_here() {
+        return;
+    }
+    pair::run(async {
+        let lab = P::lab();
+        let pair = Pair::start(P::USERS, &P::nodes(&lab)).await;
+        let proxy = P::start(&pair, lab).await;
+        let front_ends = proxy.front_ends().await;
+        scenario(&Site::begin(pair, proxy, front_ends).await).await;
+    });
+}
+
+impl<P: Proxy> Site<P> {
+    pub async fn begin(pair: Pair, proxy: P, front_ends: Vec<FrontEnd>) -> Self {
+        let users = Users::sign_in(pair.users(P::USERS, &front_ends, SERVER)).await;
+        users.talk(P::TALKING).await;
+        Self { pair, proxy, front_ends, users }
+    }
+
+    /// Kills a node, lets a new call ring meanwhile, and starts the node again. `round`: the talking user that acts.
+    pub async fn kill(&self, round: usize, victim: u32) {
+        self.pair.kill(victim);
+        self.pair.ring(P::TALKING + round).await;
+        self.users.all_go_on(&self.pair).await;
+        self.users.hold_and_retrieve(round).await;
+        self.start(victim).await;
+        self.users.all_go_on(&self.pair).await;
+    }
+
+    /// Starts a node and waits until it serves. The proxy's status is not enough: it may not have noticed
+    /// that the node was down.
+    async fn start(&self, id: u32) {
+        self.pair.spawn(id);
+        until("the node listens", async || TcpStream::connect(self.pair.sip_address(id)).await.is_ok()).await;
+        self.proxy.until_up(id).await;
+    }
+
+    /// Freezes a node. Its users continue at the other one. Only the proxy's own check detects the frozen node.
+    pub async fn freeze(&self, id: u32) {
+        self.pair.signal(id, "STOP");
+        self.users.all_go_on(&self.pair).await;
+    }
+
+    /// Unfreezes a node. It was fenced, so it restarts with a new incarnation.
+    pub async fn thaw(&self, id: u32) {
+        self.users.hold_and_retrieve(0).await;
+        let starts = self.pair.starts(id);
+        self.pair.signal(id, "CONT");
+        until("the fenced node is restarted", async || self.pair.starts(id) > starts).await;
+        self.proxy.until_up(id).await;
+        self.users.all_go_on(&self.pair).await;
+    }
+
+    /// Stops a node as for an upgrade, and starts it.
+    pub async fn restart(&self, round: usize, id: u32) {
+        self.pair.end(id).await;
+        self.users.hold_and_retrieve(round).await;
+        self.start(id).await;
+        self.users.all_go_on(&self.pair).await;
+    }
+
+    /// `lyncpin ctl drain` and `undrain`: the proxy stops sending requests to the node, then resumes.
+    pub async fn drain(&self, round: usize, id: u32) {
+        self.pair.order(id, "drain").await;
+        until("the proxy finds the node sick", async || !self.proxy.is_up(id)).await;
+        self.users.hold_and_retrieve(round).await;
+        self.users.all_go_on(&self.pair).await;
+        self.pair.order(id, "undrain").await;
+        self.proxy.until_up(id).await;
+        self.users.all_go_on(&self.pair).await;
+    }
+
+    /// Stops nodes in order, or kills them with `kill -9`, while the users without a long call place
+    /// one call after the other.
+    pub async fn lose_nodes_while_users_call(&self) {
+        let calling = self.users.keep_calling(P::TALKING);
+        for (id, is_gentle) in [(1, true), (2, false), (1, false), (2, true)] {
+            let before = calling.placed();
+            until("calls are placed", async || calling.placed() > before + 20).await;
+            match is_gentle {
+                true => self.pair.end(id).await,
+                false => self.pair.kill(id),
+            }
+            self.start(id).await;
+        }
+        calling.stop(&self.pair).await;
+        self.users.all_go_on(&self.pair).await;
+    }
+}

@@ -1,0 +1,9 @@
+//! Two nodes and a witness as processes: takeover, balancers in front of them, administration, and `lyncpin up`.
+
+mod admin;
+mod dashboard;
+mod layouts;
+#[path = "../support/mod.rs"]
+mod support;
+mod takeover;
+mod up;

@@ -1,0 +1,137 @@
+//! A pair in front of a contact centre (ICWS) with two servers. A node is killed and the contact centre switches over
+//! during calls; the same dialogs continue with the same calls.
+
+use std::fs;
+use std::net::SocketAddr;
+use std::path::Path;
+
+use lyncpin::client::{CallView, Phase, RccUser};
+use lyncpin::csta::{ConnectionId, LocalState, Service};
+use lyncpin::lab::pbx::{CallSeen, DeviceRange, Did, Happening, LinkOptions, PbxLab, PbxOptions, Reply, Request};
+use lyncpin::lab::ports::free_address;
+
+use super::{all_sign_in, identities, talk};
+use crate::support::pair::{self, PATIENCE, Pair, device, until};
+
+pub const USERS: usize = 6;
+
+pub async fn contact_centre() -> PbxLab {
+    let port = free_address().unwrap().port();
+    let server = |n: u8| LinkOptions { name: format!("ic{n}"), address: SocketAddr::from(([127, 0, 0, n], port)) };
+    let mut options = PbxOptions { links: Vec::new(), icws: vec![server(1), server(2)], ..PbxOptions::default() };
+    options.devices = vec![DeviceRange { first: device(0), count: USERS }];
+    options.credentials = Some(("lyncpin".into(), "secret".into()));
+    options.model.ring_timeout_ms = None;
+    PbxLab::start(options).await.unwrap()
+}
+
+/// The `[[cti]]` table of a node, with an account for each phone.
+pub fn link(centre: &PbxLab, folder: &Path) -> String {
+    let (password, accounts) = (folder.join("password"), folder.join("accounts.csv"));
+    fs::write(&password, "secret\n").unwrap();
+    let rows: String = (0..USERS).map(|n| format!("{0},{0},secret\n", device(n))).collect();
+    fs::write(&accounts, format!("device,user,password\n{rows}")).unwrap();
+    format!(
+        "[[cti]]\nname = \"ic\"\naddress = \"icws://lyncpin@{}\"\npassword_file = \"{}\"\naccounts_file = \"{}\"\n\
+         heartbeat_s = 1\nbackoff_min_ms = 20\n",
+        centre.icws_addresses()[0],
+        password.display(),
+        accounts.display()
+    )
+}
+
+async fn sees(user: &RccUser, call: &str, phase: Option<Phase>) {
+    let seen = user.until(PATIENCE, |view: &CallView| (view.phase(call) == phase).then_some(())).await;
+    assert!(seen.is_some(), "{} sees {call} {:?}, not {phase:?}", user.name(), user.with_view(|view| view.phase(call)));
+}
+
+async fn calls(centre: &PbxLab) -> Vec<CallSeen> {
+    match centre.control(Request::Calls { after: 0, max: 1_000 }).await {
+        Reply::Calls { calls } => calls,
+        other => panic!("{other:?}"),
+    }
+}
+
+/// The numbers that the contact centre has dialled for users.
+async fn dialled(centre: &PbxLab) -> Vec<String> {
+    let Reply::History(page) = centre.control(Request::History { after: 0, max: 10_000 }).await else { panic!() };
+    let number = |what| match what {
+        Happening::Service { service: Service::MakeCall { called, .. }, did: Did::Call(_), .. } => Some(called),
+        _ => None,
+    };
+    page.entries.into_iter().filter_map(|entry| number(entry.what)).collect()
+}
+
+#[test]
+fn calls_at_a_contact_centre_outlive_the_node_and_its_server() {
+    pair::run(async {
+        let centre = contact_centre().await;
+        let folder = tempfile::tempdir().unwrap();
+        let link = link(&centre, folder.path());
+        let mut pair =
+            Pair::start_with("wan", USERS, false, Some((&|_| link.clone(), &|extension| extension.to_string()))).await;
+        for id in 1..=2 {
+            until("the link is up", || pair.said(id, "link up") > 0).await;
+        }
+        let users = pair.users(USERS, 2).await;
+        all_sign_in(&users).await;
+        let were = identities(&users);
+        let [alice, bob, carol, ..] = &users[..] else { panic!() };
+        let (call, theirs) = talk(alice, bob).await;
+        let (other, _) = talk(&users[4], &users[5]).await;
+        assert!(alice.hold(&call).await.unwrap().is_done());
+        sees(alice, &call, Some(Phase::Held)).await;
+
+        pair.kill(1);
+        for user in &users {
+            user.refresh().await.expect("the dialog answers");
+        }
+        // The surviving node knows the consultation from the contact centre alone.
+        let second = alice.make_call(&carol.line()).await.unwrap().call().unwrap().call.clone();
+        let consulted = carol.until(PATIENCE, |view| view.in_phase(Phase::Alerting)).await.expect("it rings");
+        assert!(carol.answer(&consulted).await.unwrap().is_done());
+        sees(alice, &second, Some(Phase::Talking)).await;
+        let ups = pair.said(1, "link up");
+        pair.restart(1).await;
+        // Without its link, the node would rightly refuse the transfer.
+        until("the link is up again", || pair.said(1, "link up") > ups).await;
+        pair.kill(2);
+        let both = (ConnectionId::new(call.as_str(), alice.line()), ConnectionId::new(second.as_str(), alice.line()));
+        let done = alice.invoke(Service::TransferCall { held: both.0, active: both.1 }).await.unwrap();
+        assert!(done.is_done(), "{:?}", done.refusal());
+        sees(alice, &call, None).await;
+        sees(alice, &second, None).await;
+        sees(bob, &theirs, Some(Phase::Talking)).await;
+
+        // The server of the contact centre fails, too, and a call ends meanwhile.
+        for user in &users {
+            user.refresh().await.expect("the dialog answers");
+        }
+        let ups = pair.said(1, "link up");
+        assert!(centre.control(Request::Refuse { link: "ic1".into(), on: true }).await.is_ok());
+        assert!(centre.control(Request::Hangup { device: device(4), call: None }).await.is_ok());
+        until("the link is up again", || pair.said(1, "link up") > ups).await;
+        sees(&users[4], &other, None).await;
+        assert!(bob.hang_up(&theirs).await.unwrap().is_done());
+        sees(bob, &theirs, None).await;
+        sees(carol, &consulted, None).await;
+
+        assert_eq!(calls(&centre).await, []);
+        for user in &users {
+            assert!(
+                user.with_view(|view| view.calls().iter().all(|call| call.local == LocalState::Null)),
+                "{}",
+                user.name()
+            );
+            let grave: Vec<_> = user.violations().into_iter().filter(|one| !one.is_explained_by_takeover()).collect();
+            assert_eq!(grave, [], "{}", user.name());
+        }
+        assert_eq!(identities(&users), were, "no user has signed in again");
+        let mut numbers = dialled(&centre).await;
+        let all = numbers.len();
+        numbers.sort();
+        numbers.dedup();
+        assert_eq!(numbers.len(), all, "a number was dialled twice");
+        pair.stop();
+    });
+}

@@ -1,0 +1,177 @@
+//! An administrator's actions after failures that a pair does not survive by itself: restoring a backup, and
+//! recovery without a quorum.
+
+use std::fs;
+use std::time::Duration;
+
+use lyncpin::store::{Change, Command, Record, Reply};
+use lyncpin_cluster::{Machine, backup};
+use serde_json::Value;
+
+use super::{all_go_on, all_sign_in, identities, talk};
+use crate::support::pair::{PATIENCE, Pair, run, until};
+
+/// The status of one node, once the pair is redundant again.
+async fn when_one_may_be_lost(pair: &Pair, id: u32) -> Value {
+    let asking = async {
+        loop {
+            let (_, status) = pair.ctl(id, &["status"]).await;
+            if status["cluster"]["spare_failures"] == 1 {
+                return status;
+            }
+            tokio::time::sleep(Duration::from_millis(20)).await;
+        }
+    };
+    tokio::time::timeout(PATIENCE, asking).await.expect("all three vote")
+}
+
+fn is_refused((is_done, told): (bool, Value), why: &str) {
+    assert!(!is_done && told["error"].as_str().is_some_and(|told| told.contains(why)), "{why}: {told:#}");
+}
+
+/// A backup with only the first records, as after an interrupted restore.
+fn first_of(file: &[u8], count: usize) -> Vec<u8> {
+    let mut machine = Machine::restore(backup::read(file).unwrap());
+    let rest: Vec<Record> = machine.scan("").skip(count).cloned().collect();
+    let delete = |one: Record| Change::Delete { writer: one.owner, key: one.key, expected: one.version };
+    let reply = machine.apply(Command::Batch { changes: rest.into_iter().map(delete).collect() });
+    assert!(matches!(reply, Reply::Applied { .. }), "{reply:?}");
+    backup::write(machine.snapshot())
+}
+
+#[test]
+fn a_backup_put_into_an_empty_cluster_brings_every_dialog_back() {
+    run(async {
+        let mut pair = Pair::start(8).await;
+        let users = pair.users(8, 2).await;
+        all_sign_in(&users).await;
+        let were = identities(&users);
+        let path = |name: &str| pair.folder().join(name).to_str().unwrap().to_owned();
+        let (old, file, half, broken) = (path("old"), path("backup"), path("half"), path("broken"));
+        assert!(pair.ctl(1, &["backup", &old]).await.0);
+        talk(&users[0], &users[1]).await;
+        let (is_done, told) = pair.ctl(1, &["backup", &file]).await;
+        assert!(is_done, "{told:#}");
+        is_refused(pair.ctl(2, &["restore", &old]).await, "2 records already that are not the backup's");
+        for id in 1..=3 {
+            pair.kill(id);
+            pair.wipe(id);
+        }
+        pair.start_again(&[1, 2, 3]).await;
+        let bytes = fs::read(&file).unwrap();
+        fs::write(&broken, &bytes[..200]).unwrap();
+        is_refused(pair.ctl(2, &["restore", &broken]).await, "not a whole backup");
+        // An interrupted restore, and then a second attempt.
+        fs::write(&half, first_of(&bytes, 5)).unwrap();
+        for (file, count) in [(half, 5), (file, 8)] {
+            let (is_done, told) = pair.ctl(2, &["restore", &file]).await;
+            assert!(is_done && told["done"] == format!("{count} records restored"), "{told:#}");
+        }
+        // Regression: sessions were served only after a request of their client, so idle users received no calls.
+        let serving = async {
+            while pair.ctl(2, &["status"]).await.1["node"]["service"]["sessions"] != 8 {
+                tokio::time::sleep(Duration::from_millis(20)).await;
+            }
+        };
+        tokio::time::timeout(PATIENCE, serving).await.expect("all are served before their users ask");
+        all_go_on(&pair, &users, &were).await;
+        pair.stop();
+    });
+}
+
+#[test]
+fn the_survivor_of_two_lost_voters_continues_on_command() {
+    run(async {
+        let mut pair = Pair::start(8).await;
+        let users = pair.users(8, 2).await;
+        all_sign_in(&users).await;
+        let were = identities(&users);
+        talk(&users[0], &users[1]).await;
+        pair.kill(2);
+        pair.wipe(2);
+        let (_, status) = pair.ctl(1, &["status"]).await;
+        let applied = status["node"]["voter"]["applied"].as_u64().unwrap();
+        let recover = |pair: &Pair, more: &[&str]| pair.command(1, &["ctl", "recover"], more);
+        let (is_done, told) = recover(&pair, &["--accept-data-loss"]);
+        assert!(!is_done && told.contains("stop this node first"), "{told}");
+        pair.kill(1);
+        let (is_done, told) = recover(&pair, &["--accept-data-loss"]);
+        assert!(!is_done && told.contains("node3") && told.contains("answers"), "{told}");
+        pair.kill(3);
+        pair.wipe(3);
+        let (is_done, told) = recover(&pair, &["--json"]);
+        let facts: Value = serde_json::from_str(&told).unwrap();
+        assert!(!is_done && facts["error"].as_str().unwrap().contains("nothing was changed"), "{told}");
+        let index = |name: &str| facts[name].as_u64().unwrap();
+        // That an entry is committed is stored with the next one.
+        assert!(index("committed") <= applied && applied <= index("last"), "{applied}: {told}");
+        assert_eq!((facts["users"].as_array().unwrap().len(), index("sessions"), index("epoch")), (8, 8, 0));
+        assert!(facts["given_up"]["node2"].is_string() && facts["given_up"]["node3"].is_string(), "{told}");
+        let (is_done, told) = recover(&pair, &[]);
+        assert!(!is_done && told.contains("nothing was changed"), "{told}");
+        assert!(told.contains(&format!("last entry known to be committed  {}\n", index("committed"))), "{told}");
+        assert!(told.contains(&format!("last entry in the log             {} ", index("last"))), "{told}");
+        assert!(
+            told.contains("users concerned                   8") && told.contains("user10001@contoso.com"),
+            "{told}"
+        );
+        let (is_done, told) = recover(&pair, &["--accept-data-loss"]);
+        assert!(is_done && told.contains("in epoch 1"), "{told}");
+        pair.start_again(&[1]).await;
+        all_go_on(&pair, &users, &were).await;
+        // The lost machines are set up again, with empty disks and their old configuration.
+        pair.start_again(&[2, 3]).await;
+        when_one_may_be_lost(&pair, 1).await;
+        pair.kill(1);
+        all_go_on(&pair, &users, &were).await;
+        pair.stop();
+    });
+}
+
+/// The steps in deploy/UPGRADE.md: an empty disk, the same configuration, start.
+#[test]
+fn a_dead_node_is_replaced_by_an_empty_one_and_users_never_notice() {
+    run(async {
+        let mut pair = Pair::start(8).await;
+        let users = pair.users(8, 2).await;
+        all_sign_in(&users).await;
+        let were = identities(&users);
+        let (call, _) = talk(&users[0], &users[1]).await;
+        pair.kill(1);
+        pair.wipe(1);
+        all_go_on(&pair, &users, &were).await;
+        // A mistyped id must not remove the majority.
+        is_refused(pair.ctl(2, &["remove", "2"]).await, "too few would be left that live");
+        is_refused(pair.ctl(2, &["remove", "7"]).await, "there is no voter 7");
+        pair.restart(1).await;
+        let status = when_one_may_be_lost(&pair, 2).await;
+        let nodes = status["cluster"]["nodes"].as_array().unwrap();
+        let ids: Vec<u64> = nodes.iter().map(|node| node["id"].as_u64().unwrap()).collect();
+        assert!(ids.len() == 3 && ids[0] > 65_535 && nodes[0]["name"] == "node1" && ids[1..] == [2, 3], "{status:#}");
+        is_refused(pair.ctl(1, &["remove", "2"]).await, "lives: drain and stop it first");
+        pair.kill(2);
+        all_go_on(&pair, &users, &were).await;
+        assert!(users[0].hang_up(&call).await.unwrap().is_done());
+        pair.nothing_was_dialled_twice().await;
+        pair.stop();
+    });
+}
+
+#[test]
+fn a_node_older_than_the_feature_level_of_the_cluster_does_not_start() {
+    run(async {
+        let pair = Pair::start(2).await;
+        // A new cluster has no older version to return to.
+        let kept = pair.folder().join("data2/feature-level");
+        until("it is written beside the store", || fs::read_to_string(&kept).is_ok_and(|level| level == "4")).await;
+        let (is_done, told) = pair.ctl(1, &["raise-feature-level"]).await;
+        assert!(is_done && told["done"] == "the cluster is at feature level 4 already", "{told:#}");
+        pair.kill(2);
+        // As a later release would leave it.
+        fs::write(&kept, "5").unwrap();
+        let (is_done, told) = pair.command(2, &["serve", "--config"], &[]);
+        assert!(!is_done && told.contains("the cluster is at feature level 5"), "{told}");
+        assert!(told.contains("install the version that the other nodes run"), "{told}");
+        pair.stop();
+    });
+}

@@ -1,0 +1,201 @@
+//! One list of users for both nodes, while nodes are killed.
+
+use std::fs;
+use std::io::{Read, Write};
+use std::net::{SocketAddr, TcpStream};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+
+use lyncpin::client::RccUser;
+use serde_json::{Value, json};
+
+use crate::support::pair::{PATIENCE, Pair, run};
+
+/// Repeats a request for the status of a node until it is as expected.
+async fn status(pair: &Pair, id: u32, is_so: impl Fn(&Value) -> bool) -> Value {
+    let mut status = Value::Null;
+    for _ in 0..1_500 {
+        status = pair.ctl(id, &["status"]).await.1;
+        if is_so(&status) {
+            return status;
+        }
+        tokio::time::sleep(Duration::from_millis(20)).await;
+    }
+    panic!("node {id}: {status:#}");
+}
+
+/// If the leader is lost during a sign-in, the other node asks the client to try again.
+async fn signs_in_after_a_kill(user: &RccUser) {
+    let signing_in = async {
+        while let Err(why) = user.sign_in().await {
+            assert!(format!("{why:?}").contains("status: 503"), "the other node has the user, too: {why}");
+            tokio::time::sleep(Duration::from_millis(100)).await;
+        }
+    };
+    tokio::time::timeout(PATIENCE, signing_in).await.expect("the user signs in");
+}
+
+/// The users file without its last user.
+fn three_of(all: &str) -> String {
+    all.lines().take(4).map(|line| format!("{line}\n")).collect()
+}
+
+fn count(status: &Value) -> Option<u64> {
+    status["node"]["service"]["users"]["count"].as_u64()
+}
+
+#[test]
+fn a_users_file_changed_on_one_node_serves_at_both_and_an_old_one_does_not_come_back() {
+    run(async {
+        let mut pair = Pair::start(4).await;
+        let users = pair.users(4, 1).await;
+        let file = |name: &str| pair.folder().join(name);
+        let all = fs::read_to_string(file("users.csv")).unwrap();
+        // Each node has a file of its own, as on two machines.
+        fs::write(file("other.csv"), &all).unwrap();
+        let own = fs::read_to_string(file("node2.toml")).unwrap().replace("\"users.csv\"", "\"other.csv\"");
+        fs::write(file("node2.toml"), own).unwrap();
+        pair.kill(2);
+        pair.restart(2).await;
+
+        fs::write(file("users.csv"), three_of(&all)).unwrap();
+        assert!(pair.ctl(1, &["reload"]).await.0);
+        status(&pair, 2, |status| count(status) == Some(3)).await;
+        assert!(users[3].sign_in().await.is_err(), "removed at node 1, and refused by both");
+        let differ = |status: &Value| status["cluster"]["troubles"][0]["what"] == "users_differ";
+        let seen = status(&pair, 2, |status| differ(status)).await;
+        let says = seen["cluster"]["troubles"][0]["says"].as_str().unwrap();
+        assert!(says.contains("node1 has 3 users, node2 has 4 users; all nodes use the file of node1"), "{says}");
+        pair.kill(2);
+        pair.restart(2).await;
+        assert_eq!(count(&status(&pair, 2, |status| count(status).is_some()).await), Some(3), "its file is an old one");
+
+        fs::write(file("users.csv"), &all).unwrap();
+        assert!(pair.ctl(1, &["reload"]).await.0);
+        status(&pair, 2, |status| count(status) == Some(4)).await;
+        pair.kill(1);
+        signs_in_after_a_kill(&users[3]).await;
+        pair.stop();
+    });
+}
+
+/// One request of an administrator. `None`: no answer.
+fn ask(node: SocketAddr, method: &str, path: &str, body: &Value) -> Option<(u16, Value)> {
+    let body = body.to_string();
+    let mut stream = TcpStream::connect(node).ok()?;
+    stream.set_read_timeout(Some(Duration::from_secs(20))).ok()?;
+    let head = format!(
+        "{method} {path} HTTP/1.1\r\nHost: localhost\r\nlyncpin-operator: grace\r\nConnection: close\r\n\
+         Content-Type: application/json\r\nContent-Length: {}\r\n\r\n",
+        body.len()
+    );
+    stream.write_all((head + &body).as_bytes()).ok()?;
+    let mut answer = String::new();
+    stream.read_to_string(&mut answer).ok()?;
+    let (head, body) = answer.split_once("\r\n\r\n")?;
+    Some((head.split(' ').nth(1)?.parse().ok()?, serde_json::from_str(body).unwrap_or(Value::Null)))
+}
+
+fn entry(title: &str) -> Value {
+    json!({ "user": "sip:user10004@contoso.com", "line": "tel:+142555510004;ext=10004", "device": "10004", "title": title })
+}
+
+const ID: &str = "user10004@contoso.com";
+
+/// Counts up in one entry until told to end. Returns the changes that were acknowledged, and those whose outcome is
+/// unknown.
+fn count_up(node: SocketAddr, administrator: &str, is_over: &AtomicBool) -> (Vec<String>, Vec<String>) {
+    let (mut done, mut unknown) = (Vec::new(), Vec::new());
+    let path = format!("/api/v1/users/{}", ID.replace('@', "%40"));
+    while !is_over.load(Ordering::Relaxed) {
+        let Some((200, entry_now)) = ask(node, "GET", &path, &Value::Null) else {
+            std::thread::sleep(Duration::from_millis(20));
+            continue;
+        };
+        let (title, version) = (entry_now["title"].as_str().unwrap_or_default(), &entry_now["version"]);
+        let number: usize = title.split(' ').next().and_then(|number| number.parse().ok()).unwrap_or(0);
+        let next = format!("{} {administrator}", number + 1);
+        match ask(node, "PUT", &format!("{path}?version={version}"), &entry(&next)) {
+            Some((200, _)) => done.push(next),
+            Some((409, _)) => {}
+            _ => unknown.push(next),
+        }
+    }
+    (done, unknown)
+}
+
+/// Two administrators have read the same entry and change it at different nodes: the second one is shown what the first one
+/// has done.
+async fn conflict(pair: &Pair, path: &str) {
+    // Without an answer, or with 503, the outcome is unknown: the entry is read again.
+    let change = |node: u32, version: &Value, title: &str| {
+        ask(pair.admin_address(node), "PUT", &format!("{path}?version={version}"), &entry(title))
+    };
+    let both = async {
+        loop {
+            tokio::time::sleep(Duration::from_millis(20)).await;
+            let Some((200, seen)) = ask(pair.admin_address(1), "GET", path, &Value::Null) else { continue };
+            if let Some((200, _)) = change(1, &seen["version"], "first")
+                && let Some((409, refused)) = change(2, &seen["version"], "second")
+            {
+                return refused;
+            }
+        }
+    };
+    let refused = tokio::time::timeout(PATIENCE, both).await.expect("the second change is refused");
+    assert_eq!(refused["current"]["title"], "first");
+}
+
+#[test]
+fn entered_users_survive_their_node_and_no_acknowledged_change_is_lost() {
+    run(async {
+        let mut pair = Pair::start(4).await;
+        let users = pair.users(4, 1).await;
+        let file = pair.folder().join("users.csv");
+        let all = fs::read_to_string(&file).unwrap();
+        fs::write(&file, three_of(&all)).unwrap();
+        assert!(pair.ctl(1, &["reload"]).await.0);
+        status(&pair, 2, |status| count(status) == Some(3)).await;
+        let entered = ask(pair.admin_address(1), "POST", "/api/v1/users", &entry("0")).unwrap();
+        assert_eq!((entered.0, &entered.1["id"]), (200, &json!(ID)), "{entered:?}");
+        status(&pair, 2, |status| count(status) == Some(4)).await;
+        pair.kill(1);
+        signs_in_after_a_kill(&users[3]).await;
+        pair.restart(1).await;
+
+        let is_over = Arc::new(AtomicBool::new(false));
+        let changing: Vec<_> = [(1, "grace"), (2, "ada")]
+            .map(|(id, name)| {
+                let (node, is_over) = (pair.admin_address(id), is_over.clone());
+                tokio::task::spawn_blocking(move || count_up(node, name, &is_over))
+            })
+            .into();
+        for victim in [1, 2, 1] {
+            tokio::time::sleep(Duration::from_millis(500)).await;
+            pair.kill(victim);
+            tokio::time::sleep(Duration::from_millis(500)).await;
+            pair.restart(victim).await;
+        }
+        is_over.store(true, Ordering::Relaxed);
+        let (mut done, mut unknown) = (Vec::new(), Vec::new());
+        for changes in changing {
+            let (some, others) = tokio::time::timeout(PATIENCE, changes).await.expect("they end").unwrap();
+            done.extend(some);
+            unknown.extend(others);
+        }
+        // Each change counts one further, so the last number is that of all changes.
+        let path = format!("/api/v1/users/{}", ID.replace('@', "%40"));
+        for id in [1, 2] {
+            let (_, last) = ask(pair.admin_address(id), "GET", &path, &Value::Null).unwrap();
+            let last: usize = last["title"].as_str().and_then(|title| title.split(' ').next()?.parse().ok()).unwrap();
+            assert!(
+                done.len() > 10 && (done.len()..=done.len() + unknown.len()).contains(&last),
+                "node {id}: {last} of {} and {unknown:?}",
+                done.len()
+            );
+        }
+        conflict(&pair, &path).await;
+        pair.stop();
+    });
+}

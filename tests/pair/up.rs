@@ -1,0 +1,290 @@
+//! `lyncpin up` as a user runs it: its output, the files it leaves, and its exit status.
+
+use std::io::{BufRead, BufReader, Read, Write};
+use std::net::TcpStream;
+use std::process::{Child, Command, ExitStatus, Stdio};
+use std::time::{Duration, Instant};
+
+use lyncpin::lab::pbx::{PbxLab, PbxOptions};
+use serde_json::Value;
+use tempfile::TempDir;
+
+use crate::support::asterisk;
+
+const PATIENCE: Duration = Duration::from_secs(180);
+
+/// `lyncpin up` with a separate temporary folder.
+struct Up {
+    child: Child,
+    temp: TempDir,
+    /// Its output, with the table of parts.
+    told: Box<dyn BufRead>,
+    /// The output so far.
+    text: String,
+}
+
+impl Drop for Up {
+    fn drop(&mut self) {
+        // Err: it has already ended.
+        let _ = self.child.kill();
+        let _ = self.child.wait();
+        if std::thread::panicking() {
+            eprintln!("{}", self.text);
+        }
+    }
+}
+
+impl Up {
+    /// With `--pace wan`, because the voters of a busy machine need longer times.
+    fn start(arguments: &str) -> Self {
+        let temp = tempfile::tempdir().unwrap();
+        let mut child = Command::new(env!("CARGO_BIN_EXE_lyncpin"))
+            .args(["up", "--pace", "wan", "--front-ends", "2"])
+            .args(arguments.split(' '))
+            .env("TMPDIR", temp.path())
+            .stdin(Stdio::piped())
+            .stdout(Stdio::piped())
+            .stderr(Stdio::piped())
+            .spawn()
+            .unwrap();
+        let told: Box<dyn BufRead> = match arguments.contains("--json") {
+            true => Box::new(BufReader::new(child.stderr.take().unwrap())),
+            false => Box::new(BufReader::new(child.stdout.take().unwrap())),
+        };
+        Self { child, temp, told, text: String::new() }
+    }
+
+    fn type_line(&mut self, line: &str) {
+        writeln!(self.child.stdin.as_mut().unwrap(), "{line}").unwrap();
+    }
+
+    /// Types each command, and waits for the words that it leads to.
+    fn converse(&mut self, lines: &[(&str, &str)]) {
+        for (typed, happens) in lines {
+            self.type_line(typed);
+            self.until(happens);
+        }
+    }
+
+    /// Reads lines until one contains these words, and returns it.
+    fn until(&mut self, words: &str) -> String {
+        loop {
+            let mut line = String::new();
+            assert_ne!(self.told.read_line(&mut line).unwrap(), 0, "it ended before it said {words:?}");
+            self.text += &line;
+            if line.contains(words) {
+                return line;
+            }
+        }
+    }
+
+    fn row(&self, name: &str) -> Vec<&str> {
+        let row = self.text.lines().find(|line| line.trim_start().starts_with(name));
+        row.expect("a row of the table").split_whitespace().collect()
+    }
+
+    /// The process ids in the table.
+    fn parts(&self) -> Vec<u32> {
+        let parts = ["node1", "node2", "witness", "balancer", "users", "pbx"];
+        parts.map(|name| self.row(name)[1].parse().expect("a process id")).to_vec()
+    }
+
+    /// The response of a part's control port to one line; `None`: it does not listen.
+    fn ask(&self, part: &str, line: &str) -> Option<Value> {
+        let address = self.row(part).last()?.strip_prefix("tcp://")?;
+        let mut port = TcpStream::connect(address).ok()?;
+        port.write_all(format!("{line}\n").as_bytes()).ok()?;
+        let mut answer = String::new();
+        BufReader::new(port).read_line(&mut answer).ok()?;
+        serde_json::from_str(&answer).ok()
+    }
+
+    fn ended(&mut self) -> ExitStatus {
+        let mut status = None;
+        settled("it ends", || {
+            status = self.child.try_wait().unwrap();
+            status.is_some()
+        });
+        // Err: invalid UTF-8, which `lyncpin up` never writes.
+        let _ = self.told.read_to_string(&mut self.text);
+        status.unwrap()
+    }
+
+    fn left_behind(&self) -> usize {
+        std::fs::read_dir(self.temp.path()).unwrap().count()
+    }
+}
+
+fn signal(pid: u32, name: &str) {
+    let status = Command::new("kill").args([format!("-{name}"), pid.to_string()]).status().unwrap();
+    assert!(status.success());
+}
+
+fn settled(what: &str, mut holds: impl FnMut() -> bool) {
+    let began = Instant::now();
+    while !holds() {
+        assert!(began.elapsed() < PATIENCE, "not within {PATIENCE:?}: {what}");
+        std::thread::sleep(Duration::from_millis(20));
+    }
+}
+
+/// Whether the process runs. One that has ended, but was not waited for, has no command line.
+fn runs(pid: &u32) -> bool {
+    std::fs::read(format!("/proc/{pid}/cmdline")).is_ok_and(|line| !line.is_empty())
+}
+
+#[test]
+fn a_drill_keeps_every_promise_and_reports_it_as_json() {
+    let mut up = Up::start("--users 12 --calls 2 --drill --json");
+    let mut json = String::new();
+    up.until("Drill:");
+    up.child.stdout.take().unwrap().read_to_string(&mut json).unwrap();
+    let status = up.ended();
+    let report: Value = serde_json::from_str(&json).unwrap();
+    assert!(status.success(), "{json}");
+    let expected = serde_json::json!({
+        "users": 12, "users_kept": 12, "sign_ins": 0, "re_invites": 0, "denials": 0, "calls": 2, "calls_kept": 2, "ghosts": 0,
+        "unanswered": 0, "breaches": [],
+    });
+    for (key, value) in expected.as_object().unwrap() {
+        assert_eq!(&report[key], value, "{key} {json}");
+    }
+    let commands = &report["commands"];
+    assert!(commands["done"].as_u64() > Some(0), "{json}");
+    assert_eq!(
+        (&commands["doubled"], &commands["lost"], &commands["done_though_refused"]),
+        (&0.into(), &0.into(), &0.into())
+    );
+    assert!(report["node_back_ms"].is_u64() && report["longest_pause"]["max_ms"].is_u64(), "{json}");
+    assert_eq!(up.left_behind(), 0, "{}", up.text);
+}
+
+#[test]
+fn a_contact_centre_keeps_the_same_promises() {
+    let mut up = Up::start("--users 8 --calls 2 --drill --icws");
+    assert!(up.ended().success(), "{}", up.text);
+    assert_eq!(up.left_behind(), 0, "{}", up.text);
+}
+
+#[test]
+fn lync_shows_who_is_in_a_call() {
+    let mut up = Up::start("--users 8 --calls 2 --presence");
+    up.until("Lync shows: 4 in a call, 4 available");
+    let answer = up.ask("pbx", "{\"op\":\"hangup\",\"device\":\"100001\"}").expect("an answer");
+    assert_eq!(answer["ok"], true, "{answer}");
+    up.until("Lync shows: 2 in a call, 6 available");
+}
+
+#[test]
+fn calls_between_lync_and_the_phone_system_outlive_a_killed_node() {
+    let mut up = Up::start("--users 4 --calls 1 --trunk");
+    up.until("Trunk: 6 calls, 0 lost");
+    signal(up.parts()[0], "KILL");
+    let folder = std::fs::read_dir(up.temp.path()).unwrap().next().expect("its folder").unwrap().path();
+    settled("the other node has its calls", || {
+        std::fs::read_to_string(folder.join("node2.log")).unwrap().contains("calls of the trunk taken over")
+    });
+    // Each call that ends or begins changes the line.
+    for _ in 0..8 {
+        let line = up.until("Trunk: ");
+        assert!(line.contains(" calls, 0 lost"), "{line}");
+    }
+}
+
+#[test]
+fn a_drill_that_loses_a_call_fails_and_keeps_the_logs() {
+    let mut up = Up::start("--users 8 --calls 1 --drill");
+    up.until("Drill:");
+    // A user hangs up at the phone meanwhile.
+    let answer = up.ask("pbx", "{\"op\":\"hangup\",\"device\":\"100001\"}").expect("an answer");
+    assert_eq!(answer["ok"], true, "{answer}");
+    let status = up.ended();
+    assert_eq!(status.code(), Some(1), "{}", up.text);
+    let broken: Vec<&str> = up.text.lines().filter(|line| line.trim_start().starts_with("BROKEN")).collect();
+    assert!(broken.len() == 1 && broken[0].ends_with("0 of 1"), "{broken:?}");
+    assert_eq!(up.left_behind(), 1, "{}", up.text);
+}
+
+#[test]
+fn a_killed_process_is_started_again() {
+    let mut up = Up::start("--users 8 --calls 2");
+    up.until("Ctrl-C stops");
+    for pid in up.parts() {
+        signal(pid, "KILL");
+    }
+    // Sign-ins need all parts.
+    let is_open = |standing: Value| standing["Ok"]["is_open"] == true && standing["Ok"]["signed_in"] == 8;
+    settled("the users are back", || up.ask("users", "{\"op\":\"status\"}").is_some_and(is_open));
+    let wrong = up.ask("users", "{\"op\":\"wrong_views\",\"within_ms\":30000}").expect("an answer");
+    assert_eq!(wrong["Ok"], serde_json::json!([]));
+    assert!(up.parts().iter().all(|pid| !runs(pid)), "they are new ones");
+}
+
+#[test]
+fn whatever_ends_it_ends_all_that_it_started() {
+    // While it serves, in the middle of its start, and killed without a chance to clean up.
+    for (name, when, leaves) in [("INT", "Ctrl-C stops", 0), ("TERM", "pbx ", 0), ("KILL", "pbx ", 1)] {
+        let mut up = Up::start("--users 4 --calls 1");
+        up.until(when);
+        let parts = up.parts();
+        assert!(parts.iter().any(runs), "{}", up.text);
+        signal(up.child.id(), name);
+        let status = up.ended();
+        assert_eq!(status.success(), name != "KILL", "{name} {status}");
+        settled("its processes end", || !parts.iter().any(runs));
+        assert_eq!(up.left_behind(), leaves, "{name}");
+    }
+}
+
+/// A phone system that `up` did not start, as in a trial without Lync.
+#[test]
+fn a_persons_own_phones_are_controlled_from_the_terminal() {
+    let runtime = tokio::runtime::Runtime::new().unwrap();
+    let pbx = runtime.block_on(PbxLab::start(PbxOptions::default())).unwrap();
+    let address = pbx.addresses()[0];
+    let mut up = Up::start(&format!("--cti csta://{address} --phone 5101 --phone 5102"));
+    up.until("Ready:");
+    up.until("help, quit");
+    up.converse(&[
+        ("5101 call 5102", "5102  RINGS: 5101 calls"),
+        ("5102 answer", "5101  talks with 5102"),
+        ("5101 hold", "5101  holds 5102"),
+        ("5101 answer", "5101  not done: there is no such call"),
+        ("5101 resume", "5101  talks with 5102"),
+        ("5102 end", "5102  free"),
+        ("5103 call 5101", "begin with a phone: 5101, 5102"),
+    ]);
+    up.type_line("quit");
+    assert!(up.ended().success());
+    assert_eq!(up.left_behind(), 0, "{}", up.text);
+}
+
+#[test]
+fn phones_of_a_real_asterisk_are_controlled_from_the_terminal() {
+    let Some(asterisk) = asterisk::lab(&[]) else { return };
+    asterisk::tell(&asterisk, "phones 5101 2");
+    let secret = tempfile::NamedTempFile::new().unwrap();
+    std::fs::write(secret.path(), "lab\n").unwrap();
+    let (host, secret) = (&asterisk.hosts[0], secret.path().display());
+    let mut up = Up::start(&format!("--cti ami://lyncpin@{host} --password-file {secret} --phone 5101 --phone 5102"));
+    up.until("help, quit");
+    up.converse(&[
+        ("5101 call 5102", "5102  RINGS: 5101 calls"),
+        ("5102 answer", "5101  talks with 5102"),
+        ("5101 hold", "5101  holds 5102"),
+        ("5101 resume", "5101  talks with 5102"),
+        ("5102 end", "5102  free"),
+    ]);
+    up.type_line("quit");
+    assert!(up.ended().success());
+}
+
+#[test]
+fn a_phone_that_the_phone_system_does_not_have_is_named_before_anything_starts() {
+    let runtime = tokio::runtime::Runtime::new().unwrap();
+    let pbx = runtime.block_on(PbxLab::start(PbxOptions::default())).unwrap();
+    let mut up = Up::start(&format!("--cti csta://{} --phone 5999", pbx.addresses()[0]));
+    up.until("it has no phone 5999");
+    assert_eq!(up.ended().code(), Some(1));
+    assert_eq!(up.left_behind(), 0, "{}", up.text);
+}

@@ -1,0 +1,6 @@
+//! Messages and decisions: parsers, and transcripts of sessions and trunk calls. No socket, no process and no clock.
+
+mod csta;
+mod session_flows;
+mod sip;
+mod trunk_flows;

@@ -1,0 +1,246 @@
+//! Two nodes and a witness as processes, over a simulated PBX in the test. Its methods panic if they fail.
+
+use std::io::{Read, Write};
+use std::net::TcpStream;
+use std::path::Path;
+use std::time::Duration;
+
+use lyncpin::client::RccUser;
+use lyncpin::csta::Service;
+use lyncpin::lab::accounts::users_csv;
+use lyncpin::lab::pair::{Addresses, Pair, Settings, configure, csta_links, log_of, name_of};
+use lyncpin::lab::pbx::{
+    DeviceRange, Did, Entry, Happening, OutsideDoes, OutsideRule, PbxLab, PbxOptions, Reply, Request,
+};
+use lyncpin::lab::pbx_control::PbxControl;
+use lyncpin::lab::process::Process;
+use lyncpin::lab::views::{by_phone, difference};
+use tempfile::TempDir;
+
+pub const PATIENCE: Duration = Duration::from_secs(30);
+/// Extension of the first user.
+pub const FIRST: usize = 10_001;
+pub const PROGRAM: &str = env!("CARGO_BIN_EXE_lyncpin");
+/// Lines that say nothing about a failed test.
+const CHATTER: [&str; 3] = ["RaftCore", "session opened", "cannot reach the front end"];
+
+/// Runs a test on this thread, together with the tasks that it starts.
+pub fn run(test: impl Future<Output = ()>) {
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
+    tokio::task::LocalSet::new().block_on(&runtime, test);
+}
+
+pub async fn until(what: &str, is_so: impl AsyncFn() -> bool) {
+    let waiting = async {
+        while !is_so().await {
+            tokio::time::sleep(Duration::from_millis(5)).await;
+        }
+    };
+    assert!(tokio::time::timeout(PATIENCE, waiting).await.is_ok(), "not within {PATIENCE:?}: {what}");
+}
+
+/// Prints the end of a log, because a test has failed.
+pub fn tell_tail(log: &Path) {
+    let text = std::fs::read_to_string(log).unwrap_or_default();
+    let is_news = |line: &&str| !CHATTER.iter().any(|words| line.contains(words));
+    let tail: Vec<&str> = text.lines().filter(is_news).rev().take(50).collect();
+    eprintln!("--- {}", log.display());
+    tail.iter().rev().for_each(|line| eprintln!("{line}"));
+}
+
+/// The phone of the `n`-th user.
+pub fn device(n: usize) -> String {
+    (FIRST + n).to_string()
+}
+
+/// The simulated PBX. Outside numbers with +1206 answer, those with +1503 keep ringing.
+pub struct Phones {
+    pub pbx: PbxLab,
+    control: PbxControl,
+}
+
+impl Phones {
+    pub async fn start(count: usize) -> Self {
+        let mut options = PbxOptions::with_links(2);
+        options.control = Some(([127, 0, 0, 1], 0).into());
+        options.devices = vec![DeviceRange { first: FIRST.to_string(), count }];
+        options.history_entries_max = 1_000_000;
+        options.model.ring_timeout_ms = None;
+        let outside = [("+1206", OutsideDoes::AnswerAfterMs(20)), ("+1503", OutsideDoes::RingOn)];
+        options.model.outside = outside.map(|(prefix, does)| OutsideRule { prefix: prefix.into(), does }).into();
+        let pbx = PbxLab::start(options).await.unwrap();
+        let control = PbxControl::at(pbx.control_address().unwrap());
+        Self { pbx, control }
+    }
+
+    /// The `[[cti]]` tables for it.
+    pub fn links(&self) -> String {
+        csta_links(self.pbx.addresses(), "backoff_min_ms = 20\n")
+    }
+
+    pub async fn ask(&self, request: Request) -> Reply {
+        self.control.ask(&request).await.unwrap()
+    }
+
+    /// The history after this entry.
+    pub async fn history(&self, after: u64) -> Vec<Entry> {
+        self.control.history(after).await.unwrap()
+    }
+
+    /// Every number that was dialled, once for each time.
+    pub async fn dialled(&self) -> Vec<String> {
+        let number = |entry: Entry| match entry.what {
+            Happening::Service { service: Service::MakeCall { called, .. }, did: Did::Ok | Did::Call(_), .. } => {
+                Some(called)
+            }
+            _ => None,
+        };
+        self.history(0).await.into_iter().filter_map(number).collect()
+    }
+
+    /// Waits until every user's calls match the PBX's. `users` begin with the first one.
+    pub async fn views_are_true(&self, users: &[RccUser]) {
+        let mut differ = Vec::new();
+        for _ in 0..1_500 {
+            let phones = by_phone(self.control.calls().await.unwrap());
+            let of_user = |(n, user)| difference(user, phones.get(&device(n)));
+            differ = users.iter().enumerate().filter_map(of_user).collect();
+            if differ.is_empty() {
+                return;
+            }
+            tokio::time::sleep(Duration::from_millis(20)).await;
+        }
+        panic!("ghosts:\n{}", differ.join("\n"));
+    }
+}
+
+/// The processes. Those that end by themselves are restarted, as by a service manager.
+pub struct Voters {
+    pair: Pair,
+    folder: TempDir,
+}
+
+impl Drop for Voters {
+    fn drop(&mut self) {
+        if std::thread::panicking() {
+            for id in 1..=3 {
+                // Its view of the cluster often explains the failure.
+                let cluster = self.page(id, "/api/v1/cluster").unwrap_or_else(|why| why.to_string());
+                let state = self.pair.voter(id, |voter| voter.state());
+                eprintln!("--- {}, {state:?}: {cluster}", name_of(id));
+                tell_tail(&self.log(id));
+            }
+        }
+    }
+}
+
+impl Voters {
+    /// The users file of `users` users.
+    pub fn users_csv(users: usize) -> String {
+        users_csv(FIRST..FIRST + users)
+    }
+
+    pub fn start(csv: &str, addresses: Addresses, settings: &Settings<'_>) -> Self {
+        Self::start_build(Path::new(PROGRAM), csv, addresses, settings)
+    }
+
+    /// `program`: `lyncpin`, perhaps of another version.
+    pub fn start_build(program: &Path, csv: &str, addresses: Addresses, settings: &Settings<'_>) -> Self {
+        let folder = tempfile::tempdir().unwrap();
+        std::fs::write(folder.path().join("users.csv"), csv).unwrap();
+        configure(folder.path(), &addresses, settings).unwrap();
+        let pair = Pair::start(program, folder.path(), addresses).unwrap();
+        tokio::task::spawn_local(pair.keep_running());
+        Self { pair, folder }
+    }
+
+    pub fn folder(&self) -> &Path {
+        self.folder.path()
+    }
+
+    fn log(&self, id: u32) -> std::path::PathBuf {
+        log_of(self.folder(), id)
+    }
+
+    /// How often the voter's log contains this text.
+    pub fn said(&self, id: u32, words: &str) -> usize {
+        std::fs::read_to_string(self.log(id)).unwrap_or_default().matches(words).count()
+    }
+
+    /// The address at which a node listens for SIP.
+    pub fn sip_address(&self, id: u32) -> std::net::SocketAddr {
+        self.pair.addresses.sip[id as usize - 1]
+    }
+
+    pub fn admin_address(&self, id: u32) -> std::net::SocketAddr {
+        self.pair.addresses.admin.unwrap()[id as usize - 1]
+    }
+
+    pub fn page(&self, id: u32, path: &str) -> std::io::Result<String> {
+        let mut stream = TcpStream::connect(self.admin_address(id))?;
+        stream.set_read_timeout(Some(Duration::from_secs(5)))?;
+        write!(stream, "GET {path} HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n")?;
+        let mut page = String::new();
+        stream.read_to_string(&mut page)?;
+        Ok(page)
+    }
+
+    /// `lyncpin ctl` for one voter, without its arguments.
+    pub fn ctl_command(&self, id: u32) -> std::process::Command {
+        self.pair.ctl_command(id)
+    }
+
+    /// Runs `lyncpin ctl` for one voter. It must succeed.
+    pub async fn order(&self, id: u32, what: &str) {
+        self.pair.ctl(id, what).await.unwrap();
+    }
+
+    pub fn spawn(&self, id: u32) {
+        self.pair.voter(id, Process::start).unwrap();
+    }
+
+    /// Number of starts so far.
+    pub fn starts(&self, id: u32) -> u32 {
+        self.pair.voter(id, |voter| voter.starts)
+    }
+
+    /// Kills a voter with `kill -9`. It stays down until it is spawned.
+    pub fn kill(&self, id: u32) {
+        self.pair.kill(id).unwrap();
+    }
+
+    /// Stops a voter with SIGTERM, as a service manager does before an upgrade, and checks its exit status. It stays
+    /// down until it is spawned.
+    pub async fn end(&self, id: u32) {
+        self.hold_down(id);
+        self.signal(id, "TERM");
+        until("it ends", async || self.has_ended(id)).await;
+        let status = self.pair.voter(id, Process::exit_status).unwrap();
+        assert!(status.success(), "{}: {status}", name_of(id));
+    }
+
+    /// The id of a running voter's process.
+    pub fn pid(&self, id: u32) -> u32 {
+        self.pair.pid(id).unwrap()
+    }
+
+    pub fn resident_bytes(&self, id: u32) -> u64 {
+        let status = std::fs::read_to_string(format!("/proc/{}/status", self.pid(id))).unwrap();
+        let kib = status.lines().find_map(|line| line.strip_prefix("VmRSS:")).unwrap();
+        kib.trim().trim_end_matches(" kB").parse::<u64>().unwrap() * 1024
+    }
+
+    pub fn has_ended(&self, id: u32) -> bool {
+        self.pair.voter(id, Process::exit_status).is_some()
+    }
+
+    /// If the voter ends by itself, it stays down until it is spawned.
+    pub fn hold_down(&self, id: u32) {
+        self.pair.voter(id, |voter| voter.is_held_down = true);
+    }
+
+    /// Sends a signal by its name, such as `STOP`.
+    pub fn signal(&self, id: u32, name: &str) {
+        self.pair.signal(id, name).unwrap();
+    }
+}
