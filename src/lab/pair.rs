@@ -14,6 +14,8 @@ use super::process::{Launch, Process};
 
 /// The id of the third voter, which serves no users.
 pub const WITNESS: u32 = 3;
+/// The setting of glibc's allocator in the units and in the container.
+pub const ALLOCATOR: (&str, &str) = ("MALLOC_ARENA_MAX", "2");
 /// Interval at which ended voters are restarted and their health is checked.
 const LOOK: Duration = Duration::from_millis(10);
 
@@ -137,7 +139,8 @@ impl Pair {
     pub fn start_part<'a>(&self, name: &str, arguments: impl IntoIterator<Item = &'a str>) -> io::Result<()> {
         let arguments = arguments.into_iter().chain(["--until-input-ends"]).map(str::to_owned).collect();
         let (program, log) = (self.program.clone(), self.folder.join(name.to_owned() + ".log"));
-        let mut process = Process::new(Launch { program, arguments, log, ..Launch::default() });
+        let environment = vec![(ALLOCATOR.0.to_owned(), ALLOCATOR.1.to_owned())];
+        let mut process = Process::new(Launch { program, arguments, environment, log, ..Launch::default() });
         process.start()?;
         self.lock().push((name.to_owned(), process));
         Ok(())

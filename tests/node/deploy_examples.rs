@@ -152,6 +152,20 @@ fn the_units_are_shut_in_and_start_what_there_is() {
     }
 }
 
+/// The memory of a pair is measured in the laboratory.
+#[test]
+fn units_and_container_set_the_allocator_as_the_laboratory_does() {
+    let (name, value) = lyncpin::lab::pair::ALLOCATOR;
+    for (file, begin) in [
+        ("systemd/lyncpin.service", "Environment="),
+        ("systemd/lyncpin-witness.service", "Environment="),
+        ("docker/Dockerfile", "ENV "),
+    ] {
+        let text = fs::read_to_string(deploy(file)).unwrap();
+        assert!(text.lines().any(|line| line == format!("{begin}{name}={value}")), "{file}");
+    }
+}
+
 /// The reasons in the first column of the guide's tables.
 fn reasons_explained() -> BTreeSet<String> {
     let guide = fs::read_to_string(deploy("LYNC.md")).unwrap();

@@ -8,8 +8,8 @@ use tokio::time::sleep;
 use super::{Node, refuse_if_too_old};
 use crate::log::store_folder;
 
-/// The log is cut when it is larger than this and larger than the records.
-const LOG_BYTES_MIN: u64 = 16 * 1024 * 1024;
+/// The log is cut when it is larger than this and larger than the records. Until then every voter keeps it in memory.
+const LOG_BYTES_MIN: u64 = 6 * 1024 * 1024;
 const LOOK_MS: u64 = 500;
 /// Entries kept for voters that lag a little, so that they need no snapshot.
 const ENTRIES_SPARED: u64 = 1_000;
