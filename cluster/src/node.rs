@@ -16,6 +16,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
+use futures_util::future::BoxFuture;
 use tokio::net::TcpListener;
 use tokio::runtime::Handle;
 use tokio::sync::{mpsc, watch};
@@ -128,7 +129,12 @@ struct Fixed {
 impl Node {
     /// Opens or creates the store, listens, and takes part in consensus. If the store is empty, this waits until the
     /// other voters have reported whether the cluster exists: only they know whether this seat has voted before.
-    pub async fn start(options: NodeOptions) -> Result<Self, StartError> {
+    pub fn start(options: NodeOptions) -> BoxFuture<'static, Result<Self, StartError>> {
+        // An `async fn` is compiled in each crate that awaits it. This one would take all of openraft there.
+        Box::pin(Self::open_or_join(options))
+    }
+
+    async fn open_or_join(options: NodeOptions) -> Result<Self, StartError> {
         // With certificates no names are resolved here: the name of a voter that is down may not resolve now.
         let plain = options.voters.values().filter(|_| matches!(options.security, Security::Loopback));
         for voter in plain {
