@@ -16,7 +16,7 @@ pub enum Command {
     /// A node starts a new incarnation. Its former incarnation, if still active, is fenced, and the new one inherits
     /// its records. So a node that restarts before the others have fenced it continues with its own records.
     Join { node: Arc<str> },
-    /// Ends an incarnation permanently and gives all its records to an active heir. Fencing a fenced incarnation
+    /// Ends an incarnation permanently and gives all its records to an active successor. Fencing a fenced incarnation
     /// moves nothing and is not refused, so a proposal with an unknown outcome may be repeated.
     Fence { incarnation: Incarnation, heir: Incarnation },
     /// Changes in order, all or none. Each change sees the ones before it.

@@ -47,7 +47,7 @@ pub const FEATURE_LEVEL: u32 = 4;
 /// The feature level of version 0.1.0.
 pub const FIRST_RELEASED_LEVEL: u32 = 2;
 const FAREWELLS_MAX: usize = 64;
-/// Pause between two requests to the same heir.
+/// Pause between two requests to the same successor.
 const HAND_OVER_AGAIN_MS: u64 = 50;
 /// By then a successful election has finished.
 const HAND_OVER_MS: u64 = 500;
@@ -331,7 +331,7 @@ impl Node {
         self.0.local.lost()
     }
 
-    /// Hands the leadership to another voter, if this one has it, and waits until another one leads. The heir
+    /// Hands the leadership to another voter, if this one has it, and waits until another one leads. The successor
     /// accepts only after it has flushed the whole log. Nothing is committed meanwhile, so the request is
     /// repeated until it succeeds.
     pub async fn hand_over(&self, to: u64) -> io::Result<()> {

@@ -117,7 +117,7 @@ pub enum Refusal {
     /// The incarnation has not been assigned yet. A fence now would have no effect on it later.
     #[error("incarnation {incarnation} was never granted")]
     NotGranted { incarnation: Incarnation },
-    /// An incarnation cannot be its own heir.
+    /// An incarnation cannot be its own successor.
     #[error("incarnation {incarnation} cannot inherit from itself")]
     SelfHeir { incarnation: Incarnation },
     /// A limit of the store is exceeded. Checked before the command enters the log.

@@ -267,7 +267,7 @@ impl Replica {
                     return if self.is_word_good(asked, &command).await { Ok(reply) } else { Err(CommitError::Lost) };
                 }
                 Ok(Proposed::Failed(error)) if error != CommitError::NoQuorum => return Err(error),
-                // Once: while the leadership moves, the leader names its heir, and the heir the leader.
+                // Once: while the leadership moves, the leader names its successor, and the successor the leader.
                 Ok(Proposed::Elsewhere { leader: Some(other) }) if leader != Some(other) && !is_redirected => {
                     (hint, is_redirected) = (Some(other), true);
                 }

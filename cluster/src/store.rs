@@ -137,7 +137,7 @@ pub enum Notice {
     Raised {
         level: u32,
     },
-    /// One notice for all moved records: the heir scans for them.
+    /// One notice for all moved records: the successor scans for them.
     Fenced {
         incarnation: Incarnation,
         heir: Incarnation,
@@ -211,7 +211,7 @@ mod tests {
     /// last. Then that incarnation is the active one, and the node must notice that its own has ended. Found
     /// by `chaos sim`, seed 3.
     #[test]
-    fn a_life_ends_when_it_is_fenced_or_when_its_node_joins_anew() {
+    fn a_life_ends_when_it_is_fenced_or_when_its_node_joins_again() {
         let joined =
             |node: &str, life| Notice::Joined { node: node.into(), incarnation: Incarnation(life), inherited: 0 };
         let fenced = |life| Notice::Fenced { incarnation: Incarnation(life), heir: Incarnation(9), moved: 0 };

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use super::account_store::AccountStore;
 use super::domain_check::DomainCheck;
 use super::metrics::Figures;
-use super::phone::PhoneDesk;
+use super::phone::PhoneBackend;
 use super::view::directory::{DirectoryColumn, DirectoryEntryView};
 use super::view::history::{HistoryFiguresView, HistoryView};
 use super::view::link_test::LinkTestView;
@@ -205,7 +205,7 @@ pub trait Backend: Send + Sync + 'static {
     }
 
     /// Err: this node has no phone page, or none yet.
-    fn phone(&self) -> Result<&dyn PhoneDesk, NotDone> {
+    fn phone(&self) -> Result<&dyn PhoneBackend, NotDone> {
         Err(NotDone::Refused("the phone page is off; [phone_page] listen turns it on".into()))
     }
 

@@ -36,7 +36,7 @@ pub enum Proof {
     Domain(String),
     /// The token of `[admin] secret_file`.
     Token,
-    /// No token is configured: whoever reaches the listener on this machine is its administrator.
+    /// No token is configured: a caller that reaches the listener on this machine is its administrator.
     Nothing,
 }
 

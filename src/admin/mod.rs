@@ -55,7 +55,7 @@ pub use log_level::{LogLevelRequest, LogLevelView};
 pub use metrics::{Figures, names as metric_names, seconds_until};
 pub use password::hash_of;
 pub use phone::{
-    AppearanceView, MissedCallView, PhoneCallState, PhoneCallView, PhoneChange, PhoneCommand, PhoneDesk,
+    AppearanceView, MissedCallView, PhoneBackend, PhoneCallState, PhoneCallView, PhoneChange, PhoneCommand,
     PhoneSignedInView, PhoneStatus, PhoneView,
 };
 pub use role::Role;

@@ -32,7 +32,7 @@ pub enum Lab {
 
 /// Runs until Ctrl-C.
 #[derive(Debug, Args)]
-#[command(after_help = DESK)]
+#[command(after_help = CONTROL_HELP)]
 pub struct Pbx {
     /// Address for CTI links; may be repeated. All links see the same calls.
     #[arg(long = "listen", value_name = "HOST:PORT", default_values = ["127.0.0.1:8800"])]
@@ -83,7 +83,7 @@ pub struct PoolPart {
     pub contacts: Vec<String>,
 }
 
-const DESK: &str = "\
+const CONTROL_HELP: &str = "\
 The control port takes one JSON object a line:
   {\"op\":\"ring\",\"device\":\"5101\",\"from\":\"+14255550199\"}
   {\"op\":\"answer\",\"device\":\"5101\"}          hold, retrieve, hangup, dial, dnd

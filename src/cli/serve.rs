@@ -179,7 +179,7 @@ fn welcome(out: &mut impl Write, gateway: &Gateway, pbx: Option<&PbxLab>) -> io:
             writeln!(out, "  PBX        csta://{address}  (phones 5101 to 5199)")?;
         }
         if let Some(address) = pbx.control_address() {
-            writeln!(out, "  PBX desk   tcp://{address}  (one JSON object a line, e.g. {{\"op\":\"calls\"}})")?;
+            writeln!(out, "  PBX input  tcp://{address}  (one JSON object a line, e.g. {{\"op\":\"calls\"}})")?;
         }
     }
     writeln!(out, "\nIn another terminal, sign alice in and let her call bob:")?;

@@ -34,7 +34,7 @@ use crate::actor::node::links::LinkEntry;
 use crate::admin::{
     AccountStore, AdminCommand, Author, Backend, ClusterView, DirectoryColumn, DirectoryEntryView, DomainCheck, Done,
     Figures, HistoryFiguresView, HistoryView, LinkTestView, LinkView, ListedUserView, NodeCommand, NodeView, NotDone,
-    PhoneDesk, RefusalView, ServiceView, SessionColumn, SessionView, TakeoverView, TraceRequest, TroubleSource,
+    PhoneBackend, RefusalView, ServiceView, SessionColumn, SessionView, TakeoverView, TraceRequest, TroubleSource,
     UserColumn, UserSourceView,
 };
 use crate::config::Users;
@@ -227,7 +227,7 @@ impl Backend for NodeBackend {
         Some(self.domain.as_deref()?)
     }
 
-    fn phone(&self) -> Result<&dyn PhoneDesk, NotDone> {
+    fn phone(&self) -> Result<&dyn PhoneBackend, NotDone> {
         let off = || NotDone::Refused("the phone page is off; [phone_page] listen turns it on".to_owned());
         Ok(self.phone_page.as_deref().ok_or_else(off)?)
     }

@@ -1,8 +1,8 @@
 //! The phone page's side of a node: who may use it, the phone that each person has chosen, and a client for each.
 
+mod backend;
 mod client;
 mod closed_pages;
-mod desk;
 mod inner;
 mod view;
 

@@ -12,7 +12,7 @@ use tokio::time::{sleep, timeout};
 use super::StartError;
 use super::cluster_status::{NodeStatusSource, node_view};
 use crate::admin::{
-    AccountStore, AdminCommand, Backend, ClusterView, Done, LinkView, NodeView, NotDone, PhoneDesk, RefusalView,
+    AccountStore, AdminCommand, Backend, ClusterView, Done, LinkView, NodeView, NotDone, PhoneBackend, RefusalView,
     ServiceView, SessionColumn, SessionView,
 };
 use crate::config::{Cluster, Config};
@@ -130,7 +130,7 @@ impl Backend for StartingBackend {
         self.not_yet()
     }
 
-    fn phone(&self) -> Result<&dyn PhoneDesk, NotDone> {
+    fn phone(&self) -> Result<&dyn PhoneBackend, NotDone> {
         self.not_yet()
     }
 

@@ -76,8 +76,8 @@ fn a_scrape_of_a_real_node_shows_every_metric_and_none_beyond() {
             key: Some(folder.path().join("sip.key")),
             ..Admin::default()
         };
-        let door = AdminServer::start(&admin, lab.gateway.backend()).await.unwrap();
-        let address = door.addresses()[0];
+        let api = AdminServer::start(&admin, lab.gateway.backend()).await.unwrap();
+        let address = api.addresses()[0];
         let scrape = async || tokio::task::spawn_blocking(move || scraped(address)).await.unwrap();
 
         let before = scrape().await;
@@ -134,7 +134,7 @@ fn a_scrape_of_a_real_node_shows_every_metric_and_none_beyond() {
             assert!(left > days * 86_400.0 && left < 20.0 * 366.0 * 86_400.0, "{what_for}: {left}");
         }
         approved(&text);
-        drop(door);
+        drop(api);
         lab.gateway.stop().await;
         lab.pbx.stop().await;
     });

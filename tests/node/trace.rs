@@ -30,9 +30,9 @@ impl Drop for Follower {
 }
 
 impl Follower {
-    fn start(door: SocketAddr, arguments: &[&str]) -> Self {
+    fn start(api: SocketAddr, arguments: &[&str]) -> Self {
         let mut command = Command::new(env!("CARGO_BIN_EXE_lyncpin"));
-        command.args(["ctl", "--admin", &format!("http://{door}"), "trace"]).args(arguments);
+        command.args(["ctl", "--admin", &format!("http://{api}"), "trace"]).args(arguments);
         let mut child = command.stdout(Stdio::piped()).spawn().unwrap();
         let out = Some(BufReader::new(child.stdout.take().unwrap()));
         Self { child, out }
@@ -93,8 +93,8 @@ fn one_user_s_sip_and_csta_are_followed_and_no_others() {
     lyncpin::gateway::block_on(async {
         let lab = Lab::start(Plan { users: 3, links: 1, arbiters: 1, sip: "keepalive_s = 0", cti: "" }).await;
         let admin = Admin { listen: vec!["tcp://127.0.0.1:0".parse().unwrap()], ..Admin::default() };
-        let door = AdminServer::start(&admin, lab.gateway.backend()).await.unwrap();
-        let address = door.addresses()[0];
+        let api = AdminServer::start(&admin, lab.gateway.backend()).await.unwrap();
+        let address = api.addresses()[0];
         let folder = tempfile::tempdir().unwrap();
         let file = folder.path().join("alice.pcap");
         let (alice, other) = (&lab.users[0], &lab.users[1]);
@@ -171,7 +171,7 @@ fn one_user_s_sip_and_csta_are_followed_and_no_others() {
             assert!(dialogs.is_none_or(|said| said.contains("Dialog count: 1")), "sngrep finds her one dialog");
             assert!(messages.iter().all(|[.., call_id]| **call_id == *alice.call_id()), "{messages:#?}");
         }
-        drop(door);
+        drop(api);
         lab.gateway.stop().await;
         lab.pbx.stop().await;
     });
@@ -213,8 +213,8 @@ fn traces_are_bounded_and_an_unknown_name_is_reported() {
         let sip = "[trace]\ntraces_max = 1\n";
         let lab = Lab::start(Plan { users: 1, links: 1, arbiters: 1, sip, cti: "" }).await;
         let admin = Admin { listen: vec!["tcp://127.0.0.1:0".parse().unwrap()], ..Admin::default() };
-        let door = AdminServer::start(&admin, lab.gateway.backend()).await.unwrap();
-        let address = door.addresses()[0];
+        let api = AdminServer::start(&admin, lab.gateway.backend()).await.unwrap();
+        let address = api.addresses()[0];
         let refused = async |arguments: &'static [&'static str]| {
             let run = tokio::task::spawn_blocking(move || {
                 let mut command = Command::new(env!("CARGO_BIN_EXE_lyncpin"));
@@ -242,7 +242,7 @@ fn traces_are_bounded_and_an_unknown_name_is_reported() {
         settled(WITHIN, || node.tap.traces() == 0).await;
         let mut short = Follower::start(address, &["user10001", "--for", "1s"]);
         short.until(|line| line.contains("the trace has ended: its time is over")).await;
-        drop(door);
+        drop(api);
         lab.gateway.stop().await;
         lab.pbx.stop().await;
     });

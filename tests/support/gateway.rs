@@ -79,20 +79,20 @@ impl Lab {
         Self { pbx, gateway, front_ends, users, _folder: folder }
     }
 
-    pub async fn desk(&self, request: Request) -> Reply {
+    pub async fn ask_pbx(&self, request: Request) -> Reply {
         self.pbx.control(request).await
     }
 
-    /// As `desk`, for requests that the PBX must carry out.
+    /// As `ask_pbx`, for requests that the PBX must carry out.
     pub async fn order(&self, request: Request) -> Reply {
-        let reply = self.desk(request.clone()).await;
+        let reply = self.ask_pbx(request.clone()).await;
         assert!(reply.is_ok(), "{request:?}: {reply:?}");
         reply
     }
 
     /// All calls of the PBX.
     pub async fn calls(&self) -> Vec<CallSeen> {
-        match self.desk(Request::Calls { after: 0, max: 100_000 }).await {
+        match self.ask_pbx(Request::Calls { after: 0, max: 100_000 }).await {
             Reply::Calls { calls } => calls,
             other => panic!("{other:?}"),
         }
@@ -103,7 +103,7 @@ impl Lab {
         let mut all: Vec<Entry> = Vec::new();
         loop {
             let after = all.last().map_or(0, |entry| entry.seq);
-            let Reply::History(page) = self.desk(Request::History { after, max: 10_000 }).await else {
+            let Reply::History(page) = self.ask_pbx(Request::History { after, max: 10_000 }).await else {
                 panic!("pages")
             };
             assert_eq!(page.dropped, 0, "a history with holes proves nothing");

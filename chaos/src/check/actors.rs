@@ -93,12 +93,12 @@ mod tests {
     fn a_takeover_and_a_way_back_to_a_new_life_are_good() {
         let good = Golden::default().pbx_asked((1, 1), "10001").pbx_asked((2, 1), "10001").pbx_asked((1, 2), "10001");
         holds(check, &good.pbx_asked((2, 1), "10002"));
-        let anew = Golden::default().pbx_asked((1, 1), "10001").pbx_asked((2, 1), "10001").signed_out("10001");
-        holds(check, &anew.signed_in("10001", "b", "t").pbx_asked((1, 1), "10001"));
+        let again = Golden::default().pbx_asked((1, 1), "10001").pbx_asked((2, 1), "10001").signed_out("10001");
+        holds(check, &again.signed_in("10001", "b", "t").pbx_asked((1, 1), "10001"));
     }
 
     #[test]
-    fn an_owner_that_acts_after_its_heir_is_seen() {
+    fn an_owner_that_acts_after_its_successor_is_seen() {
         let bad = Golden::default().pbx_asked((1, 1), "10001").pbx_asked((2, 1), "10001").pbx_asked((1, 1), "10001");
         broken(check, &bad, "came from node 1 (life 1) after node 2");
     }
@@ -142,7 +142,7 @@ mod tests {
     }
 
     #[test]
-    fn a_life_that_writes_a_record_after_its_heir_is_seen() {
+    fn a_life_that_writes_a_record_after_its_successor_is_seen() {
         let wrote = |golden: Golden, writer, version| {
             let op = StoreOp::Write { writer, expected: version - 1, value: version };
             golden.store((version, version + 1), op, StoreResult::Version(version))

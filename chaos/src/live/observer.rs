@@ -17,7 +17,7 @@ use serde::{Deserialize, Serialize};
 use super::network;
 use crate::history::Difference;
 
-const DOOR: &str = "127.0.0.1:8480";
+const ADMIN_ADDRESS: &str = "127.0.0.1:8480";
 const EVERY: Duration = Duration::from_millis(100);
 /// As a scraper with a short time-out.
 const PATIENCE: Duration = Duration::from_millis(700);
@@ -28,7 +28,7 @@ const FRESH: Duration = Duration::from_secs(3);
 /// Reads one admin API, and prints each result as a line.
 #[derive(Args, Clone, Debug)]
 pub struct ObserverPart {
-    #[arg(long, default_value = DOOR)]
+    #[arg(long, default_value = ADMIN_ADDRESS)]
     address: SocketAddr,
     /// Print the body of this page once instead.
     #[arg(long)]
@@ -380,7 +380,7 @@ mod tests {
         assert!(in_metrics(&one, 1).is_some_and(|why| why.contains("do not answer")));
         assert!(
             in_metrics(&one, 3).is_some_and(|why| why.contains("2 of 3 at node 2")),
-            "the witness has no door here"
+            "the witness has no admin API here"
         );
         let none = BTreeMap::from([(1, Look::default()), (2, Look::default())]);
         assert!(in_metrics(&none, 3).is_some() && in_api(&none, 3).is_some(), "nobody is left to say it");

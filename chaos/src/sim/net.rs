@@ -139,7 +139,7 @@ type Packet = Box<dyn FnOnce() + Send>;
 struct State {
     weather: Conditions,
     /// By machine: the id of the voter that listens there, and its queue.
-    doors: BTreeMap<u64, (u64, mpsc::UnboundedSender<Arrived>)>,
+    inboxes: BTreeMap<u64, (u64, mpsc::UnboundedSender<Arrived>)>,
     /// Routes (from, to) on which every packet is lost.
     cut: BTreeSet<(u64, u64)>,
     /// Routes on which packets are held back.
@@ -151,8 +151,8 @@ struct State {
 
 impl Net {
     pub fn new(weather: Conditions) -> Self {
-        let (doors, cut, held) = (BTreeMap::new(), BTreeSet::new(), BTreeMap::new());
-        Self(Arc::new(Mutex::new(State { weather, doors, cut, held, asked: Vec::new(), packets: 0 })))
+        let (inboxes, cut, held) = (BTreeMap::new(), BTreeSet::new(), BTreeMap::new());
+        Self(Arc::new(Mutex::new(State { weather, inboxes, cut, held, asked: Vec::new(), packets: 0 })))
     }
 
     fn lock(&self) -> MutexGuard<'_, State> {
@@ -165,8 +165,8 @@ impl Net {
 
     /// Starts to listen for a node.
     pub fn open(&self, id: u64) -> mpsc::UnboundedReceiver<Arrived> {
-        let (door, arriving) = mpsc::unbounded_channel();
-        self.lock().doors.insert(machine_of(id), (id, door));
+        let (inbox, arriving) = mpsc::unbounded_channel();
+        self.lock().inboxes.insert(machine_of(id), (id, inbox));
         arriving
     }
 
@@ -174,7 +174,7 @@ impl Net {
     pub fn close(&self, machine: u64) {
         let asked = {
             let mut state = self.lock();
-            state.doors.remove(&machine);
+            state.inboxes.remove(&machine);
             state.asked.extract_if(.., |(_, to, _)| *to == machine).collect::<Vec<_>>()
         };
         for (from, _, tell) in asked {
@@ -271,9 +271,10 @@ impl Net {
         let (net, is_sent_again) = (self.clone(), question.is_sent_again());
         self.carry(machine_of(from), machine_of(to), is_sent_again, move || {
             // A request to a replaced voter must not reach the voter in its place.
-            let door = net.lock().doors.get(&machine_of(to)).filter(|(id, _)| *id == to).map(|(_, door)| door.clone());
+            let inbox =
+                net.lock().inboxes.get(&machine_of(to)).filter(|(id, _)| *id == to).map(|(_, inbox)| inbox.clone());
             let reply = Reply { net: net.clone(), from: to, to: from, is_sent_again, tell: tell.clone() };
-            let is_taken = door.is_some_and(|door| door.send(Arrived { from, question, reply }).is_ok());
+            let is_taken = inbox.is_some_and(|inbox| inbox.send(Arrived { from, question, reply }).is_ok());
             if !is_taken {
                 net.carry(machine_of(to), machine_of(from), is_sent_again, move || settle(&tell, Err(NoAnswer::Gone)));
             }

@@ -42,8 +42,8 @@ impl Acceptor {
         let address = listener.local_addr()?;
         let (stop, stopped) = watch::channel(false);
         let listener = Arc::new(listener);
-        let door = Arc::new(Shared { security, own, service, strangers: Semaphore::new(STRANGERS_MAX) });
-        let accepting = move || accept(listener.clone(), door.clone(), stopped.clone());
+        let shared = Arc::new(Shared { security, own, service, strangers: Semaphore::new(STRANGERS_MAX) });
+        let accepting = move || accept(listener.clone(), shared.clone(), stopped.clone());
         let task = tokio::spawn(again_after_panic("cluster listener", accepting));
         Ok(Self { address, stop, task })
     }
@@ -68,7 +68,7 @@ struct Shared {
     strangers: Semaphore,
 }
 
-async fn accept(listener: Arc<TcpListener>, door: Arc<Shared>, mut stopped: watch::Receiver<bool>) {
+async fn accept(listener: Arc<TcpListener>, shared: Arc<Shared>, mut stopped: watch::Receiver<bool>) {
     let mut connections = JoinSet::new();
     loop {
         tokio::select! {
@@ -76,9 +76,9 @@ async fn accept(listener: Arc<TcpListener>, door: Arc<Shared>, mut stopped: watc
             Some(_) = connections.join_next() => {}
             accepted = listener.accept() => match accepted {
                 Ok((socket, peer)) => {
-                    let door = door.clone();
+                    let shared = shared.clone();
                     connections.spawn(async move {
-                        if let Err(error) = door.welcome(socket, peer).await {
+                        if let Err(error) = shared.welcome(socket, peer).await {
                             tracing::debug!(%peer, %error, "a connection to the cluster listener ended");
                         }
                     });
@@ -95,7 +95,7 @@ async fn accept(listener: Arc<TcpListener>, door: Arc<Shared>, mut stopped: watc
 impl Shared {
     async fn welcome(&self, socket: tokio::net::TcpStream, peer: SocketAddr) -> io::Result<()> {
         let Ok(place) = self.strangers.try_acquire() else {
-            return Err(io::Error::other("too many strangers at the door"));
+            return Err(io::Error::other("too many connections have not identified themselves"));
         };
         socket.set_nodelay(true)?;
         // A machine that loses its power does not close its connections.

@@ -205,7 +205,7 @@ async fn a_death_between_any_two_writes_leaves_a_store_that_opens_and_keeps_no_r
 }
 
 #[tokio::test]
-async fn a_store_whose_making_was_cut_short_is_made_anew() {
+async fn a_store_whose_making_was_cut_short_is_made_again() {
     // A node killed during its first start has acknowledged nothing: no operator is needed.
     for what in [&["mark"][..], &["mark", "records"][..]] {
         let folder = tempfile::tempdir().unwrap();

@@ -166,7 +166,7 @@ async fn a_silent_node_that_owns_nothing_is_waited_for_and_one_that_owns_is_not(
 }
 
 /// The change was committed, but the writer may have been fenced before the reply arrived. A caller that acted on
-/// the reply would act at the same time as the heir.
+/// the reply would act at the same time as the successor.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_late_answer_counts_only_if_its_writer_still_lives() {
     let lab = Lab::prepared().wired().await.started().await;
@@ -285,7 +285,7 @@ async fn a_planned_handover_loses_no_command() {
         for to in [2, 1, 2, 1] {
             sleep(Duration::from_millis(30)).await;
             let leader = lab.leader().await;
-            // Err: on a busy machine the heir takes longer.
+            // Err: on a busy machine the successor takes longer.
             let _ = lab.node(leader).hand_over(to).await;
             lab.leader().await;
         }
@@ -308,7 +308,7 @@ async fn who_handed_over_does_not_ask_for_another_election() {
     // Longer than a follower waits for a leader before it campaigns.
     sleep(former.timers().lease() * 3 / 2).await;
     let before = term();
-    // The heir asks for votes, and does not receive the responses yet.
+    // The successor asks for votes, and does not receive the responses yet.
     lab.hold_answers(2, true);
     let handing = async {
         // Err: it takes too long, as this test intends.

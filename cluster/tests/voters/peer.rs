@@ -142,8 +142,8 @@ async fn voters_of_one_authority_speak_and_answers_find_their_questions() {
     let authority = Authority::new();
     let (_a, one) = authority.voter(&node_name(1), &authority, (2020, 2090));
     let (_b, two) = authority.voter(&node_name(2), &authority, (2020, 2090));
-    let door = Shared::open(one).await;
-    let link = door.link(two, hello(2, 1));
+    let listening = Shared::open(one).await;
+    let link = listening.link(two, hello(2, 1));
     let many = futures_util::future::join_all((0..500_u16).map(|n| {
         let link = link.clone();
         async move { (n, say(&link, &n.to_be_bytes()).await.unwrap()) }
@@ -155,14 +155,14 @@ async fn voters_of_one_authority_speak_and_answers_find_their_questions() {
     let unknown = link.ask(Kind::Answer, b"", PATIENCE).await;
     assert!(matches!(unknown, Err(AskError::Refused { .. })), "a kind it does not know is answered so: {unknown:?}");
     assert_eq!(link.heard().unwrap().from, 1);
-    door.acceptor.stop().await;
+    listening.acceptor.stop().await;
 }
 
 #[tokio::test]
 async fn two_hundred_intruders_say_nothing_that_is_heard() {
     let (authority, stranger) = (Authority::new(), Authority::new());
     let (_a, one) = authority.voter(&node_name(1), &authority, (2020, 2090));
-    let door = Shared::open(one).await;
+    let listening = Shared::open(one).await;
     let always = (2020, 2090);
     let others = [
         ("another authority's", stranger.voter(&node_name(2), &authority, always), hello(2, 1)),
@@ -189,20 +189,20 @@ async fn two_hundred_intruders_say_nothing_that_is_heard() {
     ];
     for _ in 0..23 {
         for (who, (_, security), hello) in &others {
-            let said = say(&door.link(security.clone(), hello.clone()), b"let me in").await;
+            let said = say(&listening.link(security.clone(), hello.clone()), b"let me in").await;
             assert!(matches!(said, Err(AskError::NotSent { .. })), "{who}: {said:?}");
         }
     }
-    assert_eq!(door.heard(), 0);
+    assert_eq!(listening.heard(), 0);
     let (_b, two) = authority.voter(&node_name(2), &authority, always);
-    assert!(say(&door.link(two, hello(2, 1)), b"x").await.is_ok(), "the good one is heard after all of them");
-    assert_eq!(door.heard(), 1);
+    assert!(say(&listening.link(two, hello(2, 1)), b"x").await.is_ok(), "the good one is heard after all of them");
+    assert_eq!(listening.heard(), 1);
 }
 
 #[tokio::test]
 async fn frames_that_are_none_end_their_connection_and_nothing_else() {
-    let door = Shared::open(Security::Loopback).await;
-    let good = door.link(Security::Loopback, hello(2, 1));
+    let listening = Shared::open(Security::Loopback).await;
+    let good = listening.link(Security::Loopback, hello(2, 1));
     say(&good, b"before").await.unwrap();
     let greeting = wire::frame(Kind::Hello, 0, &wire::encode(&hello(2, 1)));
     let long = |kind: Kind| wire::frame(kind, 1, &[0xff; 64]);
@@ -216,7 +216,7 @@ async fn frames_that_are_none_end_their_connection_and_nothing_else() {
         ("a length of three", [&greeting[..], &[0, 0, 0, 3, 1, 2, 3]].concat()),
     ];
     for (what, bytes) in &wrong {
-        let mut stream = TcpStream::connect(door.address).await.unwrap();
+        let mut stream = TcpStream::connect(listening.address).await.unwrap();
         // Err: the connection was closed at the first bytes.
         let _ = stream.write_all(bytes).await;
         let mut rest = Vec::new();
@@ -232,16 +232,16 @@ async fn frames_that_are_none_end_their_connection_and_nothing_else() {
         assert!(good.ask(kind, &[], PATIENCE).await.is_err(), "{kind:?} before a snapshot began");
     }
     say(&good, b"after").await.unwrap();
-    assert_eq!(door.heard(), 2);
+    assert_eq!(listening.heard(), 2);
 }
 
 #[tokio::test]
-async fn a_crowd_at_the_door_is_bounded_and_passes() {
-    let door = Shared::open(Security::Loopback).await;
+async fn a_crowd_of_strangers_is_bounded_and_passes() {
+    let listening = Shared::open(Security::Loopback).await;
     // These connections send nothing: 64 may wait, the others are closed at once.
     let mut crowd = Vec::new();
     for _ in 0..200 {
-        crowd.push(TcpStream::connect(door.address).await.unwrap());
+        crowd.push(TcpStream::connect(listening.address).await.unwrap());
     }
     let mut turned_away = 0;
     for stream in &mut crowd {
@@ -250,15 +250,19 @@ async fn a_crowd_at_the_door_is_bounded_and_passes() {
         turned_away += usize::from(matches!(read, Ok(0) | Err(_)));
     }
     assert_eq!(turned_away, 200, "the patient ones after their time");
-    assert!(say(&door.link(Security::Loopback, hello(2, 1)), b"x").await.is_ok());
+    assert!(say(&listening.link(Security::Loopback, hello(2, 1)), b"x").await.is_ok());
 }
 
 #[tokio::test]
 async fn a_farewell_names_the_life_that_is_over_and_comes_from_whom_the_connection_is() {
-    let mut door = Shared::open(Security::Loopback).await;
+    let mut listening = Shared::open(Security::Loopback).await;
     let farewell = Farewell { life: Some(Incarnation(7)) };
-    door.link(Security::Loopback, hello(2, 1)).ask(Kind::Farewell, &wire::encode(&farewell), PATIENCE).await.unwrap();
-    assert_eq!(door.farewells.recv().await, Some((2, farewell)));
+    listening
+        .link(Security::Loopback, hello(2, 1))
+        .ask(Kind::Farewell, &wire::encode(&farewell), PATIENCE)
+        .await
+        .unwrap();
+    assert_eq!(listening.farewells.recv().await, Some((2, farewell)));
 }
 
 #[test]

@@ -14,7 +14,7 @@ import { count, gap, sentence } from "./words.js";
  * @param {Cluster} cluster
  * @param {string} name
  */
-const heir = (cluster, name) => cluster.nodes.find((node) => node.role === "data" && node.name !== name);
+const successor = (cluster, name) => cluster.nodes.find((node) => node.role === "data" && node.name !== name);
 
 /**
  * For both nodes: the node of this page passes on what the other one is to do.
@@ -23,7 +23,7 @@ const heir = (cluster, name) => cluster.nodes.find((node) => node.role === "data
  * @returns {Choice[]}
  */
 function choices(cluster, own) {
-  const other = heir(cluster, own);
+  const other = successor(cluster, own);
   const here = choices_of(cluster, own);
   if (!other?.says || !cluster.nodes.find((node) => node.name === own)?.says?.service) return here;
   const there = choices_of(cluster, other.name).map((choice) => {
@@ -42,7 +42,7 @@ function choices_of(cluster, own) {
   const here = cluster.nodes.find((node) => node.name === own);
   const service = here?.says?.service;
   if (!service || service.is_starting) return [];
-  const next = heir(cluster, own);
+  const next = successor(cluster, own);
   const other = next?.name;
   const sessions = count(service.sessions, "session");
   const against = (cluster.ready_for_switchover?.reasons ?? []).map((why) => ({ level: "bad", text: sentence(`In the way: ${why}`) }));

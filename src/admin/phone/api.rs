@@ -39,7 +39,7 @@ pub fn routes(state: Arc<PhoneState>) -> Router {
 }
 
 async fn phone(State(state): Shared, Extension(owner): Extension<Arc<Owner>>) -> Response {
-    match state.desk().and_then(|desk| desk.watch(&owner.user)) {
+    match state.phone_backend().and_then(|backend| backend.watch(&owner.user)) {
         Ok(phone) => {
             let view = phone.borrow().clone();
             Json(&*view).into_response()
@@ -49,8 +49,8 @@ async fn phone(State(state): Shared, Extension(owner): Extension<Arc<Owner>>) ->
 }
 
 async fn appearances(State(state): Shared, Extension(owner): Extension<Arc<Owner>>) -> Response {
-    match state.desk() {
-        Ok(desk) => Json(desk.appearances(owner.user.clone()).await).into_response(),
+    match state.phone_backend() {
+        Ok(backend) => Json(backend.appearances(owner.user.clone()).await).into_response(),
         Err(why) => answer(Err(why)),
     }
 }
@@ -64,7 +64,7 @@ async fn choose(
     Extension(owner): Extension<Arc<Owner>>,
     JsonBody(choice): JsonBody<Choice>,
 ) -> Response {
-    answer(async { state.desk()?.choose(owner.user.clone(), choice).await }.await)
+    answer(async { state.phone_backend()?.choose(owner.user.clone(), choice).await }.await)
 }
 
 impl RequestBody for PhoneCommand {
@@ -77,7 +77,7 @@ async fn command(
     JsonBody(command): JsonBody<PhoneCommand>,
 ) -> Response {
     // In a task of its own: if the page is closed, a command must not stop half-way.
-    let done = tokio::spawn(async move { state.desk()?.execute(owner.user.clone(), command).await });
+    let done = tokio::spawn(async move { state.phone_backend()?.execute(owner.user.clone(), command).await });
     match done.await {
         Ok(done) => answer(done),
         Err(_) => answer(Err(NotDone::Failed("it broke off; please tell your administrator".to_owned()))),

@@ -52,7 +52,7 @@ impl Following {
 }
 
 pub(super) async fn events(State(state): Shared, Extension(owner): Extension<Arc<Owner>>) -> Response {
-    let phone = match state.desk().and_then(|desk| desk.watch(&owner.user)) {
+    let phone = match state.phone_backend().and_then(|backend| backend.watch(&owner.user)) {
         Ok(phone) => phone,
         Err(why) => return answer(Err(why)),
     };

@@ -51,8 +51,8 @@ pub(super) fn local_account(account: &Account) -> PhoneAccount {
 impl PhoneState {
     /// Whether this person is still signed in and has a phone. Err: the node cannot tell now.
     pub(super) fn is_valid(&self, owner: &Owner) -> Result<bool, NotDone> {
-        let (desk, now_ms) = (self.desk()?, now_ms());
-        let phone = desk.load(&owner.user)?;
+        let (backend, now_ms) = (self.phone_backend()?, now_ms());
+        let phone = backend.load(&owner.user)?;
         let Some(sign_in) = phone.sign_in(&owner.sign_in, now_ms) else { return Ok(false) };
         if let PhoneAccount::Local { name, .. } = &sign_in.account {
             let book = self.backend().accounts()?.load()?;
@@ -70,7 +70,7 @@ impl PhoneState {
                 backend.phone()?.change(user, Box::new(move |phone| phone.use_sign_in(&sign_in, now_ms))).await
             });
         }
-        Ok(desk.has_phone(&owner.user))
+        Ok(backend.has_phone(&owner.user))
     }
 
     /// Err: the answer to a request that is not let in.

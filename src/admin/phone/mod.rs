@@ -4,7 +4,7 @@
 //! No route takes the name of a user: each one is about the person who has signed in.
 
 mod api;
-mod desk;
+mod backend;
 mod events;
 mod identity;
 mod server;
@@ -12,7 +12,7 @@ mod sign_in;
 mod state;
 mod view;
 
-pub use self::desk::{PhoneChange, PhoneDesk};
+pub use self::backend::{PhoneBackend, PhoneChange};
 pub use self::view::{
     AppearanceView, MissedCallView, PhoneCallState, PhoneCallView, PhoneCommand, PhoneSignedInView, PhoneStatus,
     PhoneView,

@@ -51,12 +51,12 @@ impl PhoneState {
 
     async fn check_password(&self, from: IpAddr, typed: String, password: String) -> Result<Checked, NotDone> {
         let wrong = |reason: &str| Ok(Checked::Wrong { reason: reason.to_owned(), is_down: false });
-        let desk = self.desk()?;
+        let backend = self.phone_backend()?;
         let book = self.backend().accounts()?.load()?;
         // A name that no account can have is an unknown one.
         let account = account_name(&typed).ok().and_then(|name| book.account(&name).cloned());
         if account.is_none()
-            && let Some(checked) = desk.check_domain_account(typed, Secret::new(password.as_str())).await
+            && let Some(checked) = backend.check_domain_account(typed, Secret::new(password.as_str())).await
         {
             return Ok(match checked {
                 Ok((account, user)) => Checked::Right { user, account: PhoneAccount::Domain(account) },
@@ -77,7 +77,7 @@ impl PhoneState {
     async fn begin(&self, user: String, account: PhoneAccount) -> Result<PhoneSignedInView, NotDone> {
         let (token, id) = new_token(&user).ok_or_else(|| NotDone::Failed("there is no randomness".to_owned()))?;
         let sign_in = PhoneSignIn::new(id, account, now_ms());
-        self.desk()?.change(user.clone(), Box::new(move |phone| phone.begin(sign_in.clone()))).await?;
+        self.phone_backend()?.change(user.clone(), Box::new(move |phone| phone.begin(sign_in.clone()))).await?;
         Ok(PhoneSignedInView { token, user })
     }
 }
@@ -104,7 +104,7 @@ pub(super) async fn sign_in(
         }
         Err(why) => return answer(Err(why)),
     };
-    let has_phone = state.desk().is_ok_and(|desk| desk.has_phone(&user));
+    let has_phone = state.phone_backend().is_ok_and(|backend| backend.has_phone(&user));
     if !has_phone {
         info!(target: AUDIT, user, peer = %from, "audit: a person without a phone tried to sign in to the phone page");
         return problem(StatusCode::FORBIDDEN, "you have no phone here yet; ask your telephony administrator for one");
@@ -120,6 +120,7 @@ pub(super) async fn sign_in(
 
 pub(super) async fn sign_out(State(state): Shared, Extension(owner): Extension<Arc<Owner>>) -> Response {
     let Owner { user, sign_in } = (*owner).clone();
-    let ended = async { state.desk()?.change(user, Box::new(move |phone| phone.end(|one| one.id == sign_in))).await };
+    let ended =
+        async { state.phone_backend()?.change(user, Box::new(move |phone| phone.end(|one| one.id == sign_in))).await };
     answer(ended.await.map(|()| Done::told("signed out")))
 }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use axum::extract::State;
 
-use super::desk::PhoneDesk;
+use super::backend::PhoneBackend;
 use crate::admin::backend::{Backend, NotDone};
 use crate::admin::backend_slot::BackendSlot;
 use crate::admin::lock_out::LockOut;
@@ -38,7 +38,7 @@ impl PhoneState {
         self.slot.backend()
     }
 
-    pub(super) fn desk(&self) -> Result<&dyn PhoneDesk, NotDone> {
+    pub(super) fn phone_backend(&self) -> Result<&dyn PhoneBackend, NotDone> {
         self.backend().phone()
     }
 }

@@ -83,14 +83,14 @@ impl Site {
         self.gateway.node().links.iter().all(|link| link.is_up())
     }
 
-    async fn desk(&self, request: Request) -> Reply {
+    async fn ask_pbx(&self, request: Request) -> Reply {
         let reply = self.pbx.control(request.clone()).await;
         assert!(reply.is_ok(), "{request:?}: {reply:?}");
         reply
     }
 
     async fn calls(&self) -> Vec<CallSeen> {
-        match self.desk(Request::Calls { after: 0, max: 1_000 }).await {
+        match self.ask_pbx(Request::Calls { after: 0, max: 1_000 }).await {
             Reply::Calls { calls } => calls,
             other => panic!("{other:?}"),
         }
@@ -125,7 +125,7 @@ impl Site {
 
     /// How often the contact centre has dialled this number.
     async fn dialled(&self, number: &str) -> usize {
-        let Reply::History(page) = self.desk(Request::History { after: 0, max: 10_000 }).await else { panic!() };
+        let Reply::History(page) = self.ask_pbx(Request::History { after: 0, max: 10_000 }).await else { panic!() };
         let is_it = |what: &Happening| match what {
             Happening::Service {
                 service: Service::MakeCall { called, .. } | Service::ConsultationCall { consulted: called, .. },
@@ -189,7 +189,7 @@ fn a_user_dials_answers_holds_and_sends_digits() {
         does(alice, Service::HoldCall { call: at(&call, alice) }).await;
         sees(alice, &call, Some(Phase::Held)).await;
         // The phone takes another call, and the user goes back and forth.
-        site.desk(Request::Ring { device: "5101".into(), from: Some("+12065550199".into()) }).await;
+        site.ask_pbx(Request::Ring { device: "5101".into(), from: Some("+12065550199".into()) }).await;
         let second = rings(alice).await;
         assert!(alice.answer(&second).await.unwrap().is_done());
         sees(alice, &second, Some(Phase::Talking)).await;
@@ -283,11 +283,11 @@ fn forwarding_and_do_not_disturb_are_statuses_of_the_user() {
         assert_eq!(disturb().await, Outcome::GetDoNotDisturb { on: true });
         assert!(alice.forward(Some(&bob.line())).await.unwrap().is_done());
         assert_eq!(disturb().await, Outcome::GetDoNotDisturb { on: false });
-        site.desk(Request::Ring { device: "5101".into(), from: Some("+12065550199".into()) }).await;
+        site.ask_pbx(Request::Ring { device: "5101".into(), from: Some("+12065550199".into()) }).await;
         let ringing = rings(bob).await;
         assert!(bob.hang_up(&ringing).await.unwrap().is_done());
         assert!(alice.forward(None).await.unwrap().is_done());
-        site.desk(Request::Ring { device: "5101".into(), from: Some("+12065550199".into()) }).await;
+        site.ask_pbx(Request::Ring { device: "5101".into(), from: Some("+12065550199".into()) }).await;
         rings(alice).await;
         is_clean(&[alice, bob]);
     });
@@ -353,9 +353,9 @@ fn a_switchover_keeps_the_calls_and_leaves_no_ghost() {
         ] {
             let ups = site.gateway.node().links.iter().next().unwrap().times_up();
             let before = ups.load(std::sync::atomic::Ordering::Relaxed);
-            site.desk(fault.clone()).await;
+            site.ask_pbx(fault.clone()).await;
             if fault == Request::SwitchOver {
-                site.desk(Request::Hangup { device: "5103".into(), call: None }).await;
+                site.ask_pbx(Request::Hangup { device: "5103".into(), call: None }).await;
             }
             // Broken connections alone do not end the session.
             if !matches!(fault, Request::Drop { .. }) {
@@ -383,7 +383,7 @@ fn a_number_is_dialled_at_most_once_when_the_connection_breaks() {
             let number = format!("+1206555{:04}", 100 + round);
             let breaks = async {
                 tokio::time::sleep(Duration::from_micros(round * 300)).await;
-                site.desk(Request::Drop { link: "ic1".into() }).await;
+                site.ask_pbx(Request::Drop { link: "ic1".into() }).await;
             };
             let (placed, ()) = tokio::join!(alice.make_call(&number), breaks);
             until("the link is up", || site.is_up()).await;

@@ -35,14 +35,14 @@ fn sessions_go_round_robin_over_the_links_that_are_up_and_stay_there() {
                 assert_eq!(first.iter().filter(|own| *own == link).count(), 2, "{first:?}");
             }
             let before = links();
-            rig.desk(Request::Refuse { link: rig.pbx_link(1), on: true }).await;
-            rig.desk(Request::Drop { link: rig.pbx_link(1) }).await;
+            rig.ask_pbx(Request::Refuse { link: rig.pbx_link(1), on: true }).await;
+            rig.ask_pbx(Request::Drop { link: rig.pbx_link(1) }).await;
             until("the link is down", || !rig.gateway.node().links.iter().nth(1).unwrap().is_up()).await;
             for user in &users[6..] {
                 user.sign_in().await.unwrap();
             }
             assert!(links().iter().skip(6).all(|(_, link)| link != "cm1"), "{:?}", links());
-            rig.desk(Request::Heal { link: None }).await;
+            rig.ask_pbx(Request::Heal { link: None }).await;
             until("the link is back", || rig.gateway.node().links.iter().all(|link| link.is_up())).await;
             assert_eq!(links().iter().filter(|own| before.contains(own)).count(), 6, "no session has moved");
             one_call(&users[0], &users[1]).await;
@@ -86,10 +86,10 @@ fn a_dmcc_session_outlives_its_connection_and_nothing_is_monitored_twice() {
         let monitors = rig.asked("MonitorStart").await;
         assert_eq!(monitors, 2);
         let ups = rig.gateway.node().counters.value("link", "up");
-        rig.desk(Request::Drop { link: rig.pbx_link(0) }).await;
+        rig.ask_pbx(Request::Drop { link: rig.pbx_link(0) }).await;
         until("the link went and came", || rig.gateway.node().counters.value("link", "up") > ups).await;
         // An event of the monitor that existed before.
-        rig.desk(Request::Hangup { device: "5102".into(), call: None }).await;
+        rig.ask_pbx(Request::Hangup { device: "5102".into(), call: None }).await;
         for (user, id) in [(&alice, &call), (&bob, &theirs)] {
             user.until(PATIENCE, |view| view.phase(id).is_none().then_some(())).await.expect("the call ends");
         }
@@ -110,15 +110,15 @@ fn what_a_dmcc_session_missed_while_it_had_no_connection_is_shown_afterwards() {
         let link = rig.gateway.node().links.iter().next().unwrap().clone();
         for round in 1..=3 {
             let id = rig.pbx_link(0);
-            rig.desk(Request::Refuse { link: id.clone(), on: true }).await;
-            rig.desk(Request::Drop { link: id.clone() }).await;
+            rig.ask_pbx(Request::Refuse { link: id.clone(), on: true }).await;
+            rig.ask_pbx(Request::Drop { link: id.clone() }).await;
             until("the link is down", || !link.is_up()).await;
             // A call arrives, and in the first round another one ends. No event reports it.
-            rig.desk(Request::Ring { device: "5101".into(), from: Some("+14165550199".into()) }).await;
+            rig.ask_pbx(Request::Ring { device: "5101".into(), from: Some("+14165550199".into()) }).await;
             if round == 1 {
-                rig.desk(Request::Hangup { device: "5102".into(), call: None }).await;
+                rig.ask_pbx(Request::Hangup { device: "5102".into(), call: None }).await;
             }
-            rig.desk(Request::Refuse { link: id, on: false }).await;
+            rig.ask_pbx(Request::Refuse { link: id, on: false }).await;
             let rings = alice.until(PATIENCE, |view| {
                 view.calls().iter().find(|shown| shown.id != call).map(|shown| shown.id.clone())
             });
@@ -128,7 +128,7 @@ fn what_a_dmcc_session_missed_while_it_had_no_connection_is_shown_afterwards() {
                     .await
                     .expect("the old call is over");
             }
-            rig.desk(Request::Hangup { device: "5101".into(), call: Some(rings) }).await;
+            rig.ask_pbx(Request::Hangup { device: "5101".into(), call: Some(rings) }).await;
             alice.until(PATIENCE, |view| view.calls().is_empty().then_some(())).await.expect("the event of its end");
             one_call(&bob, &alice).await;
             assert_eq!((turns(rig, SessionTurn::Started).await, turns(rig, SessionTurn::Resumed).await), (1, round));
@@ -146,7 +146,7 @@ fn a_dmcc_session_that_cannot_be_resumed_is_replaced_with_all_its_monitors() {
         alice.sign_in().await.unwrap();
         bob.sign_in().await.unwrap();
         let (who, ups) = ((alice.remote_tag(), alice.xref()), rig.gateway.node().counters.value("link", "up"));
-        rig.desk(Request::Restart { link: None, forget_calls: false }).await;
+        rig.ask_pbx(Request::Restart { link: None, forget_calls: false }).await;
         until("the link went and came", || rig.gateway.node().counters.value("link", "up") > ups).await;
         until("all are in service", || [&alice, &bob].iter().all(|user| user.with_view(|view| view.is_in_service)))
             .await;

@@ -85,12 +85,12 @@ impl Reachable {
     async fn cut_while_alice_dials(&self, rig: &Rig, alice: &RccUser) {
         let requests = &rig.gateway.node().counters.requests;
         let before = requests.load(Ordering::Relaxed);
-        rig.desk(Request::Freeze { link: rig.pbx_link(0), on: true }).await;
+        rig.ask_pbx(Request::Freeze { link: rig.pbx_link(0), on: true }).await;
         let cut = async {
             until("the gateway has her request", || requests.load(Ordering::Relaxed) > before).await;
             self.cut();
             until("the gateway has seen it", || rig.gateway.node().flows.count() == 0).await;
-            rig.desk(Request::Freeze { link: rig.pbx_link(0), on: false }).await;
+            rig.ask_pbx(Request::Freeze { link: rig.pbx_link(0), on: false }).await;
         };
         let (told, ()) = join!(alice.make_call("tel:+14165550199"), cut);
         assert!(told.is_err(), "her front end knows only that the connection is lost");
@@ -98,7 +98,7 @@ impl Reachable {
 
     /// An outside call rings at Alice's phone. Returns the event that reported it.
     async fn ring(&self, rig: &Rig, alice: &RccUser) -> (String, String) {
-        rig.desk(Request::Ring { device: "5101".into(), from: Some("+14165550199".into()) }).await;
+        rig.ask_pbx(Request::Ring { device: "5101".into(), from: Some("+14165550199".into()) }).await;
         let rings = |view: &CallView| (view.calls().first()?.phase() == Phase::Alerting).then_some(());
         alice.until(PATIENCE, rings).await.expect("it rings");
         self.received.lock().unwrap().last().cloned().expect("an event")

@@ -108,7 +108,7 @@ impl Rig {
         front_end
     }
 
-    pub async fn desk(&self, request: Request) -> Reply {
+    pub async fn ask_pbx(&self, request: Request) -> Reply {
         let reply = self.pbx.control(request.clone()).await;
         assert!(reply.is_ok(), "{request:?}: {reply:?}");
         reply
@@ -120,7 +120,7 @@ impl Rig {
     }
 
     pub async fn history(&self) -> Vec<Entry> {
-        match self.desk(Request::History { after: 0, max: 10_000 }).await {
+        match self.ask_pbx(Request::History { after: 0, max: 10_000 }).await {
             Reply::History(page) => page.entries,
             other => panic!("{other:?}"),
         }

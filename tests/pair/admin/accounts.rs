@@ -9,7 +9,7 @@ use lyncpin::admin::Role;
 use serde_json::{Value, json};
 use ureq::http::Request;
 
-use super::told::{Door, PASSWORD};
+use super::told::{AdminRig, PASSWORD};
 use crate::support::pair::{Pair, run, until};
 
 /// Sends one request. Returns status and body.
@@ -38,11 +38,11 @@ fn token_of(at: SocketAddr, name: &str) -> String {
 
 #[tokio::test]
 async fn each_role_may_do_what_it_is_for() {
-    let door = Door::open("", Some("a long enough token")).await;
-    let at = door.address();
+    let rig = AdminRig::open("", Some("a long enough token")).await;
+    let at = rig.address();
     let roles = [Role::Viewer, Role::Operator, Role::Administrator];
     for role in Role::ALL {
-        door.add_account(role.name(), role).await;
+        rig.add_account(role.name(), role).await;
     }
     assert_eq!(sign_in(at, "user", PASSWORD).0, 401, "only on the phone page");
     let tokens = roles.map(|role| token_of(at, role.name()));
@@ -68,9 +68,9 @@ async fn each_role_may_do_what_it_is_for() {
 
 #[tokio::test]
 async fn a_sign_in_lasts_until_it_is_ended_and_names_its_account() {
-    let door = Door::open("", Some("a long enough token")).await;
-    let at = door.address();
-    door.add_account("grace", Role::Operator).await;
+    let rig = AdminRig::open("", Some("a long enough token")).await;
+    let at = rig.address();
+    rig.add_account("grace", Role::Operator).await;
     let (status, told) = sign_in(at, " Grace ", PASSWORD);
     assert_eq!((status, &told["name"], &told["role"]), (200, &json!("grace"), &json!("operator")));
     let token = told["token"].as_str().unwrap();
@@ -90,9 +90,9 @@ async fn a_sign_in_lasts_until_it_is_ended_and_names_its_account() {
 
 #[tokio::test]
 async fn names_and_passwords_cannot_be_guessed() {
-    let door = Door::open("", Some("a long enough token")).await;
-    let at = door.address();
-    door.add_account("grace", Role::Viewer).await;
+    let rig = AdminRig::open("", Some("a long enough token")).await;
+    let at = rig.address();
+    rig.add_account("grace", Role::Viewer).await;
     let wrong = sign_in(at, "grace", "wrong");
     assert_eq!(wrong.0, 401);
     assert_eq!(sign_in(at, "nobody", "wrong"), wrong, "the answer does not say which names exist");
@@ -106,8 +106,8 @@ async fn names_and_passwords_cannot_be_guessed() {
 
 #[tokio::test]
 async fn accounts_are_changed_through_the_api_and_the_last_administrator_stays() {
-    let door = Door::open("", None).await;
-    let at = door.address();
+    let rig = AdminRig::open("", None).await;
+    let at = rig.address();
     let accounts =
         |method: &str, name: &str, body: Value| ask(at, "", method, &format!("/api/v1/accounts{name}"), body);
     let new = |name: &str, password: &str| json!({ "name": name, "role": "administrator", "password": password });
@@ -133,9 +133,9 @@ async fn accounts_are_changed_through_the_api_and_the_last_administrator_stays()
 
 #[tokio::test]
 async fn people_change_their_own_password_and_stay_signed_in_there() {
-    let door = Door::open("", Some("a long enough token")).await;
-    let at = door.address();
-    door.add_account("grace", Role::Viewer).await;
+    let rig = AdminRig::open("", Some("a long enough token")).await;
+    let at = rig.address();
+    rig.add_account("grace", Role::Viewer).await;
     let [here, there] = [token_of(at, "grace"), token_of(at, "grace")];
     let change = |token: &str, old: &str, new: &str| {
         ask(at, token, "PUT", "/api/v1/me/password", json!({ "old": old, "new": new }))
@@ -153,12 +153,12 @@ async fn people_change_their_own_password_and_stay_signed_in_there() {
 
 #[tokio::test]
 async fn a_viewer_sees_numbers_masked_also_in_events_which_end_with_the_account() {
-    let door = Door::open("", Some("a long enough token")).await;
-    let at = door.address();
-    door.add_account("help.desk", Role::Viewer).await;
+    let rig = AdminRig::open("", Some("a long enough token")).await;
+    let at = rig.address();
+    rig.add_account("help.desk", Role::Viewer).await;
     let number = "14255550101";
     let line = format!("tel:+{number};ext=10101");
-    door.backend.change(|told| {
+    rig.backend.change(|told| {
         for session in told["sessions"].as_array_mut().unwrap() {
             (session["line"], session["device"]) = (json!(line), json!("10101"));
         }

@@ -324,7 +324,7 @@ async fn many_sessions_at_once_are_one_event() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_full_house_and_a_closing_door_are_told() {
+async fn readers_learn_of_a_full_server_and_of_its_end() {
     let Rig { backend, server, .. } = Rig::start().await;
     let address = server.addresses()[0];
     let mut followers: Vec<Follower> = (0..32).map(|_| Follower::of(address, None)).collect();

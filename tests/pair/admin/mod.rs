@@ -86,13 +86,13 @@ impl Backend for Counting {
     }
 }
 
-struct Door {
+struct AdminRig {
     backend: Arc<Counting>,
     server: AdminServer,
     _folder: TempDir,
 }
 
-impl Door {
+impl AdminRig {
     async fn open(change: impl FnOnce(&mut Admin, &TempDir)) -> Self {
         let folder = tempfile::tempdir().unwrap();
         let mut config = Admin { listen: vec!["tcp://127.0.0.1:0".parse().unwrap()], ..Admin::default() };
@@ -141,11 +141,11 @@ impl Door {
 async fn health_is_for_everybody_and_the_rest_for_who_has_the_token() {
     let hash = hash_of("a long enough token").unwrap();
     for secret in ["a long enough token", &hash] {
-        let door = Door::with_token(secret).await;
-        assert_eq!(door.ask("GET /livez HTTP/1.1\r\nHost: lb").0, 200);
-        assert_eq!(door.ask("GET /readyz HTTP/1.1\r\nHost: lb").0, 200);
+        let rig = AdminRig::with_token(secret).await;
+        assert_eq!(rig.ask("GET /livez HTTP/1.1\r\nHost: lb").0, 200);
+        assert_eq!(rig.ask("GET /readyz HTTP/1.1\r\nHost: lb").0, 200);
         for path in ["/metrics", "/api/v1/node", "/api/v1/sessions", "/api/v1/backup"] {
-            let asked = |more: &str| door.ask(&format!("GET {path} HTTP/1.1\r\nHost: rccgw.contoso.com{more}")).0;
+            let asked = |more: &str| rig.ask(&format!("GET {path} HTTP/1.1\r\nHost: rccgw.contoso.com{more}")).0;
             assert_eq!(asked(""), 401, "{path}");
             assert_eq!(asked("\r\nAuthorization: Bearer a long enough tokem"), 401, "{path}");
             assert_eq!(asked("\r\nAuthorization: Bearer a long enough token"), 200, "{path}");
@@ -154,50 +154,50 @@ async fn health_is_for_everybody_and_the_rest_for_who_has_the_token() {
             assert_eq!(asked(basic), 200, "{path}");
         }
         // Without the token the response is a refusal. With it, the event stream would not end.
-        assert_eq!(door.ask("GET /api/v1/events HTTP/1.1\r\nHost: rccgw.contoso.com").0, 401);
+        assert_eq!(rig.ask("GET /api/v1/events HTTP/1.1\r\nHost: rccgw.contoso.com").0, 401);
         let drain = "POST /api/v1/drain HTTP/1.1\r\nHost: x\r\nContent-Length: 0\r\nlyncpin-operator: me";
-        assert_eq!((door.ask(drain).0, door.executed()), (401, 0));
-        assert_eq!(door.ask(&format!("{drain}\r\nAuthorization: Bearer a long enough token")).0, 200);
-        assert_eq!(door.executed(), 1);
-        let (status, body) = door.ask("GET /readyz HTTP/1.1\r\nHost: lb");
+        assert_eq!((rig.ask(drain).0, rig.executed()), (401, 0));
+        assert_eq!(rig.ask(&format!("{drain}\r\nAuthorization: Bearer a long enough token")).0, 200);
+        assert_eq!(rig.executed(), 1);
+        let (status, body) = rig.ask("GET /readyz HTTP/1.1\r\nHost: lb");
         assert_eq!((status, body.as_str()), (503, "not ready: it is draining\n"));
     }
 }
 
 #[tokio::test]
 async fn a_guesser_is_locked_out() {
-    let door = Door::with_token("a long enough token").await;
+    let rig = AdminRig::with_token("a long enough token").await;
     let guess =
-        |token: &str| door.ask(&format!("GET /api/v1/node HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer {token}")).0;
+        |token: &str| rig.ask(&format!("GET /api/v1/node HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer {token}")).0;
     let answers: Vec<u16> = (0..12).map(|n| guess(&format!("guess {n}"))).collect();
     assert_eq!((answers[9], answers[10], answers[11]), (401, 429, 429));
     assert_eq!(guess("a long enough token"), 429, "even the right one, for a minute");
-    assert_eq!(door.ask("GET /livez HTTP/1.1\r\nHost: x").0, 200);
+    assert_eq!(rig.ask("GET /livez HTTP/1.1\r\nHost: x").0, 200);
 }
 
 #[tokio::test]
 async fn a_foreign_page_in_the_operator_s_browser_can_do_nothing() {
-    let door = Door::open(|_, _| {}).await;
+    let rig = AdminRig::open(|_, _| {}).await;
     // A foreign host name that resolves to this address (DNS rebinding).
-    let (status, body) = door.ask("GET /api/v1/node HTTP/1.1\r\nHost: evil.example:8480");
+    let (status, body) = rig.ask("GET /api/v1/node HTTP/1.1\r\nHost: evil.example:8480");
     assert_eq!(status, 403, "{body}");
     for host in ["127.0.0.1", "localhost:8480", "[::1]:8480"] {
-        assert_eq!(door.ask(&format!("GET /api/v1/node HTTP/1.1\r\nHost: {host}")).0, 200, "{host}");
+        assert_eq!(rig.ask(&format!("GET /api/v1/node HTTP/1.1\r\nHost: {host}")).0, 200, "{host}");
     }
     // A request by a foreign form or image lacks the header for which a browser must ask permission first.
     for method in ["POST /api/v1/drain", "DELETE /api/v1/drain", "POST /api/v1/restore", "DELETE /api/v1/voters/2"] {
-        let (status, body) = door.ask(&format!("{method} HTTP/1.1\r\nHost: localhost\r\nContent-Length: 0"));
+        let (status, body) = rig.ask(&format!("{method} HTTP/1.1\r\nHost: localhost\r\nContent-Length: 0"));
         assert!(status == 403 && body.contains("lyncpin-operator"), "{method}: {status} {body}");
     }
-    assert_eq!(door.executed(), 0);
+    assert_eq!(rig.executed(), 0);
 }
 
 #[tokio::test]
 async fn what_is_not_understood_is_told_and_too_much_is_not_read() {
-    let door = Door::open(|_, _| {}).await;
+    let rig = AdminRig::open(|_, _| {}).await;
     let voters = |body: &str| {
         let length = body.len();
-        door.send(&format!(
+        rig.send(&format!(
             "POST /api/v1/voters HTTP/1.1\r\nHost: localhost\r\nlyncpin-operator: me\r\nConnection: close\r\n\
              Content-Length: {length}\r\n\r\n{body}"
         ))
@@ -206,21 +206,21 @@ async fn what_is_not_understood_is_told_and_too_much_is_not_read() {
     assert!(status == 400 && body.contains("host:port") && body.contains("address"), "{status} {body}");
     assert_eq!(voters("{\"id\": 4, \"address\": \"10.0.0.4:7400\"}").0, 200);
     assert_eq!(voters(&"x".repeat(70_000)).0, 413);
-    assert_eq!(door.executed(), 1);
-    let (status, body) = door.ask("GET /api/v2/node HTTP/1.1\r\nHost: localhost");
+    assert_eq!(rig.executed(), 1);
+    let (status, body) = rig.ask("GET /api/v2/node HTTP/1.1\r\nHost: localhost");
     assert!(status == 404 && body.contains("/api/v1"), "{status} {body}");
-    assert_eq!(door.ask("GET /api/v1/cluster HTTP/1.1\r\nHost: localhost").0, 404, "this node is alone");
-    assert_eq!(door.send("no HTTP at all\r\n\r\n").0, 400);
+    assert_eq!(rig.ask("GET /api/v1/cluster HTTP/1.1\r\nHost: localhost").0, 404, "this node is alone");
+    assert_eq!(rig.send("no HTTP at all\r\n\r\n").0, 400);
 }
 
 /// `connections_max`: further connections wait, and are served when there is room.
 #[tokio::test]
 async fn idle_connections_are_bounded_by_connections_max() {
-    let door = Door::open(|config, _| config.connections_max = 8).await;
-    let idle: Vec<TcpStream> = (0..8).map(|_| TcpStream::connect(door.address()).unwrap()).collect();
+    let rig = AdminRig::open(|config, _| config.connections_max = 8).await;
+    let idle: Vec<TcpStream> = (0..8).map(|_| TcpStream::connect(rig.address()).unwrap()).collect();
     tokio::time::sleep(Duration::from_millis(300)).await;
     let ninth = || {
-        let mut stream = TcpStream::connect(door.address()).unwrap();
+        let mut stream = TcpStream::connect(rig.address()).unwrap();
         stream.set_read_timeout(Some(Duration::from_millis(500))).unwrap();
         stream.write_all(b"GET /livez HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n").ok()?;
         let mut answer = [0; 12];
@@ -239,7 +239,7 @@ fn certificate() -> (String, String) {
     (made.cert.pem(), made.signing_key.serialize_pem())
 }
 
-impl Door {
+impl AdminRig {
     async fn with_tls(certificate: &str, key: &str) -> Self {
         Self::open(|config, folder| {
             let write = |name: &str, text: &str| {
@@ -276,38 +276,38 @@ impl Door {
 }
 
 #[tokio::test]
-async fn beyond_this_machine_the_door_speaks_tls() {
+async fn beyond_this_machine_the_api_uses_tls() {
     let (certificate, key) = certificate();
-    let door = Door::with_tls(&certificate, &key).await;
-    assert_eq!(door.ask("GET /livez HTTP/1.1\r\nHost: x").0, 0, "plain HTTP gets no byte of HTTP back");
-    let (is_done, said) = door.status(&certificate).await;
+    let rig = AdminRig::with_tls(&certificate, &key).await;
+    assert_eq!(rig.ask("GET /livez HTTP/1.1\r\nHost: x").0, 0, "plain HTTP gets no byte of HTTP back");
+    let (is_done, said) = rig.status(&certificate).await;
     assert_eq!((is_done, &said["node"]["version"]), (true, &"9.9.9".into()), "{said:#}");
 }
 
 #[tokio::test]
 async fn a_certificate_that_was_renewed_is_shown_without_a_restart() {
     let ((old, old_key), (new, new_key)) = (certificate(), certificate());
-    let door = Door::with_tls(&old, &old_key).await;
-    assert!(door.status(&old).await.0);
+    let rig = AdminRig::with_tls(&old, &old_key).await;
+    assert!(rig.status(&old).await.0);
     for (name, text) in [("cert.pem", &new), ("key.pem", &new_key)] {
-        std::fs::write(door._folder.path().join(name), text).unwrap();
+        std::fs::write(rig._folder.path().join(name), text).unwrap();
     }
     let mut said = (false, serde_json::Value::Null);
     for _ in 0..100 {
-        said = door.status(&new).await;
+        said = rig.status(&new).await;
         if said.0 {
             break;
         }
         tokio::time::sleep(Duration::from_millis(100)).await;
     }
     assert!(said.0, "{:#}", said.1);
-    assert!(!door.status(&old).await.0, "the old one is gone");
+    assert!(!rig.status(&old).await.0, "the old one is gone");
 }
 
 #[tokio::test]
 async fn the_page_is_for_everybody_and_nothing_of_the_node_is_in_it() {
-    let door = Door::with_token("a long enough token").await;
-    let mut stream = TcpStream::connect(door.address()).unwrap();
+    let rig = AdminRig::with_token("a long enough token").await;
+    let mut stream = TcpStream::connect(rig.address()).unwrap();
     stream.write_all(b"GET / HTTP/1.1\r\nHost: rccgw.contoso.com\r\nConnection: close\r\n\r\n").unwrap();
     let mut page = String::new();
     stream.read_to_string(&mut page).unwrap();
@@ -319,18 +319,18 @@ async fn the_page_is_for_everybody_and_nothing_of_the_node_is_in_it() {
     }
     assert!(head.contains("x-content-type-options: nosniff") && !head.contains("unsafe"), "{head}");
     assert!(!page.contains("node1") && !page.contains("9.9.9"), "{page}");
-    assert_eq!(door.ask("GET /page/main.js HTTP/1.1\r\nHost: x").0, 200);
+    assert_eq!(rig.ask("GET /page/main.js HTTP/1.1\r\nHost: x").0, 200);
     for no in ["/page/", "/page/../Cargo.toml", "/page/..%2fapi.rs", "/page/none.js"] {
-        assert_eq!(door.ask(&format!("GET {no} HTTP/1.1\r\nHost: x")).0, 404, "{no}");
+        assert_eq!(rig.ask(&format!("GET {no} HTTP/1.1\r\nHost: x")).0, 404, "{no}");
     }
 }
 
 #[tokio::test]
 async fn an_operator_who_looks_at_all_sessions_keeps_no_health_check_waiting() {
-    let door = Door::open(|_, _| {}).await;
+    let rig = AdminRig::open(|_, _| {}).await;
     let (let_go, waits) = channel();
-    *door.backend.sessions.let_go.lock().unwrap() = Some(waits);
-    let address = door.address();
+    *rig.backend.sessions.let_go.lock().unwrap() = Some(waits);
+    let address = rig.address();
     let ask = move || {
         let mut stream = TcpStream::connect(address).unwrap();
         write!(stream, "GET /api/v1/sessions HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n").unwrap();
@@ -338,13 +338,13 @@ async fn an_operator_who_looks_at_all_sessions_keeps_no_health_check_waiting() {
         stream.read_to_string(&mut answer).map(|_| answer).unwrap()
     };
     let first = std::thread::spawn(ask);
-    while door.backend.sessions.begun.load(Ordering::SeqCst) == 0 {
+    while rig.backend.sessions.begun.load(Ordering::SeqCst) == 0 {
         std::thread::yield_now();
     }
     let others: Vec<_> = (0..8).map(|_| std::thread::spawn(ask)).collect();
     // The thread that is not blocked by the slow request answers. Twice, because the other requests arrive meanwhile.
     for _ in 0..2 {
-        let (status, body) = door.ask("GET /livez HTTP/1.1\r\nHost: localhost");
+        let (status, body) = rig.ask("GET /livez HTTP/1.1\r\nHost: localhost");
         assert_eq!((status, body.as_str()), (200, "ok\n"));
     }
     let_go.send(()).unwrap();
@@ -352,6 +352,6 @@ async fn an_operator_who_looks_at_all_sessions_keeps_no_health_check_waiting() {
         let answer = asked.join().unwrap();
         assert!(answer.starts_with("HTTP/1.1 200 ") && answer.contains("\"total\":0"), "{answer}");
     }
-    let looked = &door.backend.sessions;
+    let looked = &rig.backend.sessions;
     assert_eq!((looked.begun.load(Ordering::SeqCst), looked.at_once_max.load(Ordering::SeqCst)), (9, 1));
 }

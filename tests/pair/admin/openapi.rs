@@ -11,7 +11,7 @@ use lyncpin::admin::{
 };
 use serde_json::{Value, json};
 
-use super::told::{Door, PASSWORD, well};
+use super::told::{AdminRig, PASSWORD, well};
 
 /// The part of JSON Schema that the document uses, but stricter: an object has every named property, and no other.
 struct Document(Value);
@@ -102,19 +102,19 @@ pub struct Answer {
     pub body: Value,
 }
 
-fn ask(door: &Door, method: &str, path: &str) -> Answer {
-    send(door, method, path, "")
+fn ask(rig: &AdminRig, method: &str, path: &str) -> Answer {
+    send(rig, method, path, "")
 }
 
 /// Sends a request. The body of the response is parsed if it is JSON.
-pub fn send(door: &Door, method: &str, path: &str, body: &str) -> Answer {
-    send_with(door, "", method, path, body)
+pub fn send(rig: &AdminRig, method: &str, path: &str, body: &str) -> Answer {
+    send_with(rig, "", method, path, body)
 }
 
 /// `token`: empty for none.
-fn send_with(door: &Door, token: &str, method: &str, path: &str, body: &str) -> Answer {
+fn send_with(rig: &AdminRig, token: &str, method: &str, path: &str, body: &str) -> Answer {
     let sign_in = if token.is_empty() { String::new() } else { format!("Authorization: Bearer {token}\r\n") };
-    let mut stream = TcpStream::connect(door.address()).unwrap();
+    let mut stream = TcpStream::connect(rig.address()).unwrap();
     stream.set_read_timeout(Some(Duration::from_secs(20))).unwrap();
     write!(
         stream,
@@ -155,17 +155,17 @@ fn example(path: &str, operation: &Value) -> Option<(String, String)> {
     (has_any || body.is_some()).then(|| (format!("{real}?{}", query.join("&")), body.unwrap_or_default()))
 }
 
-async fn document(door: &Door) -> Document {
-    Document(ask(door, "GET", "/api/openapi.json").body)
+async fn document(rig: &AdminRig) -> Document {
+    Document(ask(rig, "GET", "/api/openapi.json").body)
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn every_answer_is_as_the_document_says() {
-    let door = Door::open("", None).await;
-    let document = document(&door).await;
+    let rig = AdminRig::open("", None).await;
+    let document = document(&rig).await;
     let paths = document.0["paths"].as_object().expect("paths").clone();
     for name in ["grace", "linus"] {
-        door.add_account(name, Role::Viewer).await;
+        rig.add_account(name, Role::Viewer).await;
     }
     let mut checked = 0;
     for (path, methods) in &paths {
@@ -173,8 +173,8 @@ async fn every_answer_is_as_the_document_says() {
             let real = path.replace("{part}", "main.js").replace("{id}", "2").replace("{name}", "grace");
             let example = example(path, &methods[method]);
             let (real, body) = example.clone().unwrap_or((real, String::new()));
-            door.backend.change(|told| *told = well(""));
-            let answer = send(&door, &method.to_uppercase(), &real, &body);
+            rig.backend.change(|told| *told = well(""));
+            let answer = send(&rig, &method.to_uppercase(), &real, &body);
             // The phone page's routes first ask who it is.
             let is_of_phone = path.starts_with("/api/v1/phone");
             assert!(
@@ -196,13 +196,13 @@ async fn every_answer_is_as_the_document_says() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn every_answer_of_the_phone_page_is_as_the_document_says() {
-    let door = Door::open("", None).await;
-    let document = document(&door).await;
+    let rig = AdminRig::open("", None).await;
+    let document = document(&rig).await;
     let user = Some("sip:zoe@contoso.com".to_owned());
     let zoe = Account { name: "zoe".into(), role: Role::User, password: hash_of(PASSWORD).unwrap(), user };
-    door.backend.1.change(Box::new(move |book| book.add(zoe.clone()))).await.unwrap();
+    rig.backend.1.change(Box::new(move |book| book.add(zoe.clone()))).await.unwrap();
     let credentials = json!({ "name": "zoe", "password": PASSWORD }).to_string();
-    let signed_in = send(&door, "POST", "/api/v1/phone/sign-in", &credentials);
+    let signed_in = send(&rig, "POST", "/api/v1/phone/sign-in", &credentials);
     let token = signed_in.body["token"].as_str().expect("a token");
 
     let paths = document.0["paths"].as_object().expect("paths").iter();
@@ -214,7 +214,7 @@ async fn every_answer_of_the_phone_page_is_as_the_document_says() {
     let mut checked = 0;
     for (path, (method, operation)) in operations {
         let (real, body) = example(path, operation).unwrap_or((path.clone(), String::new()));
-        let answer = send_with(&door, token, &method.to_uppercase(), &real, &body);
+        let answer = send_with(&rig, token, &method.to_uppercase(), &real, &body);
         assert_eq!(answer.status, 200, "{method} {path}: {}", answer.body);
         checked += usize::from(document.has(&format!("{method} {path}"), operation, &answer));
     }
@@ -223,8 +223,8 @@ async fn every_answer_of_the_phone_page_is_as_the_document_says() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn what_is_done_is_told_as_the_document_says() {
-    let door = Door::open("", None).await;
-    let document = document(&door).await;
+    let rig = AdminRig::open("", None).await;
+    let document = document(&rig).await;
     let drained = DrainedView { can_be_stopped: "node1".into(), served_by: "node2".into() };
     let done =
         Done { done: "drained".into(), moved: 2, pause_max_ms: Some(3), drained: Some(drained), ..Done::default() };
@@ -286,8 +286,8 @@ fn after(event: &Event, told: &Value) -> Option<Event> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn every_event_is_as_the_document_says() {
-    let door = Door::open("", None).await;
-    let document = document(&door).await;
+    let rig = AdminRig::open("", None).await;
+    let document = document(&rig).await;
     let schema = &document.0["components"]["schemas"]["Event"];
     let told = well("");
     let mut kinds = BTreeSet::new();

@@ -159,7 +159,7 @@ fn calls_refusals_a_broken_users_file_and_a_start_without_a_quorum_are_told() {
         (1..=3).for_each(|id| pair.kill(id));
         pair.spawn(1);
         let waits = "starting: waits for a quorum; voters 2 and 3 do not answer";
-        until("its door is open", || pair.page(1, "/livez").is_ok_and(|page| page.contains("200 OK"))).await;
+        until("its admin API listens", || pair.page(1, "/livez").is_ok_and(|page| page.contains("200 OK"))).await;
         until("it says what it waits for", || pair.page(1, "/readyz").is_ok_and(|page| page.contains(waits))).await;
         let readiness = pair.page(1, "/readyz").unwrap();
         assert!(readiness.starts_with("HTTP/1.1 503 "), "{readiness}");

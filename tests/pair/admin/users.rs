@@ -5,18 +5,18 @@ use std::process::Command;
 use serde_json::{Value, json};
 
 use super::openapi::{Answer, send};
-use super::told::Door;
+use super::told::AdminRig;
 
 const BOB: &str = "/api/v1/users/5f0c27d1a3b94e66";
 
-fn names(door: &Door) -> Vec<String> {
-    let answer = send(door, "GET", "/api/v1/users", "");
+fn names(rig: &AdminRig) -> Vec<String> {
+    let answer = send(rig, "GET", "/api/v1/users", "");
     let users = answer.body["users"].as_array().expect("users").clone();
     users.iter().map(|user| user["user"].as_str().expect("an address").replace("@contoso.com", "")).collect()
 }
 
-fn import(door: &Door, how: &str, rows: &str) -> Answer {
-    send(door, "POST", &format!("/api/v1/users/import?{how}"), &format!("sip,line,device\n{rows}"))
+fn import(rig: &AdminRig, how: &str, rows: &str) -> Answer {
+    send(rig, "POST", &format!("/api/v1/users/import?{how}"), &format!("sip,line,device\n{rows}"))
 }
 
 fn counts(body: &Value) -> [&Value; 6] {
@@ -25,42 +25,42 @@ fn counts(body: &Value) -> [&Value; 6] {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn users_are_found_by_part_and_source_and_never_more_than_asked_for() {
-    let door = Door::open("", None).await;
+    let rig = AdminRig::open("", None).await;
     for (query, total, first) in [
         ("like=AGER&max=2", 4, "sip:alice@contoso.com"),
         ("like=5103", 1, "sip:carol@contoso.com"),
         ("source=entered", 1, "sip:bob@contoso.com"),
     ] {
-        let found = send(&door, "GET", &format!("/api/v1/users?{query}"), "").body;
+        let found = send(&rig, "GET", &format!("/api/v1/users?{query}"), "").body;
         assert_eq!((&found["total"], &found["users"][0]["user"]), (&json!(total), &json!(first)), "{query}");
         assert!(found["users"].as_array().is_some_and(|users| users.len() <= 2), "{query}");
     }
-    assert_eq!(send(&door, "GET", "/api/v1/users?source=nowhere", "").status, 400);
+    assert_eq!(send(&rig, "GET", "/api/v1/users?source=nowhere", "").status, 400);
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn an_entry_that_was_changed_meanwhile_is_not_overwritten() {
-    let door = Door::open("", None).await;
+    let rig = AdminRig::open("", None).await;
     let bob = |device: &str| json!({ "user": "bob@contoso.com", "line": "tel:5102", "device": device }).to_string();
-    assert_eq!(send(&door, "PUT", &format!("{BOB}?version=3"), &bob("first")).status, 200);
-    let late = send(&door, "PUT", &format!("{BOB}?version=3"), &bob("second"));
+    assert_eq!(send(&rig, "PUT", &format!("{BOB}?version=3"), &bob("first")).status, 200);
+    let late = send(&rig, "PUT", &format!("{BOB}?version=3"), &bob("second"));
     assert_eq!(
         (late.status, &late.body["current"]["device"], &late.body["current"]["version"]),
         (409, &json!("first"), &json!(4))
     );
-    let late = send(&door, "DELETE", &format!("{BOB}?version=3"), "");
+    let late = send(&rig, "DELETE", &format!("{BOB}?version=3"), "");
     assert_eq!((late.status, &late.body["current"]["user"]), (409, &json!("sip:bob@contoso.com")));
-    assert_eq!(send(&door, "DELETE", &format!("{BOB}?version=4"), "").status, 200);
-    assert_eq!(send(&door, "GET", BOB, "").status, 404);
+    assert_eq!(send(&rig, "DELETE", &format!("{BOB}?version=4"), "").status, 200);
+    assert_eq!(send(&rig, "GET", BOB, "").status, 404);
     // Without a version, it is unknown which list the change was made from.
-    assert_eq!(send(&door, "PUT", BOB, &bob("third")).status, 400);
+    assert_eq!(send(&rig, "PUT", BOB, &bob("third")).status, 400);
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn each_wrong_field_is_named_with_its_remedy() {
-    let door = Door::open("", None).await;
+    let rig = AdminRig::open("", None).await;
     let body = json!({ "user": "erin", "line": "5105", "device": " ", "name": "x".repeat(129) }).to_string();
-    let answer = send(&door, "POST", "/api/v1/users", &body);
+    let answer = send(&rig, "POST", "/api/v1/users", &body);
     let fields = answer.body["fields"].as_array().expect("fields").clone();
     assert_eq!(answer.status, 422);
     assert_eq!(
@@ -68,103 +68,103 @@ async fn each_wrong_field_is_named_with_its_remedy() {
         ["user", "line", "device", "name"]
     );
     assert!(fields.iter().all(|one| one["remedy"] != ""), "{fields:?}");
-    assert_eq!(names(&door).len(), 4);
+    assert_eq!(names(&rig).len(), 4);
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn an_import_is_previewed_then_entered_without_its_faulty_rows() {
-    let door = Door::open("", None).await;
+    let rig = AdminRig::open("", None).await;
     let rows = "sip:bob@contoso.com,tel:+14255555102;ext=5102,SEP5102\nsip:erin@contoso.com,tel:5105,5105\nfrank,tel:5106,5106\n";
-    let preview = import(&door, "dry_run=true", rows).body;
+    let preview = import(&rig, "dry_run=true", rows).body;
     assert_eq!(counts(&preview), [&json!(false), &json!(1), &json!(1), &json!(0), &json!(0), &json!(1)]);
     assert_eq!(
         preview["changes"][0],
         json!({ "change": "changed", "user": "sip:bob@contoso.com", "details": ["device: 5102 → SEP5102"] })
     );
     assert_eq!((&preview["problems"][0]["line"], &preview["problems"][0]["field"]), (&json!(4), &json!("sip")));
-    assert_eq!(names(&door).len(), 4, "a preview changes nothing");
-    assert_eq!(import(&door, "", rows).body["is_entered"], true);
-    assert_eq!(names(&door), ["sip:alice", "sip:bob", "sip:carol", "sip:dave", "sip:erin"]);
-    assert_eq!(send(&door, "GET", BOB, "").body["name"], "Bob Ager", "the file has no names");
-    assert_eq!(counts(&import(&door, "dry_run=true", rows).body)[3], &json!(2), "the same file again changes nothing");
+    assert_eq!(names(&rig).len(), 4, "a preview changes nothing");
+    assert_eq!(import(&rig, "", rows).body["is_entered"], true);
+    assert_eq!(names(&rig), ["sip:alice", "sip:bob", "sip:carol", "sip:dave", "sip:erin"]);
+    assert_eq!(send(&rig, "GET", BOB, "").body["name"], "Bob Ager", "the file has no names");
+    assert_eq!(counts(&import(&rig, "dry_run=true", rows).body)[3], &json!(2), "the same file again changes nothing");
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn an_import_that_replaces_removes_nobody_because_of_a_faulty_row() {
-    let door = Door::open("", None).await;
-    let refused = import(&door, "replace=true", "sip:erin@contoso.com,tel:5105,5105\nbob,tel:5102,5102\n");
+    let rig = AdminRig::open("", None).await;
+    let refused = import(&rig, "replace=true", "sip:erin@contoso.com,tel:5105,5105\nbob,tel:5102,5102\n");
     assert!(
         refused.status == 409 && refused.body["error"].to_string().contains("would be removed"),
         "{}",
         refused.body
     );
-    assert_eq!(import(&door, "replace=true", "").status, 409, "an empty file");
-    assert_eq!(names(&door), ["sip:alice", "sip:bob", "sip:carol", "sip:dave"]);
-    let done = import(&door, "replace=true", "sip:erin@contoso.com,tel:5105,5105\n").body;
+    assert_eq!(import(&rig, "replace=true", "").status, 409, "an empty file");
+    assert_eq!(names(&rig), ["sip:alice", "sip:bob", "sip:carol", "sip:dave"]);
+    let done = import(&rig, "replace=true", "sip:erin@contoso.com,tel:5105,5105\n").body;
     assert_eq!(counts(&done), [&json!(true), &json!(1), &json!(0), &json!(0), &json!(1), &json!(0)]);
-    assert_eq!(names(&door), ["sip:alice", "sip:carol", "sip:dave", "sip:erin"]);
+    assert_eq!(names(&rig), ["sip:alice", "sip:carol", "sip:dave", "sip:erin"]);
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_faulty_row_costs_no_user_a_line() {
-    let door = Door::open("", None).await;
+    let rig = AdminRig::open("", None).await;
     assert_eq!(
-        import(&door, "", "sip:erin@contoso.com,tel:5105,5105\nsip:erin@contoso.com,tel:5106,5106\n").status,
+        import(&rig, "", "sip:erin@contoso.com,tel:5105,5105\nsip:erin@contoso.com,tel:5106,5106\n").status,
         200
     );
-    let faulty = import(&door, "", "sip:erin@contoso.com,tel:5105,5105\nsip:erin@contoso.com,5106,5106\n").body;
-    assert_eq!((counts(&faulty)[4], names(&door).len()), (&json!(0), 6));
-    let good = import(&door, "", "sip:erin@contoso.com,tel:5105,5105\n").body;
-    assert_eq!((counts(&good)[4], names(&door).len()), (&json!(1), 5), "the file has all lines of a user");
+    let faulty = import(&rig, "", "sip:erin@contoso.com,tel:5105,5105\nsip:erin@contoso.com,5106,5106\n").body;
+    assert_eq!((counts(&faulty)[4], names(&rig).len()), (&json!(0), 6));
+    let good = import(&rig, "", "sip:erin@contoso.com,tel:5105,5105\n").body;
+    assert_eq!((counts(&good)[4], names(&rig).len()), (&json!(1), 5), "the file has all lines of a user");
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn an_import_is_limited_as_the_users_file_is() {
-    let door = Door::open("", None).await;
+    let rig = AdminRig::open("", None).await;
     let rows = |count: usize| (0..count).map(|n| format!("u{n}@c.com,tel:{n},{n}\n")).collect::<String>();
     // users_max of this node is 1,000, file_bytes_max 64 KiB. One user is entered already.
-    let full = import(&door, "", &rows(1_000));
+    let full = import(&rig, "", &rows(1_000));
     assert!(full.status == 409 && full.body["error"].to_string().contains("users_max"), "{}", full.body);
-    let long = import(&door, "", &rows(2_700));
+    let long = import(&rig, "", &rows(2_700));
     assert!(long.status == 413 && long.body["error"].to_string().contains("file_bytes_max"), "{}", long.body);
-    assert_eq!(names(&door).len(), 4);
+    assert_eq!(names(&rig).len(), 4);
 }
 
 /// Runs `lyncpin users`: whether it succeeded, and what it printed.
-fn lyncpin(door: &Door, arguments: &[&str]) -> (bool, String) {
+fn lyncpin(rig: &AdminRig, arguments: &[&str]) -> (bool, String) {
     let mut command = Command::new(env!("CARGO_BIN_EXE_lyncpin"));
-    let output = command.arg("users").args(arguments).args(["--admin", &door.url()]).output().unwrap();
+    let output = command.arg("users").args(arguments).args(["--admin", &rig.url()]).output().unwrap();
     let printed = [output.stdout, output.stderr].concat();
     (output.status.success(), String::from_utf8(printed).unwrap())
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_command_line_enters_exports_imports_and_removes() {
-    let door = Door::open("", None).await;
-    let (_, listed) = lyncpin(&door, &["list", "ager"]);
+    let rig = AdminRig::open("", None).await;
+    let (_, listed) = lyncpin(&rig, &["list", "ager"]);
     assert!(
         listed.contains("carol@contoso.com") && listed.contains("users file") && listed.contains("-> give him"),
         "{listed}"
     );
     let erin = ["add", "erin@contoso.com", "tel:5105", "5105", "--name", "=1+1"];
-    assert!(lyncpin(&door, &erin).0);
-    let (is_done, told) = lyncpin(&door, &["add", "frank", "tel:5106", "5106"]);
+    assert!(lyncpin(&rig, &erin).0);
+    let (is_done, told) = lyncpin(&rig, &["add", "frank", "tel:5106", "5106"]);
     assert!(!is_done && told.contains("user: allowed is a SIP address"), "{told}");
 
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("users.csv");
     let path = file.to_str().unwrap();
-    let (_, table) = lyncpin(&door, &["list", "--csv"]);
+    let (_, table) = lyncpin(&rig, &["list", "--csv"]);
     assert!(table.contains("\"'=1+1\""), "no formula: {table}");
     std::fs::write(&file, &table).unwrap();
-    let (is_done, told) = lyncpin(&door, &["import", path, "--dry-run"]);
+    let (is_done, told) = lyncpin(&rig, &["import", path, "--dry-run"]);
     assert!(is_done && told.contains("5 valid users: 3 new, 0 changed, 2 as before; 0 to remove"), "{told}");
-    assert!(lyncpin(&door, &["remove", "ERIN@contoso.com"]).0);
-    assert_eq!(names(&door).len(), 4);
+    assert!(lyncpin(&rig, &["remove", "ERIN@contoso.com"]).0);
+    assert_eq!(names(&rig).len(), 4);
 
     std::fs::write(&file, "sip,line,device\nerin@contoso.com,tel:5105,5105\nfrank,tel:5106,5106\n").unwrap();
-    let (is_done, told) = lyncpin(&door, &["import", path]);
+    let (is_done, told) = lyncpin(&rig, &["import", path]);
     assert!(!is_done && told.contains("line 3, sip") && told.contains("1 row is faulty"), "{told}");
-    assert_eq!(names(&door).len(), 5, "the other row was entered");
-    assert!(!lyncpin(&door, &["remove", "alice@contoso.com"]).0, "the user is from Active Directory");
+    assert_eq!(names(&rig).len(), 5, "the other row was entered");
+    assert!(!lyncpin(&rig, &["remove", "alice@contoso.com"]).0, "the user is from Active Directory");
 }

@@ -9,11 +9,11 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::watch;
 
 use super::browser::{Browser, ENTER};
-use super::told::Door;
+use super::told::AdminRig;
 
 pub async fn the_token_is_asked_for_and_kept_in_the_tab(browser: &Browser) {
-    let door = Door::open("", Some("a long enough token")).await;
-    browser.open(&door.url()).await;
+    let rig = AdminRig::open("", Some("a long enough token")).await;
+    browser.open(&rig.url()).await;
     browser.until("document.activeElement.id === 'account'").await;
     browser.run("document.getElementById('by-token').open = true").await;
     browser.until("document.activeElement.id === 'token'").await;
@@ -25,7 +25,7 @@ pub async fn the_token_is_asked_for_and_kept_in_the_tab(browser: &Browser) {
     browser.press(&[ENTER]).await;
     browser.until_text("#verdict-title", "All is well").await;
     browser.until_text("#connection", "live").await;
-    browser.open(&door.url()).await;
+    browser.open(&rig.url()).await;
     browser.until_text("#verdict-title", "All is well").await;
     let kept = "[localStorage.length, document.cookie, location.href.includes('token')]";
     assert_eq!(browser.is(kept).await, json!([0, "", false]));
@@ -36,21 +36,21 @@ pub async fn the_token_is_asked_for_and_kept_in_the_tab(browser: &Browser) {
 }
 
 pub async fn a_lost_node_is_told_and_found_again(browser: &Browser) {
-    let mut door = Door::open("", None).await;
-    browser.open(&door.url()).await;
+    let mut rig = AdminRig::open("", None).await;
+    browser.open(&rig.url()).await;
     browser.until_text("#verdict-title", "All is well").await;
-    door.shut();
+    rig.shut();
     browser.until_text("#verdict-title", "No connection to node1").await;
     browser.until_text("#connection", "trying again").await;
     browser.until_text("#verdict-says", "may be over").await;
     assert!(browser.is("document.title").await.as_str().is_some_and(|title| title.starts_with('?')));
     browser.pictures("lost").await;
-    door.open_again().await;
+    rig.open_again().await;
     browser.until_text("#verdict-title", "All is well").await;
     browser.until_text("#connection", "live").await;
     // The page follows events again: it reports that some were missed, and shows the next one.
     browser.until_text("#happened", "missed").await;
-    door.backend.change(|told| told["cluster"]["leader"] = json!(2));
+    rig.backend.change(|told| told["cluster"]["leader"] = json!(2));
     browser.until_text("#happened", "node2 leads").await;
     browser.complaints().await;
 }
@@ -82,8 +82,8 @@ async fn way_to(node: SocketAddr) -> (SocketAddr, watch::Sender<bool>) {
 }
 
 pub async fn a_node_that_says_nothing_is_told_too(browser: &Browser) {
-    let door = Door::open("", None).await;
-    let (way, hold) = way_to(door.address()).await;
+    let rig = AdminRig::open("", None).await;
+    let (way, hold) = way_to(rig.address()).await;
     browser.open(&format!("http://{way}/")).await;
     browser.until_text("#verdict-title", "All is well").await;
     hold.send_replace(true);

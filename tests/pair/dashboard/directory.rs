@@ -4,16 +4,16 @@ use serde_json::json;
 
 use super::browser::Browser;
 use super::looks::is_legible_everywhere;
-use super::told::Door;
+use super::told::AdminRig;
 
-async fn open(browser: &Browser, door: &Door) {
+async fn open(browser: &Browser, rig: &AdminRig) {
     browser.open("about:blank").await;
-    browser.open(&format!("{}#directory", door.url())).await;
+    browser.open(&format!("{}#directory", rig.url())).await;
 }
 
 pub async fn people_are_found_as_one_types(browser: &Browser) {
-    let door = Door::open("", None).await;
-    open(browser, &door).await;
+    let rig = AdminRig::open("", None).await;
+    open(browser, &rig).await;
     browser.until_text("#directory-says", "4 people").await;
     let all = browser.text("#directory").await;
     for part in [
@@ -40,8 +40,8 @@ pub async fn people_are_found_as_one_types(browser: &Browser) {
 }
 
 pub async fn a_refused_sign_in_has_the_entry_that_was_meant(browser: &Browser) {
-    let door = Door::open("", None).await;
-    browser.open(&door.url()).await;
+    let rig = AdminRig::open("", None).await;
+    browser.open(&rig.url()).await;
     browser.until_text("#refusals", "Nearest in the list: +14255555104 at 5104, Dave Ager, in the users file.").await;
     is_legible_everywhere(browser, "a refused sign-in").await;
     browser.pictures("refused").await;
@@ -49,8 +49,8 @@ pub async fn a_refused_sign_in_has_the_entry_that_was_meant(browser: &Browser) {
 }
 
 pub async fn texts_of_people_stay_text(browser: &Browser) {
-    let door = Door::open(r#"<img src=x onerror="window.hit = 1">"#, None).await;
-    open(browser, &door).await;
+    let rig = AdminRig::open(r#"<img src=x onerror="window.hit = 1">"#, None).await;
+    open(browser, &rig).await;
     browser.until_text("#directory", "onerror=").await;
     assert_eq!(browser.is("[window.hit ?? null, document.querySelectorAll('img').length]").await, json!([null, 0]));
     browser.complaints().await;

@@ -4,15 +4,15 @@ use serde_json::json;
 
 use super::browser::{Browser, ENTER, TAB};
 use super::looks::is_legible_everywhere;
-use super::told::Door;
+use super::told::AdminRig;
 
 const ARROW_LEFT: &str = "\u{E012}";
 const HOME: &str = "\u{E011}";
 const ROWS: &str = "document.querySelectorAll('#entries tr').length";
 
-async fn open(browser: &Browser, door: &Door, hash: &str) {
+async fn open(browser: &Browser, rig: &AdminRig, hash: &str) {
     browser.open("about:blank").await;
-    browser.open(&format!("{}{hash}", door.url())).await;
+    browser.open(&format!("{}{hash}", rig.url())).await;
     browser.run("sessionStorage.setItem('lyncpin-operator', 'on call')").await;
 }
 
@@ -24,8 +24,8 @@ async fn write(browser: &Browser, id: &str, text: &str) {
 }
 
 pub async fn the_history_is_searched_and_its_graphs_are_read_with_the_keyboard(browser: &Browser) {
-    let door = Door::open("", None).await;
-    open(browser, &door, "#history").await;
+    let rig = AdminRig::open("", None).await;
+    open(browser, &rig, "#history").await;
     browser.until_text("#entries", "node2 took over 34 sessions").await;
     browser.until_text("#entries", "Give the line to a user here").await;
     let entries = browser.until_text("#entries", "With Bob Ager (xxx02).").await;
@@ -61,7 +61,7 @@ pub async fn the_history_is_searched_and_its_graphs_are_read_with_the_keyboard(b
     write(browser, "history-until", "").await;
     browser.until(&format!("{ROWS} === 7")).await;
     // The whole history of one user, from the card. Usually, the other party of a call is not stored by name.
-    door.backend.change(|told| told["history"]["entries"][2]["name"] = json!(""));
+    rig.backend.change(|told| told["history"]["entries"][2]["name"] = json!(""));
     browser.run("location.hash = '#history/alice@contoso.com'").await;
     browser.until(&format!("{ROWS} === 4")).await;
     browser.until_text("#entries", "With a number that ends with 02.").await;
@@ -70,10 +70,10 @@ pub async fn the_history_is_searched_and_its_graphs_are_read_with_the_keyboard(b
 
 pub async fn a_missing_part_is_named_and_texts_stay_text(browser: &Browser) {
     let word = r#"<img src="https://evil.example/x" onerror="window.hit = 1">"#;
-    let door = Door::open(word, None).await;
-    door.backend
+    let rig = AdminRig::open(word, None).await;
+    rig.backend
         .change(|told| told["history"]["missing"] = json!([{ "node": "node2", "why": format!("silent {word}") }]));
-    open(browser, &door, "#history").await;
+    open(browser, &rig, "#history").await;
     let missing = browser.until_text("#history-missing", "The part of node2 is missing").await;
     assert!(missing.contains("onerror="), "{missing}");
     browser.until_text("#entries", "onerror=").await;
@@ -83,8 +83,8 @@ pub async fn a_missing_part_is_named_and_texts_stay_text(browser: &Browser) {
 }
 
 pub async fn a_phone_is_tested_and_the_other_node_gets_commands(browser: &Browser) {
-    let door = Door::open("", None).await;
-    open(browser, &door, "#systems").await;
+    let rig = AdminRig::open("", None).await;
+    open(browser, &rig, "#systems").await;
     browser.until_text("#systems", "heartbeat").await;
     write(browser, "test-phone", "5101").await;
     browser.run("document.getElementById('test').click()").await;

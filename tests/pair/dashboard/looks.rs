@@ -6,7 +6,7 @@ use lyncpin::gateway::StartingBackend;
 use serde_json::json;
 
 use super::browser::Browser;
-use super::told::Door;
+use super::told::AdminRig;
 
 /// Texts with less contrast than WCAG 2.2, 1.4.3 requires, and the number of texts checked.
 const FAINT: &str = r#"
@@ -66,11 +66,11 @@ pub async fn whatever_is_told_stays_text(browser: &Browser) {
     // Each of these would have an effect in a page that builds markup from text.
     let word =
         r#"<img src="https://evil.example/x" onerror="window.hit = 1"><script>window.hit = 2</script>'"&lt;b&gt;"#;
-    let door = Door::open(word, None).await;
+    let rig = AdminRig::open(word, None).await;
     browser.requests().await;
-    browser.open(&door.url()).await;
+    browser.open(&rig.url()).await;
     browser.until_text("#sessions", "onerror").await;
-    door.backend.change(|told| {
+    rig.backend.change(|told| {
         told["links"][0]["state"] = json!("down");
         told["links"][0]["last_error"] = json!(format!("refused {word}"));
         let service = &mut told["cluster"]["nodes"][0]["says"]["service"];
@@ -106,13 +106,13 @@ pub async fn whatever_is_told_stays_text(browser: &Browser) {
 }
 
 pub async fn every_word_can_be_read_in_either_light(browser: &Browser) {
-    let door = Door::open("", None).await;
-    browser.open(&door.url()).await;
+    let rig = AdminRig::open("", None).await;
+    browser.open(&rig.url()).await;
     browser.until_text("#verdict-title", "All is well").await;
     let mut papers = Vec::new();
     for state in ["well", "down"] {
         if state == "down" {
-            door.backend.change(|told| {
+            rig.backend.change(|told| {
                 told["cluster"]["nodes"][1]["says"] = json!(null);
                 told["cluster"]["spare_failures"] = json!(0);
                 told["links"][1]["state"] = json!("down");
@@ -156,8 +156,8 @@ pub async fn a_node_that_starts_says_what_it_waits_for(browser: &Browser) {
     let shown = "[...document.querySelectorAll('#actions button, #links-title, #sessions-title, #refusals-title')].filter((one) => one.checkVisibility()).length";
     assert_eq!(browser.is(shown).await, 0, "of users it knows nothing");
     browser.pictures("starting").await;
-    let door = Door::open("", None).await;
-    server.switch_to(door.backend.clone());
+    let rig = AdminRig::open("", None).await;
+    server.switch_to(rig.backend.clone());
     browser.until_text("#verdict-title", "All is well").await;
     browser.until_text("#sessions", "alice").await;
     looking.abort();
@@ -169,40 +169,40 @@ pub async fn a_node_that_starts_says_what_it_waits_for(browser: &Browser) {
 /// Regression: the page named only one of the two nodes, said that both serve, and offered a
 /// switchover without a warning.
 pub async fn a_pair_without_a_pbx_is_told_as_one_trouble(browser: &Browser) {
-    let door = Door::open("", None).await;
-    door.backend.change(|told| {
+    let rig = AdminRig::open("", None).await;
+    rig.backend.change(|told| {
         for node in 0..2 {
             told["cluster"]["nodes"][node]["says"]["service"]["links_up"] = json!(0);
         }
         told["cluster"]["nodes"][1]["says"]["service"]["sessions"] = json!(0);
         told["cluster"]["ready_for_switchover"] = json!({ "is_so": false, "reasons": ["node2 reaches no PBX"] });
     });
-    browser.open(&door.url()).await;
+    browser.open(&rig.url()).await;
     browser.until_text("#verdict-title", "node1 and node2 reach no PBX").await;
     browser.until_text("#verdict-says", "node1 serves 1 session.").await;
     browser.until_text("#actions", "Switch over to node2 anyway").await;
     browser.pictures("no-pbx").await;
-    door.backend.change(|told| told["cluster"]["ready_for_switchover"] = json!({ "is_so": true, "reasons": [] }));
+    rig.backend.change(|told| told["cluster"]["ready_for_switchover"] = json!({ "is_so": true, "reasons": [] }));
     browser.until("!document.getElementById('actions').textContent.includes('anyway')").await;
     assert_eq!(browser.complaints().await, Vec::<String>::new());
 }
 
 /// Regression: the page said "All is well" and "Ready for an upgrade" although the users file could not be read.
 pub async fn what_must_be_fixed_is_told_before_anything_else(browser: &Browser) {
-    let door = Door::open("", None).await;
+    let rig = AdminRig::open("", None).await;
     let trouble = |what: &str, says: &str, remedy: &str| json!({ "what": what, "says": says, "remedy": remedy });
-    door.backend.change(|told| {
+    rig.backend.change(|told| {
         let says = "the users file is not taken, the last good one with 41 users stays in use: users.csv, line 7, entry: the header names 5 columns";
         let remedy = "give each line as many; `lyncpin check-config` lists every fault, a good file is taken within seconds";
         told["cluster"]["nodes"][1]["says"]["troubles"] = json!([trouble("users_file", says, remedy)]);
         told["cluster"]["ready_for_upgrade"] = json!({ "is_so": false, "reasons": [format!("node2: {says}")] });
     });
-    browser.open(&door.url()).await;
+    browser.open(&rig.url()).await;
     browser.until_text("#verdict-title", "node2: the users file is not taken").await;
     browser.until_text("#verdict-problems", "Give each line as many").await;
     browser.until_text("#pair-says", "not for an upgrade: node2: the users file").await;
     browser.pictures("users-file").await;
-    door.backend.change(|told| {
+    rig.backend.change(|told| {
         told["cluster"]["nodes"][1]["says"]["troubles"] = json!([]);
         let says = "the nodes have different users: node1 has 41 users, node2 has 40 users";
         told["cluster"]["troubles"] =
@@ -213,20 +213,20 @@ pub async fn what_must_be_fixed_is_told_before_anything_else(browser: &Browser) 
 }
 
 pub async fn the_machine_that_may_be_stopped_is_named(browser: &Browser) {
-    let door = Door::open("", None).await;
-    door.backend.change(|told| {
+    let rig = AdminRig::open("", None).await;
+    rig.backend.change(|told| {
         let service = &mut told["cluster"]["nodes"][1]["says"]["service"];
         (service["is_draining"], service["is_ready"], service["sessions"]) = (json!(true), json!(false), json!(0));
         service["not_ready"] = json!(["it is draining"]);
         told["cluster"]["drained"] = json!({ "can_be_stopped": "node2", "served_by": "node1" });
     });
-    browser.open(&door.url()).await;
+    browser.open(&rig.url()).await;
     browser.until_text("#verdict-title", "node2 can be stopped now; node1 serves its users").await;
     browser.until_text("#verdict-problems", "Do not stop node1").await;
     browser.until_text("[data-node=node1]", "Must go on").await;
     browser.until_text("[data-node=node2]", "Can be stopped now").await;
     browser.pictures("drained").await;
-    door.backend.change(|told| {
+    rig.backend.change(|told| {
         told["cluster"]["drained"] = json!(null);
         let service = &mut told["cluster"]["nodes"][1]["says"]["service"];
         (service["is_draining"], service["is_ready"], service["not_ready"]) = (json!(false), json!(true), json!([]));
@@ -239,13 +239,13 @@ pub async fn the_machine_that_may_be_stopped_is_named(browser: &Browser) {
 
 /// A witness has no sessions to show. This does not mean that no users are signed in.
 pub async fn a_witness_shows_the_pair_and_nothing_it_does_not_know(browser: &Browser) {
-    let door = Door::open("", None).await;
-    door.backend.change(|told| {
+    let rig = AdminRig::open("", None).await;
+    rig.backend.change(|told| {
         let nodes = told["cluster"]["nodes"].as_array_mut().expect("nodes");
         nodes.rotate_right(1);
         (told["sessions"], told["links"], told["refusals"]) = (json!([]), json!([]), json!([]));
     });
-    browser.open(&door.url()).await;
+    browser.open(&rig.url()).await;
     browser.until_text("#verdict-title", "All is well").await;
     browser.until_text("#place", "seen from node3").await;
     let page = browser.text("main").await;
@@ -257,13 +257,13 @@ pub async fn a_witness_shows_the_pair_and_nothing_it_does_not_know(browser: &Bro
 
 pub async fn a_phone_shows_all_without_going_sideways(browser: &Browser) {
     let long = "-with-a-name-that-nobody-would-give-it-but-somebody-once-did";
-    let door = Door::open(long, None).await;
+    let rig = AdminRig::open(long, None).await;
     for word in ["", long] {
         let told = super::told::well(word);
-        door.backend.change(|all| *all = told);
+        rig.backend.change(|all| *all = told);
         for width in [320, 360, 768, 1280] {
             browser.resize(width, 740).await;
-            browser.open(&door.url()).await;
+            browser.open(&rig.url()).await;
             browser.until_text("#sessions", "alice").await;
             browser.until_text("#nodes", "node3").await;
             browser.until("document.getElementById('drain')").await;

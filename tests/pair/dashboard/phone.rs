@@ -134,8 +134,8 @@ impl Office {
         assert!(tokio::time::timeout(PATIENCE, waiting).await.is_ok(), "not within {PATIENCE:?}: a session of {user}");
     }
 
-    async fn desk(&self, request: Request) {
-        let reply = self.pair.desk(request).await;
+    async fn ask_pbx(&self, request: Request) {
+        let reply = self.pair.ask_pbx(request).await;
         assert!(reply.is_ok(), "{reply:?}");
     }
 }
@@ -173,7 +173,7 @@ pub async fn a_person_chooses_a_phone_and_uses_it_while_its_node_is_killed() {
 
     // Lync was signed in before, and shows the calls of the chosen phone without a new sign-in.
     let from = Some("+14165550199".to_owned());
-    office.desk(Request::Ring { device: SECOND_PHONE.into(), from: from.clone() }).await;
+    office.ask_pbx(Request::Ring { device: SECOND_PHONE.into(), from: from.clone() }).await;
     browser.until_text("#calls", "calls you").await;
     lync.until(PATIENCE, |view| view.in_phase(Phase::Alerting))
         .await
@@ -191,7 +191,7 @@ pub async fn a_person_chooses_a_phone_and_uses_it_while_its_node_is_killed() {
     browser.pictures("phone-search").await;
     browser.press(&[ENTER]).await;
     browser.until_text("#calls", "ringing").await;
-    office.desk(Request::Answer { device: Some("10002".into()), call: None }).await;
+    office.ask_pbx(Request::Answer { device: Some("10002".into()), call: None }).await;
     browser.until_text("#calls", "on hold").await;
     browser.until_text("#calls", "Zoë Weiß").await;
     browser.until("document.querySelector('[data-do=connect]')").await;
@@ -210,14 +210,14 @@ pub async fn a_person_chooses_a_phone_and_uses_it_while_its_node_is_killed() {
     browser.run("document.querySelector('[data-do=end]').click()").await;
     browser.until("document.querySelectorAll('#calls li').length === 0").await;
 
-    office.desk(Request::Ring { device: SECOND_PHONE.into(), from }).await;
+    office.ask_pbx(Request::Ring { device: SECOND_PHONE.into(), from }).await;
     browser.until_text("#calls", "calls you").await;
-    office.desk(Request::Answer { device: Some(SECOND_PHONE.into()), call: None }).await;
+    office.ask_pbx(Request::Answer { device: Some(SECOND_PHONE.into()), call: None }).await;
     browser.until_text("#calls", "talking").await;
-    office.desk(Request::Hangup { device: SECOND_PHONE.into(), call: None }).await;
-    office.desk(Request::Dial { device: "10003".into(), to: SECOND_PHONE.into() }).await;
+    office.ask_pbx(Request::Hangup { device: SECOND_PHONE.into(), call: None }).await;
+    office.ask_pbx(Request::Dial { device: "10003".into(), to: SECOND_PHONE.into() }).await;
     browser.until_text("#calls", "Linus <b>Bold</b>").await;
-    office.desk(Request::Hangup { device: "10003".into(), call: None }).await;
+    office.ask_pbx(Request::Hangup { device: "10003".into(), call: None }).await;
     let missed = browser.until_text("#missed", "Linus <b>Bold</b>").await;
     assert!(!missed.contains("0199"), "an answered call is not missed: {missed}");
     browser.run("document.getElementById('quiet').click()").await;
@@ -263,7 +263,7 @@ pub async fn calls_are_held_transferred_and_forwarded() {
     // She asks Zoë first, and then connects both.
     command(&grace, json!({ "do": "call", "number": line("10002") })).await;
     let question = until_call(&grace, "ringing").await;
-    office.desk(Request::Answer { device: Some("10002".into()), call: None }).await;
+    office.ask_pbx(Request::Answer { device: Some("10002".into()), call: None }).await;
     assert_eq!(until_call(&grace, "talking").await, question);
     command(&grace, json!({ "do": "connect", "held": outside, "active": question })).await;
     until_free(&grace).await;
@@ -273,20 +273,20 @@ pub async fn calls_are_held_transferred_and_forwarded() {
     until_free(&zoe).await;
 
     // A ringing call goes to Zoë at once, and was not missed.
-    office.desk(Request::Dial { device: "10003".into(), to: "10001".into() }).await;
+    office.ask_pbx(Request::Dial { device: "10003".into(), to: "10001".into() }).await;
     let incoming = until_call(&grace, "incoming").await;
     command(&grace, json!({ "do": "transfer", "call": incoming, "number": line("10002") })).await;
     until_call(&zoe, "incoming").await;
     until_free(&grace).await;
-    office.desk(Request::Hangup { device: "10003".into(), call: None }).await;
+    office.ask_pbx(Request::Hangup { device: "10003".into(), call: None }).await;
     until_free(&zoe).await;
 
     command(&grace, json!({ "do": "forward", "number": line("10002") })).await;
     let is_forwarded = |phone: &Value| phone["forwarded_to"].as_str().is_some_and(|to| to.contains("10002"));
     office.until(&grace, "calls are forwarded", is_forwarded).await;
-    office.desk(Request::Dial { device: "10003".into(), to: "10001".into() }).await;
+    office.ask_pbx(Request::Dial { device: "10003".into(), to: "10001".into() }).await;
     until_call(&zoe, "incoming").await;
-    office.desk(Request::Hangup { device: "10003".into(), call: None }).await;
+    office.ask_pbx(Request::Hangup { device: "10003".into(), call: None }).await;
     until_free(&zoe).await;
     command(&grace, json!({ "do": "forward", "number": null })).await;
     let phone = office.until(&grace, "calls ring here again", |phone| phone["forwarded_to"].is_null()).await;
@@ -300,9 +300,9 @@ pub async fn nobody_controls_the_phone_of_another_person() {
 
     // Her page is not open yet, but she is signed in: her missed calls are recorded.
     office.until_session("10002", |session| session["client"] == "phone_page" && session["monitors"] == 1).await;
-    office.desk(Request::Dial { device: "10003".into(), to: "10002".into() }).await;
+    office.ask_pbx(Request::Dial { device: "10003".into(), to: "10002".into() }).await;
     office.until_session("10002", |session| session["calls"][0]["state"] == "alerting").await;
-    office.desk(Request::Hangup { device: "10003".into(), call: None }).await;
+    office.ask_pbx(Request::Hangup { device: "10003".into(), call: None }).await;
     let missed = office.until(&zoe, "the missed call", |phone| phone["missed"][0].is_object()).await;
     assert_eq!(missed["missed"][0]["number"], line("10003"));
 

@@ -89,9 +89,9 @@ async fn change_the_log_level(browser: &Browser) {
 }
 
 async fn refuse(pair: &Pair, link: &str, on: bool) {
-    pair.desk(Request::Refuse { link: link.into(), on }).await;
+    pair.ask_pbx(Request::Refuse { link: link.into(), on }).await;
     if on {
-        pair.desk(Request::Drop { link: link.into() }).await;
+        pair.ask_pbx(Request::Drop { link: link.into() }).await;
     }
 }
 

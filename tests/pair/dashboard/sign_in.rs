@@ -5,10 +5,10 @@ use serde_json::json;
 
 use super::browser::{Browser, ENTER, TAB};
 use super::looks::is_legible_everywhere;
-use super::told::{Door, PASSWORD};
+use super::told::{AdminRig, PASSWORD};
 
-async fn sign_in(browser: &Browser, door: &Door, name: &str) {
-    browser.open(&door.url()).await;
+async fn sign_in(browser: &Browser, rig: &AdminRig, name: &str) {
+    browser.open(&rig.url()).await;
     browser.until("document.activeElement.id === 'account'").await;
     browser.type_in(name).await;
     browser.press(&[TAB]).await;
@@ -39,10 +39,10 @@ const PRESS_ALL: &str = r##"
 "##;
 
 pub async fn a_viewer_is_offered_nothing_that_is_refused(browser: &Browser) {
-    let door = Door::open("", Some("a long enough token")).await;
-    door.add_account("help.desk", Role::Viewer).await;
-    door.add_account("grace", Role::Operator).await;
-    sign_in(browser, &door, "grace").await;
+    let rig = AdminRig::open("", Some("a long enough token")).await;
+    rig.add_account("help.desk", Role::Viewer).await;
+    rig.add_account("grace", Role::Operator).await;
+    sign_in(browser, &rig, "grace").await;
     browser.until("document.getElementById('drain').checkVisibility()").await;
     // The account is the author of a change, so that no name is asked for.
     browser.run("document.getElementById('drain').click()").await;
@@ -50,9 +50,9 @@ pub async fn a_viewer_is_offered_nothing_that_is_refused(browser: &Browser) {
     browser.run("document.getElementById('confirm').close(); document.getElementById('sign-out').click()").await;
     browser.until("document.activeElement.id === 'account'").await;
     assert_eq!(browser.is("sessionStorage.length").await, 0);
-    assert_eq!(door.backend.1.load().unwrap().sign_ins_of("grace", 0), 0);
+    assert_eq!(rig.backend.1.load().unwrap().sign_ins_of("grace", 0), 0);
 
-    sign_in(browser, &door, "help.desk").await;
+    sign_in(browser, &rig, "help.desk").await;
     browser.complaints().await;
     assert_eq!(browser.is("document.getElementById('drain').checkVisibility()").await, false);
     browser.run(PRESS_ALL).await;
@@ -66,9 +66,9 @@ pub async fn a_viewer_is_offered_nothing_that_is_refused(browser: &Browser) {
 }
 
 pub async fn an_administrator_adds_changes_and_removes_accounts(browser: &Browser) {
-    let door = Door::open("", Some("a long enough token")).await;
-    door.add_account("ada", Role::Administrator).await;
-    sign_in(browser, &door, "ada").await;
+    let rig = AdminRig::open("", Some("a long enough token")).await;
+    rig.add_account("ada", Role::Administrator).await;
+    sign_in(browser, &rig, "ada").await;
     browser.run("location.hash = '#settings'").await;
     browser.until_text("#accounts", "ada").await;
     browser.run("document.getElementById('add-account').click()").await;
@@ -91,7 +91,7 @@ pub async fn an_administrator_adds_changes_and_removes_accounts(browser: &Browse
     browser.run(change).await;
     let remove = "document.getElementById('account-remove').click()";
     browser.run(remove).await;
-    assert_eq!(door.backend.1.load().unwrap().accounts().len(), 2, "it asks first");
+    assert_eq!(rig.backend.1.load().unwrap().accounts().len(), 2, "it asks first");
     browser.run(remove).await;
     browser.until("document.querySelectorAll('#accounts li').length === 1").await;
     assert_eq!(browser.is("document.querySelector('#accounts b').textContent").await, json!("ada"));

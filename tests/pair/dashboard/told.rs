@@ -1,7 +1,7 @@
 //! A node in the test process, whose status the test sets.
 
-#[path = "phone_desk.rs"]
-mod phone_desk;
+#[path = "phone_backend.rs"]
+mod phone_backend;
 
 use std::net::SocketAddr;
 use std::sync::{Arc, Mutex};
@@ -12,7 +12,7 @@ use futures_util::future::BoxFuture;
 use lyncpin::admin::{
     Account, AccountStore, AdminCommand, AdminServer, Author, Availability, Backend, ClusterView, DirectoryColumn,
     DirectoryEntryView, Done, Figures, HistoryFiguresView, HistoryView, LinkTestView, LinkView, ListedUserView,
-    NodeCommand, NodePointsView, NodeView, NotDone, PhoneDesk, PhoneState, RefusalView, Role, SessionColumn,
+    NodeCommand, NodePointsView, NodeView, NotDone, PhoneBackend, PhoneState, RefusalView, Role, SessionColumn,
     SessionView, ShownPresenceView, UserColumn, UserSourceView,
 };
 use lyncpin::config::{Admin, Users};
@@ -26,7 +26,7 @@ use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
-use self::phone_desk::OnePhone;
+use self::phone_backend::OnePhone;
 
 pub const PASSWORD: &str = "correct horse battery";
 
@@ -179,7 +179,7 @@ impl Backend for Told {
     fn accounts(&self) -> Result<&dyn AccountStore, NotDone> {
         Ok(&self.1)
     }
-    fn phone(&self) -> Result<&dyn PhoneDesk, NotDone> {
+    fn phone(&self) -> Result<&dyn PhoneBackend, NotDone> {
         Ok(&self.2)
     }
     fn history(&self, query: Query) -> BoxFuture<'_, HistoryView> {
@@ -379,14 +379,14 @@ pub fn well(word: &str) -> Value {
     })
 }
 
-pub struct Door {
+pub struct AdminRig {
     pub backend: Arc<Told>,
     server: Option<AdminServer>,
     config: Admin,
     _folder: TempDir,
 }
 
-impl Door {
+impl AdminRig {
     pub async fn open(word: &str, token: Option<&str>) -> Self {
         let folder = tempfile::tempdir().unwrap();
         let mut config = Admin { listen: vec!["tcp://127.0.0.1:0".parse().unwrap()], ..Admin::default() };

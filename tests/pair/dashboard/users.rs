@@ -4,13 +4,13 @@ use serde_json::json;
 
 use super::browser::{Browser, ENTER, ESCAPE, TAB};
 use super::looks::is_legible_everywhere;
-use super::told::{Door, well};
+use super::told::{AdminRig, well};
 
 const BOB: &str = "#users/5f0c27d1a3b94e66";
 
-async fn open(browser: &Browser, door: &Door, hash: &str) {
+async fn open(browser: &Browser, rig: &AdminRig, hash: &str) {
     browser.open("about:blank").await;
-    browser.open(&format!("{}{hash}", door.url())).await;
+    browser.open(&format!("{}{hash}", rig.url())).await;
     browser.until_text("#users", "alice@contoso.com").await;
     // A name from an earlier test would hide the field that asks for it.
     browser.run("sessionStorage.setItem('lyncpin-operator', 'on call')").await;
@@ -36,9 +36,9 @@ async fn no_complaints(browser: &Browser) {
 }
 
 pub async fn a_user_is_found_and_the_card_has_the_whole_story(browser: &Browser) {
-    let door = Door::open("", None).await;
-    door.backend.change(|told| told["refusals"][0]["user"] = json!("sip:Alice@contoso.com"));
-    open(browser, &door, "#users").await;
+    let rig = AdminRig::open("", None).await;
+    rig.backend.change(|told| told["refusals"][0]["user"] = json!("sip:Alice@contoso.com"));
+    open(browser, &rig, "#users").await;
     browser.until_text("#users-says", "4 users").await;
     browser.until_text("#sources", "users.csv, line 7").await;
     browser.until_text("#users", "Give him another").await;
@@ -70,8 +70,8 @@ pub async fn a_user_is_found_and_the_card_has_the_whole_story(browser: &Browser)
 }
 
 pub async fn an_account_of_active_directory_that_is_no_user_is_found_with_the_reason(browser: &Browser) {
-    let door = Door::open("", None).await;
-    open(browser, &door, "#users").await;
+    let rig = AdminRig::open("", None).await;
+    open(browser, &rig, "#users").await;
     click(browser, "#left-out summary").await;
     browser.until_text("#left-out", "7 accounts with remote call control left out").await;
     let reasons = browser.until_text("#left-out-reasons", "there is no Line URI").await;
@@ -84,8 +84,8 @@ pub async fn an_account_of_active_directory_that_is_no_user_is_found_with_the_re
 }
 
 pub async fn a_user_is_added_with_the_keyboard_alone(browser: &Browser) {
-    let door = Door::open("", None).await;
-    open(browser, &door, "#users").await;
+    let rig = AdminRig::open("", None).await;
+    open(browser, &rig, "#users").await;
     browser.run("sessionStorage.removeItem('lyncpin-operator'); document.getElementById('add-user').focus()").await;
     browser.press(&[ENTER]).await;
     browser.until("document.activeElement.id === 'edit-user'").await;
@@ -112,11 +112,11 @@ pub async fn a_user_is_added_with_the_keyboard_alone(browser: &Browser) {
 }
 
 pub async fn a_change_by_another_administrator_is_shown_and_not_overwritten(browser: &Browser) {
-    let door = Door::open("", None).await;
-    open(browser, &door, BOB).await;
+    let rig = AdminRig::open("", None).await;
+    open(browser, &rig, BOB).await;
     click(browser, "#change-entry").await;
     write(browser, "edit-device", "SEP5102").await;
-    door.backend.change(|told| {
+    rig.backend.change(|told| {
         told["users"][1]["version"] = json!(4);
         told["users"][1]["department"] = json!("Marketing");
     });
@@ -141,8 +141,8 @@ pub async fn a_change_by_another_administrator_is_shown_and_not_overwritten(brow
 }
 
 pub async fn an_import_shows_its_faulty_rows_before_it_changes_anything(browser: &Browser) {
-    let door = Door::open("", None).await;
-    open(browser, &door, "#users").await;
+    let rig = AdminRig::open("", None).await;
+    open(browser, &rig, "#users").await;
     click(browser, "#import-users").await;
     let rows = "sip,line,device,name\\nerin@contoso.com,tel:5105,5105,<b>Erin</b>\\nbob,tel:5102,5102,Bob";
     browser
@@ -164,8 +164,8 @@ pub async fn an_import_shows_its_faulty_rows_before_it_changes_anything(browser:
 }
 
 pub async fn a_long_list_has_a_bounded_number_of_rows(browser: &Browser) {
-    let door = Door::open("", None).await;
-    door.backend.change(|told| {
+    let rig = AdminRig::open("", None).await;
+    rig.backend.change(|told| {
         let one = told["users"][0].clone();
         let many = (0..2_000).map(|n| {
             let mut user = one.clone();
@@ -174,7 +174,7 @@ pub async fn a_long_list_has_a_bounded_number_of_rows(browser: &Browser) {
         });
         told["users"] = many.collect();
     });
-    open(browser, &door, "#users").await;
+    open(browser, &rig, "#users").await;
     browser.until_text("#users-says", "First 50 of 2,000 users").await;
     for rows in [150, 250, 350, 450] {
         click(browser, "#users-more").await;
@@ -185,10 +185,10 @@ pub async fn a_long_list_has_a_bounded_number_of_rows(browser: &Browser) {
 }
 
 pub async fn lists_are_sorted_with_the_keyboard(browser: &Browser) {
-    let door = Door::open("", None).await;
+    let rig = AdminRig::open("", None).await;
     for (list, column) in [("users", "device"), ("directory", "number")] {
         browser.open("about:blank").await;
-        browser.open(&format!("{}#{list}", door.url())).await;
+        browser.open(&format!("{}#{list}", rig.url())).await;
         // The first person, and the direction.
         let is_shown = |name: &str, sort: &str| {
             let first = format!("document.querySelector('#{list} th')?.textContent.includes('{name}')");
@@ -215,14 +215,14 @@ pub async fn lists_are_sorted_with_the_keyboard(browser: &Browser) {
 
 pub async fn texts_of_users_and_sources_stay_text(browser: &Browser) {
     let word = r#"<img src=x onerror="window.hit = 1">"#;
-    let door = Door::open(word, None).await;
+    let rig = AdminRig::open(word, None).await;
     browser.open("about:blank").await;
-    browser.open(&format!("{}{BOB}", door.url())).await;
+    browser.open(&format!("{}{BOB}", rig.url())).await;
     for part in ["#users", "#sources", "#card-title", "#card-body"] {
         browser.until_text(part, "onerror=").await;
     }
     assert_eq!(browser.is("[window.hit ?? null, document.querySelectorAll('img').length]").await, json!([null, 0]));
-    door.backend.change(|told| *told = well("-with-a-name-that-nobody-would-give-it-but-somebody-once-did"));
+    rig.backend.change(|told| *told = well("-with-a-name-that-nobody-would-give-it-but-somebody-once-did"));
     browser.run("location.reload()").await;
     browser.until_text("#card-body", "once-did").await;
     is_legible_everywhere(browser, "long names").await;

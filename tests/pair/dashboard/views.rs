@@ -4,15 +4,15 @@ use serde_json::json;
 
 use super::browser::{Browser, ENTER, TAB};
 use super::looks::is_legible_everywhere;
-use super::told::Door;
+use super::told::AdminRig;
 
 /// The view that is shown, the link that is marked, and the text that has the focus.
 const WHERE: &str = "[[...document.querySelectorAll('.view')].filter((one) => one.checkVisibility()).map((one) => one.id), \
                      document.querySelector('[aria-current=page]')?.textContent.trim(), document.activeElement.textContent.trim()]";
 
 pub async fn the_address_selects_the_view(browser: &Browser) {
-    let door = Door::open("", None).await;
-    browser.open(&door.url()).await;
+    let rig = AdminRig::open("", None).await;
+    browser.open(&rig.url()).await;
     browser.until_text("#verdict-title", "All is well").await;
     assert_eq!(browser.is(&format!("{WHERE}.slice(0, 2)")).await, json!([["view-overview"], "Overview"]));
     browser.run("document.querySelector('#views a').focus()").await;
@@ -41,7 +41,7 @@ pub async fn the_address_selects_the_view(browser: &Browser) {
     }
     // A problem is marked in every view.
     browser.run("location.hash = '#settings'").await;
-    door.backend.change(|told| told["cluster"]["nodes"][1]["says"] = json!(null));
+    rig.backend.change(|told| told["cluster"]["nodes"][1]["says"] = json!(null));
     browser.until_text("#views", "!").await;
     // The test process has no log filter, which the API answers with 409.
     let others = browser.complaints().await.into_iter().filter(|one| !one.contains("409")).collect::<Vec<_>>();
@@ -49,8 +49,8 @@ pub async fn the_address_selects_the_view(browser: &Browser) {
 }
 
 pub async fn settings_show_certificates_before_they_expire(browser: &Browser) {
-    let door = Door::open("", None).await;
-    browser.open(&format!("{}#settings", door.url())).await;
+    let rig = AdminRig::open("", None).await;
+    browser.open(&format!("{}#settings", rig.url())).await;
     browser.until_text("#certificates", "expired on").await;
     let marks = "[...document.querySelectorAll('#certificates .mark')].map((one) => one.dataset.level)";
     assert_eq!(browser.is(marks).await, json!(["ok", "warn", "bad"]));

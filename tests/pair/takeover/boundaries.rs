@@ -93,7 +93,7 @@ async fn round(
         acting.push(tokio::task::spawn_local(stage.act()));
     }
     if moment != Moment::Sent {
-        assert!(pair.desk(ring.clone()).await.is_ok());
+        assert!(pair.ask_pbx(ring.clone()).await.is_ok());
     }
     let mut late = Vec::new();
     for _ in 0..1_000 {
@@ -164,7 +164,7 @@ async fn round(
     });
     pair.delay(0).await;
     if moment == Moment::Sent {
-        assert!(pair.desk(ring).await.is_ok());
+        assert!(pair.ask_pbx(ring).await.is_ok());
     }
     let told: Vec<Told> =
         join_all(acting).await.into_iter().map(|told| told.expect("no test of its own fails")).collect();

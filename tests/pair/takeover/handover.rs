@@ -313,7 +313,7 @@ fn a_question_that_is_open_at_a_switchover_is_asked_again_by_the_other_node() {
         let asking = tokio::task::spawn_local(async move { user.do_not_disturb().await });
         is_asked(&pair, 0).await;
         for request in [Request::Dnd { device: device(0), on: true }, Request::Heal { link: None }] {
-            assert!(pair.desk(request).await.is_ok());
+            assert!(pair.ask_pbx(request).await.is_ok());
         }
         let (is_done, told) = pair.ctl(from, &["switchover"]).await;
         assert!(is_done, "{told:#}");

@@ -66,7 +66,7 @@ fn a_node_is_killed_and_nobody_signs_in_again() {
         for (round, victim) in [1_u32, 2, 1].into_iter().enumerate() {
             pair.kill(victim);
             // Phones are used meanwhile: one call ends, a new one rings.
-            pair.desk_changes(round).await;
+            pair.use_phones(round).await;
             all_go_on(&pair, &users, &were).await;
             let survivor = 3 - victim;
             let figures = (

@@ -17,7 +17,7 @@ use crate::support::pair::{self, PATIENCE, Pair, account, device, until};
 /// From now on the phone system answers nothing. Events still arrive.
 pub async fn fall_silent(pair: &Pair) {
     for link in ["pbx1", "pbx2"] {
-        assert!(pair.desk(Request::DropAnswers { link: link.into(), every: 1 }).await.is_ok());
+        assert!(pair.ask_pbx(Request::DropAnswers { link: link.into(), every: 1 }).await.is_ok());
     }
 }
 
@@ -62,10 +62,10 @@ fn a_question_that_is_open_when_its_node_is_killed_gets_one_true_answer() {
             let (user, seen) = (line.user.clone(), line.seen_count());
             asking.push((seen, tokio::task::spawn_local(async move { user.do_not_disturb().await })));
             is_asked(&pair, n).await;
-            assert!(pair.desk(Request::Dnd { device: device(n), on: true }).await.is_ok());
+            assert!(pair.ask_pbx(Request::Dnd { device: device(n), on: true }).await.is_ok());
         }
         pair.kill(1);
-        assert!(pair.desk(Request::Heal { link: None }).await.is_ok());
+        assert!(pair.ask_pbx(Request::Heal { link: None }).await.is_ok());
         lines[0].1.set(2);
         lines[0].0.leave();
 

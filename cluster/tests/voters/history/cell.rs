@@ -42,7 +42,7 @@ pub struct Cell {
     /// Every later version is higher.
     version_min: u64,
     held: Option<Held>,
-    /// Incarnations that have ended. A record may move to an heir at any time, but never back to one of these.
+    /// Incarnations that have ended. A record may move to a successor at any time, but never back to one of these.
     gone: BTreeSet<u64>,
 }
 
@@ -64,7 +64,7 @@ impl Cell {
         self.now_or_moved().filter_map(|cell| cell.changed(action)).collect()
     }
 
-    /// The record as it is, and as it is after its owner has ended and an heir has inherited it.
+    /// The record as it is, and as it is after its owner has ended and a successor has inherited it.
     fn now_or_moved(&self) -> impl Iterator<Item = Self> {
         let moved = self.held.as_ref().map(|held| {
             let mut moved = self.clone();

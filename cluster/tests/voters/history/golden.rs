@@ -106,7 +106,7 @@ fn an_acknowledged_put_is_never_lost() {
 }
 
 #[test]
-fn a_record_moves_to_an_heir_by_itself_and_never_back() {
+fn a_record_moves_to_a_successor_by_itself_and_never_back() {
     let before = [at(1, 2, put(1, 0, 10), Outcome::Done(1)), at(3, 4, Action::Read, found(2, 5, 10))];
     let then = |more: &[Operation]| [&before[..], more].concat();
     good(then(&[at(5, 6, put(2, 5, 11), Outcome::Done(6))]));

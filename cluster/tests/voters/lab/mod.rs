@@ -235,7 +235,7 @@ impl Lab {
             if leader == id {
                 return;
             }
-            // Err: the heir is not up to date yet.
+            // Err: the successor is not up to date yet.
             let _ = self.node(leader).hand_over(self.node(id).id()).await;
             sleep(Duration::from_millis(100)).await;
         }

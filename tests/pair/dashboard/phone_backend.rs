@@ -5,8 +5,8 @@ use std::sync::{Arc, Mutex};
 
 use futures_util::future::BoxFuture;
 use lyncpin::admin::{
-    AppearanceView, DomainRefusal, Done, MissedCallView, NotDone, PhoneCallState, PhoneCallView, PhoneChange,
-    PhoneCommand, PhoneDesk, PhoneStatus, PhoneView,
+    AppearanceView, DomainRefusal, Done, MissedCallView, NotDone, PhoneBackend, PhoneCallState, PhoneCallView,
+    PhoneChange, PhoneCommand, PhoneStatus, PhoneView,
 };
 use lyncpin::config::Secret;
 use lyncpin::machine::personal_phone::{Choice, PersonalPhone};
@@ -40,7 +40,7 @@ impl Default for OnePhone {
     }
 }
 
-impl PhoneDesk for OnePhone {
+impl PhoneBackend for OnePhone {
     fn check_domain_account(
         &self,
         _: String,

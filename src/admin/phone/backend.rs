@@ -16,7 +16,7 @@ use crate::machine::personal_phone::{Choice, PersonalPhone};
 pub type PhoneChange = Box<dyn Fn(&mut PersonalPhone) + Send + Sync>;
 
 /// `user` is always the SIP address of the person who has signed in.
-pub trait PhoneDesk: Send + Sync {
+pub trait PhoneBackend: Send + Sync {
     /// Checks a domain account. Returns its objectGUID and its user. `None`: there is no Active Directory.
     fn check_domain_account(
         &self,

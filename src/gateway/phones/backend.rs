@@ -11,7 +11,7 @@ use super::Phones;
 use super::client::outcome;
 use crate::actor::link::phone_probe::{PhoneProbe, Registered};
 use crate::actor::record;
-use crate::admin::{AppearanceView, DomainRefusal, Done, NotDone, PhoneChange, PhoneCommand, PhoneDesk, PhoneView};
+use crate::admin::{AppearanceView, DomainRefusal, Done, NotDone, PhoneBackend, PhoneChange, PhoneCommand, PhoneView};
 use crate::client::Phase;
 use crate::config::Secret;
 use crate::directory::active_directory::NotSignedIn;
@@ -25,7 +25,7 @@ const TEXT_BYTES_MAX: usize = 256;
 /// Phones of one person that are asked whether they are registered.
 const PROBED_MAX: usize = 16;
 
-impl PhoneDesk for Phones {
+impl PhoneBackend for Phones {
     fn check_domain_account(
         &self,
         name: String,
