@@ -21,6 +21,8 @@ use support::pair;
 const RUN: Duration = Duration::from_secs(2);
 const ROUNDS: usize = 3;
 const USERS: [usize; 3] = [1, 64, 1_000];
+/// Answers and events for all users at once are more than a node queues for one connection.
+const FRONT_ENDS: usize = 4;
 
 #[derive(Clone, Copy)]
 enum Asked {
@@ -59,14 +61,18 @@ fn main() {
         let mut places = Vec::new();
         for (_, program) in &builds {
             let pair = place::start(program, USERS[2], false).await;
-            places.push((place::users_at(pair.sip_address(1), USERS[2]).await, pair));
+            let front_ends = join_all([(); FRONT_ENDS].map(|()| place::front_end_at(pair.sip_address(1)))).await;
+            let users: Vec<RccUser> =
+                (0..USERS[2]).map(|n| front_ends[n % FRONT_ENDS].user(pair::account(n))).collect();
+            place::sign_in(&users).await;
+            places.push((users, front_ends, pair));
         }
         println!("| operation | users | build | operations/s | p50, us | p99, us |\n|---|---|---|---|---|---|");
         for (name, asked) in [("GetDoNotDisturb", Asked::Get), ("SetDoNotDisturb and its event", Asked::Set)] {
             for count in USERS {
                 let mut rounds = vec![Vec::new(); places.len()];
                 for _ in 0..ROUNDS {
-                    for (((users, _), _), rounds) in places.iter().zip(&mut rounds) {
+                    for ((users, ..), rounds) in places.iter().zip(&mut rounds) {
                         rounds.push(round(&users[..count], asked).await);
                     }
                 }

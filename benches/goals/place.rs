@@ -45,10 +45,15 @@ pub async fn sign_in(users: &[RccUser]) {
     }
 }
 
-/// Users who are signed in at this address, and their front end.
-pub async fn users_at(address: SocketAddr, count: usize) -> (Vec<RccUser>, FrontEnd) {
+pub async fn front_end_at(address: SocketAddr) -> FrontEnd {
     let front_end = FrontEnd::new(FrontEndOptions::front_end("fe01.contoso.com"));
     front_end.connect(address).await.expect("the node listens");
+    front_end
+}
+
+/// Users who are signed in at this address, and their front end.
+pub async fn users_at(address: SocketAddr, count: usize) -> (Vec<RccUser>, FrontEnd) {
+    let front_end = front_end_at(address).await;
     let users: Vec<RccUser> = (0..count).map(|n| front_end.user(account(n))).collect();
     sign_in(&users).await;
     (users, front_end)
