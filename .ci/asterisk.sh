@@ -9,4 +9,4 @@ LYNCPIN_ASTERISK=$(tests/asterisk/lab.py --asterisk "${1:-22}" --install)
 export LYNCPIN_ASTERISK
 echo "on Asterisk $LYNCPIN_ASTERISK"
 # The same build as that of all tests in .ci/run.
-$(grep -m1 -E '^cargo test ' README.md) --features legacy-tls --test node -- "asterisk::${2:-}" "${@:3}"
+$(grep -m1 -E '^cargo test ' README.md) --features legacy-tls --test node -- "${2:-asterisk::}" "${@:3}"

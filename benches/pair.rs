@@ -21,7 +21,7 @@ use support::pair;
 const RUN: Duration = Duration::from_secs(2);
 const ROUNDS: usize = 3;
 const USERS: [usize; 3] = [1, 64, 1_000];
-/// Answers and events for all users at once are more than a node queues for one connection.
+/// Answers and events for all users at once can be more than a node queues for one connection.
 const FRONT_ENDS: usize = 4;
 
 #[derive(Clone, Copy)]

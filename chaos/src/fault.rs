@@ -73,7 +73,7 @@ faults! {
     PoolRestart = "Lync pool restarts",
     PoolLoss = "Lync pool restarts without its data",
     PoolCut = "connections to the Lync pool cut",
-    Intruders = "intruders at every port",
+    Intruders = "unauthorised connections to every port",
     Slowloris = "requests that never end",
     Torture = "torture messages",
     Flood = "flood of requests",

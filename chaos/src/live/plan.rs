@@ -59,8 +59,8 @@ scenarios! {
     "one-way", "owner and standby cut off from each other, first one way, then the other", [(CutOneWay, Owner), (CutOneWay, Standby)];
     "power-all", "the power of all three nodes is cut", [(PowerCutAll, All)];
     "disk", "the owner's disk is full; later its disk answers EIO", [(NoSpace, Owner), (DiskError, Owner)];
-    "intruders", "intruders at every port, requests that never end, torture messages", [(Intruders, Nobody), (Slowloris, Nobody), (Torture, Nobody)];
-    "doors", "intruders at every port", [(Intruders, Nobody)];
+    "intruders", "unauthorised connections to every port, requests that never end, torture messages", [(Intruders, Nobody), (Slowloris, Nobody), (Torture, Nobody)];
+    "doors", "unauthorised connections to every port", [(Intruders, Nobody)];
     "slowloris", "requests that never end", [(Slowloris, Nobody)];
     "disk-error", "the owner's disk answers EIO", [(DiskError, Owner)];
     "restarts", "the owner is killed again and again", [(Restarts, Owner)];

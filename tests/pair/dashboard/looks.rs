@@ -256,7 +256,7 @@ pub async fn a_witness_shows_the_pair_and_nothing_it_does_not_know(browser: &Bro
 }
 
 pub async fn a_phone_shows_all_without_going_sideways(browser: &Browser) {
-    let long = "-with-a-name-that-nobody-would-give-it-but-somebody-once-did";
+    let long = "-with-a-very-long-name-that-does-not-fit-on-one-narrow-screen";
     let rig = AdminRig::open(long, None).await;
     for word in ["", long] {
         let told = super::told::well(word);

@@ -222,9 +222,9 @@ pub async fn texts_of_users_and_sources_stay_text(browser: &Browser) {
         browser.until_text(part, "onerror=").await;
     }
     assert_eq!(browser.is("[window.hit ?? null, document.querySelectorAll('img').length]").await, json!([null, 0]));
-    rig.backend.change(|told| *told = well("-with-a-name-that-nobody-would-give-it-but-somebody-once-did"));
+    rig.backend.change(|told| *told = well("-with-a-very-long-name-that-does-not-fit-on-one-narrow-screen"));
     browser.run("location.reload()").await;
-    browser.until_text("#card-body", "once-did").await;
+    browser.until_text("#card-body", "narrow-screen").await;
     is_legible_everywhere(browser, "long names").await;
     no_complaints(browser).await;
 }
