@@ -18,7 +18,12 @@ pub struct Clock {
 impl Clock {
     pub fn start() -> Self {
         let since_epoch = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-        Self { origin: Instant::now(), origin_ms: u64::try_from(since_epoch.as_millis()).unwrap_or(u64::MAX) }
+        Self::starting_at(Moment(u64::try_from(since_epoch.as_millis()).unwrap_or(u64::MAX)))
+    }
+
+    /// A clock that shows this time now.
+    pub fn starting_at(now: Moment) -> Self {
+        Self { origin: Instant::now(), origin_ms: now.0 }
     }
 
     /// The clock of another machine, which is ahead by this time.

@@ -38,11 +38,10 @@ mod witness;
 mod worker_threads;
 
 use std::net::SocketAddr;
-use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, OnceLock};
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
-use arc_swap::ArcSwap;
 use futures_util::future::select_all;
 use tokio::sync::watch;
 use tracing::{error, info, warn};
@@ -52,7 +51,7 @@ pub use self::active_directory::active_directory;
 use self::active_directory::active_directory_child;
 pub use self::backend::NodeBackend;
 use self::certificates::Certificates;
-use self::children::{certificates_child, reload_child, sessions, takeover_child};
+use self::children::{certificates_child, reload_child, takeover_child};
 use self::cluster_status::NodeStatusSource;
 use self::contacts::{Contacts, contacts_child};
 pub use self::conversation::{Conversation, NotDone, Trouble};
@@ -79,20 +78,20 @@ use self::users::user_list_child;
 pub use self::witness::WitnessBackend;
 use self::worker_threads::WorkerThreads;
 use crate::actor::failover::takeover::take_over_soon;
-use crate::actor::node::flows::Flows;
 use crate::actor::node::links::Links;
 use crate::actor::node::{Connect, Node};
 use crate::actor::peers::PeerReceiver;
+use crate::actor::session;
 use crate::clock::Clock;
 use crate::config::{Cluster, Config, Problem};
 use crate::cti::centre::CentreBoard;
 use crate::directory::{DirectoryWatch, dial_plan_at_start};
 use crate::store::CommitRefused;
 use crate::store::cluster_node::ClusterNodeError;
+use crate::store::peers::Peers;
 use crate::supervision::child::StopSignal;
 use crate::supervision::intensity::Intensity;
 use crate::supervision::supervisor::{Ended, Strategy, Supervisor};
-use crate::telemetry::Counters;
 use crate::trace::Tap;
 use crate::transport::{Accepted, Listener, Stream, TlsError};
 use crate::users::{FileRead, UserList};
@@ -167,9 +166,6 @@ pub struct Gateway {
     linger: Duration,
 }
 
-/// Bits for the flow numbers of one incarnation.
-const FLOWS_BITS: u32 = 40;
-
 /// Runs a future in an actix system of its own, which [`Gateway::start`] needs.
 pub fn block_on<T>(future: impl Future<Output = T>) -> T {
     actix_rt::System::new().block_on(future)
@@ -198,38 +194,23 @@ impl Gateway {
         let book = users.clone();
         let inner = InnerFrontEnd::new(&name);
         let connect = inner.reachable(&records, connect);
-        let flows = Flows::starting_at(records.incarnation().0 << FLOWS_BITS);
+        let rules = Arc::new(rules(&config, users.in_use().directory.clone(), plan, bound_port));
+        let links = Links::new(config.cti.iter().map(|link| (link.name.clone(), config.system_of(link))))?;
         let node = Arc::new(Node {
-            rules: ArcSwap::from_pointee(rules(&config, users.in_use().directory.clone(), plan, bound_port)),
-            clock: Clock::start(),
-            records,
-            routes: Default::default(),
-            flows,
-            links: Links::new(config.cti.iter().map(|link| (link.name.clone(), config.system_of(link))))?,
-            counters: Counters::default(),
             tap: Arc::new(Tap::new(config.trace.traces_max, collector(&config)?)),
-            connect,
             flow_options: flow_options(&config),
             sessions_max: config.sip.sessions_max,
-            is_draining: AtomicBool::new(false),
-            is_red: AtomicBool::new(false),
-            sessions: OnceLock::new(),
+            peers: pair.clone().map(|pair| Arc::new(pair) as Arc<dyn Peers>),
             pair,
-            far_flows: Default::default(),
-            dialog_services: Default::default(),
-            hops: Default::default(),
-            refusals: Default::default(),
-            calls: Default::default(),
-            last_takeover: Default::default(),
-            takeovers: Default::default(),
             history: history::open(&config, directory.copies().is_some()),
             name_of: Arc::new(move |whose: &str| {
                 book.phone_book_at_hand().name_of(whose).unwrap_or_default().to_owned()
             }),
             centre: Arc::new(CentreBoard::new(config.presence.is_used())),
+            ..Node::new(rules, Clock::start(), records, links, connect)
         });
         let threads = WorkerThreads::new(options.arbiters);
-        let sessions = sessions(&node, &threads);
+        let sessions = session::supervisor::install(&node, threads.executors());
         let dial_plan = node.rules.load().dial_plan.clone();
         let plan =
             Supervisor::new(Strategy::OneForOne).intensity(Intensity { restarts_max: 10, ..Intensity::default() });

@@ -8,7 +8,8 @@
 //! | 0 | [`sip`], [`csta`], [`config`], [`id`] | messages, settings and identifiers as data; no decisions |
 //! | 1 | [`machine`] | decisions, `step(state, input, now) -> effects`: no clock, no I/O, no randomness |
 //! | 2 | [`transport`], [`cti`], [`directory`], [`client`], [`store`], [`history`] | connections, files and records |
-//! | 2 | [`supervision`], [`telemetry`], [`trace`], [`logging`], [`clock`] | restarts, counters, traces, log, time |
+//! | 2 | [`supervision`], [`runtime`], [`clock`] | restarts, tasks, time |
+//! | 2 | [`telemetry`], [`trace`], [`logging`] | counters, traces, log |
 //! | 3 | [`actor`], [`admin`] | carry out the decisions; contain no rules of their own |
 //! | 3 | [`users`] | the list of users that all nodes share |
 //! | 3 | [`presence`] | statuses of the contact centre, calls and Lync's presence |
@@ -35,6 +36,7 @@ pub mod cti;
 pub mod directory;
 pub mod history;
 pub mod logging;
+pub mod runtime;
 pub mod store;
 pub mod supervision;
 pub mod telemetry;

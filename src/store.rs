@@ -3,6 +3,7 @@
 pub mod cluster_node;
 pub mod lone_store;
 mod parts;
+pub mod peers;
 pub mod site;
 
 use std::collections::BTreeMap;

@@ -1,12 +1,14 @@
-//! Tasks and randomness for consensus: tokio and the operating system. In a simulation (feature `sim`) each thread
+//! Tasks and randomness: tokio and the operating system. In a simulation (feature `sim`) each thread
 //! has a seed, and each node has a task set that can be stopped and dropped as a whole.
 
 use std::panic::AssertUnwindSafe;
 use std::time::Duration;
 
 use futures_util::FutureExt;
+use futures_util::future::BoxFuture;
 use tokio::runtime::Handle;
 use tokio::sync::watch::Sender;
+use tokio::task::JoinError;
 
 #[cfg(not(feature = "sim"))]
 pub use openraft_rt_tokio::TokioRuntime as Turns;
@@ -21,6 +23,34 @@ pub fn spawn_on(handle: &Handle, future: impl Future<Output = ()> + Send + 'stat
         return;
     }
     handle.spawn(future);
+}
+
+/// Spawns on the current runtime; in a simulation, on the calling node's task set.
+pub fn spawn(future: BoxFuture<'static, ()>) {
+    #[cfg(feature = "sim")]
+    if is_simulated() {
+        tokio::task::spawn_local(future);
+        return;
+    }
+    tokio::spawn(future);
+}
+
+/// Runs long work on another thread. A simulation has only one, and its clock stands still meanwhile.
+pub async fn blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> Result<T, JoinError> {
+    #[cfg(feature = "sim")]
+    if is_simulated() {
+        return Ok(work());
+    }
+    tokio::task::spawn_blocking(work).await
+}
+
+/// 64 random bits. `None`: the kernel provides none.
+pub fn random() -> Option<u64> {
+    #[cfg(feature = "sim")]
+    if is_simulated() {
+        return Some(chance());
+    }
+    getrandom::u64().ok()
 }
 
 /// Pause before a task that panicked is restarted.

@@ -30,6 +30,7 @@ use self::refusals::Refusals;
 use self::routes::Routes;
 use self::takeovers::Takeovers;
 use crate::clock::Clock;
+use crate::config;
 use crate::cti::centre::CentreBoard;
 use crate::history::History;
 use crate::id::SessionId;
@@ -37,10 +38,14 @@ use crate::machine::effect::NextHop;
 use crate::machine::rules::Rules;
 use crate::store::Records;
 use crate::store::cluster_node::ClusterNode;
+use crate::store::peers::Peers;
 use crate::supervision::dynamic::DynamicSupervisor;
 use crate::telemetry::Counters;
 use crate::trace::Tap;
 use crate::transport::Stream;
+
+/// Bits for the flow numbers of one incarnation.
+const FLOWS_BITS: u32 = 40;
 
 /// Opens a flow to a next hop. Passed in, so that tests can connect flows in memory.
 pub type Connect = Arc<dyn Fn(NextHop) -> BoxFuture<'static, std::io::Result<Stream>> + Send + Sync>;
@@ -69,6 +74,8 @@ pub struct Node {
     pub is_red: AtomicBool,
     pub sessions: OnceLock<DynamicSupervisor<SessionId>>,
     /// The other nodes. `None`: this node runs alone.
+    pub peers: Option<Arc<dyn Peers>>,
+    /// This node's voter, for administration. The actors use only `peers`.
     pub pair: Option<ClusterNode>,
     pub far_flows: FarFlows,
     pub dialog_services: DialogServices,
@@ -83,13 +90,45 @@ pub struct Node {
 }
 
 impl Node {
+    /// A node that runs alone, has no limit for sessions, and keeps no history and no traces.
+    pub fn new(rules: Arc<Rules>, clock: Clock, records: Records, links: Links, connect: Connect) -> Self {
+        Self {
+            rules: ArcSwap::new(rules),
+            clock,
+            flows: Flows::starting_at(records.incarnation().0 << FLOWS_BITS),
+            records,
+            routes: Routes::default(),
+            hops: Hops::default(),
+            links,
+            counters: Counters::default(),
+            tap: Arc::new(Tap::new(0, None)),
+            connect,
+            flow_options: FlowOptions::default(),
+            sessions_max: usize::MAX,
+            is_draining: AtomicBool::new(false),
+            is_red: AtomicBool::new(false),
+            sessions: OnceLock::new(),
+            peers: None,
+            pair: None,
+            far_flows: FarFlows::default(),
+            dialog_services: DialogServices::default(),
+            refusals: Refusals::default(),
+            calls: LiveCalls::default(),
+            last_takeover: LastTakeover::default(),
+            takeovers: Takeovers::default(),
+            history: History::open(&config::History { days_max: 0, ..config::History::default() }, None),
+            name_of: Arc::new(|_| String::new()),
+            centre: Arc::default(),
+        }
+    }
+
     pub fn is_draining(&self) -> bool {
         self.is_draining.load(Ordering::Relaxed)
     }
 
     /// Whether this node may execute effects: no other node can have fenced it yet.
     pub fn may_act(&self) -> bool {
-        self.pair.as_ref().is_none_or(ClusterNode::may_act)
+        self.peers.as_ref().is_none_or(|peers| peers.may_act())
     }
 
     /// Whether new sign-ins are refused. Users who are signed in stay connected.

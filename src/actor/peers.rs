@@ -13,13 +13,13 @@ use crate::actor::node::flows::FlowHandle;
 use crate::actor::record;
 use crate::actor::router::relay::{Offer, PeerMessage, PeerReply};
 use crate::actor::router::{self, sign_in};
-use crate::actor::tasks::has_panicked;
+use crate::actor::tasks::{self, has_panicked};
 use crate::id::SessionId;
 use crate::machine::effect::NextHop;
 use crate::machine::input::{FlowId, Retire};
 use crate::machine::routing::is_out_of_dialog;
 use crate::sip::Message;
-use crate::store::cluster_node::PeerHandler;
+use crate::store::peers::PeerHandler;
 
 /// Flows of other nodes that sessions here can use.
 const FAR_FLOWS_MAX: usize = 50_000;
@@ -112,7 +112,7 @@ fn far_flow(node: &Arc<Node>, from: String, flow: u64, peer: SocketAddr, secure:
     flows.insert((from.clone(), flow), handle.clone());
     drop(flows);
     let (node, carried) = (node.clone(), handle.clone());
-    tokio::spawn(async move {
+    tasks::spawn("flow of another node", async move {
         has_panicked("flow of another node", carry(&node, &from, flow, &carried)).await;
         node.far_flows.lock().remove(&(from, flow));
         if node.flows.closed(carried.id) {
@@ -127,10 +127,10 @@ fn far_flow(node: &Arc<Node>, from: String, flow: u64, peer: SocketAddr, secure:
 /// closes.
 async fn carry(node: &Node, to: &str, flow: u64, handle: &FlowHandle) {
     while let Some(bytes) = std::future::poll_fn(|cx| handle.outgoing.poll_next(cx)).await {
-        let Some(pair) = &node.pair else { break };
+        let Some(peers) = &node.peers else { break };
         node.tap.said(|| handle.ends(), &bytes);
         let Some(word) = (PeerMessage::Outgoing { flow }).with(&bytes) else { break };
-        let answer = pair.send(to, word).await.ok().and_then(|answer| serde_json::from_slice(&answer).ok());
+        let answer = peers.send(to, word).await.ok().and_then(|answer| serde_json::from_slice(&answer).ok());
         if answer != Some(PeerReply::Taken) {
             break;
         }

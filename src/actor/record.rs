@@ -7,7 +7,7 @@ use std::sync::Arc;
 use tracing::warn;
 
 use crate::actor::node::Node;
-use crate::actor::tasks::has_panicked;
+use crate::actor::tasks;
 use crate::id::SessionId;
 use crate::machine::effect::Effect;
 use crate::machine::session::Session;
@@ -54,11 +54,11 @@ pub fn write(records: &Records, session: &Session, version: u64, effects: &[Effe
 pub fn forget(node: &Arc<Node>, session: &Session, version: u64) {
     let removed = node.records.remove(&key(&session.id), version);
     let id = session.id.clone();
-    tokio::spawn(has_panicked("end of a record", async move {
+    tasks::spawn("end of a record", async move {
         if let Err(problem) = removed.await {
             warn!(session = %id, reason = %problem, "record not removed");
         }
-    }));
+    });
 }
 
 #[cfg(test)]

@@ -19,7 +19,7 @@ use crate::actor::node::Node;
 use crate::actor::node::dialog_services::DialogRequest;
 use crate::actor::node::session_handle::{NotTaken, SessionHandle};
 use crate::actor::record;
-use crate::actor::tasks::has_panicked;
+use crate::actor::tasks::{self, has_panicked};
 use crate::id::{Moment, SessionId};
 use crate::machine::input::FlowId;
 use crate::machine::out_of_dialog::{NodeState, Outside, outside};
@@ -41,7 +41,7 @@ impl View for Node {
     }
 
     fn has_peers(&self) -> bool {
-        self.pair.is_some()
+        self.peers.is_some()
     }
 
     fn owner(&self, session: &SessionId) -> Owner {
@@ -181,10 +181,10 @@ fn report(
     task: impl Future<Output = Input> + Send + 'static,
 ) {
     let node = node.clone();
-    tokio::spawn(has_panicked(what, async move {
+    tasks::spawn(what, async move {
         let input = task.await;
         step(&node, &session, input);
-    }));
+    });
 }
 
 /// One task retries all queued messages and ends when there are none.
@@ -194,7 +194,7 @@ fn tick_until_idle(node: &Arc<Node>) {
         return;
     }
     let node = node.clone();
-    tokio::spawn(async move {
+    tasks::spawn("timer of queued messages", async move {
         loop {
             tokio::time::sleep(TICK).await;
             has_panicked("messages that wait", async {

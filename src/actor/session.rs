@@ -7,7 +7,8 @@ mod chosen;
 mod counts;
 mod handlers;
 mod resume;
-pub mod start;
+mod start;
+pub mod supervisor;
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -32,6 +33,7 @@ use crate::machine::directory::Appearance;
 use crate::machine::effect::{Effect, EndReason};
 use crate::machine::input::{FlowId, Input};
 use crate::machine::session::{OpenQuestions, Session};
+use crate::mutant::{Mutant, mutant};
 use crate::sip;
 use crate::store::CommitRefused;
 use crate::supervision::child::ChildHandle;
@@ -195,8 +197,11 @@ impl SessionActor {
     }
 
     /// Commits the record and executes the effects. False: this continues later, under `ctx.wait`.
-    fn commit(&mut self, effects: Vec<Effect>, ctx: &mut Context<Self>) -> bool {
+    fn commit(&mut self, mut effects: Vec<Effect>, ctx: &mut Context<Self>) -> bool {
         let commit = record::write(&self.node.records, &self.session, self.version, &effects);
+        if mutant(Mutant::AnswerBeforeCommit) {
+            effects.drain(..).for_each(|effect| self.carry_out(effect, ctx));
+        }
         match commit.now() {
             Ok(done) => self.committed(done, effects, ctx),
             Err(commit) => {

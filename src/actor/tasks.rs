@@ -5,6 +5,13 @@ use std::panic::AssertUnwindSafe;
 use futures_util::FutureExt;
 use tracing::error;
 
+use crate::runtime;
+
+/// Runs a task in the background. A panic is logged.
+pub fn spawn(what: &'static str, task: impl Future<Output = ()> + Send + 'static) {
+    runtime::spawn(Box::pin(has_panicked(what, task).map(drop)));
+}
+
 /// Runs a task and returns whether it panicked. If so, the caller must clean up after it, because the rest of
 /// the node waits for that.
 pub async fn has_panicked(what: &'static str, task: impl Future<Output = ()>) -> bool {

@@ -1,4 +1,4 @@
-//! The node's supervised parts: CTI links, the users file, certificates, sessions.
+//! The node's supervised parts: CTI links, takeover, the users file, certificates.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -8,28 +8,24 @@ use tokio::sync::watch;
 use tokio::time::{Instant, sleep_until, timeout};
 use tracing::{error, info, warn};
 
-use super::WorkerThreads;
 use super::settings::link_password;
 use super::troubles::Troubles;
 use super::users::use_list;
-use crate::actor::failover::takeover::{attend, take_over_always, take_over_soon};
+use crate::actor::failover::takeover::{self, Stopped, take_over_soon};
 use crate::actor::link::LinkActor;
 use crate::actor::link::features::FeatureProbe;
 use crate::actor::messages::AskCentre;
 use crate::actor::node::Node;
 use crate::actor::node::link_status::AskStatus;
 use crate::actor::node::links::LinkEntry;
-use crate::actor::session::start;
 use crate::actor::tasks::has_panicked;
 use crate::config::{Config, Cti, SecretError};
 use crate::cti::centre::CentreAsk;
 use crate::directory::{DirectoryWatch, Reload};
-use crate::id::SessionId;
 use crate::machine::link::LinkState;
 use crate::machine::phone_book::{NamedPhone, uri_of_number};
 use crate::store::cluster_node::ClusterNode;
 use crate::supervision::child::{Exit, StopSignal};
-use crate::supervision::dynamic::{DynamicEvent as SessionEvent, DynamicSupervisor, Plan};
 use crate::supervision::spec::{ChildSpec, Restart};
 use crate::transport::{TlsClient, TlsError};
 use crate::users::{FileRead, UserList};
@@ -37,43 +33,6 @@ use crate::users::{FileRead, UserList};
 /// Interval between two attempts to read a password.
 const PASSWORD_PAUSE: Duration = Duration::from_secs(2);
 const REASON_WITHIN: Duration = Duration::from_millis(200);
-
-/// The supervisor of all sessions. A session that cannot be kept running ends, and its client signs in again.
-pub(super) fn sessions(node: &Arc<Node>, threads: &WorkerThreads) -> DynamicSupervisor<SessionId> {
-    let (maker, teller) = (Arc::downgrade(node), Arc::downgrade(node));
-    let mut plan = Plan::new(move |id: &SessionId, starter| match maker.upgrade() {
-        Some(node) => start::start(&node, id, starter),
-        None => starter.ignore(),
-    })
-    .executors(threads.executors())
-    .on(move |event| {
-        let Some(node) = teller.upgrade() else { return };
-        match event {
-            SessionEvent::Exited { key, exit } => {
-                node.counters.count("session", "died");
-                error!(session = %key, ?exit, "a session actor has crashed; restarting it from its record");
-            }
-            SessionEvent::GivenUp { key, exit } => {
-                node.counters.count("session", "given_up");
-                error!(session = %key, ?exit, "the session actor crashes repeatedly; its client must sign in again");
-                start::give_up(&node, key);
-            }
-            SessionEvent::Parked { key, input } => {
-                node.counters.count("session", "parked");
-                error!(session = %key, input, "an input crashed the session three times and is refused from now on");
-            }
-            SessionEvent::ExecutorHung { executor } => {
-                error!(place = executor, "a session thread does not answer; restart the gateway, the peer takes over");
-            }
-            SessionEvent::StillRunning { children } => warn!(children, "some sessions did not stop"),
-        }
-    });
-    plan.children_max = node.sessions_max;
-    let sessions = DynamicSupervisor::new(plan);
-    // Err: it is already set. This function is called only once.
-    let _ = node.sessions.set(sessions.clone());
-    sessions
-}
 
 /// One CTI link. After a restart of its actor the sessions bind to the new one.
 pub(super) fn link_child(
@@ -211,19 +170,27 @@ pub(super) fn takeover_child(
     pair: ClusterNode,
     report_exit: watch::Sender<Option<String>>,
 ) -> ChildSpec {
-    let mut has_died = false;
+    let mut has_crashed = false;
     ChildSpec::new("takeover", move |starter| {
-        if std::mem::replace(&mut has_died, true) {
+        if std::mem::replace(&mut has_crashed, true) {
             take_over_soon(&node);
         }
         let (node, pair, report_exit) = (node.clone(), pair.clone(), report_exit.clone());
         async move {
             starter.local_task(move |mut stop, _| async move {
-                tokio::select! {
-                    () = stop.stopped() => Exit::Normal,
-                    () = attend(node.clone(), pair, report_exit) => Exit::Normal,
-                    never = take_over_always(node.clone()) => match never {},
+                let mut failed = pair.failed();
+                let reason = tokio::select! {
+                    () = stop.stopped() => None,
+                    Ok(why) = failed.wait_for(Option::is_some) => why.clone(),
+                    stopped = takeover::run(&node, &pair, pair.watch()) => match stopped {
+                        Stopped::Fenced => Some("the other node has taken its sessions over".to_owned()),
+                        Stopped::StoreClosed => None,
+                    },
+                };
+                if reason.is_some() {
+                    report_exit.send_replace(reason);
                 }
+                Exit::Normal
             });
             Ok(())
         }

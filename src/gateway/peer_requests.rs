@@ -13,7 +13,8 @@ use crate::actor::peers::PeerReceiver;
 use crate::admin::{AdminCommand, Author, Backend, Done, NodeCommand, NotDone};
 use crate::history::{Entry, Kind, Query, Span};
 use crate::logging::AUDIT;
-use crate::store::cluster_node::{ClusterNode, PeerHandler};
+use crate::store::cluster_node::ClusterNode;
+use crate::store::peers::{PeerHandler, Peers};
 use crate::trunk;
 
 /// Begins every request. The messages of sessions begin differently.

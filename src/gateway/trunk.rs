@@ -16,6 +16,7 @@ use crate::admin::{TroubleView, TrunkPeerView, TrunkView};
 use crate::config::{self, Config, LastGood};
 use crate::machine::trunk::AnsweredInLync;
 use crate::store::cluster_node::ClusterNode;
+use crate::store::peers::Peers;
 use crate::supervision::child::Exit;
 use crate::supervision::spec::ChildSpec;
 use crate::transport::{Accepted, ConnectOptions, Connector, KeptEngine, Listener};

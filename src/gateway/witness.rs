@@ -18,6 +18,7 @@ use crate::config::Config;
 use crate::history::{Query, Span};
 use crate::machine::order::Order;
 use crate::store::cluster_node::ClusterNode;
+use crate::store::peers::Peers;
 
 /// After its start, a witness without a quorum still counts as ready for this long.
 const STARTING: Duration = Duration::from_secs(2);

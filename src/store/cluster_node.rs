@@ -10,7 +10,7 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use futures_util::future::BoxFuture;
 use lyncpin_cluster::backup;
@@ -23,7 +23,9 @@ use lyncpin_cluster::timers::Timers;
 use lyncpin_cluster::wire::Kind;
 use tokio::runtime::{Builder, Runtime};
 use tokio::sync::watch;
+use tokio::time::Instant;
 
+use super::peers::{PeerHandler, Peers};
 use super::site::SITE;
 use super::{Change, Command, CommitError, CommitRefused, FencedStore, Incarnation, Record, Records, Reply, Watch};
 use crate::config::{Cluster, Config, LastGood, Pace, VoterRole};
@@ -33,17 +35,11 @@ pub use lyncpin_cluster::node::{FEATURE_LEVEL, Status};
 /// Threads for consensus, its disk and its network; session threads never wait for them.
 const THREADS: usize = 2;
 /// Time-out of a message between nodes.
-const SEND_TIMEOUT_MS: u64 = 2_000;
+pub const SEND_TIMEOUT_MS: u64 = 2_000;
 /// Records in one batch of a restore.
 const RESTORE_BATCH_MAX: usize = 64;
 /// Time-out of a status request: an unreachable node must not delay the administrator.
 const STATUS_TIMEOUT_MS: u64 = 500;
-
-/// Answers the messages of other nodes.
-pub trait PeerHandler: Send + Sync + 'static {
-    /// `from`: the node's name.
-    fn handle(&self, from: String, message: Vec<u8>) -> BoxFuture<'static, Result<Vec<u8>, String>>;
-}
 
 /// Reports this node's status to the other nodes.
 pub trait StatusSource: Send + Sync + 'static {
@@ -232,13 +228,6 @@ impl ClusterNode {
         self.0.trouble.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    /// Names of the other nodes whose role is to serve users.
-    pub fn other_data_nodes(&self) -> Vec<String> {
-        let (own, voters) = (self.0.node.id(), self.0.node.voters());
-        let others = voters.into_iter().filter(|(id, voter)| *id != own && voter.role == Role::Data);
-        others.map(|(_, voter)| voter.name).collect()
-    }
-
     /// The status of every other voter; `None`: it did not answer.
     pub async fn peer_statuses(&self) -> BTreeMap<u64, Option<Vec<u8>>> {
         let own = self.0.node.id();
@@ -357,11 +346,6 @@ impl ClusterNode {
         let _ = self.on_runtime(async move { node.hand_over(id).await }).await;
     }
 
-    /// When this incarnation last answered. `None`: another node fenced it.
-    pub fn last_contact(&self, lost: Incarnation) -> Option<Instant> {
-        self.0.node.lost().filter(|(incarnation, _)| *incarnation == lost).map(|(_, heard)| heard.into_std())
-    }
-
     /// Whether a peer was lost within this time: it may be restarting.
     pub fn lost_peer_within(&self, time: Duration) -> bool {
         self.0.node.lost().is_some_and(|(_, heard)| heard.elapsed() < time)
@@ -376,23 +360,12 @@ impl ClusterNode {
         self.0.node.status()
     }
 
-    /// Whether this node may still execute effects: no other node can have fenced it yet, and none is known to
-    /// have done so.
-    pub fn may_act(&self) -> bool {
-        self.0.node.may_act()
-    }
-
     /// Becomes `Some` with the reason if the store fails: the process must exit.
     pub fn failed(&self) -> watch::Receiver<Option<String>> {
         self.0.node.failed()
     }
 
-    /// Sends a message to another node. `Err`: delivery is unknown.
-    pub fn send(&self, to: &str, message: Vec<u8>) -> BoxFuture<'static, Result<Vec<u8>, String>> {
-        self.send_within(to, message, Duration::from_millis(SEND_TIMEOUT_MS))
-    }
-
-    /// As [`ClusterNode::send`], for an answer that may take longer.
+    /// As [`Peers::send`], for an answer that may take longer.
     pub fn send_within(
         &self,
         to: &str,
@@ -419,6 +392,30 @@ impl ClusterNode {
             // Err: it panicked. That stops it, too.
             let _ = runtime.spawn(async move { node.stop().await }).await;
         }
+    }
+}
+
+impl Peers for ClusterNode {
+    fn own_name(&self) -> String {
+        self.name()
+    }
+
+    fn may_act(&self) -> bool {
+        self.0.node.may_act()
+    }
+
+    fn other_data_nodes(&self) -> Vec<String> {
+        let (own, voters) = (self.0.node.id(), self.0.node.voters());
+        let others = voters.into_iter().filter(|(id, voter)| *id != own && voter.role == Role::Data);
+        others.map(|(_, voter)| voter.name).collect()
+    }
+
+    fn send(&self, to: &str, message: Vec<u8>) -> BoxFuture<'static, Result<Vec<u8>, String>> {
+        self.send_within(to, message, Duration::from_millis(SEND_TIMEOUT_MS))
+    }
+
+    fn last_contact(&self, lost: Incarnation) -> Option<Instant> {
+        self.0.node.lost().filter(|(incarnation, _)| *incarnation == lost).map(|(_, at)| at)
     }
 }
 

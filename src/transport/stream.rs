@@ -42,6 +42,12 @@ struct Unproven {
     counters: Arc<Counters>,
 }
 
+impl From<DuplexStream> for Stream {
+    fn from(end: DuplexStream) -> Self {
+        Self::of(Io::Memory(Box::new(end)))
+    }
+}
+
 impl Stream {
     fn of(io: Io) -> Self {
         Self { io, _slot: None }
@@ -73,7 +79,7 @@ impl Stream {
     /// Two connected ends in memory, each with at most `bytes_max` unread bytes. For tests without sockets.
     pub fn memory(bytes_max: usize) -> (Self, Self) {
         let (near, far) = tokio::io::duplex(bytes_max);
-        (Self::of(Io::Memory(Box::new(near))), Self::of(Io::Memory(Box::new(far))))
+        (near.into(), far.into())
     }
 
     pub fn is_secure(&self) -> bool {

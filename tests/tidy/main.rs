@@ -29,13 +29,13 @@ const RESERVED: &[(&[&str], &[&str], &str)] = &[
     (
         &["actix", "actix_rt"],
         &["src/actor/", "src/supervision/", "src/gateway.rs", "src/gateway/"],
-        "carriers alone know what carries them",
+        "only actors and their supervisors depend on the actor library",
     ),
     (&["openssl", "tokio_openssl"], &["src/transport/legacy.rs", "src/transport/tests/legacy.rs"], "an optional build"),
     (
         &["lyncpin_cluster"],
-        &["src/store.rs", "src/store/", "src/mutant.rs"],
-        "the only file that names both what machines remember and the cluster",
+        &["src/store.rs", "src/store/", "src/mutant.rs", "src/runtime.rs"],
+        "other folders use the cluster through these",
     ),
     (
         &["rustls", "tokio_rustls", "webpki"],
@@ -260,7 +260,8 @@ fn every_limit_of_the_configuration_is_carried_out_and_has_a_test() {
     let mut found = Vec::new();
     for limit in limits {
         // Strings in tests count, too: they may contain a configuration.
-        let names = |source: &&Source| words(&source.text).any(|(_, word)| word == limit);
+        let names =
+            |source: &&Source| source.text.contains(limit) && words(&source.text).any(|(_, word)| word == limit);
         let elsewhere = || all.iter().copied().filter(|source| !source.path.starts_with("src/config/")).filter(names);
         if !elsewhere().any(|source| !source.is_test) {
             found.push(format!("{limit} has no effect"));

@@ -79,7 +79,7 @@ impl World {
             }
             Fault::LostDisk { node } => {
                 self.stop(node);
-                self.machine(node).borrow_mut().begin_anew();
+                self.machine(node).borrow_mut().replace_store();
             }
             Fault::HoldLeader => {
                 // This fault is for a data node that leads, not for the witness.
@@ -154,7 +154,7 @@ impl World {
                 self.story,
                 "node {node} lost {lost} writes that were said to be durable; it does not vote with that store"
             );
-            machine.begin_anew();
+            machine.replace_store();
         }
     }
 
@@ -179,7 +179,7 @@ impl World {
         }
         self.net.calm();
         self.pbx.calm();
-        self.common.hub.calm();
+        self.gateways.hub.calm();
         for machine in &self.machines {
             let mut machine = machine.borrow_mut();
             machine.disk.lie(false);

@@ -11,13 +11,14 @@ use std::time::Duration;
 
 use futures_util::FutureExt;
 use futures_util::future::LocalBoxFuture;
+use lyncpin::actor::failover::takeover::Stopped;
 use lyncpin::store::{CommitRefused, Records};
 use lyncpin_cluster::log::{Log, Mode};
 use lyncpin_cluster::mutant::{Mutant, mutant};
 use lyncpin_cluster::node::{LocalNode, failure_detector, watchdog};
 use lyncpin_cluster::raft::{LogId, Role, Voter};
 use lyncpin_cluster::replica::{Parts, Replica};
-use lyncpin_cluster::store::{FencedStore, Notice, Watched};
+use lyncpin_cluster::store::FencedStore;
 use lyncpin_cluster::timers::Timers;
 use lyncpin_cluster::wire::Farewell;
 use lyncpin_cluster::{Command, CommitError, Incarnation};
@@ -28,9 +29,11 @@ use tokio::task::LocalSet;
 use tokio::time::sleep;
 
 use super::disk::{Handle, SimDisk};
+use super::gateway::Gateways;
 use super::net::Net;
+use super::node_log;
 use super::random;
-use super::serve::{self, PeerHandler};
+use super::serve;
 use super::story::{Story, tell};
 
 const FAREWELLS_MAX: usize = 64;
@@ -68,7 +71,9 @@ impl Power {
     }
 }
 
+/// Polls the tasks of one node, while it has power.
 struct Turn {
+    machine: u64,
     tasks: Option<LocalSet>,
     power: Rc<Power>,
 }
@@ -85,6 +90,7 @@ impl Future for Turn {
         if self.power.is_paused.get() {
             return Poll::Pending;
         }
+        node_log::is_from(self.machine);
         match &mut self.tasks {
             Some(tasks) => Pin::new(tasks).poll(cx),
             None => Poll::Ready(()),
@@ -104,14 +110,7 @@ pub struct Setting {
     pub disk_us: u64,
     /// Receives the number of each node whose process has ended by itself.
     pub ended: mpsc::UnboundedSender<u64>,
-    pub gateway: Rc<dyn Gateway>,
-}
-
-/// The part of a data node beside consensus.
-pub trait Gateway {
-    fn ear(&self, machine: u64) -> Rc<dyn PeerHandler>;
-    /// Runs from the node's join until it is dropped.
-    fn run(&self, running: Rc<Running>) -> LocalBoxFuture<'static, ()>;
+    pub(super) gateways: Rc<Gateways>,
 }
 
 pub struct Machine {
@@ -162,7 +161,7 @@ impl Machine {
     }
 
     /// Discards a store that must not be used for votes. The node comes back under a new id.
-    pub fn begin_anew(&mut self) {
+    pub fn replace_store(&mut self) {
         self.disk.lose_all();
         if mutant(Mutant::VoteAfterEmptyStore) {
             return;
@@ -199,7 +198,7 @@ impl Machine {
                 }
             }
         });
-        tokio::task::spawn_local(Turn { tasks: Some(tasks), power: power.clone() });
+        tokio::task::spawn_local(Turn { machine: self.number, tasks: Some(tasks), power: power.clone() });
         self.power = Some(power);
         self.jobs = Some(jobs);
     }
@@ -298,7 +297,7 @@ struct Begin {
 impl Begin {
     async fn run(self) {
         let Self { machine, id, disk, setting, initializes, running } = self;
-        let Setting { net, story, timers, feature_level, disk_us, ended, gateway } = setting;
+        let Setting { net, story, timers, feature_level, disk_us, ended, gateways } = setting;
         let mode = if disk_us == 0 { Mode::Inline } else { Mode::Turns };
         let log = match Log::open(Arc::new(disk), None, mode) {
             Ok(log) => log,
@@ -322,7 +321,7 @@ impl Begin {
             Ok(replica) => replica,
             Err(why) => return tell!(story, "node {machine} does not start: {why}"),
         };
-        tokio::task::spawn_local(serve::serve(replica.clone(), net.open(id), gateway.ear(machine)));
+        tokio::task::spawn_local(serve::serve(replica.clone(), net.open(id), gateways.clone()));
         replica.run();
         if is_blank && initializes {
             // Err: the others have already founded the cluster.
@@ -346,7 +345,8 @@ impl Begin {
         if voter(machine).role == Role::Witness {
             return;
         }
-        let mut notices = own.replica.watch();
+        // Before the join, so that the node also receives the notice of its own join.
+        let notices = own.replica.watch();
         let store: Arc<dyn FencedStore> = Arc::new(own.replica.clone());
         let records = loop {
             match Records::join(store.clone(), own.life.name()).await {
@@ -357,25 +357,13 @@ impl Begin {
         };
         let incarnation = records.incarnation();
         own.life.set_incarnation(incarnation);
-        *own.records.borrow_mut() = Some(records);
         own.incarnation.set(Some(incarnation));
-        tell!(story, "node {machine} lives as {incarnation}");
-        tokio::task::spawn_local(gateway.run(own.clone()));
-        let is_over = |own: &Running| !own.replica.members().iter().any(|member| member.incarnation == incarnation);
-        // When its incarnation is fenced, the process ends.
-        loop {
-            let over = match notices.next().await {
-                Some(Watched::Notice(notice)) if notice.ends(incarnation, own.life.name()) => true,
-                Some(Watched::Notice(Notice::Replaced) | Watched::Missed(_)) => is_over(&own),
-                Some(_) => false,
-                None => return,
-            };
-            if over {
-                tell!(story, "node {machine} is told that {incarnation} is over");
-                // Err: the run is over.
-                let _ = ended.send(machine);
-                return;
-            }
+        *own.records.borrow_mut() = Some(records.clone());
+        tell!(story, "node {machine} has joined as {incarnation}");
+        if gateways.run(&own, records, notices).await == Stopped::Fenced {
+            tell!(story, "node {machine} exits: {incarnation} was fenced");
+            // Err: the run is over.
+            let _ = ended.send(machine);
         }
     }
 }

@@ -2,8 +2,8 @@
 //! checkers that judge the recorded history.
 //!
 //! Nothing here waits for real time, opens a file or a socket, or uses randomness of the operating system.
-//! The decisions are made by the product's own code: `lyncpin_cluster`'s replica, records, log, failure
-//! detector and watchdog.
+//! A node runs the product's own code: flows, router, session actors and takeover, above the cluster's replica, log,
+//! failure detector and watchdog. Network, disks, front end, CTI link and phone system are simulated.
 
 pub mod batch;
 pub mod cli;
@@ -11,20 +11,17 @@ pub mod disk;
 mod faults;
 mod gateway;
 mod healing;
-mod hops;
 pub mod host;
+mod link;
 pub mod net;
+mod node_log;
 mod notes;
 mod ops;
 mod pbx;
 pub mod plan;
 mod random;
-mod relay;
-mod resolve;
-mod router;
 mod run;
-pub mod serve;
-mod session;
+mod serve;
 mod shrink;
 pub mod story;
 mod users;

@@ -29,7 +29,6 @@ pub struct Asker {
 pub enum FromPbx {
     Outcome { ticket: u64, outcome: Outcome },
     Event(Event),
-    Closed,
 }
 
 enum Post {
@@ -77,22 +76,9 @@ struct Link {
 }
 
 /// A node's end of a link.
-pub struct LinkEnd {
-    pbx: Pbx,
-    id: u64,
-    asker: Asker,
-    pub back: mpsc::UnboundedReceiver<FromPbx>,
-}
-
-impl LinkEnd {
-    pub fn sender(&self) -> LinkSender {
-        LinkSender { pbx: self.pbx.clone(), id: self.id, asker: self.asker }
-    }
-}
-
 #[derive(Clone)]
 pub struct LinkSender {
-    pbx: Pbx,
+    post: mpsc::UnboundedSender<Post>,
     id: u64,
     asker: Asker,
 }
@@ -102,7 +88,7 @@ impl LinkSender {
         let (link, asker, sent) = (self.id, self.asker, Instant::now());
         let post = Post::Ask { link, asker, ticket, session: session.into(), device: device.into(), service, sent };
         // Err: the run is over.
-        let _ = self.pbx.post.send(post);
+        let _ = self.post.send(post);
     }
 }
 
@@ -133,7 +119,8 @@ impl Pbx {
         (Self { post, state: state.clone() }, work(state, posted))
     }
 
-    pub fn open(&self, asker: Asker) -> LinkEnd {
+    /// Opens a link. Its receiver is closed when the link is lost.
+    pub fn open(&self, asker: Asker) -> (LinkSender, mpsc::UnboundedReceiver<FromPbx>) {
         let id = {
             let mut state = self.state.borrow_mut();
             state.next_link += 1;
@@ -141,7 +128,7 @@ impl Pbx {
         };
         let (tell, back) = mpsc::unbounded_channel();
         let _ = self.post.send(Post::Open { link: id, asker, back: tell });
-        LinkEnd { pbx: self.clone(), id, asker, back }
+        (LinkSender { post: self.post.clone(), id, asker }, back)
     }
 
     /// The links of this machine are lost. Messages on their way may arrive or not.
@@ -210,11 +197,7 @@ impl State {
             Post::Cut { machine } => {
                 let cut: Vec<u64> =
                     self.links.iter().filter(|(_, link)| link.machine == machine).map(|(id, _)| *id).collect();
-                for id in &cut {
-                    if let Some(link) = self.links.remove(id) {
-                        let _ = link.back.send(FromPbx::Closed);
-                    }
-                }
+                self.links.retain(|id, _| !cut.contains(id));
                 agenda.retain(|_, happens| match happens {
                     Happens::Arrives { link, .. } => !cut.contains(link) || random::happens(500),
                     Happens::Returns { link, .. } => !cut.contains(link),

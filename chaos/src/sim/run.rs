@@ -16,11 +16,12 @@ use serde::Serialize;
 use tokio::io::DuplexStream;
 use tokio::sync::mpsc;
 use tokio::task::{LocalSet, spawn_local};
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::{sleep, timeout};
 
-use super::gateway::{Common, DataNodes};
-use super::host::{Gateway, Machine, RESTART_MS, Setting};
+use super::gateway::Gateways;
+use super::host::{Machine, RESTART_MS, Setting};
 use super::net::Net;
+use super::node_log;
 use super::notes::Notes;
 use super::ops::{self, Client, Writers};
 use super::pbx::Pbx;
@@ -85,7 +86,7 @@ pub(super) struct World {
     pub machines: Vec<Rc<RefCell<Machine>>>,
     pub notes: Arc<Notes>,
     pub people: Vec<Rc<Person>>,
-    pub common: Rc<Common>,
+    pub gateways: Rc<Gateways>,
     /// Violations found during the run.
     found: RefCell<Vec<Violation>>,
 }
@@ -94,7 +95,7 @@ impl Machines for World {
     fn is_well(&self, machine: u64) -> bool {
         let host = self.machine(machine).borrow();
         let may_act = host.running().is_some_and(|running| running.replica.may_act());
-        may_act && !host.is_paused() && self.common.nodes.borrow().contains_key(&machine)
+        may_act && !host.is_paused() && self.gateways.node(machine).is_some()
     }
 
     fn is_up(&self, machine: u64) -> bool {
@@ -102,20 +103,15 @@ impl Machines for World {
     }
 
     fn accept(&self, machine: u64, stream: DuplexStream) {
-        let nodes = self.common.nodes.clone();
-        let told = self.machine(machine).borrow().ask(move |_| async move {
-            let node = nodes.borrow().get(&machine).cloned();
-            if let Some(node) = node {
-                node.accept(stream);
-            }
-        });
-        drop(told);
+        let gateways = self.gateways.clone();
+        drop(self.machine(machine).borrow().ask(move |_| async move { gateways.accept(machine, stream).await }));
     }
 }
 
 impl World {
     async fn run(plan: Rc<Plan>, keeps_story: bool) -> Outcome {
         let (story, notes) = (Story::new(keeps_story), Notes::new());
+        node_log::copy_to(&story);
         let net = Net::new(plan.weather.clone());
         let (ended, restarts) = mpsc::unbounded_channel();
         let timers = if plan.lan_timers { Timers::LAN } else { Timers::DEFAULT };
@@ -124,16 +120,7 @@ impl World {
         spawn_local(work);
         let spread = if random::happens(300) { Spread::ByMessage } else { Spread::ByUser };
         let (hub, start_hub) = Hub::new(spread, plan.front_us, notes.clone());
-        let common = Rc::new(Common {
-            rules: rules(plan.users),
-            net: net.clone(),
-            pbx: pbx.clone(),
-            story: story.clone(),
-            hub: hub.clone(),
-            began: Instant::now(),
-            nodes: Rc::default(),
-        });
-        let gateway: Rc<dyn Gateway> = Rc::new(DataNodes(common.clone()));
+        let gateways = Rc::new(Gateways::new(rules(plan.users), net.clone(), pbx.clone(), hub.clone()));
         let setting = Setting {
             net: net.clone(),
             story: story.clone(),
@@ -141,7 +128,7 @@ impl World {
             feature_level: if plan.raises_at_ms.is_some() { FIRST_RELEASED_LEVEL } else { FEATURE_LEVEL },
             disk_us: plan.disk_us,
             ended,
-            gateway,
+            gateways: gateways.clone(),
         };
         let machines = ALL.iter().map(|number| Rc::new(RefCell::new(Machine::new(*number, setting.clone())))).collect();
         let numbers = Rc::new(Numbers::default());
@@ -152,7 +139,7 @@ impl World {
         });
         let people: Vec<_> = people.collect();
         let found = RefCell::default();
-        let world = Rc::new(Self { plan, story, net, pbx, machines, notes, people, common, found });
+        let world = Rc::new(Self { plan, story, net, pbx, machines, notes, people, gateways, found });
         world.clone().go(restarts, start_hub).await
     }
 
@@ -223,8 +210,6 @@ impl World {
         for violation in &violations {
             tell!(self.story, "VIOLATION {} {}", violation.invariant, violation.what);
         }
-        // The nodes refer to each other through this map. Without this line none would be dropped.
-        self.common.nodes.borrow_mut().clear();
         Outcome {
             seed: plan.seed,
             did: Did::of(&history),
@@ -289,7 +274,7 @@ impl World {
             self.found.borrow_mut().push(Violation { invariant: "I9".to_owned(), what });
         }
         self.machine(number).borrow_mut().stop();
-        self.common.nodes.borrow_mut().remove(&number);
+        self.gateways.remove(number);
     }
 
     /// Records every node's copy of the plain records. Called when all copies are equal.

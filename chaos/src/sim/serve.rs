@@ -1,27 +1,21 @@
 //! Answers the requests of other voters, as the product's acceptor does.
 
+use std::rc::Rc;
+
 use lyncpin_cluster::replica::Replica;
 use openraft::raft::AppendEntriesResponse;
 use tokio::sync::mpsc;
 
+use super::gateway::Gateways;
 use super::net::{Answer, Arrived, Question};
 
-/// Receives the messages of other gateways.
-pub trait PeerHandler {
-    fn heard(&self, from: u64, word: Vec<u8>) -> futures_util::future::LocalBoxFuture<'static, Vec<u8>>;
-}
-
 /// Answers until the node is dropped. Requests run concurrently.
-pub async fn serve(
-    replica: Replica,
-    mut arriving: mpsc::UnboundedReceiver<Arrived>,
-    ear: std::rc::Rc<dyn PeerHandler>,
-) {
+pub async fn serve(replica: Replica, mut arriving: mpsc::UnboundedReceiver<Arrived>, gateways: Rc<Gateways>) {
     while let Some(arrived) = arriving.recv().await {
-        let (replica, ear) = (replica.clone(), ear.clone());
+        let (replica, gateways) = (replica.clone(), gateways.clone());
         tokio::task::spawn_local(async move {
             let Arrived { from, question, reply } = arrived;
-            if let Some(answer) = answer(&replica, &*ear, from, question).await {
+            if let Some(answer) = answer(&replica, &gateways, from, question).await {
                 reply.send(answer);
             }
         });
@@ -29,7 +23,7 @@ pub async fn serve(
 }
 
 /// `None`: the voter has stopped.
-async fn answer(replica: &Replica, ear: &dyn PeerHandler, from: u64, question: Question) -> Option<Answer> {
+async fn answer(replica: &Replica, gateways: &Gateways, from: u64, question: Question) -> Option<Answer> {
     let raft = replica.raft();
     match question {
         Question::Append(request) | Question::Heartbeat(request) => {
@@ -49,6 +43,8 @@ async fn answer(replica: &Replica, ear: &dyn PeerHandler, from: u64, question: Q
         }
         Question::Propose(command) => Some(Answer::Propose(replica.propose_here(command).await)),
         Question::ReadIndex => Some(Answer::ReadIndex(replica.read_index_here().await)),
-        Question::PeerMessage(word) => Some(Answer::PeerMessage(ear.heard(from, word).await)),
+        Question::PeerMessage(message) => {
+            Some(Answer::PeerMessage(gateways.receive(replica.id(), from, message).await))
+        }
     }
 }

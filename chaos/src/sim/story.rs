@@ -18,7 +18,6 @@ struct Inner {
     began: Instant,
     keeps: bool,
     lines: Vec<String>,
-    count: u64,
     hash: DefaultHasher,
 }
 
@@ -26,7 +25,7 @@ impl Story {
     /// Starts at the clock's current time. `keeps`: store the lines, too, not only their hash.
     pub fn new(keeps: bool) -> Self {
         let hash = DefaultHasher::new();
-        Self(Rc::new(RefCell::new(Inner { began: Instant::now(), keeps, lines: Vec::new(), count: 0, hash })))
+        Self(Rc::new(RefCell::new(Inner { began: Instant::now(), keeps, lines: Vec::new(), hash })))
     }
 
     pub fn now_ms(&self) -> u64 {
@@ -34,11 +33,22 @@ impl Story {
     }
 
     pub fn tell(&self, what: fmt::Arguments<'_>) {
-        let now = self.0.borrow().began.elapsed();
-        let line = format!("{:>9.3}  {what}", now.as_secs_f64() * 1_000.0);
+        let line = self.line(what);
+        self.0.borrow_mut().hash.write(line.as_bytes());
+        self.keep(line);
+    }
+
+    /// Adds a line that exists only in runs whose story is kept. The hash does not cover it.
+    pub fn annotate(&self, what: fmt::Arguments<'_>) {
+        self.keep(self.line(what));
+    }
+
+    fn line(&self, what: fmt::Arguments<'_>) -> String {
+        format!("{:>9.3}  {what}", self.0.borrow().began.elapsed().as_secs_f64() * 1_000.0)
+    }
+
+    fn keep(&self, line: String) {
         let mut inner = self.0.borrow_mut();
-        inner.hash.write(line.as_bytes());
-        inner.count += 1;
         if inner.keeps && inner.lines.len() < LINES_MAX {
             inner.lines.push(line);
         }

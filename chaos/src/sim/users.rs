@@ -7,13 +7,11 @@ use std::time::Duration;
 
 use lyncpin::client::{FLOWS_MAX, FrontEnd, FrontEndOptions, RccUser, Spread, UserOptions};
 use lyncpin::csta::{ConnectionId, LocalState, Service};
-use lyncpin::machine::input::FlowId;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, DuplexStream, duplex, split};
 use tokio::sync::mpsc;
 use tokio::task::spawn_local;
 use tokio::time::sleep;
 
-use super::gateway::Node;
 use super::notes::Notes;
 use super::random;
 use super::story::{Story, tell};
@@ -163,8 +161,8 @@ impl Hub {
         self.0.flows.set(self.0.flows.get() - 1);
     }
 
-    /// Opens a connection from a node to the front end.
-    pub async fn dial(&self, node: &Rc<Node>) -> Option<FlowId> {
+    /// Opens a connection from a machine to the front end.
+    pub async fn dial(&self, machine: u64) -> Option<DuplexStream> {
         sleep(Duration::from_micros(random::within(0..self.0.takes_us.get()))).await;
         if self.0.flows.get() >= FLOWS_MAX {
             return None;
@@ -173,8 +171,8 @@ impl Hub {
         self.0.front_end.attach(client).ok()?;
         let (far, stream) = duplex(PIPE_BYTES);
         // Err: the run is over.
-        let _ = self.0.pipes.send(Pipe { near, far, machine: node.running.machine });
-        Some(node.accept(stream))
+        let _ = self.0.pipes.send(Pipe { near, far, machine });
+        Some(stream)
     }
 }
 

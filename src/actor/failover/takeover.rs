@@ -4,13 +4,13 @@
 use std::collections::BTreeMap;
 use std::convert::Infallible;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
 use serde::Deserialize;
 use serde::de::IgnoredAny;
-use tokio::sync::watch;
+use tokio::time::Instant;
 use tracing::{info, warn};
 
 use crate::actor::messages::Lease;
@@ -20,8 +20,9 @@ use crate::actor::node::takeovers::Lost;
 use crate::actor::{record, router};
 use crate::id::SessionId;
 use crate::machine::session::Session;
-use crate::store::cluster_node::ClusterNode;
-use crate::store::{Incarnation, Loaded, Notice, Records, Watched};
+use crate::runtime;
+use crate::store::peers::Peers;
+use crate::store::{Incarnation, Loaded, Notice, Records, Watch, Watched};
 
 /// Sessions that start together. The next ones follow when these are served. So a session that starts at once,
 /// because its user has sent a request, never waits behind more than these.
@@ -31,6 +32,28 @@ const AT_ONCE: usize = 16;
 const NEXT_WITHIN: Duration = Duration::from_millis(50);
 /// After this time a session counts as unable to start. The log already contains the reason.
 const SERVED_WITHIN: Duration = Duration::from_secs(30);
+/// Interval between two checks of the lease.
+const LEASE_CHECK_MS: u64 = 20;
+
+/// Why [`run`] has returned.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Stopped {
+    /// The other node has taken the sessions over: the process must exit.
+    Fenced,
+    StoreClosed,
+}
+
+/// Handles the cluster's decisions about this node's sessions, and starts those that it inherits. Can be restarted at
+/// any time, together with [`take_over_soon`]. `notices` may begin before this node has joined.
+pub async fn run(node: &Arc<Node>, peers: &dyn Peers, notices: Watch) -> Stopped {
+    // Every choice in this file is biased, so that the simulator can repeat a run.
+    tokio::select! {
+        biased;
+        never = take_over_always(node, peers) => match never {},
+        stopped = follow_cluster(node, peers, notices) => stopped,
+    }
+}
+
 /// Requests the start of every session that this node owns and no actor serves. Returns at once: the caller
 /// must handle the cluster's next notice, and a user's request must not wait for the sessions before it.
 pub fn take_over_soon(node: &Node) {
@@ -39,16 +62,17 @@ pub fn take_over_soon(node: &Node) {
 
 /// Starts sessions whenever [`take_over_soon`] requests it, one run at a time. Parallel runs would start too many
 /// sessions together and count each session twice.
-pub async fn take_over_always(node: Arc<Node>) -> Infallible {
+async fn take_over_always(node: &Arc<Node>, peers: &dyn Peers) -> Infallible {
     let mut served = FuturesUnordered::new();
     loop {
         tokio::select! {
+            biased;
+            Some(()) = served.next() => {}
             () = node.takeovers.requested() => {
                 let lost = node.takeovers.take_lost();
-                let orphans: Arc<[SessionId]> = take_over(&node).await.into();
-                served.extend(lost.into_iter().map(|lost| record_when_served(&node, lost, orphans.clone())));
+                let orphans: Arc<[SessionId]> = take_over(node).await.into();
+                served.extend(lost.into_iter().map(|lost| record_when_served(node, peers, lost, orphans.clone())));
             }
-            Some(()) = served.next() => {}
         }
     }
 }
@@ -60,7 +84,7 @@ async fn take_over(node: &Arc<Node>) -> Vec<SessionId> {
     let looking = node.clone();
     let is_served = move |id: &SessionId| looking.routes.is_served(id);
     let records = node.records.clone();
-    let looked = tokio::task::spawn_blocking(move || orphans(&records, is_served)).await;
+    let looked = runtime::blocking(move || orphans(&records, is_served)).await;
     let orphans: Vec<SessionId> =
         looked.expect("a panic there is one here, too").into_iter().map(|(_, id)| id).collect();
     for some in orphans.chunks(AT_ONCE) {
@@ -76,17 +100,16 @@ async fn take_over(node: &Arc<Node>) -> Vec<SessionId> {
 }
 
 /// Records how long the users of a failed node were without service.
-async fn record_when_served(node: &Node, lost: Lost, orphans: Arc<[SessionId]>) {
+async fn record_when_served(node: &Node, peers: &dyn Peers, lost: Lost, orphans: Arc<[SessionId]>) {
     until_served(node, &orphans, SERVED_WITHIN).await;
-    let Some(pair) = &node.pair else { return };
     node.record_takeover(Takeover {
         at: node.clock.now(),
         is_planned: false,
         from: lost.name,
-        to: pair.name(),
+        to: peers.own_name(),
         moved: lost.moved,
         stayed: 0,
-        gap: lost.heard.elapsed(),
+        gap: lost.last_contact.elapsed(),
     });
 }
 
@@ -127,105 +150,95 @@ async fn until_served(node: &Node, ids: &[SessionId], within: Duration) {
     }
 }
 
-/// Interval between two checks of the lease.
-const LOOK_MS: u64 = 20;
-
-/// Handles the cluster's decisions about this node's sessions until this incarnation is fenced. Can be
-/// restarted at any time, together with [`take_over_soon`].
-pub async fn attend(node: Arc<Node>, pair: ClusterNode, tell_over: watch::Sender<Option<String>>) {
-    let own = node.records.incarnation();
-    let store = node.records.store().clone();
-    let name = pair.name();
-    let mut notices = store.watch();
-    let mut failed = pair.failed();
-    let mut look = tokio::time::interval(Duration::from_millis(LOOK_MS));
-    let mut may_act = None;
-    if !store.members().iter().any(|member| member.incarnation == own) {
-        // The node was fenced after it had joined and before this check.
-        tell_over.send_replace(Some("the other node has taken its sessions over".to_owned()));
-        return;
+/// Handles the store's notices and the changes of the lease.
+async fn follow_cluster(node: &Arc<Node>, peers: &dyn Peers, mut notices: Watch) -> Stopped {
+    let (own, name, store) = (node.records.incarnation(), peers.own_name(), node.records.store());
+    let is_member = || store.members().iter().any(|member| member.incarnation == own);
+    if !is_member() {
+        return Stopped::Fenced;
     }
     // A fenced node is no longer a member when the notice arrives, so names are kept here.
-    let mut names: BTreeMap<Incarnation, Arc<str>> = BTreeMap::new();
-    names.extend(store.members().into_iter().map(|member| (member.incarnation, member.node)));
-    for flow in node.far_flows.keep_only(|name| names.values().any(|living| **living == *name), &node.flows) {
-        router::flow_closed(&node, flow, true);
+    let mut names: BTreeMap<Incarnation, Arc<str>> =
+        store.members().into_iter().map(|member| (member.incarnation, member.node)).collect();
+    for flow in node.far_flows.keep_only(|name| names.values().any(|member| **member == *name), &node.flows) {
+        router::flow_closed(node, flow, true);
     }
+    let mut lease_check = tokio::time::interval(Duration::from_millis(LEASE_CHECK_MS));
+    let mut had_lease = None;
     loop {
         #[cfg(test)]
         planted::panic_if_told();
-        tokio::select! {
-            noticed = notices.next() => match noticed {
-                Some(Watched::Notice(notice)) if notice.ends(own, &name) => {
-                    tell_over.send_replace(Some("the other node has taken its sessions over".to_owned()));
-                    return;
-                }
-                Some(Watched::Notice(Notice::Fenced { incarnation, heir: successor, moved })) => {
-                    router::moved_all(&node);
-                    if successor != own {
-                        continue;
-                    }
+        let watched = tokio::select! {
+            biased;
+            _ = lease_check.tick() => {
+                check_lease(node, &mut had_lease);
+                continue;
+            }
+            watched = notices.next() => watched,
+        };
+        match watched {
+            None => return Stopped::StoreClosed,
+            Some(Watched::Notice(notice)) if notice.ends(own, &name) => return Stopped::Fenced,
+            Some(Watched::Notice(Notice::Fenced { incarnation, heir: successor, moved })) => {
+                router::moved_all(node);
+                if successor == own {
                     let name = names.remove(&incarnation).map(|name| name.to_string());
-                    if let Some(name) = &name {
-                        for flow in node.far_flows.lost(name, &node.flows) {
-                            router::flow_closed(&node, flow, true);
-                        }
-                    }
-                    if moved == 0 {
-                        continue;
-                    }
-                    node.counters.count("takeover", "begun");
-                    let heard = pair.last_contact(incarnation).unwrap_or_else(Instant::now);
-                    let lost = Lost { name, heard, moved: moved as usize };
-                    node.takeovers.add_lost(lost);
-                    take_over_soon(&node);
-                }
-                Some(Watched::Notice(Notice::Replaced) | Watched::Missed(_)) => {
-                    if !store.members().iter().any(|member| member.incarnation == own) {
-                        tell_over.send_replace(Some("the other node has taken its sessions over".to_owned()));
-                        return;
-                    }
-                    router::moved_all(&node);
-                    take_over_soon(&node);
-                }
-                Some(Watched::Notice(Notice::Taken { key, .. } | Notice::Deleted { key, .. })) => {
-                    if let Some(id) = key.strip_prefix(record::PREFIX) {
-                        router::moved(&node, &SessionId::new(id));
-                    }
-                }
-                Some(Watched::Notice(Notice::Joined { node, incarnation, .. })) => {
-                    names.retain(|_, name| *name != node);
-                    names.insert(incarnation, node);
-                }
-                Some(_) => {}
-                None => return,
-            },
-            Ok(why) = failed.wait_for(Option::is_some) => {
-                tell_over.send_replace(why.clone());
-                return;
-            }
-            _ = look.tick() => {
-                let now = node.may_act();
-                if may_act != Some(now) {
-                    let is_first = may_act.replace(now).is_none();
-                    for link in node.links.iter().filter_map(|entry| entry.mail()) {
-                        link.lease.do_send(if now { Lease::Found } else { Lease::Over });
-                    }
-                    if now && is_first {
-                        continue;
-                    }
-                    node.counters.count("quorum", if now { "found" } else { "lost" });
-                    node.record_quorum(now);
-                    if now {
-                        info!("the quorum is back");
-                        // Sessions whose commit failed have stopped. Their records are intact.
-                        take_over_soon(&node);
-                    } else {
-                        warn!("no quorum: this node does not act, and answers SIP with 503");
-                    }
+                    let last_contact = peers.last_contact(incarnation).unwrap_or_else(Instant::now);
+                    inherit(node, Lost { name, last_contact, moved: moved as usize });
                 }
             }
+            Some(Watched::Notice(Notice::Replaced) | Watched::Missed(_)) if !is_member() => return Stopped::Fenced,
+            Some(Watched::Notice(Notice::Replaced) | Watched::Missed(_)) => {
+                router::moved_all(node);
+                take_over_soon(node);
+            }
+            Some(Watched::Notice(Notice::Taken { key, .. } | Notice::Deleted { key, .. })) => {
+                if let Some(id) = key.strip_prefix(record::PREFIX) {
+                    router::moved(node, &SessionId::new(id));
+                }
+            }
+            Some(Watched::Notice(Notice::Joined { node, incarnation, .. })) => {
+                names.retain(|_, name| *name != node);
+                names.insert(incarnation, node);
+            }
+            Some(_) => {}
         }
+    }
+}
+
+/// This node is the successor of a fenced one.
+fn inherit(node: &Node, lost: Lost) {
+    for flow in lost.name.iter().flat_map(|name| node.far_flows.lost(name, &node.flows)) {
+        router::flow_closed(node, flow, true);
+    }
+    if lost.moved > 0 {
+        node.counters.count("takeover", "begun");
+        node.takeovers.add_lost(lost);
+        take_over_soon(node);
+    }
+}
+
+/// Notifies the links if the lease was gained or lost since the last check.
+fn check_lease(node: &Node, had_lease: &mut Option<bool>) {
+    let has_lease = node.may_act();
+    let before = had_lease.replace(has_lease);
+    if before == Some(has_lease) {
+        return;
+    }
+    for link in node.links.iter().filter_map(|entry| entry.mail()) {
+        link.lease.do_send(if has_lease { Lease::Found } else { Lease::Over });
+    }
+    if has_lease && before.is_none() {
+        return;
+    }
+    node.counters.count("quorum", if has_lease { "found" } else { "lost" });
+    node.record_quorum(has_lease);
+    if has_lease {
+        info!("the quorum is back");
+        // Sessions whose commit failed have stopped. Their records are intact.
+        take_over_soon(node);
+    } else {
+        warn!("no quorum: this node does not act, and answers SIP with 503");
     }
 }
 

@@ -10,14 +10,13 @@ use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::sync::Arc;
 use std::time::Duration;
 
-use actix::Recipient;
 use tracing::{debug, warn};
 
 use crate::actor::flow::connection;
 use crate::actor::node::Node;
 use crate::actor::node::hops::{DeliveryStatus, Wanted};
 use crate::actor::router::relay;
-use crate::actor::tasks::has_panicked;
+use crate::actor::tasks::{self, has_panicked};
 use crate::machine::effect::NextHop;
 use crate::machine::input::FlowId;
 
@@ -38,7 +37,7 @@ fn leads(node: &Node, hop: NextHop, flow: FlowId) {
 
 /// Sends a message over an open flow or a new one. Returns the flow. `None`: the session is notified of the
 /// result later.
-pub fn send(node: &Arc<Node>, hop: NextHop, wanted: Wanted<Recipient<DeliveryStatus>>) -> Option<FlowId> {
+pub fn send(node: &Arc<Node>, hop: NextHop, wanted: Wanted) -> Option<FlowId> {
     if let Some(flow) = node.flows.to_hop(&hop)
         && node.flows.send(flow, wanted.message.clone())
     {
@@ -57,7 +56,7 @@ pub fn send(node: &Arc<Node>, hop: NextHop, wanted: Wanted<Recipient<DeliverySta
         }
         Ok(false) => {}
         Err(wanted) => {
-            tokio::spawn(has_panicked("event over another node", send_elsewhere(node.clone(), hop, vec![wanted])));
+            tasks::spawn("event over another node", send_elsewhere(node.clone(), hop, vec![wanted]));
         }
     }
     None
@@ -110,7 +109,7 @@ pub async fn open_ahead(node: &Arc<Node>, hop: NextHop) -> std::io::Result<()> {
 }
 
 /// The front end may be connected to another node.
-async fn send_elsewhere(node: Arc<Node>, hop: NextHop, waiting: Vec<Wanted<Recipient<DeliveryStatus>>>) {
+async fn send_elsewhere(node: Arc<Node>, hop: NextHop, waiting: Vec<Wanted>) {
     let mut is_known = true;
     for Wanted { session, cseq, message, inbox, .. } in waiting {
         is_known = is_known && relay::send_to_hop(&node, &hop, &message).await;

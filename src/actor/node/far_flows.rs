@@ -1,6 +1,6 @@
 //! Flows between a client at one node and its session at another.
 
-use std::collections::{HashMap, HashSet};
+use std::collections::{BTreeMap, HashSet};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use super::flows::{FlowHandle, Flows};
@@ -10,13 +10,13 @@ use crate::machine::input::FlowId;
 #[derive(Default)]
 pub struct FarFlows {
     /// Flows of other nodes, by node and number. Each is represented by a flow of this node.
-    far: Mutex<HashMap<(String, u64), FlowHandle>>,
+    far: Mutex<BTreeMap<(String, u64), FlowHandle>>,
     /// Flows of this node that other nodes have seen.
     known: Mutex<HashSet<FlowId>>,
 }
 
 impl FarFlows {
-    pub(in crate::actor) fn lock(&self) -> MutexGuard<'_, HashMap<(String, u64), FlowHandle>> {
+    pub(in crate::actor) fn lock(&self) -> MutexGuard<'_, BTreeMap<(String, u64), FlowHandle>> {
         self.far.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -29,12 +29,12 @@ impl FarFlows {
         self.keep_only(|node| node != name, flows)
     }
 
-    /// Closes all flows of the nodes for which `is_living` is false. Returns those that sessions here have
+    /// Closes all flows of the nodes for which `is_member` is false. Returns those that sessions here have
     /// used.
-    pub fn keep_only(&self, is_living: impl Fn(&str) -> bool, flows: &Flows) -> Vec<FlowId> {
+    pub fn keep_only(&self, is_member: impl Fn(&str) -> bool, flows: &Flows) -> Vec<FlowId> {
         let mut used = Vec::new();
         self.lock().retain(|(node, _), handle| {
-            let is_kept = is_living(node);
+            let is_kept = is_member(node);
             if !is_kept && flows.closed(handle.id) {
                 used.push(handle.id);
             }
@@ -53,7 +53,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_flows_of_a_dead_node_are_gone_and_no_others() {
+    fn only_the_flows_of_a_failed_node_are_closed() {
         let (flows, far) = (Flows::default(), FarFlows::default());
         let open = |node: &str, number| {
             let handle = flows.open(None, SocketAddr::from(([127, 0, 0, 1], 5060)), false);

@@ -15,7 +15,7 @@ use crate::machine::input::FlowId;
 /// Messages that can wait for one connection to be opened.
 const WAITING_MAX: usize = 4_096;
 /// After a failed attempt, a front end is not tried again for this long, even if many sessions need it.
-const AWAY_MS: u64 = 1_000;
+const RETRY_AFTER_MS: u64 = 1_000;
 
 /// Notifies a session about its message or about a connection.
 #[derive(Clone, Debug, PartialEq, Eq, Message)]
@@ -30,57 +30,47 @@ pub enum DeliveryStatus {
 }
 
 /// A message of a session, and the address for its result.
-pub struct Wanted<I> {
+pub struct Wanted {
     pub session: SessionId,
     /// The CSeq of our request. `None`: the message is an answer.
     pub cseq: Option<u32>,
     pub message: Bytes,
-    pub inbox: I,
+    pub inbox: Recipient<DeliveryStatus>,
     /// The session has another hop to try.
     pub has_next: bool,
 }
 
-/// Hops to which no flow leads. `I`: the address for the result of a message.
-pub struct Hops<I = Recipient<DeliveryStatus>>(Mutex<HashMap<NextHop, Connecting<I>>>);
+/// Hops to which no flow leads.
+#[derive(Default)]
+pub struct Hops(Mutex<HashMap<NextHop, Connecting>>);
 
 /// A hop to which no flow leads.
-struct Connecting<I> {
+#[derive(Default)]
+struct Connecting {
     /// The messages that wait while a connection is being opened. `None`: none is being opened.
-    opening: Option<Vec<Wanted<I>>>,
+    opening: Option<Vec<Wanted>>,
     /// No new attempt before this time.
-    away: Option<Instant>,
+    retry_at: Option<Instant>,
     /// Sessions whose message could not be sent.
-    unserved: BTreeMap<SessionId, I>,
+    unserved: BTreeMap<SessionId, Recipient<DeliveryStatus>>,
 }
 
-impl<I> Default for Hops<I> {
-    fn default() -> Self {
-        Self(Mutex::default())
-    }
-}
-
-impl<I> Default for Connecting<I> {
-    fn default() -> Self {
-        Self { opening: None, away: None, unserved: BTreeMap::new() }
-    }
-}
-
-impl<I> Hops<I> {
-    fn lock(&self) -> MutexGuard<'_, HashMap<NextHop, Connecting<I>>> {
+impl Hops {
+    fn lock(&self) -> MutexGuard<'_, HashMap<NextHop, Connecting>> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Queues a message until a connection is open. `Ok(true)`: the caller must open one. `Err`: no connection
     /// is opened now, and the message is returned.
-    pub fn wait(&self, hop: &NextHop, wanted: Wanted<I>) -> Result<bool, Wanted<I>> {
-        let mut ways = self.lock();
-        let way = ways.entry(hop.clone()).or_default();
-        match &mut way.opening {
+    pub fn wait(&self, hop: &NextHop, wanted: Wanted) -> Result<bool, Wanted> {
+        let mut hops = self.lock();
+        let connecting = hops.entry(hop.clone()).or_default();
+        match &mut connecting.opening {
             Some(waiting) if waiting.len() < WAITING_MAX => waiting.push(wanted),
             Some(_) => return Err(wanted),
-            None if way.away.is_some_and(|until| Instant::now() < until) => return Err(wanted),
+            None if connecting.retry_at.is_some_and(|until| Instant::now() < until) => return Err(wanted),
             None => {
-                way.opening = Some(vec![wanted]);
+                connecting.opening = Some(vec![wanted]);
                 return Ok(true);
             }
         }
@@ -88,26 +78,26 @@ impl<I> Hops<I> {
     }
 
     /// Ends an attempt to open a connection. Returns the messages that waited for it.
-    pub fn opened(&self, hop: &NextHop, is_open: bool) -> Vec<Wanted<I>> {
-        let mut ways = self.lock();
-        let Some(way) = ways.get_mut(hop) else { return Vec::new() };
-        way.away = (!is_open).then(|| Instant::now() + Duration::from_millis(AWAY_MS));
-        way.opening.take().unwrap_or_default()
+    pub fn opened(&self, hop: &NextHop, is_open: bool) -> Vec<Wanted> {
+        let mut hops = self.lock();
+        let Some(connecting) = hops.get_mut(hop) else { return Vec::new() };
+        connecting.retry_at = (!is_open).then(|| Instant::now() + Duration::from_millis(RETRY_AFTER_MS));
+        connecting.opening.take().unwrap_or_default()
     }
 
     /// No node can send this session's message to the hop. [`Hops::served`] returns its inbox when the hop is
     /// reachable.
-    pub fn unserved(&self, hop: &NextHop, session: SessionId, inbox: I) {
+    pub fn unserved(&self, hop: &NextHop, session: SessionId, inbox: Recipient<DeliveryStatus>) {
         self.lock().entry(hop.clone()).or_default().unserved.insert(session, inbox);
     }
 
     /// The hop is reachable. Returns the sessions to notify.
-    pub fn served(&self, hop: &NextHop) -> Vec<I> {
-        let mut ways = self.lock();
-        let Some(way) = ways.get_mut(hop) else { return Vec::new() };
-        let unserved = std::mem::take(&mut way.unserved).into_values().collect();
-        if way.opening.is_none() {
-            ways.remove(hop);
+    pub fn served(&self, hop: &NextHop) -> Vec<Recipient<DeliveryStatus>> {
+        let mut hops = self.lock();
+        let Some(connecting) = hops.get_mut(hop) else { return Vec::new() };
+        let unserved = std::mem::take(&mut connecting.unserved).into_values().collect();
+        if connecting.opening.is_none() {
+            hops.remove(hop);
         }
         unserved
     }
@@ -131,37 +121,37 @@ mod tests {
         fn handle(&mut self, _: DeliveryStatus, _: &mut Self::Context) {}
     }
 
-    fn wanted(ear: &Addr<Receiver>, n: u32) -> Wanted<Recipient<DeliveryStatus>> {
+    fn wanted(receiver: &Addr<Receiver>, n: u32) -> Wanted {
         let session = SessionId::new(format!("{n:016x}"));
-        let (message, inbox) = (Bytes::from_static(b"INFO"), ear.clone().recipient());
+        let (message, inbox) = (Bytes::from_static(b"INFO"), receiver.clone().recipient());
         Wanted { session, cseq: Some(n), message, inbox, has_next: false }
     }
 
     #[actix_rt::test]
     async fn one_connection_is_opened_for_all_and_none_for_a_while_after_it_failed() {
         tokio::time::pause();
-        let hops = <Hops>::default();
-        let ear = Receiver.start();
+        let hops = Hops::default();
+        let receiver = Receiver.start();
         let hop = NextHop { host: "fe01.contoso.com".to_owned(), port: 5061, secure: true };
-        assert!(hops.wait(&hop, wanted(&ear, 1)).is_ok_and(|is_first| is_first));
-        assert!(hops.wait(&hop, wanted(&ear, 2)).is_ok_and(|is_first| !is_first));
+        assert!(hops.wait(&hop, wanted(&receiver, 1)).is_ok_and(|is_first| is_first));
+        assert!(hops.wait(&hop, wanted(&receiver, 2)).is_ok_and(|is_first| !is_first));
         let failed = hops.opened(&hop, false);
         assert_eq!(failed.iter().filter_map(|wanted| wanted.cseq).collect::<Vec<_>>(), [1, 2]);
         assert!(
-            hops.wait(&hop, wanted(&ear, 3)).is_err_and(|wanted| wanted.cseq == Some(3)),
+            hops.wait(&hop, wanted(&receiver, 3)).is_err_and(|wanted| wanted.cseq == Some(3)),
             "it was tried a moment ago"
         );
-        tokio::time::advance(Duration::from_millis(AWAY_MS)).await;
-        assert!(hops.wait(&hop, wanted(&ear, 4)).is_ok_and(|is_first| is_first));
+        tokio::time::advance(Duration::from_millis(RETRY_AFTER_MS)).await;
+        assert!(hops.wait(&hop, wanted(&receiver, 4)).is_ok_and(|is_first| is_first));
     }
 
     #[actix_rt::test]
-    async fn those_who_were_not_served_hear_once_that_the_hop_is_back() {
-        let hops = <Hops>::default();
-        let ear = Receiver.start();
+    async fn unserved_sessions_are_notified_once() {
+        let hops = Hops::default();
+        let receiver = Receiver.start();
         let hop = NextHop { host: "fe01.contoso.com".to_owned(), port: 5061, secure: true };
         for n in [1, 2, 2] {
-            let Wanted { session, inbox, .. } = wanted(&ear, n);
+            let Wanted { session, inbox, .. } = wanted(&receiver, n);
             hops.unserved(&hop, session, inbox);
         }
         assert_eq!(hops.served(&hop).len(), 2);

@@ -19,7 +19,7 @@ pub struct DrainLink;
 pub struct StartLink;
 
 /// The status of a link at one moment.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, MessageResponse)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, MessageResponse)]
 pub struct LinkStatus {
     pub name: String,
     /// Without the password.

@@ -3,9 +3,10 @@
 use std::collections::HashMap;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use tokio::sync::Notify;
+use tokio::time::Instant;
 
 use super::session_handle::{LastFlows, SessionHandle, SessionMail};
 use crate::actor::messages::SessionNotice;
@@ -158,11 +159,14 @@ impl Routes {
         }
     }
 
-    /// Sessions that sent their last answer or last request to the client over this flow.
+    /// Sessions that sent their last answer or last request to the client over this flow. Sorted by id, so that the
+    /// simulator can repeat a run.
     pub fn sent_over(&self, flow: FlowId) -> Vec<SessionHandle> {
         let table = self.read();
-        let has_used = |session: &&SessionHandle| session.last_flows.have_sent_over(flow);
-        table.router.running().values().filter(has_used).cloned().collect()
+        let running = table.router.running().iter();
+        let mut sessions: Vec<_> = running.filter(|(_, session)| session.last_flows.have_sent_over(flow)).collect();
+        sessions.sort_unstable_by_key(|(id, _)| *id);
+        sessions.into_iter().map(|(_, session)| session.clone()).collect()
     }
 
     /// All sessions that run here, in no particular order.

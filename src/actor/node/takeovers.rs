@@ -1,9 +1,9 @@
 //! Requests to start the sessions that this node owns and no actor serves.
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
-use std::time::Instant;
 
 use tokio::sync::Notify;
+use tokio::time::Instant;
 
 #[derive(Default)]
 pub struct Takeovers {
@@ -14,7 +14,7 @@ pub struct Takeovers {
 /// A fenced node, and when it last answered.
 pub struct Lost {
     pub name: Option<String>,
-    pub heard: Instant,
+    pub last_contact: Instant,
     /// Number of records that it owned.
     pub moved: usize,
 }

@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::actor::node::Node;
 use crate::actor::router;
-use crate::actor::tasks::has_panicked;
+use crate::actor::tasks;
 use crate::id::{Moment, SessionId};
 use crate::machine::effect::NextHop;
 use crate::machine::input::FlowId;
@@ -80,11 +80,11 @@ pub fn flow_closed(node: &Arc<Node>, flow: FlowId, is_broken: bool) {
     if node.flows.closed(flow) {
         router::flow_closed(node, flow, is_broken);
     }
-    let Some(pair) = node.pair.clone().filter(|_| node.far_flows.known().remove(&flow)) else { return };
+    let Some(peers) = node.peers.clone().filter(|_| node.far_flows.known().remove(&flow)) else { return };
     let Some(word) = (PeerMessage::Closed { flow: flow.0, is_broken }).with(&[]) else { return };
     let node = node.clone();
-    tokio::spawn(async move {
-        for name in pair.other_data_nodes() {
+    tasks::spawn("closed flow sent to the other nodes", async move {
+        for name in peers.other_data_nodes() {
             // Err: an older release. Its sessions notice it with their next message.
             let _ = send(&node, &name, word.clone()).await;
         }
@@ -94,13 +94,13 @@ pub fn flow_closed(node: &Arc<Node>, flow: FlowId, is_broken: bool) {
 /// Relays a message to the node that owns its session. True: the owner has accepted it, or the client's
 /// connection has closed.
 pub async fn relay_to(node: &Arc<Node>, owner: &str, flow: FlowId, text: &[u8]) -> bool {
-    let Some(pair) = &node.pair else { return false };
+    let Some(peers) = &node.peers else { return false };
     let Some((peer, secure)) = node.flows.peer_of(flow) else { return true };
     node.far_flows.known().insert(flow);
     let word = PeerMessage::Message { flow: flow.0, peer, secure };
     let Some(bytes) = word.with(text) else { return false };
     node.counters.count("relay", "sent");
-    match pair.send(owner, bytes).await {
+    match peers.send(owner, bytes).await {
         Ok(answer) => serde_json::from_slice(&answer).is_ok_and(|answer: PeerReply| answer == PeerReply::Taken),
         Err(_) => false,
     }
@@ -119,10 +119,10 @@ pub async fn bring_sign_in(node: &Arc<Node>, to: &str, flow: FlowId, invite: &Me
 
 /// Asks the other nodes to send a request over one of their flows to this hop. True: a node has sent it.
 pub async fn send_to_hop(node: &Arc<Node>, hop: &NextHop, message: &[u8]) -> bool {
-    let Some(pair) = node.pair.clone() else { return false };
+    let Some(peers) = node.peers.clone() else { return false };
     let NextHop { host, port, secure } = hop.clone();
     let Some(bytes) = (PeerMessage::ToHop { host, port, secure }).with(message) else { return false };
-    for name in pair.other_data_nodes() {
+    for name in peers.other_data_nodes() {
         if send(node, &name, bytes.clone()).await == Ok(PeerReply::Taken) {
             node.counters.count("relay", "to_hop");
             return true;
@@ -138,19 +138,19 @@ pub async fn ask_successor(node: &Arc<Node>, successor: &str, word: PeerMessage)
 
 /// Notifies every other data node of a sign-in. This may end an older session of the same endpoint there.
 pub fn supersede_elsewhere(node: &Arc<Node>, endpoint: String, by: SessionId, began: Moment) {
-    let Some(pair) = node.pair.clone() else { return };
+    let Some(peers) = node.peers.clone() else { return };
     let Some(bytes) = (PeerMessage::Supersede { endpoint, by, began }).with(&[]) else { return };
     let node = node.clone();
-    tokio::spawn(has_panicked("sign-in sent to the other nodes", async move {
-        for name in pair.other_data_nodes() {
+    tasks::spawn("sign-in sent to the other nodes", async move {
+        for name in peers.other_data_nodes() {
             // Err: the node has failed. Its older session is superseded when it is taken over.
             let _ = send(&node, &name, bytes.clone()).await;
         }
-    }));
+    });
 }
 
 async fn send(node: &Arc<Node>, to: &str, word: Vec<u8>) -> Result<PeerReply, String> {
-    let pair = node.pair.as_ref().ok_or("this node is alone")?;
-    let answer = pair.send(to, word).await?;
+    let peers = node.peers.as_ref().ok_or("this node is alone")?;
+    let answer = peers.send(to, word).await?;
     serde_json::from_slice(&answer).map_err(|why| why.to_string())
 }

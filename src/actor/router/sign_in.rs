@@ -14,7 +14,7 @@ use crate::actor::record;
 use crate::actor::record::resolve::{self, Expected};
 use crate::actor::router;
 use crate::actor::router::relay;
-use crate::actor::tasks::has_panicked;
+use crate::actor::tasks::{self, has_panicked};
 use crate::id::SessionId;
 use crate::machine::effect::Effect;
 use crate::machine::input::FlowId;
@@ -24,6 +24,7 @@ use crate::machine::routing::Accepted;
 use crate::machine::session::{Context, Session};
 use crate::machine::sign_in::{SignIn, refuse, sign_in_as_chosen};
 use crate::machine::transaction::{OpenRequest, invite_key};
+use crate::runtime;
 use crate::sip::{Message, reason_of};
 use crate::store::{CommitRefused, Refusal as StoreRefusal};
 use crate::trace::{masked, masked_head};
@@ -33,7 +34,7 @@ pub(super) fn arrive(node: &Arc<Node>, flow: &FlowHandle, invite: Box<Message>, 
     let cx_rules = node.rules.load();
     let cx = Context { rules: &cx_rules, now: node.clock.now() };
     if node.takes_no_more_users() {
-        return match node.pair.is_some() {
+        return match node.peers.is_some() {
             true => bring_elsewhere(node, flow, invite, open),
             false => refuse_input(node, flow, &open),
         };
@@ -57,7 +58,7 @@ pub(super) fn arrive(node: &Arc<Node>, flow: &FlowHandle, invite: Box<Message>, 
             match commit.now() {
                 Ok(done) => arrived(&node, &flow, &session, effects, (&open, invite), done),
                 Err(commit) => {
-                    tokio::spawn(async move {
+                    tasks::spawn("sign-in", async move {
                         let signing_in = async {
                             let mut done = commit.await;
                             if done.as_ref().is_err_and(|why| !why.is_definite()) {
@@ -82,16 +83,16 @@ pub(super) fn arrive(node: &Arc<Node>, flow: &FlowHandle, invite: Box<Message>, 
 /// This node accepts no more users. Another node signs the user in, and the front end keeps its connection.
 fn bring_elsewhere(node: &Arc<Node>, flow: &FlowHandle, invite: Box<Message>, open: OpenRequest) {
     let (node, flow) = (node.clone(), flow.clone());
-    tokio::spawn(has_panicked("sign-in at the other node", async move {
-        if let Some(pair) = node.pair.clone() {
-            for other in pair.other_data_nodes() {
+    tasks::spawn("sign-in at the other node", async move {
+        if let Some(peers) = node.peers.clone() {
+            for other in peers.other_data_nodes() {
                 if relay::bring_sign_in(&node, &other, flow.id, &invite).await {
                     return;
                 }
             }
         }
         refuse_input(&node, &flow, &open);
-    }));
+    });
 }
 
 fn refuse_input(node: &Node, flow: &FlowHandle, open: &OpenRequest) {
@@ -105,19 +106,19 @@ pub(super) fn cancel(node: &Arc<Node>, flow: &FlowHandle, request: Box<Message>,
         return;
     }
     let unknown = open.response_481(&node.rules.load()).to_bytes();
-    let Some(pair) = node.pair.clone() else {
+    let Some(peers) = node.peers.clone() else {
         flow.outgoing.push(unknown);
         return;
     };
     let (node, flow) = (node.clone(), flow.clone());
-    tokio::spawn(has_panicked("CANCEL at the other nodes", async move {
-        for other in pair.other_data_nodes() {
+    tasks::spawn("CANCEL at the other nodes", async move {
+        for other in peers.other_data_nodes() {
             if relay::relay_to(&node, &other, flow.id, &request.to_bytes()).await {
                 return;
             }
         }
         flow.outgoing.push(unknown);
-    }));
+    });
 }
 
 /// False: the INVITE is not at this node.
@@ -235,6 +236,6 @@ fn refused(node: &Node, refusal: Option<Refusal>, user: &str, invite: &Message) 
 
 /// 64 random bits, unique across nodes and restarts. `None`: the kernel provides no random numbers.
 fn fresh_id() -> Option<SessionId> {
-    let bits = getrandom::u64().ok()?;
+    let bits = runtime::random()?;
     Some(SessionId::new(format!("{bits:016x}")))
 }

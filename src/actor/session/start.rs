@@ -60,7 +60,7 @@ pub fn start(node: &Arc<Node>, id: &SessionId, starter: Starter) {
         let first = match accepted {
             Some(accepted) => {
                 last_flows.set(accepted.flow);
-                if let Some(endpoint) = endpoint_key(&session).filter(|_| node.pair.is_some()) {
+                if let Some(endpoint) = endpoint_key(&session).filter(|_| node.peers.is_some()) {
                     relay::supersede_elsewhere(&node, endpoint, session.id.clone(), session.began);
                 }
                 accepted.first
