@@ -13,7 +13,7 @@ if [ "$(cat $tools/installed 2>/dev/null)" != "${python[*]} ${node[*]}" ]; then
         DEBIAN_FRONTEND=noninteractive apt-get install -y -qq nodejs npm
     fi
     python3 -m venv --clear $tools
-    $tools/bin/pip install --quiet "${python[@]}"
+    $tools/bin/pip install --quiet --no-compile "${python[@]}"
     npm install --silent --prefix $tools "${node[@]}"
     echo "${python[*]} ${node[*]}" >$tools/installed
 fi

@@ -7,7 +7,7 @@ document=src/admin/openapi.json
 tools=target/openapi
 if [ ! -x "$tools/bin/openapi-python-client" ]; then
     python3 -m venv "$tools"
-    "$tools/bin/pip" install --quiet openapi-spec-validator openapi-python-client ruff
+    "$tools/bin/pip" install --quiet --no-compile openapi-spec-validator openapi-python-client ruff
 fi
 "$tools/bin/openapi-spec-validator" "$document"
 # Lines of JSON are text to this generator.

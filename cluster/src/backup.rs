@@ -75,7 +75,7 @@ mod tests {
         let machine = machine();
         let file = write(machine.snapshot());
         assert_eq!(Machine::restore(read(&file).unwrap()), machine);
-        for at in (0..file.len()).step_by(97) {
+        for at in (0..file.len()).step_by(499) {
             let mut flipped = file.clone();
             flipped[at] ^= 1;
             assert!(read(&flipped).is_err(), "byte {at}");

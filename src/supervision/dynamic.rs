@@ -3,7 +3,7 @@
 //! This is OTP's `simple_one_for_one` with two differences. Restarts are counted per child, so a thousand children that
 //! crash at once all restart. A child that exceeds the restart intensity is given up; the others keep running.
 //!
-//! ```ignore
+//! ```text
 //! let supervisor = DynamicSupervisor::new(
 //!     // The factory runs on the child's thread, for the first start and for every restart.
 //!     Plan::new(move |key: &Key, starter: Starter| match records.load(key) {

@@ -3,7 +3,7 @@
 //! `actix::Supervisor` restarts the same value, and not after a panic. Here a factory makes a new child for
 //! every start, and a guard around the child reports its exit, whatever the cause.
 //!
-//! ```ignore
+//! ```text
 //! let supervisor = Supervisor::new(Strategy::OneForOne)
 //!     .child(ChildSpec::new("listener", move |starter| async move {
 //!         let socket = TcpListener::bind(address).await.map_err(StartFailed::because)?;

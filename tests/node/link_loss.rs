@@ -1,4 +1,4 @@
-//! A CTI link is lost and restored during 500 live calls of 1,040 users. Users may notice no more than a pause: no
+//! A CTI link is lost and restored during up to 500 live calls of 1,040 users. Users may notice no more than a pause: no
 //! session is lost, no ghost call is left, and nothing is done twice (invariants I1 to I4 of `chaos`).
 //!
 //! The tests compare the clients' own views with the history of the simulated PBX. Neither depends on the gateway.
@@ -8,6 +8,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use crate::support::gateway::{FIRST, Lab, Plan, alone, line, settled};
+use crate::support::size;
 use futures_util::future::join_all;
 use lyncpin::client::{Phase, RccUser, Reply as Answer, Unanswered};
 use lyncpin::csta::{Failure, MonitorObject, Service};
@@ -15,9 +16,10 @@ use lyncpin::lab::pbx::{Did, Happening, Request};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep};
 
-/// Pairs in the three most common faults. Some calls end before the link is lost, so 500 are left. `SOME` is for
-/// the other faults, which take as long to set up.
+/// Pairs in the most common faults. Some calls end before the link is lost, so 500 are left.
 const MANY: usize = 520;
+/// Every kind of call in every role, twice.
+const FEW: usize = 64;
 const SOME: usize = 128;
 const CTI: &str = "heartbeat_s = 1\nheartbeat_misses_max = 2\nconnect_timeout_ms = 500\nrequest_timeout_ms = 1000\n\
                    backoff_min_ms = 20\nbackoff_max_ms = 200\nleave_after_s = 0";
@@ -422,7 +424,7 @@ fn a_link_dropped_and_refused_under_500_calls_leaves_no_trace() {
 fn a_frozen_link_is_found_by_its_heartbeat_and_leaves_no_trace() {
     let _alone = alone();
     run(async {
-        let storm = Storm::gather(MANY).await;
+        let storm = Storm::gather(size(FEW, MANY)).await;
         both(&storm, |link| Request::Freeze { link, on: true }).await;
         // The connection is not closed: these commands stay in the TCP window until the PBX continues.
         let in_flight = storm.command(Role::InFlight, any);
@@ -439,7 +441,7 @@ fn a_frozen_link_is_found_by_its_heartbeat_and_leaves_no_trace() {
 fn a_pbx_that_restarts_without_monitors_is_monitored_again() {
     let _alone = alone();
     run(async {
-        let storm = Storm::gather(MANY).await;
+        let storm = Storm::gather(size(FEW, MANY)).await;
         let in_flight = storm.command(Role::InFlight, any);
         storm.lab.order(Request::Restart { link: None, forget_calls: false }).await;
         // The PBX is back at once, so a command may meet any state of the link.
@@ -455,7 +457,7 @@ fn a_pbx_that_restarts_without_monitors_is_monitored_again() {
 fn a_pbx_that_restarts_and_has_lost_every_call_leaves_no_ghost() {
     let _alone = alone();
     run(async {
-        let mut storm = Storm::gather(SOME).await;
+        let mut storm = Storm::gather(size(FEW, SOME)).await;
         both(&storm, |link| Request::Refuse { link, on: true }).await;
         storm.lab.order(Request::Restart { link: None, forget_calls: true }).await;
         down(&storm, &[0, 1]).await;
@@ -476,7 +478,7 @@ fn a_pbx_that_restarts_and_has_lost_every_call_leaves_no_ghost() {
 fn answers_that_come_after_their_deadline_do_nothing_twice() {
     let _alone = alone();
     run(async {
-        let storm = Storm::gather(SOME).await;
+        let storm = Storm::gather(size(FEW, SOME)).await;
         both(&storm, |link| Request::Delay { link, ms: 1_500 }).await;
         let in_flight = storm.command(Role::InFlight, any);
         storm.phones().await;
@@ -491,7 +493,7 @@ fn answers_that_come_after_their_deadline_do_nothing_twice() {
 fn answers_given_twice_count_once() {
     let _alone = alone();
     run(async {
-        let storm = Storm::gather(SOME).await;
+        let storm = Storm::gather(size(FEW, SOME)).await;
         both(&storm, |link| Request::AnswerTwice { link, on: true }).await;
         let in_flight = storm.command(Role::InFlight, done);
         storm.phones().await;
@@ -504,7 +506,7 @@ fn answers_given_twice_count_once() {
 fn one_of_two_links_lost_touches_only_its_own_sessions() {
     let _alone = alone();
     run(async {
-        let storm = Storm::gather(SOME).await;
+        let storm = Storm::gather(size(FEW, SOME)).await;
         let link_of = storm.links_of_devices().await;
         storm.lab.order(Request::Refuse { link: "pbx1".into(), on: true }).await;
         storm.lab.order(Request::Drop { link: "pbx1".into() }).await;
@@ -512,7 +514,7 @@ fn one_of_two_links_lost_touches_only_its_own_sessions() {
         storm.phones().await;
         // The other users must see their calls while the first link is still down.
         let is_of_second = |nth: usize| link_of[&device(nth)] == ["pbx2"];
-        assert_eq!((0..2 * SOME).filter(|nth| is_of_second(*nth)).count(), SOME);
+        assert_eq!((0..2 * storm.pairs.len()).filter(|nth| is_of_second(*nth)).count(), storm.pairs.len());
         storm.lab.agree_of(WITHIN, is_of_second).await;
         down(&storm, &[0]).await;
         storm.heal().await;
@@ -530,7 +532,7 @@ fn one_of_two_links_lost_touches_only_its_own_sessions() {
 fn sessions_leave_a_link_that_stays_down_for_another_one_of_their_phone_system() {
     let _alone = alone();
     run(async {
-        let storm = Storm::gather_with(SOME, CTI_LEFT).await;
+        let storm = Storm::gather_with(size(FEW, SOME), CTI_LEFT).await;
         let link_of = storm.links_of_devices().await;
         storm.lab.order(Request::Refuse { link: "pbx1".into(), on: true }).await;
         storm.lab.order(Request::Drop { link: "pbx1".into() }).await;

@@ -8,3 +8,8 @@ pub mod gateway;
 pub mod lines;
 pub mod pair;
 pub mod voters;
+
+/// The size of a costly test. `LYNCPIN_LONG` selects the larger one, as `.ci/run --long` does.
+pub fn size(usual: usize, long: usize) -> usize {
+    if std::env::var_os("LYNCPIN_LONG").is_some() { long } else { usual }
+}

@@ -248,14 +248,15 @@ async fn a_deleted_account_disappears_with_the_next_read() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn one_of_200_000_accounts_that_is_deleted_costs_their_ids_or_one_row() {
-    let mut rig = Rig::new(200_000, "");
+async fn a_deleted_account_costs_the_ids_of_all_or_one_row() {
+    let count: usize = if std::env::var_os("LYNCPIN_LONG").is_some() { 200_000 } else { 20_000 };
+    let mut rig = Rig::new(count as _, "");
     rig.reader.read().await.unwrap();
-    for (deleted, sees_deleted, rows) in [(1, false, 199_999), (2, true, 1)] {
+    for (deleted, sees_deleted, rows) in [(1, false, count - 1), (2, true, 1)] {
         rig.domain().sees_deleted = sees_deleted;
         rig.domain().rows = 0;
         rig.domain().remove([deleted]);
-        assert_eq!((rig.reader.read().await, rig.users()), (Ok(true), 200_000 - deleted as usize));
+        assert_eq!((rig.reader.read().await, rig.users()), (Ok(true), count - deleted as usize));
         assert_eq!(rig.domain().rows, rows);
     }
 }

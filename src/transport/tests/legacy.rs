@@ -1,6 +1,7 @@
 //! OpenSSL as the peer, limited to what a front end on Windows Server 2012 R2 with an RSA certificate offers.
 
 use std::process::Stdio;
+use std::sync::LazyLock;
 
 use rcgen::KeyPair;
 use tokio::io::{AsyncBufReadExt, BufReader};
@@ -22,9 +23,12 @@ fn is_installed() -> bool {
 }
 
 fn rsa(authority: &Authority, name: &str) -> (String, String) {
-    let key = openssl::rsa::Rsa::generate(2048).unwrap();
-    let pem = openssl::pkey::PKey::from_rsa(key).unwrap().private_key_to_pem_pkcs8().unwrap();
-    let key = KeyPair::from_pem(std::str::from_utf8(&pem).unwrap()).unwrap();
+    // One key for all certificates, because generating it takes long.
+    static PEM: LazyLock<Vec<u8>> = LazyLock::new(|| {
+        let key = openssl::rsa::Rsa::generate(2048).unwrap();
+        openssl::pkey::PKey::from_rsa(key).unwrap().private_key_to_pem_pkcs8().unwrap()
+    });
+    let key = KeyPair::from_pem(std::str::from_utf8(&PEM).unwrap()).unwrap();
     authority.issue_for(&Wanted::named(name), &key)
 }
 

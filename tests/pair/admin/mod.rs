@@ -229,7 +229,11 @@ async fn idle_connections_are_bounded_by_connections_max() {
     };
     assert_eq!(ninth(), None);
     drop(idle);
-    let served = (0..40).find_map(|_| ninth());
+    // A refusal takes no time, and the node needs some to notice that the others have closed.
+    let served = (0..200).find_map(|_| {
+        std::thread::sleep(Duration::from_millis(50));
+        ninth()
+    });
     assert_eq!(served.as_ref(), Some(b"HTTP/1.1 200"));
 }
 

@@ -17,13 +17,16 @@ pub const PATIENCE: Duration = Duration::from_secs(30);
 /// Time limit for the driver's responses.
 const ANSWER: Duration = Duration::from_secs(60);
 
+/// Chromium without its windows and services, which cost much processor time. The name of the program and of its package.
+const BROWSER: &str = "chromium-headless-shell";
+
 pub const TAB: &str = "\u{E004}";
 pub const ENTER: &str = "\u{E007}";
 pub const ESCAPE: &str = "\u{E00C}";
 
 /// Whether both programs are installed. With `LYNCPIN_REQUIRE_PARTS` the test fails if they are not.
 pub fn is_here() -> bool {
-    let missing: Vec<&str> = [("chromium", "chromium"), ("chromedriver", "chromium-driver")]
+    let missing: Vec<&str> = [(BROWSER, BROWSER), ("chromedriver", "chromium-driver")]
         .into_iter()
         .filter(|(program, _)| !Path::new("/usr/bin").join(program).exists())
         .map(|(_, package)| package)
@@ -90,11 +93,10 @@ impl Browser {
             std::thread::sleep(Duration::from_millis(20));
         }
         // The browser's sandbox does not work for root.
-        let arguments =
-            ["--headless=new", "--no-sandbox", "--disable-gpu", "--disable-dev-shm-usage", "--hide-scrollbars"];
+        let arguments = ["--no-sandbox", "--disable-gpu", "--disable-dev-shm-usage", "--hide-scrollbars"];
         let wanted = json!({ "capabilities": { "alwaysMatch": {
             "browserName": "chrome",
-            "goog:chromeOptions": { "binary": "/usr/bin/chromium", "args": arguments },
+            "goog:chromeOptions": { "binary": format!("/usr/bin/{BROWSER}"), "args": arguments },
             "goog:loggingPrefs": { "browser": "ALL", "performance": "ALL" },
         } } });
         let session = running.ask("POST", "/session", &wanted);

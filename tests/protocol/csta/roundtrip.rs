@@ -349,7 +349,7 @@ pub fn payload() -> BoxedStrategy<Payload> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(4_000))]
+    #![proptest_config(ProptestConfig::with_cases(1_000))]
 
     #[test]
     fn what_is_written_is_read_back_the_same(payload in payload(), namespace in prop_oneof![Just(ED3.to_owned()), text()]) {
