@@ -270,8 +270,8 @@ impl Gateway {
         }
         let supervisor = plan.start().await?;
         if let Some(pair) = &node.pair {
-            let hearing = PeerReceiver(Arc::downgrade(&node));
-            pair.set_peer_handler(Arc::new(PeerRequests { hearing, backend: Arc::downgrade(&backend) }));
+            let receiver = PeerReceiver(Arc::downgrade(&node));
+            pair.set_peer_handler(Arc::new(PeerRequests { receiver, backend: Arc::downgrade(&backend) }));
             pair.set_status_source(Arc::new(NodeStatusSource(Arc::downgrade(&backend))));
             take_over_soon(&node);
         }
@@ -356,8 +356,8 @@ impl Gateway {
     pub async fn failed(&mut self) {
         let exit_reason = async {
             // Err: there is no cluster, so no reason will come.
-            let told = self.exit_reason.wait_for(Option::is_some).await.map(|why| why.clone());
-            match told {
+            let reported = self.exit_reason.wait_for(Option::is_some).await.map(|why| why.clone());
+            match reported {
                 Ok(why) => {
                     error!(
                         reason = why.unwrap_or_default(),

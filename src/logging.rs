@@ -46,7 +46,7 @@ struct Now {
 )]
 pub struct BadFilter;
 
-/// Starts logging for the life of the process. `LYNCPIN_LOG` overrides the configured level.
+/// Starts logging until the process exits. `LYNCPIN_LOG` overrides the configured level.
 pub fn start(log: &Log) {
     let asked = std::env::var("LYNCPIN_LOG").ok();
     let is_wrong = asked.as_ref().is_some_and(|filter| parsed(filter).is_err());

@@ -197,7 +197,7 @@ impl Records {
 
     /// Fences another incarnation permanently. This one inherits its records. Returns their number.
     pub async fn fence(&self, dead: Incarnation) -> Result<u64, CommitRefused> {
-        let command = Command::Fence { incarnation: dead, heir: self.0.incarnation };
+        let command = Command::Fence { incarnation: dead, successor: self.0.incarnation };
         match self.0.store.propose(command).await? {
             Reply::Fenced { moved } => Ok(moved),
             other => Err(unexpected(other)),

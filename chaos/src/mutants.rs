@@ -97,7 +97,7 @@ pub fn mutants(args: &MutantsArgs) -> anyhow::Result<()> {
         false => ALL.iter().filter(is_named).collect(),
     };
     ensure!(!wanted.is_empty(), "there is no such bug");
-    let (next, tell) = (Mutex::new(wanted.iter()), Mutex::new(Tally::default()));
+    let (next, reply) = (Mutex::new(wanted.iter()), Mutex::new(Tally::default()));
     std::thread::scope(|scope| {
         for _ in 0..args.threads.max(1) {
             scope.spawn(|| {
@@ -107,12 +107,12 @@ pub fn mutants(args: &MutantsArgs) -> anyhow::Result<()> {
                     if !args.json {
                         println!("{proof}");
                     }
-                    tell.lock().unwrap_or_else(PoisonError::into_inner).add(planted, proof);
+                    reply.lock().unwrap_or_else(PoisonError::into_inner).add(planted, proof);
                 }
             });
         }
     });
-    let Tally { found, survived, ran } = tell.into_inner().unwrap_or_else(PoisonError::into_inner);
+    let Tally { found, survived, ran } = reply.into_inner().unwrap_or_else(PoisonError::into_inner);
     let mut unclean = Vec::new();
     for (profile, seeds) in ran {
         let batch = Batch { shows_progress: !args.json, ..Batch::new(profile, seeds, args.threads) };

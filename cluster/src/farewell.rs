@@ -26,18 +26,18 @@ pub struct ExitMessage {
 impl ExitMessage {
     /// Keeps connections to the other voters open until `ended` resolves. `true`: the voter has certainly stopped.
     /// Only then is the farewell sent.
-    pub async fn say_after(&self, security: Security, ended: impl Future<Output = bool>) {
+    pub async fn send_after(&self, security: Security, ended: impl Future<Output = bool>) {
         let links = Links::new(security, self.hello.clone(), mpsc::channel(1).0);
         self.others.iter().for_each(|(id, address)| links.know(*id, address));
         if ended.await {
-            say(&links, self.others.keys().copied(), self.farewell).await;
+            send(&links, self.others.keys().copied(), self.farewell).await;
         }
         links.close();
     }
 }
 
 /// Returns when each of the others has accepted the farewell or failed to.
-pub(crate) async fn say(links: &Links, others: impl Iterator<Item = u64>, farewell: Farewell) {
+pub(crate) async fn send(links: &Links, others: impl Iterator<Item = u64>, farewell: Farewell) {
     let farewell = wire::encode(&farewell);
     let saying = others.filter_map(|id| links.to(id)).map(|link| {
         let farewell = &farewell;

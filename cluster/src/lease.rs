@@ -20,10 +20,10 @@ pub struct Lease {
     began: Instant,
     length: Duration,
     /// The last message of a leader. Microseconds after `began`, plus one; 0: never.
-    heard: AtomicU64,
-    /// As `heard`: the last confirmation by a quorum, as leader.
+    last_from_leader: AtomicU64,
+    /// As `last_from_leader`: the last confirmation by a quorum, as leader.
     led: AtomicU64,
-    /// As `heard`: when this node stopped leading.
+    /// As `last_from_leader`: when this node stopped leading.
     deposed: AtomicU64,
     /// Number of renewals after the lease had expired, and up to which of them the node has caught up.
     gaps: AtomicU64,
@@ -40,7 +40,7 @@ impl Lease {
         Self {
             began: Instant::now(),
             length,
-            heard: AtomicU64::new(0),
+            last_from_leader: AtomicU64::new(0),
             led: AtomicU64::new(0),
             deposed: AtomicU64::new(0),
             gaps: AtomicU64::new(0),
@@ -57,7 +57,7 @@ impl Lease {
         let now = self.micros(Instant::now());
         let length = u64::try_from(self.length.as_micros()).unwrap_or(u64::MAX);
         let led = self.led.load(Ordering::Relaxed);
-        let before = self.heard.fetch_max(now, Ordering::AcqRel).max(led);
+        let before = self.last_from_leader.fetch_max(now, Ordering::AcqRel).max(led);
         (before == 0 || now.saturating_sub(before) >= length).then(|| self.gaps.fetch_add(1, Ordering::AcqRel) + 1)
     }
 
@@ -73,8 +73,9 @@ impl Lease {
 
     /// Time since the last message of a leader, or since this node led. `None`: there was no leader yet.
     pub fn silence(&self) -> Option<Duration> {
-        let heard = self.heard.load(Ordering::Acquire).max(self.deposed.load(Ordering::Acquire)).checked_sub(1)?;
-        Some(self.began.elapsed().saturating_sub(Duration::from_micros(heard)))
+        let last_from_leader =
+            self.last_from_leader.load(Ordering::Acquire).max(self.deposed.load(Ordering::Acquire)).checked_sub(1)?;
+        Some(self.began.elapsed().saturating_sub(Duration::from_micros(last_from_leader)))
     }
 
     /// Another voter has reported the length of its lease.
@@ -104,9 +105,9 @@ impl Lease {
             self.led.fetch_max(self.micros(sent), Ordering::AcqRel);
             return true;
         }
-        // `heard` and `led` are read before the gaps: a gap is counted after the message that ended it. `led` still
+        // `last_from_leader` and `led` are read before the gaps: a gap is counted after the message that ended it. `led` still
         // counts after a hand-over: no other node fences a former leader before its lease has expired.
-        let last = self.heard.load(Ordering::Acquire).max(self.led.load(Ordering::Acquire));
+        let last = self.last_from_leader.load(Ordering::Acquire).max(self.led.load(Ordering::Acquire));
         let is_heard = last > 0 && self.began.elapsed().saturating_sub(Duration::from_micros(last - 1)) < self.length;
         is_heard && self.closed.load(Ordering::Acquire) == self.gaps.load(Ordering::Acquire)
     }

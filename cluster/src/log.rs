@@ -85,8 +85,8 @@ impl Log {
         if let Some(mark) = mark.as_ref().filter(|_| !mutant(Mutant::DamageIgnored)) {
             mark.check(tail.vote, tail.last())?;
         }
-        let (tell, failed) = watch::channel(None);
-        let queue = Queue::new(disk.clone(), mark, tell, mode)?;
+        let (reply, failed) = watch::channel(None);
+        let queue = Queue::new(disk.clone(), mark, reply, mode)?;
         let snapshots = DiskSnapshots::new(disk.clone(), queue.clone(), chunks);
         Ok(Self(Arc::new(Shared { tail: Mutex::new(tail), queue, disk, snapshots, failed })))
     }
@@ -165,9 +165,9 @@ impl Log {
     }
 
     async fn durable(&self, writes: Vec<Write>, promises: Option<high_water_mark::Promises>) -> io::Result<()> {
-        let (tell, told) = oneshot::channel();
-        self.0.queue.push(Job { writes, promises, done: Done::Tell(tell) });
-        told.await.map_err(|_| writer::gone())?
+        let (reply, reported) = oneshot::channel();
+        self.0.queue.push(Job { writes, promises, done: Done::Reply(reply) });
+        reported.await.map_err(|_| writer::gone())?
     }
 
     fn promises(tail: &Tail) -> high_water_mark::Promises {

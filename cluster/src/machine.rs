@@ -18,7 +18,11 @@ pub enum Command {
     Join { node: Arc<str> },
     /// Ends an incarnation permanently and gives all its records to an active successor. Fencing a fenced incarnation
     /// moves nothing and is not refused, so a proposal with an unknown outcome may be repeated.
-    Fence { incarnation: Incarnation, heir: Incarnation },
+    Fence {
+        incarnation: Incarnation,
+        #[serde(rename = "heir")]
+        successor: Incarnation,
+    },
     /// Changes in order, all or none. Each change sees the ones before it.
     Batch { changes: Vec<Change> },
     /// From now on every node of the cluster understands this feature level. It never falls.
@@ -102,7 +106,7 @@ impl Machine {
     pub fn apply(&mut self, command: Command) -> Reply {
         match command {
             Command::Join { node } => self.join(node),
-            Command::Fence { incarnation, heir } => match self.fence(incarnation, heir) {
+            Command::Fence { incarnation, successor } => match self.fence(incarnation, successor) {
                 Ok(moved) => Reply::Fenced { moved },
                 Err(refusal) => Reply::Refused { change: 0, refusal },
             },
@@ -203,15 +207,15 @@ impl Machine {
         Reply::Joined { incarnation, inherited }
     }
 
-    fn fence(&mut self, incarnation: Incarnation, heir: Incarnation) -> Result<u64, Refusal> {
-        self.check_living(heir)?;
-        if incarnation == heir {
-            return Err(Refusal::SelfHeir { incarnation });
+    fn fence(&mut self, incarnation: Incarnation, successor: Incarnation) -> Result<u64, Refusal> {
+        self.check_living(successor)?;
+        if incarnation == successor {
+            return Err(Refusal::OwnSuccessor { incarnation });
         }
         if incarnation.0 == 0 || incarnation.0 > self.incarnation {
             return Err(Refusal::NotGranted { incarnation });
         }
-        Ok(self.pass_records(incarnation, heir))
+        Ok(self.pass_records(incarnation, successor))
     }
 
     /// Returns the number of records that the new owner must serve.

@@ -148,7 +148,7 @@ async fn refuse_if_needed(replica: &Replica, links: &Links, id: u64) -> io::Resu
         ));
     }
     if is_alive(replica, links, id).await {
-        return refused(format!("voter {id} lives: drain and stop it first, if it is the one that is meant"));
+        return refused(format!("voter {id} is running: check the id, then drain and stop it first"));
     }
     Ok(())
 }
@@ -159,7 +159,7 @@ async fn refuse_if_taken(replica: &Replica, links: &Links, id: u64) -> io::Resul
     let former: BTreeSet<u64> = nodes_of(replica).into_keys().filter(is_former).collect();
     for former in &former {
         if is_alive(replica, links, *former).await {
-            let why = format!("node {former} has this seat and lives");
+            let why = format!("node {former} has this seat and is running");
             return Err(io::Error::new(io::ErrorKind::AddrInUse, why));
         }
     }

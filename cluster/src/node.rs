@@ -178,7 +178,7 @@ impl Node {
                 };
                 Self::begin(options, log, identity, listener, StartMode::Bootstrap { births, feature_level }).await
             }
-            Discovered::Lives { epoch, feature_level } => {
+            Discovered::Exists { epoch, feature_level } => {
                 refuse_if_too_old(feature_level)?;
                 // Messages for the seat's first id must not reach the node that now starts under a new one.
                 listener.acceptor.stop().await;

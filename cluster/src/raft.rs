@@ -60,7 +60,7 @@ impl fmt::Display for Command {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Join { node } => write!(f, "join {node}"),
-            Self::Fence { incarnation, heir } => write!(f, "fence {incarnation}, heir {heir}"),
+            Self::Fence { incarnation, successor } => write!(f, "fence {incarnation}, successor {successor}"),
             Self::Batch { changes } => write!(f, "batch of {}", changes.len()),
             Self::Raise { level } => write!(f, "raise to level {level}"),
             Self::Group { batches } => write!(f, "group of {}", batches.len()),

@@ -119,7 +119,8 @@ pub enum Refusal {
     NotGranted { incarnation: Incarnation },
     /// An incarnation cannot be its own successor.
     #[error("incarnation {incarnation} cannot inherit from itself")]
-    SelfHeir { incarnation: Incarnation },
+    #[serde(rename = "SelfHeir")]
+    OwnSuccessor { incarnation: Incarnation },
     /// A limit of the store is exceeded. Checked before the command enters the log.
     #[error("{limit:?} passed")]
     TooLarge { limit: Limit },

@@ -136,8 +136,8 @@ fn notices(command: Command, reply: &Reply) -> Vec<Notice> {
         (Command::Join { node }, Reply::Joined { incarnation, inherited }) => {
             vec![Notice::Joined { node, incarnation: *incarnation, inherited: *inherited }]
         }
-        (Command::Fence { incarnation, heir }, Reply::Fenced { moved }) => {
-            vec![Notice::Fenced { incarnation, heir, moved: *moved }]
+        (Command::Fence { incarnation, successor }, Reply::Fenced { moved }) => {
+            vec![Notice::Fenced { incarnation, successor, moved: *moved }]
         }
         (Command::Batch { changes }, Reply::Applied { versions }) => changes
             .into_iter()
@@ -172,8 +172,8 @@ mod tests {
         records.apply(Command::Join { node: "a".into() });
         records.apply(Command::Join { node: "b".into() });
         records.apply(Command::Batch { changes: [put("given", 0), put("ended", 0)].concat() });
-        let heir = Incarnation(2);
-        let take = vec![Change::Take { writer: heir, key: "given".into(), expected: 1 }];
+        let successor = Incarnation(2);
+        let take = vec![Change::Take { writer: successor, key: "given".into(), expected: 1 }];
         let end = |expected| vec![Change::Delete { writer, key: "ended".into(), expected }];
         let mut watch = records.watch();
         // The writer does not know yet that another node has taken one of its records.
@@ -182,19 +182,19 @@ mod tests {
         let applied = |version| Reply::Applied { versions: vec![version] };
         let replies = vec![
             applied(3),
-            refused(Refusal::NotOwner { owner: heir }),
+            refused(Refusal::NotOwner { owner: successor }),
             refused(Refusal::Stale { version: 2 }),
             applied(4),
             applied(5),
         ];
         assert_eq!(records.apply(Command::Group { batches }), Reply::Group { replies });
         assert!(records.was_removed("ended") && !records.was_removed("given"));
-        let told = [
-            Notice::Taken { key: "given".into(), owner: heir, version: 3 },
+        let reported = [
+            Notice::Taken { key: "given".into(), owner: successor, version: 3 },
             Notice::Put { key: "new".into(), owner: writer, version: 4 },
             Notice::Deleted { key: "ended".into(), version: 5 },
         ];
-        for notice in told {
+        for notice in reported {
             assert_eq!(watch.next().await, Some(Watched::Notice(notice)));
         }
     }

@@ -264,7 +264,11 @@ impl Replica {
                     // The leader has committed it. This node can read it after the leader's next message.
                     let applied = tokio::time::timeout_at(deadline, self.0.records.applied(index)).await;
                     applied.map_err(|_| CommitError::TimedOut)?;
-                    return if self.is_word_good(asked, &command).await { Ok(reply) } else { Err(CommitError::Lost) };
+                    return if self.is_confirmation_valid(asked, &command).await {
+                        Ok(reply)
+                    } else {
+                        Err(CommitError::Lost)
+                    };
                 }
                 Ok(Proposed::Failed(error)) if error != CommitError::NoQuorum => return Err(error),
                 // Once: while the leadership moves, the leader names its successor, and the successor the leader.
@@ -285,7 +289,7 @@ impl Replica {
 
     /// Whether the caller may act on this reply. A late reply may have been overtaken by a fence of the writer that
     /// this node has not applied yet: it catches up first, then checks.
-    async fn is_word_good(&self, asked: Instant, command: &Command) -> bool {
+    async fn is_confirmation_valid(&self, asked: Instant, command: &Command) -> bool {
         let Command::Batch { changes } = command else { return true };
         if asked.elapsed() < self.0.timers.word() || self.is_sure() {
             return true;
@@ -377,14 +381,14 @@ impl Replica {
         if count >= PROPOSALS_MAX {
             return Pending::ready(Err(CommitError::Full));
         }
-        let (tell, told) = oneshot::channel();
+        let (sender, reported) = oneshot::channel();
         runtime::spawn_on(&self.0.runtime, async move {
             let outcome = work.await;
             drop(place);
             // Err: the caller no longer waits.
-            let _ = tell.send(outcome);
+            let _ = sender.send(outcome);
         });
-        Pending::waiting(async move { told.await.unwrap_or(Err(CommitError::Lost)) })
+        Pending::waiting(async move { reported.await.unwrap_or(Err(CommitError::Lost)) })
     }
 }
 

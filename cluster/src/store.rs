@@ -86,7 +86,7 @@ impl CommitError {
 }
 
 /// A result that is pending or already available. If available, it costs neither a task nor an allocation.
-#[must_use = "a command whose outcome nobody reads may have been refused"]
+#[must_use = "the command may have been refused"]
 pub struct Pending<T>(State<T>);
 
 enum State<T> {
@@ -140,7 +140,7 @@ pub enum Notice {
     /// One notice for all moved records: the successor scans for them.
     Fenced {
         incarnation: Incarnation,
-        heir: Incarnation,
+        successor: Incarnation,
         moved: u64,
     },
     Put {
@@ -163,7 +163,7 @@ impl Notice {
     /// Whether this ends the incarnation `own` of the node `name`: it was fenced, or the node has joined again. The
     /// second may be an earlier `Join` of this node that was applied late.
     pub fn ends(&self, own: Incarnation, name: &str) -> bool {
-        let is_later = |life: Incarnation| life > own || (mutant(Mutant::OwnJoinEndsLife) && life == own);
+        let is_later = |other: Incarnation| other > own || (mutant(Mutant::OwnJoinEndsLife) && other == own);
         match self {
             _ if mutant(Mutant::FencedLivesOn) => false,
             Self::Fenced { incarnation, .. } => *incarnation == own,
@@ -213,8 +213,8 @@ mod tests {
     #[test]
     fn a_life_ends_when_it_is_fenced_or_when_its_node_joins_again() {
         let joined =
-            |node: &str, life| Notice::Joined { node: node.into(), incarnation: Incarnation(life), inherited: 0 };
-        let fenced = |life| Notice::Fenced { incarnation: Incarnation(life), heir: Incarnation(9), moved: 0 };
+            |node: &str, other| Notice::Joined { node: node.into(), incarnation: Incarnation(other), inherited: 0 };
+        let fenced = |other| Notice::Fenced { incarnation: Incarnation(other), successor: Incarnation(9), moved: 0 };
         let own = Incarnation(3);
         assert!(joined("node-1", 4).ends(own, "node-1") && fenced(3).ends(own, "node-1"));
         assert!(!joined("node-1", 3).ends(own, "node-1"), "its own beginning");

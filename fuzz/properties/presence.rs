@@ -11,7 +11,7 @@ use lyncpin::sip::stream::{Frame, Framer};
 
 use super::deliveries;
 
-/// What has been read can be written, and is read again as the same.
+/// A document that was read can be written, and is read again unchanged.
 fn is_kept<T: PartialEq + std::fmt::Debug>(
     data: &[u8],
     read: fn(&[u8]) -> Result<T, DocumentError>,

@@ -199,7 +199,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin, F: FnMut(Box<Message>)> Flow<'_, S, F> {
                 Ok(None) => return Ok(()),
                 Ok(Some(Frame::Message(message))) => {
                     self.head_timer = None;
-                    self.tap.heard(|| self.handle.ends(), &message);
+                    self.tap.received(|| self.handle.ends(), &message);
                     self.strange = if is_strange(&message) { self.strange + 1 } else { 0 };
                     (self.on_message)(message);
                 }
@@ -239,7 +239,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin, F: FnMut(Box<Message>)> Flow<'_, S, F> {
             while self.writing.len() < WRITE_BYTES_MAX {
                 match self.handle.outgoing.poll_next(cx) {
                     Poll::Ready(Some(message)) => {
-                        self.tap.said(|| self.handle.ends(), &message);
+                        self.tap.sent(|| self.handle.ends(), &message);
                         self.writing.extend_from_slice(&message);
                     }
                     Poll::Ready(None) => {
@@ -297,10 +297,10 @@ mod tests {
         let many = one.repeat(160);
         peer.write_all(many.as_bytes()).await.unwrap();
         drop(peer);
-        let (began, mut heard) = (Instant::now(), 0);
+        let (began, mut received) = (Instant::now(), 0);
         let tap = Tap::new(0, None);
-        run(stream, &handle, FlowOptions::default(), &tap, |_| heard += 1).await;
-        assert_eq!(heard, 160);
+        run(stream, &handle, FlowOptions::default(), &tap, |_| received += 1).await;
+        assert_eq!(received, 160);
         began.elapsed()
     }
 

@@ -28,12 +28,12 @@ const FAR_FLOWS_MAX: usize = 50_000;
 pub struct PeerReceiver(pub Weak<Node>);
 
 impl PeerHandler for PeerReceiver {
-    fn handle(&self, from: String, word: Vec<u8>) -> BoxFuture<'static, Result<Vec<u8>, String>> {
+    fn handle(&self, from: String, peer_message: Vec<u8>) -> BoxFuture<'static, Result<Vec<u8>, String>> {
         let node = self.0.upgrade();
         Box::pin(async move {
             let node = node.ok_or("this node has stopped")?;
-            let (word, text) = PeerMessage::read(&word)?;
-            let answer = match word {
+            let (peer_message, text) = PeerMessage::read(&peer_message)?;
+            let answer = match peer_message {
                 PeerMessage::Message { flow, peer, secure } => take(&node, from, flow, peer, secure, &text),
                 PeerMessage::Outgoing { flow } => {
                     let flow = FlowId(flow);
@@ -94,7 +94,7 @@ fn take(node: &Arc<Node>, from: String, flow: u64, peer: SocketAddr, secure: boo
     }
     node.counters.count("relay", "taken");
     let Some(own) = far_flow(node, from, flow, peer, secure) else { return PeerReply::NotMine };
-    node.tap.heard(|| own.ends(), &message);
+    node.tap.received(|| own.ends(), &message);
     router::receive(node, own.id, Box::new(message));
     PeerReply::Taken
 }
@@ -128,9 +128,9 @@ fn far_flow(node: &Arc<Node>, from: String, flow: u64, peer: SocketAddr, secure:
 async fn carry(node: &Node, to: &str, flow: u64, handle: &FlowHandle) {
     while let Some(bytes) = std::future::poll_fn(|cx| handle.outgoing.poll_next(cx)).await {
         let Some(peers) = &node.peers else { break };
-        node.tap.said(|| handle.ends(), &bytes);
-        let Some(word) = (PeerMessage::Outgoing { flow }).with(&bytes) else { break };
-        let answer = peers.send(to, word).await.ok().and_then(|answer| serde_json::from_slice(&answer).ok());
+        node.tap.sent(|| handle.ends(), &bytes);
+        let Some(peer_message) = (PeerMessage::Outgoing { flow }).with(&bytes) else { break };
+        let answer = peers.send(to, peer_message).await.ok().and_then(|answer| serde_json::from_slice(&answer).ok());
         if answer != Some(PeerReply::Taken) {
             break;
         }

@@ -40,7 +40,7 @@ use crate::supervision::child::ChildHandle;
 
 /// Given to the actor by its supervisor.
 pub struct Supervised {
-    pub life: ChildHandle,
+    pub child: ChildHandle,
     /// Fingerprints of inputs that have crashed this session three times.
     pub parked: Arc<[u64]>,
 }
@@ -163,7 +163,7 @@ impl SessionActor {
             self.refuse_input(&input);
             return true;
         }
-        self.supervised.life.begin_input(print);
+        self.supervised.child.begin_input(print);
         self.at_work = match &input {
             Input::Request { flow, message } => Some((*flow, message.clone())),
             _ => None,
@@ -177,7 +177,7 @@ impl SessionActor {
         } else if !self.commit(effects, ctx) {
             return false;
         }
-        self.supervised.life.end_input();
+        self.supervised.child.end_input();
         true
     }
 
@@ -247,7 +247,7 @@ impl SessionActor {
 
     fn go_on(&mut self, ctx: &mut Context<Self>) {
         self.is_committing = false;
-        self.supervised.life.end_input();
+        self.supervised.child.end_input();
         self.work(ctx);
     }
 
@@ -382,10 +382,10 @@ impl Actor for SessionActor {
         self.node.tap.meets(&self.session.id, sip, device);
         // These calls began earlier, perhaps at another node.
         let _ = self.count_calls();
+        self.bind(ctx);
         for effect in std::mem::take(&mut self.first) {
             self.carry_out(effect, ctx);
         }
-        self.bind(ctx);
         self.work(ctx);
         router::moved(&self.node, &self.session.id);
     }

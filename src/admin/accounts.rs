@@ -110,7 +110,7 @@ pub(super) async fn add(State(state): Shared, JsonBody(new): JsonBody<NewAccount
         }
         let account = Account { name: name.clone(), role, password: hashed(password).await?, user };
         store.change(Box::new(move |book| book.add(account.clone()))).await?;
-        Ok(Done::told(format!("{name} may sign in as {role}")))
+        Ok(Done::new(format!("{name} may sign in as {role}")))
     };
     answer(added.await)
 }
@@ -148,7 +148,7 @@ pub(super) async fn change(
             user.clone().map_or(Ok(()), |user| book.change_user(&name, user))
         };
         store.change(Box::new(change)).await?;
-        Ok(Done::told(told.join("; ")))
+        Ok(Done::new(told.join("; ")))
     };
     answer(changed.await)
 }
@@ -160,7 +160,7 @@ pub(super) async fn remove(State(state): Shared, Path(name): Path<String>) -> Re
         let told = format!("{name} is removed and signed out");
         let store = state.backend().accounts()?;
         store.change(Box::new(move |book| book.remove(&name, keeps_administrator))).await?;
-        Ok(Done::told(told))
+        Ok(Done::new(told))
     };
     answer(removed.await)
 }

@@ -41,7 +41,7 @@ pub struct Journal {
 
 struct Inner {
     /// Part of every event id. Changes when the node restarts, and when kept events are dropped.
-    life: u64,
+    epoch: u64,
     /// The number of the next event. The first one has 1.
     next: u64,
     /// In the format of the stream, oldest first. The last one has number `next - 1`.
@@ -53,15 +53,15 @@ struct Inner {
 
 impl Inner {
     fn id(&self, number: u64) -> String {
-        format!("{:x}-{number}", self.life)
+        format!("{:x}-{number}", self.epoch)
     }
 
     /// The events after `last`. `None`: some of them are no longer kept, or the id is not one of ours.
     fn since(&self, last: &str) -> Option<Vec<Bytes>> {
-        let (life, number) = last.trim().split_once('-')?;
-        let (life, number) = (u64::from_str_radix(life, 16).ok()?, number.parse::<u64>().ok()?);
+        let (epoch, number) = last.trim().split_once('-')?;
+        let (epoch, number) = (u64::from_str_radix(epoch, 16).ok()?, number.parse::<u64>().ok()?);
         let missed = usize::try_from(self.next.checked_sub(number.checked_add(1)?)?).ok()?;
-        if life != self.life || missed > self.kept.len() {
+        if epoch != self.epoch || missed > self.kept.len() {
             return None;
         }
         Some(self.kept.iter().skip(self.kept.len() - missed).cloned().collect())
@@ -77,10 +77,10 @@ fn frame(event: &Event, id: Option<&str>) -> Bytes {
 }
 
 impl Journal {
-    /// `life`: a number that no former run of this node has used.
-    pub fn new(life: u64) -> Self {
+    /// `epoch`: a number that no former run of this node has used.
+    pub fn new(epoch: u64) -> Self {
         let inner =
-            Inner { life, next: 1, kept: VecDeque::new(), kept_bytes: 0, readers: Vec::new(), is_closed: false };
+            Inner { epoch, next: 1, kept: VecDeque::new(), kept_bytes: 0, readers: Vec::new(), is_closed: false };
         Self { inner: Mutex::new(inner), came: Notify::new() }
     }
 
@@ -89,18 +89,18 @@ impl Journal {
     }
 
     /// Keeps the event and sends it to every reader. A reader whose queue is full is dropped.
-    pub fn tell(&self, event: &Event) {
+    pub fn publish(&self, event: &Event) {
         let mut inner = self.lock();
         let id = inner.id(inner.next);
-        let told = frame(event, Some(&id));
+        let reported = frame(event, Some(&id));
         inner.next += 1;
-        inner.kept_bytes += told.len();
-        inner.kept.push_back(told.clone());
+        inner.kept_bytes += reported.len();
+        inner.kept.push_back(reported.clone());
         while inner.kept.len() > KEPT_MAX || inner.kept_bytes > KEPT_BYTES_MAX {
             let Some(oldest) = inner.kept.pop_front() else { break };
             inner.kept_bytes -= oldest.len();
         }
-        inner.readers.retain(|reader| reader.try_send(told.clone()).is_ok());
+        inner.readers.retain(|reader| reader.try_send(reported.clone()).is_ok());
     }
 
     /// Returns the events after `last`, or those from now on. Dropping the stream ends it.
@@ -134,11 +134,11 @@ impl Journal {
             if let Some(one) = first.pop_front() {
                 return Some((one, (first, taken)));
             }
-            let told = match timeout(KEEP_ALIVE, taken.recv()).await {
-                Ok(told) => told?,
+            let reported = match timeout(KEEP_ALIVE, taken.recv()).await {
+                Ok(reported) => reported?,
                 Err(_) => Bytes::from_static(b": nothing new\n\n"),
             };
-            Some((told, (first, taken)))
+            Some((reported, (first, taken)))
         }))
     }
 
@@ -158,7 +158,7 @@ impl Journal {
     /// Drops the kept events after a time without readers. A reader that reconnects is notified of a gap.
     pub fn forget(&self) {
         let mut inner = self.lock();
-        inner.life = inner.life.wrapping_add(1);
+        inner.epoch = inner.epoch.wrapping_add(1);
         (inner.next, inner.kept_bytes) = (1, 0);
         inner.kept = VecDeque::new();
     }
@@ -210,14 +210,14 @@ mod tests {
     async fn a_reader_that_comes_back_gets_what_it_missed_and_no_more() {
         let journal = Journal::new(0xab);
         let stream = journal.read(None, &hello()).unwrap();
-        journal.tell(&ended(1));
+        journal.publish(&ended(1));
         let (frames, is_over) = take(stream);
         assert_eq!(frames[0], "retry: 1000\n\n");
-        let said = "id: ab-0\nevent: hello\ndata: {\"kind\":\"hello\",\"node\":\"node1\",\"version\":\"0\"}\n\n";
-        assert_eq!(frames[1], said);
+        let output = "id: ab-0\nevent: hello\ndata: {\"kind\":\"hello\",\"node\":\"node1\",\"version\":\"0\"}\n\n";
+        assert_eq!(frames[1], output);
         assert_eq!(frames[2], "id: ab-1\nevent: session_ended\ndata: {\"kind\":\"session_ended\",\"id\":\"1\"}\n\n");
         assert!(!is_over && frames.len() == 3, "{frames:?}");
-        (2..=5).for_each(|n| journal.tell(&ended(n)));
+        (2..=5).for_each(|n| journal.publish(&ended(n)));
         let resumed = |last| take(journal.read(Some(last), &hello()).unwrap()).0;
         assert_eq!(numbers(&resumed("ab-2")), [3, 4, 5]);
         assert_eq!(resumed("ab-5").len(), 1, "nothing was missed");
@@ -232,20 +232,20 @@ mod tests {
             assert_eq!(frames.len(), 2, "{last}: {frames:?}");
             frames[1].clone()
         };
-        (1..=KEPT_MAX as u64 + 2).for_each(|n| journal.tell(&ended(n)));
+        (1..=KEPT_MAX as u64 + 2).for_each(|n| journal.publish(&ended(n)));
         let newest = KEPT_MAX + 2;
         for gone in ["1-1", "2-1026", "1-1027", "1-18446744073709551615", "", "-", "x-1", "1-", "0"] {
-            let told = last_of(gone);
+            let reported = last_of(gone);
             assert!(
-                told.starts_with(&format!("id: 1-{newest}\nevent: gap\ndata: {{\"kind\":\"gap\"")),
-                "{gone}: {told}"
+                reported.starts_with(&format!("id: 1-{newest}\nevent: gap\ndata: {{\"kind\":\"gap\"")),
+                "{gone}: {reported}"
             );
         }
         let (frames, _) = take(journal.read(Some("1-2"), &hello()).unwrap());
         assert_eq!(numbers(&frames).len(), KEPT_MAX, "the oldest one that is remembered follows this one");
         journal.forget();
         assert!(last_of("1-1026").starts_with("id: 2-0\nevent: gap"));
-        journal.tell(&ended(1));
+        journal.publish(&ended(1));
         let (frames, _) = take(journal.read(Some("2-0"), &hello()).unwrap());
         assert_eq!(numbers(&frames), [1]);
     }
@@ -255,14 +255,14 @@ mod tests {
         let journal = Journal::new(1);
         let slow = journal.read(None, &hello()).unwrap();
         let mut good = Box::pin(journal.read(None, &hello()).unwrap());
-        let mut heard = 0;
+        let mut received = 0;
         for n in 1..=WAITING_MAX as u64 + 1 {
-            journal.tell(&ended(n));
+            journal.publish(&ended(n));
             while let Some(Some(one)) = unconstrained(good.next()).now_or_never() {
-                heard += usize::from(one.starts_with(b"id: 1-") && !one.starts_with(b"id: 1-0"));
+                received += usize::from(one.starts_with(b"id: 1-") && !one.starts_with(b"id: 1-0"));
             }
         }
-        assert_eq!(heard, WAITING_MAX + 1);
+        assert_eq!(received, WAITING_MAX + 1);
         assert_eq!(journal.lock().readers.len(), 1);
         let (frames, is_over) = take(slow);
         assert_eq!((numbers(&frames).len(), is_over), (WAITING_MAX, true));
@@ -272,7 +272,7 @@ mod tests {
     async fn readers_and_what_is_kept_for_them_are_bounded() {
         let journal = Journal::new(1);
         let long = Event::Gap { why: "x".repeat(KEPT_BYTES_MAX / 8) };
-        (0..100).for_each(|_| journal.tell(&long));
+        (0..100).for_each(|_| journal.publish(&long));
         assert!(journal.lock().kept_bytes <= KEPT_BYTES_MAX && journal.lock().kept.len() == 7);
         let mut streams: Vec<_> = (0..READERS_MAX).map(|_| journal.read(None, &hello()).unwrap()).collect();
         assert_eq!(journal.read(None, &hello()).err(), Some(NotRead::Full));

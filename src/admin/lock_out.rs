@@ -13,7 +13,7 @@ const LOCKED_OUT: Duration = Duration::from_secs(60);
 /// If the table is full, the oldest failure is removed.
 const ADDRESSES_MAX: usize = 1_024;
 
-/// Wrong guesses of each address, and the time of the last one. `K` may tell more about the guesser.
+/// Wrong guesses of each address, and the time of the last one. `K` may identify the client further.
 pub struct LockOut<K = IpAddr>(Mutex<HashMap<K, (u32, Instant)>>);
 
 impl<K> Default for LockOut<K> {

@@ -67,15 +67,15 @@ pub(super) mod tests {
         let there: BTreeSet<String> = ROUTE_SOURCES.into_iter().chain(open).flat_map(routes_of).collect();
         let document: Value = serde_json::from_str(DOCUMENT).expect("JSON");
         let paths = document["paths"].as_object().expect("paths");
-        let told: BTreeSet<String> = paths
+        let reported: BTreeSet<String> = paths
             .iter()
             .flat_map(|(path, how)| how.as_object().expect("methods").keys().map(move |method| (path, method)))
             .map(|(path, method)| format!("{} {path}", method.to_uppercase()))
             .collect();
         assert!(there.len() > 20, "{there:?}");
-        let missing: Vec<&String> = there.difference(&told).collect();
+        let missing: Vec<&String> = there.difference(&reported).collect();
         assert!(missing.is_empty(), "not in openapi.json: {missing:?}");
-        let surplus: Vec<&String> = told.difference(&there).collect();
+        let surplus: Vec<&String> = reported.difference(&there).collect();
         assert!(surplus.is_empty(), "no such route: {surplus:?}");
     }
 

@@ -55,7 +55,7 @@ pub(super) async fn change(
                 let change =
                     move |book: &mut super::AccountBook| book.change_own_password(&sign_in, &account, hash.clone());
                 state.backend().accounts()?.change(Box::new(change)).await?;
-                Ok(Done::told("you have a new password; other pages must sign in again"))
+                Ok(Done::new("you have a new password; other pages must sign in again"))
             };
             answer(changed.await)
         }

@@ -81,7 +81,7 @@ struct Changed {
 }
 
 impl Changed {
-    fn hear(&mut self, watched: Watched) {
+    fn note(&mut self, watched: Watched) {
         match watched {
             Watched::Notice(Notice::Put { key, .. } | Notice::Deleted { key, .. } | Notice::Taken { key, .. }) => {
                 let Some(id) = key.strip_prefix(SESSIONS) else { return };
@@ -139,8 +139,8 @@ impl Reporter {
         let mut read_last = Instant::now();
         loop {
             tokio::select! {
-                watched = next(&mut watch) => self.changed.hear(watched),
-                _ = gather.tick() => self.tell_sessions(),
+                watched = next(&mut watch) => self.changed.note(watched),
+                _ = gather.tick() => self.publish_sessions(),
                 _ = look.tick() => {
                     // A node that was starting may have sessions now.
                     watch = watch.or_else(|| self.slot.backend().watch());
@@ -156,16 +156,16 @@ impl Reporter {
         }
     }
 
-    fn tell_sessions(&mut self) {
+    fn publish_sessions(&mut self) {
         let Changed { ids, uncounted } = std::mem::take(&mut self.changed);
         if uncounted > 0 {
             self.known.sessions.clear();
-            return self.journal.tell(&Event::Sessions { changed: uncounted + ids.len() as u64 });
+            return self.journal.publish(&Event::Sessions { changed: uncounted + ids.len() as u64 });
         }
         for id in ids {
             let Some(session) = self.slot.backend().session(&id) else {
                 self.known.sessions.remove(&id);
-                self.journal.tell(&Event::SessionEnded { id });
+                self.journal.publish(&Event::SessionEnded { id });
                 continue;
             };
             if self.known.sessions.len() >= KNOWN_MAX {
@@ -176,9 +176,9 @@ impl Reporter {
                 Some(was) if was == now => {}
                 Some(was) if was.rest == now.rest => {
                     let SessionView { id, user, calls, .. } = session;
-                    self.journal.tell(&Event::Calls { id, user, calls });
+                    self.journal.publish(&Event::Calls { id, user, calls });
                 }
-                _ => self.journal.tell(&Event::Session { session }),
+                _ => self.journal.publish(&Event::Session { session }),
             }
         }
     }
@@ -203,15 +203,15 @@ impl Reporter {
             let plain = plain(&link);
             let was = self.known.links.insert(link.name.clone(), plain.clone());
             if was.as_ref() != Some(&plain) {
-                self.tell(Event::Link { node: own.name.clone(), link });
+                self.publish(Event::Link { node: own.name.clone(), link });
             }
         }
         self.look_at_refusals();
     }
 
-    fn tell(&self, event: Event) {
+    fn publish(&self, event: Event) {
         if !self.known.is_first_look {
-            self.journal.tell(&event);
+            self.journal.publish(&event);
         }
     }
 
@@ -225,7 +225,7 @@ impl Reporter {
         let leader = (cluster.leader.and_then(name_of), term);
         if self.known.leader.as_ref() != Some(&leader) {
             self.known.leader = Some(leader.clone());
-            self.tell(Event::Leader { leader: leader.0, term });
+            self.publish(Event::Leader { leader: leader.0, term });
         }
         let pair = Event::Pair {
             spare_failures: cluster.spare_failures,
@@ -234,7 +234,7 @@ impl Reporter {
         };
         if self.known.pair.as_ref() != Some(&pair) {
             self.known.pair = Some(pair.clone());
-            self.tell(pair);
+            self.publish(pair);
         }
     }
 
@@ -252,22 +252,22 @@ impl Reporter {
         };
         if self.known.nodes.get(&node.id) != Some(&now) {
             self.known.nodes.insert(node.id, now.clone());
-            self.tell(Event::Node(now));
+            self.publish(Event::Node(now));
         }
         let Some(service) = service else { return };
         let (sessions, calls, flows) = (service.sessions, service.calls, service.flows);
         let load = Event::Load { node: node.name.clone(), sessions, calls, flows };
-        let told = self.known.loads.get(&node.name);
-        if told.is_none_or(|(told, at)| *told != load && at.elapsed() >= LOAD_EVERY) {
+        let reported = self.known.loads.get(&node.name);
+        if reported.is_none_or(|(reported, at)| *reported != load && at.elapsed() >= LOAD_EVERY) {
             self.known.loads.insert(node.name.clone(), (load.clone(), Instant::now()));
-            self.tell(load);
+            self.publish(load);
         }
         let newest = self.known.takeover.as_ref().map(|takeover| takeover.at_ms);
         if let Some(takeover) = &service.last_takeover
             && newest.is_none_or(|at_ms| takeover.at_ms > at_ms)
         {
             self.known.takeover = Some(takeover.clone());
-            self.tell(Event::Takeover { takeover: takeover.clone() });
+            self.publish(Event::Takeover { takeover: takeover.clone() });
         }
     }
 
@@ -279,7 +279,7 @@ impl Reporter {
         // Newest first: of the refusals with the same time, the unreported ones come first.
         let new = later + of_then.saturating_sub(count);
         for refusal in refusals.iter().take(new).rev() {
-            self.tell(Event::Refusal { refusal: refusal.clone() });
+            self.publish(Event::Refusal { refusal: refusal.clone() });
         }
         if let Some(newest) = refusals.first() {
             let same = refusals.iter().filter(|refusal| refusal.at_ms == newest.at_ms).count();

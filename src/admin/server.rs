@@ -90,7 +90,7 @@ impl AdminServer {
         let reporter = Reporter::new(slot.clone(), journal.clone());
         let state = Arc::new(AdminState::new(slot.clone(), authenticator, journal.clone(), certificate.clone()));
         let (closing, closed) = watch::channel(false);
-        let (tell, told) = oneshot::channel();
+        let (publish, reported) = oneshot::channel();
         let (config, troubles) = (config.clone(), troubles_of(&state));
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(StartError::Thread)?;
         let serve = move || {
@@ -99,12 +99,12 @@ impl AdminServer {
                     Ok(listeners) => listeners,
                     Err(error) => {
                         // Err: the caller no longer waits.
-                        let _ = tell.send(Err(error));
+                        let _ = publish.send(Err(error));
                         return;
                     }
                 };
                 let addresses = listeners.iter().map(Listener::address).collect();
-                let _ = tell.send(Ok(addresses));
+                let _ = publish.send(Ok(addresses));
                 let reporting = tokio::spawn(report(reporter, journal, closed.clone()));
                 // Ends with the runtime.
                 certificate.map(|engine| tokio::spawn(crate::transport::watch(engine, RELOAD_EVERY, reloaded)));
@@ -115,7 +115,7 @@ impl AdminServer {
             });
         };
         let thread = std::thread::Builder::new().name("admin".into()).spawn(serve).map_err(StartError::Thread)?;
-        let addresses = told.await.map_err(|_| StartError::Thread(io::ErrorKind::BrokenPipe.into()))??;
+        let addresses = reported.await.map_err(|_| StartError::Thread(io::ErrorKind::BrokenPipe.into()))??;
         Ok(Self { slot, troubles, addresses, phone_addresses: Vec::new(), closing, thread: Some(thread) })
     }
 

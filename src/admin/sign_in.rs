@@ -196,7 +196,7 @@ pub(super) async fn sign_out(State(state): Shared, Extension(identity): Extensio
         return problem(StatusCode::CONFLICT, "this request was not signed in with name and password");
     };
     let ended = async { state.backend().accounts()?.change(Box::new(move |book| book.end_sign_in(&id))).await };
-    answer(ended.await.map(|()| Done::told("signed out")))
+    answer(ended.await.map(|()| Done::new("signed out")))
 }
 
 pub(super) async fn me(Extension(Identity { name, role, proof }): Extension<Identity>) -> Response {

@@ -22,7 +22,7 @@ const SHOWN_MAX: usize = 200;
 
 #[derive(Deserialize)]
 pub(super) struct ImportOptions {
-    /// Its end tells the format.
+    /// Its end selects the format.
     #[serde(default = "csv")]
     name: String,
     /// Show what would change, and change nothing.
@@ -117,7 +117,7 @@ fn view_of(entered: &[ListedUser], import: &UserImport, problems: &[Problem], re
     let place = |user: &ListedUser| vec![format!("{} at {}", user.appearance.line, user.appearance.device)];
     let others: &[usize] = if replace { &import.others } else { &[] };
     let removed = || import.surplus.iter().chain(others);
-    // What is lost comes first.
+    // Losses are listed first.
     let changes = removed().map(|at| change("removed", &entered[*at], place(&entered[*at])));
     let changes = changes.chain(
         import

@@ -138,7 +138,7 @@ async fn remove(
     }
 }
 
-/// The entry as it is now. If its version is another one, somebody else has changed it.
+/// The entry as it is now. If its version is another one, another administrator has changed it.
 #[derive(Serialize)]
 struct Conflict {
     error: String,
@@ -154,7 +154,7 @@ async fn not_done(state: &AdminState, id: String, why: NotDone) -> Response {
     }
 }
 
-/// The id of a user that was just entered. Empty: somebody has removed the user meanwhile.
+/// The id of a user that was just entered. Empty: an administrator has removed the user meanwhile.
 async fn id_of(state: &AdminState, appearance: Appearance) -> String {
     let find = move |backend: &dyn Backend| {
         let (found, _) = backend.users(&appearance.sip, Some(Source::Entered), None, USERS_MAX);

@@ -224,7 +224,7 @@ pub struct SessionView {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum SessionColumn {
-    /// The name, or the address of somebody without one.
+    /// The name, or the address of a person without one.
     User,
     Device,
     /// The number of calls.
@@ -318,7 +318,7 @@ pub struct Done {
 }
 
 impl Done {
-    pub fn told(done: impl Into<String>) -> Self {
+    pub fn new(done: impl Into<String>) -> Self {
         Self { done: done.into(), ..Self::default() }
     }
 }

@@ -88,7 +88,7 @@ impl Certs {
             let report = serde_json::json!({ "dir": self.dir, "days": self.days, "files": made });
             writeln!(out, "{}", serde_json::to_string_pretty(&report).map_err(io::Error::from)?)?;
         } else {
-            self.tell(&made, out)?;
+            self.print(&made, out)?;
         }
         Ok(ExitCode::SUCCESS)
     }
@@ -183,7 +183,7 @@ impl Certs {
         made.iter().try_for_each(|made| write_new(made).map_err(|why| CertsError::Write(made.file.clone(), why)))
     }
 
-    fn tell(&self, made: &[Made], out: &mut impl Write) -> io::Result<()> {
+    fn print(&self, made: &[Made], out: &mut impl Write) -> io::Result<()> {
         for Made { file, what, .. } in made {
             writeln!(out, "{:<40} {what}", file.display().to_string())?;
         }

@@ -71,8 +71,9 @@ impl Report {
         if problems.iter().all(|problem| !matches!(problem.rule, "unreadable" | "syntax" | "too_long")) {
             problems.extend(named_files::check(&checked.config));
             // Do not report a fault of a `[[user]]` table a second time as a fault of the users.
-            let is_told =
-                |key: &str| problems.iter().any(|told| told.is_fault() && told.file.is_none() && told.key == key);
+            let is_told = |key: &str| {
+                problems.iter().any(|reported| reported.is_fault() && reported.file.is_none() && reported.key == key)
+            };
             let more = match DirectoryWatch::open(&checked.config, &checked.lines) {
                 Ok((read, warnings)) => {
                     directory = Some(read);

@@ -189,12 +189,12 @@ impl Ctl {
             What::RaiseFeatureLevel => self.act(&call, Method::Post, "/api/v1/feature-level", out)?,
             What::Backup { file } => {
                 let bytes = call.bytes("/api/v1/backup")?;
-                write_private(file, &bytes).map_err(|why| Failed::Told(format!("{}: {why}", file.display())))?;
-                let done = Done::told(format!("{} bytes in {}", bytes.len(), file.display()));
+                write_private(file, &bytes).map_err(|why| Failed::Reason(format!("{}: {why}", file.display())))?;
+                let done = Done::new(format!("{} bytes in {}", bytes.len(), file.display()));
                 self.done(&done, out)?;
             }
             What::Restore { file } => {
-                let bytes = std::fs::read(file).map_err(|why| Failed::Told(format!("{}: {why}", file.display())))?;
+                let bytes = std::fs::read(file).map_err(|why| Failed::Reason(format!("{}: {why}", file.display())))?;
                 let done = read::<Done>(call.send(Method::Post, "/api/v1/restore", &bytes)?)?;
                 self.done(&done, out)?;
             }
@@ -220,7 +220,9 @@ impl Ctl {
         }
         match done.stayed {
             0 => Ok(()),
-            _ => Err(Failed::Told("some sessions were not taken; see the log of this node, then try again".to_owned())),
+            _ => {
+                Err(Failed::Reason("some sessions were not taken; see the log of this node, then try again".to_owned()))
+            }
         }
     }
 }
@@ -237,7 +239,7 @@ pub(super) fn exit_status(
         Ok(()) => Ok(ExitCode::SUCCESS),
         Err(Failed::Output(error)) => Err(error),
         Err(Failed::Shown) => Ok(ExitCode::FAILURE),
-        Err(Failed::Told(why)) => {
+        Err(Failed::Reason(why)) => {
             match as_json {
                 true => writeln!(out, "{}", json!({ "error": why }))?,
                 false => writeln!(err, "lyncpin {command}: {why}")?,
@@ -256,7 +258,7 @@ struct Found {
 /// Why a command failed.
 #[derive(Debug)]
 pub(super) enum Failed {
-    Told(String),
+    Reason(String),
     /// The output already contains the reason.
     Shown,
     Output(io::Error),
@@ -270,7 +272,7 @@ impl From<io::Error> for Failed {
 
 pub(super) fn read<T: serde::de::DeserializeOwned>(value: Value) -> Result<T, Failed> {
     serde_json::from_value(value).map_err(|why| {
-        Failed::Told(format!("the node's answer is not understood, it may be of another version: {why}"))
+        Failed::Reason(format!("the node's answer is not understood, it may be of another version: {why}"))
     })
 }
 
@@ -283,8 +285,8 @@ fn hash(out: &mut impl Write) -> Result<(), Failed> {
     io::stdin().read_line(&mut token)?;
     let token = token.trim_end_matches(['\r', '\n']);
     if token.len() < 16 {
-        return Err(Failed::Told("expected a token of 16 characters or more on standard input".to_owned()));
+        return Err(Failed::Reason("expected a token of 16 characters or more on standard input".to_owned()));
     }
-    let hash = crate::admin::hash_of(token).ok_or_else(|| Failed::Told("there is no randomness".to_owned()))?;
+    let hash = crate::admin::hash_of(token).ok_or_else(|| Failed::Reason("there is no randomness".to_owned()))?;
     Ok(writeln!(out, "{hash}")?)
 }

@@ -248,7 +248,7 @@ fn run_office(options: OfficeOptions, err: &mut impl Write) -> io::Result<ExitCo
                 }
                 Ok(ExitCode::FAILURE)
             }
-            told = tokio::signal::ctrl_c() => told.map(|()| ExitCode::SUCCESS),
+            reported = tokio::signal::ctrl_c() => reported.map(|()| ExitCode::SUCCESS),
         }
     })
 }

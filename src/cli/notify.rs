@@ -25,9 +25,9 @@ impl Notify {
     }
 
     /// Sends `READY=1`, `STOPPING=1`, `STATUS=...`. An error is only logged, because systemd may not be listening.
-    pub fn say(&self, word: &str) {
-        if let Err(error) = self.socket.send_to_addr(word.as_bytes(), &self.to) {
-            tracing::debug!(%error, word, "systemd does not listen");
+    pub fn send(&self, state: &str) {
+        if let Err(error) = self.socket.send_to_addr(state.as_bytes(), &self.to) {
+            tracing::debug!(%error, word = state, "systemd does not listen");
         }
     }
 
@@ -41,18 +41,18 @@ impl Notify {
 /// Sets the text that `systemctl status` shows beside the state of the unit.
 pub fn status(words: &str) {
     if let Some(notify) = Notify::from_environment() {
-        notify.say(&format!("STATUS={words}"));
+        notify.send(&format!("STATUS={words}"));
     }
 }
 
-/// Sends READY, then watchdog notifications in the requested interval while `lives` returns true.
-pub async fn while_it_lives(lives: impl AsyncFn() -> bool) {
+/// Sends READY, then watchdog notifications in the requested interval while `is_healthy` returns true.
+pub async fn while_healthy(is_healthy: impl AsyncFn() -> bool) {
     let Some(notify) = Notify::from_environment() else { return std::future::pending().await };
-    notify.say("READY=1");
+    notify.send("READY=1");
     let Some(pause) = Notify::watchdog() else { return std::future::pending().await };
     loop {
-        if lives().await {
-            notify.say("WATCHDOG=1");
+        if is_healthy().await {
+            notify.send("WATCHDOG=1");
         }
         tokio::time::sleep(pause).await;
     }
@@ -61,7 +61,7 @@ pub async fn while_it_lives(lives: impl AsyncFn() -> bool) {
 /// Notifies systemd of an orderly stop, so that it waits for the end of the process.
 pub fn stopping() {
     if let Some(notify) = Notify::from_environment() {
-        notify.say("STOPPING=1");
+        notify.send("STOPPING=1");
     }
 }
 
@@ -78,10 +78,10 @@ mod tests {
         let abstract_name = SocketAddr::from_abstract_name(&name).unwrap();
         let by_name = UnixDatagram::bind_addr(&abstract_name).unwrap();
         for (socket, name) in [(by_path, path.display().to_string()), (by_name, format!("@{name}"))] {
-            Notify::to(&name).unwrap().say("READY=1");
-            let mut word = [0; 16];
-            let length = socket.recv(&mut word).unwrap();
-            assert_eq!(&word[..length], b"READY=1");
+            Notify::to(&name).unwrap().send("READY=1");
+            let mut state = [0; 16];
+            let length = socket.recv(&mut state).unwrap();
+            assert_eq!(&state[..length], b"READY=1");
         }
     }
 }

@@ -29,7 +29,7 @@ pub async fn with_admin_api<T>(
     let begun = tokio::select! {
         begun = begin => begun,
         begun = async {
-            tokio::join!(telling, notify::while_it_lives(async || true));
+            tokio::join!(telling, notify::while_healthy(async || true));
             std::future::pending().await
         } => begun,
     };

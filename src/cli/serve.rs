@@ -113,7 +113,7 @@ impl Serve {
             for address in gateway.addresses() {
                 info!(%address, "listening for SIP");
             }
-            let code = until_told(gateway, signals, is_demo).await;
+            let code = until_signal(gateway, signals, is_demo).await;
             if let Some(pbx) = pbx {
                 pbx.stop().await;
             }
@@ -149,11 +149,11 @@ fn work_around(path: &Path, report: Report) -> Result<Prepared, Report> {
     if checked.has_faults() || !copies.has_started() {
         return Err(report);
     }
-    let Ok((directory, told)) = DirectoryWatch::begin(&checked.config, &checked.lines, copies) else {
+    let Ok((directory, reported)) = DirectoryWatch::begin(&checked.config, &checked.lines, copies) else {
         return Err(report);
     };
     // The report already contains all other problems.
-    let more = told.into_iter().filter(|problem| problem.rule == NO_COPY);
+    let more = reported.into_iter().filter(|problem| problem.rule == NO_COPY);
     let problems = report.problems.into_iter().chain(more).collect();
     Ok(Prepared { config: checked.config, directory: Arc::new(directory), problems })
 }
@@ -189,10 +189,10 @@ fn welcome(out: &mut impl Write, gateway: &Gateway, pbx: Option<&PbxLab>) -> io:
 }
 
 /// Serves until a signal arrives or a part fails.
-async fn until_told(mut gateway: Gateway, mut signals: Signals, is_demo: bool) -> io::Result<ExitCode> {
+async fn until_signal(mut gateway: Gateway, mut signals: Signals, is_demo: bool) -> io::Result<ExitCode> {
     let backend = gateway.backend();
     // For the watchdog, a node without a quorum is healthy. A node whose session threads hang is not.
-    let mut living = pin!(notify::while_it_lives(async || backend.threads_answer().await));
+    let mut living = pin!(notify::while_healthy(async || backend.threads_answer().await));
     let code = loop {
         tokio::select! {
             wish = signals.next() => match wish {

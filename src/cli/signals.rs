@@ -65,7 +65,7 @@ impl Signals {
 /// Reloads like `lyncpin ctl reload`, and reports the result to the log and to systemd.
 pub fn reload(backend: Arc<dyn Backend>) {
     tokio::spawn(async move {
-        let told = match backend.execute(AdminCommand::Reload).await {
+        let reported = match backend.execute(AdminCommand::Reload).await {
             Ok(done) => {
                 info!("reloaded: {}", done.done);
                 format!("reloaded: {}", done.done)
@@ -76,6 +76,6 @@ pub fn reload(backend: Arc<dyn Backend>) {
             }
         };
         // systemd accepts one line only.
-        notify::status(told.lines().next().unwrap_or_default());
+        notify::status(reported.lines().next().unwrap_or_default());
     });
 }

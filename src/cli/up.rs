@@ -146,27 +146,27 @@ impl Up {
     }
 
     async fn stay(&self, own: Option<OwnSite>, out: &mut impl Write, err: &mut impl Write) -> io::Result<ExitCode> {
-        let mut told = match self.json {
+        let mut reported = match self.json {
             true => Screen::new(err, io::stderr().is_terminal()),
             false => Screen::new(out, io::stdout().is_terminal()),
         };
-        let told = &mut told;
+        let reported = &mut reported;
         if let Some(own) = own {
-            return own.stay(told).await;
+            return own.stay(reported).await;
         }
-        let mut site = Site::start(self, told).await?;
+        let mut site = Site::start(self, reported).await?;
         let (holds, found) = if self.drill {
-            let report = drill::run(&mut site, self.fault, told).await?;
-            writeln!(told, "{report}")?;
+            let report = drill::run(&mut site, self.fault, reported).await?;
+            writeln!(reported, "{report}")?;
             (report.holds(), serde_json::to_string_pretty(&report)?)
         } else if let Some(kills) = self.kills {
-            let totals = kills::run(&mut site, kills, told).await?;
+            let totals = kills::run(&mut site, kills, reported).await?;
             (totals.hold(), serde_json::to_string_pretty(&totals)?)
         } else {
-            return watch(&mut site, told).await;
+            return watch(&mut site, reported).await;
         };
         if !holds {
-            writeln!(told, "What the processes wrote is kept in {}", site.keep().display())?;
+            writeln!(reported, "What the processes wrote is kept in {}", site.keep().display())?;
         }
         if self.json {
             writeln!(out, "{found}")?;

@@ -146,7 +146,7 @@ impl Users {
         replace: bool,
         out: &mut impl Write,
     ) -> Result<(), Failed> {
-        let failed = |why: &dyn Display| Failed::Told(format!("{}: {why}", file.display()));
+        let failed = |why: &dyn Display| Failed::Reason(format!("{}: {why}", file.display()));
         let bytes = std::fs::read(file).map_err(|why| failed(&why))?;
         let (name, bytes) = match workbook::table_of(&bytes) {
             None => (escaped(&file.file_name().unwrap_or_default().to_string_lossy()), bytes),
@@ -177,9 +177,9 @@ impl Users {
         match (view.faults, self.json) {
             (0, _) => Ok(()),
             (_, true) => Err(Failed::Shown),
-            (1, false) => Err(Failed::Told("1 row is faulty; correct it and import the file again".to_owned())),
+            (1, false) => Err(Failed::Reason("1 row is faulty; correct it and import the file again".to_owned())),
             (faults, false) => {
-                Err(Failed::Told(format!("{faults} rows are faulty; correct them and import the file again")))
+                Err(Failed::Reason(format!("{faults} rows are faulty; correct them and import the file again")))
             }
         }
     }
@@ -216,13 +216,13 @@ fn entered(call: &Call, who: &str) -> Result<ListedUserView, Failed> {
         found.push(read(user)?);
     }
     match found.len() {
-        0 => Err(Failed::Told(format!(
+        0 => Err(Failed::Reason(format!(
             "no user with the address {who} was entered; those of the users file and of Active Directory are removed there"
         ))),
         1 => Ok(found.remove(0)),
         _ => {
             let ids: Vec<String> = found.iter().map(|user| format!("{} ({})", user.id, user.line)).collect();
-            Err(Failed::Told(format!("{who} has several entries; name one by its id: {}", ids.join(", "))))
+            Err(Failed::Reason(format!("{who} has several entries; name one by its id: {}", ids.join(", "))))
         }
     }
 }

@@ -69,7 +69,7 @@ impl Witness {
             let _ = copies.serves();
             info!(node = config.node.id, "the witness votes");
             let mut failed = pair.failed();
-            let mut living = pin!(notify::while_it_lives(async || true));
+            let mut living = pin!(notify::while_healthy(async || true));
             let code = loop {
                 tokio::select! {
                     wish = signals.next() => match wish {

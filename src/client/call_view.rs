@@ -205,7 +205,7 @@ impl CallView {
     fn follow(
         &mut self,
         connection: &ConnectionId,
-        told: Option<LocalState>,
+        reported: Option<LocalState>,
         body: &EventBody,
         surprises: &mut Vec<Surprise>,
     ) {
@@ -216,7 +216,7 @@ impl CallView {
         call.check(body, is_own, surprises);
         call.note(body);
         let rang = call.phase() == Phase::Alerting && !call.is_outgoing;
-        let mut local = told;
+        let mut local = reported;
         match body {
             EventBody::ServiceInitiated { .. } => {
                 call.is_outgoing = true;
@@ -303,7 +303,7 @@ impl CallView {
         primary: &ConnectionId,
         secondary: Option<&ConnectionId>,
         items: &[&ConnectionListItem],
-        told: Option<LocalState>,
+        reported: Option<LocalState>,
         body: &EventBody,
         surprises: &mut Vec<Surprise>,
     ) {
@@ -317,11 +317,11 @@ impl CallView {
                 for party in other.parties {
                     merged.set_party(&party.device, party.state);
                 }
-            } else if told == Some(LocalState::Null) {
+            } else if reported == Some(LocalState::Null) {
                 surprises.push(Surprise::UnknownCall { call: secondary.call.clone(), event: body.name() });
             }
         }
-        if told == Some(LocalState::Null) {
+        if reported == Some(LocalState::Null) {
             gone.into_iter().for_each(|id| self.remember(id));
             return;
         }
@@ -342,7 +342,7 @@ impl CallView {
         self.ended.retain(|id| **id != *merged.id);
         merged.set_up_rank = 0;
         merged.note(body);
-        merged.local = told.unwrap_or(merged.local);
+        merged.local = reported.unwrap_or(merged.local);
         match self.calls.iter().position(|c| c.id == merged.id) {
             Some(at) => self.calls[at] = merged,
             None => self.calls.push(merged),
@@ -464,9 +464,9 @@ impl Call {
     }
 
     fn name(&mut self, calling: &DeviceRef, called: &DeviceRef) {
-        for (known, told) in [(&mut self.calling, calling), (&mut self.called, called)] {
-            if *told != DeviceRef::NotKnown {
-                *known = told.clone();
+        for (known, reported) in [(&mut self.calling, calling), (&mut self.called, called)] {
+            if *reported != DeviceRef::NotKnown {
+                *known = reported.clone();
             }
         }
     }

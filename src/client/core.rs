@@ -9,7 +9,7 @@ use tokio::time::Instant;
 use super::call_view::CallView;
 use super::dialog::{self, Dialog};
 use super::front_end::{FlowId, Shared};
-use super::seat::{Reaction, Seat};
+use super::seat::{Reaction, UserState};
 use super::{UserOptions, Violation};
 use crate::csta::{self, Event, Outcome, Payload, Service};
 use crate::sip::{CSeq, Message};
@@ -113,7 +113,7 @@ impl Core {
     }
 
     /// Starts a new dialog for the same user. The open requests of the old one get no answer.
-    pub fn begin_anew(&mut self, dialog: Dialog) {
+    pub fn restart(&mut self, dialog: Dialog) {
         self.dialog = dialog;
         self.view = CallView::new(self.options.line.as_str());
         self.xref = None;
@@ -212,7 +212,7 @@ impl Core {
     /// Handles a response to one of our requests.
     pub fn response(
         &mut self,
-        seat: &Seat,
+        seat: &UserState,
         message: Message,
         status: u16,
         reaction: &mut Reaction,
@@ -259,7 +259,7 @@ impl Core {
         }
     }
 
-    fn acknowledge(&self, seat: &Seat, cseq: u32, invite_branch: &str, status: u16, reaction: &mut Reaction) {
+    fn acknowledge(&self, seat: &UserState, cseq: u32, invite_branch: &str, status: u16, reaction: &mut Reaction) {
         let new_branch = seat.front_end.branch();
         let branch = if status < 300 { new_branch.as_str() } else { invite_branch };
         let ack = self.dialog.ack(&self.options, &seat.front_end.path(branch), cseq);
@@ -269,7 +269,7 @@ impl Core {
 
     fn second_response(
         &mut self,
-        seat: &Seat,
+        seat: &UserState,
         message: &Message,
         number: &CSeq,
         status: u16,
@@ -346,7 +346,7 @@ impl Core {
     /// may be an event that depends on it.
     fn outcome(
         &mut self,
-        seat: &Seat,
+        seat: &UserState,
         open: &Open,
         message: &Message,
         status: u16,

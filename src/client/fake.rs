@@ -328,9 +328,9 @@ impl State {
             }
             if let Ok(csta::Document { payload: Payload::Service(service), .. }) = csta::decode(&request.body) {
                 reply.headers.push("Content-Type", "application/csta+xml");
-                let (body, told) = self.serve(&call_id, &service);
+                let (body, reported) = self.serve(&call_id, &service);
                 reply.body = body;
-                events = told;
+                events = reported;
             }
         }
         self.send(reply, out);

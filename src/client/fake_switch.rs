@@ -12,7 +12,7 @@ pub(super) struct Switch {
     last: u32,
 }
 
-type Told = Vec<(String, EventBody)>;
+type Events = Vec<(String, EventBody)>;
 
 fn device(line: &str) -> DeviceRef {
     DeviceRef::device(line)
@@ -52,7 +52,7 @@ fn cleared(connection: ConnectionId, local: LocalState) -> EventBody {
 }
 
 impl Switch {
-    pub fn serve(&mut self, line: &str, service: &Service) -> (Outcome, Told) {
+    pub fn serve(&mut self, line: &str, service: &Service) -> (Outcome, Events) {
         let refused = || (Outcome::Failed(Failure::Operation("invalidCallID".to_owned())), Vec::new());
         let own = |call: u32| ConnectionId::new(call.to_string(), line);
         let find = |calls: &BTreeMap<u32, [String; 2]>, id: &str| {
@@ -71,27 +71,27 @@ impl Switch {
                     local: Some(LocalState::Connected),
                     cause: "newCall".to_owned(),
                 };
-                let mut told = vec![
+                let mut reported = vec![
                     (calling.clone(), originated),
                     (calling.clone(), delivered(far.clone(), &parties, LocalState::Connected)),
                     (called.clone(), delivered(far.clone(), &parties, LocalState::Alerting)),
                 ];
                 // This number stands for an outside party that answers at once.
                 if called.starts_with("tel:+1900") {
-                    told.push((calling.clone(), established(far, &parties)));
+                    reported.push((calling.clone(), established(far, &parties)));
                 }
                 self.calls.insert(id, parties);
-                (Outcome::MakeCall { calling: own(id) }, told)
+                (Outcome::MakeCall { calling: own(id) }, reported)
             }
             Service::AnswerCall { call } => {
                 let Some((id, parties)) = find(&self.calls, &call.call) else { return refused() };
-                let told = parties.iter().map(|to| (to.clone(), established(own(id), &parties))).collect();
-                (Outcome::AnswerCall, told)
+                let reported = parties.iter().map(|to| (to.clone(), established(own(id), &parties))).collect();
+                (Outcome::AnswerCall, reported)
             }
             Service::HoldCall { call } | Service::RetrieveCall { call } => {
                 let Some((id, parties)) = find(&self.calls, &call.call) else { return refused() };
                 let is_hold = matches!(service, Service::HoldCall { .. });
-                let told = parties.iter().map(|to| {
+                let reported = parties.iter().map(|to| {
                     let (connection, cause) = (own(id), "normal".to_owned());
                     let local = Some(if is_hold && to == line { LocalState::Hold } else { LocalState::Connected });
                     let body = match is_hold {
@@ -100,17 +100,17 @@ impl Switch {
                     };
                     (to.clone(), body)
                 });
-                (if is_hold { Outcome::HoldCall } else { Outcome::RetrieveCall }, told.collect())
+                (if is_hold { Outcome::HoldCall } else { Outcome::RetrieveCall }, reported.collect())
             }
             Service::ClearConnection { connection, .. } => {
                 let Some((id, parties)) = find(&self.calls, &connection.call) else { return refused() };
                 self.calls.remove(&id);
-                let told = parties.iter().flat_map(|to| {
+                let reported = parties.iter().flat_map(|to| {
                     let theirs = cleared(ConnectionId::new(id.to_string(), to.as_str()), LocalState::Null);
                     let far = (to != line).then(|| (to.clone(), cleared(own(id), LocalState::Connected)));
                     far.into_iter().chain([(to.clone(), theirs)])
                 });
-                (Outcome::ClearConnection, told.collect())
+                (Outcome::ClearConnection, reported.collect())
             }
             Service::SingleStepTransferCall { active, to } => {
                 let Some((id, parties)) = find(&self.calls, &active.call) else { return refused() };
@@ -134,13 +134,13 @@ impl Switch {
                 };
                 let now = [stays.clone(), to.clone()];
                 let far = ConnectionId::new(new.to_string(), to.as_str());
-                let told = vec![
+                let reported = vec![
                     (line.to_owned(), transferred(LocalState::Null)),
                     (stays.clone(), transferred(LocalState::Connected)),
                     (to.clone(), delivered(far.clone(), &now, LocalState::Alerting)),
                 ];
                 self.calls.insert(new, now);
-                (Outcome::SingleStepTransferCall { transferred: far, connections: Vec::new() }, told)
+                (Outcome::SingleStepTransferCall { transferred: far, connections: Vec::new() }, reported)
             }
             _ => (Outcome::Failed(Failure::Operation("serviceNotSupported".to_owned())), Vec::new()),
         }

@@ -18,7 +18,7 @@ use super::flow::{Flow, FlowEnd, Replies};
 use super::history::{Entry, Origin, What};
 use super::options::{Direction, FrontEndOptions, Spread};
 use super::redial::Redial;
-use super::seat::Seat;
+use super::seat::UserState;
 use super::{RccUser, UserOptions};
 use crate::sip::Message;
 
@@ -49,7 +49,7 @@ pub struct FrontEnd {
 pub(super) struct Shared {
     pub options: FrontEndOptions,
     pub origin: Origin,
-    seats: Mutex<HashMap<Arc<str>, Weak<Seat>>>,
+    seats: Mutex<HashMap<Arc<str>, Weak<UserState>>>,
     flows: Mutex<Vec<FlowSender>>,
     /// Shared with the redialling tasks, which must not keep the other fields in memory.
     flows_changed: Arc<Notify>,
@@ -96,7 +96,7 @@ impl FrontEnd {
 
     /// A user of this front end, not signed in.
     pub fn user(&self, options: UserOptions) -> RccUser {
-        RccUser::new(Seat::new(self.shared.clone(), options))
+        RccUser::new(UserState::new(self.shared.clone(), options))
     }
 
     /// Adds a connected stream. Needs a tokio runtime.
@@ -274,11 +274,11 @@ impl Shared {
         self.flows.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn seats(&self) -> MutexGuard<'_, HashMap<Arc<str>, Weak<Seat>>> {
+    fn seats(&self) -> MutexGuard<'_, HashMap<Arc<str>, Weak<UserState>>> {
         self.seats.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    pub fn seat(&self, call_id: Arc<str>, seat: &Arc<Seat>) {
+    pub fn seat(&self, call_id: Arc<str>, seat: &Arc<UserState>) {
         self.seats().insert(call_id, Arc::downgrade(seat));
     }
 
@@ -409,7 +409,7 @@ impl Shared {
             self.troubled(end.to_string());
             tracing::debug!(flow = id.0, %end, "connection to the gateway ended");
         }
-        let mut seats: Vec<Arc<Seat>> = self.seats().values().filter_map(Weak::upgrade).collect();
+        let mut seats: Vec<Arc<UserState>> = self.seats().values().filter_map(Weak::upgrade).collect();
         // In the order of names, so that a simulated run can be repeated exactly.
         seats.sort_by(|one, other| one.name.cmp(&other.name));
         seats.iter().for_each(|seat| seat.flow_lost(id));

@@ -7,7 +7,7 @@ use super::core::{Core, EARLY_EVENTS_MAX};
 use super::dialog::{self, CONTENT_TYPE, Order};
 use super::front_end::FlowId;
 use super::history::What;
-use super::seat::{Reaction, Seat};
+use super::seat::{Reaction, UserState};
 use super::{EventAnswer, Violation};
 use crate::csta::{self, Event, EventBody, Outcome, Payload, Service};
 use crate::sip::{Message, StartLine, reason_of};
@@ -16,7 +16,7 @@ impl Core {
     /// Checks, answers and applies a request of this dialog.
     pub fn request(
         &mut self,
-        seat: &Seat,
+        seat: &UserState,
         message: Message,
         flow: FlowId,
         reaction: &mut Reaction,
@@ -96,7 +96,7 @@ impl Core {
 
     fn info(
         &mut self,
-        seat: &Seat,
+        seat: &UserState,
         message: &Message,
         cseq: u32,
         answer: &mut Message,
@@ -119,7 +119,7 @@ impl Core {
         }
     }
 
-    pub fn event(&mut self, seat: &Seat, cseq: u32, event: Event, violations: &mut Vec<Violation>) {
+    pub fn event(&mut self, seat: &UserState, cseq: u32, event: Event, violations: &mut Vec<Violation>) {
         if self.xref.is_none() && self.may_be_overtaken(&seat.front_end) && self.early.len() < EARLY_EVENTS_MAX {
             self.early.push((cseq, event));
             return;

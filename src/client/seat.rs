@@ -15,7 +15,7 @@ use crate::sip::{Message, StartLine};
 pub const VIOLATIONS_MAX: usize = 64;
 
 /// Shared by the user's handle and the flows' tasks.
-pub(super) struct Seat {
+pub(super) struct UserState {
     pub name: Arc<str>,
     pub front_end: Arc<Shared>,
     pub changed: Notify,
@@ -31,14 +31,14 @@ pub(super) struct Reaction {
     pub sends: Vec<Message>,
 }
 
-impl Drop for Seat {
+impl Drop for UserState {
     fn drop(&mut self) {
         let call_id = self.core().dialog.call_id.clone();
         self.front_end.forget(&call_id);
     }
 }
 
-impl Seat {
+impl UserState {
     pub fn new(front_end: Arc<Shared>, options: UserOptions) -> Arc<Self> {
         let record_route = options.record_route.clone().unwrap_or_else(|| front_end.options.record_route.clone());
         let core = Core::new(options, record_route);

@@ -10,7 +10,7 @@ use super::core::{Ready, Settlement};
 use super::dialog::{self, Dialog};
 use super::front_end::FlowId;
 use super::history::{Operation, OperationResult, What};
-use super::seat::Seat;
+use super::seat::UserState;
 use super::{Direction, EventAnswer, RefreshMethod, Violation, classify};
 use crate::csta::{self, ConnectionId, Failure, Features, MonitorObject, Outcome, Payload, Service};
 use crate::sip::Message;
@@ -18,7 +18,7 @@ use crate::sip::Message;
 /// A handle; clones share the user.
 #[derive(Clone)]
 pub struct RccUser {
-    pub(super) seat: Arc<Seat>,
+    pub(super) seat: Arc<UserState>,
 }
 
 /// The answer to a service: done, or refused by the switch ([`Outcome::Failed`]); either is definite.
@@ -135,7 +135,7 @@ struct Exchange {
 }
 
 impl RccUser {
-    pub(super) fn new(seat: Arc<Seat>) -> Self {
+    pub(super) fn new(seat: Arc<UserState>) -> Self {
         Self { seat }
     }
 
@@ -181,7 +181,7 @@ impl RccUser {
             let new = Dialog::new(&core.options, route);
             shared.forget(&core.dialog.call_id);
             shared.seat(new.call_id.clone(), &self.seat);
-            core.begin_anew(new);
+            core.restart(new);
         }
         core.options.line.clone()
     }

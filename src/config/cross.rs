@@ -13,7 +13,7 @@ use super::{Config, ListenAddress};
 const LISTENERS_MAX: usize = 16;
 
 /// Finds values that do not fit together. A key that has a fault already is skipped.
-pub(super) fn check(config: &Config, lines: &Lines, told: &[Problem]) -> Vec<Problem> {
+pub(super) fn check(config: &Config, lines: &Lines, reported: &[Problem]) -> Vec<Problem> {
     let mut found = Vec::new();
     listeners(config, &mut found);
     peers(config, &mut found);
@@ -27,16 +27,16 @@ pub(super) fn check(config: &Config, lines: &Lines, told: &[Problem]) -> Vec<Pro
     super::trunk::check(config, &mut found);
     bounds(config, &mut found);
     profiles(config, &mut found);
-    found.retain(|problem| !told.iter().any(|other| other.is_fault() && is_within(&other.key, &problem.key)));
+    found.retain(|problem| !reported.iter().any(|other| other.is_fault() && is_within(&other.key, &problem.key)));
     for problem in &mut found {
         problem.line = problem.line.or_else(|| lines.of(&problem.key));
     }
     found
 }
 
-/// Whether the faulty key `told` is `key`, or a key below it.
-fn is_within(told: &str, key: &str) -> bool {
-    told.strip_prefix(key).is_some_and(|rest| rest.is_empty() || rest.starts_with(['.', '[']))
+/// Whether the faulty key `reported` is `key`, or a key below it.
+fn is_within(reported: &str, key: &str) -> bool {
+    reported.strip_prefix(key).is_some_and(|rest| rest.is_empty() || rest.starts_with(['.', '[']))
 }
 
 fn listeners(config: &Config, found: &mut Vec<Problem>) {

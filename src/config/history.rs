@@ -4,7 +4,7 @@ use super::reader::settings;
 use super::value::choice;
 
 choice! {
-    /// What is stored of phone calls.
+    /// The detail in which phone calls are stored.
     pub enum CallRecords {
         Off = "off",
         Masked = "masked",
@@ -19,7 +19,7 @@ settings! {
         days_max: u32 = 30, 0 to 366;
         /// Most space on the disk. If it is used up, the oldest entries are deleted first.
         bytes_max: usize = 268_435_456, 1048576 to 2147483647;
-        /// What is stored of each phone call. off: nothing; masked: time, length and the last two digits of the other
+        /// The detail in which each phone call is stored. off: nothing; masked: time, length and the last two digits of the other
         /// number, but no name; full: also the name and the whole number, which accounts with the role viewer see masked.
         calls: CallRecords = CallRecords::Masked;
     }

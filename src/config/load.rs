@@ -78,7 +78,7 @@ fn read<T: Setting + Default>(file: &Text) -> (T, Vec<Problem>, Lines) {
         let is_guess = file.is_guess && !line.is_ascii();
         let encoding =
             is_guess.then_some(("the file does not tell its encoding, so this line may be misread", SAVE_AS_UTF8));
-        input.tell(match encoding.or_else(|| slip_in(line)) {
+        input.report(match encoding.or_else(|| slip_in(line)) {
             Some((allowed, remedy)) => problem.allowed(allowed).remedy(remedy),
             None => {
                 problem.allowed(format!("this is no TOML: {}", error.message())).remedy("correct the line; see toml.io")

@@ -29,9 +29,9 @@ pub struct Problem {
     /// The written value, shortened; `None` if there is none. Secrets are never repeated.
     pub value: Option<String>,
     pub rule: &'static str,
-    /// What is allowed.
+    /// The allowed values.
     pub allowed: String,
-    /// What to do.
+    /// The remedy.
     pub remedy: String,
 }
 

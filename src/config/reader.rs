@@ -103,7 +103,7 @@ impl<'i> Input<'i> {
         (self.problems.into_inner(), self.lines.into_inner())
     }
 
-    pub fn tell(&self, problem: Problem) {
+    pub fn report(&self, problem: Problem) {
         self.problems.borrow_mut().push(problem);
     }
 
@@ -123,7 +123,7 @@ impl<'i> Input<'i> {
             .at(Some(self.line(&value.span())))
             .value(without_password(self.text.get(value.span()).unwrap_or_default().lines().next().unwrap_or_default()))
             .allowed(format!("allowed is {allowed}"));
-        self.tell(problem.remedy("write such a value"));
+        self.report(problem.remedy("write such a value"));
     }
 
     /// Whether a text can be used; if not, this is reported. Comments in the file may have any encoding.
@@ -132,7 +132,7 @@ impl<'i> Input<'i> {
         if !is_certain {
             let problem = Problem::fault("encoding", key).at(Some(self.line(&value.span()))).value(format!("{text:?}"));
             let problem = problem.allowed("the file does not tell its encoding, so these letters may be others");
-            self.tell(problem.remedy(super::SAVE_AS_UTF8));
+            self.report(problem.remedy(super::SAVE_AS_UTF8));
         }
         is_certain
     }
@@ -160,7 +160,7 @@ impl<'i> Input<'i> {
             false => problem.value(written.lines().next().unwrap_or_default()),
         };
         if is_secret && siblings.contains(&"password_file") {
-            self.tell(
+            self.report(
                 Problem { rule: "secret_in_file", ..problem }.allowed("secrets never stand in this file").remedy(
                     "write it to a file only the gateway reads and name that in password_file, or use password_env",
                 ),
@@ -172,7 +172,7 @@ impl<'i> Input<'i> {
         let near = near.filter(|known| distance(known) <= 2.max(name.len() / 3));
         let elsewhere = self.known.iter().find(|path| path.rsplit('.').next() == Some(name));
         let problem = problem.allowed("there is no such key");
-        self.tell(match (near, elsewhere) {
+        self.report(match (near, elsewhere) {
             (Some(near), _) => problem.remedy(format!("did you mean `{near}`?")),
             (None, Some(path)) => problem.remedy(format!("did you mean `{path}`?")),
             (None, None) => problem.remedy(format!("remove it; the keys here are {}", siblings.join(", "))),
@@ -222,7 +222,7 @@ impl<'r, 'i, 't> Reader<'r, 'i, 't> {
         let found = self.optional(name, allowed);
         if found.is_none() && self.input.problems.borrow().len() == before {
             let line = self.input.lines.borrow().of(&self.path);
-            self.input.tell(
+            self.input.report(
                 Problem::fault("missing", self.key(name))
                     .at(line)
                     .allowed(format!("the key must be given: {allowed}"))

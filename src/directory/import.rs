@@ -23,7 +23,7 @@ pub struct Import {
     pub problems: Vec<Problem>,
 }
 
-/// The end of `name` tells the format, as for a users file.
+/// The end of `name` selects the format, as for a users file.
 pub fn import(name: &str, bytes: &[u8], users_max: usize) -> Import {
     let path = Path::new(name);
     let refused = |rule, allowed: String, remedy: &str| Import {
@@ -52,8 +52,8 @@ pub fn import(name: &str, bytes: &[u8], users_max: usize) -> Import {
     }
     // Only duplicates are left.
     if let Err(twice) = Directory::new(good.iter().map(|row| row.appearance.clone())) {
-        let told = twice.iter().take(PROBLEMS_MAX).map(|entry| problem_of(entry, &good));
-        problems.extend(told.map(|problem| Problem { severity: Severity::Warning, ..problem }));
+        let reported = twice.iter().take(PROBLEMS_MAX).map(|entry| problem_of(entry, &good));
+        problems.extend(reported.map(|problem| Problem { severity: Severity::Warning, ..problem }));
         let rows: BTreeSet<usize> = twice.iter().map(|entry| entry.row).collect();
         let all = std::mem::take(&mut good).into_iter().enumerate();
         good = all.filter(|(n, _)| !rows.contains(n)).map(|(_, row)| row).collect();
@@ -83,8 +83,8 @@ mod tests {
     /// `line key rule` of each problem, and the users' addresses.
     fn read(name: &str, bytes: impl AsRef<[u8]>, users_max: usize) -> (Vec<String>, Vec<String>) {
         let read = import(name, bytes.as_ref(), users_max);
-        let told = |p: &Problem| format!("{} {} {}", p.line.unwrap_or_default(), p.key, p.rule);
-        (read.problems.iter().map(told).collect(), read.users.into_iter().map(|(user, _)| user.sip).collect())
+        let reported = |p: &Problem| format!("{} {} {}", p.line.unwrap_or_default(), p.key, p.rule);
+        (read.problems.iter().map(reported).collect(), read.users.into_iter().map(|(user, _)| user.sip).collect())
     }
 
     #[test]

@@ -75,7 +75,7 @@ pub(super) fn problem_of(entry: &EntryFault, rows: &[Row]) -> Problem {
 
 fn shared_stations(directory: &Directory, rows: &[Row]) -> Vec<Problem> {
     let shared = directory.shared_stations().into_iter();
-    let told = shared.map(|shared| {
+    let reported = shared.map(|shared| {
         let (first, row) = (&rows[shared.first_row], &rows[shared.row]);
         let problem = Problem::warning("station_shared", "").value(format!("{:?}", row.appearance.device));
         let whose = format!("{} and {}", row.appearance.sip, first.appearance.sip);
@@ -83,7 +83,7 @@ fn shared_stations(directory: &Directory, rows: &[Row]) -> Vec<Problem> {
             problem.allowed(format!("{whose} ({}) have one station; only one can be signed in", first.name()));
         row.locate(problem.remedy("give each a station of their own, if that is not meant"), Some("device"))
     });
-    told.collect()
+    reported.collect()
 }
 
 /// Warns of users whose phone system has no link, and of links whose system has no users. These are warnings,
@@ -173,7 +173,7 @@ pub(super) fn content(path: &Path, key: &str, bytes_max: usize) -> Result<Vec<u8
     Ok(bytes)
 }
 
-/// Reads the rows of a users file. The end of its name tells the format. Stops after `rows_max` rows or
+/// Reads the rows of a users file. The end of its name selects the format. Stops after `rows_max` rows or
 /// `problems_max` problems.
 pub(super) fn from_bytes(path: &Path, bytes: &[u8], rows_max: usize, problems_max: usize) -> (Vec<Row>, Vec<Problem>) {
     let name: Arc<str> = path.file_name().unwrap_or_default().to_string_lossy().into();

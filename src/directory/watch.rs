@@ -81,7 +81,7 @@ impl DirectoryWatch {
     /// no copy either.
     pub fn begin(config: &Config, lines: &Lines, copies: LastGood) -> Result<(Self, Vec<Problem>), Vec<Problem>> {
         let seen = SeenFile::before_reading(config.users.file.as_deref());
-        let (watch, mut told) = match load(config, lines) {
+        let (watch, mut reported) = match load(config, lines) {
             Ok(Loaded { users, warnings }) => (Self::of(config, seen, users, Vec::new()), warnings),
             Err(problems) => {
                 let copy = copies.read(COPY).ok().and_then(|bytes| copy::read(&bytes));
@@ -90,8 +90,8 @@ impl DirectoryWatch {
             }
         };
         let (watch, problem) = watch.keeping(copies);
-        told.extend(problem);
-        Ok((watch, told))
+        reported.extend(problem);
+        Ok((watch, reported))
     }
 
     /// Writes a copy of the users into this folder now and after each change. Returns a warning if that fails.

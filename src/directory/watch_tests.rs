@@ -125,8 +125,8 @@ fn a_start_with_a_broken_file_takes_the_last_good_users_and_tells_why() {
     write(BROKEN);
     assert_eq!(begin().expect_err("there is no copy yet")[0].rule, "sip_address");
     write(TWO);
-    let (watch, told) = begin().expect("good");
-    assert_eq!((told, watch.problems().len()), (Vec::new(), 0));
+    let (watch, reported) = begin().expect("good");
+    assert_eq!((reported, watch.problems().len()), (Vec::new(), 0));
     let good = watch.list();
 
     for broken in [Some(BROKEN), Some("sip,line,device\nx\n"), None] {
@@ -134,9 +134,9 @@ fn a_start_with_a_broken_file_takes_the_last_good_users_and_tells_why() {
             Some(text) => write(text),
             None => fs::remove_file(folder.path().join("users.csv")).expect("remove"),
         }
-        let (watch, told) = begin().expect("the last good users");
-        assert_eq!((watch.list(), &told), (good, &*watch.problems()), "{broken:?}");
-        assert!(told[0].is_fault() && watch.current().appearance("sip:carol@contoso.com", None).is_ok());
+        let (watch, reported) = begin().expect("the last good users");
+        assert_eq!((watch.list(), &reported), (good, &*watch.problems()), "{broken:?}");
+        assert!(reported[0].is_fault() && watch.current().appearance("sip:carol@contoso.com", None).is_ok());
         write(ONE);
         assert!(matches!(watch.reload(), Reload::Loaded { users: 1, .. }), "a good file is taken again");
         assert!(watch.problems().is_empty() && watch.list().is_new);
@@ -156,6 +156,6 @@ fn a_node_that_cannot_write_its_copy_warns_and_starts() {
     let mut config = Config::embedded();
     config.node.data_dir = folder.path().join("file");
     fs::write(&config.node.data_dir, "").expect("write");
-    let (watch, told) = DirectoryWatch::begin(&config, &Lines::default(), LastGood::of(&config)).expect("good");
-    assert_eq!((watch.current().len(), told[0].rule, told[0].is_fault()), (20, "no_copy", false));
+    let (watch, reported) = DirectoryWatch::begin(&config, &Lines::default(), LastGood::of(&config)).expect("good");
+    assert_eq!((watch.current().len(), reported[0].rule, reported[0].is_fault()), (20, "no_copy", false));
 }

@@ -106,12 +106,12 @@ impl NodeBackend {
     /// Whether every session thread accepts work and answers.
     pub async fn threads_answer(&self) -> bool {
         let asked = self.arbiters.iter().map(|arbiter| {
-            let (tell, told) = oneshot::channel();
+            let (reply, reported) = oneshot::channel();
             let is_taken = arbiter.spawn_fn(move || {
                 // Err: the time-out has passed.
-                let _ = tell.send(());
+                let _ = reply.send(());
             });
-            async move { is_taken && matches!(timeout(PROBE, told).await, Ok(Ok(()))) }
+            async move { is_taken && matches!(timeout(PROBE, reported).await, Ok(Ok(()))) }
         });
         join_all(asked).await.into_iter().all(|answers| answers)
     }
@@ -403,9 +403,10 @@ impl NodeBackend {
     /// Keeps the newest takeover that any node reports. The node that handed its sessions over may be stopped
     /// next.
     fn remember_takeover(&self, cluster: &ClusterView) {
-        let told = cluster.nodes.iter().filter_map(|node| node.says.as_ref()?.service.as_ref()?.last_takeover.as_ref());
+        let reported =
+            cluster.nodes.iter().filter_map(|node| node.says.as_ref()?.service.as_ref()?.last_takeover.as_ref());
         let own = self.node.last_takeover.last().map(|last| last.at.0);
-        if let Some(newest) = told.max_by_key(|told| told.at_ms)
+        if let Some(newest) = reported.max_by_key(|reported| reported.at_ms)
             && own.is_none_or(|at| newest.at_ms > at)
         {
             let TakeoverView { at_ms, is_planned, from, to, moved, stayed, gap_ms } = newest.clone();

@@ -203,11 +203,11 @@ pub(super) async fn execute(pair: &ClusterNode, own: NodeView, command: AdminCom
     match command {
         AdminCommand::AddVoter { id, address, is_witness } => {
             pair.add_voter(id, &address, is_witness).await.map_err(failed)?;
-            Ok(Done::told(format!("voter {id} has caught up and votes")))
+            Ok(Done::new(format!("voter {id} has caught up and votes")))
         }
         AdminCommand::RemoveVoter { id } => {
             pair.remove_voter(id).await.map_err(|why| NotDone::Refused(why.to_string()))?;
-            Ok(Done::told(format!("voter {id} is removed permanently")))
+            Ok(Done::new(format!("voter {id} is removed permanently")))
         }
         AdminCommand::RaiseFeatureLevel => {
             let cluster = cluster_view(pair, own).await;
@@ -220,14 +220,14 @@ pub(super) async fn execute(pair: &ClusterNode, own: NodeView, command: AdminCom
             let common = cluster.nodes.iter().filter_map(|node| Some(node.says.as_ref()?.feature_level_max)).min();
             let common = common.unwrap_or_default();
             if pair.allows(common) {
-                return Ok(Done::told(format!("the cluster is at feature level {} already", cluster.feature_level)));
+                return Ok(Done::new(format!("the cluster is at feature level {} already", cluster.feature_level)));
             }
             let level = pair.raise(common).await.map_err(failed)?;
-            Ok(Done::told(format!("the cluster is at feature level {level}")))
+            Ok(Done::new(format!("the cluster is at feature level {level}")))
         }
         AdminCommand::Restore { bytes } => {
             let records = pair.restore(&bytes).await.map_err(|why| NotDone::Refused(why.to_string()))?;
-            Ok(Done::told(format!("{records} records restored")))
+            Ok(Done::new(format!("{records} records restored")))
         }
         AdminCommand::Drain | AdminCommand::Undrain | AdminCommand::Switchover | AdminCommand::Reload => {
             Err(NotDone::Refused("a witness serves no users".to_owned()))

@@ -19,7 +19,7 @@ use crate::machine::session::Session;
 use crate::presence::ShownPresences;
 use crate::store::{Parts, Records};
 
-/// What the phones of signed-in users do, on any node, and what Lync shows of people.
+/// The phone states of signed-in users, on any node, and people's presence in Lync.
 #[derive(Default)]
 pub(super) struct PhoneStates {
     sessions: Mutex<Parts<Session, PhoneSummary>>,

@@ -106,12 +106,12 @@ impl NodeBackend {
                 let pair = self.pair()?;
                 let successor = self.successor(pair).await?;
                 let all = self.hand_over(pair, &successor, || true).await;
-                Ok(told(format!("switched over to {successor}"), all))
+                Ok(summary(format!("switched over to {successor}"), all))
             }
             _ => {
                 takes_users(&self.node, true);
                 self.drain_state.set_ended(None);
-                Ok(Done::told("takes users again"))
+                Ok(Done::new("takes users again"))
             }
         }
     }
@@ -186,7 +186,7 @@ impl NodeBackend {
         let (node, name) = (&self.node, &self.name);
         let Some(pair) = &node.pair else {
             takes_users(node, false);
-            return Ok(Done::told(format!(
+            return Ok(Done::new(format!(
                 "{name} takes no new users; there is no other node, so those it has sign in again after it was stopped"
             )));
         };
@@ -203,17 +203,17 @@ impl NodeBackend {
         // Only now, because a load balancer closes the connections of a node that fails its health check.
         node.is_red.store(true, Ordering::Relaxed);
         if all.stayed > 0 {
-            return Ok(told(
+            return Ok(summary(
                 format!("{name} must not be stopped yet: it still has {} sessions or calls", all.stayed),
                 all,
             ));
         }
         let drained = DrainedView { can_be_stopped: name.clone(), served_by: successor };
-        Ok(Done { drained: Some(drained.clone()), ..told(drained.to_string(), all) })
+        Ok(Done { drained: Some(drained.clone()), ..summary(drained.to_string(), all) })
     }
 }
 
-fn told(done: String, all: HandedOver) -> Done {
+fn summary(done: String, all: HandedOver) -> Done {
     Done { done, moved: all.moved, stayed: all.stayed, pause_max_ms: Some(ms(all.pause_max)), drained: None }
 }
 

@@ -56,7 +56,7 @@ async fn follow(node: &Node) -> Infallible {
             let voters = pair.status().voters;
             for (id, status) in pair.peer_statuses().await {
                 let Some(voter) = voters.get(&id) else { continue };
-                if let Some(entry) = others.heard(id, &voter.name, status.is_some()) {
+                if let Some(entry) = others.update(id, &voter.name, status.is_some()) {
                     node.history.record(entry);
                 }
             }
@@ -70,7 +70,7 @@ async fn follow(node: &Node) -> Infallible {
 struct Others(BTreeMap<u64, u32>);
 
 impl Others {
-    fn heard(&mut self, id: u64, name: &str, is_answering: bool) -> Option<Entry> {
+    fn update(&mut self, id: u64, name: &str, is_answering: bool) -> Option<Entry> {
         if !is_answering {
             let silent = self.0.get_mut(&id)?;
             *silent = silent.saturating_add(1);
@@ -202,10 +202,10 @@ mod tests {
     fn a_node_is_lost_after_two_silent_looks_and_back_with_its_first_answer() {
         let mut others = Others::default();
         let looks = [false, false, true, false, true, false, false, false, true, true];
-        let says = looks.map(|is_answering| others.heard(3, "node3", is_answering).map(|entry| entry.says));
-        let told: Vec<(usize, String)> =
+        let says = looks.map(|is_answering| others.update(3, "node3", is_answering).map(|entry| entry.says));
+        let reported: Vec<(usize, String)> =
             says.into_iter().enumerate().filter_map(|(at, says)| Some((at, says?))).collect();
-        assert_eq!(told, [(6, "node3 does not answer".to_owned()), (8, "node3 answers again".to_owned())]);
+        assert_eq!(reported, [(6, "node3 does not answer".to_owned()), (8, "node3 answers again".to_owned())]);
     }
 
     #[test]

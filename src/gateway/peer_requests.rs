@@ -42,7 +42,7 @@ struct Envelope {
 
 /// Answers another node. Messages of its sessions go to the router.
 pub(super) struct PeerRequests {
-    pub hearing: PeerReceiver,
+    pub receiver: PeerReceiver,
     pub backend: Weak<NodeBackend>,
 }
 
@@ -51,12 +51,12 @@ impl PeerHandler for PeerRequests {
         if message.starts_with(trunk::BEGIN) {
             let trunk = self.backend.upgrade().and_then(|backend| backend.trunk.clone());
             return match trunk {
-                Some(trunk) => trunk.heard(&message),
+                Some(trunk) => trunk.handle(&message),
                 None => Box::pin(async { Err("this node has no trunk".to_owned()) }),
             };
         }
         if !message.starts_with(BEGIN) {
-            return self.hearing.handle(from, message);
+            return self.receiver.handle(from, message);
         }
         let backend = self.backend.upgrade();
         Box::pin(async move {

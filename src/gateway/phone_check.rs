@@ -68,15 +68,17 @@ impl LinkTests {
         let (config, system) = found.ok_or_else(|| refused(format!("this node has no link {link}")))?;
         let permit = self.permit.clone().try_acquire_owned();
         let permit = permit.map_err(|_| refused("another test is running; try again in a moment".to_owned()))?;
-        let (tell, told) = oneshot::channel();
+        let (reply, reported) = oneshot::channel();
         // On a thread of its own: the threads of the users have other work.
         let test = move || {
             let _permit = permit;
             // Err: the administrator no longer waits.
-            let _ = tell.send(block_on(check_link(&config, system, phone.iter(), None)));
+            let _ = reply.send(block_on(check_link(&config, system, phone.iter(), None)));
         };
         let begun = std::thread::Builder::new().name("link-test".into()).spawn(test);
         begun.map_err(|why| admin::NotDone::Failed(format!("the test cannot be started: {why}")))?;
-        told.await.map_err(|_| admin::NotDone::Failed("the test broke off; please report the panic in the log".into()))
+        reported
+            .await
+            .map_err(|_| admin::NotDone::Failed("the test broke off; please report the panic in the log".into()))
     }
 }

@@ -44,7 +44,7 @@ impl NodeBackend {
                     newer.map(|node| format!("; all nodes use the users file of {node}, which was changed last"));
                 let contacts = if contacts > 0 { format!(", {contacts} contacts") } else { String::new() };
                 let done = format!("{users} users{contacts} and the certificates are as their files have them");
-                Ok(Done::told(done + &newer.unwrap_or_default()))
+                Ok(Done::new(done + &newer.unwrap_or_default()))
             }
             Err(why) => Err(NotDone::Failed(format!("the certificates are rejected, the old ones stay in use: {why}"))),
         }

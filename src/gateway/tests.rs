@@ -45,7 +45,7 @@ async fn takes_over(gateway: &Gateway) -> bool {
     let put = Change::Put { writer: incarnation, key, expected: 0, claims, body: vec![].into() };
     // Refused if the node has already been fenced: the cluster has no such voter.
     drop(store.propose(Command::Batch { changes: vec![put] }).await);
-    drop(store.propose(Command::Fence { incarnation, heir: node.records.incarnation() }).await);
+    drop(store.propose(Command::Fence { incarnation, successor: node.records.incarnation() }).await);
     sleep(Duration::from_millis(50)).await;
     node.counters.snapshot().iter().any(|(name, how, _)| (*name, *how) == ("takeover", "begun"))
 }

@@ -260,19 +260,19 @@ mod tests {
 
     #[test]
     fn two_lists_are_compared_and_a_change_on_its_way_is_none() {
-        let told = |one: ServiceView, other: ServiceView| {
+        let reported = |one: ServiceView, other: ServiceView| {
             users_differ(&[seen(1, Some(one)), seen(2, Some(other)), seen(3, None)]).map(|trouble| trouble.says)
         };
-        let says = told(service(41, "a", false), service(40, "b", false)).unwrap();
+        let says = reported(service(41, "a", false), service(40, "b", false)).unwrap();
         assert!(says.contains("node1 has 41 users, node2 has 40 users"), "{says}");
-        assert!(told(service(40, "a", false), service(40, "b", false)).is_some(), "as many, and others");
+        assert!(reported(service(40, "a", false), service(40, "b", false)).is_some(), "as many, and others");
         for (one, other) in [
             (service(40, "a", false), service(40, "a", false)),
             (service(41, "a", true), service(40, "b", false)),
             // From an older version.
             (service(41, "a", false), ServiceView::default()),
         ] {
-            assert_eq!(told(one.clone(), other.clone()), None, "{one:?} {other:?}");
+            assert_eq!(reported(one.clone(), other.clone()), None, "{one:?} {other:?}");
         }
     }
 
@@ -286,11 +286,12 @@ mod tests {
                 ..ServiceView::default()
             }
         };
-        let told = |one, other| users_differ(&[seen(1, Some(with_file(41, one))), seen(2, Some(with_file(40, other)))]);
-        let trouble = told(true, false).unwrap();
+        let reported =
+            |one, other| users_differ(&[seen(1, Some(with_file(41, one))), seen(2, Some(with_file(40, other)))]);
+        let trouble = reported(true, false).unwrap();
         assert!(trouble.says.contains("node1 has 41 users, node2 has 40 users; all nodes use the file of node1"));
         assert!(trouble.remedy.starts_with("copy the users file of node1 to the other node"), "{}", trouble.remedy);
-        assert!(told(false, true).unwrap().says.contains("the file of node2"));
+        assert!(reported(false, true).unwrap().says.contains("the file of node2"));
         assert_eq!(users_differ(&[seen(1, Some(with_file(41, true))), seen(2, Some(with_file(41, true)))]), None);
     }
 

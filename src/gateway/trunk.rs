@@ -113,22 +113,22 @@ impl Trunk {
     }
 
     /// Answers another node. `None`: the child does not answer.
-    pub fn heard(&self, message: &[u8]) -> BoxFuture<'static, Result<Vec<u8>, String>> {
+    pub fn handle(&self, message: &[u8]) -> BoxFuture<'static, Result<Vec<u8>, String>> {
         let (read, requests) = (PeerMessage::read(message), self.0.requests.clone());
         Box::pin(async move {
-            let (word, text) = read?;
-            let (answer, said) = oneshot::channel();
-            let sent = requests.send(Request::PeerMessage { word, text, answer }).await;
+            let (peer_message, text) = read?;
+            let (answer, output) = oneshot::channel();
+            let sent = requests.send(Request::PeerMessage { peer_message, text, answer }).await;
             sent.map_err(|_| "this node has stopped")?;
-            let said = said.await.map_err(|_| "its trunk has just been restarted")?;
-            serde_json::to_vec(&said).map_err(|why| why.to_string())
+            let output = output.await.map_err(|_| "its trunk has just been restarted")?;
+            serde_json::to_vec(&output).map_err(|why| why.to_string())
         })
     }
 
     /// Gives all calls to another node. Returns how many stay.
-    pub async fn hand_over(&self, heir: &str) -> usize {
+    pub async fn hand_over(&self, successor: &str) -> usize {
         let (done, moved) = oneshot::channel();
-        let request = Request::HandOver { heir: heir.to_owned(), done };
+        let request = Request::HandOver { successor: successor.to_owned(), done };
         let moving = async {
             // Err: the node has stopped.
             let _ = self.0.requests.send(request).await;

@@ -187,7 +187,7 @@ impl NodeBackend {
     async fn changed(&self, done: String) -> Done {
         self.users.rebuild().await;
         use_list(&self.node, &self.users);
-        Done::told(done)
+        Done::new(done)
     }
 }
 

@@ -53,7 +53,7 @@ impl WitnessBackend {
         })?;
         self.certificates.cluster_reloaded();
         self.troubles.set_file(VOTER_CERTIFICATE, None);
-        Ok(Done::told("the certificates are as their files have them"))
+        Ok(Done::new("the certificates are as their files have them"))
     }
 }
 

@@ -68,7 +68,7 @@ pub struct Entry {
     /// Whose number it was, by the company directory at that time. For calls only if whole numbers are stored.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub name: String,
-    /// What happened, in plain words and without numbers.
+    /// The event, in plain words and without numbers.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub says: String,
     /// A stable name: `line_unknown`, `signed_out`.

@@ -100,7 +100,7 @@ impl History {
         Self { shared, calls: config.calls }
     }
 
-    /// What may be recorded of calls.
+    /// The detail in which calls may be recorded.
     pub fn calls(&self) -> CallRecords {
         self.calls
     }

@@ -162,20 +162,23 @@ const BEGIN_MS: u64 = 1_700_006_400_000;
 
 #[test]
 fn sessions_are_averaged_over_time_so_a_takeover_counts_no_user_twice() {
-    let (mut lost, mut heir) = (Figures::default(), Figures::default());
+    let (mut lost, mut successor) = (Figures::default(), Figures::default());
     // One node fails after 20 seconds, the other one takes its 300 sessions over.
     lost.sample(BEGIN_MS, BEGIN_MS + 20_000, 300);
-    heir.sample(BEGIN_MS, BEGIN_MS + 20_000, 0);
-    heir.sample(BEGIN_MS + 20_000, BEGIN_MS + 90_000, 300);
-    heir.count(BEGIN_MS + 20_500, &Slot { takeovers: 1, ..Slot::default() });
+    successor.sample(BEGIN_MS, BEGIN_MS + 20_000, 0);
+    successor.sample(BEGIN_MS + 20_000, BEGIN_MS + 90_000, 300);
+    successor.count(BEGIN_MS + 20_500, &Slot { takeovers: 1, ..Slot::default() });
     let last = |figures: &Figures, span| {
         let points = figures.points(span, BEGIN_MS + 90_000);
         points[points.len() - 2..].iter().map(|point| (point.sessions, point.takeovers)).collect::<Vec<_>>()
     };
-    assert_eq!((last(&lost, Span::Hour), last(&heir, Span::Hour)), (vec![(100, 0), (0, 0)], vec![(200, 1), (300, 0)]));
+    assert_eq!(
+        (last(&lost, Span::Hour), last(&successor, Span::Hour)),
+        (vec![(100, 0), (0, 0)], vec![(200, 1), (300, 0)])
+    );
     for span in [Span::Day, Span::Week, Span::Month] {
-        assert_eq!(last(&heir, span)[1].1, 1, "{span:?}");
-        assert_eq!(last(&heir, span)[0], (0, 0), "{span:?}");
+        assert_eq!(last(&successor, span)[1].1, 1, "{span:?}");
+        assert_eq!(last(&successor, span)[0], (0, 0), "{span:?}");
     }
 }
 

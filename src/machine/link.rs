@@ -180,7 +180,9 @@ impl Link {
                     Vec::new()
                 }
             }
-            Input::Received { generation, heard } if self.is_current(generation) => self.heard(heard, now, jitter),
+            Input::Received { generation, received } if self.is_current(generation) => {
+                self.received(received, now, jitter)
+            }
             Input::Received { .. } => Vec::new(),
             Input::Ask { ticket, kind, timeout_ms } => self.ask(ticket, kind, timeout_ms, now),
             Input::NotTaken { ticket } => self.settle(ticket, Err(LinkFailed::NotSent), now),
@@ -270,12 +272,12 @@ impl Link {
         self.timing.backoff_min_ms.max(1).saturating_mul(doubled).min(cap)
     }
 
-    fn heard(&mut self, heard: Received, now: Moment, jitter: Jitter) -> Vec<Effect> {
-        let is_alive = !matches!(&heard, Received::Unreadable { what, .. } if !what.is_well_formed);
+    fn received(&mut self, received: Received, now: Moment, jitter: Jitter) -> Vec<Effect> {
+        let is_alive = !matches!(&received, Received::Unreadable { what, .. } if !what.is_well_formed);
         if let Some(keep_alive) = self.keep_alive_mut().filter(|_| is_alive) {
-            keep_alive.heard(now);
+            keep_alive.received(now);
         }
-        match heard {
+        match received {
             Received::Granted { duration_ms, resumed } => self.granted(duration_ms, resumed, now),
             Received::LoginRefused(refusal) if matches!(self.state, State::Authenticating { .. }) => {
                 self.lose(Trouble::LoginRefused(refusal), now, jitter)

@@ -19,7 +19,7 @@ impl Profile {
     pub const ALL: [Self; 7] =
         [Self::Lcs2005, Self::Ocs2007, Self::Ocs2007R2, Self::Lync2010, Self::Lync2013, Self::Sfb2015, Self::Generic];
 
-    /// Reads the User-Agent. The build number tells R2 from Lync: `UCCAPI/3.5` is R2, `4.0` is 2010, `15.0` is
+    /// Reads the User-Agent. The build number distinguishes R2 from Lync: `UCCAPI/3.5` is R2, `4.0` is 2010, `15.0` is
     /// 2013, `16.0` is Skype for Business.
     pub fn of_user_agent(text: &str) -> Self {
         const PREFIXES: [(&str, Profile); 8] = [

@@ -258,7 +258,7 @@ mod tests {
     #[test]
     fn a_call_told_as_answered_is_not_originated_when_its_parties_become_known() {
         // A snapshot of the call had no answer, so only its state was known (chaos sim, seed 1020).
-        let told = |local| Calls(BTreeMap::from([("4711".to_owned(), Call::new(local))]));
+        let reported = |local| Calls(BTreeMap::from([("4711".to_owned(), Call::new(local))]));
         let known = |local| {
             let far = "tel:+14255550202";
             let parties = BTreeMap::from([(far.to_owned(), LocalState::Connected)]);
@@ -267,9 +267,9 @@ mod tests {
         };
         let names = |view, truth| -> Vec<&str> { reconcile(OWN, &view, &truth).iter().map(EventBody::name).collect() };
         let (connected, held) = (LocalState::Connected, LocalState::Hold);
-        assert_eq!(names(told(held), known(held)), ["EstablishedEvent", "HeldEvent", "EstablishedEvent"]);
-        assert_eq!(names(told(connected), known(connected)), ["EstablishedEvent", "EstablishedEvent"]);
-        assert_eq!(names(told(LocalState::Initiated), known(connected)), ["OriginatedEvent", "EstablishedEvent"]);
+        assert_eq!(names(reported(held), known(held)), ["EstablishedEvent", "HeldEvent", "EstablishedEvent"]);
+        assert_eq!(names(reported(connected), known(connected)), ["EstablishedEvent", "EstablishedEvent"]);
+        assert_eq!(names(reported(LocalState::Initiated), known(connected)), ["OriginatedEvent", "EstablishedEvent"]);
         assert_eq!(names(Calls::default(), known(connected)), ["OriginatedEvent", "EstablishedEvent"]);
     }
 }

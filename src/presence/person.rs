@@ -56,7 +56,7 @@ pub struct Member {
     pub centre: Option<(Phone, CentreAccount, CentreStatus)>,
     /// The status that the machine was given last.
     given: Option<CentreStatus>,
-    /// What happened while the record was being written.
+    /// Inputs that arrived while the record was being written.
     pub inputs: Vec<Input>,
     pub memory: Option<PoolMemory>,
     /// Carried out when the record is written. `None`: it is not being written.

@@ -231,8 +231,9 @@ mod tests {
         fs::write(&path, latin(&[head, &rules(6_500)].concat())).unwrap();
         assert!(load(&path).is_ok());
         fs::write(&path, latin(&[head, &status].concat())).unwrap();
-        let told: Vec<_> = load(&path).err().unwrap().into_iter().map(|problem| (problem.rule, problem.line)).collect();
-        assert_eq!(told, [("encoding", Some(3))]);
+        let reported: Vec<_> =
+            load(&path).err().unwrap().into_iter().map(|problem| (problem.rule, problem.line)).collect();
+        assert_eq!(reported, [("encoding", Some(3))]);
         let named = head.replace("?>", " encoding=\"iso-8859-1\"?>");
         for bytes in [latin(&(named.clone() + &status)), [head, &status].concat().into_bytes()] {
             fs::write(&path, bytes).unwrap();

@@ -1,4 +1,4 @@
-//! What Lync shows of people, for the company directory of any node: the records of the synchronisation tell it.
+//! People's presence in Lync, read from the records of the synchronisation, for the company directory of any node.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};

@@ -56,8 +56,8 @@ impl Lync {
     ) {
         let mut people: BTreeMap<Arc<str>, (PoolMemory, Option<LyncPresence>)> = BTreeMap::new();
         let mut changes = self.changes.subscribe();
-        let tell = async |event: PoolEvent| drop(events.send(event).await);
-        tell(PoolEvent::Up).await;
+        let reply = async |event: PoolEvent| drop(events.send(event).await);
+        reply(PoolEvent::Up).await;
         loop {
             tokio::select! {
                 request = requests.recv() => match request {
@@ -67,7 +67,7 @@ impl Lync {
                         }
                         if *sip == *ALICE && self.home.get() != pool.name {
                             let host = if pool.name == "pool01" { "pool02.contoso.com" } else { "pool01.contoso.com" };
-                            tell(PoolEvent::Elsewhere { sip, host: host.to_owned(), why: "moved".to_owned() }).await;
+                            reply(PoolEvent::Elsewhere { sip, host: host.to_owned(), why: "moved".to_owned() }).await;
                             continue;
                         }
                         people.insert(sip, (memory, None));
@@ -79,8 +79,8 @@ impl Lync {
                         self.shown.borrow_mut().insert(sip.clone(), presence.clone());
                         let memory = PoolMemory { published: Some(presence.clone()), ..PoolMemory::default() };
                         people.entry(sip.clone()).or_default().0 = memory.clone();
-                        tell(PoolEvent::Remember { sip: sip.clone(), memory }).await;
-                        tell(PoolEvent::Published { sip, presence }).await;
+                        reply(PoolEvent::Remember { sip: sip.clone(), memory }).await;
+                        reply(PoolEvent::Published { sip, presence }).await;
                     }
                     Some(PoolRequest::Forget { sip }) => {
                         if people.remove(&sip).is_some() {
@@ -97,7 +97,7 @@ impl Lync {
                 if reported.as_ref() != Some(&shown) {
                     *reported = Some(shown.clone());
                     let is_own = memory.published.as_ref() == Some(&shown);
-                    tell(PoolEvent::Presence { sip: sip.clone(), presence: shown, is_own }).await;
+                    reply(PoolEvent::Presence { sip: sip.clone(), presence: shown, is_own }).await;
                 }
             }
         }

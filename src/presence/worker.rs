@@ -121,11 +121,11 @@ impl<'s> Worker<'s> {
         let (mut seats, mut connections) = (Vec::new(), JoinSet::new());
         for (at, pool) in setup.pools.iter().enumerate() {
             let (requests, waiting) = channel(POOL_QUEUE_MAX);
-            let (tell, mut told) = channel(POOL_QUEUE_MAX);
+            let (reply, mut reported) = channel(POOL_QUEUE_MAX);
             seats.push(PoolEntry::new(&pool.name, requests));
-            let (connection, report) = ((setup.connect)(pool.clone(), waiting, tell), report.clone());
+            let (connection, report) = ((setup.connect)(pool.clone(), waiting, reply), report.clone());
             let reporting = async move {
-                while let Some(event) = told.recv().await {
+                while let Some(event) = reported.recv().await {
                     // Err: the worker has ended.
                     let _ = report.send((at, event)).await;
                 }

@@ -348,7 +348,7 @@ impl ClusterNode {
 
     /// Whether a peer was lost within this time: it may be restarting.
     pub fn lost_peer_within(&self, time: Duration) -> bool {
-        self.0.node.lost().is_some_and(|(_, heard)| heard.elapsed() < time)
+        self.0.node.lost().is_some_and(|(_, received)| received.elapsed() < time)
     }
 
     /// Changes applied on this node from now on.

@@ -88,14 +88,14 @@ impl Tap {
     }
 
     /// A SIP message was received.
-    pub fn heard(&self, ends: impl FnOnce() -> Ends, message: &Message) {
+    pub fn received(&self, ends: impl FnOnce() -> Ends, message: &Message) {
         if self.is_open() {
             self.sip(Way::In, &ends(), message, &message.to_bytes());
         }
     }
 
     /// A SIP message is sent. Other data, such as the answer to a ping, is ignored.
-    pub fn said(&self, ends: impl FnOnce() -> Ends, bytes: &Bytes) {
+    pub fn sent(&self, ends: impl FnOnce() -> Ends, bytes: &Bytes) {
         if self.is_open()
             && let Ok(message) = Message::parse(bytes)
         {
@@ -112,7 +112,7 @@ impl Tap {
             if trace.whom.is_in(message) {
                 let text = String::from_utf8_lossy(bytes);
                 let text = if trace.shows_numbers { text.into_owned() } else { masked_message(&text) };
-                self.tell(&trace, Line { at_us, what: What::of_sip(way, ends, message, text) });
+                self.send_line(&trace, Line { at_us, what: What::of_sip(way, ends, message, text) });
             }
         }
     }
@@ -142,11 +142,11 @@ impl Tap {
             let text = String::from_utf8_lossy(&xml);
             let text = if trace.shows_numbers { text.into_owned() } else { masked_xml(&text) };
             let what = What::Cti { way, link: link.to_owned(), summary: summary.clone(), text };
-            self.tell(&trace, Line { at_us, what });
+            self.send_line(&trace, Line { at_us, what });
         }
     }
 
-    fn tell(&self, trace: &Trace, line: Line) {
+    fn send_line(&self, trace: &Trace, line: Line) {
         let lost = trace.lost.swap(0, Ordering::Relaxed);
         if trace.lines.try_send((lost, line)).is_err() {
             trace.lost.fetch_add(lost + 1, Ordering::Relaxed);

@@ -49,7 +49,7 @@ fn alice() -> Filter {
 }
 
 fn hear(tap: &Tap) {
-    tap.heard(ends, &Message::parse(&info()).unwrap());
+    tap.received(ends, &Message::parse(&info()).unwrap());
 }
 
 #[test]
@@ -109,7 +109,7 @@ proptest::proptest! {
 #[tokio::test]
 async fn without_a_listener_no_message_is_read() {
     let tap = Arc::new(Tap::new(1, None));
-    tap.heard(|| panic!("the ends are asked for"), &Message::parse(&info()).unwrap());
+    tap.received(|| panic!("the ends are asked for"), &Message::parse(&info()).unwrap());
     tap.cti(Way::Out, "cm1", &SessionId::new("s"), || panic!("the XML is written"));
     let tracing = tap.begin(alice(), begun(), false, Duration::from_secs(60)).unwrap();
     assert!(tap.is_open());
@@ -128,8 +128,8 @@ async fn a_trace_shows_the_user_s_messages_and_their_sessions_links_alone() {
     tap.meets(&his, "sip:bob@contoso.com", "5102");
     hear(&tap);
     let other = Bytes::from(String::from_utf8(info().to_vec()).unwrap().replace("alice@", "bob@"));
-    tap.said(ends, &other);
-    tap.said(ends, &Bytes::from_static(b"\r\n"));
+    tap.sent(ends, &other);
+    tap.sent(ends, &Bytes::from_static(b"\r\n"));
     let xml = || ("MakeCall".to_owned(), b"<called>14255550101</called>".to_vec());
     tap.cti(Way::Out, "cm1", &his, || panic!("bob's"));
     tap.cti(Way::Out, "cm1", &hers, xml);
@@ -202,7 +202,7 @@ fn copies_reach_a_collector_as_hep3_and_are_masked() {
     let tap = Tap::new(1, Some(Collector::start(target, 42, false).unwrap()));
     assert!(tap.is_open(), "all SIP is copied, whoever is followed");
     hear(&tap);
-    tap.said(ends, &info());
+    tap.sent(ends, &info());
     let mut taken = [0; 65_536];
     for way in [Way::In, Way::Out] {
         let length = socket.recv(&mut taken).unwrap();

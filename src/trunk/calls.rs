@@ -28,7 +28,7 @@ pub struct CallEntry {
     pub version: u64,
     /// Carried out when the record is written. `None`: it is not being written.
     pub effects: Option<Vec<Effect>>,
-    /// What happens meanwhile, in order.
+    /// Inputs that arrive meanwhile, in order.
     pub waiting: VecDeque<Input>,
     /// Answered 503 if the first record cannot be written.
     pub invite: Option<(FlowId, Box<Message>)>,

@@ -1,4 +1,4 @@
-//! What a call asks for, after its record was written: messages to peers, notes, and its end.
+//! Executes the effects of a call after its record was written: messages to peers, notes, and its end.
 
 use std::io;
 use std::sync::Arc;
@@ -6,7 +6,7 @@ use std::sync::Arc;
 use tracing::{debug, warn};
 
 use super::connections::{Sending, Waiting, Way, own_address, permitted};
-use super::lanes::Parcel;
+use super::lanes::Queued;
 use super::worker::Worker;
 use crate::machine::input::FlowId;
 use crate::machine::trunk::{Effect, Input, Outgoing};
@@ -88,7 +88,7 @@ impl Worker<'_> {
         let is_elsewhere =
             self.connections.elsewhere(flow).is_some_and(|node| self.setup.records.node_of(node).is_some());
         match is_elsewhere {
-            true => self.pass_back(flow, Parcel::Sent { peer: peer.into(), message: Box::new(message) }),
+            true => self.pass_back(flow, Queued::Sent { peer: peer.into(), message: Box::new(message) }),
             false => self.respond_here(peer, flow, message),
         }
     }

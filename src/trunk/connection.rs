@@ -30,7 +30,7 @@ pub struct Reading {
     pub head_timeout: Duration,
 }
 
-/// What a connection needs to run.
+/// The parts that a connection needs to run.
 pub struct Connection {
     pub flow: FlowId,
     pub ends: Ends,
@@ -66,7 +66,7 @@ impl Connection {
                 match framer.next_frame() {
                     Ok(None) => break,
                     Ok(Some(Frame::Message(message))) => {
-                        self.tap.heard(|| self.ends, &message);
+                        self.tap.received(|| self.ends, &message);
                         if self.inbox.send(Event::Message { flow: self.flow, message }).await.is_err() {
                             return;
                         }
@@ -106,7 +106,7 @@ impl Connection {
     /// Returns when the connection is broken or has no more senders.
     async fn write(&self, mut writer: WriteHalf<Stream>, mut outgoing: mpsc::Receiver<Bytes>) {
         while let Some(bytes) = outgoing.recv().await {
-            self.tap.said(|| self.ends, &bytes);
+            self.tap.sent(|| self.ends, &bytes);
             let writing = async {
                 writer.write_all(&bytes).await?;
                 if outgoing.is_empty() { writer.flush().await } else { Ok(()) }

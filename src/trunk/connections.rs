@@ -29,7 +29,7 @@ const INCARNATION_SHIFT: u32 = 40;
 /// Marks the flows of the trunk; those of users have numbers without this bit.
 const OF_TRUNK: u64 = 1 << 39;
 
-/// What happens on the connections.
+/// An event on the connections.
 pub enum Event {
     Message { flow: FlowId, message: Box<Message> },
     Closed { flow: FlowId },
@@ -54,7 +54,7 @@ enum State {
     Opening(Vec<Waiting>),
 }
 
-/// What has become of a message.
+/// The result of sending a message.
 pub enum Sending {
     /// It is sent, or waits for a connection that is being opened.
     Done,
@@ -153,7 +153,7 @@ impl Connections {
         let address: Option<IpAddr> = way.hop.host.parse().ok();
         let known = match self.ways.get(&way) {
             Some(State::Open(flow)) => Some(*flow),
-            // What waits already goes first.
+            // Queued messages go first.
             Some(State::Opening(_)) => None,
             None => address.and_then(|address| self.newest(|open| open.peer == way.peer && open.address == address)),
         };
@@ -192,7 +192,7 @@ impl Connections {
     }
 }
 
-/// The peer that has opened a connection. Peers with the same address are told apart by their certificates. A peer with
+/// The peer that has opened a connection. Peers with the same address are distinguished by their certificates. A peer with
 /// TLS may not come without.
 pub fn whose<'a>(peers: &'a [TrunkPeer], from: &Peer) -> Option<&'a TrunkPeer> {
     let is_near = |peer: &&TrunkPeer| {

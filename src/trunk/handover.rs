@@ -43,7 +43,7 @@ pub struct Moved {
     pub in_set_up: Vec<String>,
 }
 
-/// What has become of a call that was offered, or taken.
+/// The result of offering or taking a call.
 pub enum Given {
     /// Offered to the node to which all calls go.
     Offered { id: Arc<str>, is_taken: bool },
@@ -64,7 +64,7 @@ pub struct Handover {
 }
 
 struct Plan {
-    heir: String,
+    successor: String,
     until: Instant,
     moved: Moved,
     done: oneshot::Sender<Moved>,
@@ -88,12 +88,12 @@ impl Handover {
 impl Worker<'_> {
     pub(super) fn requested(&mut self, request: Request) {
         match request {
-            Request::HandOver { heir, done } => {
+            Request::HandOver { successor, done } => {
                 let until = Instant::now() + PATIENCE;
-                self.handover.plan = Some(Plan { heir, until, moved: Moved::default(), done });
+                self.handover.plan = Some(Plan { successor, until, moved: Moved::default(), done });
                 self.give();
             }
-            Request::PeerMessage { word: PeerMessage::Take { call, version }, answer, .. } => {
+            Request::PeerMessage { peer_message: PeerMessage::Take { call, version }, answer, .. } => {
                 if !self.may_act() || (self.setup.is_leaving)() {
                     // Err: the other node does not wait any more.
                     let _ = answer.send(Answer::NotNow);
@@ -101,24 +101,24 @@ impl Worker<'_> {
                 }
                 self.take(call.into(), version, Some(answer));
             }
-            Request::PeerMessage { word, text, answer } => {
-                let said = self.heard(word, &text);
+            Request::PeerMessage { peer_message, text, answer } => {
+                let reply = self.on_relayed(peer_message, &text);
                 // Err: the other node does not wait any more.
-                let _ = answer.send(said);
+                let _ = answer.send(reply);
             }
         }
     }
 
     /// Another node passes a message on.
-    fn heard(&mut self, word: PeerMessage, text: &Bytes) -> Answer {
-        if let PeerMessage::Sent { flow } = word {
+    fn on_relayed(&mut self, peer_message: PeerMessage, text: &Bytes) -> Answer {
+        if let PeerMessage::Sent { flow } = peer_message {
             return match self.connections.send(FlowId(flow), text.clone()) {
                 true => Answer::Taken,
                 false => Answer::NotMine,
             };
         }
         let Ok(message) = Message::parse(text).map(Box::new) else { return Answer::NotMine };
-        match word {
+        match peer_message {
             PeerMessage::Begins { flow, peer } if begins_call(&message) => {
                 if !self.may_act() || (self.setup.is_leaving)() {
                     return Answer::NotNow;
@@ -145,7 +145,7 @@ impl Worker<'_> {
     pub(super) fn give(&mut self) {
         let Some(plan) = &self.handover.plan else { return };
         let is_late = Instant::now() > plan.until;
-        let heir = plan.heir.clone();
+        let successor = plan.successor.clone();
         for id in self.calls.ids() {
             if is_late || self.handover.giving.len() >= AT_ONCE {
                 break;
@@ -154,8 +154,8 @@ impl Worker<'_> {
                 continue;
             }
             let Some(seat) = self.calls.remove(&id) else { continue };
-            let word = PeerMessage::Take { call: id.to_string(), version: seat.version };
-            let (asking, records) = ((self.setup.ask)(&heir, word.with(&[])), self.setup.records.clone());
+            let peer_message = PeerMessage::Take { call: id.to_string(), version: seat.version };
+            let (asking, records) = ((self.setup.ask)(&successor, peer_message.with(&[])), self.setup.records.clone());
             self.handover.giving.insert(id.clone(), seat);
             self.handover.asking.push(Box::pin(async move {
                 let answer = asking.await;
@@ -163,18 +163,18 @@ impl Worker<'_> {
                 let is_known = records.store().catch_up().await.is_ok();
                 let is_own = records.owner_of(&key(&id)) == Some(records.incarnation());
                 let is_said = answer.is_ok_and(|answer| {
-                    serde_json::from_slice(&answer).is_ok_and(|said: Answer| said == Answer::Taken)
+                    serde_json::from_slice(&answer).is_ok_and(|output: Answer| output == Answer::Taken)
                 });
                 Given::Offered { id, is_taken: if is_known { !is_own } else { is_said } }
             }));
         }
         if self.handover.giving.is_empty()
             && (is_late || self.calls.is_empty())
-            && let Some(Plan { heir, mut moved, done, .. }) = self.handover.plan.take()
+            && let Some(Plan { successor, mut moved, done, .. }) = self.handover.plan.take()
         {
             moved.stayed = self.calls.going_on();
             if moved.moved + moved.stayed > 0 {
-                info!(heir, moved = moved.moved, stayed = moved.stayed, "calls of the trunk handed over");
+                info!(heir = successor, moved = moved.moved, stayed = moved.stayed, "calls of the trunk handed over");
             }
             // Err: the switchover was given up.
             let _ = done.send(moved);
@@ -203,7 +203,7 @@ impl Worker<'_> {
             Given::Taken { id, is_taken, answer } => {
                 self.handover.taking.remove(&id);
                 let loaded = self.setup.records.load::<Call>(&key(&id)).ok().flatten().filter(|_| is_taken);
-                let said = match loaded {
+                let output = match loaded {
                     Some(loaded) => {
                         (self.setup.count)("taken_over");
                         self.calls.insert(id.clone(), CallEntry::new(Box::new(loaded.value), loaded.version));
@@ -213,7 +213,7 @@ impl Worker<'_> {
                 };
                 match answer {
                     // Err: the other node does not wait any more. It sees the new owner in the records.
-                    Some(answer) => drop(answer.send(said)),
+                    Some(answer) => drop(answer.send(output)),
                     // Its former node has not handled it.
                     None => self.input(&id, Input::Resume),
                 }

@@ -39,7 +39,7 @@ pub enum Lane {
     Flow(FlowId),
 }
 
-pub enum Parcel {
+pub enum Queued {
     /// From a peer.
     Received { flow: FlowId, peer: Arc<str>, message: Box<Message> },
     /// From a call of this node.
@@ -47,15 +47,15 @@ pub enum Parcel {
 }
 
 struct Waits {
-    parcel: Parcel,
+    queued: Queued,
     since: Instant,
     /// This node's copy of the records is as new as the message.
     is_caught_up: bool,
 }
 
-/// What has become of the first message of a lane.
+/// The result for the first message of a lane.
 pub enum Outcome {
-    Said(Answer),
+    Answered(Answer),
     CaughtUp,
     /// It is time to look again.
     Again,
@@ -77,12 +77,12 @@ impl Lanes {
     }
 
     /// `Ok(true)`: it is the first one. `Err`: too many wait.
-    fn push(&mut self, lane: &Lane, parcel: Parcel) -> Result<bool, Parcel> {
+    fn push(&mut self, lane: &Lane, queued: Queued) -> Result<bool, Queued> {
         let waiting = self.waiting.entry(lane.clone()).or_default();
         if waiting.len() >= WAITING_MAX {
-            return Err(parcel);
+            return Err(queued);
         }
-        waiting.push_back(Waits { parcel, since: Instant::now(), is_caught_up: false });
+        waiting.push_back(Waits { queued, since: Instant::now(), is_caught_up: false });
         Ok(waiting.len() == 1)
     }
 
@@ -90,13 +90,13 @@ impl Lanes {
         self.waiting.get_mut(lane)?.front_mut()
     }
 
-    fn pop(&mut self, lane: &Lane) -> Option<Parcel> {
+    fn pop(&mut self, lane: &Lane) -> Option<Queued> {
         let waiting = self.waiting.get_mut(lane)?;
         let first = waiting.pop_front();
         if waiting.is_empty() {
             self.waiting.remove(lane);
         }
-        first.map(|first| first.parcel)
+        first.map(|first| first.queued)
     }
 
     fn then(&mut self, lane: &Lane, outcome: impl Future<Output = Outcome> + 'static) {
@@ -117,7 +117,7 @@ enum Place {
 impl Worker<'_> {
     /// Passes a message on to the node that has its call.
     pub(super) fn pass_on(&mut self, id: Arc<str>, flow: FlowId, peer: &Arc<str>, message: Box<Message>) {
-        self.enter(Lane::Call(id), Parcel::Received { flow, peer: peer.clone(), message });
+        self.enter(Lane::Call(id), Queued::Received { flow, peer: peer.clone(), message });
     }
 
     /// The call of another node that this INVITE has begun, or that this CANCEL gives up. A peer that loses its
@@ -136,7 +136,7 @@ impl Worker<'_> {
     /// Passes an INVITE, or its CANCEL, on to a node that accepts new calls.
     pub(super) fn pass_on_new(&mut self, flow: FlowId, peer: &Arc<str>, message: Box<Message>) {
         match key_of(&message) {
-            Some(key) => self.enter(Lane::New(key), Parcel::Received { flow, peer: peer.clone(), message }),
+            Some(key) => self.enter(Lane::New(key), Queued::Received { flow, peer: peer.clone(), message }),
             None => self.answer_stray(flow, peer, &message),
         }
     }
@@ -151,34 +151,34 @@ impl Worker<'_> {
         }
     }
 
-    pub(super) fn pass_back(&mut self, flow: FlowId, parcel: Parcel) {
-        self.enter(Lane::Flow(flow), parcel);
+    pub(super) fn pass_back(&mut self, flow: FlowId, queued: Queued) {
+        self.enter(Lane::Flow(flow), queued);
     }
 
-    fn enter(&mut self, lane: Lane, parcel: Parcel) {
-        match self.lanes.push(&lane, parcel) {
+    fn enter(&mut self, lane: Lane, queued: Queued) {
+        match self.lanes.push(&lane, queued) {
             Ok(true) => self.drive(&lane),
             Ok(false) => {}
-            Err(parcel) => self.give_up(parcel, 500),
+            Err(queued) => self.give_up(queued, 500),
         }
     }
 
     pub(super) fn answered(&mut self, lane: &Lane, outcome: Outcome) {
         match (outcome, lane) {
-            (Outcome::Said(Answer::Taken), _) => {
+            (Outcome::Answered(Answer::Taken), _) => {
                 self.lanes.pop(lane);
             }
-            (Outcome::Said(_), Lane::Flow(flow)) => {
-                if let Some(Parcel::Sent { peer, message }) = self.lanes.pop(lane) {
+            (Outcome::Answered(_), Lane::Flow(flow)) => {
+                if let Some(Queued::Sent { peer, message }) = self.lanes.pop(lane) {
                     self.respond_here(&peer, *flow, *message);
                 }
             }
-            (Outcome::Said(_), Lane::New(_)) => {
-                if let Some(parcel) = self.lanes.pop(lane) {
-                    self.give_up(parcel, 503);
+            (Outcome::Answered(_), Lane::New(_)) => {
+                if let Some(queued) = self.lanes.pop(lane) {
+                    self.give_up(queued, 503);
                 }
             }
-            (Outcome::Said(_), Lane::Call(_)) => return self.lanes.then(lane, look_again()),
+            (Outcome::Answered(_), Lane::Call(_)) => return self.lanes.then(lane, look_again()),
             (Outcome::CaughtUp, _) => {
                 if let Some(first) = self.lanes.first(lane) {
                     first.is_caught_up = true;
@@ -199,17 +199,17 @@ impl Worker<'_> {
                     if let Some(node) = node {
                         return self.offer(lane, vec![node]);
                     }
-                    let Some(Parcel::Sent { peer, message }) = self.lanes.pop(lane) else { return };
+                    let Some(Queued::Sent { peer, message }) = self.lanes.pop(lane) else { return };
                     self.respond_here(&peer, *flow, *message);
                 }
                 Lane::New(_) => return self.offer(lane, (self.setup.others)().into_iter().map(Arc::from).collect()),
                 Lane::Call(id) => match self.place_of(id) {
                     Place::Here => {
-                        let Some(Parcel::Received { flow, message, .. }) = self.lanes.pop(lane) else { return };
+                        let Some(Queued::Received { flow, message, .. }) = self.lanes.pop(lane) else { return };
                         self.input(id, Input::Message { flow, message });
                     }
                     Place::Nowhere if is_caught_up => {
-                        let Some(Parcel::Received { flow, peer, message }) = self.lanes.pop(lane) else { return };
+                        let Some(Queued::Received { flow, peer, message }) = self.lanes.pop(lane) else { return };
                         match begins_call(&message) {
                             // The call has ended meanwhile, and its caller has had no answer.
                             true => self.received(flow, &peer, message),
@@ -217,8 +217,8 @@ impl Worker<'_> {
                         }
                     }
                     _ if is_late => {
-                        let Some(parcel) = self.lanes.pop(lane) else { return };
-                        self.give_up(parcel, 500);
+                        let Some(queued) = self.lanes.pop(lane) else { return };
+                        self.give_up(queued, 500);
                     }
                     Place::Nowhere => {
                         let records = self.setup.records.clone();
@@ -255,21 +255,21 @@ impl Worker<'_> {
     /// Offers the first message of a lane to these nodes, one after the other.
     fn offer(&mut self, lane: &Lane, nodes: Vec<Arc<str>>) {
         let Some(first) = self.lanes.first(lane) else { return };
-        let bytes = match (&first.parcel, lane) {
-            (Parcel::Sent { message, .. }, Lane::Flow(flow)) => {
+        let bytes = match (&first.queued, lane) {
+            (Queued::Sent { message, .. }, Lane::Flow(flow)) => {
                 PeerMessage::Sent { flow: flow.0 }.with(&message.to_bytes())
             }
-            (Parcel::Received { flow, peer, message }, lane) => {
+            (Queued::Received { flow, peer, message }, lane) => {
                 let (flow, peer) = (flow.0, peer.to_string());
-                let word = match lane {
+                let peer_message = match lane {
                     Lane::New(_) if message.method() == Some("INVITE") => PeerMessage::Begins { flow, peer },
                     Lane::Call(id) => PeerMessage::Received { call: Some(id.to_string()), flow, peer },
                     _ => PeerMessage::Received { call: None, flow, peer },
                 };
-                word.with(&message.to_bytes())
+                peer_message.with(&message.to_bytes())
             }
             // Only responses are passed back.
-            (Parcel::Sent { .. }, _) => return,
+            (Queued::Sent { .. }, _) => return,
         };
         (self.setup.count)("relayed");
         let asking: Vec<_> = nodes.iter().map(|node| (self.setup.ask)(node, bytes.clone())).collect();
@@ -277,16 +277,16 @@ impl Worker<'_> {
             for asking in asking {
                 let answer = asking.await.ok().and_then(|answer| serde_json::from_slice(&answer).ok());
                 if answer == Some(Answer::Taken) {
-                    return Outcome::Said(Answer::Taken);
+                    return Outcome::Answered(Answer::Taken);
                 }
             }
-            Outcome::Said(Answer::NotMine)
+            Outcome::Answered(Answer::NotMine)
         });
     }
 
-    fn give_up(&mut self, parcel: Parcel, status: u16) {
+    fn give_up(&mut self, queued: Queued, status: u16) {
         (self.setup.count)("not_relayed");
-        if let Parcel::Received { flow, peer, message } = parcel {
+        if let Queued::Received { flow, peer, message } = queued {
             match message.method() {
                 Some("CANCEL") => self.answer_stray(flow, &peer, &message),
                 _ => self.refuse(flow, &peer, &message, status, (status == 500).then_some(RETRY_AFTER_S)),

@@ -56,15 +56,15 @@ pub type Connect = Box<dyn Fn(TrunkPeer, NextHop) -> BoxFuture<'static, io::Resu
 /// Sends a message to another node, and returns its answer.
 pub type Ask = Box<dyn Fn(&str, Vec<u8>) -> BoxFuture<'static, Result<Vec<u8>, String>>>;
 
-/// What the node asks of the worker.
+/// A request of the node to the worker.
 pub enum Request {
     /// Another node has sent this.
-    PeerMessage { word: PeerMessage, text: Bytes, answer: oneshot::Sender<Answer> },
+    PeerMessage { peer_message: PeerMessage, text: Bytes, answer: oneshot::Sender<Answer> },
     /// Gives all calls to this node, as planned.
-    HandOver { heir: String, done: oneshot::Sender<Moved> },
+    HandOver { successor: String, done: oneshot::Sender<Moved> },
 }
 
-/// What the node provides.
+/// The parts that the node provides.
 pub struct Setup {
     /// The name of this node.
     pub name: String,

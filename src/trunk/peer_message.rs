@@ -46,7 +46,7 @@ impl PeerMessage {
     }
 
     pub fn read(bytes: &[u8]) -> Result<(Self, Bytes), String> {
-        let end = memchr::memchr(b'\n', bytes).ok_or("a word without a message")?;
+        let end = memchr::memchr(b'\n', bytes).ok_or("a peer message without its JSON line")?;
         let Envelope { trunk } = serde_json::from_slice(&bytes[..end]).map_err(|why| why.to_string())?;
         Ok((trunk, Bytes::copy_from_slice(&bytes[end + 1..])))
     }
@@ -58,10 +58,10 @@ mod tests {
 
     #[test]
     fn a_word_is_one_line_before_its_message() {
-        let word = PeerMessage::Received { call: Some("5f".to_owned()), flow: 7, peer: "med\n01".to_owned() };
-        let bytes = word.clone().with(b"BYE sip:a SIP/2.0\r\n\r\n");
+        let peer_message = PeerMessage::Received { call: Some("5f".to_owned()), flow: 7, peer: "med\n01".to_owned() };
+        let bytes = peer_message.clone().with(b"BYE sip:a SIP/2.0\r\n\r\n");
         assert!(bytes.starts_with(BEGIN));
-        assert_eq!(PeerMessage::read(&bytes), Ok((word, Bytes::from_static(b"BYE sip:a SIP/2.0\r\n\r\n"))));
+        assert_eq!(PeerMessage::read(&bytes), Ok((peer_message, Bytes::from_static(b"BYE sip:a SIP/2.0\r\n\r\n"))));
         assert!(PeerMessage::read(b"{\"trunk\":{\"sent\":{\"flow\":1}}}").is_err(), "no message");
         assert!(PeerMessage::read(b"{\"trunk\":{\"sung\":{}}}\n").is_err(), "a newer version's word");
     }

@@ -1,4 +1,4 @@
-//! What administrators see of the trunk at one node.
+//! The trunk's state at one node, for administrators.
 
 use std::sync::{Arc, Mutex, PoisonError};
 

@@ -333,9 +333,9 @@ impl<'s> Worker<'s> {
     fn noticed(&mut self, noticed: Watched) {
         let own = self.setup.records.incarnation();
         match noticed {
-            Watched::Notice(Notice::Fenced { heir, .. }) => {
+            Watched::Notice(Notice::Fenced { successor, .. }) => {
                 self.repeat_invites();
-                if heir == own {
+                if successor == own {
                     self.resume_all();
                 }
                 self.adopt_at = Some(Instant::now() + ENTERS_WITHIN);

@@ -18,7 +18,7 @@ use crate::store::{Loaded, Record, Unreadable, part_of};
 /// Records, and users, that are merged by themselves after a change. If there are more, all users are merged.
 const CHANGES_MAX: usize = 256;
 
-/// What a list was merged from. If it is the same, so is the list.
+/// The sources of a list. If they are the same, so is the list.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Basis {
     /// Number and latest version of the users' records.
@@ -36,7 +36,7 @@ pub struct ListedEntry {
 }
 
 impl UserList {
-    /// What is known of a source that is read as a whole. `None`: it was never read.
+    /// The state of a source that is read as a whole. `None`: it was never read.
     pub fn head(&self, source: Source) -> Option<Head> {
         match self.records().load::<Head>(&head_key(source)) {
             Ok(head) => head.map(|loaded| loaded.value),

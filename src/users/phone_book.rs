@@ -1,4 +1,4 @@
-//! The company directory, made from the list of users when somebody needs it.
+//! The company directory, made from the list of users when it is needed.
 
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Instant;
@@ -55,7 +55,7 @@ impl UserList {
             names.give(source, &mut user);
             Contact::from(user)
         });
-        // Of two names for somebody, the first one counts.
+        // Of two names for a person, the first one counts.
         let others = self.contacts(CONTACTS_FILE).chain(phones).chain(self.contacts(CONTACTS));
         let book = Arc::new(PhoneBook::new(users.chain(others)));
         self.book.made.store(Arc::new(Made { basis, book: book.clone() }));

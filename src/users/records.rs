@@ -130,7 +130,7 @@ pub(super) fn head_key(source: Source) -> String {
     format!("{PREFIX}head/{}", folder(source))
 }
 
-/// What is known of the contacts file. `read_at_ms`: when it was changed.
+/// The state of the contacts file. `read_at_ms`: when it was changed.
 pub(super) fn contacts_head_key() -> String {
     format!("{PREFIX}head/contacts-file")
 }

@@ -58,7 +58,7 @@ impl UserList {
         source: Source,
         users: impl FnOnce() -> Vec<SourceUser> + Send + 'static,
     ) -> Result<usize, UserRefused> {
-        // What is compared must not be older than what was acknowledged.
+        // The compared records must not be older than the acknowledged ones.
         self.records().store().catch_up().await.map_err(CommitRefused::from)?;
         let (records, compared) = (self.records().clone(), self.compared.clone());
         let comparing = tokio::task::spawn_blocking(move || differences(&records, source, users(), &compared));

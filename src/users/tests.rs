@@ -280,7 +280,7 @@ async fn a_change_reads_only_the_users_concerned_and_gives_the_same_list_as_all_
     assert_eq!(all, 1_000);
     for step in 0..16 {
         match step % 8 {
-            // Another phone, which somebody else has.
+            // Another phone, which another user has.
             0 => users[step].appearance.device = "10001".into(),
             1 => users[step].appearance.sip = format!("sip:F{step}@contoso.com"),
             2 => drop(users.remove(step)),

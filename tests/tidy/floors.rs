@@ -69,7 +69,7 @@ fn module_of(path: &str) -> Vec<String> {
     if matches!(stem, "lib" | "main") { Vec::new() } else { stem.split('/').map(str::to_owned).collect() }
 }
 
-/// What a file imports from `folder`, each with its line number.
+/// A file's imports from `folder`, each with its line number.
 fn targets(code: &str, module: &[String], folder: &[&str]) -> Vec<(usize, String)> {
     let mut found = Vec::new();
     let folder = owned(folder);

@@ -135,8 +135,8 @@ mod tests {
 
     #[test]
     fn what_was_on_its_way_may_be_the_first_that_is_seen_of_an_owner() {
-        let heir = || Golden::default().simulated().pbx_asked((2, 1), "10001");
-        let late = || heir().wait_ms(90).pbx_asked((1, 1), "10001").wait_ms(500).pbx_asked((2, 1), "10001");
+        let successor = || Golden::default().simulated().pbx_asked((2, 1), "10001");
+        let late = || successor().wait_ms(90).pbx_asked((1, 1), "10001").wait_ms(500).pbx_asked((2, 1), "10001");
         holds(check, &late());
         broken(check, &late().pbx_asked((1, 1), "10001"), "came from node 1");
     }

@@ -17,20 +17,20 @@ pub fn check(history: &History) -> Checked {
     }
     for fault in &damages {
         for node in &fault.nodes {
-            let said = |shown: bool| {
+            let output = |shown: bool| {
                 history.entries.iter().any(|entry| {
                     matches!(&entry.what, What::Notice { fault: of, node: at, shown: is, by: By::Service, .. }
                         if of == &fault.fault && at == node && *is == shown)
                 })
             };
-            if !said(true) && fault.kind.may_harm_nothing() {
+            if !output(true) && fault.kind.may_harm_nothing() {
                 continue;
             }
-            if !said(true) {
+            if !output(true) {
                 breaches
                     .push(Breach::at(fault.began_us, format!("node {node} did not notice that its store is damaged")));
             }
-            if !said(false) {
+            if !output(false) {
                 breaches.push(Breach::at(
                     fault.began_us,
                     format!("node {node} did not come back after its store was damaged"),

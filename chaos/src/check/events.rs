@@ -101,7 +101,7 @@ fn compare(call: &OneCall, faults: &[FaultSeen], agreed_us: Option<u64>, mut bre
             None if is_excused(faults, *at_us) => {}
             None => {
                 let is_known = call.told.iter().any(|(_, told)| told == event);
-                let what = if is_known { "came twice or late" } else { "was never told by the PBX" };
+                let what = if is_known { "came twice or late" } else { "was never sent by the PBX" };
                 breach(*at_us, format!("{event} {what}"));
             }
         }
@@ -176,7 +176,7 @@ mod tests {
         let late = told_and_heard(&[]).told("10001", "DeliveredEvent", "c1").told("10001", "EstablishedEvent", "c1");
         let late = late.heard("10001", "EstablishedEvent", "c1").heard("10001", "DeliveredEvent", "c1");
         broken(check, &late, "DeliveredEvent came twice or late");
-        broken(check, &told_and_heard(&[]).heard("10001", "HeldEvent", "c9"), "never told by the PBX");
+        broken(check, &told_and_heard(&[]).heard("10001", "HeldEvent", "c9"), "never sent by the PBX");
         broken(check, &told_and_heard(&[]).broke("10001", "Call: AfterEnd"), "AfterEnd");
         broken(check, &told_and_heard(&[]).broke("10001", "Call: OutOfOrder"), "OutOfOrder");
         holds(check, &told_and_heard(&["HeldEvent"]).kill(1).broke("10001", "Call: OutOfOrder"));

@@ -14,7 +14,7 @@ pub fn check(history: &History) -> Checked {
         if *got_in {
             breaches.push(Breach::at(entry.at_us, format!("an intruder got in: {manner}")));
         } else if *bytes_back > 0 {
-            breaches.push(Breach::at(entry.at_us, format!("an intruder heard {bytes_back} bytes: {manner}")));
+            breaches.push(Breach::at(entry.at_us, format!("an intruder received {bytes_back} bytes: {manner}")));
         }
     }
     (observed, breaches)
@@ -28,7 +28,7 @@ mod tests {
     #[test]
     fn silence_is_good_and_a_byte_is_not() {
         holds(check, &Golden::default().intruder(0, false));
-        broken(check, &Golden::default().intruder(12, false), "heard 12 bytes");
+        broken(check, &Golden::default().intruder(12, false), "received 12 bytes");
         broken(check, &Golden::default().intruder(0, true), "got in");
     }
 }

@@ -53,7 +53,7 @@ pub fn check(history: &History) -> Checked {
         if let Some((at_us, ..)) = request.answers.last().filter(|(_, status, _)| *status == OUT_OF_ORDER)
             && answers.is_empty()
         {
-            let what = format!("{method} {cseq} of dialog {call_id} was heard before, and its answer is forgotten");
+            let what = format!("{method} {cseq} of dialog {call_id} was received before, and its answer is forgotten");
             breaches.push(Breach::at(*at_us, what));
         }
         if *method == "BYE"

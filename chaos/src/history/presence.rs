@@ -21,7 +21,7 @@ pub enum PresenceSeen {
         sets: u64,
         /// Publications of the gateway that the pool has accepted.
         publications: u64,
-        /// What the pool found wrong and could not answer.
+        /// Faults that the pool found and could not answer.
         complaints: Vec<String>,
     },
 }

@@ -161,8 +161,8 @@ fn world(inside: bool) -> Result<String, LiveError> {
     if !is_heard("5") {
         return Err(LiveError::Unavailable("a frame through the switch: nothing came through"));
     }
-    let mut heard = String::new();
-    listener.accept()?.0.read_to_string(&mut heard)?;
+    let mut received = String::new();
+    listener.accept()?.0.read_to_string(&mut received)?;
     let with = |action| network.add(Match { from: Some(1), ..Match::default() }, action);
     let (rule, hits) = with(Action::Drop);
     let is_cut = !is_heard("0.5");
@@ -186,7 +186,7 @@ fn world(inside: bool) -> Result<String, LiveError> {
     network.remove(rule);
     match held.wait()?.success() && was_held {
         true => {
-            Ok(format!("{:?} came through; {dropped} frames did not, others late, others when let go", heard.trim()))
+            Ok(format!("{:?} came through; {dropped} frames did not, others late, others when let go", received.trim()))
         }
         false => Err(LiveError::Unavailable("held frames: they were not held, or not let go")),
     }
@@ -228,12 +228,12 @@ fn disks(inside: bool, folder: &Path) -> Result<Vec<(&'static str, String)>, Liv
 fn shim(folder: &Path) -> Result<String, LiveError> {
     std::fs::create_dir_all(folder)?;
     let library = preload::build_shim(folder)?;
-    let told = folder.join("fsync-told");
-    std::fs::write(&told, "eio")?;
+    let reported = folder.join("fsync-told");
+    std::fs::write(&reported, "eio")?;
     let output = Command::new("sync")
         .arg(folder.join("fsync.c"))
         .env("LD_PRELOAD", &library)
-        .env("LYNCPIN_CHAOS_FSYNC", &told)
+        .env("LYNCPIN_CHAOS_FSYNC", &reported)
         .output()?;
     match output.status.success() {
         false => Ok("a preloaded fsync failed when it was told to".to_owned()),

@@ -73,12 +73,12 @@ impl Endless {
                 }
             }
         };
-        let hears = async {
+        let receives = async {
             // Reads the last response of a node that gives up, until the connection ends.
             let mut answer = [0; 1024];
             while read.read(&mut answer).await.is_ok_and(|read| read > 0) {}
         };
-        tokio::select! { () = talks => {}, () = hears => {} }
+        tokio::select! { () = talks => {}, () = receives => {} }
     }
 }
 
@@ -145,7 +145,7 @@ fn torture(rng: &mut Rng) -> Vec<u8> {
 }
 
 /// Sends torture messages one after the other, and counts them.
-pub async fn torture_all(nodes: Vec<SocketAddr>, seed: u64, said: Arc<AtomicU64>) {
+pub async fn torture_all(nodes: Vec<SocketAddr>, seed: u64, output: Arc<AtomicU64>) {
     let mut rng = Rng::new(seed);
     loop {
         let node = nodes[rng.between(0, nodes.len() as u64 - 1) as usize];
@@ -154,7 +154,7 @@ pub async fn torture_all(nodes: Vec<SocketAddr>, seed: u64, said: Arc<AtomicU64>
             continue;
         };
         if stream.write_all(&torture(&mut rng)).await.is_ok() {
-            said.fetch_add(1, Ordering::Relaxed);
+            output.fetch_add(1, Ordering::Relaxed);
         }
         let mut answer = [0; 1024];
         let _ = timeout(Duration::from_millis(5), stream.read(&mut answer)).await;
@@ -162,10 +162,10 @@ pub async fn torture_all(nodes: Vec<SocketAddr>, seed: u64, said: Arc<AtomicU64>
 }
 
 /// Sends OPTIONS as fast as the connections accept them, and counts them.
-pub async fn flood(nodes: Vec<SocketAddr>, said: Arc<AtomicU64>) {
+pub async fn flood(nodes: Vec<SocketAddr>, output: Arc<AtomicU64>) {
     let mut tasks = JoinSet::new();
     for n in 0..FLOOD_CONNECTIONS {
-        let (node, said) = (nodes[n % nodes.len()], said.clone());
+        let (node, output) = (nodes[n % nodes.len()], output.clone());
         tasks.spawn(async move {
             let one =
                 format!("OPTIONS sip:rccgw@localhost SIP/2.0\r\n{HEAD}CSeq: 1 OPTIONS\r\nContent-Length: 0\r\n\r\n");
@@ -182,7 +182,7 @@ pub async fn flood(nodes: Vec<SocketAddr>, said: Arc<AtomicU64>) {
                 };
                 let writes = async {
                     while write.write_all(many.as_bytes()).await.is_ok() {
-                        said.fetch_add(16, Ordering::Relaxed);
+                        output.fetch_add(16, Ordering::Relaxed);
                     }
                 };
                 tokio::select! { () = reads => {}, () = writes => {} }

@@ -244,13 +244,16 @@ impl Injection {
                 self.undo = Undo::Task(tokio::spawn(hostile::slowloris(nodes, recorder, taken)));
             }
             Kind::Torture => {
-                let said = self.counts("torture messages were sent so far");
-                self.undo =
-                    Undo::Task(tokio::spawn(hostile::torture_all(site.addresses.pair.sip.to_vec(), rng.draw(), said)));
+                let printed = self.counts("torture messages were sent so far");
+                self.undo = Undo::Task(tokio::spawn(hostile::torture_all(
+                    site.addresses.pair.sip.to_vec(),
+                    rng.draw(),
+                    printed,
+                )));
             }
             Kind::Flood => {
-                let said = self.counts("requests were sent so far");
-                self.undo = Undo::Task(tokio::spawn(hostile::flood(site.addresses.pair.sip.to_vec(), said)));
+                let printed = self.counts("requests were sent so far");
+                self.undo = Undo::Task(tokio::spawn(hostile::flood(site.addresses.pair.sip.to_vec(), printed)));
             }
             Kind::Wipe => {
                 site.kill_node(node)?;

@@ -137,7 +137,7 @@ impl Intruders {
             Manner::VoterPlain => of_voter(&without_alert(say(stream, &greeting(node)).await)).await,
             Manner::VoterTlsWithoutCertificate => of_voter(&tls(stream, &self.bare, node).await).await,
             Manner::VoterTlsOfStrangers => of_voter(&tls(stream, &self.strangers, node).await).await,
-            // A voter with a valid certificate is told why it is rejected.
+            // A voter with a valid certificate receives the reason for its rejection.
             Manner::VoterUnderAnotherId => {
                 Heard { bytes: 0, ..of_voter(&tls(stream, &self.witness, node).await).await }
             }

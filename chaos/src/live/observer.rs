@@ -199,11 +199,11 @@ impl Observers {
             let mut command = Command::new("nsenter");
             command.arg(format!("--net=/run/netns/{}", network::namespace(node))).arg(&own).arg("part-observer");
             let mut child = command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::null()).spawn()?;
-            let said = child.stdout.take().map(BufReader::new);
+            let printed = child.stdout.take().map(BufReader::new);
             observers.children.push(child);
             let looks = observers.looks.clone();
             std::thread::Builder::new().name(format!("operator{node}")).spawn(move || {
-                for line in said.into_iter().flat_map(BufRead::lines).map_while(Result::ok) {
+                for line in printed.into_iter().flat_map(BufRead::lines).map_while(Result::ok) {
                     if let Ok(look) = serde_json::from_str(&line) {
                         looks.lock().unwrap_or_else(PoisonError::into_inner).insert(node, (Instant::now(), look));
                     }
@@ -289,8 +289,8 @@ pub fn ahead_s(looks: &BTreeMap<u32, Look>, node: u32) -> Option<i64> {
 
 /// The leader, as reported by a node that has contact with a quorum.
 pub fn leader(looks: &BTreeMap<u32, Look>) -> Option<u32> {
-    let heard = looks.values().filter(|look| look.metrics.as_ref().is_some_and(|metrics| metrics.may_act));
-    heard.filter_map(|look| number_of(look.cluster.as_ref()?.leader.as_deref()?)).next()
+    let received = looks.values().filter(|look| look.metrics.as_ref().is_some_and(|metrics| metrics.may_act));
+    received.filter_map(|look| number_of(look.cluster.as_ref()?.leader.as_deref()?)).next()
 }
 
 /// Why this node looks faulty in `/metrics`; `None`: it looks healthy, or there is no observer.

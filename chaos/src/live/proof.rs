@@ -68,7 +68,7 @@ impl Proof {
                     (*services, *since_us) = (now, now_us);
                 }
                 let ms = (now_us - *since_us) / 1000;
-                (ms * 1000 >= SILENCE_US).then(|| format!("the PBX has heard nothing for {ms} ms"))
+                (ms * 1000 >= SILENCE_US).then(|| format!("the PBX has received nothing for {ms} ms"))
             }
         }
     }

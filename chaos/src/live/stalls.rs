@@ -22,9 +22,9 @@ pub struct Stalls {
 impl Stalls {
     pub fn watch(recorder: Arc<Recorder>) -> std::io::Result<Self> {
         let stops = Arc::new(AtomicBool::new(false));
-        let told = stops.clone();
+        let reported = stops.clone();
         let thread = thread::Builder::new().name("stalls".into()).spawn(move || {
-            while !told.load(Ordering::Relaxed) {
+            while !reported.load(Ordering::Relaxed) {
                 let began = Instant::now();
                 thread::sleep(SLEEP);
                 let late = began.elapsed().saturating_sub(SLEEP);

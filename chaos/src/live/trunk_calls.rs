@@ -39,7 +39,7 @@ struct Party<'l> {
     id: usize,
 }
 
-/// What a party does with its call.
+/// A party's action in its call.
 #[derive(Clone, Copy)]
 enum Act {
     /// Holds it or resumes it.

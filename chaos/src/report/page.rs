@@ -187,10 +187,10 @@ fn around(history: &History, finding: &Finding, breach: &Breach) -> String {
                 | What::Notice { .. }
         ),
     };
-    let told: Vec<&Entry> = history.entries.iter().filter(is_about).collect();
-    let at = told.partition_point(|entry| entry.at_us < breach.at_us);
+    let reported: Vec<&Entry> = history.entries.iter().filter(is_about).collect();
+    let at = reported.partition_point(|entry| entry.at_us < breach.at_us);
     let mut rows = String::new();
-    for entry in &told[at.saturating_sub(AROUND)..(at + AROUND).min(told.len())] {
+    for entry in &reported[at.saturating_sub(AROUND)..(at + AROUND).min(reported.len())] {
         let (who, what) = sentence(&entry.what);
         let class = if entry.at_us == breach.at_us { " class=\"here\"" } else { "" };
         // Err: writing to a string does not fail.
@@ -256,14 +256,14 @@ fn sentence(what: &What) -> (&'static str, String) {
             )
         }
         What::Event { user, event, call, cseq } => {
-            ("client", format!("{user} heard {event} of call {call} (CSeq {cseq})"))
+            ("client", format!("{user} received {event} of call {call} (CSeq {cseq})"))
         }
         What::Broke { user, detail, .. } => ("client", format!("{user}: the gateway broke a rule: {detail}")),
         What::Asked(asked) => {
             let done = if asked.was_done { "done" } else { "refused" };
             ("PBX", format!("node {} (life {}) asked {}: {done}", asked.node, asked.life, asked.service))
         }
-        What::Told { user, event, call, .. } => ("PBX", format!("told {user}: {event} of call {call}")),
+        What::Told { user, event, call, .. } => ("PBX", format!("sent to {user}: {event} of call {call}")),
         other => ("", format!("{other:?}")),
     }
 }

@@ -57,20 +57,20 @@ impl Batch {
     pub fn run(&self) -> Vec<Outcome> {
         let (next, is_over) = (AtomicUsize::new(0), AtomicBool::new(false));
         let (next, is_over) = (&next, &is_over);
-        let (tell, told) = mpsc::channel();
+        let (reply, reported) = mpsc::channel();
         let mut done = std::thread::scope(|scope| {
             for _ in 0..self.threads.max(1) {
-                let tell = tell.clone();
-                scope.spawn(move || self.work(next, is_over, &tell));
+                let reply = reply.clone();
+                scope.spawn(move || self.work(next, is_over, &reply));
             }
-            drop(tell);
-            self.collect(told)
+            drop(reply);
+            self.collect(reported)
         });
         done.sort_by_key(|(at, _)| *at);
         done.into_iter().map(|(_, outcome)| outcome).collect()
     }
 
-    fn work(&self, next: &AtomicUsize, is_over: &AtomicBool, tell: &mpsc::Sender<(usize, Outcome)>) {
+    fn work(&self, next: &AtomicUsize, is_over: &AtomicBool, reply: &mpsc::Sender<(usize, Outcome)>) {
         #[cfg(feature = "mutants")]
         lyncpin_cluster::mutant::plant(self.mutant);
         while !is_over.load(Ordering::Relaxed) {
@@ -80,14 +80,14 @@ impl Batch {
             let ends = outcome.violations.iter().any(|one| self.stops_on.contains(&one.invariant.as_str()));
             is_over.fetch_or(ends, Ordering::Relaxed);
             // Err: the collector panicked.
-            let _ = tell.send((at, outcome));
+            let _ = reply.send((at, outcome));
         }
     }
 
-    fn collect(&self, told: mpsc::Receiver<(usize, Outcome)>) -> Vec<(usize, Outcome)> {
+    fn collect(&self, reported: mpsc::Receiver<(usize, Outcome)>) -> Vec<(usize, Outcome)> {
         let (began, mut last) = (Instant::now(), Instant::now());
         let (mut done, mut found) = (Vec::new(), 0);
-        for (at, outcome) in told {
+        for (at, outcome) in reported {
             if let Some(Violation { invariant, what }) = outcome.violations.first() {
                 found += 1;
                 if self.shows_progress {

@@ -59,11 +59,11 @@ impl World {
             }
         };
         note(FaultTurn::Began);
-        self.clone().break_and_mend(fault, lasts).await;
+        self.clone().break_and_repair(fault, lasts).await;
         note(FaultTurn::Healed);
     }
 
-    async fn break_and_mend(self: Rc<Self>, fault: Fault, lasts: Duration) {
+    async fn break_and_repair(self: Rc<Self>, fault: Fault, lasts: Duration) {
         match fault {
             Fault::Kill { node } => self.kill(node),
             Fault::PowerCut { node } => self.cut_power(node),
@@ -103,8 +103,8 @@ impl World {
         tell!(self.story, "over: {fault}");
         match fault {
             Fault::Pause { node } => self.machine(node).borrow().pause(false),
-            Fault::CutOneWay { from, to } => self.net.mend(from, to),
-            Fault::Isolate { node } => self.ways(node).for_each(|(from, to)| self.net.mend(from, to)),
+            Fault::CutOneWay { from, to } => self.net.repair(from, to),
+            Fault::Isolate { node } => self.ways(node).for_each(|(from, to)| self.net.repair(from, to)),
             Fault::Hold { from, to } => self.net.release(from, to),
             Fault::Blackout => self.machines.iter().for_each(|machine| machine.borrow_mut().start()),
             other => {
@@ -160,8 +160,8 @@ impl World {
 
     async fn switch_over(&self) {
         let Some(leader) = self.leader() else { return };
-        let heir = if leader == 1 { 2 } else { 1 };
-        let to = self.machine(heir).borrow().id;
+        let successor = if leader == 1 { 2 } else { 1 };
+        let to = self.machine(successor).borrow().id;
         let asked = self.machine(leader).borrow().ask(move |running| async move {
             // Err: it no longer leads.
             let _ = running.replica.raft().trigger().transfer_leader(to).await;
@@ -173,7 +173,7 @@ impl World {
         tell!(self.story, "everything is healed");
         for from in ALL {
             for to in ALL {
-                self.net.mend(from, to);
+                self.net.repair(from, to);
                 self.net.release(from, to);
             }
         }

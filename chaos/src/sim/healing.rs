@@ -100,7 +100,7 @@ impl World {
                 let machine = machine.borrow();
                 match machine.running() {
                     Some(running) => format!(
-                        "node {} voter {} follows {:?}, lives as {:?}, may act {}, members {:?}",
+                        "node {} voter {} follows {:?}, incarnation {:?}, may act {}, members {:?}",
                         machine.number,
                         machine.id,
                         running.replica.leader(),

@@ -58,7 +58,7 @@ pub struct Running {
 /// Whether a node's tasks are polled.
 #[derive(Default)]
 struct Power {
-    is_dead: Cell<bool>,
+    is_off: Cell<bool>,
     is_paused: Cell<bool>,
     waker: RefCell<Option<Waker>>,
 }
@@ -82,7 +82,7 @@ impl Future for Turn {
     type Output = ();
 
     fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<()> {
-        if self.power.is_dead.get() {
+        if self.power.is_off.get() {
             self.tasks = None;
             return Poll::Ready(());
         }
@@ -206,7 +206,7 @@ impl Machine {
     /// Drops all tasks of the node at once.
     pub fn stop(&mut self) {
         if let Some(power) = self.power.take() {
-            power.is_dead.set(true);
+            power.is_off.set(true);
             power.wake();
         }
         self.jobs = None;
@@ -252,7 +252,7 @@ impl Machine {
         &self,
         work: impl FnOnce(Rc<Running>) -> F + 'static,
     ) -> LocalBoxFuture<'static, Option<T>> {
-        let (tell, told) = oneshot::channel();
+        let (tell, reported) = oneshot::channel();
         if let Some(jobs) = &self.jobs {
             let job: Job = Box::new(move |running| {
                 let work = work(running);
@@ -264,7 +264,7 @@ impl Machine {
             // Err: the node was stopped a moment ago.
             let _ = jobs.send(job);
         }
-        Box::pin(async move { told.await.ok() })
+        Box::pin(async move { reported.await.ok() })
     }
 }
 

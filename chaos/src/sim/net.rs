@@ -77,7 +77,7 @@ pub enum NoAnswer {
     Gone,
     #[error("no answer in time")]
     TimedOut,
-    #[error("it was heard and not done")]
+    #[error("it was received and not executed")]
     Failed,
 }
 
@@ -137,7 +137,7 @@ pub struct Net(Arc<Mutex<State>>);
 type Packet = Box<dyn FnOnce() + Send>;
 
 struct State {
-    weather: Conditions,
+    conditions: Conditions,
     /// By machine: the id of the voter that listens there, and its queue.
     inboxes: BTreeMap<u64, (u64, mpsc::UnboundedSender<Arrived>)>,
     /// Routes (from, to) on which every packet is lost.
@@ -150,9 +150,9 @@ struct State {
 }
 
 impl Net {
-    pub fn new(weather: Conditions) -> Self {
+    pub fn new(conditions: Conditions) -> Self {
         let (inboxes, cut, held) = (BTreeMap::new(), BTreeSet::new(), BTreeMap::new());
-        Self(Arc::new(Mutex::new(State { weather, inboxes, cut, held, asked: Vec::new(), packets: 0 })))
+        Self(Arc::new(Mutex::new(State { conditions, inboxes, cut, held, asked: Vec::new(), packets: 0 })))
     }
 
     fn lock(&self) -> MutexGuard<'_, State> {
@@ -186,7 +186,7 @@ impl Net {
         self.lock().cut.insert((from, to));
     }
 
-    pub fn mend(&self, from: u64, to: u64) {
+    pub fn repair(&self, from: u64, to: u64) {
         self.lock().cut.remove(&(from, to));
     }
 
@@ -208,7 +208,7 @@ impl Net {
 
     pub fn calm(&self) {
         let mut state = self.lock();
-        state.weather =
+        state.conditions =
             Conditions { delay_us: 200..1_500, late_permille: 0, late_us: 1..2, lost_permille: 0, twice_permille: 0 };
     }
 
@@ -221,16 +221,16 @@ impl Net {
                 held.push(Box::new(arrive));
                 return;
             }
-            let weather = &state.weather;
-            let is_lost = random::happens(weather.lost_permille);
+            let conditions = &state.conditions;
+            let is_lost = random::happens(conditions.lost_permille);
             if state.cut.contains(&(from, to)) || is_lost && !is_sent_again {
                 return;
             }
-            let is_late = random::happens(weather.late_permille);
+            let is_late = random::happens(conditions.late_permille);
             random::within(match (is_lost, is_late) {
                 (true, _) => SENT_AGAIN_US,
-                (false, true) => weather.late_us.clone(),
-                (false, false) => weather.delay_us.clone(),
+                (false, true) => conditions.late_us.clone(),
+                (false, false) => conditions.delay_us.clone(),
             })
         };
         self.after(delay, from, to, Box::new(arrive));
@@ -247,9 +247,9 @@ impl Net {
     }
 
     pub async fn ask(&self, from: u64, to: u64, question: Question, within: Duration) -> Result<Answer, NoAnswer> {
-        let (tell, told) = oneshot::channel();
+        let (tell, reported) = oneshot::channel();
         let tell = Arc::new(Mutex::new(Some(tell)));
-        let twice = random::happens(self.lock().weather.twice_permille);
+        let twice = random::happens(self.lock().conditions.twice_permille);
         if twice && !question.is_streamed() {
             self.put(from, to, question.clone(), tell.clone());
         }
@@ -261,7 +261,7 @@ impl Net {
         }
         // A clone stays here: a lost packet must cause a time-out, not an immediate error.
         self.put(from, to, question, tell.clone());
-        match timeout(within, told).await {
+        match timeout(within, reported).await {
             Ok(answer) => answer.unwrap_or(Err(NoAnswer::Gone)),
             Err(_) => Err(NoAnswer::TimedOut),
         }

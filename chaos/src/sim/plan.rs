@@ -116,7 +116,7 @@ pub struct Planned {
 pub struct Plan {
     pub seed: u64,
     pub profile: Profile,
-    pub weather: Conditions,
+    pub conditions: Conditions,
     pub faults: Vec<Planned>,
     /// Faults start before this time. At this time all are repaired.
     pub faults_until_ms: u64,
@@ -153,7 +153,7 @@ impl Plan {
         });
         let is_fence = profile == Profile::Fence;
         let far = random.within(1..30) * 100;
-        let weather = Conditions {
+        let conditions = Conditions {
             delay_us: 100..100 + far,
             late_permille: if random.one_in(2) { random.within(1..40) } else { 0 },
             late_us: 5_000..5_000 + random.within(5..400) * 1_000,
@@ -174,7 +174,7 @@ impl Plan {
         Self {
             seed,
             profile,
-            weather,
+            conditions,
             faults,
             faults_until_ms,
             lan_timers: random.one_in(2),
@@ -213,11 +213,11 @@ impl Plan {
             at_ms += SILENCE_EVERY_MS + random.within(0..60);
         }
         let (late_permille, late_us, lost_permille, twice_permille) = (0, 1..2, 0, 0);
-        let weather = Conditions { delay_us: 1_000..9_000, late_permille, late_us, lost_permille, twice_permille };
+        let conditions = Conditions { delay_us: 1_000..9_000, late_permille, late_us, lost_permille, twice_permille };
         Self {
             seed,
             profile: Profile::Lease,
-            weather,
+            conditions,
             faults,
             faults_until_ms,
             lan_timers: false,

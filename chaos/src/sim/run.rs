@@ -112,7 +112,7 @@ impl World {
     async fn run(plan: Rc<Plan>, keeps_story: bool) -> Outcome {
         let (story, notes) = (Story::new(keeps_story), Notes::new());
         node_log::copy_to(&story);
-        let net = Net::new(plan.weather.clone());
+        let net = Net::new(plan.conditions.clone());
         let (ended, restarts) = mpsc::unbounded_channel();
         let timers = if plan.lan_timers { Timers::LAN } else { Timers::DEFAULT };
         let phones = (users::device(1), plan.users as usize);

@@ -46,9 +46,9 @@ fn smaller(plan: &Plan) -> Vec<Plan> {
             plans.push(less);
         }
     };
-    push(plan.weather.twice_permille > 0, &|plan| plan.weather.twice_permille = 0);
-    push(plan.weather.lost_permille > 0, &|plan| plan.weather.lost_permille = 0);
-    push(plan.weather.late_permille > 0, &|plan| plan.weather.late_permille = 0);
+    push(plan.conditions.twice_permille > 0, &|plan| plan.conditions.twice_permille = 0);
+    push(plan.conditions.lost_permille > 0, &|plan| plan.conditions.lost_permille = 0);
+    push(plan.conditions.late_permille > 0, &|plan| plan.conditions.late_permille = 0);
     push(plan.users > 1, &|plan| plan.users -= 1);
     push(plan.keys > 1, &|plan| plan.keys -= 1);
     push(plan.raises_at_ms.is_some(), &|plan| plan.raises_at_ms = None);
@@ -72,9 +72,9 @@ mod tests {
                 less.users != plan.users,
                 less.keys != plan.keys,
                 less.raises_at_ms != plan.raises_at_ms,
-                less.weather.twice_permille != plan.weather.twice_permille,
-                less.weather.lost_permille != plan.weather.lost_permille,
-                less.weather.late_permille != plan.weather.late_permille,
+                less.conditions.twice_permille != plan.conditions.twice_permille,
+                less.conditions.lost_permille != plan.conditions.lost_permille,
+                less.conditions.late_permille != plan.conditions.late_permille,
                 faults == 0 && less.faults != plan.faults,
             ];
             assert_eq!(faults + others.iter().filter(|changed| **changed).count(), 1);

@@ -226,8 +226,8 @@ impl Person {
 
     async fn sign_in(&self) -> bool {
         let signed_in = self.client.sign_in().await;
-        let told = signed_in.as_ref().map(|_| ()).map_err(ToString::to_string);
-        tell!(self.story, "user {} signs in: {told:?}", self.number);
+        let reported = signed_in.as_ref().map(|_| ()).map_err(ToString::to_string);
+        tell!(self.story, "user {} signs in: {reported:?}", self.number);
         if signed_in.is_err() {
             sleep(Duration::from_millis(random::within(50..200))).await;
             return false;
@@ -240,8 +240,8 @@ impl Person {
     /// Signs in again after the sign-out: at the end every user's view is compared.
     async fn sign_out_and_in(&self) {
         self.notes.add(What::SignedOut { user: device(self.number) });
-        let told = self.client.sign_out().await.map(|_| ()).map_err(|why| why.to_string());
-        tell!(self.story, "user {} signs out: {told:?}", self.number);
+        let reported = self.client.sign_out().await.map(|_| ()).map_err(|why| why.to_string());
+        tell!(self.story, "user {} signs out: {reported:?}", self.number);
         sleep(Duration::from_millis(random::within(5..200))).await;
         while !self.sign_in().await {}
     }
@@ -266,8 +266,8 @@ impl Person {
     /// Sends a service. The history records its outcome.
     async fn ask(&self, service: Service, about: &str) {
         let name = service.name();
-        let told = self.client.invoke(service).await.map(|reply| reply.is_done()).map_err(|why| why.to_string());
-        tell!(self.story, "user {} asks {name} {about}: {told:?}", self.number);
+        let reported = self.client.invoke(service).await.map(|reply| reply.is_done()).map_err(|why| why.to_string());
+        tell!(self.story, "user {} asks {name} {about}: {reported:?}", self.number);
     }
 
     /// Sends one more request after all repairs. It must succeed.

@@ -79,9 +79,9 @@ impl DiskSnapshots {
     }
 
     async fn write(&self, writes: Vec<Write>) -> io::Result<()> {
-        let (tell, told) = oneshot::channel();
-        self.queue.push(Job { writes, promises: None, done: Done::Tell(tell) });
-        told.await.map_err(|_| gone())?
+        let (reply, reported) = oneshot::channel();
+        self.queue.push(Job { writes, promises: None, done: Done::Reply(reply) });
+        reported.await.map_err(|_| gone())?
     }
 
     /// Writes the new chunks under a new number, makes them the current snapshot, then removes the old chunks.

@@ -19,7 +19,7 @@ const VERSION: u8 = 1;
 /// Synced only now and then: if a power cut loses the newest mark, only damage of that moment is not detected.
 const SYNC_EVERY: Duration = Duration::from_millis(100);
 
-/// What the store has acknowledged.
+/// The highest state that the store has acknowledged.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Promises {
     /// Term and node of the vote.

@@ -35,7 +35,7 @@ pub struct Job {
 
 pub enum Done {
     Nothing,
-    Tell(oneshot::Sender<io::Result<()>>),
+    Reply(oneshot::Sender<io::Result<()>>),
     Flushed(IOFlushed<Types>),
 }
 
@@ -44,7 +44,7 @@ impl Done {
         match self {
             Self::Nothing => {}
             // Err: the caller is gone.
-            Self::Tell(tell) => drop(tell.send(result)),
+            Self::Reply(tell) => drop(tell.send(result)),
             Self::Flushed(callback) => callback.io_completed(result),
         }
     }

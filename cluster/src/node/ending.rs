@@ -13,10 +13,10 @@ impl Node {
     /// not wait for its lease.
     pub async fn stop(&self) {
         let others = self.voters();
-        let heir = others.iter().find(|(id, voter)| **id != self.id() && voter.role == Role::Data);
-        if let Some((heir, _)) = heir.filter(|_| self.0.local.replica().is_leader()) {
+        let successor = others.iter().find(|(id, voter)| **id != self.id() && voter.role == Role::Data);
+        if let Some((successor, _)) = successor.filter(|_| self.0.local.replica().is_leader()) {
             // Err: already stopped, or no voter can take over. The others elect a leader when they can.
-            let _ = self.hand_over(*heir).await;
+            let _ = self.hand_over(*successor).await;
         }
         self.end(true).await;
     }
@@ -34,7 +34,7 @@ impl Node {
         self.0.local.replica().stop().await;
         if says_farewell {
             let others = self.voters().into_keys().filter(|id| *id != self.id());
-            farewell::say(&self.0.links, others, self.farewell()).await;
+            farewell::send(&self.0.links, others, self.farewell()).await;
         }
         self.0.links.close();
         self.0.log.close().await;
@@ -49,7 +49,7 @@ impl Node {
     }
 
     /// For a process that watches this one. `None`: this node has not joined, so there is nothing to report.
-    pub fn last_word(&self) -> Option<ExitMessage> {
+    pub fn exit_message(&self) -> Option<ExitMessage> {
         self.incarnation()?;
         Some(ExitMessage {
             hello: self.0.links.hello().clone(),

@@ -91,17 +91,17 @@ impl FailureDetector {
             return;
         }
         let voters = self.local.voters();
-        let heir = match self.local.replica().role() {
+        let successor = match self.local.replica().role() {
             Role::Data => Some(self.local.replica().id()),
             // A witness ignores the rest of the leader's lease and leaves the election to the data node.
             Role::Witness => {
                 voters.iter().find(|(other, voter)| **other != id && voter.role == Role::Data).map(|(other, _)| *other)
             }
         };
-        if let Some(heir) = heir {
-            tracing::info!(node = id, heir, "the leader has exited: election at once");
+        if let Some(successor) = successor {
+            tracing::info!(node = id, heir = successor, "the leader has exited: election at once");
             // Err: the vote has changed meanwhile, or the voter has stopped.
-            let _ = raft.handle_transfer_leader(TransferLeaderRequest::new(vote, heir, None)).await;
+            let _ = raft.handle_transfer_leader(TransferLeaderRequest::new(vote, successor, None)).await;
         }
     }
 
@@ -116,8 +116,8 @@ impl FailureDetector {
             (metrics.current_leader, metrics.state == ServerState::Follower)
         };
         let now = Instant::now();
-        if let (Some(leader), Some(heard)) = (leader, now.checked_sub(silence)) {
-            self.led.insert(leader, heard);
+        if let (Some(leader), Some(received)) = (leader, now.checked_sub(silence)) {
+            self.led.insert(leader, received);
         }
         if self.local.replica().role() == Role::Witness || !is_follower {
             return;
@@ -152,12 +152,12 @@ impl FailureDetector {
             // The former leader has been silent for as long as the election took, unless it handed
             // over and still answers.
             let led = std::mem::take(&mut self.led);
-            let heard = |member: &Member| Some((member.incarnation, *led.get(&id_of(&member.node)?)?));
-            self.seen.extend(members.iter().filter_map(heard));
+            let received = |member: &Member| Some((member.incarnation, *led.get(&id_of(&member.node)?)?));
+            self.seen.extend(members.iter().filter_map(received));
             Instant::now()
         });
-        let Some(heir) = self.local.incarnation() else { return };
-        if !members.iter().any(|member| member.incarnation == heir) {
+        let Some(successor) = self.local.incarnation() else { return };
+        if !members.iter().any(|member| member.incarnation == successor) {
             return;
         }
         self.seen.retain(|incarnation, _| members.iter().any(|member| member.incarnation == *incarnation));
@@ -172,7 +172,7 @@ impl FailureDetector {
                 .collect::<BTreeMap<u64, Option<Duration>>>()
         };
         for Member { incarnation, node } in members {
-            if incarnation == heir {
+            if incarnation == successor {
                 continue;
             }
             let id = id_of(&node);
@@ -189,7 +189,7 @@ impl FailureDetector {
             let is_hurried = mutant(Mutant::FenceWithoutLease) && silence * 4 > lease + margin;
             if id.is_none() || has_left || is_silent || is_hurried {
                 self.local.set_lost(incarnation, Instant::now().checked_sub(silence).unwrap_or_else(Instant::now));
-                let command = Command::Fence { incarnation, heir };
+                let command = Command::Fence { incarnation, successor };
                 let why = match (id, has_left) {
                     (None, _) => "it is no voter any more",
                     (_, true) => "it has said farewell",

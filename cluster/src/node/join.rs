@@ -51,7 +51,7 @@ pub(super) async fn finish_changes(node: Node) {
 /// Asks the other voters until the membership lists this node as a voter.
 pub(super) async fn ask_to_be_added(node: Node, discovery: Discovery, own: Voter) {
     let question = wire::encode(&Change::Admit { id: node.id(), voter: own });
-    let mut told = String::new();
+    let mut reported = String::new();
     loop {
         for link in discovery.links() {
             if crate::membership::voters_of(node.replica()).contains(&node.id()) {
@@ -60,9 +60,9 @@ pub(super) async fn ask_to_be_added(node: Node, discovery: Discovery, own: Voter
             }
             if let Err(why) = link.ask(Kind::Membership, &question, Duration::from_millis(TAKEN_IN_MS)).await {
                 let why = why.to_string();
-                if why != told {
+                if why != reported {
                     tracing::info!(node = link.to(), why, "not joined yet");
-                    told = why;
+                    reported = why;
                 }
             }
         }

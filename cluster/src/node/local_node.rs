@@ -61,8 +61,8 @@ impl LocalNode {
     }
 
     /// This node is about to fence an incarnation that last answered at this time.
-    pub fn set_lost(&self, incarnation: Incarnation, heard: Instant) {
-        *self.lost.lock().unwrap_or_else(PoisonError::into_inner) = Some((incarnation, heard));
+    pub fn set_lost(&self, incarnation: Incarnation, received: Instant) {
+        *self.lost.lock().unwrap_or_else(PoisonError::into_inner) = Some((incarnation, received));
     }
 
     pub fn lost(&self) -> Option<(Incarnation, Instant)> {

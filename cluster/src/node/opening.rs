@@ -118,14 +118,14 @@ pub(super) async fn replace_unused(
 /// Links to the voters with the other seats, for a node that does not know their ids yet.
 pub(super) struct Discovery(Vec<Link>);
 
-/// What the other voters report.
+/// The reports of the other voters.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Discovered {
     /// All of them have empty stores. The nodes with these birth numbers found the cluster; all
     /// support this feature level.
     AllBlank { births: BTreeSet<u64>, understand: u32 },
     /// The cluster exists.
-    Lives { epoch: u64, feature_level: u32 },
+    Exists { epoch: u64, feature_level: u32 },
 }
 
 impl Discovery {
@@ -149,7 +149,7 @@ impl Discovery {
         for turn in 0_u32.. {
             let heard: Vec<Option<Hello>> = self.0.iter().map(Link::heard).collect();
             if let Some(hello) = heard.iter().flatten().find(|hello| hello.has_state) {
-                return Discovered::Lives { epoch: hello.epoch, feature_level: hello.feature_level };
+                return Discovered::Exists { epoch: hello.epoch, feature_level: hello.feature_level };
             }
             let births: Option<BTreeSet<u64>> = heard.iter().map(|hello| Some(hello.as_ref()?.birth)).collect();
             if let Some(births) = births.filter(|_| !must_live) {

@@ -43,10 +43,10 @@ pub async fn watch(local: Arc<LocalNode>) {
         }
         if local.replica().is_leader() {
             reign.get_or_insert_with(Leadership::begin).look(&local);
-            let heir = up_to_date(&local).filter(|_| !mutant(Mutant::WitnessKeepsLeading));
-            if let Some(heir) = heir {
+            let successor = up_to_date(&local).filter(|_| !mutant(Mutant::WitnessKeepsLeading));
+            if let Some(successor) = successor {
                 // Err: the voter has stopped.
-                let _ = raft.trigger().transfer_leader(heir).await;
+                let _ = raft.trigger().transfer_leader(successor).await;
             }
             continue;
         }
@@ -70,20 +70,20 @@ pub async fn watch(local: Arc<LocalNode>) {
 /// The time for which the witness leads.
 struct Leadership {
     since: Instant,
-    is_told: bool,
+    is_reported: bool,
 }
 
 impl Leadership {
     fn begin() -> Self {
         tracing::info!("the witness leads until a data node has all of its log");
-        Self { since: Instant::now(), is_told: false }
+        Self { since: Instant::now(), is_reported: false }
     }
 
     fn look(&mut self, local: &LocalNode) {
-        if self.is_told || self.since.elapsed() < Duration::from_millis(LEADS_LONG_MS) {
+        if self.is_reported || self.since.elapsed() < Duration::from_millis(LEADS_LONG_MS) {
             return;
         }
-        self.is_told = true;
+        self.is_reported = true;
         let metrics = local.replica().raft().metrics();
         let metrics = metrics.borrow_watched();
         let last = metrics.last_log_index;

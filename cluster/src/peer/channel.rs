@@ -49,16 +49,16 @@ impl Channel {
     pub async fn ask(&self, to: u64, kind: Kind, body: &[u8], deadline: Instant) -> Result<Frame, AskError> {
         let not_sent = |why: &str| AskError::NotSent { to, why: why.to_owned() };
         let id = self.asked.next_id.fetch_add(1, Ordering::Relaxed);
-        let (tell, told) = oneshot::channel();
+        let (reply, reported) = oneshot::channel();
         match &mut *self.asked.by_id() {
-            Some(asked) => asked.insert(id, tell),
+            Some(asked) => asked.insert(id, reply),
             None => return Err(not_sent("the connection was just lost")),
         };
         if self.outbox.try_send(wire::frame(kind, id, body)).is_err() {
             self.asked.forget(id);
             return Err(not_sent("too much waits for the connection"));
         }
-        match timeout_at(deadline, told).await {
+        match timeout_at(deadline, reported).await {
             Ok(Ok(frame)) => Ok(frame),
             Ok(Err(_)) => Err(AskError::Lost(to)),
             Err(_) => {
@@ -80,9 +80,9 @@ impl Asked {
 
     /// Passes a response to the task that waits for it.
     pub fn answered(&self, frame: Frame) {
-        if let Some(tell) = self.forget(frame.id) {
+        if let Some(reply) = self.forget(frame.id) {
             // Err: the task no longer waits.
-            let _ = tell.send(frame);
+            let _ = reply.send(frame);
         }
     }
 

@@ -31,7 +31,7 @@ struct Content {
     snapshot: Option<(SnapshotMeta, SnapshotImage)>,
 }
 
-/// What a store holds. Closes it.
+/// Returns the contents of a store, and closes it.
 async fn content(mut log: Log) -> Content {
     let content = Content {
         entries: entries(&log).await,

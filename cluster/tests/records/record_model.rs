@@ -47,14 +47,18 @@ impl Oracle {
                 let inherited = former.map_or(0, |at| self.pass_records(Incarnation(at as u64 + 1), incarnation));
                 Reply::Joined { incarnation, inherited }
             }
-            Command::Fence { heir, .. } if !self.lives(*heir) => refused(0, Refusal::Fenced { incarnation: *heir }),
-            Command::Fence { incarnation, heir } if incarnation == heir => {
-                refused(0, Refusal::SelfHeir { incarnation: *heir })
+            Command::Fence { successor, .. } if !self.lives(*successor) => {
+                refused(0, Refusal::Fenced { incarnation: *successor })
+            }
+            Command::Fence { incarnation, successor } if incarnation == successor => {
+                refused(0, Refusal::OwnSuccessor { incarnation: *successor })
             }
             Command::Fence { incarnation, .. } if !(1..=self.nodes.len() as u64).contains(&incarnation.0) => {
                 refused(0, Refusal::NotGranted { incarnation: *incarnation })
             }
-            Command::Fence { incarnation, heir } => Reply::Fenced { moved: self.pass_records(*incarnation, *heir) },
+            Command::Fence { incarnation, successor } => {
+                Reply::Fenced { moved: self.pass_records(*incarnation, *successor) }
+            }
             Command::Batch { changes } => {
                 let mut next = self.clone();
                 let mut versions = Vec::new();
@@ -149,7 +153,7 @@ enum Op {
     },
     Fence {
         incarnation: u64,
-        heir: u64,
+        successor: u64,
     },
     Batch(Vec<Edit>),
     /// All as of the state before it, so some contradict each other.
@@ -183,7 +187,7 @@ fn op() -> impl Strategy<Value = Op> {
         edit.prop_map(|(kind, key, writer, off_by, claims, body)| Edit { kind, key, writer, off_by, claims, body });
     prop_oneof![
         2 => (0..3u8).prop_map(|node| Op::Join { node }),
-        2 => (0..9u64, 0..9u64).prop_map(|(incarnation, heir)| Op::Fence { incarnation, heir }),
+        2 => (0..9u64, 0..9u64).prop_map(|(incarnation, successor)| Op::Fence { incarnation, successor }),
         12 => vec(edit.clone(), 1..5).prop_map(Op::Batch),
         6 => vec(vec(edit, 1..3), 1..6).prop_map(Op::Group),
         1 => (0..4u32).prop_map(|level| Op::Raise { level }),
@@ -214,7 +218,9 @@ fn command(op: &Op, machine: &Machine, granted: u64) -> Command {
     match op {
         Op::Raise { level } => Command::Raise { level: *level },
         Op::Join { node } => Command::Join { node: format!("node{node}").into() },
-        Op::Fence { incarnation, heir } => Command::Fence { incarnation: pick(*incarnation), heir: pick(*heir) },
+        Op::Fence { incarnation, successor } => {
+            Command::Fence { incarnation: pick(*incarnation), successor: pick(*successor) }
+        }
         Op::Batch(edits) => Command::Batch { changes: changes(edits) },
         Op::Group(batches) => Command::Group { batches: batches.iter().map(changes).collect() },
     }
@@ -266,8 +272,8 @@ fn check_invariants(
             history.fenced.extend(history.nodes.insert(node.to_string(), *incarnation));
             history.granted = incarnation.0;
         }
-        (Command::Fence { incarnation, heir }, Reply::Fenced { .. }) => {
-            prop_assert!(!history.fenced.contains(heir), "a fenced incarnation inherits");
+        (Command::Fence { incarnation, successor }, Reply::Fenced { .. }) => {
+            prop_assert!(!history.fenced.contains(successor), "a fenced incarnation inherits");
             history.fenced.insert(*incarnation);
         }
         (Command::Batch { changes }, Reply::Applied { versions }) => check_written(history, changes, versions)?,

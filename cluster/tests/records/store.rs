@@ -49,7 +49,7 @@ async fn a_watch_sees_what_is_applied_in_order_and_nothing_of_what_is_refused() 
     store.propose(Command::Batch { changes }).await.unwrap();
     store.propose(Command::Batch { changes: vec![put(a, "k1", 7)] }).await.unwrap();
     let b = joined(&store, "b").await;
-    store.propose(Command::Fence { incarnation: a, heir: b }).await.unwrap();
+    store.propose(Command::Fence { incarnation: a, successor: b }).await.unwrap();
     let delete = Change::Delete { writer: b, key: "k2".into(), expected: 4 };
     let take = Change::Take { writer: b, key: "k1".into(), expected: 3 };
     store.propose(Command::Batch { changes: vec![delete, take] }).await.unwrap();
@@ -64,7 +64,7 @@ async fn a_watch_sees_what_is_applied_in_order_and_nothing_of_what_is_refused() 
             Notice::Put { key: "k1".into(), owner: a, version: 1 },
             Notice::Put { key: "k2".into(), owner: a, version: 2 },
             Notice::Joined { node: "b".into(), incarnation: b, inherited: 0 },
-            Notice::Fenced { incarnation: a, heir: b, moved: 2 },
+            Notice::Fenced { incarnation: a, successor: b, moved: 2 },
             Notice::Deleted { key: "k2".into(), version: 5 },
             Notice::Taken { key: "k1".into(), owner: b, version: 6 },
         ]

@@ -50,8 +50,8 @@ async fn when_the_leader_s_process_dies_the_other_owns_its_records() {
         lab.crash(1).await;
         let fenced = async {
             loop {
-                if let Some(Watched::Notice(Notice::Fenced { incarnation, heir, .. })) = watch.next().await {
-                    return (incarnation, heir);
+                if let Some(Watched::Notice(Notice::Fenced { incarnation, successor, .. })) = watch.next().await {
+                    return (incarnation, successor);
                 }
             }
         };
@@ -92,12 +92,12 @@ async fn a_node_that_stops_in_order_says_so_and_nobody_waits_for_its_lease() {
         // Once as the leader, once as a follower.
         lab.lead(1).await;
         let left = lab.node(stops).join().await.unwrap();
-        let heir = lab.node(goes_on).join().await.unwrap();
+        let successor = lab.node(goes_on).join().await.unwrap();
         let key = format!("session/{left}");
         put(lab.node(stops), left, &key, 0).await.unwrap();
         lab.stop(stops).await;
         let replica = lab.node(goes_on).replica();
-        lab.until("its records move", || (replica.read(&key)?.owner == heir).then_some(())).await;
+        lab.until("its records move", || (replica.read(&key)?.owner == successor).then_some(())).await;
         lab.restart(stops).await;
     }
 }
@@ -112,8 +112,8 @@ async fn a_leader_that_others_cannot_connect_to_keeps_its_records_and_takes_thei
     let b = lab.node(2).join().await.unwrap();
     let version = put(lab.node(1), a, "session/1", 0).await.unwrap();
     // The process that watches the leader has connections of its own, over which it answers no requests.
-    let watch = lab.node(1).last_word().expect("it has a life");
-    let watching = tokio::spawn(async move { watch.say_after(Security::Loopback, std::future::pending()).await });
+    let watch = lab.node(1).exit_message().expect("it has a life");
+    let watching = tokio::spawn(async move { watch.send_after(Security::Loopback, std::future::pending()).await });
     sleep(Timers::DEFAULT.lease()).await;
     lab.wires[&(2, 1)].reject();
     lab.wires[&(3, 1)].reject();
@@ -172,7 +172,7 @@ async fn a_late_answer_counts_only_if_its_writer_still_lives() {
     let lab = Lab::prepared().wired().await.started().await;
     lab.lead(2).await;
     let a = lab.node(1).join().await.unwrap();
-    let heir = lab.node(2).join().await.unwrap();
+    let successor = lab.node(2).join().await.unwrap();
     for (key, is_fenced) in [("session/1", false), ("session/2", true)] {
         lab.wires[&(1, 2)].hold_answers(true);
         let change =
@@ -180,7 +180,7 @@ async fn a_late_answer_counts_only_if_its_writer_still_lives() {
         let put = tokio::spawn(lab.node(1).replica().propose(Command::Batch { changes: vec![change] }));
         lab.until("it is committed", || lab.node(2).replica().read(key).map(drop)).await;
         if is_fenced {
-            let fence = Command::Fence { incarnation: a, heir };
+            let fence = Command::Fence { incarnation: a, successor };
             assert!(matches!(lab.node(2).replica().propose(fence).await, Ok(Reply::Fenced { moved: 2 })));
         }
         sleep(Timers::DEFAULT.lease()).await;

@@ -91,10 +91,10 @@ async fn a_seat_whose_voter_lives_is_not_given_away() {
     let intruder = voter(2);
     let id = fresh_id(2).unwrap();
     let refused = lab.node(leader).add(id, intruder.clone()).await.unwrap_err();
-    assert!(refused.to_string().contains("lives"), "{refused}");
+    assert!(refused.to_string().contains("is running"), "{refused}");
     let other = if leader == 1 { 2 } else { 1 };
     let refused = lab.node(other).add(id, intruder).await.unwrap_err();
-    assert!(refused.to_string().contains("lives"), "{refused}");
+    assert!(refused.to_string().contains("is running"), "{refused}");
     assert_eq!(lab.node(1).voters().into_keys().collect::<Vec<_>>(), [1, 2, 3]);
 }
 
@@ -184,7 +184,7 @@ async fn a_voter_that_lives_or_is_needed_is_not_let_go() {
     };
     assert!(refused(&lab, 7).await.contains("no voter 7"));
     let why = refused(&lab, 2).await;
-    assert!(why.contains("lives: drain and stop it first"), "{why}");
+    assert!(why.contains("is running: check the id, then drain and stop it first"), "{why}");
     lab.crash(2).await;
     for needed in [1, 3] {
         // For a moment the lost one may still answer.

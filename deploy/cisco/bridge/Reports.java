@@ -6,7 +6,7 @@ import javax.telephony.Address;
 import javax.telephony.events.CallEv;
 import javax.telephony.callcontrol.events.CallCtlConnNetworkReachedEv;
 
-/** Events of ECMA-323 for the monitors of a line: the difference between what they were told and what is so now. */
+/** Events of ECMA-323 for the monitors of a line: the difference between what was reported and what is so now. */
 final class Reports {
     private final Lines lines;
 

@@ -70,8 +70,8 @@ async fn take_over_always(node: &Arc<Node>, peers: &dyn Peers) -> Infallible {
             Some(()) = served.next() => {}
             () = node.takeovers.requested() => {
                 let lost = node.takeovers.take_lost();
-                let orphans: Arc<[SessionId]> = take_over(node).await.into();
-                served.extend(lost.into_iter().map(|lost| record_when_served(node, peers, lost, orphans.clone())));
+                let unserved: Arc<[SessionId]> = take_over(node).await.into();
+                served.extend(lost.into_iter().map(|lost| record_when_served(node, peers, lost, unserved.clone())));
             }
         }
     }
@@ -84,24 +84,24 @@ async fn take_over(node: &Arc<Node>) -> Vec<SessionId> {
     let looking = node.clone();
     let is_served = move |id: &SessionId| looking.routes.is_served(id);
     let records = node.records.clone();
-    let looked = runtime::blocking(move || orphans(&records, is_served)).await;
-    let orphans: Vec<SessionId> =
+    let looked = runtime::blocking(move || unserved(&records, is_served)).await;
+    let unserved: Vec<SessionId> =
         looked.expect("a panic there is one here, too").into_iter().map(|(_, id)| id).collect();
-    for some in orphans.chunks(AT_ONCE) {
+    for some in unserved.chunks(AT_ONCE) {
         some.iter().for_each(|id| router::start(node, id));
         until_served(node, some, NEXT_WITHIN).await;
     }
     let took = began.elapsed();
-    if !orphans.is_empty() {
-        info!(sessions = orphans.len(), took_ms = took.as_millis(), "sessions taken over");
-        node.counters.add("session", "taken_over", orphans.len() as u64);
+    if !unserved.is_empty() {
+        info!(sessions = unserved.len(), took_ms = took.as_millis(), "sessions taken over");
+        node.counters.add("session", "taken_over", unserved.len() as u64);
     }
-    orphans
+    unserved
 }
 
 /// Records how long the users of a failed node were without service.
-async fn record_when_served(node: &Node, peers: &dyn Peers, lost: Lost, orphans: Arc<[SessionId]>) {
-    until_served(node, &orphans, SERVED_WITHIN).await;
+async fn record_when_served(node: &Node, peers: &dyn Peers, lost: Lost, unserved: Arc<[SessionId]>) {
+    until_served(node, &unserved, SERVED_WITHIN).await;
     node.record_takeover(Takeover {
         at: node.clock.now(),
         is_planned: false,
@@ -120,23 +120,23 @@ struct Outline {
 }
 
 /// Sessions that this node owns and no actor serves, those with calls first.
-fn orphans(records: &Records, is_served: impl Fn(&SessionId) -> bool) -> Vec<(bool, SessionId)> {
+fn unserved(records: &Records, is_served: impl Fn(&SessionId) -> bool) -> Vec<(bool, SessionId)> {
     let own = records.incarnation();
-    let mut orphans = Vec::new();
+    let mut unserved = Vec::new();
     for outline in records.load_partial::<Session, Outline>(record::PREFIX) {
         match outline {
             Ok(Loaded { key, value, owner, .. }) if owner == own => {
                 let id = SessionId::new(key.strip_prefix(record::PREFIX).unwrap_or(&key));
                 if !is_served(&id) {
-                    orphans.push((value.calls.is_empty(), id));
+                    unserved.push((value.calls.is_empty(), id));
                 }
             }
             Ok(_) => {}
             Err(problem) => warn!(key = %problem.key, reason = %problem, "a session cannot be read and is not served"),
         }
     }
-    orphans.sort();
-    orphans
+    unserved.sort();
+    unserved
 }
 
 /// Waits until each of these sessions runs here, or belongs to another node.
@@ -167,7 +167,7 @@ async fn follow_cluster(node: &Arc<Node>, peers: &dyn Peers, mut notices: Watch)
     let mut had_lease = None;
     loop {
         #[cfg(test)]
-        planted::panic_if_told();
+        planted::panic_if_planted();
         let watched = tokio::select! {
             biased;
             _ = lease_check.tick() => {
@@ -179,7 +179,7 @@ async fn follow_cluster(node: &Arc<Node>, peers: &dyn Peers, mut notices: Watch)
         match watched {
             None => return Stopped::StoreClosed,
             Some(Watched::Notice(notice)) if notice.ends(own, &name) => return Stopped::Fenced,
-            Some(Watched::Notice(Notice::Fenced { incarnation, heir: successor, moved })) => {
+            Some(Watched::Notice(Notice::Fenced { incarnation, successor, moved })) => {
                 router::moved_all(node);
                 if successor == own {
                     let name = names.remove(&incarnation).map(|name| name.to_string());
@@ -252,7 +252,7 @@ pub(crate) mod planted {
         pub static PANICS: Cell<u32> = const { Cell::new(0) };
     }
 
-    pub(super) fn panic_if_told() {
+    pub(super) fn panic_if_planted() {
         let left = PANICS.get();
         PANICS.set(left.saturating_sub(1));
         assert!(left == 0, "planted");
@@ -284,8 +284,8 @@ mod tests {
             let key = record::key(&SessionId::new(id));
             records.commit(&key, 0, Claims::default(), &Sketch { calls }).await.unwrap();
         }
-        let orphans = orphans(&records, |id| id.as_str() == "served");
-        let order: Vec<&str> = orphans.iter().map(|(_, id)| id.as_str()).collect();
+        let unserved = unserved(&records, |id| id.as_str() == "served");
+        let order: Vec<&str> = unserved.iter().map(|(_, id)| id.as_str()).collect();
         assert_eq!(order, ["2", "4", "1", "3"]);
     }
 }

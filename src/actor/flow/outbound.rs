@@ -113,7 +113,7 @@ async fn send_elsewhere(node: Arc<Node>, hop: NextHop, waiting: Vec<Wanted>) {
     let mut is_known = true;
     for Wanted { session, cseq, message, inbox, .. } in waiting {
         is_known = is_known && relay::send_to_hop(&node, &hop, &message).await;
-        let told = match is_known {
+        let reported = match is_known {
             true => DeliveryStatus::Sent { cseq, message, flow: FlowId::GONE },
             false => {
                 node.hops.unserved(&hop, session, inbox.clone());
@@ -121,6 +121,6 @@ async fn send_elsewhere(node: Arc<Node>, hop: NextHop, waiting: Vec<Wanted>) {
             }
         };
         // Ignores the mailbox's bound: sent once per message.
-        inbox.do_send(told);
+        inbox.do_send(reported);
     }
 }

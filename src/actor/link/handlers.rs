@@ -123,7 +123,7 @@ impl Handler<Lease> for LinkActor {
     fn handle(&mut self, lease: Lease, ctx: &mut Self::Context) {
         if matches!(lease, Lease::Found) {
             if self.machine.last_trouble() == Some(&Trouble::CutOff) && self.machine.next_try().is_some() {
-                // The PBX itself works, as far as this node can tell.
+                // The PBX itself works, as far as is known here.
                 self.step(Input::Start, ctx);
             }
             return;

@@ -50,11 +50,11 @@ impl LinkActor {
     pub(super) fn carry_out_output(&mut self, output: Output) -> Option<Input> {
         let generation = self.machine.generation();
         let is_written = match output {
-            Output::Received(heard) => {
-                if let Received::Unreadable { what, .. } = &heard {
+            Output::Received(received) => {
+                if let Received::Unreadable { what, .. } = &received {
                     self.not_understood(&what.why);
                 }
-                return Some(Input::Received { generation, heard });
+                return Some(Input::Received { generation, received });
             }
             Output::Write(bytes) => self.write(bytes),
             Output::WriteFor { ticket, bytes } => !self.may_serve(ticket) || self.write(bytes),
@@ -77,7 +77,7 @@ impl LinkActor {
                 if let Some(session) = xref.and_then(|xref| self.sessions.routed(&xref).cloned()) {
                     self.deliver(&session, FromLink::Missed);
                 }
-                return Some(Input::Received { generation, heard: Received::Unreadable { ticket: None, what } });
+                return Some(Input::Received { generation, received: Received::Unreadable { ticket: None, what } });
             }
         };
         (!is_written).then_some(Input::Closed { generation, trouble: Trouble::PbxNotReading })

@@ -93,7 +93,7 @@ impl LinkActor {
         match self.driver.send(ticket, &service, now) {
             Ok(outputs) => {
                 if let Some(Pending { owner: Owner::Session { session, .. }, .. }) = self.asks.get(&ticket) {
-                    trace::said(&self.tap, &self.config.name, session, service);
+                    trace::sent(&self.tap, &self.config.name, session, service);
                 }
                 outputs.into_iter().filter_map(|output| self.carry_out_output(output)).collect()
             }
@@ -131,7 +131,7 @@ impl LinkActor {
             _ => {}
         }
         if let Owner::Session { session, .. } = &pending.owner {
-            trace::heard(&self.tap, &self.config.name, session, &result);
+            trace::received(&self.tap, &self.config.name, session, &result);
         }
         match pending.owner {
             Owner::Session { session, ask } => self.deliver(&session, FromLink::Settled { ask, result }),

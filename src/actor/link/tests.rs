@@ -197,14 +197,14 @@ fn sessions_recover_in_a_window_those_with_calls_first() {
         let mut waiting: Vec<usize> = (0..20).collect();
         while !waiting.is_empty() {
             rig.quiet().await;
-            let told: Vec<usize> = waiting.extract_if(.., |number| probes[*number].has_mail()).collect();
+            let reported: Vec<usize> = waiting.extract_if(.., |number| probes[*number].has_mail()).collect();
             let status = rig.status().await;
-            assert!(told.len() <= 4 && status.recovering <= 4, "{} told, {status:?}", told.len());
+            assert!(reported.len() <= 4 && status.recovering <= 4, "{} told, {status:?}", reported.len());
             assert_eq!(status.waiting, waiting.len());
             let is_live = |number: &usize| number.is_multiple_of(3);
-            let idle_were_told = told.iter().any(|number| !is_live(number));
-            assert!(!idle_were_told || !waiting.iter().any(is_live), "{told:?} before {waiting:?}");
-            for number in told {
+            let idle_were_told = reported.iter().any(|number| !is_live(number));
+            assert!(!idle_were_told || !waiting.iter().any(is_live), "{reported:?} before {waiting:?}");
+            for number in reported {
                 assert_eq!(probes[number].next().await, FromLink::Up { generation: 1 });
                 rig.recovered(&format!("s{number:02}"));
             }

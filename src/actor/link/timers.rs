@@ -1,4 +1,4 @@
-//! What follows each step of a link: its state is published and its timers are armed. Also random delays.
+//! Publishes a link's state and arms its timers after each step. Also draws random delays.
 
 use std::time::Duration;
 

@@ -5,12 +5,12 @@ use crate::cti::LinkFailed;
 use crate::id::SessionId;
 use crate::trace::{Tap, Way};
 
-pub(super) fn said(tap: &Tap, link: &str, session: &SessionId, service: Service) {
+pub(super) fn sent(tap: &Tap, link: &str, session: &SessionId, service: Service) {
     tap.cti(Way::Out, link, session, || written(Payload::Service(service)));
 }
 
 /// The PBX's answer, or the reason why there is none.
-pub(super) fn heard(tap: &Tap, link: &str, session: &SessionId, result: &Result<Outcome, LinkFailed>) {
+pub(super) fn received(tap: &Tap, link: &str, session: &SessionId, result: &Result<Outcome, LinkFailed>) {
     tap.cti(Way::In, link, session, || match result {
         Ok(outcome) => written(Payload::Outcome(outcome.clone())),
         Err(why) => (format!("no answer: {why}"), Vec::new()),

@@ -245,7 +245,7 @@ fn dialog(session: &Session) -> (&str, &str) {
     (&session.dialog.call_id, &session.dialog.remote_tag)
 }
 
-/// `None` without an epid: a second computer of the user cannot be told from an old endpoint.
+/// `None` without an epid: a second computer of the user cannot be distinguished from an old endpoint.
 pub fn endpoint_key(session: &Session) -> Option<String> {
     endpoint_of(session, &session.appearance.device)
 }

@@ -57,9 +57,9 @@ impl PeerMessage {
 
     /// Decodes the JSON line and returns the rest as the SIP message, which may be empty.
     pub fn read(bytes: &[u8]) -> Result<(Self, Bytes), String> {
-        let end = memchr::memchr(b'\n', bytes).ok_or("a word without a message")?;
-        let word = serde_json::from_slice(&bytes[..end]).map_err(|why| why.to_string())?;
-        Ok((word, Bytes::copy_from_slice(&bytes[end + 1..])))
+        let end = memchr::memchr(b'\n', bytes).ok_or("a peer message without its JSON line")?;
+        let peer_message = serde_json::from_slice(&bytes[..end]).map_err(|why| why.to_string())?;
+        Ok((peer_message, Bytes::copy_from_slice(&bytes[end + 1..])))
     }
 }
 
@@ -81,12 +81,12 @@ pub fn flow_closed(node: &Arc<Node>, flow: FlowId, is_broken: bool) {
         router::flow_closed(node, flow, is_broken);
     }
     let Some(peers) = node.peers.clone().filter(|_| node.far_flows.known().remove(&flow)) else { return };
-    let Some(word) = (PeerMessage::Closed { flow: flow.0, is_broken }).with(&[]) else { return };
+    let Some(peer_message) = (PeerMessage::Closed { flow: flow.0, is_broken }).with(&[]) else { return };
     let node = node.clone();
     tasks::spawn("closed flow sent to the other nodes", async move {
         for name in peers.other_data_nodes() {
             // Err: an older release. Its sessions notice it with their next message.
-            let _ = send(&node, &name, word.clone()).await;
+            let _ = send(&node, &name, peer_message.clone()).await;
         }
     });
 }
@@ -97,8 +97,8 @@ pub async fn relay_to(node: &Arc<Node>, owner: &str, flow: FlowId, text: &[u8]) 
     let Some(peers) = &node.peers else { return false };
     let Some((peer, secure)) = node.flows.peer_of(flow) else { return true };
     node.far_flows.known().insert(flow);
-    let word = PeerMessage::Message { flow: flow.0, peer, secure };
-    let Some(bytes) = word.with(text) else { return false };
+    let peer_message = PeerMessage::Message { flow: flow.0, peer, secure };
+    let Some(bytes) = peer_message.with(text) else { return false };
     node.counters.count("relay", "sent");
     match peers.send(owner, bytes).await {
         Ok(answer) => serde_json::from_slice(&answer).is_ok_and(|answer: PeerReply| answer == PeerReply::Taken),
@@ -132,8 +132,8 @@ pub async fn send_to_hop(node: &Arc<Node>, hop: &NextHop, message: &[u8]) -> boo
 }
 
 /// Sends a message of a switchover to the node that takes the sessions.
-pub async fn ask_successor(node: &Arc<Node>, successor: &str, word: PeerMessage) -> Result<Taking, String> {
-    send(node, successor, word.with(&[]).ok_or("a session that cannot be named")?).await
+pub async fn ask_successor(node: &Arc<Node>, successor: &str, peer_message: PeerMessage) -> Result<Taking, String> {
+    send(node, successor, peer_message.with(&[]).ok_or("a session that cannot be named")?).await
 }
 
 /// Notifies every other data node of a sign-in. This may end an older session of the same endpoint there.
@@ -149,8 +149,8 @@ pub fn supersede_elsewhere(node: &Arc<Node>, endpoint: String, by: SessionId, be
     });
 }
 
-async fn send(node: &Arc<Node>, to: &str, word: Vec<u8>) -> Result<PeerReply, String> {
+async fn send(node: &Arc<Node>, to: &str, peer_message: Vec<u8>) -> Result<PeerReply, String> {
     let peers = node.peers.as_ref().ok_or("this node is alone")?;
-    let answer = peers.send(to, word).await?;
+    let answer = peers.send(to, peer_message).await?;
     serde_json::from_slice(&answer).map_err(|why| why.to_string())
 }

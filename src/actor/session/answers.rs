@@ -30,14 +30,14 @@ pub(super) struct Answers {
     /// The last one, with its time and its flow.
     recent: Option<(Moment, FlowId, Bytes)>,
     /// Answers for which a connection is being opened.
-    on_their_way: VecDeque<SwitchingOver>,
+    on_their_way: VecDeque<Rerouted>,
     /// Answers that no connection accepted. They are sent over the dialog's next connection.
     undelivered: VecDeque<(Moment, Bytes)>,
     /// Our requests that must not overtake an answer.
     behind: VecDeque<(Message, NextHop)>,
 }
 
-struct SwitchingOver {
+struct Rerouted {
     answer: Bytes,
     /// Hops that have not been tried.
     hops: VecDeque<NextHop>,
@@ -77,20 +77,20 @@ impl SessionActor {
         }
         let hops =
             Message::parse(&answer).map(|message| self.session.hops_of_answer(&self.node.rules.load(), &message));
-        self.answers.on_their_way.push_back(SwitchingOver { answer, hops: hops.unwrap_or_default().into() });
+        self.answers.on_their_way.push_back(Rerouted { answer, hops: hops.unwrap_or_default().into() });
         self.try_next_hop(self.answers.on_their_way.len() - 1, ctx);
     }
 
     fn try_next_hop(&mut self, at: usize, ctx: &mut Context<Self>) {
-        let Some(switching_over) = self.answers.on_their_way.get_mut(at) else { return };
-        let answer = switching_over.answer.clone();
-        if let Some(hop) = switching_over.hops.pop_front() {
+        let Some(rerouted) = self.answers.on_their_way.get_mut(at) else { return };
+        let answer = rerouted.answer.clone();
+        if let Some(hop) = rerouted.hops.pop_front() {
             let wanted = Wanted {
                 session: self.session.id.clone(),
                 cseq: None,
                 message: answer.clone(),
                 inbox: ctx.address().recipient(),
-                has_next: !switching_over.hops.is_empty(),
+                has_next: !rerouted.hops.is_empty(),
             };
             if let Some(flow) = outbound::send(&self.node, hop, wanted) {
                 self.answer_sent(&answer, flow, ctx);
@@ -107,7 +107,7 @@ impl SessionActor {
     }
 
     fn answer_sent(&mut self, answer: &Bytes, flow: FlowId, ctx: &mut Context<Self>) {
-        self.answers.on_their_way.retain(|switching_over| switching_over.answer != answer);
+        self.answers.on_their_way.retain(|rerouted| rerouted.answer != answer);
         self.answered_over(flow, answer.clone());
         self.send_behind(ctx);
     }
@@ -172,13 +172,13 @@ impl SessionActor {
     }
 
     /// Handles the result of a message that needed a connection, or a change of a connection.
-    pub(super) fn told(&mut self, told: DeliveryStatus, ctx: &mut Context<Self>) {
-        match told {
+    pub(super) fn on_delivery(&mut self, status: DeliveryStatus, ctx: &mut Context<Self>) {
+        match status {
             DeliveryStatus::Sent { cseq: Some(_), flow, .. } => self.last_flows.set_requested(flow),
             DeliveryStatus::Undelivered { cseq: Some(cseq), .. } => self.take(Input::Undeliverable { cseq }, ctx),
             DeliveryStatus::Sent { cseq: None, message, flow } => self.answer_sent(&message, flow, ctx),
             DeliveryStatus::Undelivered { cseq: None, message } => {
-                let at = self.answers.on_their_way.iter().position(|switching_over| switching_over.answer == message);
+                let at = self.answers.on_their_way.iter().position(|rerouted| rerouted.answer == message);
                 if let Some(at) = at {
                     self.try_next_hop(at, ctx);
                 }
@@ -213,10 +213,11 @@ impl SessionActor {
     pub(super) fn look_at_flows(&mut self, ctx: &mut Context<Self>) {
         let now = self.now();
         self.answers.recent.take_if(|(since, ..)| since.after_ms(RECENT_MS) <= now);
-        let heard_on = self.last_flows.received();
-        let has_moved = heard_on != self.last_flows.requested() && self.node.flows.if_open(heard_on) != FlowId::GONE;
+        let received_on = self.last_flows.received();
+        let has_moved =
+            received_on != self.last_flows.requested() && self.node.flows.if_open(received_on) != FlowId::GONE;
         if has_moved && self.session.is_event_overdue(now) {
-            self.last_flows.set_sent(heard_on);
+            self.last_flows.set_sent(received_on);
             self.take(Input::FlowLost, ctx);
         }
     }

@@ -65,7 +65,7 @@ impl Live {
     }
 }
 
-/// The end of a number, which does not tell whose it is. Empty if the party is no number: a phone may be named after its
+/// The end of a number, which does not identify its owner. Empty if the party is no number: a phone may be named after its
 /// user.
 fn anonymous(party: &str) -> String {
     let number = Tel::of_device(party).map(|tel| Tel { phone_context: None, ..tel }.shown());

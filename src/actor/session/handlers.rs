@@ -82,8 +82,8 @@ impl Handler<Inbound> for SessionActor {
 impl Handler<DeliveryStatus> for SessionActor {
     type Result = ();
 
-    fn handle(&mut self, told: DeliveryStatus, ctx: &mut Self::Context) {
-        self.told(told, ctx);
+    fn handle(&mut self, status: DeliveryStatus, ctx: &mut Self::Context) {
+        self.on_delivery(status, ctx);
     }
 }
 
@@ -116,8 +116,8 @@ impl Handler<Give> for SessionActor {
 impl Handler<FromLink> for SessionActor {
     type Result = ();
 
-    fn handle(&mut self, word: FromLink, ctx: &mut Self::Context) {
-        let input = match word {
+    fn handle(&mut self, message: FromLink, ctx: &mut Self::Context) {
+        let input = match message {
             FromLink::Up { .. } => {
                 let features = self.node.links.by_name(&self.session.link).and_then(|entry| entry.features());
                 Input::LinkUp { features }

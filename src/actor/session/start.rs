@@ -50,7 +50,7 @@ pub fn start(node: &Arc<Node>, id: &SessionId, starter: Starter) {
         session.move_to(other.name.clone());
     }
     session.is_offered(node.links.by_name(&session.link).and_then(|entry| entry.features()));
-    starter.actor(move |ctx, life| {
+    starter.actor(move |ctx, child| {
         let Entered { last_flows, superseded } =
             node.routes.enter(&session, SessionActor::mail(&ctx.address()), accepted.is_some());
         if let Some(older) = superseded {
@@ -70,7 +70,7 @@ pub fn start(node: &Arc<Node>, id: &SessionId, starter: Starter) {
                 session.resume(Context { rules: &rules, now: node.clock.now() })
             }
         };
-        SessionActor::new(node, session, version, last_flows, first, Supervised { life, parked })
+        SessionActor::new(node, session, version, last_flows, first, Supervised { child, parked })
     });
 }
 

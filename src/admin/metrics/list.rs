@@ -131,13 +131,13 @@ pub(super) const LIST: &[Metric] = &[
     Metric {
         name: "lyncpin_events_total",
         kind: Counter,
-        help: "Events of the PBX that sessions were told.",
+        help: "Events of the PBX that were delivered to sessions.",
         samples: |scrape| of_service(scrape, |_| scrape.figures.events),
     },
     Metric {
         name: "lyncpin_session_restarts_total",
         kind: Counter,
-        help: "Session actors that died and were restarted from their records.",
+        help: "Session actors that crashed and were restarted from their records.",
         samples: |scrape| of_service(scrape, |_| value(scrape, "session", "died")),
     },
     Metric {
@@ -311,7 +311,7 @@ pub(super) const LIST: &[Metric] = &[
     Metric {
         name: "lyncpin_cluster_may_act",
         kind: Gauge,
-        help: "1: a quorum hears this node.",
+        help: "1: this node has contact with a quorum.",
         samples: |scrape| of_voter(scrape, |voter| u64::from(voter.may_act)),
     },
     Metric {

@@ -1,4 +1,4 @@
-// Finds colleagues while somebody types a name or number.
+// Finds colleagues while the user types a name or number.
 
 import { el, fill } from "./dom.js";
 import { ask } from "./phone_api.js";

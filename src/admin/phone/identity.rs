@@ -49,7 +49,7 @@ pub(super) fn local_account(account: &Account) -> PhoneAccount {
 }
 
 impl PhoneState {
-    /// Whether this person is still signed in and has a phone. Err: the node cannot tell now.
+    /// Whether this person is still signed in and has a phone. Err: the node cannot check it now.
     pub(super) fn is_valid(&self, owner: &Owner) -> Result<bool, NotDone> {
         let (backend, now_ms) = (self.phone_backend()?, now_ms());
         let phone = backend.load(&owner.user)?;

@@ -24,7 +24,7 @@ impl AdminServer {
         let certificate = engine(&config, copies, "phone_page")?;
         let app = Router::new().merge(page::phone_routes()).merge(routes(PhoneState::new(self.slot.clone())));
         let closed = self.closing.subscribe();
-        let (tell, told) = oneshot::channel();
+        let (reply, reported) = oneshot::channel();
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(StartError::Thread)?;
         let serving = move || {
             runtime.block_on(async move {
@@ -32,11 +32,11 @@ impl AdminServer {
                     Ok(listeners) => listeners,
                     Err(error) => {
                         // Err: the caller no longer waits.
-                        let _ = tell.send(Err(error));
+                        let _ = reply.send(Err(error));
                         return;
                     }
                 };
-                let _ = tell.send(Ok(listeners.iter().map(Listener::address).collect()));
+                let _ = reply.send(Ok(listeners.iter().map(Listener::address).collect()));
                 // Ends with the runtime.
                 certificate.map(|engine| tokio::spawn(crate::transport::watch(engine, RELOAD_EVERY, reloaded)));
                 let all = listeners.into_iter().map(|listener| serve(listener, app.clone(), closed.clone()));
@@ -45,7 +45,8 @@ impl AdminServer {
         };
         // Not joined: it ends with its connections.
         std::thread::Builder::new().name("phone-page".into()).spawn(serving).map_err(StartError::Thread)?;
-        self.phone_addresses = told.await.map_err(|_| StartError::Thread(std::io::ErrorKind::BrokenPipe.into()))??;
+        self.phone_addresses =
+            reported.await.map_err(|_| StartError::Thread(std::io::ErrorKind::BrokenPipe.into()))??;
         Ok(())
     }
 }

@@ -122,5 +122,5 @@ pub(super) async fn sign_out(State(state): Shared, Extension(owner): Extension<A
     let Owner { user, sign_in } = (*owner).clone();
     let ended =
         async { state.phone_backend()?.change(user, Box::new(move |phone| phone.end(|one| one.id == sign_in))).await };
-    answer(ended.await.map(|()| Done::told("signed out")))
+    answer(ended.await.map(|()| Done::new("signed out")))
 }

@@ -22,7 +22,7 @@ pub struct PhoneView {
     pub is_do_not_disturb: bool,
     /// Where calls are forwarded to.
     pub forwarded_to: Option<String>,
-    /// What the phone system can do: the names of [`PhoneCommand`].
+    /// The commands that the phone system supports: the names of [`PhoneCommand`].
     pub can: Vec<String>,
     /// Newest first.
     pub missed: Vec<MissedCallView>,
@@ -83,7 +83,7 @@ pub struct AppearanceView {
     /// Sent back to choose it.
     pub choice: Choice,
     pub is_chosen: bool,
-    /// `None`: the phone system does not tell.
+    /// `None`: the phone system does not report it.
     pub is_registered: Option<bool>,
 }
 

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-/// Somebody in the company directory. Each text may be empty.
+/// A person in the company directory. Each text may be empty.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DirectoryEntryView {
     pub name: String,
@@ -20,7 +20,7 @@ pub struct DirectoryEntryView {
     pub presence: Option<ShownPresenceView>,
 }
 
-/// What Lync shows of somebody.
+/// A person's presence in Lync.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ShownPresenceView {
     pub availability: Availability,
@@ -49,7 +49,7 @@ pub enum DirectoryColumn {
     State,
 }
 
-/// What somebody's phone does. The greatest counts if there are several.
+/// The state of a person's phone. The greatest counts if there are several.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum PhoneState {

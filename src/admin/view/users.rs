@@ -34,7 +34,7 @@ pub struct ListedUserView {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum UserColumn {
-    /// The name, or the address of somebody without one.
+    /// The name, or the address of a person without one.
     User,
     Line,
     Device,
@@ -84,7 +84,7 @@ fn yes() -> bool {
     true
 }
 
-/// What is wrong with one field of an entered user.
+/// A fault in one field of an entered user.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FieldProblemView {
     /// The field's name in [`EnteredUser`].

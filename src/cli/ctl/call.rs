@@ -83,11 +83,11 @@ impl Call {
             let checked = load(path);
             let is_unread = |problem: &&Problem| matches!(problem.rule, "unreadable" | "syntax" | "too_long");
             if let (Some(path), Some(why)) = (&node.config, checked.problems.iter().find(is_unread)) {
-                return Err(Failed::Told(format!("{}: {}", path.display(), why.allowed)));
+                return Err(Failed::Reason(format!("{}: {}", path.display(), why.allowed)));
             }
             let admin = checked.config.admin;
             let address = admin.listen.first().ok_or_else(|| {
-                Failed::Told(format!("{}: [admin] listen is empty, so this node cannot be asked", path.display()))
+                Failed::Reason(format!("{}: [admin] listen is empty, so this node cannot be asked", path.display()))
             })?;
             let scheme = if address.security.is_secure() { "https" } else { "http" };
             base.get_or_insert_with(|| format!("{scheme}://{}:{}", reachable(&address.host.to_string()), address.port));
@@ -101,11 +101,11 @@ impl Call {
             }
         }
         if let Some(file) = &node.token_file {
-            token = Some(token_of(&SecretSource::File(file.clone())).map_err(Failed::Told)?);
+            token = Some(token_of(&SecretSource::File(file.clone())).map_err(Failed::Reason)?);
         }
         let mut tls = TlsConfig::builder();
         if let Some(path) = &authority {
-            let unreadable = |why: String| Failed::Told(format!("{}: {why}", path.display()));
+            let unreadable = |why: String| Failed::Reason(format!("{}: {why}", path.display()));
             let pem = std::fs::read(path).map(pem).map_err(|why| unreadable(why.to_string()))?;
             let roots: Result<Vec<_>, _> = ureq::tls::parse_pem(&pem)
                 .filter_map(|item| match item {
@@ -126,7 +126,7 @@ impl Call {
         let base = base.unwrap_or_else(|| DEFAULT.to_owned()).trim_end_matches('/').to_owned();
         let mut call = Self { agent: config.into(), base, token, is_signed_in: false, missing };
         if let Some(name) = &node.sign_in {
-            call.sign_in(name, &password::read(&format!("Password of {name}")).map_err(Failed::Told)?)?;
+            call.sign_in(name, &password::read(&format!("Password of {name}")).map_err(Failed::Reason)?)?;
         }
         Ok(call)
     }
@@ -141,7 +141,7 @@ impl Call {
     }
 
     pub fn get(&self, path: &str) -> Result<Value, Failed> {
-        self.get_if_any(path)?.ok_or_else(|| Failed::Told(format!("{}{path} is not there", self.base)))
+        self.get_if_any(path)?.ok_or_else(|| Failed::Reason(format!("{}{path} is not there", self.base)))
     }
 
     /// `None`: 404.
@@ -159,7 +159,7 @@ impl Call {
             self.value(&mut response)?;
         }
         let body = response.body_mut().with_config().limit(ANSWER_BYTES_MAX).read_to_vec();
-        body.map_err(|why| Failed::Told(format!("the answer broke off: {why}")))
+        body.map_err(|why| Failed::Reason(format!("the answer broke off: {why}")))
     }
 
     pub fn send(&self, method: Method, path: &str, body: &[u8]) -> Result<Value, Failed> {
@@ -223,26 +223,27 @@ impl Call {
                 "Does it run (systemctl status lyncpin)? Where its [admin] listen is another address, name that with --admin"
             }
         };
-        Failed::Told(format!("the node at {} cannot be asked: {why}. {advice}", self.base))
+        Failed::Reason(format!("the node at {} cannot be asked: {why}. {advice}", self.base))
     }
 
     fn value(&self, response: &mut Response<Body>) -> Result<Value, Failed> {
         let status = response.status();
         let text = response.body_mut().with_config().limit(ANSWER_BYTES_MAX).read_to_string();
-        let text = text.map_err(|why| Failed::Told(format!("the answer broke off: {why}")))?;
+        let text = text.map_err(|why| Failed::Reason(format!("the answer broke off: {why}")))?;
         let value: Option<Value> = serde_json::from_str(&text).ok();
         if status.is_success() {
-            return value.ok_or_else(|| Failed::Told(format!("{} does not answer as a Lyncpin node does", self.base)));
+            return value
+                .ok_or_else(|| Failed::Reason(format!("{} does not answer as a Lyncpin node does", self.base)));
         }
-        let told = value.and_then(|value| value.get("error")?.as_str().map(str::to_owned)).unwrap_or(text);
-        Err(Failed::Told(match status.as_u16() {
+        let reported = value.and_then(|value| value.get("error")?.as_str().map(str::to_owned)).unwrap_or(text);
+        Err(Failed::Reason(match status.as_u16() {
             401 => {
                 let missing = self.missing.as_ref().map(|why| format!(": {why}")).unwrap_or_default();
                 format!(
-                    "{told}{missing}. Pass the token itself (--token-file FILE, or the environment variable LYNCPIN_TOKEN), or sign in with --sign-in NAME"
+                    "{reported}{missing}. Pass the token itself (--token-file FILE, or the environment variable LYNCPIN_TOKEN), or sign in with --sign-in NAME"
                 )
             }
-            _ => told,
+            _ => reported,
         }))
     }
 }

@@ -33,22 +33,22 @@ pub struct Recover {
 
 impl Recover {
     pub(super) fn run(&self, as_json: bool, out: &mut impl Write) -> Result<(), Failed> {
-        let told = |why: &dyn std::fmt::Display| Failed::Told(why.to_string());
+        let reported = |why: &dyn std::fmt::Display| Failed::Reason(why.to_string());
         let report = Report::of_file(&self.file);
         if !report.is_good() {
-            return Err(told(&report));
+            return Err(reported(&report));
         }
         let folder = load(&self.file).config.node.data_dir;
         let outcome = self.go_on_alone(&folder, as_json, out);
         // Also after a mere survey, because it writes files, too.
-        give_back(&folder).map_err(|why| Failed::Told(format!("{}: {why}", folder.display())))?;
+        give_back(&folder).map_err(|why| Failed::Reason(format!("{}: {why}", folder.display())))?;
         outcome
     }
 
     fn go_on_alone(&self, folder: &Path, as_json: bool, out: &mut impl Write) -> Result<(), Failed> {
-        let told = |why: &dyn std::fmt::Display| Failed::Told(why.to_string());
+        let reported = |why: &dyn std::fmt::Display| Failed::Reason(why.to_string());
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
-        let survey = runtime.block_on(recovery::survey(folder)).map_err(|why| told(&why))?;
+        let survey = runtime.block_on(recovery::survey(folder)).map_err(|why| reported(&why))?;
         let answering: Vec<String> = survey
             .others()
             .into_iter()
@@ -56,7 +56,7 @@ impl Recover {
             .map(|(name, address)| format!("{name} ({address})"))
             .collect();
         if !answering.is_empty() {
-            return Err(Failed::Told(format!(
+            return Err(Failed::Reason(format!(
                 "{} answers: while another voter lives nothing is given up. If it cannot serve because too many are lost, stop \
                  it first; the newer of the two stores is the one to recover",
                 answering.join(" and ")
@@ -73,7 +73,7 @@ impl Recover {
             "users": users,
         });
         if !as_json {
-            tell(out, &survey, &users)?;
+            print(out, &survey, &users)?;
         }
         if !self.accept_data_loss {
             let why = "nothing was changed; with --accept-data-loss this node goes on alone, and the lost ones can never come back \
@@ -83,9 +83,9 @@ impl Recover {
                 super::shown(out, &facts)?;
                 return Err(Failed::Shown);
             }
-            return Err(told(&why));
+            return Err(reported(&why));
         }
-        let (epoch, aside) = runtime.block_on(recovery::recover(folder, &survey)).map_err(|why| told(&why))?;
+        let (epoch, aside) = runtime.block_on(recovery::recover(folder, &survey)).map_err(|why| reported(&why))?;
         if as_json {
             facts["epoch"] = epoch.into();
             facts["former_store"] = json!(aside);
@@ -124,7 +124,7 @@ fn give_back(folder: &Path) -> io::Result<()> {
     Ok(())
 }
 
-fn tell(out: &mut impl Write, survey: &Survey, users: &BTreeSet<String>) -> Result<(), Failed> {
+fn print(out: &mut impl Write, survey: &Survey, users: &BTreeSet<String>) -> Result<(), Failed> {
     let index = |index: Option<u64>| index.map_or_else(|| "none".to_owned(), |index| index.to_string());
     writeln!(out, "Store of {}, epoch {}", survey.name(), survey.epoch())?;
     writeln!(out, "  last entry known to be committed  {}", index(survey.committed()))?;

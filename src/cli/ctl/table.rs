@@ -128,8 +128,9 @@ fn trunk(out: &mut impl Write, node: &NodeView) -> io::Result<()> {
 
 /// Lists the problems that an administrator must fix, with their remedies.
 fn troubles(out: &mut impl Write, whose: &str, troubles: &[TroubleView]) -> io::Result<()> {
-    let told = |trouble: &TroubleView| writeln!(out, "\nTO FIX at {whose}: {}\n  -> {}", trouble.says, trouble.remedy);
-    troubles.iter().try_for_each(told)
+    let reported =
+        |trouble: &TroubleView| writeln!(out, "\nTO FIX at {whose}: {}\n  -> {}", trouble.says, trouble.remedy);
+    troubles.iter().try_for_each(reported)
 }
 
 /// Describes the last takeover or switchover of all nodes.
@@ -319,7 +320,7 @@ mod tests {
         let mut out = Vec::new();
         status(&mut out, &NodeView::default(), Some(&cluster)).unwrap();
         let text = String::from_utf8(out).unwrap();
-        for told in [
+        for reported in [
             "node1  data  drained",
             "\nnode1 can be stopped now; node2 serves its users.\n",
             "\nnode2 takes users again: its drain ended by itself",
@@ -327,7 +328,7 @@ mod tests {
             "\nTO FIX at the pair: pair broken\n  -> fix it\n",
             "\nTO FIX at node1: users file broken\n  -> fix it\n",
         ] {
-            assert!(text.contains(told), "{told}\n{text}");
+            assert!(text.contains(reported), "{reported}\n{text}");
         }
     }
 

@@ -42,10 +42,10 @@ impl Trace {
     pub(super) fn run(&self, call: &Call, as_json: bool, out: &mut impl Write) -> Result<(), Failed> {
         let for_s = self.length.as_secs();
         if for_s > TRACE_S_MAX {
-            return Err(Failed::Told(format!("expected --for of at most {} hours", TRACE_S_MAX / 3_600)));
+            return Err(Failed::Reason(format!("expected --for of at most {} hours", TRACE_S_MAX / 3_600)));
         }
         let mut capture = self.pcap.as_ref().map(|path| {
-            let unwritable = |why: std::io::Error| Failed::Told(format!("{}: {why}", path.display()));
+            let unwritable = |why: std::io::Error| Failed::Reason(format!("{}: {why}", path.display()));
             Capture::begin(BufWriter::new(create_private(path).map_err(unwritable)?)).map_err(unwritable)
         });
         let mut capture = capture.take().transpose()?;
@@ -58,7 +58,7 @@ impl Trace {
             text.clear();
             let read = lines.by_ref().take(LINE_BYTES_MAX).read_line(&mut text).map_err(|why| broke_off(&why))?;
             if read == 0 {
-                return Err(Failed::Told("the node has ended the trace; does it still run?".to_owned()));
+                return Err(Failed::Reason("the node has ended the trace; does it still run?".to_owned()));
             }
             // An empty line is only a keep-alive of the node.
             if text.trim().is_empty() {
@@ -128,7 +128,7 @@ impl Trace {
 }
 
 fn broke_off(why: &std::io::Error) -> Failed {
-    Failed::Told(format!("the trace broke off: {why}"))
+    Failed::Reason(format!("the trace broke off: {why}"))
 }
 
 /// `|-- INFO MakeCall ------------>`, as wide as a column. Towards the PBX, `Out` points right; towards Lync

@@ -52,16 +52,16 @@ pub fn accounts(history: &[Entry]) -> HashMap<String, Account> {
 impl Commands {
     /// Counts one round, from the results that users got and the requests that the PBX received meanwhile.
     /// Returns a text for each violation.
-    pub fn count(&mut self, told: Vec<(String, Told)>, mut accounts: HashMap<String, Account>) -> Vec<String> {
+    pub fn count(&mut self, reported: Vec<(String, Told)>, mut accounts: HashMap<String, Account>) -> Vec<String> {
         let mut breaches = Vec::new();
-        self.given += told.len();
-        for (name, told) in told {
+        self.given += reported.len();
+        for (name, reported) in reported {
             let Account { asked, done } = accounts.remove(&name).unwrap_or_default();
             if asked > 1 {
                 self.doubled += 1;
                 breaches.push(format!("{name}: put to the PBX {asked} times"));
             }
-            match told {
+            match reported {
                 Told::Done => {
                     self.done += 1;
                     if done == 0 {
@@ -116,7 +116,7 @@ mod tests {
 
     #[test]
     fn each_breach_is_counted() {
-        let told = [
+        let reported = [
             ("1".to_owned(), Told::Done),
             ("2".to_owned(), Told::Done),
             ("3".to_owned(), Told::Refused("busy".to_owned())),
@@ -128,7 +128,7 @@ mod tests {
                 .collect()
         };
         let mut good = Commands::default();
-        let breaches = good.count(told.to_vec(), accounts(&[("1", 1, 1), ("2", 1, 1), ("3", 1, 0)]));
+        let breaches = good.count(reported.to_vec(), accounts(&[("1", 1, 1), ("2", 1, 1), ("3", 1, 0)]));
         assert!(good.hold() && breaches.is_empty(), "{good}");
         // A command with an unknown result may still be done after its round, once.
         let late = [(); 2].map(|()| good.count(Vec::new(), accounts(&[("4", 1, 1)])).len());
@@ -141,7 +141,7 @@ mod tests {
             accounts(&[("1", 1, 1), ("2", 1, 1), ("4", 2, 2)]),
         ] {
             let mut commands = Commands::default();
-            let breaches = commands.count(told.to_vec(), bad);
+            let breaches = commands.count(reported.to_vec(), bad);
             assert!(!commands.hold() && breaches.len() == 1, "{commands} {breaches:?}");
         }
         assert!(!Commands::default().hold(), "nothing was shown");

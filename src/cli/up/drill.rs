@@ -25,7 +25,7 @@ pub async fn run(site: &mut Site, fault: Fault, out: &mut Screen<'_>) -> io::Res
     // On a busy machine a node may have been fenced and restarted since the users signed in.
     site.until_both_serve().await?;
     let calls_before = calls(site).await?;
-    let wire_before = site.users.standing().await?.wire;
+    let wire_before = site.users.status().await?.wire;
     let history_before = site.pbx_control.history_end().await?;
     let began = Instant::now();
     let crew = site.users.work(CREW).await?;
@@ -47,7 +47,7 @@ pub async fn run(site: &mut Site, fault: Fault, out: &mut Screen<'_>) -> io::Res
     out.flush()?;
     tokio::time::sleep(KILLED_AFTER).await;
     let mut log = site.pair.voter(3 - node, |survivor| survivor.follow())?;
-    let mut said = Vec::new();
+    let mut output = Vec::new();
     let hit = Instant::now();
     match fault {
         Fault::Kill => site.pair.crash(node)?,
@@ -63,8 +63,8 @@ pub async fn run(site: &mut Site, fault: Fault, out: &mut Screen<'_>) -> io::Res
     let mut records_moved = None;
     let is_taken_over = matches!(fault, Fault::Kill | Fault::Freeze);
     while is_taken_over && records_moved.is_none() && hit.elapsed() < WATCHED - KILLED_AFTER {
-        log.read_to_end(&mut said)?;
-        if String::from_utf8_lossy(&said).contains("a node was fenced") {
+        log.read_to_end(&mut output)?;
+        if String::from_utf8_lossy(&output).contains("a node was fenced") {
             records_moved = Some(hit.elapsed());
         }
         tokio::time::sleep(Duration::from_millis(2)).await;
@@ -92,7 +92,7 @@ pub async fn run(site: &mut Site, fault: Fault, out: &mut Screen<'_>) -> io::Res
     if back.is_none() && site.until_both_serve().await.is_ok() {
         back = Some(restarted.elapsed());
     }
-    let wire = site.users.standing().await?.wire;
+    let wire = site.users.status().await?.wire;
     Ok(Report {
         fault,
         users: site.users_count,

@@ -35,7 +35,7 @@ pub struct Totals {
 pub async fn run(site: &mut Site, kills: u32, out: &mut Screen<'_>) -> io::Result<Totals> {
     let mut totals = Totals::default();
     let began = Instant::now();
-    let sign_ins_before = site.users.standing().await?.wire.sign_ins;
+    let sign_ins_before = site.users.status().await?.wire.sign_ins;
     let mut seen = site.pbx_control.history_end().await?;
     let mut known = BTreeSet::new();
     for kill in 0..kills {
@@ -63,7 +63,7 @@ pub async fn run(site: &mut Site, kills: u32, out: &mut Screen<'_>) -> io::Resul
             out.show(totals.so_far(kills))?;
         }
     }
-    totals.sign_ins = site.users.standing().await?.wire.sign_ins - sign_ins_before;
+    totals.sign_ins = site.users.status().await?.wire.sign_ins - sign_ins_before;
     for lost in site.users.roll_call().await?.lost {
         totals.users_lost += 1;
         writeln!(out, "{lost}")?;

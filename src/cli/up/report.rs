@@ -151,8 +151,8 @@ mod tests {
     fn each_broken_promise_decides() {
         let report = good();
         assert!(report.holds(), "{report}");
-        type Spoil = fn(&mut Report);
-        let breaks: [(&str, Spoil); 12] = [
+        type Break = fn(&mut Report);
+        let breaks: [(&str, Break); 12] = [
             ("users kept", |report| report.users_kept = 199),
             ("signed in again", |report| report.sign_ins = 1),
             ("re-INVITEs", |report| report.re_invites = 1),

@@ -46,7 +46,7 @@ mod tests {
 
     #[test]
     fn output_does_not_mix_with_the_progress_line() {
-        let told = |is_terminal| {
+        let reported = |is_terminal| {
             let mut out = Vec::new();
             let mut screen = Screen::new(&mut out, is_terminal);
             for line in ["1 of 2", "1 of 2", "2 of 2"] {
@@ -56,7 +56,7 @@ mod tests {
             screen.show("2 of 2".to_owned()).unwrap();
             String::from_utf8(out).unwrap()
         };
-        assert_eq!(told(false), "1 of 2\n2 of 2\ndone\n2 of 2\n");
-        assert_eq!(told(true), "\r1 of 2\x1b[K\r2 of 2\x1b[K\ndone\n\r2 of 2\x1b[K");
+        assert_eq!(reported(false), "1 of 2\n2 of 2\ndone\n2 of 2\n");
+        assert_eq!(reported(true), "\r1 of 2\x1b[K\r2 of 2\x1b[K\ndone\n\r2 of 2\x1b[K");
     }
 }

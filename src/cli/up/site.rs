@@ -114,7 +114,7 @@ impl Site {
         for (name, arguments) in [("balancer", balancer), ("users", office), ("pbx", pbx)] {
             self.pair.start_part(name, arguments.split(' '))?;
         }
-        self.tell(links, wanted, out)?;
+        self.print(links, wanted, out)?;
         self.until_both_serve().await?;
         self.until_signed_in(out).await?;
         self.trunk.iter_mut().for_each(Trunk::begin);
@@ -123,7 +123,7 @@ impl Site {
     }
 
     /// Prints the processes with their addresses.
-    fn tell(&self, links: &[SocketAddr], wanted: &Up, out: &mut dyn Write) -> io::Result<()> {
+    fn print(&self, links: &[SocketAddr], wanted: &Up, out: &mut dyn Write) -> io::Result<()> {
         writeln!(out, "A pair on this machine, in {}\n", self.folder.display())?;
         let scheme = if wanted.icws { "icws" } else { "csta" };
         let mut row = |name: &str, pid: &dyn fmt::Display, serves: &str, control: &str| {
@@ -175,15 +175,15 @@ impl Site {
         let mut shown = Instant::now();
         loop {
             // Fails while the process starts or restarts.
-            let standing = self.users.standing().await.unwrap_or_default();
-            match standing.failed {
+            let status = self.users.status().await.unwrap_or_default();
+            match status.failed {
                 Some(why) => return Err(io::Error::other(why)),
-                None if standing.is_open => return Ok(()),
+                None if status.is_open => return Ok(()),
                 None => {}
             }
             if shown.elapsed() > LOOK {
                 shown = Instant::now();
-                out.show(format!("{} of {} users are signed in", standing.signed_in, self.users_count))?;
+                out.show(format!("{} of {} users are signed in", status.signed_in, self.users_count))?;
             }
             self.pair.restart_the_ended()?;
             tokio::time::sleep(Duration::from_millis(100)).await;
@@ -198,8 +198,8 @@ impl Site {
             .zip(serving)
             .map(|(id, serves)| format!("node{id} {}", if serves { "serves" } else { "is away" }))
             .collect();
-        let users = match self.users.standing().await {
-            Ok(standing) => format!("{} of {} users", standing.signed_in, self.users_count),
+        let users = match self.users.status().await {
+            Ok(status) => format!("{} of {} users", status.signed_in, self.users_count),
             Err(_) => "the users are away".to_owned(),
         };
         let calls = match self.pbx_control.calls().await {

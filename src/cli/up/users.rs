@@ -7,7 +7,7 @@ use std::time::Duration;
 use serde::de::DeserializeOwned;
 
 use crate::lab::lines::Asker;
-use crate::lab::office::{Answer, Crew, Request, RollCall, Standing, Worked};
+use crate::lab::office::{Answer, Crew, OfficeStatus, Request, RollCall, Worked};
 
 pub struct Users(Asker);
 
@@ -20,7 +20,7 @@ impl Users {
         self.0.address()
     }
 
-    pub async fn standing(&self) -> io::Result<Standing> {
+    pub async fn status(&self) -> io::Result<OfficeStatus> {
         self.ask(Request::Status).await
     }
 

@@ -13,7 +13,7 @@ use crate::machine::link::Ticket;
 /// Time-out of a step that events must confirm. It must end before the time-out of the whole service (5 s by
 /// default).
 pub const PATIENCE_MS: u64 = 3_000;
-/// Time-out of a phone that was told to answer or hold, which normally takes milliseconds. After it, Asterisk
+/// Time-out of a phone that was ordered to answer or hold, which normally takes milliseconds. After it, Asterisk
 /// answers or holds the call instead.
 pub const OBEDIENCE_MS: u64 = 1_000;
 
@@ -31,7 +31,7 @@ pub enum Step {
     Sent(Arc<str>, String),
     /// Waits until events show that the goal is reached.
     Until(Goal),
-    /// Like `Until`, for a phone that was told to do it. If it does not, these steps replace this one.
+    /// Like `Until`, for a phone that was ordered to do it. If it does not, these steps replace this one.
     Obeyed(Goal, Vec<Step>),
 }
 

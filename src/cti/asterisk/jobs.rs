@@ -25,13 +25,13 @@ fn refused(message: &str) -> Failure {
 }
 
 impl AsteriskDriver {
-    pub(super) fn begin(&mut self, ticket: Ticket, service: &Service, now: Moment, said: &mut Vec<Output>) {
+    pub(super) fn begin(&mut self, ticket: Ticket, service: &Service, now: Moment, outputs: &mut Vec<Output>) {
         let planner = Planner { link: &self.link, channels: &self.channels, phones: &self.phones, ticket, now };
         let (steps, finish) = match planner.plan(service) {
             Ok(plan) => plan,
             Err(failure) => {
                 let outcome = Outcome::Failed(failure);
-                return said.push(Output::Received(Received::Answer { ticket, outcome }));
+                return outputs.push(Output::Received(Received::Answer { ticket, outcome }));
             }
         };
         if let (Finish::Is(outcome), Some(number)) = (&finish, plan::dialled(service))
@@ -41,24 +41,24 @@ impl AsteriskDriver {
         }
         let job = Job::new(ticket, plan::device_of(service), steps, finish);
         self.jobs.insert(ticket, job);
-        self.advance(ticket, now, said);
+        self.advance(ticket, now, outputs);
     }
 
     /// Continues the services that wait for a change of this channel.
-    pub(super) fn go_on(&mut self, channel: &str, now: Moment, said: &mut Vec<Output>) {
+    pub(super) fn go_on(&mut self, channel: &str, now: Moment, outputs: &mut Vec<Output>) {
         let waits = |job: &&Job| match job.steps.front() {
             Some(Step::Until(goal) | Step::Obeyed(goal, _)) => goal.concerns(channel),
             _ => false,
         };
         let waiting: Vec<Ticket> = self.jobs.values().filter(waits).map(|job| job.ticket).collect();
-        waiting.into_iter().for_each(|ticket| self.advance(ticket, now, said));
+        waiting.into_iter().for_each(|ticket| self.advance(ticket, now, outputs));
     }
 
     /// Executes steps until one has to wait.
-    fn advance(&mut self, ticket: Ticket, now: Moment, said: &mut Vec<Output>) {
+    fn advance(&mut self, ticket: Ticket, now: Moment, outputs: &mut Vec<Output>) {
         while let Some(job) = self.jobs.get_mut(&ticket) {
             let (goal, patience_ms) = match job.steps.front() {
-                None => return self.finish(ticket, now, said),
+                None => return self.finish(ticket, now, outputs),
                 Some(Step::Sent(channel, to)) => {
                     self.monitors.sends(channel, to);
                     job.steps.pop_front();
@@ -71,7 +71,7 @@ impl AsteriskDriver {
                     job.asked += 1;
                     job.is_asking = true;
                     let bytes = action.written(&job.action_id());
-                    return said.push(Output::WriteFor { ticket, bytes });
+                    return outputs.push(Output::WriteFor { ticket, bytes });
                 }
             };
             match goal.is_reached(&self.channels) {
@@ -85,9 +85,9 @@ impl AsteriskDriver {
                 }
                 // The phone refused the second call, which was to answer the first one. The first one still rings.
                 None if matches!(goal, Goal::Bridged(id) if id.starts_with(IN_PLACE_OF)) => {
-                    return self.fail(ticket, Failure::request_incompatible_with_device(), said);
+                    return self.fail(ticket, Failure::request_incompatible_with_device(), outputs);
                 }
-                None => return self.fail(ticket, Failure::invalid_connection_id(), said),
+                None => return self.fail(ticket, Failure::invalid_connection_id(), outputs),
             }
         }
     }
@@ -98,7 +98,7 @@ impl AsteriskDriver {
         asked: u32,
         block: &Block,
         now: Moment,
-        said: &mut Vec<Output>,
+        outputs: &mut Vec<Output>,
     ) {
         let Some(job) = self.jobs.get_mut(&ticket).filter(|job| job.is_asking && job.asked == asked) else { return };
         let is_read = matches!(job.steps.front(), Some(Step::Read(_)));
@@ -120,27 +120,27 @@ impl AsteriskDriver {
             _ => None,
         };
         match failure {
-            Some(failure) => self.fail(ticket, failure, said),
-            None => self.advance(ticket, now, said),
+            Some(failure) => self.fail(ticket, failure, outputs),
+            None => self.advance(ticket, now, outputs),
         }
     }
 
     /// Handles `OriginateResponse`: the phone has picked up, or there is no call. If the channel exists
     /// already, a refusal is ignored.
-    pub(super) fn originated(&mut self, block: &Block, now: Moment, said: &mut Vec<Output>) {
+    pub(super) fn originated(&mut self, block: &Block, now: Moment, outputs: &mut Vec<Output>) {
         self.channels.dials(block.get("Uniqueid"), block.get("Exten"));
         let Some((ticket, _)) = super::job::ticket_of(block.get("ActionID")) else { return };
         let waits = |job: &Job| matches!(job.steps.front(), Some(Step::Until(Goal::Begun(_))));
         let is_waiting = self.jobs.get(&ticket).is_some_and(waits);
         if is_waiting && block.get("Response") != "Success" {
-            self.advance(ticket, now, said);
+            self.advance(ticket, now, outputs);
             if self.jobs.get(&ticket).is_some_and(waits) {
-                self.fail(ticket, Failure::calling_device_out_of_service(), said);
+                self.fail(ticket, Failure::calling_device_out_of_service(), outputs);
             }
         }
     }
 
-    pub(super) fn jobs_overdue(&mut self, now: Moment, said: &mut Vec<Output>) {
+    pub(super) fn jobs_overdue(&mut self, now: Moment, outputs: &mut Vec<Output>) {
         let is_due = |job: &&Job| job.until.is_some_and(|until| until <= now);
         let due: Vec<Ticket> = self.jobs.values().filter(is_due).map(|job| job.ticket).collect();
         for ticket in due {
@@ -150,26 +150,26 @@ impl AsteriskDriver {
                 Some(Step::Obeyed(_, otherwise)) => {
                     self.phones.disobeyed(&job.device);
                     if otherwise.is_empty() {
-                        self.fail(ticket, Failure::request_incompatible_with_device(), said);
+                        self.fail(ticket, Failure::request_incompatible_with_device(), outputs);
                         continue;
                     }
                     for step in otherwise.into_iter().rev() {
                         job.steps.push_front(step);
                     }
-                    self.advance(ticket, now, said);
+                    self.advance(ticket, now, outputs);
                 }
-                _ => self.fail(ticket, Failure::device_out_of_service(), said),
+                _ => self.fail(ticket, Failure::device_out_of_service(), outputs),
             }
         }
     }
 
-    fn fail(&mut self, ticket: Ticket, failure: Failure, said: &mut Vec<Output>) {
+    fn fail(&mut self, ticket: Ticket, failure: Failure, outputs: &mut Vec<Output>) {
         self.jobs.remove(&ticket);
         let outcome = Outcome::Failed(failure);
-        said.push(Output::Received(Received::Answer { ticket, outcome }));
+        outputs.push(Output::Received(Received::Answer { ticket, outcome }));
     }
 
-    fn finish(&mut self, ticket: Ticket, now: Moment, said: &mut Vec<Output>) {
+    fn finish(&mut self, ticket: Ticket, now: Moment, outputs: &mut Vec<Output>) {
         let Some(job) = self.jobs.remove(&ticket) else { return };
         let is_set = job.values.first().is_some_and(|value| !matches!(value.as_str(), "" | "0"));
         let mut event = None;
@@ -188,9 +188,9 @@ impl AsteriskDriver {
             Finish::DoNotDisturb => Outcome::GetDoNotDisturb { on: is_set },
             Finish::Messages => Outcome::GetMessageWaitingIndicator { on: Some(is_set) },
         };
-        said.push(Output::Received(Received::Answer { ticket, outcome }));
+        outputs.push(Output::Received(Received::Answer { ticket, outcome }));
         if let Some(event) = event {
-            self.monitors.tell(&job.device, &event, said);
+            self.monitors.report(&job.device, &event, outputs);
         }
     }
 }

@@ -77,7 +77,7 @@ impl Login {
             }
             LOGIN => Some(Output::Received(Received::LoginRefused(match block.get("Message") {
                 "" => LoginRefusal::Unspecified,
-                // Asterisk does not tell which of them is wrong, or whether the user may not log in from here.
+                // Asterisk does not report which of them is wrong, or whether the user may not log in from here.
                 "Authentication failed" => LoginRefusal::InvalidApplicationInfo,
                 words => LoginRefusal::Application(words.into()),
             }))),
@@ -133,10 +133,10 @@ impl Login {
         self.boots_until
     }
 
-    pub fn tick(&mut self, now: Moment, said: &mut Vec<Output>) {
+    pub fn tick(&mut self, now: Moment, outputs: &mut Vec<Output>) {
         if self.boots_until.is_some_and(|until| until <= now) {
-            said.push(Output::Advise(NO_BOOT_EVENT));
-            said.extend(self.serves());
+            outputs.push(Output::Advise(NO_BOOT_EVENT));
+            outputs.extend(self.serves());
         }
     }
 }

@@ -73,48 +73,48 @@ impl AsteriskDriver {
         }
     }
 
-    fn understood(&mut self, block: &Block, now: Moment, said: &mut Vec<Output>) {
+    fn understood(&mut self, block: &Block, now: Moment, outputs: &mut Vec<Output>) {
         let event = block.get("Event");
         if event.is_empty() {
-            return self.answered(block, now, said);
+            return self.answered(block, now, outputs);
         }
         match event {
-            "FullyBooted" => said.extend(self.login.booted()),
-            "Shutdown" => said.push(Output::Received(Received::Status(SystemStatus::Unusable))),
-            "StatusComplete" => said.push(Login::listed(&self.channels.end_list())),
-            "DBGetResponse" => self.answered(block, now, said),
-            "OriginateResponse" => self.originated(block, now, said),
+            "FullyBooted" => outputs.extend(self.login.booted()),
+            "Shutdown" => outputs.push(Output::Received(Received::Status(SystemStatus::Unusable))),
+            "StatusComplete" => outputs.push(Login::listed(&self.channels.end_list())),
+            "DBGetResponse" => self.answered(block, now, outputs),
+            "OriginateResponse" => self.originated(block, now, outputs),
             "EndpointDetail" => {
                 let device = block.get("ObjectName");
                 self.phones.described(device, block);
-                self.monitors.is_available(device, block.get("DeviceState"), said);
+                self.monitors.is_available(device, block.get("DeviceState"), outputs);
             }
             "EndpointList" => self.survey.listed(block),
             "EndpointListComplete" | "EndpointDetailComplete" if block.get("ActionID") == SURVEY => {
-                self.surveyed(now, said);
+                self.surveyed(now, outputs);
             }
             "ContactStatusDetail" => self.phones.described(block.get("EndpointName"), block),
-            "DeviceStateChange" => self.monitors.device_changed(block.get("Device"), block.get("State"), said),
-            "MessageWaiting" => self.monitors.messages(block.get("Mailbox"), block.get("New"), said),
+            "DeviceStateChange" => self.monitors.device_changed(block.get("Device"), block.get("State"), outputs),
+            "MessageWaiting" => self.monitors.messages(block.get("Mailbox"), block.get("New"), outputs),
             "BlindTransfer" if block.get("Result") == "Success" => {
                 self.monitors.sends(block.get("TransfererUniqueid"), block.get("Extension"));
             }
-            _ if !block.get("Uniqueid").is_empty() => self.moved(event, block, now, said),
+            _ if !block.get("Uniqueid").is_empty() => self.moved(event, block, now, outputs),
             _ => {}
         }
     }
 
     /// Handles an event of a channel.
-    fn moved(&mut self, event: &str, block: &Block, now: Moment, said: &mut Vec<Output>) {
+    fn moved(&mut self, event: &str, block: &Block, now: Moment, outputs: &mut Vec<Output>) {
         let change = self.channels.apply(event, block, now);
         if event == "Newchannel" {
-            said.extend(self.ask_phone(block.get("Uniqueid")));
-            said.extend(self.name_caller(block));
+            outputs.extend(self.ask_phone(block.get("Uniqueid")));
+            outputs.extend(self.name_caller(block));
         }
         let left = change.ended.as_ref().and_then(|(ended, _)| self.channels.held_with(ended));
-        said.extend(left.map(|left| Output::Write(plan::hang_up(left).written("left"))));
-        self.monitors.changed(&self.channels, change, now, said);
-        self.go_on(block.get("Uniqueid"), now, said);
+        outputs.extend(left.map(|left| Output::Write(plan::hang_up(left).written("left"))));
+        self.monitors.changed(&self.channels, change, now, outputs);
+        self.go_on(block.get("Uniqueid"), now, outputs);
     }
 
     /// When a phone opens a channel, asks once which events the phone supports. They show whether it answers
@@ -140,20 +140,20 @@ impl AsteriskDriver {
     }
 
     /// A question of the survey is answered or refused.
-    fn surveyed(&mut self, now: Moment, said: &mut Vec<Output>) {
+    fn surveyed(&mut self, now: Moment, outputs: &mut Vec<Output>) {
         if let Some(listed) = self.survey.answered(now) {
             // An old Asterisk lists no phones of its own SIP driver.
             let phones = self.phones.named(|phone| listed.is_empty() || listed.contains(phone));
-            said.push(Output::Phones { phones, is_all: true });
+            outputs.push(Output::Phones { phones, is_all: true });
         }
     }
 
-    fn answered(&mut self, block: &Block, now: Moment, said: &mut Vec<Output>) {
+    fn answered(&mut self, block: &Block, now: Moment, outputs: &mut Vec<Output>) {
         let id = block.get("ActionID");
         if id == SURVEY {
             // After a success, the answer follows as events.
             return if block.get("Response") == "Error" {
-                self.surveyed(now, said)
+                self.surveyed(now, outputs)
             };
         }
         if let Some(device) = id.strip_prefix(PHONE) {
@@ -166,7 +166,7 @@ impl AsteriskDriver {
             return;
         }
         if let Some((ticket, asked)) = job::ticket_of(id) {
-            return self.job_answered(ticket, asked, block, now, said);
+            return self.job_answered(ticket, asked, block, now, outputs);
         }
         if id == login::LISTED {
             self.survey.begin(now);
@@ -174,7 +174,7 @@ impl AsteriskDriver {
         if id == login::STATUS && block.get("Response") == "Success" {
             self.channels.begin_list();
         }
-        said.extend(self.login.answered(id, block, now));
+        outputs.extend(self.login.answered(id, block, now));
     }
 }
 
@@ -192,12 +192,12 @@ impl Driver for AsteriskDriver {
     }
 
     fn received(&mut self, bytes: &[u8], now: Moment) -> Result<Vec<Output>, LinkBroken> {
-        let mut said = Vec::new();
+        let mut outputs = Vec::new();
         for block in self.reader.received(bytes)? {
-            self.understood(&block, now, &mut said);
+            self.understood(&block, now, &mut outputs);
         }
-        said.extend(self.survey.look(now));
-        Ok(said)
+        outputs.extend(self.survey.look(now));
+        Ok(outputs)
     }
 
     fn send_own(&mut self, request: LinkRequest, now: Moment) -> Result<Vec<Output>, EncodeError> {
@@ -221,9 +221,9 @@ impl Driver for AsteriskDriver {
             Service::SnapshotDevice { device } => answer(self.snapshot_device(device, now)),
             Service::SnapshotCall { call } => answer(self.snapshot_call(call, now)),
             service => {
-                let mut said = Vec::new();
-                self.begin(ticket, service, now, &mut said);
-                Ok(said)
+                let mut outputs = Vec::new();
+                self.begin(ticket, service, now, &mut outputs);
+                Ok(outputs)
             }
         }
     }
@@ -239,11 +239,11 @@ impl Driver for AsteriskDriver {
     }
 
     fn tick(&mut self, now: Moment) -> Result<Vec<Output>, LinkBroken> {
-        let mut said = Vec::new();
-        self.login.tick(now, &mut said);
-        said.extend(self.survey.tick(now));
-        self.monitors.tick(&self.channels, now, &mut said);
-        self.jobs_overdue(now, &mut said);
-        Ok(said)
+        let mut outputs = Vec::new();
+        self.login.tick(now, &mut outputs);
+        outputs.extend(self.survey.tick(now));
+        self.monitors.tick(&self.channels, now, &mut outputs);
+        self.jobs_overdue(now, &mut outputs);
+        Ok(outputs)
     }
 }

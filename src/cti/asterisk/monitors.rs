@@ -17,7 +17,7 @@ const SETTLE_MS: u64 = 30;
 #[derive(Debug, Default)]
 struct Monitor {
     xrefs: Vec<String>,
-    told: Legs,
+    reported: Legs,
     endings: Endings,
     /// Until then the events of one step are collected.
     settles_at: Option<Moment>,
@@ -51,9 +51,9 @@ impl Monitors {
         let xref = self.last_xref.to_string();
         let device: Arc<str> = device.into();
         let monitor = self.all.entry(device.clone()).or_insert_with(|| {
-            let (told, again_at) = legs(channels, &device, now);
+            let (reported, again_at) = legs(channels, &device, now);
             self.due.extend(again_at.map(|at| (at, device.clone())));
-            Monitor { told, ..Monitor::default() }
+            Monitor { reported, ..Monitor::default() }
         });
         monitor.xrefs.push(xref.clone());
         self.devices.insert(xref.as_str().into(), device);
@@ -72,8 +72,8 @@ impl Monitors {
     }
 
     /// The calls as last reported to the device's monitors.
-    pub fn told(&self, device: &str) -> Option<&Legs> {
-        self.all.get(device).map(|monitor| &monitor.told)
+    pub fn reported(&self, device: &str) -> Option<&Legs> {
+        self.all.get(device).map(|monitor| &monitor.reported)
     }
 
     /// Records that the channel's call is sent to another number. The channel will end.
@@ -81,7 +81,7 @@ impl Monitors {
         self.sent_to.insert(channel.into(), to.into());
     }
 
-    pub fn changed(&mut self, channels: &Channels, change: Change, now: Moment, said: &mut Vec<Output>) {
+    pub fn changed(&mut self, channels: &Channels, change: Change, now: Moment, outputs: &mut Vec<Output>) {
         if let Some((channel, cause)) = change.ended {
             let sent_to = self.sent_to.remove(&*channel.id);
             if let Some(monitor) = channel.device.as_ref().and_then(|device| self.all.get_mut(device)) {
@@ -96,7 +96,7 @@ impl Monitors {
                 monitor.settles_at = Some(at);
                 self.due.insert((at, device));
             } else if monitor.settles_at.is_none() {
-                self.look(&device, channels, now, said);
+                self.look(&device, channels, now, outputs);
             }
         }
     }
@@ -105,52 +105,52 @@ impl Monitors {
         self.due.first().map(|(at, _)| *at)
     }
 
-    pub fn tick(&mut self, channels: &Channels, now: Moment, said: &mut Vec<Output>) {
+    pub fn tick(&mut self, channels: &Channels, now: Moment, outputs: &mut Vec<Output>) {
         while self.due.first().is_some_and(|(at, _)| *at <= now) {
             let Some((_, device)) = self.due.pop_first() else { return };
             let is_settling = |monitor: &Monitor| monitor.settles_at.is_some_and(|at| at > now);
             if self.all.get(&device).is_some_and(|monitor| !is_settling(monitor)) {
-                self.look(&device, channels, now, said);
+                self.look(&device, channels, now, outputs);
             }
         }
     }
 
     /// Sends the device's monitors the changes since the last report.
-    fn look(&mut self, device: &Arc<str>, channels: &Channels, now: Moment, said: &mut Vec<Output>) {
+    fn look(&mut self, device: &Arc<str>, channels: &Channels, now: Moment, outputs: &mut Vec<Output>) {
         let Some(monitor) = self.all.get_mut(device) else { return };
         monitor.settles_at = None;
         let (mut legs, again_at) = legs(channels, device, now);
         self.due.extend(again_at.map(|at| (at, device.clone())));
-        keep_ends(&monitor.told, &mut legs);
+        keep_ends(&monitor.reported, &mut legs);
         let endings = std::mem::take(&mut monitor.endings);
-        if legs == monitor.told {
+        if legs == monitor.reported {
             return;
         }
-        let before = std::mem::replace(&mut monitor.told, legs);
-        for event in events(device, channels, &before, &mut monitor.told, &endings) {
-            monitor.tell(&event, said);
+        let before = std::mem::replace(&mut monitor.reported, legs);
+        for event in events(device, channels, &before, &mut monitor.reported, &endings) {
+            monitor.report(&event, outputs);
         }
     }
 
-    pub fn tell(&self, device: &str, event: &EventBody, said: &mut Vec<Output>) {
+    pub fn report(&self, device: &str, event: &EventBody, outputs: &mut Vec<Output>) {
         if let Some(monitor) = self.all.get(device) {
-            monitor.tell(event, said);
+            monitor.report(event, outputs);
         }
     }
 
     /// `Custom:DND5101` is the do-not-disturb lamp of 5101, `PJSIP/5101` its phone.
-    pub fn device_changed(&mut self, device: &str, state: &str, said: &mut Vec<Output>) {
+    pub fn device_changed(&mut self, device: &str, state: &str, outputs: &mut Vec<Output>) {
         if let Some(device) = device.strip_prefix("Custom:DND") {
             let on = !matches!(state, "NOT_INUSE" | "UNKNOWN" | "INVALID" | "UNAVAILABLE");
-            return self.tell(device, &EventBody::DoNotDisturb { device: DeviceRef::device(device), on }, said);
+            return self.report(device, &EventBody::DoNotDisturb { device: DeviceRef::device(device), on }, outputs);
         }
         if let Some((_, device)) = device.split_once('/') {
-            self.is_available(device, state, said);
+            self.is_available(device, state, outputs);
         }
     }
 
     /// A phone that is not registered is out of service.
-    pub fn is_available(&mut self, device: &str, state: &str, said: &mut Vec<Output>) {
+    pub fn is_available(&mut self, device: &str, state: &str, outputs: &mut Vec<Output>) {
         let Some(monitor) = self.all.get_mut(device) else { return };
         let is_unavailable = state.eq_ignore_ascii_case("unavailable") || state.eq_ignore_ascii_case("invalid");
         if std::mem::replace(&mut monitor.is_unavailable, is_unavailable) == is_unavailable {
@@ -161,26 +161,26 @@ impl Monitors {
             true => EventBody::OutOfService { device, cause },
             false => EventBody::BackInService { device, cause },
         };
-        monitor.tell(&event, said);
+        monitor.report(&event, outputs);
     }
 
-    pub fn messages(&self, mailbox: &str, new: &str, said: &mut Vec<Output>) {
+    pub fn messages(&self, mailbox: &str, new: &str, outputs: &mut Vec<Output>) {
         let device = mailbox.split('@').next().unwrap_or_default();
         let on = !matches!(new, "" | "0");
-        self.tell(device, &EventBody::MessageWaiting { device: DeviceRef::device(device), on }, said);
+        self.report(device, &EventBody::MessageWaiting { device: DeviceRef::device(device), on }, outputs);
     }
 }
 
 /// Caller and called device stay the same when others join the call. The channels only show the present parties.
 /// If the caller transfers the call to a phone that still rings, the transferred party is the caller from then on.
-fn keep_ends(told: &Legs, legs: &mut Legs) {
+fn keep_ends(reported: &Legs, legs: &mut Legs) {
     let keep = |before: &DeviceRef, now: &mut DeviceRef| {
         if *before != DeviceRef::NotKnown {
             now.clone_from(before);
         }
     };
     for (id, leg) in legs {
-        if let Some(before) = told.get(id) {
+        if let Some(before) = reported.get(id) {
             let is_there = |caller: &DeviceRef| caller.as_device().is_none_or(|one| leg.call.parties.contains_key(one));
             let is_transferred = leg.call.local == LocalState::Alerting
                 && leg.call.calling.as_device().is_some()
@@ -195,8 +195,8 @@ fn keep_ends(told: &Legs, legs: &mut Legs) {
 }
 
 impl Monitor {
-    fn tell(&self, event: &EventBody, said: &mut Vec<Output>) {
+    fn report(&self, event: &EventBody, outputs: &mut Vec<Output>) {
         let of = |xref: &String| Output::Received(Received::Event(Event { xref: xref.clone(), body: event.clone() }));
-        said.extend(self.xrefs.iter().map(of));
+        outputs.extend(self.xrefs.iter().map(of));
     }
 }

@@ -29,25 +29,25 @@ struct Report<'a> {
     device: &'a str,
     channels: &'a Channels,
     /// The client's view of the calls after the events so far.
-    told: Calls,
+    reported: Calls,
     events: Vec<EventBody>,
 }
 
 /// The events that lead from `before` to `after`. If the device has joined two calls, the conference in
 /// `after` gets the caller and called device that follow from the events.
 pub fn events(device: &str, channels: &Channels, before: &Legs, after: &mut Legs, endings: &Endings) -> Vec<EventBody> {
-    let told = calls(before);
-    let mut report = Report { device, channels, told, events: Vec::new() };
+    let reported = calls(before);
+    let mut report = Report { device, channels, reported, events: Vec::new() };
     let gone: Vec<(&String, &Leg)> = before.iter().filter(|(id, _)| !after.contains_key(*id)).collect();
     let joined = report.joined_by_device(&gone, after);
     for (id, leg) in &gone {
-        if report.told.contains(id) {
+        if report.reported.contains(id) {
             report.ended(id, leg, endings.get(*id).cloned().unwrap_or_default());
         }
     }
     for (id, leg) in &*after {
         match before.get(id) {
-            Some(old) if report.told.contains(id) => {
+            Some(old) if report.reported.contains(id) => {
                 report.retrieved_by_others(id, old, leg);
                 if joined.as_ref() != Some(id) {
                     report.joined_by_others(id, old, leg);
@@ -58,13 +58,13 @@ pub fn events(device: &str, channels: &Channels, before: &Legs, after: &mut Legs
             _ => {}
         }
     }
-    let Report { told, mut events, .. } = report;
+    let Report { reported, mut events, .. } = report;
     if let Some(id) = joined
-        && let (Some(leg), Some(call)) = (after.get_mut(&id), told.0.get(&id))
+        && let (Some(leg), Some(call)) = (after.get_mut(&id), reported.0.get(&id))
     {
         (leg.call.calling, leg.call.called) = (call.calling.clone(), call.called.clone());
     }
-    events.extend(reconcile(device, &told, &calls(after)));
+    events.extend(reconcile(device, &reported, &calls(after)));
     for event in &mut events {
         name_refusal(event, channels, after);
         name_late_ringing(event, before);
@@ -77,8 +77,8 @@ pub fn calls(legs: &Legs) -> Calls {
 }
 
 impl Report<'_> {
-    fn tell(&mut self, event: EventBody) {
-        self.told.apply(self.device, &event);
+    fn report(&mut self, event: EventBody) {
+        self.reported.apply(self.device, &event);
         self.events.push(event);
     }
 
@@ -87,7 +87,7 @@ impl Report<'_> {
     }
 
     fn initiated(&mut self, id: &str, cause: &str) {
-        self.tell(EventBody::ServiceInitiated {
+        self.report(EventBody::ServiceInitiated {
             connection: self.own(id),
             device: DeviceRef::device(self.device),
             local: Some(LocalState::Initiated),
@@ -108,7 +108,7 @@ impl Report<'_> {
                 let parties = old.call.parties.keys().chain(new.call.parties.keys());
                 let connections = rows(active, parties.map(String::as_str));
                 let transferred_to = first_party(new);
-                self.tell(EventBody::Transferred {
+                self.report(EventBody::Transferred {
                     primary: self.own(held),
                     secondary: Some(self.own(active)),
                     transferring: DeviceRef::device(self.device),
@@ -125,7 +125,7 @@ impl Report<'_> {
                 after.iter().find(|(_, now)| now.far.len() > 1 && leg.far.iter().any(|far| now.far.contains(far)));
             let Some((into, now)) = joined else { continue };
             let parties = std::iter::once(self.device).chain(now.call.parties.keys().map(String::as_str));
-            self.tell(EventBody::Conferenced {
+            self.report(EventBody::Conferenced {
                 primary: self.own(id),
                 secondary: Some(self.own(into)),
                 conferencing: DeviceRef::device(self.device),
@@ -152,7 +152,7 @@ impl Report<'_> {
         };
         let sent_to = ending.sent_to.clone().or_else(rings_elsewhere);
         if let (Some(to), true) = (&sent_to, is_answered) {
-            return self.tell(EventBody::Transferred {
+            return self.report(EventBody::Transferred {
                 primary: connection,
                 secondary: None,
                 transferring: DeviceRef::device(self.device),
@@ -163,7 +163,7 @@ impl Report<'_> {
             });
         }
         if let Some(to) = sent_to {
-            return self.tell(EventBody::Diverted {
+            return self.report(EventBody::Diverted {
                 connection,
                 diverting: DeviceRef::device(self.device),
                 new_destination: DeviceRef::device(&*to),
@@ -181,7 +181,7 @@ impl Report<'_> {
         let is_told = leg.call.parties.values().any(|state| *state == LocalState::Fail);
         if is_refused && !was_answered && !is_told {
             let failing = if is_prompt { self.device } else { leg.call.called.as_device().unwrap_or_default() };
-            self.tell(EventBody::Failed {
+            self.report(EventBody::Failed {
                 connection: ConnectionId::new(id, failing),
                 failing: DeviceRef::device(failing),
                 calling: leg.call.calling.clone(),
@@ -191,7 +191,7 @@ impl Report<'_> {
                 cause: cause(ending.cause).into(),
             });
         }
-        self.tell(EventBody::ConnectionCleared {
+        self.report(EventBody::ConnectionCleared {
             connection,
             releasing: DeviceRef::device(self.device),
             local: Some(LocalState::Null),
@@ -203,7 +203,7 @@ impl Report<'_> {
     fn retrieved_by_others(&mut self, id: &str, old: &Leg, new: &Leg) {
         for (party, state) in &old.call.parties {
             if *state == LocalState::Hold && new.call.parties.get(party) == Some(&LocalState::Connected) {
-                self.tell(EventBody::Retrieved {
+                self.report(EventBody::Retrieved {
                     connection: ConnectionId::new(id, party.as_str()),
                     retrieving: DeviceRef::device(party.as_str()),
                     local: Some(old.call.local),
@@ -225,7 +225,7 @@ impl Report<'_> {
         let primary = ConnectionId::new(id, party.as_str());
         let (by, local) = (DeviceRef::device(party.as_str()), Some(new.call.local));
         let added = DeviceRef::device(first.as_str());
-        self.tell(if new.call.parties.contains_key(party) {
+        self.report(if new.call.parties.contains_key(party) {
             let (secondary, cause) = (None, "conference".into());
             EventBody::Conferenced { primary, secondary, conferencing: by, added, connections, local, cause }
         } else {

@@ -9,7 +9,7 @@ use crate::id::Moment;
 impl AsteriskDriver {
     /// The calls as last reported to the device's monitors, so that the next event continues from there.
     fn legs_of(&self, device: &str, now: Moment) -> Legs {
-        self.monitors.told(device).cloned().unwrap_or_else(|| legs(&self.channels, device, now).0)
+        self.monitors.reported(device).cloned().unwrap_or_else(|| legs(&self.channels, device, now).0)
     }
 
     pub(super) fn snapshot_device(&self, device: &str, now: Moment) -> Outcome {

@@ -41,16 +41,17 @@ fn refused_rights(denied: &[&str]) -> Vec<Output> {
     driver.received(BANNER.as_bytes(), NOW).unwrap();
     let tried =
         written(&receive(&mut driver, "Response: Success\nActionID: login\nMessage: Authentication accepted\n\n"));
-    let mut said = Vec::new();
+    let mut outputs = Vec::new();
     for right in ["call", "originate", "system"] {
         assert!(tried.contains(&format!("ActionID: {right}\r\n")), "{tried}");
         let message = if denied.contains(&right) { "Permission denied" } else { "Channel not specified" };
-        said.extend(receive(&mut driver, &format!("Response: Error\nActionID: {right}\nMessage: {message}\n\n")));
+        outputs.extend(receive(&mut driver, &format!("Response: Error\nActionID: {right}\nMessage: {message}\n\n")));
     }
-    said.extend(receive(&mut driver, "Event: StatusComplete\nActionID: status\nEventList: Complete\nListItems: 0\n\n"));
-    said.retain(|output| !matches!(output, Output::Write(_)));
-    said.extend(receive(&mut driver, "Response: Success\nActionID: listed\nPing: Pong\n\n"));
-    said
+    outputs
+        .extend(receive(&mut driver, "Event: StatusComplete\nActionID: status\nEventList: Complete\nListItems: 0\n\n"));
+    outputs.retain(|output| !matches!(output, Output::Write(_)));
+    outputs.extend(receive(&mut driver, "Response: Success\nActionID: listed\nPing: Pong\n\n"));
+    outputs
 }
 
 #[test]
@@ -76,8 +77,8 @@ fn a_wrong_secret_is_a_refused_login() {
     ] {
         let mut driver = driver();
         driver.received(BANNER.as_bytes(), NOW).unwrap();
-        let said = receive(&mut driver, &format!("Response: Error\nActionID: login\nMessage: {words}\n\n"));
-        assert_eq!(said, [Output::Received(Received::LoginRefused(refusal))]);
+        let outputs = receive(&mut driver, &format!("Response: Error\nActionID: login\nMessage: {words}\n\n"));
+        assert_eq!(outputs, [Output::Received(Received::LoginRefused(refusal))]);
     }
 }
 
@@ -88,9 +89,9 @@ fn an_asterisk_that_does_not_say_that_it_has_started_serves_after_a_warning() {
     driver.received(BANNER.as_bytes(), NOW).unwrap();
     driver.send_own(LinkRequest::AskStatus, NOW).unwrap();
     assert_eq!(receive(&mut driver, "Response: Success\nActionID: ping\nPing: Pong\n\n"), []);
-    let said = driver.tick(driver.deadline().unwrap()).unwrap();
-    let [Output::Advise(advice), Output::Received(Received::Status(SystemStatus::Usable))] = &said[..] else {
-        panic!("{said:?}")
+    let outputs = driver.tick(driver.deadline().unwrap()).unwrap();
+    let [Output::Advise(advice), Output::Received(Received::Status(SystemStatus::Usable))] = &outputs[..] else {
+        panic!("{outputs:?}")
     };
     assert!(advice.contains("read = system,call"));
     assert_eq!(driver.deadline(), None);
@@ -167,9 +168,9 @@ fn a_call_answered_a_moment_ago_is_transferred_once_its_ends_are_joined() {
 
 /// Answers the questions of the survey until it ends. `caller_ids`: of the phones in the list.
 fn survey(driver: &mut AsteriskDriver, caller_ids: &[(&str, &str)], mut now: Moment) -> Vec<Output> {
-    let mut said = driver.received(b"Event: Reload\r\n\r\n", now).unwrap();
+    let mut outputs = driver.received(b"Event: Reload\r\n\r\n", now).unwrap();
     for _ in 0..20 {
-        let asked = written(&said);
+        let asked = written(&outputs);
         let answer = match asked.split("Endpoint: ").nth(1).and_then(|rest| rest.lines().next()) {
             Some(phone) => {
                 let caller_id = caller_ids.iter().find(|(known, _)| *known == phone).unwrap().1;
@@ -189,10 +190,10 @@ fn survey(driver: &mut AsteriskDriver, caller_ids: &[(&str, &str)], mut now: Mom
                 )
             }
         };
-        said = driver.received(answer.replace('\n', "\r\n").as_bytes(), now).unwrap();
-        let Some(next) = driver.deadline() else { return said };
+        outputs = driver.received(answer.replace('\n', "\r\n").as_bytes(), now).unwrap();
+        let Some(next) = driver.deadline() else { return outputs };
         now = next;
-        said = driver.tick(now).unwrap();
+        outputs = driver.tick(now).unwrap();
     }
     panic!("the survey ends")
 }
@@ -217,8 +218,8 @@ fn phones_are_asked_for_their_names_one_after_the_other_and_again_after_an_hour(
     };
     let (anna, hans) = (named("5101", "Anna Beck", "5101"), named("desk-4", "Hans Ager", "5104"));
     let later = NOW.after_ms(10_000);
-    let said = survey(&mut driver, &caller_ids, later);
-    assert_eq!(said, [Output::Phones { phones: vec![anna.clone(), hans.clone()], is_all: true }]);
+    let outputs = survey(&mut driver, &caller_ids, later);
+    assert_eq!(outputs, [Output::Phones { phones: vec![anna.clone(), hans.clone()], is_all: true }]);
     // A phone without a caller ID sends its own name.
     let call = |device: &str, id: u32, name: &str| {
         format!(
@@ -226,19 +227,19 @@ fn phones_are_asked_for_their_names_one_after_the_other_and_again_after_an_hour(
              Exten: 5199\nUniqueid: {id}\nLinkedid: {id}\n\n"
         )
     };
-    let phones = |said: Vec<Output>| {
-        let phones = said.into_iter().filter(|output| matches!(output, Output::Phones { .. }));
+    let phones = |outputs: Vec<Output>| {
+        let phones = outputs.into_iter().filter(|output| matches!(output, Output::Phones { .. }));
         phones.collect::<Vec<_>>()
     };
     let eve = named("5102", "Eve Lang", "5102");
-    let said = receive(&mut driver, &call("5102", 1, "Eve Lang"));
-    assert_eq!(phones(said), [Output::Phones { phones: vec![eve.clone()], is_all: false }]);
+    let outputs = receive(&mut driver, &call("5102", 1, "Eve Lang"));
+    assert_eq!(phones(outputs), [Output::Phones { phones: vec![eve.clone()], is_all: false }]);
     for (device, id, name) in [("5102", 2, "Eve Lang"), ("5101", 3, "Somebody"), ("trunk", 4, "The Board")] {
         assert_eq!(phones(receive(&mut driver, &call(device, id, name))), [], "{name}");
     }
     // Hans's phone is removed from Asterisk.
-    let said = survey(&mut driver, &caller_ids[..3], NOW.after_ms(2 * 3_600_000));
-    assert_eq!(phones(said), [Output::Phones { phones: vec![anna, eve], is_all: true }]);
+    let outputs = survey(&mut driver, &caller_ids[..3], NOW.after_ms(2 * 3_600_000));
+    assert_eq!(phones(outputs), [Output::Phones { phones: vec![anna, eve], is_all: true }]);
 }
 
 #[test]
@@ -253,8 +254,8 @@ fn a_survey_that_is_refused_or_not_answered_ends() {
     assert_eq!(driver.tick(driver.deadline().unwrap()).unwrap(), []);
     assert_eq!(driver.deadline(), None);
     assert!(ask(&mut driver, NOW.after_ms(4_000_000)).contains("PJSIPShowEndpoints"));
-    let said = receive(&mut driver, "Response: Error\nActionID: survey\nMessage: No endpoints found\n\n");
-    assert_eq!((said, driver.deadline()), (vec![Output::Phones { phones: vec![], is_all: true }], None));
+    let outputs = receive(&mut driver, "Response: Error\nActionID: survey\nMessage: No endpoints found\n\n");
+    assert_eq!((outputs, driver.deadline()), (vec![Output::Phones { phones: vec![], is_all: true }], None));
 }
 
 #[test]
@@ -265,17 +266,17 @@ fn each_monitor_of_a_phone_stops_by_itself() {
     for (ticket, xref) in [(1, "1"), (2, "2")] {
         let monitor = Service::MonitorStart { object: MonitorObject::Device("5101".into()), line: None };
         driver.send(Ticket(ticket), &monitor, NOW).unwrap();
-        let said = receive(&mut driver, &format!("Response: Success\nActionID: {ticket}.1\nEventList: start\n\n"));
+        let outputs = receive(&mut driver, &format!("Response: Success\nActionID: {ticket}.1\nEventList: start\n\n"));
         let started = Outcome::MonitorStart { xref: xref.into(), existing_calls: None };
-        assert_eq!(said, [answer(Ticket(ticket), started)]);
+        assert_eq!(outputs, [answer(Ticket(ticket), started)]);
     }
     let stop = Service::MonitorStop { xref: "1".into() };
     assert_eq!(driver.send(Ticket(3), &stop, NOW).unwrap(), [answer(Ticket(3), Outcome::MonitorStop)]);
     let unknown = Outcome::Failed(Failure::invalid_monitor_cross_ref_id());
     assert_eq!(driver.send(Ticket(4), &stop, NOW).unwrap(), [answer(Ticket(4), unknown)]);
-    let said = receive(&mut driver, "Event: DeviceStateChange\nDevice: Custom:DND5101\nState: BUSY\n\n");
+    let outputs = receive(&mut driver, "Event: DeviceStateChange\nDevice: Custom:DND5101\nState: BUSY\n\n");
     let body = EventBody::DoNotDisturb { device: DeviceRef::device("5101"), on: true };
-    assert_eq!(said, [Output::Received(Received::Event(Event { xref: "2".into(), body }))]);
+    assert_eq!(outputs, [Output::Received(Received::Event(Event { xref: "2".into(), body }))]);
 }
 
 #[test]

@@ -40,7 +40,7 @@ impl CstaDriver {
     }
 
     fn understood(&mut self, decoded: Decoded, now: Moment) -> Result<Vec<Output>, LinkBroken> {
-        if let Decoded::Answer { purpose: Purpose::Service(ticket), said: Content::Outcome(outcome) } = &decoded
+        if let Decoded::Answer { purpose: Purpose::Service(ticket), content: Content::Outcome(outcome) } = &decoded
             && let Some(service) = self.parameters.again(*ticket, outcome)
         {
             let bytes = self.wire.ask(Purpose::Service(*ticket), service, now)?;
@@ -48,13 +48,13 @@ impl CstaDriver {
             return Ok(vec![Output::WriteFor { ticket: *ticket, bytes }, Output::Received(Received::Noise)]);
         }
         Ok(vec![match decoded {
-            Decoded::Answer { purpose: Purpose::Login, said } => Output::Received(self.logged_in(said)),
+            Decoded::Answer { purpose: Purpose::Login, content } => Output::Received(self.logged_in(content)),
             other => understood(&self.wire, other)?,
         }])
     }
 
-    fn logged_in(&mut self, said: Content) -> Received {
-        match said {
+    fn logged_in(&mut self, content: Content) -> Received {
+        match content {
             Content::Session(AppSession::Started { session_id, protocol_version, duration_s }) => {
                 self.session_id = Some(session_id);
                 self.wire.granted(&protocol_version);
@@ -71,8 +71,8 @@ impl CstaDriver {
 const NO_SESSION: Received = Received::Granted { duration_ms: 0, resumed: false };
 
 /// Why the log-in was refused, with the phone system's own text if it sent any.
-pub(super) fn refusal(said: Content) -> LoginRefusal {
-    match said {
+pub(super) fn refusal(content: Content) -> LoginRefusal {
+    match content {
         Content::Session(AppSession::StartRefused(refusal)) => refusal,
         Content::Outcome(Outcome::Failed(failure)) => LoginRefusal::Application(failure.to_string().into()),
         Content::Unreadable(what) => LoginRefusal::Unreadable(what.why),
@@ -113,7 +113,7 @@ impl Driver for CstaDriver {
             let login = self.wire.request(Purpose::Login, &app_session::write(&start), now)?;
             return Ok(vec![Output::Write(login)]);
         }
-        let bytes = said(&mut self.wire, request, self.session_id.as_deref(), self.duration_s, now)?;
+        let bytes = encode_own(&mut self.wire, request, self.session_id.as_deref(), self.duration_s, now)?;
         Ok(vec![Output::Write(bytes)])
     }
 
@@ -142,7 +142,7 @@ pub(super) fn for_the_switch(service: &Service) -> Service {
 }
 
 /// Encodes the link's own requests except the log-in, which each driver encodes itself.
-pub(super) fn said(
+pub(super) fn encode_own(
     wire: &mut Wire,
     request: LinkRequest,
     session_id: Option<&str>,
@@ -171,8 +171,8 @@ pub(super) fn said(
 
 /// Interprets the documents that all CSTA drivers share. Answers to a driver's own requests are `Noise` here.
 pub(super) fn understood(wire: &Wire, decoded: Decoded) -> Result<Output, LinkBroken> {
-    let heard = match decoded {
-        Decoded::Answer { purpose, said } => answered(purpose, said),
+    let received = match decoded {
+        Decoded::Answer { purpose, content } => answered(purpose, content),
         Decoded::Service { invoke, service: Service::SystemStatus { system_status } } => {
             // An unknown status does not mean "out of service".
             let status = SystemStatus::named(&system_status).unwrap_or(SystemStatus::Usable);
@@ -187,15 +187,15 @@ pub(super) fn understood(wire: &Wire, decoded: Decoded) -> Result<Output, LinkBr
         Decoded::Terminated => Received::Terminated,
         Decoded::Noise => Received::Noise,
     };
-    Ok(Output::Received(heard))
+    Ok(Output::Received(received))
 }
 
 fn odd(why: &str) -> Unreadable {
     Unreadable { why: why.into(), is_well_formed: true }
 }
 
-fn answered(purpose: Purpose, said: Content) -> Received {
-    match (purpose, said) {
+fn answered(purpose: Purpose, content: Content) -> Received {
+    match (purpose, content) {
         (Purpose::Service(ticket), Content::Outcome(outcome)) => Received::Answer { ticket, outcome },
         (Purpose::Service(ticket), Content::Unreadable(what)) => Received::Unreadable { ticket: Some(ticket), what },
         (Purpose::Service(ticket), Content::Session(_) | Content::Other(_)) => {
@@ -311,14 +311,14 @@ mod tests {
         let mut driver = logged_in();
         let service = Service::SnapshotDevice { device: "5101".into() };
         let (invoke, _) = document(&driver.send(Ticket(4), &service, NOW).unwrap());
-        let heard = reply(
+        let received = reply(
             &mut driver,
             invoke,
             "<SnapshotDeviceResponse><serviceCrossRefID>0</serviceCrossRefID></SnapshotDeviceResponse>",
         );
         let why = "SnapshotDeviceResponse lacks its mandatory crossRefIDorSnapshotData".into();
         let what = Unreadable { why, is_well_formed: true };
-        assert_eq!(heard, [Output::Received(Received::Unreadable { ticket: Some(Ticket(4)), what })]);
+        assert_eq!(received, [Output::Received(Received::Unreadable { ticket: Some(Ticket(4)), what })]);
     }
 
     #[test]
@@ -337,8 +337,8 @@ mod tests {
         for (body, words) in cases {
             let mut driver = CstaDriver::new(&Cti::default());
             let (invoke, _) = document(&driver.send_own(LinkRequest::Login, NOW).unwrap());
-            let heard = reply(&mut driver, invoke, body);
-            let [Output::Received(Received::LoginRefused(refusal))] = &heard[..] else { panic!("{heard:?}") };
+            let received = reply(&mut driver, invoke, body);
+            let [Output::Received(Received::LoginRefused(refusal))] = &received[..] else { panic!("{received:?}") };
             assert_eq!(refusal.to_string(), words);
         }
     }

@@ -30,7 +30,7 @@ pub(in crate::cti) enum Purpose {
 /// One classified document.
 #[derive(Debug, PartialEq)]
 pub(in crate::cti) enum Decoded {
-    Answer { purpose: Purpose, said: Content },
+    Answer { purpose: Purpose, content: Content },
     Service { invoke: u16, service: Service },
     Event(Event),
     EventUnreadable { xref: Option<String>, what: Unreadable },
@@ -139,9 +139,9 @@ impl Wire {
         })
     }
 
-    fn answered(&mut self, invoke: u16, said: Content) -> Decoded {
+    fn answered(&mut self, invoke: u16, content: Content) -> Decoded {
         match self.invokes.answered(invoke) {
-            Some(purpose) => Decoded::Answer { purpose, said },
+            Some(purpose) => Decoded::Answer { purpose, content },
             None => Decoded::Noise,
         }
     }
@@ -220,7 +220,8 @@ mod tests {
         assert_eq!((xref.as_str(), what.is_well_formed), ("17", false));
         wire.ask(Purpose::Service(Ticket(5)), Service::SystemRegister, Moment(0)).unwrap();
         let read = wire.read(&framed(1, "<MakeCallResponse>")).unwrap();
-        let [Decoded::Answer { purpose: Purpose::Service(Ticket(5)), said: Content::Unreadable(_) }] = &read[..] else {
+        let [Decoded::Answer { purpose: Purpose::Service(Ticket(5)), content: Content::Unreadable(_) }] = &read[..]
+        else {
             panic!("{read:?}")
         };
     }

@@ -12,7 +12,7 @@ pub use self::system::SYSTEM;
 use super::csta::app_session::{self, AppSession, LoginInfo};
 use super::csta::parameters::Parameters;
 use super::csta::wire::{Content, Decoded, Purpose, Wire};
-use super::csta::{for_the_switch, refusal, said, understood};
+use super::csta::{encode_own, for_the_switch, refusal, understood};
 use super::{Driver, EncodeError, LinkBroken, Output};
 use crate::config::{Cti, Secret};
 use crate::csta::tree::Tree;
@@ -132,20 +132,22 @@ impl DmccDriver {
     }
 
     fn understood(&mut self, decoded: Decoded, now: Moment) -> Result<Vec<Output>, LinkBroken> {
-        if let Decoded::Answer { purpose: Purpose::Service(ticket), said: Content::Outcome(outcome) } = &decoded
+        if let Decoded::Answer { purpose: Purpose::Service(ticket), content: Content::Outcome(outcome) } = &decoded
             && let Some(service) = self.parameters.again(*ticket, outcome)
         {
-            return Ok(vec![self.say_service(*ticket, service, now)?, Output::Received(Received::Noise)]);
+            return Ok(vec![self.send_service(*ticket, service, now)?, Output::Received(Received::Noise)]);
         }
         match decoded {
-            Decoded::Answer { purpose: Purpose::Login, said } => self.logged_in(said, now),
-            Decoded::Answer { purpose: Purpose::TransferMonitors, said } => {
-                let moved = matches!(&said, Content::Other(body) if is_root(body, "TransferMonitorObjectsResponse"));
+            Decoded::Answer { purpose: Purpose::Login, content } => self.logged_in(content, now),
+            Decoded::Answer { purpose: Purpose::TransferMonitors, content } => {
+                let moved = matches!(&content, Content::Other(body) if is_root(body, "TransferMonitorObjectsResponse"));
                 Ok(vec![self.granted(moved)])
             }
-            Decoded::Answer { purpose: Purpose::DeviceId { device }, said } => self.device_named(&device, &said, now),
-            Decoded::Answer { purpose: Purpose::Register, said } => {
-                if let Content::Outcome(Outcome::SystemRegister { register_id }) = said {
+            Decoded::Answer { purpose: Purpose::DeviceId { device }, content } => {
+                self.device_named(&device, &content, now)
+            }
+            Decoded::Answer { purpose: Purpose::Register, content } => {
+                if let Content::Outcome(Outcome::SystemRegister { register_id }) = content {
                     self.register = Register::Granted(register_id);
                 }
                 Ok(vec![Output::Write(self.ask_status(now)?), Output::Received(Received::Noise)])
@@ -181,8 +183,8 @@ impl DmccDriver {
         }
     }
 
-    fn logged_in(&mut self, said: Content, now: Moment) -> Result<Vec<Output>, LinkBroken> {
-        match said {
+    fn logged_in(&mut self, content: Content, now: Moment) -> Result<Vec<Output>, LinkBroken> {
+        match content {
             Content::Session(AppSession::Started { session_id, protocol_version, duration_s }) => {
                 self.wire.granted(&protocol_version);
                 self.granted_ms = u64::from(duration_s) * 1000;
@@ -193,15 +195,15 @@ impl DmccDriver {
                 if resumed {
                     return Ok(vec![self.granted(true)]);
                 }
-                let mut said = vec![Output::Write(self.wire.request(Purpose::Aside, &monitor, now)?)];
+                let mut outputs = vec![Output::Write(self.wire.request(Purpose::Aside, &monitor, now)?)];
                 match self.old_session.clone() {
                     Some(old) => {
                         let transfer = messages::transfer_monitor_objects(&old, &session_id);
-                        said.push(Output::Write(self.wire.request(Purpose::TransferMonitors, &transfer, now)?));
+                        outputs.push(Output::Write(self.wire.request(Purpose::TransferMonitors, &transfer, now)?));
                     }
-                    None => said.push(self.granted(false)),
+                    None => outputs.push(self.granted(false)),
                 }
-                Ok(said)
+                Ok(outputs)
             }
             Content::Session(AppSession::StartRefused(_)) if self.step == LoginStep::Resuming => {
                 self.step = LoginStep::Fresh;
@@ -244,8 +246,8 @@ impl DmccDriver {
         self.wire.request(purpose, &message, now)
     }
 
-    fn device_named(&mut self, device: &str, said: &Content, now: Moment) -> Result<Vec<Output>, LinkBroken> {
-        let named = match said {
+    fn device_named(&mut self, device: &str, content: &Content, now: Moment) -> Result<Vec<Output>, LinkBroken> {
+        let named = match content {
             Content::Other(body) => Tree::parse(body).ok().and_then(|tree| {
                 let root = tree.root();
                 let found = root.child("device").filter(|_| root.name() == "GetThirdPartyDeviceIdResponse");
@@ -253,10 +255,10 @@ impl DmccDriver {
             }),
             _ => None,
         };
-        match (named, said) {
+        match (named, content) {
             (Some(opaque), _) => {
                 self.devices.named(device, &opaque);
-                self.say_what_waited(now)
+                self.send_queued(now)
             }
             (None, Content::Outcome(outcome)) => {
                 Ok(self.refuse_waiting(device, |ticket| Received::Answer { ticket, outcome: outcome.clone() }))
@@ -286,18 +288,18 @@ impl DmccDriver {
         }
     }
 
-    fn say_what_waited(&mut self, now: Moment) -> Result<Vec<Output>, LinkBroken> {
-        let mut said = Vec::new();
+    fn send_queued(&mut self, now: Moment) -> Result<Vec<Output>, LinkBroken> {
+        let mut outputs = Vec::new();
         let (ready, waiting) = std::mem::take(&mut self.waiting)
             .into_iter()
             .partition(|waiting| self.devices.unnamed(&waiting.service).is_empty());
         self.waiting = waiting;
         for Waiting { ticket, service } in ready {
-            said.push(self.say_service(ticket, service, now)?);
+            outputs.push(self.send_service(ticket, service, now)?);
         }
         // `Noise`: the answer also proves that the AES responds.
-        said.push(Output::Received(Received::Noise));
-        Ok(said)
+        outputs.push(Output::Received(Received::Noise));
+        Ok(outputs)
     }
 
     fn refuse_waiting(&mut self, device: &str, refusal: impl Fn(Ticket) -> Received) -> Vec<Output> {
@@ -306,12 +308,13 @@ impl DmccDriver {
             .into_iter()
             .partition(|waiting| self.devices.unnamed(&waiting.service).iter().any(|unnamed| unnamed == device));
         self.waiting = waiting;
-        let mut said: Vec<_> = refused.into_iter().map(|waiting| Output::Received(refusal(waiting.ticket))).collect();
-        said.push(Output::Received(Received::Noise));
-        said
+        let mut outputs: Vec<_> =
+            refused.into_iter().map(|waiting| Output::Received(refusal(waiting.ticket))).collect();
+        outputs.push(Output::Received(Received::Noise));
+        outputs
     }
 
-    fn say_service(&mut self, ticket: Ticket, mut service: Service, now: Moment) -> Result<Output, EncodeError> {
+    fn send_service(&mut self, ticket: Ticket, mut service: Service, now: Moment) -> Result<Output, EncodeError> {
         service.for_each_device_mut(|device| self.devices.hide(device));
         service.for_each_connection_mut(|connection| self.devices.hide(&mut connection.device));
         let payload = Payload::Service(service);
@@ -336,19 +339,21 @@ impl Driver for DmccDriver {
     }
 
     fn received(&mut self, bytes: &[u8], now: Moment) -> Result<Vec<Output>, LinkBroken> {
-        let mut said = Vec::new();
+        let mut outputs = Vec::new();
         for frame in self.wire.frames(bytes)? {
             let decoded = self.wire.sort(frame)?;
-            said.extend(self.understood(decoded, now)?);
+            outputs.extend(self.understood(decoded, now)?);
         }
-        Ok(said)
+        Ok(outputs)
     }
 
     fn send_own(&mut self, request: LinkRequest, now: Moment) -> Result<Vec<Output>, EncodeError> {
         let bytes = match request {
             LinkRequest::Login => self.begin_login(now),
             LinkRequest::AskStatus => self.ask_status(now),
-            request => said(&mut self.wire, request, self.session_id.as_deref(), self.link.session_duration_s, now),
+            request => {
+                encode_own(&mut self.wire, request, self.session_id.as_deref(), self.link.session_duration_s, now)
+            }
         };
         Ok(vec![Output::Write(bytes?)])
     }
@@ -358,7 +363,7 @@ impl Driver for DmccDriver {
         let service = self.parameters.first(ticket, for_the_switch(service));
         let unnamed = self.devices.unnamed(&service);
         if unnamed.is_empty() {
-            return Ok(vec![self.say_service(ticket, service, now)?]);
+            return Ok(vec![self.send_service(ticket, service, now)?]);
         }
         if self.waiting.len() >= WAITING_MAX {
             return Err(EncodeError::DevicesFull);

@@ -83,8 +83,8 @@ fn a_first_login_names_user_and_password_and_puts_a_monitor_on_the_session() {
     let (invoke, login) = one(&driver.send_own(LinkRequest::Login, NOW).unwrap());
     assert!(login.contains("<avaya:userName>gateway</avaya:userName><avaya:password>secret</avaya:password>"));
     assert!(login.contains("<avaya:sessionID/>"), "{login}");
-    let said = reply(&mut driver, invoke, &started("S1"));
-    let (_, monitor) = written(&said).remove(0);
+    let outputs = reply(&mut driver, invoke, &started("S1"));
+    let (_, monitor) = written(&outputs).remove(0);
     let expected = concat!(
         r#"<?xml version="1.0" encoding="UTF-8"?>"#,
         r#"<MonitorStart xmlns="http://www.ecma-international.org/standards/ecma-323/csta/ed3/priv5">"#,
@@ -96,7 +96,7 @@ fn a_first_login_names_user_and_password_and_puts_a_monitor_on_the_session() {
         "</avaya:AvayaEvents></private></privateData></extensions></MonitorStart>",
     );
     assert_eq!(monitor, expected);
-    assert_eq!(said[1], granted(false));
+    assert_eq!(outputs[1], granted(false));
 }
 
 #[test]
@@ -115,8 +115,8 @@ fn a_session_that_is_gone_is_replaced_and_its_monitors_are_moved() {
     let (invoke, _) = one(&driver.send_own(LinkRequest::Login, NOW).unwrap());
     let (invoke, login) = written(&reply(&mut driver, invoke, &refused())).remove(0);
     assert!(login.contains("<avaya:sessionID/>"));
-    let said = reply(&mut driver, invoke, &started("S2"));
-    let [(_, monitor), (invoke, transfer)] = written(&said).try_into().unwrap();
+    let outputs = reply(&mut driver, invoke, &started("S2"));
+    let [(_, monitor), (invoke, transfer)] = written(&outputs).try_into().unwrap();
     assert!(monitor.contains("<MonitorStart") && monitor.contains("<deviceObject/>"), "{monitor}");
     assert_eq!(
         transfer,
@@ -188,15 +188,15 @@ fn a_device_is_asked_for_once_and_the_services_wait() {
     assert_eq!(written(&driver.send(Ticket(2), &snapshot, NOW).unwrap()), []);
     let answer = "<GetThirdPartyDeviceIdResponse><device typeOfNumber=\"other\" mediaClass=\"notKnown\">\
         5101:CM1:0.0.0.0:0</device></GetThirdPartyDeviceIdResponse>";
-    let said = written(&reply(&mut driver, invoke, answer));
+    let outputs = written(&reply(&mut driver, invoke, answer));
     let opaque = " typeOfNumber=\"other\" mediaClass=\"notKnown\">5101:CM1:0.0.0.0:0<";
-    assert!(said[0].1.contains(&format!("<monitorObject><deviceObject{opaque}/deviceObject>")), "{}", said[0].1);
-    assert!(!said[0].1.contains("tel:"), "the line is the client's business");
-    assert!(said[1].1.contains(&format!("<snapshotObject{opaque}/snapshotObject>")), "{}", said[1].1);
+    assert!(outputs[0].1.contains(&format!("<monitorObject><deviceObject{opaque}/deviceObject>")), "{}", outputs[0].1);
+    assert!(!outputs[0].1.contains("tel:"), "the line is the client's business");
+    assert!(outputs[1].1.contains(&format!("<snapshotObject{opaque}/snapshotObject>")), "{}", outputs[1].1);
     let xref = "<MonitorStartResponse><monitorCrossRefID>3</monitorCrossRefID></MonitorStartResponse>";
     let outcome = Outcome::MonitorStart { xref: "3".into(), existing_calls: None };
     assert_eq!(
-        reply(&mut driver, said[0].0, xref),
+        reply(&mut driver, outputs[0].0, xref),
         [Output::Received(Received::Answer { ticket: Ticket(1), outcome })]
     );
 }
@@ -207,8 +207,11 @@ fn a_device_the_aes_refuses_fails_its_services_and_may_be_asked_again() {
     let snapshot = Service::SnapshotDevice { device: "77".into() };
     let (invoke, _) = one(&driver.send(Ticket(1), &snapshot, NOW).unwrap());
     let failed = "<CSTAErrorCode><operation>invalidDeviceID</operation></CSTAErrorCode>";
-    let said = reply(&mut driver, invoke, failed);
-    assert!(matches!(&said[0], Output::Received(Received::Answer { ticket: Ticket(1), outcome: Outcome::Failed(_) })));
+    let outputs = reply(&mut driver, invoke, failed);
+    assert!(matches!(
+        &outputs[0],
+        Output::Received(Received::Answer { ticket: Ticket(1), outcome: Outcome::Failed(_) })
+    ));
     assert_eq!(written(&driver.send(Ticket(2), &snapshot, NOW).unwrap()).len(), 1);
 }
 
@@ -254,9 +257,9 @@ fn an_aes_is_asked_for_the_state_of_its_switch() {
     let (invoke, register) = one(&driver.send_own(LinkRequest::AskStatus, NOW).unwrap());
     assert!(register.contains("<SystemRegister ") && register.contains("<avaya:switchName>CM1</avaya:switchName>"));
     let granted = "<SystemRegisterResponse><sysStatRegisterID>50001</sysStatRegisterID></SystemRegisterResponse>";
-    let said = reply(&mut driver, invoke, granted);
-    assert_eq!(said.last(), Some(&Output::Received(Received::Noise)), "a sign of life, and not yet a status");
-    let (invoke, question) = written(&said).remove(0);
+    let outputs = reply(&mut driver, invoke, granted);
+    assert_eq!(outputs.last(), Some(&Output::Received(Received::Noise)), "a sign of life, and not yet a status");
+    let (invoke, question) = written(&outputs).remove(0);
     let expected = concat!(
         "<sysStatRegisterID>50001</sysStatRegisterID><extensions><privateData><private>",
         r#"<avaya:RequestSystemStatusPrivateData xmlns:avaya="http://www.avaya.com/csta"><avaya:getTlinkStatus>"#,
@@ -306,8 +309,8 @@ fn a_parameter_the_aes_refuses_is_left_out_of_the_second_request() {
     let call = Service::MakeCall { calling: "5101".into(), called: "5102".into(), auto_originate: None, correlator };
     let (invoke, first) = one(&driver.send(Ticket(5), &call, NOW).unwrap());
     let failed = "<CSTAErrorCode><operation>invalidParameterValue</operation></CSTAErrorCode>";
-    let said = reply(&mut driver, invoke, failed);
-    assert!(matches!(said[0], Output::WriteFor { ticket: Ticket(5), .. }), "{said:?}");
+    let outputs = reply(&mut driver, invoke, failed);
+    assert!(matches!(outputs[0], Output::WriteFor { ticket: Ticket(5), .. }), "{outputs:?}");
     let without = first.replace("<correlatorData><string>3336</string></correlatorData>", "");
-    assert_eq!(written(&said).remove(0).1, without);
+    assert_eq!(written(&outputs).remove(0).1, without);
 }

@@ -25,9 +25,9 @@ pub struct Job {
 }
 
 impl IcwsDriver {
-    pub(super) fn begin(&mut self, ticket: Ticket, service: &Service, said: &mut Vec<Output>) {
+    pub(super) fn begin(&mut self, ticket: Ticket, service: &Service, outputs: &mut Vec<Output>) {
         let mut refuse = |failure: Failure| {
-            said.push(Output::Received(Received::Answer { ticket, outcome: Outcome::Failed(failure) }));
+            outputs.push(Output::Received(Received::Answer { ticket, outcome: Outcome::Failed(failure) }));
         };
         let found = self.phones.get_key_value(device_of(service)).map(|(device, _)| device.clone());
         let Some(device) = found else { return refuse(Failure::invalid_device_id()) };
@@ -46,48 +46,48 @@ impl IcwsDriver {
         let leaving = ending.as_ref().map(|(call, _)| call.clone());
         phone.endings.extend(ending);
         self.jobs.insert(ticket, Job { device, steps, finish, ending: leaving, otherwise: None });
-        self.go_on(ticket, &Value::Null, said);
+        self.go_on(ticket, &Value::Null, outputs);
     }
 
     /// Sends the job's next request, or answers the service. `body` is the last answer.
-    fn go_on(&mut self, ticket: Ticket, body: &Value, said: &mut Vec<Output>) {
+    fn go_on(&mut self, ticket: Ticket, body: &Value, outputs: &mut Vec<Output>) {
         let Some(job) = self.jobs.get_mut(&ticket) else { return };
         if let Some(step) = job.steps.pop_front() {
             job.otherwise = step.otherwise;
             let device = job.device.clone();
             let bytes = self.resource(&device, Purpose::Job(ticket), step.method, &step.path, step.body);
-            return said.push(Output::WriteFor { ticket, bytes });
+            return outputs.push(Output::WriteFor { ticket, bytes });
         }
         let Some(job) = self.jobs.remove(&ticket) else { return };
         let outcome = match self.phones.get_mut(&job.device) {
             Some(phone) => finished(&job, phone, body, &self.statuses),
             None => Outcome::Failed(Failure::resource_out_of_service()),
         };
-        said.push(Output::Received(Received::Answer { ticket, outcome }));
+        outputs.push(Output::Received(Received::Answer { ticket, outcome }));
     }
 
-    pub(super) fn job_answered(&mut self, ticket: Ticket, came: Arrival, now: Moment, said: &mut Vec<Output>) {
+    pub(super) fn job_answered(&mut self, ticket: Ticket, came: Arrival, now: Moment, outputs: &mut Vec<Output>) {
         let (status, body) = match came {
             Arrival::Answer { status, body } => (status, body),
             // The request may have taken effect: the link's time-out settles the service by the calls themselves.
             _ => return,
         };
         if status < 300 {
-            return self.go_on(ticket, &body, said);
+            return self.go_on(ticket, &body, outputs);
         }
         let Some(job) = self.jobs.get_mut(&ticket) else { return };
         if let Some(path) = job.otherwise.take() {
             job.steps.push_front(Step { method: Method::Post, path, body: Value::Null, otherwise: None });
-            return self.go_on(ticket, &Value::Null, said);
+            return self.go_on(ticket, &Value::Null, outputs);
         }
         let Some(job) = self.jobs.remove(&ticket) else { return };
         if let (Some(phone), Some(call)) = (self.phones.get_mut(&job.device), &job.ending) {
             phone.endings.remove(call);
         }
         let outcome = Outcome::Failed(failure(status, &job.finish));
-        said.push(Output::Received(Received::Answer { ticket, outcome }));
+        outputs.push(Output::Received(Received::Answer { ticket, outcome }));
         if matches!(status, 401 | 410) {
-            self.session_lost(&job.device, now, said);
+            self.session_lost(&job.device, now, outputs);
         }
     }
 }

@@ -66,10 +66,10 @@ impl IcwsDriver {
         Output::Write(line)
     }
 
-    pub(super) fn logged_in(&mut self, came: Arrival, now: Moment, said: &mut Vec<Output>) {
+    pub(super) fn logged_in(&mut self, came: Arrival, now: Moment, outputs: &mut Vec<Output>) {
         self.login.attempt = None;
         let why = match came {
-            Arrival::LoggedIn { body, .. } => return self.opened(&body, now, said),
+            Arrival::LoggedIn { body, .. } => return self.opened(&body, now, outputs),
             Arrival::Answer { status, body } => {
                 self.servers.learn(&body, false);
                 let words: String = body["message"].as_str().unwrap_or_default().chars().take(WORDS_MAX).collect();
@@ -79,7 +79,7 @@ impl IcwsDriver {
                         true => LoginRefusal::InvalidApplicationInfo,
                         false => LoginRefusal::Application(words.into()),
                     };
-                    return said.push(Output::Received(Received::LoginRefused(refusal)));
+                    return outputs.push(Output::Received(Received::LoginRefused(refusal)));
                 }
                 if words.is_empty() { format!("answers {status}") } else { words }
             }
@@ -90,17 +90,19 @@ impl IcwsDriver {
             | Arrival::Accounts { .. }
             | Arrival::Names { .. } => return,
         };
-        self.try_next(&why, now, said);
+        self.try_next(&why, now, outputs);
     }
 
-    fn try_next(&mut self, why: &str, now: Moment, said: &mut Vec<Output>) {
+    fn try_next(&mut self, why: &str, now: Moment, outputs: &mut Vec<Output>) {
         match self.servers.next(why) {
-            Ok(_) => said.push(self.attempt(now)),
-            Err(all) => said.push(Output::Received(Received::LoginRefused(LoginRefusal::NoServerActive(all.into())))),
+            Ok(_) => outputs.push(self.attempt(now)),
+            Err(all) => {
+                outputs.push(Output::Received(Received::LoginRefused(LoginRefusal::NoServerActive(all.into()))))
+            }
         }
     }
 
-    fn opened(&mut self, body: &Value, now: Moment, said: &mut Vec<Output>) {
+    fn opened(&mut self, body: &Value, now: Moment, outputs: &mut Vec<Output>) {
         self.servers.learn(body, true);
         self.login.is_open = true;
         let features = body["features"].as_array().into_iter().flatten();
@@ -108,14 +110,14 @@ impl IcwsDriver {
             .filter(|feature| feature["featureId"].as_str() == Some("messaging"))
             .any(|feature| feature["version"].as_u64().is_some_and(|version| version >= 2));
         let connection = "/messaging/subscriptions/connection";
-        said.push(Output::Write(self.resource("", Purpose::Aside, Method::Put, connection, Value::Null)));
+        outputs.push(Output::Write(self.resource("", Purpose::Aside, Method::Put, connection, Value::Null)));
         let list = "/status/status-messages";
-        said.push(Output::Write(self.resource("", Purpose::StatusList, Method::Get, list, Value::Null)));
+        outputs.push(Output::Write(self.resource("", Purpose::StatusList, Method::Get, list, Value::Null)));
         match streams {
-            true => said.push(self.listen(now)),
-            false => self.poll(now, said),
+            true => outputs.push(self.listen(now)),
+            false => self.poll(now, outputs),
         }
-        said.extend(self.read_accounts(now));
+        outputs.extend(self.read_accounts(now));
         self.names.begin(now);
     }
 
@@ -126,68 +128,74 @@ impl IcwsDriver {
     }
 
     /// Asks for messages from now on.
-    fn poll(&mut self, now: Moment, said: &mut Vec<Output>) {
+    fn poll(&mut self, now: Moment, outputs: &mut Vec<Output>) {
         self.login.stream = None;
         self.login.poll_at = Some(now);
         self.login.has_messages = true;
-        said.extend(self.login.granted());
+        outputs.extend(self.login.granted());
     }
 
-    pub(super) fn listened(&mut self, request: u64, came: Arrival, now: Moment, said: &mut Vec<Output>) {
+    pub(super) fn listened(&mut self, request: u64, came: Arrival, now: Moment, outputs: &mut Vec<Output>) {
         let Some(since) = self.login.stream.as_ref().filter(|one| one.request == request).map(|one| one.since) else {
             return;
         };
         match came {
             Arrival::Message { message } => {
-                said.push(Output::Received(Received::Noise));
-                self.message(&message, now, said);
+                outputs.push(Output::Received(Received::Noise));
+                self.message(&message, now, outputs);
             }
-            Arrival::Alive => said.push(Output::Received(Received::Noise)),
+            Arrival::Alive => outputs.push(Output::Received(Received::Noise)),
             Arrival::Answer { status: 200, .. } => {
                 // The request stays open for the messages.
                 self.open.insert(request, Purpose::Listen);
                 self.login.has_messages = true;
-                said.extend(self.login.granted());
+                outputs.extend(self.login.granted());
             }
-            Arrival::Answer { status: 401 | 410, .. } => said.push(Output::Received(Received::Terminated)),
+            Arrival::Answer { status: 401 | 410, .. } => outputs.push(Output::Received(Received::Terminated)),
             // A server or a proxy that does not stream.
-            Arrival::Answer { .. } => self.poll(now, said),
-            Arrival::Failed { .. } if !self.login.has_messages => said.push(Output::Received(Received::Terminated)),
+            Arrival::Answer { .. } => self.poll(now, outputs),
+            Arrival::Failed { .. } if !self.login.has_messages => outputs.push(Output::Received(Received::Terminated)),
             // A proxy may end long streams. Messages may be missing, so all calls are requested again. If the server
             // is gone, the next requests fail, too.
             Arrival::Failed { .. } => {
                 self.login.has_messages = false;
                 match now.ms_from(since) >= STREAM_MIN_MS {
-                    true => said.push(self.listen(now)),
-                    false => self.poll(now, said),
+                    true => outputs.push(self.listen(now)),
+                    false => self.poll(now, outputs),
                 }
-                self.subscribe_again(said);
+                self.subscribe_again(outputs);
             }
             Arrival::LoggedIn { .. } | Arrival::NoAccount | Arrival::Accounts { .. } | Arrival::Names { .. } => {}
         }
     }
 
-    pub(super) fn polled(&mut self, came: Arrival, now: Moment, said: &mut Vec<Output>) {
+    pub(super) fn polled(&mut self, came: Arrival, now: Moment, outputs: &mut Vec<Output>) {
         match came {
             Arrival::Answer { status: 200, body } => {
                 // No JSON is the page of a proxy.
-                said.extend((!body.is_null()).then_some(Output::Received(Received::Noise)));
+                outputs.extend((!body.is_null()).then_some(Output::Received(Received::Noise)));
                 self.login.poll_at = Some(now.after_ms(POLL_MS));
-                self.message(&body, now, said);
+                self.message(&body, now, outputs);
             }
             Arrival::Answer { status: 500.., .. } => self.login.poll_at = Some(now.after_ms(POLL_MS)),
-            _ => said.push(Output::Received(Received::Terminated)),
+            _ => outputs.push(Output::Received(Received::Terminated)),
         }
     }
 
-    pub(super) fn login_tick(&mut self, now: Moment, said: &mut Vec<Output>) {
+    pub(super) fn login_tick(&mut self, now: Moment, outputs: &mut Vec<Output>) {
         if self.login.attempt.is_some_and(|(_, until)| until <= now) {
             self.login.attempt = None;
-            self.try_next("no answer", now, said);
+            self.try_next("no answer", now, outputs);
         }
         if self.login.poll_at.is_some_and(|at| at <= now) {
             self.login.poll_at = None;
-            said.push(Output::Write(self.resource("", Purpose::Poll, Method::Get, "/messaging/messages", Value::Null)));
+            outputs.push(Output::Write(self.resource(
+                "",
+                Purpose::Poll,
+                Method::Get,
+                "/messaging/messages",
+                Value::Null,
+            )));
         }
     }
 }

@@ -80,7 +80,7 @@ pub struct IcwsDriver {
     names: Names,
 }
 
-/// What an open request is for.
+/// The purpose of an open request.
 #[derive(Clone, Debug, PartialEq)]
 enum Purpose {
     LogIn,
@@ -132,65 +132,65 @@ impl IcwsDriver {
         self.request(session, purpose, What::Resource { method, path: path.to_owned(), body })
     }
 
-    fn came(&mut self, reply: Reply, now: Moment, said: &mut Vec<Output>) {
+    fn came(&mut self, reply: Reply, now: Moment, outputs: &mut Vec<Output>) {
         // A message arrives with the id of the request for all messages, which stays open.
         let purpose = match reply.came {
             Arrival::Message { .. } | Arrival::Alive => self.open.get(&reply.id).cloned(),
             _ => self.open.remove(&reply.id),
         };
         match purpose {
-            Some(Purpose::LogIn) if self.login.is_attempt(reply.id) => self.logged_in(reply.came, now, said),
+            Some(Purpose::LogIn) if self.login.is_attempt(reply.id) => self.logged_in(reply.came, now, outputs),
             Some(Purpose::StatusList) => {
                 if let Arrival::Answer { status: 200, body } = &reply.came {
                     self.statuses.read(body);
                 }
                 self.login.has_statuses = true;
-                said.extend(self.login.granted());
+                outputs.extend(self.login.granted());
             }
-            Some(Purpose::Listen) => self.listened(reply.id, reply.came, now, said),
-            Some(Purpose::Poll) => self.polled(reply.came, now, said),
-            Some(Purpose::Check) => said.extend(checked(&reply.came)),
-            Some(Purpose::LogOut) => said.push(Output::Received(Received::LoggedOut)),
-            Some(Purpose::SignIn(device, stage)) => self.signed_in(&device, stage, reply.came, now, said),
-            Some(Purpose::KeepAlive(device)) => self.kept_alive(&device, &reply.came, now, said),
-            Some(Purpose::Job(ticket)) => self.job_answered(ticket, reply.came, now, said),
-            Some(Purpose::Accounts) => self.accounts_read(reply.came, said),
-            Some(Purpose::Names) => said.extend(names_read(reply.came)),
-            Some(Purpose::SetStatus(device, status)) => self.status_answered(device, status, &reply, now, said),
+            Some(Purpose::Listen) => self.listened(reply.id, reply.came, now, outputs),
+            Some(Purpose::Poll) => self.polled(reply.came, now, outputs),
+            Some(Purpose::Check) => outputs.extend(checked(&reply.came)),
+            Some(Purpose::LogOut) => outputs.push(Output::Received(Received::LoggedOut)),
+            Some(Purpose::SignIn(device, stage)) => self.signed_in(&device, stage, reply.came, now, outputs),
+            Some(Purpose::KeepAlive(device)) => self.kept_alive(&device, &reply.came, now, outputs),
+            Some(Purpose::Job(ticket)) => self.job_answered(ticket, reply.came, now, outputs),
+            Some(Purpose::Accounts) => self.accounts_read(reply.came, outputs),
+            Some(Purpose::Names) => outputs.extend(names_read(reply.came)),
+            Some(Purpose::SetStatus(device, status)) => self.status_answered(device, status, &reply, now, outputs),
             Some(Purpose::LogIn | Purpose::Aside) | None => {}
         }
     }
 
     /// Handles a message of the gateway's own session, or a list of them.
-    fn message(&mut self, message: &Value, now: Moment, said: &mut Vec<Output>) {
+    fn message(&mut self, message: &Value, now: Moment, outputs: &mut Vec<Output>) {
         if let Some(all) = message.as_array() {
-            return all.iter().for_each(|one| self.message(one, now, said));
+            return all.iter().for_each(|one| self.message(one, now, outputs));
         }
         let kind = message["__type"].as_str().and_then(|name| name.rsplit(':').next()).unwrap_or_default();
         match kind {
             "queueContentsMessage" => {
                 let device = message["subscriptionId"].as_str().unwrap_or_default();
                 let Some((device, phone)) = self.phone(device) else { return };
-                phone.queue_changed(&device, message, said);
-                self.has_calls(&device, now, said);
+                phone.queue_changed(&device, message, outputs);
+                self.has_calls(&device, now, outputs);
             }
             "userStatusMessage" => {
                 for status in message["userStatusList"].as_array().into_iter().flatten() {
-                    self.status_changed(status, said);
-                    self.person_changed(status, said);
+                    self.status_changed(status, outputs);
+                    self.person_changed(status, outputs);
                 }
             }
             "connectionStateChangeMessage" => {
                 let state = &message["newConnectionState"];
                 if state.as_u64() == Some(2) || state.as_str().is_some_and(|state| state.eq_ignore_ascii_case("down")) {
-                    said.push(Output::Received(Received::Terminated));
+                    outputs.push(Output::Received(Received::Terminated));
                 }
             }
             _ => {}
         }
     }
 
-    fn status_changed(&mut self, status: &Value, said: &mut Vec<Output>) {
+    fn status_changed(&mut self, status: &Value, outputs: &mut Vec<Output>) {
         let Some(user) = status["userId"].as_str() else { return };
         for (name, phone) in self.phones.iter_mut().filter(|(_, phone)| phone.user.eq_ignore_ascii_case(user)) {
             let before = phone.status.clone();
@@ -198,12 +198,12 @@ impl IcwsDriver {
             let device = DeviceRef::device(&**name);
             let on = self.statuses.is_do_not_disturb(&phone.status);
             if on != self.statuses.is_do_not_disturb(&before) {
-                phone.tell(&EventBody::DoNotDisturb { device: device.clone(), on }, said);
+                phone.report(&EventBody::DoNotDisturb { device: device.clone(), on }, outputs);
             }
             let (was, is) = (self.statuses.forwarded_to(&before), self.statuses.forwarded_to(&phone.status));
             if was != is {
                 let (forwarding_type, to) = (crate::csta::FORWARDING_TYPES[0].to_owned(), is.map(str::to_owned));
-                phone.tell(&EventBody::Forwarding { device, forwarding_type, on: to.is_some(), to }, said);
+                phone.report(&EventBody::Forwarding { device, forwarding_type, on: to.is_some(), to }, outputs);
             }
         }
     }
@@ -263,11 +263,11 @@ impl Driver for IcwsDriver {
     }
 
     fn received(&mut self, bytes: &[u8], now: Moment) -> Result<Vec<Output>, LinkBroken> {
-        let mut said = Vec::new();
+        let mut outputs = Vec::new();
         for reply in self.lines.received(bytes)? {
-            self.came(reply, now, &mut said);
+            self.came(reply, now, &mut outputs);
         }
-        Ok(said)
+        Ok(outputs)
     }
 
     fn send_own(&mut self, request: LinkRequest, now: Moment) -> Result<Vec<Output>, EncodeError> {
@@ -281,28 +281,28 @@ impl Driver for IcwsDriver {
             }
             LinkRequest::Logout => {
                 let phones: Vec<Arc<str>> = self.phones.keys().cloned().collect();
-                let mut said: Vec<Output> = phones.iter().map(|device| self.log_out(device)).collect();
-                said.push(Output::Write(self.resource(
+                let mut outputs: Vec<Output> = phones.iter().map(|device| self.log_out(device)).collect();
+                outputs.push(Output::Write(self.resource(
                     "",
                     Purpose::LogOut,
                     Method::Delete,
                     "/connection",
                     Value::Null,
                 )));
-                said
+                outputs
             }
             LinkRequest::ResetTimer | LinkRequest::AnswerStatus { .. } => Vec::new(),
         })
     }
 
     fn send(&mut self, ticket: Ticket, service: &Service, now: Moment) -> Result<Vec<Output>, EncodeError> {
-        let mut said = Vec::new();
+        let mut outputs = Vec::new();
         let outcome = match service {
             Service::RequestSystemStatus { .. } => Outcome::RequestSystemStatus { system_status: "normal".to_owned() },
             Service::GetCstaFeatures { .. } => Outcome::GetCstaFeatures { features: self.statuses.offered() },
             Service::MonitorStart { object: MonitorObject::Device(device), .. } => {
-                self.monitor_start(ticket, device, now, &mut said);
-                return Ok(said);
+                self.monitor_start(ticket, device, now, &mut outputs);
+                return Ok(outputs);
             }
             Service::MonitorStop { xref } => self.monitor_stop(xref, now),
             Service::SnapshotDevice { device } => match self.phones.get(&**device) {
@@ -311,12 +311,12 @@ impl Driver for IcwsDriver {
             },
             Service::SnapshotCall { call } => self.snapshot_call(call),
             service => {
-                self.begin(ticket, service, &mut said);
-                return Ok(said);
+                self.begin(ticket, service, &mut outputs);
+                return Ok(outputs);
             }
         };
-        said.push(Output::Received(Received::Answer { ticket, outcome }));
-        Ok(said)
+        outputs.push(Output::Received(Received::Answer { ticket, outcome }));
+        Ok(outputs)
     }
 
     /// The last request may still take effect. The requests after it are dropped.
@@ -339,21 +339,21 @@ impl Driver for IcwsDriver {
     }
 
     fn tick(&mut self, now: Moment) -> Result<Vec<Output>, LinkBroken> {
-        let mut said = Vec::new();
-        self.login_tick(now, &mut said);
+        let mut outputs = Vec::new();
+        self.login_tick(now, &mut outputs);
         if self.watch_at.is_some_and(|at| at <= now) {
-            said.push(self.watch_users());
+            outputs.push(self.watch_users());
         }
         if self.people.deadline().is_some_and(|at| at <= now) {
-            said.extend(self.read_accounts(now));
+            outputs.extend(self.read_accounts(now));
         }
         if self.names.deadline().is_some_and(|at| at <= now) {
-            said.push(self.read_names(now));
+            outputs.push(self.read_names(now));
         }
         while self.due.first().is_some_and(|(at, _)| *at <= now) {
             let Some((_, device)) = self.due.pop_first() else { break };
-            self.look_after(&device, now, &mut said);
+            self.look_after(&device, now, &mut outputs);
         }
-        Ok(said)
+        Ok(outputs)
     }
 }

@@ -30,7 +30,7 @@ pub struct People {
     phones: BTreeMap<String, Vec<Arc<str>>>,
     /// By the same names.
     statuses: BTreeMap<String, Known>,
-    /// What was reported last.
+    /// The last report.
     reported: BTreeMap<Arc<str>, CentreStatus>,
     /// Statuses that are being set, by phone.
     being_set: BTreeMap<Arc<str>, BeingSet>,
@@ -97,10 +97,10 @@ impl IcwsDriver {
                 self.people.is_followed = true;
                 self.people.reported.clear();
                 let known: Vec<String> = self.people.statuses.keys().cloned().collect();
-                let mut said = Vec::new();
-                known.iter().for_each(|user| self.report_status(user, &mut said));
-                said.extend(self.read_accounts(now));
-                said
+                let mut outputs = Vec::new();
+                known.iter().for_each(|user| self.report_status(user, &mut outputs));
+                outputs.extend(self.read_accounts(now));
+                outputs
             }
             CentreAsk::SetStatus { device, status } => {
                 let open = self.people.being_set.get_mut(&device);
@@ -136,7 +136,7 @@ impl IcwsDriver {
     }
 
     /// `None`: the file cannot be read now, and the former accounts stay in use.
-    pub(super) fn accounts_read(&mut self, came: Arrival, said: &mut Vec<Output>) {
+    pub(super) fn accounts_read(&mut self, came: Arrival, outputs: &mut Vec<Output>) {
         let Arrival::Accounts { accounts } = came else { return };
         let people = &mut self.people;
         if people.is_subscribed && people.accounts == accounts {
@@ -145,17 +145,17 @@ impl IcwsDriver {
         let gone = people.accounts.keys().filter(|device| !accounts.contains_key(*device)).cloned();
         for device in gone.collect::<Vec<_>>() {
             people.reported.remove(&device);
-            said.push(Output::Centre(CentreNews::Gone { device }));
+            outputs.push(Output::Centre(CentreNews::Gone { device }));
         }
         people.phones.clear();
         for (device, account) in &accounts {
             people.phones.entry(account.user.to_lowercase()).or_default().push(device.clone());
         }
         (people.accounts, people.is_subscribed) = (accounts, true);
-        said.push(self.watch_users());
+        outputs.push(self.watch_users());
     }
 
-    pub(super) fn person_changed(&mut self, status: &Value, said: &mut Vec<Output>) {
+    pub(super) fn person_changed(&mut self, status: &Value, outputs: &mut Vec<Output>) {
         let Some(user) = status["userId"].as_str().map(str::to_lowercase) else { return };
         if !self.people.phones.contains_key(&user) {
             return;
@@ -167,10 +167,10 @@ impl IcwsDriver {
         for (member, value) in [("onPhone", &mut known.is_on_phone), ("loggedIn", &mut known.is_logged_in)] {
             *value = status[member].as_bool().unwrap_or(*value);
         }
-        self.report_status(&user, said);
+        self.report_status(&user, outputs);
     }
 
-    fn report_status(&mut self, user: &str, said: &mut Vec<Output>) {
+    fn report_status(&mut self, user: &str, outputs: &mut Vec<Output>) {
         let people = &mut self.people;
         let Some(known) = people.statuses.get(user).filter(|known| people.is_followed && !known.id.is_empty()) else {
             return;
@@ -181,7 +181,7 @@ impl IcwsDriver {
             if people.reported.get(device) != Some(&status) {
                 people.reported.insert(device.clone(), status.clone());
                 let (device, account, status) = (device.clone(), account.clone(), status.clone());
-                said.push(Output::Centre(CentreNews::Shown { device, account, status }));
+                outputs.push(Output::Centre(CentreNews::Shown { device, account, status }));
             }
         }
     }
@@ -193,7 +193,7 @@ impl IcwsDriver {
         status: String,
         reply: &Reply,
         now: Moment,
-        said: &mut Vec<Output>,
+        outputs: &mut Vec<Output>,
     ) {
         let is_last = self.people.being_set.get(&device).is_some_and(|open| open.request == reply.id);
         let open = if is_last { self.people.being_set.remove(&device) } else { None };
@@ -203,9 +203,9 @@ impl IcwsDriver {
         if let Arrival::Answer { status: code @ (400 | 403 | 404), body } = &reply.came {
             let words: String = body["message"].as_str().unwrap_or_default().chars().take(WHY_CHARS_MAX).collect();
             let why = if words.is_empty() { format!("it answers {code}") } else { words };
-            said.push(Output::Centre(CentreNews::NotSet { device: device.clone(), status, why }));
+            outputs.push(Output::Centre(CentreNews::NotSet { device: device.clone(), status, why }));
         }
-        said.extend(next.map(|next| self.set_status(device, next, now)));
+        outputs.extend(next.map(|next| self.set_status(device, next, now)));
     }
 
     /// Users whose statuses are watched: those with a monitored phone, and everybody with an account.

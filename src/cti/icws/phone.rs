@@ -59,11 +59,11 @@ pub struct Phone {
     pub xrefs: Vec<String>,
     pub queue: Queue,
     pub status: UserStatus,
-    /// What to do next without a message: log in again, keep the session alive, or log out.
+    /// The next action without a message: log in again, keep the session alive, or log out.
     pub due: Moment,
     /// The phone is no longer monitored.
     pub leaves_at: Option<Moment>,
-    told: Legs,
+    reported: Legs,
     pub endings: Endings,
     /// By interaction.
     consultations: BTreeMap<String, Consultation>,
@@ -87,7 +87,7 @@ impl Phone {
             status: UserStatus::default(),
             due,
             leaves_at: None,
-            told: Legs::new(),
+            reported: Legs::new(),
             endings: Endings::new(),
             consultations: BTreeMap::new(),
             names: BTreeMap::new(),
@@ -96,13 +96,13 @@ impl Phone {
         }
     }
 
-    pub fn tell(&self, body: &EventBody, said: &mut Vec<Output>) {
+    pub fn report(&self, body: &EventBody, outputs: &mut Vec<Output>) {
         let of = |xref: &String| Output::Received(Received::Event(Event { xref: xref.clone(), body: body.clone() }));
-        said.extend(self.xrefs.iter().map(of));
+        outputs.extend(self.xrefs.iter().map(of));
     }
 
     /// Applies a message about the user's queue, and reports the changes.
-    pub fn queue_changed(&mut self, device: &str, message: &Value, said: &mut Vec<Output>) {
+    pub fn queue_changed(&mut self, device: &str, message: &Value, outputs: &mut Vec<Output>) {
         self.queue.apply(message);
         let mut legs = self.named(self.queue.legs(device));
         for (held, ending) in &self.endings {
@@ -114,13 +114,13 @@ impl Phone {
         }
         self.left.retain(|id| legs.contains_key(id));
         legs.retain(|id, _| !self.left.contains(id));
-        if legs == self.told {
+        if legs == self.reported {
             return;
         }
-        for event in events(device, &self.told, &mut legs, &mut self.endings) {
-            self.tell(&event, said);
+        for event in events(device, &self.reported, &mut legs, &mut self.endings) {
+            self.report(&event, outputs);
         }
-        self.told = legs;
+        self.reported = legs;
     }
 
     /// Gives each call the name under which it was reported.
@@ -138,30 +138,30 @@ impl Phone {
         named
     }
 
-    pub fn is_in_service(&mut self, device: &str, is_in_service: bool, said: &mut Vec<Output>) {
+    pub fn is_in_service(&mut self, device: &str, is_in_service: bool, outputs: &mut Vec<Output>) {
         if std::mem::replace(&mut self.is_out_of_service, !is_in_service) != is_in_service {
             return;
         }
         let (device, cause) = (DeviceRef::device(device), None);
-        self.tell(
+        self.report(
             &match is_in_service {
                 true => EventBody::BackInService { device, cause },
                 false => EventBody::OutOfService { device, cause },
             },
-            said,
+            outputs,
         );
     }
 
     pub fn leg(&self, call: &str) -> Result<&Leg, Failure> {
-        self.told.get(call).ok_or_else(Failure::invalid_connection_id)
+        self.reported.get(call).ok_or_else(Failure::invalid_connection_id)
     }
 
     pub fn legs(&self) -> &Legs {
-        &self.told
+        &self.reported
     }
 
     pub fn consults(&mut self, interaction: &str, consultation: Consultation) {
-        let legs = &self.told;
+        let legs = &self.reported;
         self.consultations.retain(|known, _| legs.contains_key(known));
         self.consultations.insert(interaction.to_owned(), consultation);
     }
@@ -178,11 +178,11 @@ impl Phone {
             connection: ConnectionId::new(id.as_str(), device),
             states: std::iter::once(leg.call.local).chain(leg.call.parties.values().copied()).collect(),
         };
-        Outcome::SnapshotDevice { calls: self.told.iter().map(listed).collect(), service_xref: None }
+        Outcome::SnapshotDevice { calls: self.reported.iter().map(listed).collect(), service_xref: None }
     }
 
     pub fn snapshot_call(&self, call: &ConnectionId) -> Outcome {
-        let Some(leg) = self.told.get(&call.call) else { return Outcome::Failed(Failure::invalid_call_id()) };
+        let Some(leg) = self.reported.get(&call.call) else { return Outcome::Failed(Failure::invalid_call_id()) };
         let party = |(device, state): (&str, &LocalState)| PartyInSnapshot {
             connection: ConnectionId::new(call.call.as_str(), device),
             device: DeviceRef::device(device),

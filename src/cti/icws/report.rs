@@ -24,13 +24,13 @@ pub enum Ending {
 struct Report<'a> {
     device: &'a str,
     /// The client's view of the calls after the events so far.
-    told: Calls,
+    reported: Calls,
     events: Vec<EventBody>,
 }
 
 /// The events that lead from `before` to `after`. Caller and called device of a known call stay as reported.
 pub fn events(device: &str, before: &Legs, after: &mut Legs, endings: &mut Endings) -> Vec<EventBody> {
-    let mut report = Report { device, told: calls(before), events: Vec::new() };
+    let mut report = Report { device, reported: calls(before), events: Vec::new() };
     let gone: Vec<(&String, &Leg)> = before.iter().filter(|(id, _)| !after.contains_key(*id)).collect();
     for (id, leg) in gone {
         match (endings.remove(id), after.iter().find(|(_, now)| now.members.contains(id))) {
@@ -41,14 +41,14 @@ pub fn events(device: &str, before: &Legs, after: &mut Legs, endings: &mut Endin
     }
     for (id, leg) in &*after {
         match before.get(id) {
-            Some(old) if report.told.contains(id) => report.joined_by_others(id, old, leg),
+            Some(old) if report.reported.contains(id) => report.joined_by_others(id, old, leg),
             None if leg.call.local == LocalState::Initiated => report.initiated(id, "makeCall"),
             None if leg.call.calling.as_device() == Some(device) => report.initiated(id, "newCall"),
             _ => {}
         }
     }
-    let Report { told, mut events, .. } = report;
-    for (id, known) in &told.0 {
+    let Report { reported, mut events, .. } = report;
+    for (id, known) in &reported.0 {
         let Some(leg) = after.get_mut(id) else { continue };
         for (known, now) in [(&known.calling, &mut leg.call.calling), (&known.called, &mut leg.call.called)] {
             if *known != DeviceRef::NotKnown {
@@ -56,7 +56,7 @@ pub fn events(device: &str, before: &Legs, after: &mut Legs, endings: &mut Endin
             }
         }
     }
-    events.extend(reconcile(device, &told, &calls(after)));
+    events.extend(reconcile(device, &reported, &calls(after)));
     events
 }
 
@@ -83,8 +83,8 @@ fn first_party(leg: &Leg) -> DeviceRef {
 }
 
 impl Report<'_> {
-    fn tell(&mut self, event: EventBody) {
-        self.told.apply(self.device, &event);
+    fn report(&mut self, event: EventBody) {
+        self.reported.apply(self.device, &event);
         self.events.push(event);
     }
 
@@ -93,7 +93,7 @@ impl Report<'_> {
     }
 
     fn initiated(&mut self, id: &str, cause: &str) {
-        self.tell(EventBody::ServiceInitiated {
+        self.report(EventBody::ServiceInitiated {
             connection: self.own(id),
             device: DeviceRef::device(self.device),
             local: Some(LocalState::Initiated),
@@ -106,7 +106,7 @@ impl Report<'_> {
         let transferring = DeviceRef::device(self.device);
         let event = match ending {
             Ending::Joined { active } => {
-                let Some(other) = before.get(active).filter(|_| self.told.contains(active)) else { return };
+                let Some(other) = before.get(active).filter(|_| self.reported.contains(active)) else { return };
                 EventBody::Transferred {
                     primary: self.own(id),
                     secondary: Some(self.own(active)),
@@ -137,12 +137,12 @@ impl Report<'_> {
                 cause: "singleStepTransfer".into(),
             },
         };
-        self.tell(event);
+        self.report(event);
     }
 
     /// Two calls of the phone have become one.
     fn conferenced(&mut self, id: &str, leg: &Leg, into: &str, now: &Leg) {
-        self.tell(EventBody::Conferenced {
+        self.report(EventBody::Conferenced {
             primary: self.own(id),
             secondary: Some(self.own(into)),
             conferencing: DeviceRef::device(self.device),
@@ -163,7 +163,7 @@ impl Report<'_> {
         if was == is || !is_up(old) || !is_up(new) || old.call.parties.get(was) == Some(&LocalState::Alerting) {
             return;
         }
-        self.tell(EventBody::Transferred {
+        self.report(EventBody::Transferred {
             primary: ConnectionId::new(id, was),
             secondary: None,
             transferring: DeviceRef::device(was),

@@ -26,20 +26,20 @@ const RETRY_MS: u64 = 30_000;
 const CALLS: [u8; 1] = [1];
 
 impl IcwsDriver {
-    pub(super) fn monitor_start(&mut self, ticket: Ticket, device: &str, now: Moment, said: &mut Vec<Output>) {
+    pub(super) fn monitor_start(&mut self, ticket: Ticket, device: &str, now: Moment, outputs: &mut Vec<Output>) {
         if self.phones.len() >= PHONES_MAX && !self.phones.contains_key(device) {
             let outcome = Outcome::Failed(Failure::overall_monitor_limit_exceeded());
-            return said.push(Output::Received(Received::Answer { ticket, outcome }));
+            return outputs.push(Output::Received(Received::Answer { ticket, outcome }));
         }
         let name: Arc<str> = self.phones.get_key_value(device).map_or_else(|| device.into(), |(name, _)| name.clone());
         let phone = self.phones.entry(name.clone()).or_insert_with(|| Phone::new(now));
         phone.leaves_at = None;
         phone.waiting.push(ticket);
         match phone.stage {
-            Stage::In => self.grant(&name, said),
+            Stage::In => self.grant(&name, outputs),
             Stage::Out => {
                 let bytes = self.log_in(&name, now);
-                said.push(Output::WriteFor { ticket, bytes });
+                outputs.push(Output::WriteFor { ticket, bytes });
             }
             _ => {}
         }
@@ -67,7 +67,7 @@ impl IcwsDriver {
     }
 
     /// Answers the services that wait for the user's log-in.
-    fn grant(&mut self, device: &Arc<str>, said: &mut Vec<Output>) {
+    fn grant(&mut self, device: &Arc<str>, outputs: &mut Vec<Output>) {
         let Some(phone) = self.phones.get_mut(device) else { return };
         for ticket in std::mem::take(&mut phone.waiting) {
             self.last_xref += 1;
@@ -75,7 +75,7 @@ impl IcwsDriver {
             phone.xrefs.push(xref.clone());
             self.monitors.insert(xref.clone(), device.clone());
             let outcome = Outcome::MonitorStart { xref, existing_calls: None };
-            said.push(Output::Received(Received::Answer { ticket, outcome }));
+            outputs.push(Output::Received(Received::Answer { ticket, outcome }));
         }
     }
 
@@ -109,7 +109,7 @@ impl IcwsDriver {
         stage: Stage,
         came: Arrival,
         now: Moment,
-        said: &mut Vec<Output>,
+        outputs: &mut Vec<Output>,
     ) {
         let Some(phone) = self.phones.get_mut(device).filter(|phone| phone.stage == stage) else { return };
         match (stage, came) {
@@ -130,98 +130,100 @@ impl IcwsDriver {
                         "workstation": station.as_deref().unwrap_or(device),
                     }),
                 };
-                said.extend(self.step(device, Stage::TakingStation, Method::Put, "/connection/station", settings));
+                outputs.extend(self.step(device, Stage::TakingStation, Method::Put, "/connection/station", settings));
             }
-            (Stage::LoggingIn, Arrival::NoAccount) => self.refused(device, Some(Refusal::AccountNotFound), now, said),
+            (Stage::LoggingIn, Arrival::NoAccount) => {
+                self.refused(device, Some(Refusal::AccountNotFound), now, outputs)
+            }
             (Stage::LoggingIn, Arrival::Answer { status, body }) => {
                 let is_account = status < 500 && (status == 401 || is_about_account(&body));
-                self.refused(device, is_account.then_some(Refusal::LogInRefused), now, said);
+                self.refused(device, is_account.then_some(Refusal::LogInRefused), now, outputs);
             }
             (Stage::TakingStation, Arrival::Answer { status, body }) => {
                 phone.station_refused = Refusal::of_station(status, &body);
                 if phone.station_refused == Some(Refusal::StationNotFound) {
-                    return self.refused(device, Some(Refusal::StationNotFound), now, said);
+                    return self.refused(device, Some(Refusal::StationNotFound), now, outputs);
                 }
                 // Also after a refusal: the answer shows who uses the station.
                 let licences = json!({"licenseList": [CLIENT_LICENCE]});
-                said.extend(self.step(device, Stage::TakingLicence, Method::Post, "/licenses", licences));
+                outputs.extend(self.step(device, Stage::TakingLicence, Method::Post, "/licenses", licences));
             }
             (Stage::TakingLicence, Arrival::Answer { status, body }) => {
                 if let Some(refusal) = Refusal::of_licence(status, &body).or(phone.station_refused) {
-                    return self.refused(device, Some(refusal), now, said);
+                    return self.refused(device, Some(refusal), now, outputs);
                 }
                 let (path, queue) = subscription(device, &phone.user);
                 let stage = Stage::Subscribing { is_granted: false };
-                said.extend(self.step(device, stage, Method::Put, &path, queue));
+                outputs.extend(self.step(device, stage, Method::Put, &path, queue));
                 self.watch_at.get_or_insert(now.after_ms(WATCH_AFTER_MS));
             }
             (Stage::Subscribing { .. }, Arrival::Answer { status: 200..300, .. }) => {
                 phone.stage = Stage::Subscribing { is_granted: true };
-                self.has_calls(device, now, said);
+                self.has_calls(device, now, outputs);
             }
             // The contact centre or the network has a fault, not the user.
-            _ => self.refused(device, None, now, said),
+            _ => self.refused(device, None, now, outputs),
         }
     }
 
     /// The phone's calls are known: the user is logged in as soon as the subscription is granted, too.
-    pub(super) fn has_calls(&mut self, device: &Arc<str>, now: Moment, said: &mut Vec<Output>) {
+    pub(super) fn has_calls(&mut self, device: &Arc<str>, now: Moment, outputs: &mut Vec<Output>) {
         let Some(phone) = self.phones.get_mut(device) else { return };
         if phone.stage == (Stage::Subscribing { is_granted: true }) && phone.queue.is_known {
             phone.stage = Stage::In;
-            phone.is_in_service(device, true, said);
+            phone.is_in_service(device, true, outputs);
             self.schedule(device, now.after_ms(KEEP_ALIVE_MS));
-            self.grant(device, said);
+            self.grant(device, outputs);
             let services = self.phones.get_mut(device).map(|phone| std::mem::take(&mut phone.services));
             for (ticket, service) in services.unwrap_or_default() {
-                self.begin(ticket, &service, said);
+                self.begin(ticket, &service, outputs);
             }
         }
     }
 
     /// The log-in has failed. `None`: not because of the user.
-    fn refused(&mut self, device: &Arc<str>, refusal: Option<Refusal>, now: Moment, said: &mut Vec<Output>) {
-        said.push(self.end_session(device));
+    fn refused(&mut self, device: &Arc<str>, refusal: Option<Refusal>, now: Moment, outputs: &mut Vec<Output>) {
+        outputs.push(self.end_session(device));
         let Some(phone) = self.phones.get_mut(device) else { return };
         phone.stage = Stage::Out;
         let failure = refusal.map_or_else(Failure::resource_out_of_service, Refusal::failure);
         let services = std::mem::take(&mut phone.services).into_iter().map(|(ticket, _)| ticket);
         for ticket in std::mem::take(&mut phone.waiting).into_iter().chain(services) {
-            said.push(Output::Received(Received::Answer { ticket, outcome: Outcome::Failed(failure.clone()) }));
+            outputs.push(Output::Received(Received::Answer { ticket, outcome: Outcome::Failed(failure.clone()) }));
         }
-        said.extend(refusal.map(|refusal| Output::Advise(refusal.advice())));
-        phone.is_in_service(device, false, said);
+        outputs.extend(refusal.map(|refusal| Output::Advise(refusal.advice())));
+        phone.is_in_service(device, false, outputs);
         self.schedule(device, now.after_ms(RETRY_MS));
     }
 
     /// The contact centre has ended the user's session.
-    pub(super) fn session_lost(&mut self, device: &Arc<str>, now: Moment, said: &mut Vec<Output>) {
+    pub(super) fn session_lost(&mut self, device: &Arc<str>, now: Moment, outputs: &mut Vec<Output>) {
         if self.phones.get(device).is_some_and(|phone| phone.stage == Stage::In) {
-            said.push(Output::Write(self.log_in(device, now)));
+            outputs.push(Output::Write(self.log_in(device, now)));
         }
     }
 
-    pub(super) fn kept_alive(&mut self, device: &Arc<str>, came: &Arrival, now: Moment, said: &mut Vec<Output>) {
+    pub(super) fn kept_alive(&mut self, device: &Arc<str>, came: &Arrival, now: Moment, outputs: &mut Vec<Output>) {
         if matches!(came, Arrival::Answer { status: 401 | 410, .. }) {
-            self.session_lost(device, now, said);
+            self.session_lost(device, now, outputs);
         }
     }
 
     /// Does what is due for a phone.
-    pub(super) fn look_after(&mut self, device: &Arc<str>, now: Moment, said: &mut Vec<Output>) {
+    pub(super) fn look_after(&mut self, device: &Arc<str>, now: Moment, outputs: &mut Vec<Output>) {
         let Some(phone) = self.phones.get(device) else { return };
         let is_watched = !phone.xrefs.is_empty() || !phone.waiting.is_empty();
         match phone.stage {
             _ if !is_watched && phone.leaves_at.is_none_or(|at| at <= now) => {
-                said.push(self.log_out(device));
+                outputs.push(self.log_out(device));
                 self.phones.remove(device);
             }
-            Stage::Out => said.push(Output::Write(self.log_in(device, now))),
+            Stage::Out => outputs.push(Output::Write(self.log_in(device, now))),
             stage => {
                 if stage == Stage::In {
                     let purpose = Purpose::KeepAlive(device.clone());
                     let path = "/messaging/messages";
-                    said.push(Output::Write(self.resource(device, purpose, Method::Get, path, Value::Null)));
+                    outputs.push(Output::Write(self.resource(device, purpose, Method::Get, path, Value::Null)));
                 }
                 self.schedule(device, now.after_ms(KEEP_ALIVE_MS));
             }
@@ -241,7 +243,7 @@ impl IcwsDriver {
     }
 
     /// Requests all calls and statuses again, because messages may be missing.
-    pub(super) fn subscribe_again(&mut self, said: &mut Vec<Output>) {
+    pub(super) fn subscribe_again(&mut self, outputs: &mut Vec<Output>) {
         let watched: Vec<(String, Value)> = self
             .phones
             .iter()
@@ -249,9 +251,9 @@ impl IcwsDriver {
             .map(|(device, phone)| subscription(device, &phone.user))
             .collect();
         for (path, queue) in watched {
-            said.push(Output::Write(self.resource("", Purpose::Aside, Method::Put, &path, queue)));
+            outputs.push(Output::Write(self.resource("", Purpose::Aside, Method::Put, &path, queue)));
         }
-        said.push(self.watch_users());
+        outputs.push(self.watch_users());
     }
 }
 

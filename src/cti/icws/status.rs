@@ -31,7 +31,7 @@ impl UserStatus {
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Status {
     id: String,
-    /// What people see.
+    /// The text that people see.
     text: String,
     /// Whether calls of a queue are delivered to people with this status.
     is_acd: bool,

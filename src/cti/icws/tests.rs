@@ -32,14 +32,14 @@ impl Talk {
     }
 
     fn log_in(&mut self) {
-        let said = self.driver.send_own(LinkRequest::Login, self.now).unwrap();
-        assert_eq!(self.kept(said), []);
+        let outputs = self.driver.send_own(LinkRequest::Login, self.now).unwrap();
+        assert_eq!(self.kept(outputs), []);
     }
 
     /// Stores the requests and returns everything else.
-    fn kept(&mut self, said: Vec<Output>) -> Vec<Output> {
+    fn kept(&mut self, outputs: Vec<Output>) -> Vec<Output> {
         let mut rest = Vec::new();
-        for output in said {
+        for output in outputs {
             match output {
                 Output::Write(bytes) | Output::WriteToAct(bytes) | Output::WriteFor { bytes, .. } => {
                     let lines = bytes.split(|byte| *byte == b'\n').filter(|line| !line.is_empty());
@@ -69,8 +69,8 @@ impl Talk {
     }
 
     fn reply(&mut self, id: u64, came: Arrival) -> Vec<Output> {
-        let said = self.driver.received(&written(&Reply { id, came }), self.now).unwrap();
-        self.kept(said)
+        let outputs = self.driver.received(&written(&Reply { id, came }), self.now).unwrap();
+        self.kept(outputs)
     }
 
     /// Expects a request and answers it.
@@ -87,14 +87,14 @@ impl Talk {
 
     fn tick(&mut self) -> Vec<Output> {
         self.now = self.driver.deadline().expect("a deadline");
-        let said = self.driver.tick(self.now).unwrap();
+        let outputs = self.driver.tick(self.now).unwrap();
         assert!(self.driver.deadline().is_none_or(|next| next > self.now));
-        self.kept(said)
+        self.kept(outputs)
     }
 
     fn send(&mut self, ticket: u64, service: &Service) -> Vec<Output> {
-        let said = self.driver.send(Ticket(ticket), service, self.now).unwrap();
-        self.kept(said)
+        let outputs = self.driver.send(Ticket(ticket), service, self.now).unwrap();
+        self.kept(outputs)
     }
 
     /// Logged in, with a stream of messages. Returns the id of the stream.
@@ -117,8 +117,8 @@ impl Talk {
         assert_eq!(talk.tick(), []);
         let (names, _) = talk.next("", "Names");
         let phones = vec![NamedPhone { device: "5101".into(), name: "Ann Beck".into(), number: "5101".into() }];
-        let said = talk.reply(names, Arrival::Names { phones: phones.clone() });
-        assert_eq!(said, [Output::Phones { phones, is_all: true }]);
+        let outputs = talk.reply(names, Arrival::Names { phones: phones.clone() });
+        assert_eq!(outputs, [Output::Phones { phones, is_all: true }]);
         (talk, stream)
     }
 
@@ -152,9 +152,9 @@ impl Talk {
         assert_eq!(queue["queueIds"], json!([{"queueType": 1, "queueName": "ann"}]));
         // The list of calls may overtake the answer.
         assert_eq!(talk.queue(stream, false, calls), []);
-        let said = talk.reply(id, Arrival::Answer { status: 200, body: Value::Null });
+        let outputs = talk.reply(id, Arrival::Answer { status: 200, body: Value::Null });
         let outcome = Outcome::MonitorStart { xref: "1".into(), existing_calls: None };
-        assert_eq!(said, [answer(1, outcome)]);
+        assert_eq!(outputs, [answer(1, outcome)]);
         (talk, stream)
     }
 }
@@ -185,8 +185,8 @@ fn the_log_in_finds_the_active_server() {
     assert_eq!(talk.tick(), []);
     talk.reply(late, Arrival::LoggedIn { body: Value::Null, station: None, remote_number: None });
     let (id, _) = talk.next("", "LogIn ic3");
-    let said = talk.reply(id, Arrival::Failed { why: "connection refused".into() });
-    let [Output::Received(Received::LoginRefused(refusal))] = &said[..] else { panic!("{said:?}") };
+    let outputs = talk.reply(id, Arrival::Failed { why: "connection refused".into() });
+    let [Output::Received(Received::LoginRefused(refusal))] = &outputs[..] else { panic!("{outputs:?}") };
     let words = "no server accepts the log-in: ic1: answers 503; ic2: no answer; ic3: connection refused";
     assert_eq!((refusal.to_string().as_str(), talk.asked.len()), (words, 0));
 }
@@ -194,11 +194,11 @@ fn the_log_in_finds_the_active_server() {
 #[test]
 fn a_wrong_password_is_a_refused_log_in() {
     let refused = json!({"errorId": "error.request.connection.authenticationFailure", "message": "failed"});
-    let said = Talk::new().answer("", "LogIn ic1", 400, refused);
-    assert_eq!(said, [Output::Received(Received::LoginRefused(LoginRefusal::InvalidApplicationInfo))]);
-    let said = Talk::new().answer("", "LogIn ic1", 403, json!({"message": "no licence for ICWS"}));
+    let outputs = Talk::new().answer("", "LogIn ic1", 400, refused);
+    assert_eq!(outputs, [Output::Received(Received::LoginRefused(LoginRefusal::InvalidApplicationInfo))]);
+    let outputs = Talk::new().answer("", "LogIn ic1", 403, json!({"message": "no licence for ICWS"}));
     assert_eq!(
-        said,
+        outputs,
         [Output::Received(Received::LoginRefused(LoginRefusal::Application("no licence for ICWS".into())))]
     );
 }
@@ -208,16 +208,16 @@ fn a_wrong_password_is_a_refused_log_in() {
 fn the_page_of_a_proxy_is_no_heartbeat() {
     let (mut talk, _) = Talk::up();
     let mut ask = |status, body| {
-        let said = talk.driver.send_own(LinkRequest::AskStatus, talk.now).unwrap();
-        assert_eq!(talk.kept(said), []);
+        let outputs = talk.driver.send_own(LinkRequest::AskStatus, talk.now).unwrap();
+        assert_eq!(talk.kept(outputs), []);
         talk.answer("", "GET /connection", status, body)
     };
     assert_eq!(ask(200, json!({"connectionState": 1})), [Output::Received(Received::Status(SystemStatus::Usable))]);
     assert_eq!(ask(200, json!({"connectionState": 2})), [Output::Received(Received::Terminated)]);
     for status in [200, 502, 504] {
-        let said = ask(status, Value::Null);
-        let [Output::Received(Received::Unreadable { ticket: None, what })] = &said[..] else {
-            panic!("{status}: {said:?}")
+        let outputs = ask(status, Value::Null);
+        let [Output::Received(Received::Unreadable { ticket: None, what })] = &outputs[..] else {
+            panic!("{status}: {outputs:?}")
         };
         assert!(!what.is_well_formed && what.why.contains(&status.to_string()), "{}", what.why);
     }
@@ -241,8 +241,8 @@ fn a_server_that_does_not_stream_is_polled() {
     assert_eq!(talk.answer("", "GET /messaging/messages", 200, json!([])), []);
     talk.tick();
     let down = json!([{"__type": "urn:inin.com:connection:connectionStateChangeMessage", "newConnectionState": 2}]);
-    let said = talk.answer("", "GET /messaging/messages", 200, down);
-    assert_eq!(said, [Output::Received(Received::Terminated)]);
+    let outputs = talk.answer("", "GET /messaging/messages", 200, down);
+    assert_eq!(outputs, [Output::Received(Received::Terminated)]);
 }
 
 /// Messages may be missing each time, so everything is listed again.
@@ -262,8 +262,8 @@ fn a_stream_that_a_proxy_ends_is_opened_again_and_one_that_fails_at_once_is_repl
     talk.now = talk.now.after_ms(100);
     assert_eq!(talk.reply(second, ended()), []);
     lists_everything(&mut talk);
-    let said = talk.driver.tick(talk.now).unwrap();
-    assert_eq!(talk.kept(said), []);
+    let outputs = talk.driver.tick(talk.now).unwrap();
+    assert_eq!(talk.kept(outputs), []);
     talk.next("", "GET /messaging/messages");
 }
 
@@ -274,9 +274,9 @@ fn the_licence_shows_why_a_user_cannot_log_on() {
     {
         let (mut talk, _) = Talk::up();
         talk.send(1, &monitor());
-        let said =
+        let outputs =
             talk.steps(json!({"licenseName": "I3_ACCESS_CLIENT", "isAvailable": false, "licenseStatus": status}));
-        assert_eq!(said, [answer(1, Outcome::Failed(refusal.failure())), Output::Advise(refusal.advice())]);
+        assert_eq!(outputs, [answer(1, Outcome::Failed(refusal.failure())), Output::Advise(refusal.advice())]);
         talk.next("5101", "Delete /connection");
     }
 }
@@ -332,8 +332,8 @@ fn a_caller_without_voicemail_is_cut_off_only_then() {
     let (mut talk, _) = Talk::monitored(json!([call("1001", "A")]));
     talk.send(2, &Service::ClearConnection { connection: at("1001"), reason: None });
     assert_eq!(talk.answer("5101", "Post /interactions/1001/send-to-voicemail", 400, Value::Null), []);
-    let said = talk.answer("5101", "Post /interactions/1001/disconnect", 200, Value::Null);
-    assert_eq!(said, [answer(2, Outcome::ClearConnection)]);
+    let outputs = talk.answer("5101", "Post /interactions/1001/disconnect", 200, Value::Null);
+    assert_eq!(outputs, [answer(2, Outcome::ClearConnection)]);
 }
 
 #[test]
@@ -351,8 +351,8 @@ fn a_third_party_is_added_to_the_conference_that_exists() {
     let left = json!({
         "__type": "queueContentsMessage", "subscriptionId": "5101", "isDelta": true, "interactionsRemoved": ["1001"],
     });
-    let said = talk.message(stream, left);
-    let [Output::Received(Received::Event(event))] = &said[..] else { panic!("{said:?}") };
+    let outputs = talk.message(stream, left);
+    let [Output::Received(Received::Event(event))] = &outputs[..] else { panic!("{outputs:?}") };
     let EventBody::ConnectionCleared { connection, local, .. } = &event.body else { panic!("{event:?}") };
     assert_eq!((connection, local), (&ConnectionId::new("1001", "61001"), &Some(LocalState::Connected)));
 }
@@ -360,8 +360,9 @@ fn a_third_party_is_added_to_the_conference_that_exists() {
 #[test]
 fn a_service_that_the_contact_centre_lacks_is_not_offered() {
     let (mut talk, _) = Talk::monitored(json!([]));
-    let said = talk.send(2, &Service::GetCstaFeatures { line: None });
-    let [Output::Received(Received::Answer { outcome: Outcome::GetCstaFeatures { features }, .. })] = &said[..] else {
+    let outputs = talk.send(2, &Service::GetCstaFeatures { line: None });
+    let [Output::Received(Received::Answer { outcome: Outcome::GetCstaFeatures { features }, .. })] = &outputs[..]
+    else {
         panic!()
     };
     let offered =
@@ -392,8 +393,8 @@ fn a_phone_without_a_monitor_is_logged_out_after_a_while() {
 fn everybody_with_an_account_is_followed_and_their_status_can_be_set() {
     let (mut talk, stream) = Talk::up();
     let ask = |talk: &mut Talk, ask: CentreAsk| {
-        let said = talk.driver.ask_centre(ask, talk.now);
-        talk.kept(said)
+        let outputs = talk.driver.ask_centre(ask, talk.now);
+        talk.kept(outputs)
     };
     let account = CentreAccount { user: "Ann".into(), kind: Default::default() };
     let accounts = || Arrival::Accounts { accounts: [("5101".into(), account.clone())].into() };
@@ -423,16 +424,16 @@ fn everybody_with_an_account_is_followed_and_their_status_can_be_set() {
     assert_eq!(ask(&mut talk, set()), []);
     assert_eq!(talk.answer("", "Put /status/user-statuses/Ann", 202, Value::Null), []);
     assert_eq!(ask(&mut talk, set()), []);
-    let said = talk.answer("", "Put /status/user-statuses/Ann", 403, json!({"message": "no right"}));
+    let outputs = talk.answer("", "Put /status/user-statuses/Ann", 403, json!({"message": "no right"}));
     let refused = CentreNews::NotSet { device: "5101".into(), status: "At Lunch".into(), why: "no right".into() };
-    assert_eq!(said, [Output::Centre(refused)]);
+    assert_eq!(outputs, [Output::Centre(refused)]);
 
     // A new connection reports every status, also one that has not changed.
     talk.driver.connected();
-    let (same, mut said) =
+    let (same, mut outputs) =
         (json!({"userId": "ann", "statusId": "Available", "loggedIn": true, "onPhone": true}), vec![]);
-    talk.driver.person_changed(&same, &mut said);
-    assert_eq!(said, shown(in_call));
+    talk.driver.person_changed(&same, &mut outputs);
+    assert_eq!(outputs, shown(in_call));
 
     // It lists the accounts again.
     talk.driver.connected();

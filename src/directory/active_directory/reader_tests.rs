@@ -20,7 +20,7 @@ struct Domain {
     usn: u64,
     /// Distinguishes the database of the first controller from a restored one.
     restored: u8,
-    /// What each controller answers instead of a result.
+    /// The error that each controller returns instead of a result.
     faults: BTreeMap<&'static str, Cause>,
     /// Number of entries after which a search fails.
     cut_after: Option<usize>,

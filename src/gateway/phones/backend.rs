@@ -89,14 +89,14 @@ impl PhoneBackend for Phones {
                 return Err(NotDone::Refused("another person is signed in at this phone".to_owned()));
             }
             self.change_record(&user, |phone| phone.chosen = Some(choice.clone())).await?;
-            Ok(Done::told(format!("you control {} now", choice.device)))
+            Ok(Done::new(format!("you control {} now", choice.device)))
         })
     }
 
     fn execute(&self, user: String, command: PhoneCommand) -> BoxFuture<'_, Result<Done, NotDone>> {
         Box::pin(async move {
             self.carry_out(&user, command).await?;
-            Ok(Done::told("done"))
+            Ok(Done::new("done"))
         })
     }
 }

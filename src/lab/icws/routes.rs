@@ -7,7 +7,7 @@ use super::requests::{Answer, Answered, Asked, done, not_found};
 use super::{Centre, State};
 use crate::csta::{ConnectionId, Failure, Outcome, Service};
 
-/// Our names of the attributes that tell the PBX's history by which command a call was made.
+/// Our names of the attributes that show the PBX's history by which command a call was made.
 const INTENT: &str = "Lyncpin_Intent";
 
 fn refusal(failure: &Failure) -> Answer {

@@ -8,7 +8,7 @@ use crate::lab::workload::Asked;
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(tag = "op", rename_all = "snake_case", deny_unknown_fields)]
 pub enum Request {
-    /// Answered by [`Standing`].
+    /// Answered by [`OfficeStatus`].
     Status,
     /// Starts the load. Some users send one request after the other; others, who have no call, give commands.
     /// Answered by [`Crew`].
@@ -25,7 +25,7 @@ pub enum Request {
 pub type Answer<T> = Result<T, String>;
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub struct Standing {
+pub struct OfficeStatus {
     pub signed_in: usize,
     /// All have signed in, and their calls are placed.
     pub is_open: bool,

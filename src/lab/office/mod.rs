@@ -18,7 +18,7 @@ use serde::Serialize;
 use tokio::net::TcpListener;
 use tokio::sync::Mutex;
 
-pub use self::control::{Answer, Crew, Request, RollCall, Standing, Told, Worked};
+pub use self::control::{Answer, Crew, OfficeStatus, Request, RollCall, Told, Worked};
 use self::load::Load;
 pub use self::load::name_of;
 use self::member::Member;
@@ -101,7 +101,7 @@ async fn answer(office: Office, line: Option<Vec<u8>>) -> Vec<u8> {
         line
     }
     match serde_json::from_slice(&line.unwrap_or_default()) {
-        Ok(Request::Status) => written(&Ok(office.standing())),
+        Ok(Request::Status) => written(&Ok(office.status())),
         Ok(Request::Work(crew)) => written(&office.work(crew).await),
         Ok(Request::Rest) => written(&office.rest().await),
         Ok(Request::RollCall) => written(&Ok(office.roll_call().await)),
@@ -150,7 +150,7 @@ impl Office {
     /// Places calls between pairs of users, spread over all users. If a call exists from before a restart of
     /// this process, it continues.
     async fn place_calls(&self, calls: usize) -> Result<(), String> {
-        let talking = self.truth().await?;
+        let talking = self.calls_at_pbx().await?;
         let pairs = self.members.len() / 2;
         let apart = (pairs / calls.max(1)).max(1);
         let chosen = self.members.chunks_exact(2).step_by(apart).take(calls);
@@ -172,9 +172,9 @@ impl Office {
         }
     }
 
-    fn standing(&self) -> Standing {
+    fn status(&self) -> OfficeStatus {
         let opened = self.opened.get();
-        Standing {
+        OfficeStatus {
             signed_in: self.members.iter().filter(|member| member.user.is_signed_in()).count(),
             is_open: matches!(opened, Some(Ok(()))),
             failed: opened.and_then(|opened| opened.clone().err()),
@@ -203,7 +203,7 @@ impl Office {
     async fn rest(&self) -> Answer<Worked> {
         match self.load.lock().await.take() {
             Some(load) => load.end().await.map_err(|why| why.to_string()),
-            None => Err("nobody works".to_owned()),
+            None => Err("no workload is running".to_owned()),
         }
     }
 
@@ -219,7 +219,7 @@ impl Office {
         RollCall { answered_ms, lost }
     }
 
-    async fn truth(&self) -> Answer<BTreeMap<String, PhoneCalls>> {
+    async fn calls_at_pbx(&self) -> Answer<BTreeMap<String, PhoneCalls>> {
         Ok(by_phone(self.pbx.calls().await.map_err(|why| why.to_string())?))
     }
 
@@ -227,8 +227,8 @@ impl Office {
     async fn wrong_views(&self, within: Duration) -> Answer<BTreeSet<String>> {
         let began = Instant::now();
         loop {
-            let truth = self.truth().await?;
-            let differs = |member: &Member| difference(&member.user, truth.get(&member.device));
+            let calls_at_pbx = self.calls_at_pbx().await?;
+            let differs = |member: &Member| difference(&member.user, calls_at_pbx.get(&member.device));
             let wrong: BTreeSet<String> = self.members.iter().filter_map(differs).collect();
             if wrong.is_empty() || began.elapsed() > within {
                 return Ok(wrong);

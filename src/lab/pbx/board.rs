@@ -28,7 +28,7 @@ pub struct Outgoing {
 
 /// Whether a flow may continue. Its tasks watch this value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Life {
+pub enum FlowState {
     Open,
     /// Close as soon as the link is not frozen, because a frozen process closes nothing.
     Closing,
@@ -41,7 +41,7 @@ pub struct FlowEnd {
     pub link: usize,
     pub peer: SocketAddr,
     pub outbox: mpsc::Sender<Outgoing>,
-    pub life: watch::Sender<Life>,
+    pub flow_state: watch::Sender<FlowState>,
     pub session: Option<u64>,
     /// Invoke ids of our own requests.
     pub next_invoke: u16,
@@ -153,13 +153,13 @@ impl Board {
         link: usize,
         peer: SocketAddr,
         outbox: mpsc::Sender<Outgoing>,
-        life: watch::Sender<Life>,
+        flow_state: watch::Sender<FlowState>,
     ) -> Option<u64> {
         if self.flows.len() >= self.options.connections_max {
             return None;
         }
         let id = self.new_id();
-        self.flows.insert(id, FlowEnd { link, peer, outbox, life, session: None, next_invoke: 1 });
+        self.flows.insert(id, FlowEnd { link, peer, outbox, flow_state, session: None, next_invoke: 1 });
         if self.options.sessions == Sessions::None {
             self.serve_without_login(id, link);
         }
@@ -173,9 +173,9 @@ impl Board {
     }
 
     /// Removes a connection that is closed or must be closed.
-    pub fn close(&mut self, flow: u64, life: Life) {
+    pub fn close(&mut self, flow: u64, flow_state: FlowState) {
         let Some(end) = self.flows.remove(&flow) else { return };
-        end.life.send_replace(life);
+        end.flow_state.send_replace(flow_state);
         if let Some(session) = end.session {
             self.lose_session(session, end.peer);
         }
@@ -184,7 +184,7 @@ impl Board {
     /// Closes a connection after malformed bytes.
     pub fn malformed(&mut self, flow: u64) {
         self.stats.flows_malformed += 1;
-        self.close(flow, Life::Closing);
+        self.close(flow, FlowState::Closing);
     }
 
     pub(super) fn flows_of(&self, link: usize) -> Vec<u64> {
@@ -201,7 +201,7 @@ impl Board {
         let Ok(bytes) = frame::encode(invoke, body) else { return };
         if end.outbox.try_send(Outgoing { bytes, not_before }).is_err() {
             self.stats.flows_overflowed += 1;
-            self.close(flow, Life::Closing);
+            self.close(flow, FlowState::Closing);
         }
     }
 
@@ -230,11 +230,11 @@ impl Board {
             if self.options.history_has_events {
                 self.record(Happening::Event { device: device.to_string(), event: body.clone() });
             }
-            self.tell(&device, body);
+            self.emit(&device, body);
         }
     }
 
-    fn tell(&mut self, device: &str, body: EventBody) {
+    fn emit(&mut self, device: &str, body: EventBody) {
         let Some(monitors) = self.monitors.get(device) else { return };
         let mut ready = Vec::with_capacity(monitors.len());
         for monitor in monitors {

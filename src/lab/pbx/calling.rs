@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use super::call::{Call, Connection, Party, PartyKind};
-use super::model::{Applied, At, Due, Model, Said, operation, state};
+use super::model::{Applied, At, Due, Emitted, Model, operation, state};
 use super::routing::Target;
 use crate::csta::{ConnectionId, DeviceRef, EventBody, Failure, LocalState, Outcome};
 
@@ -11,12 +11,12 @@ impl Model {
     /// Calls a device from outside; `from: None` withholds the number. The outcome contains the caller's
     /// connection. If the device is busy or does not want to be disturbed, it refuses and there is no call.
     pub fn ring(&mut self, device: &str, from: Option<&str>) -> Applied {
-        let mut said = Said::default();
+        let mut said = Emitted::default();
         let outcome = self.ring_in(device, from, &mut said).unwrap_or_else(Outcome::Failed);
         said.applied(outcome)
     }
 
-    fn ring_in(&mut self, device: &str, from: Option<&str>, said: &mut Said) -> Result<Outcome, Failure> {
+    fn ring_in(&mut self, device: &str, from: Option<&str>, said: &mut Emitted) -> Result<Outcome, Failure> {
         let called = self.device_named(device).ok_or_else(|| operation("invalidCalledDeviceID"))?.name.clone();
         let party = match from {
             Some(from) => {
@@ -47,7 +47,7 @@ impl Model {
 
     /// The user dials at the phone itself.
     pub fn dial(&mut self, device: &str, to: &str) -> Applied {
-        let mut said = Said::default();
+        let mut said = Emitted::default();
         let outcome = match self.may_call(device, to) {
             Ok((from, to)) => self.originate(&from, &to, None, "newCall", "newCall", &mut said),
             Err(failure) => Err(failure),
@@ -61,7 +61,7 @@ impl Model {
         called: &str,
         correlator: Option<String>,
         prompts: bool,
-        said: &mut Said,
+        said: &mut Emitted,
     ) -> Result<Outcome, Failure> {
         let (from, to) = self.may_call(calling, called)?;
         if prompts {
@@ -112,7 +112,7 @@ impl Model {
         correlator: Option<String>,
         initiated_by: &str,
         cause: &'static str,
-        said: &mut Said,
+        said: &mut Emitted,
     ) -> Result<Outcome, Failure> {
         let at = self.off_hook(from, to, correlator, initiated_by, cause, said)?;
         self.originated(&at, to.clone(), said);
@@ -125,7 +125,7 @@ impl Model {
         from: &Arc<str>,
         to: &Arc<str>,
         correlator: Option<String>,
-        said: &mut Said,
+        said: &mut Emitted,
     ) -> Result<Outcome, Failure> {
         let at = self.off_hook(from, to, correlator, "makeCall", "newCall", said)?;
         let alert = self.next_alert;
@@ -150,13 +150,13 @@ impl Model {
         correlator: Option<String>,
         initiated_by: &str,
         cause: &'static str,
-        said: &mut Said,
+        said: &mut Emitted,
     ) -> Result<At, Failure> {
         let mut call = self.new_call(DeviceRef::device(&**from), DeviceRef::device(to), cause)?;
         call.correlator = correlator;
         let own = Connection { party: Party::device(from.clone()), state: LocalState::Initiated, alert: 0 };
         call.connections.push(own);
-        said.tell(&call, |own| EventBody::ServiceInitiated {
+        said.emit(&call, |own| EventBody::ServiceInitiated {
             connection: call.connection_id(from),
             device: DeviceRef::device(&**from),
             local: Some(own.state),
@@ -168,10 +168,10 @@ impl Model {
         Ok(at)
     }
 
-    pub(super) fn originated(&mut self, at: &At, to: Arc<str>, said: &mut Said) {
+    pub(super) fn originated(&mut self, at: &At, to: Arc<str>, said: &mut Emitted) {
         self.set_state(at, LocalState::Connected);
         let call = self.call(at.call);
-        said.tell(call, |own| EventBody::Originated {
+        said.emit(call, |own| EventBody::Originated {
             connection: call.connection_id(&at.name),
             calling: call.calling.clone(),
             called: call.called.clone(),

@@ -10,7 +10,7 @@ use tokio::net::tcp::{OwnedReadHalf, OwnedWriteHalf};
 use tokio::sync::{mpsc, watch};
 use tokio::time::{Instant, sleep_until};
 
-use super::board::{Board, Life, Outgoing};
+use super::board::{Board, FlowState, Outgoing};
 use super::serve;
 use crate::cti::csta::frame::FrameReader;
 
@@ -31,30 +31,30 @@ pub async fn serve(board: Shared, link: usize, stream: TcpStream, peer: SocketAd
     let _ = stream.set_nodelay(true);
     let outbox_frames_max = lock(&board).options.outbox_frames_max.max(1);
     let (outbox, frames) = mpsc::channel(outbox_frames_max);
-    let (life_set, life) = watch::channel(Life::Open);
+    let (life_set, flow_state) = watch::channel(FlowState::Open);
     let Some(flow) = lock(&board).connected(link, peer, outbox, life_set) else { return };
     let (read, write) = stream.into_split();
     let reading = async {
-        let end = read_all(&board, flow, read, life.clone(), is_frozen.clone()).await;
-        lock(&board).close(flow, Life::Closing);
+        let end = read_all(&board, flow, read, flow_state.clone(), is_frozen.clone()).await;
+        lock(&board).close(flow, FlowState::Closing);
         end
     };
     // The read half is kept until the writer has finished, too. On a frozen link the writer closes nothing.
-    tokio::join!(reading, write_all(write, frames, life.clone(), is_frozen.clone()));
+    tokio::join!(reading, write_all(write, frames, flow_state.clone(), is_frozen.clone()));
 }
 
 /// Resolves if the flow must end at once, but not if the board has only removed it.
-async fn killed(life: &mut watch::Receiver<Life>) {
-    if life.wait_for(|life| *life == Life::Killed).await.is_err() {
+async fn killed(flow_state: &mut watch::Receiver<FlowState>) {
+    if flow_state.wait_for(|flow_state| *flow_state == FlowState::Killed).await.is_err() {
         std::future::pending::<()>().await;
     }
 }
 
 /// Waits until the link is not frozen; `false` when the flow has been killed meanwhile.
-async fn thawed(is_frozen: &mut watch::Receiver<bool>, life: &mut watch::Receiver<Life>) -> bool {
+async fn thawed(is_frozen: &mut watch::Receiver<bool>, flow_state: &mut watch::Receiver<FlowState>) -> bool {
     tokio::select! {
         biased;
-        () = killed(life) => false,
+        () = killed(flow_state) => false,
         _ = is_frozen.wait_for(|frozen| !frozen) => true,
     }
 }
@@ -63,18 +63,18 @@ async fn read_all(
     board: &Shared,
     flow: u64,
     mut read: OwnedReadHalf,
-    mut life: watch::Receiver<Life>,
+    mut flow_state: watch::Receiver<FlowState>,
     mut is_frozen: watch::Receiver<bool>,
 ) -> OwnedReadHalf {
     let mut frames = FrameReader::default();
     let mut bytes = vec![0; READ_BYTES];
     loop {
-        if !thawed(&mut is_frozen, &mut life).await {
+        if !thawed(&mut is_frozen, &mut flow_state).await {
             return read;
         }
         let count = tokio::select! {
             biased;
-            _ = life.wait_for(|life| *life != Life::Open) => None,
+            _ = flow_state.wait_for(|flow_state| *flow_state != FlowState::Open) => None,
             Ok(_) = is_frozen.wait_for(|frozen| *frozen) => continue,
             count = read.read(&mut bytes) => Some(count),
         };
@@ -98,7 +98,7 @@ async fn read_all(
 async fn write_all(
     mut write: OwnedWriteHalf,
     mut frames: mpsc::Receiver<Outgoing>,
-    mut life: watch::Receiver<Life>,
+    mut flow_state: watch::Receiver<FlowState>,
     mut is_frozen: watch::Receiver<bool>,
 ) {
     let mut batch = Vec::with_capacity(BATCH_FRAMES);
@@ -106,26 +106,26 @@ async fn write_all(
     loop {
         let count = tokio::select! {
             biased;
-            () = killed(&mut life) => return,
+            () = killed(&mut flow_state) => return,
             count = frames.recv_many(&mut batch, BATCH_FRAMES) => count,
         };
-        if !thawed(&mut is_frozen, &mut life).await || count == 0 {
+        if !thawed(&mut is_frozen, &mut flow_state).await || count == 0 {
             return;
         }
         for Outgoing { bytes: frame, not_before } in batch.drain(..) {
             if let Some(at) = not_before.filter(|at| *at > Instant::now()) {
-                if !write_one(&mut write, &mut bytes, &mut life, &mut is_frozen).await {
+                if !write_one(&mut write, &mut bytes, &mut flow_state, &mut is_frozen).await {
                     return;
                 }
                 tokio::select! {
                     biased;
-                    () = killed(&mut life) => return,
+                    () = killed(&mut flow_state) => return,
                     () = sleep_until(at) => {}
                 }
             }
             bytes.extend_from_slice(&frame);
         }
-        if !write_one(&mut write, &mut bytes, &mut life, &mut is_frozen).await {
+        if !write_one(&mut write, &mut bytes, &mut flow_state, &mut is_frozen).await {
             return;
         }
     }
@@ -136,16 +136,16 @@ async fn write_all(
 async fn write_one(
     write: &mut OwnedWriteHalf,
     bytes: &mut BytesMut,
-    life: &mut watch::Receiver<Life>,
+    flow_state: &mut watch::Receiver<FlowState>,
     is_frozen: &mut watch::Receiver<bool>,
 ) -> bool {
     while !bytes.is_empty() {
-        if !thawed(is_frozen, life).await {
+        if !thawed(is_frozen, flow_state).await {
             return false;
         }
         tokio::select! {
             biased;
-            Ok(_) = life.wait_for(|life| *life != Life::Open) => {
+            Ok(_) = flow_state.wait_for(|flow_state| *flow_state != FlowState::Open) => {
                 // Try to send the rest, but do not wait for a peer that does not read.
                 let is_all = write.try_write(bytes).is_ok_and(|count| count == bytes.len());
                 bytes.clear();

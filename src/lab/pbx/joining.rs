@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use super::call::{Call, Connection};
-use super::model::{At, Model, Said, operation, state};
+use super::model::{At, Emitted, Model, operation, state};
 use super::routing::{Route, Target};
 use crate::csta::{ConnectionId, DeviceRef, EventBody, Failure, LocalState, Outcome, RedirectionRef};
 
@@ -14,7 +14,7 @@ impl Model {
         at: &At,
         consulted: &str,
         correlator: Option<String>,
-        said: &mut Said,
+        said: &mut Emitted,
     ) -> Result<Outcome, Failure> {
         self.require(at, LocalState::Connected, "invalidActiveConnectionState")?;
         let device = self.devices.get(&at.name).ok_or_else(|| operation("invalidConnectionID"))?;
@@ -32,18 +32,18 @@ impl Model {
     }
 
     /// The held call's parties join the active one, whose id stays; the transferring device leaves both.
-    pub(super) fn transfer(&mut self, held: &At, active: &At, said: &mut Said) -> Result<Outcome, Failure> {
+    pub(super) fn transfer(&mut self, held: &At, active: &At, said: &mut Emitted) -> Result<Outcome, Failure> {
         self.may_join(held, active, &[LocalState::Connected, LocalState::Hold, LocalState::Alerting])?;
         let (from, moved, transferred_to) = self.join(held, active);
         let mine = from.connection_id(&held.name);
         let call = self.call_mut(active.call);
         let gone = call.connections.iter().position(|c| c.party.name == active.name);
         let me = call.connections.remove(gone.expect("the active connection was found")).party.shown();
-        let heir = moved.first().map(|c| c.party.shown()).unwrap_or_default();
+        let successor = moved.first().map(|c| c.party.shown()).unwrap_or_default();
         if call.calling == me {
-            call.calling = heir;
+            call.calling = successor;
         } else if call.called == me {
-            call.called = heir;
+            call.called = successor;
         }
         let call = self.call(active.call);
         let rows = call.rows(|c| Some(if moved.contains(c) { held.call } else { active.call }));
@@ -59,7 +59,7 @@ impl Model {
             };
         let second = call.connection_id(&active.name);
         said.events.push((active.name.clone(), event(mine.clone(), Some(second.clone()), LocalState::Null)));
-        said.tell(call, |own| event(if moved.contains(own) { mine.clone() } else { second.clone() }, None, own.state));
+        said.emit(call, |own| event(if moved.contains(own) { mine.clone() } else { second.clone() }, None, own.state));
         let transferred = call.connection_id(transferred_to.as_device().unwrap_or_default());
         self.detach(&active.name, active.call);
         self.leave_outside(active.call, said);
@@ -67,7 +67,7 @@ impl Model {
     }
 
     /// Both calls become one conference under the active call's id.
-    pub(super) fn conference(&mut self, held: &At, active: &At, said: &mut Said) -> Result<Outcome, Failure> {
+    pub(super) fn conference(&mut self, held: &At, active: &At, said: &mut Emitted) -> Result<Outcome, Failure> {
         self.may_join(held, active, &[LocalState::Connected, LocalState::Hold])?;
         let parties = self.call(held.call).connections.len() + self.call(active.call).connections.len() - 1;
         self.room_for_parties(parties)?;
@@ -75,7 +75,7 @@ impl Model {
         let call = self.call(active.call);
         let rows = call.rows(|c| Some(if moved.contains(c) { held.call } else { active.call }));
         let (first, second) = (from.connection_id(&held.name), call.connection_id(&active.name));
-        said.tell(call, |own| {
+        said.emit(call, |own| {
             let is_mine = own.party.name == active.name;
             let primary = if is_mine || moved.contains(own) { first.clone() } else { second.clone() };
             EventBody::Conferenced {
@@ -125,7 +125,7 @@ impl Model {
 
     /// Moves the far party to a new call that rings the destination (ECMA-269, Single Step Transfer Call).
     /// The old call must have two parties, and the destination must be reachable.
-    pub(super) fn single_step_transfer(&mut self, at: &At, to: &str, said: &mut Said) -> Result<Outcome, Failure> {
+    pub(super) fn single_step_transfer(&mut self, at: &At, to: &str, said: &mut Emitted) -> Result<Outcome, Failure> {
         self.require_device(at)?;
         self.require(at, LocalState::Connected, "invalidActiveConnectionState")?;
         let call = self.call(at.call);
@@ -163,14 +163,14 @@ impl Model {
             cause: "singleStepTransfer".to_owned(),
         };
         said.events.push((at.name.clone(), event(LocalState::Null)));
-        said.tell(self.call(id), |own| event(own.state));
+        said.emit(self.call(id), |own| event(own.state));
         self.place(id, route, "transfer", said);
         self.leave_outside(id, said);
         Ok(Outcome::SingleStepTransferCall { transferred, connections: rows })
     }
 
     /// A ringing device sends its call elsewhere; the call id stays.
-    pub(super) fn deflect(&mut self, at: &At, to: &str, said: &mut Said) -> Result<(), Failure> {
+    pub(super) fn deflect(&mut self, at: &At, to: &str, said: &mut Emitted) -> Result<(), Failure> {
         self.require_device(at)?;
         self.require(at, LocalState::Alerting, "invalidConnectionState")?;
         let call = self.call(at.call);
@@ -207,7 +207,7 @@ impl Model {
         at: &At,
         join: &str,
         participation: Option<&str>,
-        said: &mut Said,
+        said: &mut Emitted,
     ) -> Result<Outcome, Failure> {
         self.require_device(at)?;
         self.require(at, LocalState::Connected, "invalidActiveConnectionState")?;
@@ -235,7 +235,7 @@ impl Model {
             local: Some(local),
             cause: cause.to_owned(),
         };
-        said.tell(call, |own| event(own.state));
+        said.emit(call, |own| event(own.state));
         if matches!(route.target, Target::Device(_)) {
             said.events.push((joined.name.clone(), event(LocalState::Alerting)));
         }

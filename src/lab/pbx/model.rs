@@ -89,18 +89,18 @@ pub enum Due {
 
 /// Collects events and timers during a service.
 #[derive(Debug, Default)]
-pub(super) struct Said {
+pub(super) struct Emitted {
     pub events: Vec<(Arc<str>, EventBody)>,
     pub later: Vec<Later>,
 }
 
-impl Said {
+impl Emitted {
     pub fn later(&mut self, after_ms: u64, what: Due) {
         self.later.push(Later { after_ms, what });
     }
 
     /// Adds one event for each device in the call. `event` gets that device's own connection.
-    pub fn tell(&mut self, call: &Call, event: impl Fn(&Connection) -> EventBody) {
+    pub fn emit(&mut self, call: &Call, event: impl Fn(&Connection) -> EventBody) {
         self.events.extend(call.devices().map(|own| (own.party.name.clone(), event(own))));
     }
 
@@ -213,82 +213,82 @@ impl Model {
     ///
     /// The server handles sessions and monitors, so those services are refused here as `serviceNotSupported`.
     pub fn apply(&mut self, service: &Service, acting: Option<&str>) -> Applied {
-        let mut said = Said::default();
-        let outcome = self.serve(service, acting, &mut said).unwrap_or_else(Outcome::Failed);
-        said.applied(outcome)
+        let mut output = Emitted::default();
+        let outcome = self.serve(service, acting, &mut output).unwrap_or_else(Outcome::Failed);
+        output.applied(outcome)
     }
 
-    fn serve(&mut self, service: &Service, acting: Option<&str>, said: &mut Said) -> Result<Outcome, Failure> {
+    fn serve(&mut self, service: &Service, acting: Option<&str>, output: &mut Emitted) -> Result<Outcome, Failure> {
         match service {
             Service::MakeCall { calling, called, auto_originate, correlator } => {
                 let prompts = auto_originate.as_deref() == Some("prompt");
-                self.make_call(calling, called, correlator.clone(), prompts, said)
+                self.make_call(calling, called, correlator.clone(), prompts, output)
             }
             Service::AnswerCall { call } => {
                 let at = self.at(call, acting)?;
-                self.answer(&at, said).map(|()| Outcome::AnswerCall)
+                self.answer(&at, output).map(|()| Outcome::AnswerCall)
             }
             Service::ClearConnection { connection, .. } => {
                 let at = self.at(connection, acting)?;
                 if self.state(&at) == LocalState::Fail {
                     return Err(state("noConnectionToClear"));
                 }
-                self.clear(&at, "normalClearing", said);
+                self.clear(&at, "normalClearing", output);
                 Ok(Outcome::ClearConnection)
             }
             Service::ClearCall { call } => {
                 let at = self.at(call, acting)?;
-                self.clear_call(&at, said);
+                self.clear_call(&at, output);
                 Ok(Outcome::ClearCall)
             }
             Service::HoldCall { call } => {
                 let at = self.at(call, acting)?;
                 self.require(&at, LocalState::Connected, "noActiveCall")?;
-                self.hold(&at, "normal", said);
+                self.hold(&at, "normal", output);
                 Ok(Outcome::HoldCall)
             }
             Service::RetrieveCall { call } => {
                 let at = self.at(call, acting)?;
                 self.require(&at, LocalState::Hold, "noHeldCall")?;
                 self.require_no_active(&at.name)?;
-                self.retrieve(&at, "normal", said);
+                self.retrieve(&at, "normal", output);
                 Ok(Outcome::RetrieveCall)
             }
             Service::AlternateCall { held, active } => {
                 let (held, active) = self.held_and_active(held, active, acting)?;
-                self.hold(&active, "alternate", said);
-                self.retrieve(&held, "alternate", said);
+                self.hold(&active, "alternate", output);
+                self.retrieve(&held, "alternate", output);
                 Ok(Outcome::AlternateCall)
             }
             Service::ReconnectCall { active, held } => {
                 let (held, active) = self.held_and_active(held, active, acting)?;
-                self.clear(&active, "normalClearing", said);
-                self.retrieve(&held, "normal", said);
+                self.clear(&active, "normalClearing", output);
+                self.retrieve(&held, "normal", output);
                 Ok(Outcome::ReconnectCall)
             }
             Service::ConsultationCall { existing, consulted, correlator } => {
                 let at = self.at(existing, acting)?;
-                self.consult(&at, consulted, correlator.clone(), said)
+                self.consult(&at, consulted, correlator.clone(), output)
             }
             Service::TransferCall { held, active } => {
                 let (held, active) = self.held_and_active(held, active, acting)?;
-                self.transfer(&held, &active, said)
+                self.transfer(&held, &active, output)
             }
             Service::SingleStepTransferCall { active, to } => {
                 let at = self.at(active, acting)?;
-                self.single_step_transfer(&at, to, said)
+                self.single_step_transfer(&at, to, output)
             }
             Service::DeflectCall { call, to } => {
                 let at = self.at(call, acting)?;
-                self.deflect(&at, to, said).map(|()| Outcome::DeflectCall)
+                self.deflect(&at, to, output).map(|()| Outcome::DeflectCall)
             }
             Service::ConferenceCall { held, active } => {
                 let (held, active) = self.held_and_active(held, active, acting)?;
-                self.conference(&held, &active, said)
+                self.conference(&held, &active, output)
             }
             Service::SingleStepConferenceCall { active, join, participation } => {
                 let at = self.at(active, acting)?;
-                self.single_step_conference(&at, join, participation.as_deref(), said)
+                self.single_step_conference(&at, join, participation.as_deref(), output)
             }
             Service::GenerateDigits { connection, characters } => {
                 let at = self.at(connection, acting)?;
@@ -299,7 +299,7 @@ impl Model {
                     _ => Err(operation("valueOutOfRange")),
                 }
             }
-            other => self.serve_device(other, acting, said),
+            other => self.serve_device(other, acting, output),
         }
     }
 }

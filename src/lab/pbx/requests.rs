@@ -1,6 +1,6 @@
 //! Executes requests of the control port: phone actions, faults, queries.
 
-use super::board::{Board, Life};
+use super::board::{Board, FlowState};
 use super::control::{CallSeen, LinkSeen, PAGE_MAX, PartySeen, Reply, Request, RequestError};
 use super::fault::Faults;
 use super::history::{Did, Happening};
@@ -230,7 +230,7 @@ impl Board {
 
     fn kill_flows(&mut self, link: usize) {
         for flow in self.flows_of(link) {
-            self.close(flow, Life::Killed);
+            self.close(flow, FlowState::Killed);
         }
     }
 

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use super::call::{Connection, Party};
-use super::model::{Due, Model, OutsideDoes, Said};
+use super::model::{Due, Emitted, Model, OutsideDoes};
 use crate::csta::{DeviceRef, EventBody, LocalState, RedirectionRef};
 
 /// Limit of forwardings of one call. After that, the call fails.
@@ -70,7 +70,7 @@ impl Model {
     }
 
     /// Sends the call along its route. Forwarding devices get Diverted, then the target rings or fails.
-    pub(super) fn place(&mut self, id: u64, route: Route, cause: &'static str, said: &mut Said) {
+    pub(super) fn place(&mut self, id: u64, route: Route, cause: &'static str, output: &mut Emitted) {
         let mut party = route.target.party();
         let mut cause = cause;
         let destinations = route.via.iter().skip(1).chain([&party.name]);
@@ -89,7 +89,7 @@ impl Model {
             call.last_redirection = RedirectionRef::NumberDialed(forwarder.to_string());
             // A forwarding device that is in the call itself keeps its view, so it gets no event.
             if call.find(forwarder).is_none() {
-                said.events.push((forwarder.clone(), event));
+                output.events.push((forwarder.clone(), event));
             }
             cause = "callForwardImmediate";
         }
@@ -100,27 +100,27 @@ impl Model {
             if let Some(last) = route.via.last() {
                 party = Party::device(last.clone());
             }
-            return self.fail(id, party, "busy", said);
+            return self.fail(id, party, "busy", output);
         }
         match route.target {
-            Target::Unreachable(_, cause) => self.fail(id, party, cause, said),
+            Target::Unreachable(_, cause) => self.fail(id, party, cause, output),
             Target::Device(name) => {
                 self.attach(&name, id);
-                self.alert(id, party, cause, self.options.ring_timeout_ms, said);
+                self.alert(id, party, cause, self.options.ring_timeout_ms, output);
             }
             Target::Outside(_, does) => {
-                self.reach_network(id, &party, said);
-                let alert = self.alert(id, party, cause, self.options.ring_timeout_ms, said);
+                self.reach_network(id, &party, output);
+                let alert = self.alert(id, party, cause, self.options.ring_timeout_ms, output);
                 if let OutsideDoes::AnswerAfterMs(after_ms) = does {
-                    said.later(after_ms, Due::OutsideAnswers { call: id, alert });
+                    output.later(after_ms, Due::OutsideAnswers { call: id, alert });
                 }
             }
         }
     }
 
-    fn reach_network(&self, id: u64, party: &Party, said: &mut Said) {
+    fn reach_network(&self, id: u64, party: &Party, output: &mut Emitted) {
         let call = self.call(id);
-        said.tell(call, |own| EventBody::NetworkReached {
+        output.emit(call, |own| EventBody::NetworkReached {
             connection: call.connection_id(&party.name),
             interface: DeviceRef::NotKnown,
             calling: call.calling.clone(),
@@ -132,13 +132,13 @@ impl Model {
     }
 
     /// Adds a ringing party. Every device in the call gets Delivered, including the ringing one.
-    fn alert(&mut self, id: u64, party: Party, cause: &str, timeout_ms: Option<u64>, said: &mut Said) -> u64 {
+    fn alert(&mut self, id: u64, party: Party, cause: &str, timeout_ms: Option<u64>, output: &mut Emitted) -> u64 {
         let alert = self.next_alert;
         self.next_alert += 1;
         let (name, alerting) = (party.name.clone(), party.shown());
         let call = self.call_mut(id);
         call.connections.push(Connection { party, state: LocalState::Alerting, alert });
-        said.tell(call, |own| EventBody::Delivered {
+        output.emit(call, |own| EventBody::Delivered {
             connection: call.connection_id(&name),
             alerting: alerting.clone(),
             calling: call.calling.clone(),
@@ -148,19 +148,19 @@ impl Model {
             cause: cause.to_owned(),
         });
         if let Some(after_ms) = timeout_ms {
-            said.later(after_ms, Due::RingTimeout { call: id, alert });
+            output.later(after_ms, Due::RingTimeout { call: id, alert });
         }
         alert
     }
 
     /// The party stays in the call as a failed connection until the caller hangs up.
-    pub(super) fn fail(&mut self, id: u64, party: Party, cause: &str, said: &mut Said) {
+    pub(super) fn fail(&mut self, id: u64, party: Party, cause: &str, output: &mut Emitted) {
         let call = self.call_mut(id);
         let (name, failing) = (party.name.clone(), party.shown());
         if call.find(&name).is_none() {
             call.connections.push(Connection { party, state: LocalState::Fail, alert: 0 });
         }
-        said.tell(call, |own| EventBody::Failed {
+        output.emit(call, |own| EventBody::Failed {
             connection: call.connection_id(&name),
             failing: failing.clone(),
             calling: call.calling.clone(),

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
-use super::board::{Board, Life, Monitor, Task};
+use super::board::{Board, FlowState, Monitor, Task};
 use super::documents::{self, Asked, DMCC_NAMESPACE, SESSION_NAMESPACE, Start};
 use super::history::{Happening, SessionTurn};
 use super::options::Sessions;
@@ -175,7 +175,7 @@ impl Board {
             if let Some(end) = self.flows.get_mut(&old) {
                 end.session = None;
             }
-            self.close(old, Life::Closing);
+            self.close(old, FlowState::Closing);
         }
         id
     }
@@ -239,7 +239,7 @@ impl Board {
         self.record_turn(id, None, SessionTurn::Expired);
         self.end_session(id);
         if let Some(flow) = flow {
-            self.close(flow, Life::Closing);
+            self.close(flow, FlowState::Closing);
         }
     }
 
@@ -326,7 +326,7 @@ impl Board {
             if let Some(end) = self.flows.get_mut(&flow) {
                 end.session = None;
             }
-            self.close(flow, Life::Closing);
+            self.close(flow, FlowState::Closing);
         }
         true
     }

@@ -1,7 +1,7 @@
 //! The settings and snapshots of devices, and the features of the PBX.
 
 use super::device::Forward;
-use super::model::{Model, Said, operation};
+use super::model::{Emitted, Model, operation};
 use crate::csta::{
     CallInSnapshot, DeviceRef, EventBody, FORWARDING_TYPES, Failure, Features, LocalState, Outcome, PartyInSnapshot,
     Service,
@@ -12,7 +12,7 @@ impl Model {
         &mut self,
         service: &Service,
         acting: Option<&str>,
-        said: &mut Said,
+        said: &mut Emitted,
     ) -> Result<Outcome, Failure> {
         match service {
             Service::GetCstaFeatures { .. } => Ok(Outcome::GetCstaFeatures { features: features() }),
@@ -67,7 +67,7 @@ impl Model {
         forwarding_type: &str,
         activate: bool,
         to: Option<&str>,
-        said: &mut Said,
+        said: &mut Emitted,
     ) -> Result<Outcome, Failure> {
         let name = self.device_named(device).ok_or_else(|| operation("invalidDeviceID"))?.name.clone();
         let kind = FORWARDING_TYPES.iter().copied().find(|kind| *kind == forwarding_type);

@@ -1,28 +1,28 @@
 //! An existing call: answering, holding, clearing, and its timers.
 
 use super::call::{Connection, Party};
-use super::model::{Applied, At, Due, Model, Said, state};
+use super::model::{Applied, At, Due, Emitted, Model, state};
 use crate::csta::{ConnectionId, DeviceRef, EventBody, Failure, LocalState, Outcome};
 
 impl Model {
     /// Answers a ringing call, holding the active one first; a prompted call is dialled.
-    pub(super) fn answer(&mut self, at: &At, said: &mut Said) -> Result<(), Failure> {
+    pub(super) fn answer(&mut self, at: &At, output: &mut Emitted) -> Result<(), Failure> {
         match self.state(at) {
             LocalState::Initiated => {
                 let to = self.call_mut(at.call).prompted_to.take().ok_or_else(|| state("noCallToAnswer"))?;
-                self.originated(at, to, said);
+                self.originated(at, to, output);
                 return Ok(());
             }
             LocalState::Alerting => {}
             _ => return Err(state("noCallToAnswer")),
         }
         if let Some(active) = self.active_call(&at.name) {
-            self.hold(&At { call: active, name: at.name.clone() }, "normal", said);
+            self.hold(&At { call: active, name: at.name.clone() }, "normal", output);
         }
         self.set_state(at, LocalState::Connected);
         let call = self.call(at.call);
         let answering = call.find(&at.name).map(|own| own.party.shown()).unwrap_or_default();
-        said.tell(call, |own| EventBody::Established {
+        output.emit(call, |own| EventBody::Established {
             connection: call.connection_id(&at.name),
             answering: answering.clone(),
             calling: call.calling.clone(),
@@ -34,10 +34,10 @@ impl Model {
         Ok(())
     }
 
-    pub(super) fn hold(&mut self, at: &At, cause: &str, said: &mut Said) {
+    pub(super) fn hold(&mut self, at: &At, cause: &str, output: &mut Emitted) {
         self.set_state(at, LocalState::Hold);
         let call = self.call(at.call);
-        said.tell(call, |own| EventBody::Held {
+        output.emit(call, |own| EventBody::Held {
             connection: call.connection_id(&at.name),
             holding: DeviceRef::device(&*at.name),
             local: Some(own.state),
@@ -45,10 +45,10 @@ impl Model {
         });
     }
 
-    pub(super) fn retrieve(&mut self, at: &At, cause: &str, said: &mut Said) {
+    pub(super) fn retrieve(&mut self, at: &At, cause: &str, output: &mut Emitted) {
         self.set_state(at, LocalState::Connected);
         let call = self.call(at.call);
-        said.tell(call, |own| EventBody::Retrieved {
+        output.emit(call, |own| EventBody::Retrieved {
             connection: call.connection_id(&at.name),
             retrieving: DeviceRef::device(&*at.name),
             local: Some(own.state),
@@ -57,14 +57,14 @@ impl Model {
     }
 
     /// Removes one party. If the call is over then, it ends for all parties.
-    pub(super) fn clear(&mut self, at: &At, cause: &str, said: &mut Said) {
+    pub(super) fn clear(&mut self, at: &At, cause: &str, output: &mut Emitted) {
         let call = self.call_mut(at.call);
         let Some(index) = call.connections.iter().position(|c| c.party.name == at.name) else { return };
         let gone = call.connections.remove(index);
         let is_over = call.is_over();
-        if let Some(heir) = call.connections.first().filter(|_| call.calling == gone.party.shown()) {
+        if let Some(successor) = call.connections.first().filter(|_| call.calling == gone.party.shown()) {
             // A phone that rings later must show a party that is still in the call.
-            call.calling = heir.party.shown();
+            call.calling = successor.party.shown();
         }
         let cleared = |party: &Party, local: LocalState, cause: &str| EventBody::ConnectionCleared {
             connection: ConnectionId::new(at.call.to_string(), &*party.name),
@@ -73,30 +73,30 @@ impl Model {
             cause: cause.to_owned(),
         };
         if gone.is_at_device() {
-            said.events.push((gone.party.name.clone(), cleared(&gone.party, LocalState::Null, cause)));
+            output.events.push((gone.party.name.clone(), cleared(&gone.party, LocalState::Null, cause)));
         }
         for own in call.devices() {
             let gave_up = is_over && own.state == LocalState::Alerting && cause == "normalClearing";
             let cause = if gave_up { "callCancelled" } else { cause };
-            said.events.push((own.party.name.clone(), cleared(&gone.party, own.state, cause)));
+            output.events.push((own.party.name.clone(), cleared(&gone.party, own.state, cause)));
             if is_over {
-                said.events.push((own.party.name.clone(), cleared(&own.party, LocalState::Null, cause)));
+                output.events.push((own.party.name.clone(), cleared(&own.party, LocalState::Null, cause)));
             }
         }
         self.detach(&gone.party.name, at.call);
         if is_over {
             self.forget(at.call);
         } else {
-            self.leave_outside(at.call, said);
+            self.leave_outside(at.call, output);
         }
     }
 
     /// All parties leave, first the one that sent the request.
-    pub(super) fn clear_call(&mut self, at: &At, said: &mut Said) {
-        self.clear(at, "normalClearing", said);
+    pub(super) fn clear_call(&mut self, at: &At, output: &mut Emitted) {
+        self.clear(at, "normalClearing", output);
         while let Some(next) = self.calls.get(&at.call).and_then(|call| call.connections.first()) {
             let next = At { call: at.call, name: next.party.name.clone() };
-            self.clear(&next, "normalClearing", said);
+            self.clear(&next, "normalClearing", output);
         }
     }
 
@@ -109,25 +109,25 @@ impl Model {
     }
 
     /// Sets a timer that ends a call without devices.
-    pub(super) fn leave_outside(&mut self, id: u64, said: &mut Said) {
+    pub(super) fn leave_outside(&mut self, id: u64, output: &mut Emitted) {
         if self.call(id).devices().next().is_none() {
-            said.later(self.options.trunk_to_trunk_ms, Due::OutsideLeaves { call: id });
+            output.later(self.options.trunk_to_trunk_ms, Due::OutsideLeaves { call: id });
         }
     }
 
     /// Executes a timer, unless it is obsolete. The outcome has no meaning.
     pub fn due(&mut self, what: &Due) -> Applied {
-        let mut said = Said::default();
+        let mut output = Emitted::default();
         match *what {
             Due::OutsideAnswers { call, alert } => {
                 if let Some(at) = self.ringing(call, alert) {
                     // Only a party that still rings is found, so the answer is never refused.
-                    let _ = self.answer(&at, &mut said);
+                    let _ = self.answer(&at, &mut output);
                 }
             }
             Due::RingTimeout { call, alert } => {
                 if let Some(at) = self.ringing(call, alert) {
-                    self.ring_out(&at, &mut said);
+                    self.ring_out(&at, &mut output);
                 }
             }
             Due::OutsideLeaves { call } => {
@@ -136,7 +136,7 @@ impl Model {
                 }
             }
         }
-        said.applied(Outcome::SystemStatus)
+        output.applied(Outcome::SystemStatus)
     }
 
     /// Whether [`Model::due`] would still have an effect. An obsolete timer may be removed early.
@@ -157,11 +157,11 @@ impl Model {
 
     /// Ends a ringing without an answer. A caller at one of our devices hears a tone until the call is
     /// cleared; any other caller leaves.
-    fn ring_out(&mut self, at: &At, said: &mut Said) {
+    fn ring_out(&mut self, at: &At, output: &mut Emitted) {
         let call = self.call_mut(at.call);
         let has_waiting_caller = call.connections.len() == 2 && call.others(&at.name).any(Connection::is_at_device);
         if !has_waiting_caller {
-            return self.clear(at, "callNotAnswered", said);
+            return self.clear(at, "callNotAnswered", output);
         }
         let connection = call.connection_id(&at.name);
         let Some(own) = call.find_mut(&at.name) else { return };
@@ -173,10 +173,10 @@ impl Model {
                 local: Some(LocalState::Null),
                 cause: "callNotAnswered".to_owned(),
             };
-            said.events.push((party.name.clone(), event));
+            output.events.push((party.name.clone(), event));
         }
         own.state = LocalState::Fail;
         self.detach(&at.name, at.call);
-        self.fail(at.call, party, "callNotAnswered", said);
+        self.fail(at.call, party, "callNotAnswered", output);
     }
 }

@@ -143,8 +143,8 @@ fn walk(steps: &[Step]) -> Result<BTreeMap<&'static str, usize>, TestCaseError> 
         }
         for (name, view) in &views {
             let snapshot = model.snapshot_device(name).expect("the device exists");
-            let told = view.matches(&snapshot);
-            prop_assert!(told, "step {index}: {what}: {view:?}\nis not {snapshot:?}\nafter {:?}", applied.events);
+            let reported = view.matches(&snapshot);
+            prop_assert!(reported, "step {index}: {what}: {view:?}\nis not {snapshot:?}\nafter {:?}", applied.events);
         }
     }
     Ok(done)

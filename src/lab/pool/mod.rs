@@ -107,7 +107,7 @@ impl PoolLab {
         self.shared.0.inside.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// What colleagues see of a person.
+    /// A person's presence as colleagues see it.
     pub fn seen(&self, person: &str) -> LyncPresence {
         self.inside().seen(person)
     }
@@ -165,7 +165,7 @@ impl PoolLab {
         }
     }
 
-    /// Faults of clients that no answer could tell them.
+    /// Faults of clients that no answer could report.
     pub fn faults(&self) -> Vec<String> {
         self.inside().faults.clone()
     }

@@ -106,7 +106,7 @@ impl Published {
         of_values.chain(INPUTS.map(|container| ("state".to_owned(), container))).collect()
     }
 
-    /// What the person sees of themselves: all values of these categories in these containers.
+    /// The person's own view: all values of these categories in these containers.
     pub fn own(&self, uri: &str, changed: &Changed) -> Categories {
         let mut all = Vec::new();
         for (category, container) in changed {
@@ -137,7 +137,7 @@ impl Published {
         Categories { uri: uri.to_owned(), all }
     }
 
-    /// What colleagues see.
+    /// The presence that colleagues see.
     pub fn seen(&self, uri: &str) -> Categories {
         Categories { uri: uri.to_owned(), all: vec![self.aggregate_category(INPUTS[0])] }
     }

@@ -409,7 +409,7 @@ impl Inside {
         outgoing
     }
 
-    /// What colleagues see of a person.
+    /// A person's presence as colleagues see it.
     pub fn seen(&self, person: &str) -> LyncPresence {
         let person = self.people.get(&person.to_ascii_lowercase());
         person.map(|person| person.published.aggregate(CONTAINERS[0])).unwrap_or_default()

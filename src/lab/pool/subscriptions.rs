@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use crate::machine::presence::document::{PRESENCE, ROAMING_SELF};
 use crate::sip::{Message, NameAddr};
 
-/// What a client is subscribed to.
+/// The subject of a client's subscription.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Topic {
     /// The person's own data.

@@ -2,7 +2,7 @@
 
 use std::net::IpAddr;
 
-/// What a peer sends: a port for audio, and the direction.
+/// A peer's media description: a port for audio, and the direction.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Media {
     pub address: IpAddr,

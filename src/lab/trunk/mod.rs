@@ -24,7 +24,7 @@ pub use self::sides::Sides;
 use self::wire::Wire;
 use crate::sip::Message;
 
-/// What a peer does when it is called.
+/// A peer's reaction to a call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Answering {
     AtOnce,
@@ -263,7 +263,7 @@ impl TrunkPeer {
         }
     }
 
-    /// What the gateway has done wrong. Call it when nothing is in progress any more.
+    /// The gateway's protocol violations. Call it when nothing is in progress any more.
     pub fn faults(&self) -> Vec<String> {
         let inside = self.shared.lock();
         let mut faults = inside.faults.clone();

@@ -168,7 +168,7 @@ fn acknowledged(call: &mut Call, cseq: u32, ack: &Message, faults: &mut Vec<Stri
     Vec::new()
 }
 
-/// What belongs to the other side of the gateway.
+/// Text that belongs to the other side of the gateway.
 fn foreign(message: &Message, is_lync: bool) -> Vec<String> {
     let what = message.headers.get("CSeq").unwrap_or_default();
     if is_lync {

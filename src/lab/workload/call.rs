@@ -70,7 +70,7 @@ impl Players<'_> {
         third.answer(&theirs).await?;
         third.is_in(Phase::Talking, &theirs, "EstablishedEvent").await?;
         // Before its event, the callee's old call may still look active. If the session moved to another node
-        // meanwhile, the client is told of a new call instead.
+        // meanwhile, the client receives a new call instead.
         let is_new = |call: &Call| call.events.contains(&"TransferedEvent") || call.id != old;
         let moved = |view: &CallView| {
             view.calls().iter().find(|call| is_new(call) && call.phase() == Phase::Talking).map(|call| call.id.clone())

@@ -30,7 +30,7 @@ impl Heartbeat {
         Self { interval_ms, misses_max: misses_max.max(1), due: now.after_ms(interval_ms), asked: 0, asked_at: None }
     }
 
-    pub fn heard(&mut self, now: Moment) {
+    pub fn received(&mut self, now: Moment) {
         self.due = now.after_ms(self.interval_ms);
         self.asked = 0;
     }
@@ -69,33 +69,33 @@ mod tests {
 
     #[test]
     fn three_missed_answers_are_a_failure_and_any_message_counts_as_one() {
-        let mut pulse = Heartbeat::new(100, 3, Moment(0));
-        assert_eq!(pulse.beat(Moment(99)), Beat::Quiet);
+        let mut heartbeat = Heartbeat::new(100, 3, Moment(0));
+        assert_eq!(heartbeat.beat(Moment(99)), Beat::Quiet);
         for at in [100, 200, 300] {
-            assert_eq!(pulse.beat(Moment(at)), Beat::Ask);
+            assert_eq!(heartbeat.beat(Moment(at)), Beat::Ask);
         }
-        assert_eq!(pulse.clone().beat(Moment(400)), Beat::Dead);
-        pulse.heard(Moment(399));
-        assert_eq!(pulse.beat(Moment(400)), Beat::Quiet);
-        assert_eq!(pulse.deadline(), Moment(499));
+        assert_eq!(heartbeat.clone().beat(Moment(400)), Beat::Dead);
+        heartbeat.received(Moment(399));
+        assert_eq!(heartbeat.beat(Moment(400)), Beat::Quiet);
+        assert_eq!(heartbeat.deadline(), Moment(499));
     }
 
     #[test]
     fn a_node_that_slept_asks_before_it_judges() {
-        let mut pulse = Heartbeat::new(100, 1, Moment(0));
-        assert_eq!(pulse.beat(Moment(100)), Beat::Ask);
-        let mut pulse = Heartbeat::new(100, 1, Moment(0));
-        assert_eq!(pulse.beat(Moment(9_000)), Beat::Ask);
-        assert_eq!(pulse.beat(Moment(9_000)), Beat::Quiet);
-        assert_eq!(pulse.beat(Moment(9_100)), Beat::Dead);
+        let mut heartbeat = Heartbeat::new(100, 1, Moment(0));
+        assert_eq!(heartbeat.beat(Moment(100)), Beat::Ask);
+        let mut heartbeat = Heartbeat::new(100, 1, Moment(0));
+        assert_eq!(heartbeat.beat(Moment(9_000)), Beat::Ask);
+        assert_eq!(heartbeat.beat(Moment(9_000)), Beat::Quiet);
+        assert_eq!(heartbeat.beat(Moment(9_100)), Beat::Dead);
     }
 
     #[test]
     fn a_busy_link_asks_nothing() {
-        let mut pulse = Heartbeat::new(100, 3, Moment(0));
+        let mut heartbeat = Heartbeat::new(100, 3, Moment(0));
         for at in (0..10_000).step_by(99) {
-            assert_eq!(pulse.beat(Moment(at)), Beat::Quiet);
-            pulse.heard(Moment(at));
+            assert_eq!(heartbeat.beat(Moment(at)), Beat::Quiet);
+            heartbeat.received(Moment(at));
         }
     }
 }

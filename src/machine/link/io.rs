@@ -65,7 +65,7 @@ pub enum Input {
     /// The transport could not connect, or was closed.
     Closed { generation: u64, trouble: Trouble },
     /// The driver received a message on the connection of this generation.
-    Received { generation: u64, heard: Received },
+    Received { generation: u64, received: Received },
     /// Send a service to the PBX and settle it within `timeout_ms`, at most the link's own `request_timeout_ms`.
     Ask { ticket: Ticket, kind: ServiceKind, timeout_ms: u64 },
     /// The connection or the driver rejected the service of `Effect::Send`; nothing was sent.

@@ -7,7 +7,7 @@ use crate::machine::service_request::LinkFailed;
 /// Keep-alive state of a logged-in connection.
 #[derive(Debug)]
 pub(super) struct KeepAlive {
-    pub(super) pulse: Heartbeat,
+    pub(super) heartbeat: Heartbeat,
     /// When to extend the application session; `None`: it does not expire.
     reset_at: Option<Moment>,
     duration_ms: u64,
@@ -17,8 +17,8 @@ pub(super) struct KeepAlive {
 
 impl KeepAlive {
     pub(super) fn new(timing: &LinkTiming, now: Moment) -> Self {
-        let pulse = Heartbeat::new(timing.heartbeat_ms, timing.heartbeat_misses_max, now);
-        Self { pulse, reset_at: None, duration_ms: 0, is_unresponsive: false }
+        let heartbeat = Heartbeat::new(timing.heartbeat_ms, timing.heartbeat_misses_max, now);
+        Self { heartbeat, reset_at: None, duration_ms: 0, is_unresponsive: false }
     }
 
     /// Extends the session after half of the granted time, as other CSTA clients do (ECMA-354 does not specify it).
@@ -27,13 +27,13 @@ impl KeepAlive {
         self.reset_at = (duration_ms > 0).then(|| now.after_ms((duration_ms / 2).max(1)));
     }
 
-    pub(super) fn heard(&mut self, now: Moment) {
-        self.pulse.heard(now);
+    pub(super) fn received(&mut self, now: Moment) {
+        self.heartbeat.received(now);
         self.is_unresponsive = false;
     }
 
     pub(super) fn deadline(&self) -> Moment {
-        self.reset_at.map_or(self.pulse.deadline(), |reset_at| reset_at.min(self.pulse.deadline()))
+        self.reset_at.map_or(self.heartbeat.deadline(), |reset_at| reset_at.min(self.heartbeat.deadline()))
     }
 }
 
@@ -102,13 +102,13 @@ impl Link {
             keep_alive.reset_at = Some(now.after_ms((keep_alive.duration_ms / 4).max(1)));
             effects.push(Effect::LinkRequest(LinkRequest::ResetTimer));
         }
-        match keep_alive.pulse.beat(now) {
+        match keep_alive.heartbeat.beat(now) {
             // A PBX that never answered a heartbeat only counts as failed if it leaves services unanswered too.
             Beat::Dead if answers_heartbeat || keep_alive.is_unresponsive => {
                 return self.lose(Trouble::HeartbeatMissed, now, jitter);
             }
             Beat::Dead => {
-                keep_alive.pulse.heard(now);
+                keep_alive.heartbeat.received(now);
                 effects.extend(self.heartbeat(now));
             }
             Beat::Ask => effects.extend(self.heartbeat(now)),
@@ -122,7 +122,7 @@ impl Link {
     fn heartbeat(&mut self, now: Moment) -> Option<Effect> {
         let hides_status = self.quirks.answers_status == Some(false);
         let keep_alive = self.keep_alive_mut()?;
-        keep_alive.pulse.asked(now);
+        keep_alive.heartbeat.asked(now);
         Some(Effect::LinkRequest(if hides_status && keep_alive.duration_ms > 0 {
             LinkRequest::ResetTimer
         } else {
@@ -133,7 +133,7 @@ impl Link {
     pub(super) fn heartbeat_answered(&mut self, now: Moment) {
         self.quirks.answers_heartbeat = true;
         self.silence.heartbeat_answered();
-        if let Some(rtt_ms) = self.keep_alive_mut().and_then(|keep_alive| keep_alive.pulse.answered(now)) {
+        if let Some(rtt_ms) = self.keep_alive_mut().and_then(|keep_alive| keep_alive.heartbeat.answered(now)) {
             self.rtt_ms = Some(rtt_ms);
         }
     }

@@ -35,7 +35,7 @@ impl Link {
         }
         let mut keep_alive = KeepAlive::new(&self.timing, now);
         keep_alive.granted(duration_ms, now);
-        keep_alive.pulse.asked(now);
+        keep_alive.heartbeat.asked(now);
         let mut effects = vec![Effect::LinkRequest(LinkRequest::AskStatus)];
         if self.quirks.answers_status == Some(false) {
             effects.extend(self.come_up(keep_alive, resumed, now));

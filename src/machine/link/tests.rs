@@ -29,9 +29,9 @@ impl Rig {
         self.link.step(input, self.now, Jitter::NONE)
     }
 
-    fn heard(&mut self, heard: Received) -> Vec<Effect> {
+    fn received(&mut self, received: Received) -> Vec<Effect> {
         let generation = self.link.generation();
-        self.step(Input::Received { generation, heard })
+        self.step(Input::Received { generation, received })
     }
 
     /// Advances to the next deadline of the state machine.
@@ -51,8 +51,8 @@ impl Rig {
         let mut rig = Self::new();
         rig.step(Input::Start);
         rig.step(Input::Connected { generation: 1 });
-        rig.heard(Received::Granted { duration_ms: 0, resumed: false });
-        rig.heard(Received::Status(SystemStatus::Usable));
+        rig.received(Received::Granted { duration_ms: 0, resumed: false });
+        rig.received(Received::Status(SystemStatus::Usable));
         assert_eq!(rig.link.state(), LinkState::Up);
         rig
     }
@@ -81,11 +81,11 @@ fn a_link_comes_up_in_four_steps() {
     assert_eq!(rig.step(Input::Connected { generation: 1 }), [Effect::LinkRequest(LinkRequest::Login)]);
     assert_eq!(rig.link.state(), LinkState::Authenticating);
     let granted = Received::Granted { duration_ms: 60_000, resumed: false };
-    assert_eq!(rig.heard(granted), [Effect::LinkRequest(LinkRequest::AskStatus)]);
+    assert_eq!(rig.received(granted), [Effect::LinkRequest(LinkRequest::AskStatus)]);
     assert_eq!(rig.link.state(), LinkState::Syncing);
     rig.now = rig.now.after_ms(12);
     let up = Effect::Up { generation: 1, resumed: false };
-    assert_eq!(rig.heard(Received::Status(SystemStatus::Usable)), [up]);
+    assert_eq!(rig.received(Received::Status(SystemStatus::Usable)), [up]);
     assert_eq!((rig.link.state(), rig.link.heartbeat_rtt_ms()), (LinkState::Up, Some(12)));
 }
 
@@ -96,7 +96,7 @@ fn a_refused_login_rests_and_is_shown() {
     rig.step(Input::Connected { generation: 1 });
     let trouble = Trouble::LoginRefused(LoginRefusal::InvalidApplicationInfo);
     assert_eq!(
-        rig.heard(Received::LoginRefused(LoginRefusal::InvalidApplicationInfo)),
+        rig.received(Received::LoginRefused(LoginRefusal::InvalidApplicationInfo)),
         [Effect::Disconnect { generation: 1 }, Effect::Down { trouble: trouble.clone() }]
     );
     assert_eq!((rig.link.state(), rig.link.last_trouble()), (LinkState::Down, Some(&trouble)));
@@ -126,9 +126,9 @@ fn a_system_out_of_service_is_asked_again_and_again_on_the_same_connection() {
     let mut rig = Rig::new();
     rig.step(Input::Start);
     rig.step(Input::Connected { generation: 1 });
-    rig.heard(Received::Granted { duration_ms: 0, resumed: false });
+    rig.received(Received::Granted { duration_ms: 0, resumed: false });
     for _ in 0..10 {
-        assert_eq!(rig.heard(Received::Status(SystemStatus::Unusable)), []);
+        assert_eq!(rig.received(Received::Status(SystemStatus::Unusable)), []);
         assert_eq!(rig.step(ask(1)), [settled(1, Err(LinkFailed::NotSent))]);
         let (waited, effects) = rig.next();
         assert_eq!((waited, effects.last()), (1_000, Some(&Effect::LinkRequest(LinkRequest::AskStatus))));
@@ -137,7 +137,7 @@ fn a_system_out_of_service_is_asked_again_and_again_on_the_same_connection() {
     assert_eq!(rig.link.last_trouble(), Some(&Trouble::SystemNotInService));
     let report = Received::StatusReport { invoke: 4, status: SystemStatus::Usable };
     let answer = Effect::LinkRequest(LinkRequest::AnswerStatus { invoke: 4 });
-    assert_eq!(rig.heard(report), [answer, Effect::Up { generation: 1, resumed: false }]);
+    assert_eq!(rig.received(report), [answer, Effect::Up { generation: 1, resumed: false }]);
 }
 
 #[test]
@@ -145,7 +145,7 @@ fn a_system_that_goes_out_of_service_takes_the_link_down() {
     let mut rig = Rig::up();
     rig.step(ask(1));
     assert_eq!(
-        rig.heard(Received::StatusReport { invoke: 9, status: SystemStatus::Unusable }),
+        rig.received(Received::StatusReport { invoke: 9, status: SystemStatus::Unusable }),
         [
             Effect::LinkRequest(LinkRequest::AnswerStatus { invoke: 9 }),
             Effect::Disconnect { generation: 1 },
@@ -159,7 +159,10 @@ fn a_system_that_goes_out_of_service_takes_the_link_down() {
 fn lost_events_are_passed_on() {
     let mut rig = Rig::up();
     let report = Received::StatusReport { invoke: 9, status: SystemStatus::Lossy };
-    assert_eq!(rig.heard(report), [Effect::LinkRequest(LinkRequest::AnswerStatus { invoke: 9 }), Effect::EventsLost]);
+    assert_eq!(
+        rig.received(report),
+        [Effect::LinkRequest(LinkRequest::AnswerStatus { invoke: 9 }), Effect::EventsLost]
+    );
     assert_eq!(rig.link.state(), LinkState::Up);
 }
 
@@ -190,7 +193,7 @@ fn any_message_postpones_the_heartbeat() {
     for _ in 0..20 {
         rig.now = rig.now.after_ms(900);
         assert_eq!(rig.step(Input::Tick), []);
-        assert_eq!(rig.heard(Received::Event(event())), [Effect::Report(event())]);
+        assert_eq!(rig.received(Received::Event(event())), [Effect::Report(event())]);
     }
 }
 
@@ -199,20 +202,20 @@ fn the_session_is_prolonged_at_half_its_time_and_again_when_unanswered() {
     let mut rig = Rig::new();
     rig.step(Input::Start);
     rig.step(Input::Connected { generation: 1 });
-    rig.heard(Received::Granted { duration_ms: 800, resumed: false });
-    rig.heard(Received::Status(SystemStatus::Usable));
+    rig.received(Received::Granted { duration_ms: 800, resumed: false });
+    rig.received(Received::Status(SystemStatus::Usable));
     assert_eq!(rig.next(), (400, vec![Effect::LinkRequest(LinkRequest::ResetTimer)]));
     assert_eq!(rig.next(), (200, vec![Effect::LinkRequest(LinkRequest::ResetTimer)]));
-    assert_eq!(rig.heard(Received::TimerReset { duration_ms: 1_000 }), []);
+    assert_eq!(rig.received(Received::TimerReset { duration_ms: 1_000 }), []);
     assert_eq!(rig.next(), (500, vec![Effect::LinkRequest(LinkRequest::ResetTimer)]));
     let down = Effect::Down { trouble: Trouble::SessionNotProlonged };
-    assert_eq!(rig.heard(Received::TimerRefused), [Effect::Disconnect { generation: 1 }, down]);
+    assert_eq!(rig.received(Received::TimerRefused), [Effect::Disconnect { generation: 1 }, down]);
 }
 
 #[test]
 fn a_terminated_session_and_an_end_of_file_are_the_same_loss() {
     for (input, trouble) in [
-        (Input::Received { generation: 1, heard: Received::Terminated }, Trouble::SessionTerminated),
+        (Input::Received { generation: 1, received: Received::Terminated }, Trouble::SessionTerminated),
         (Input::Closed { generation: 1, trouble: Trouble::ClosedByPbx }, Trouble::ClosedByPbx),
     ] {
         let mut rig = Rig::up();
@@ -229,14 +232,14 @@ fn late_input_of_an_old_generation_is_dropped() {
     rig.closed();
     rig.next();
     for late in [answer(1), Received::Event(event()), Received::Terminated, Received::Status(SystemStatus::Usable)] {
-        assert_eq!(rig.step(Input::Received { generation: 1, heard: late }), []);
+        assert_eq!(rig.step(Input::Received { generation: 1, received: late }), []);
     }
     rig.step(Input::Connected { generation: 2 });
     let before = rig.link.state();
     assert_eq!(rig.step(Input::Closed { generation: 1, trouble: Trouble::ClosedByPbx }), []);
     assert_eq!(rig.step(Input::Connected { generation: 1 }), [Effect::Disconnect { generation: 1 }]);
     let granted = Received::Granted { duration_ms: 0, resumed: false };
-    assert_eq!(rig.step(Input::Received { generation: 1, heard: granted }), []);
+    assert_eq!(rig.step(Input::Received { generation: 1, received: granted }), []);
     assert_eq!(rig.link.state(), before);
 }
 
@@ -244,15 +247,15 @@ fn late_input_of_an_old_generation_is_dropped() {
 fn each_ask_is_settled_exactly_once() {
     let mut rig = Rig::up();
     assert_eq!(rig.step(ask(1)), [Effect::Send { ticket: Ticket(1) }]);
-    assert_eq!(rig.heard(answer(1)), [settled(1, Ok(Outcome::AnswerCall))]);
-    assert_eq!(rig.heard(answer(1)), [], "answered twice");
+    assert_eq!(rig.received(answer(1)), [settled(1, Ok(Outcome::AnswerCall))]);
+    assert_eq!(rig.received(answer(1)), [], "answered twice");
     rig.step(ask(2));
     assert_eq!(rig.step(Input::NotTaken { ticket: Ticket(2) }), [settled(2, Err(LinkFailed::NotSent))]);
     rig.step(ask(3));
     rig.now = rig.now.after_ms(3_000);
-    rig.heard(Received::Noise);
+    rig.received(Received::Noise);
     assert_eq!(rig.step(Input::Tick), [settled(3, Err(LinkFailed::TimedOut))]);
-    assert_eq!(rig.heard(answer(3)), [], "too late");
+    assert_eq!(rig.received(answer(3)), [], "too late");
     assert_eq!(rig.link.outstanding(), 0);
 }
 
@@ -262,7 +265,7 @@ fn no_more_than_outstanding_max_asks_are_open() {
     rig.step(ask(1));
     rig.step(ask(2));
     assert_eq!(rig.step(ask(3)), [settled(3, Err(LinkFailed::NotSent))]);
-    rig.heard(answer(1));
+    rig.received(answer(1));
     assert_eq!(rig.step(ask(4)), [Effect::Send { ticket: Ticket(4) }]);
 }
 
@@ -306,8 +309,8 @@ fn only_a_good_while_of_service_forgives_earlier_tries() {
     let come_up = |rig: &mut Rig| {
         let generation = rig.link.generation();
         rig.step(Input::Connected { generation });
-        rig.heard(Received::Granted { duration_ms: 0, resumed: false });
-        rig.heard(Received::Status(SystemStatus::Usable));
+        rig.received(Received::Granted { duration_ms: 0, resumed: false });
+        rig.received(Received::Status(SystemStatus::Usable));
     };
     let mut rig = Rig::up();
     let mut waits = Vec::new();
@@ -329,10 +332,13 @@ fn a_drained_link_finishes_logs_out_and_stays_down() {
     assert_eq!(rig.step(Input::Drain), []);
     assert_eq!(rig.link.state(), LinkState::Draining);
     assert_eq!(rig.step(ask(2)), [settled(2, Err(LinkFailed::NotSent))]);
-    assert_eq!(rig.heard(Received::Event(event())), [Effect::Report(event())]);
-    assert_eq!(rig.heard(answer(1)), [settled(1, Ok(Outcome::AnswerCall)), Effect::LinkRequest(LinkRequest::Logout)]);
+    assert_eq!(rig.received(Received::Event(event())), [Effect::Report(event())]);
     assert_eq!(
-        rig.heard(Received::LoggedOut),
+        rig.received(answer(1)),
+        [settled(1, Ok(Outcome::AnswerCall)), Effect::LinkRequest(LinkRequest::Logout)]
+    );
+    assert_eq!(
+        rig.received(Received::LoggedOut),
         [Effect::Disconnect { generation: 1 }, Effect::Down { trouble: Trouble::Drained }]
     );
     assert_eq!((rig.link.state(), rig.link.deadline()), (LinkState::Down, None));
@@ -383,7 +389,7 @@ fn a_start_during_the_drain_keeps_the_connection() {
 fn a_server_without_its_phone_system_is_left_and_named() {
     let mut rig = Rig::up();
     let down = Effect::Down { trouble: Trouble::SwitchLost };
-    assert_eq!(rig.heard(Received::Status(SystemStatus::SwitchLost)), [Effect::Disconnect { generation: 1 }, down]);
+    assert_eq!(rig.received(Received::Status(SystemStatus::SwitchLost)), [Effect::Disconnect { generation: 1 }, down]);
     let trouble = rig.link.last_trouble().map(ToString::to_string).unwrap_or_default();
     assert_eq!(trouble, "the server answers, but has lost its own connection to the phone system");
 }

@@ -120,13 +120,14 @@ mod tests {
     #[test]
     fn a_name_with_the_phones_number_does_not_replace_that_of_active_directory() {
         let directory = Directory::new([user("anna", "5101")]).unwrap();
-        for (name, told) in [("Phone 5101", "Beck, Anna"), ("5101", "Beck, Anna"), ("Office 51010", "Office 51010")] {
+        for (name, reported) in [("Phone 5101", "Beck, Anna"), ("5101", "Beck, Anna"), ("Office 51010", "Office 51010")]
+        {
             let (names, _) = find_users([(None, &phone("5101", name))], &directory);
             let person = |name: &str| Person { name: name.into(), ..Person::default() };
             let mut anna =
                 ListedUser { id: String::new(), appearance: user("anna", "5101"), person: person("Beck, Anna") };
             names.give(Source::ActiveDirectory, &mut anna);
-            assert_eq!(anna.person.name, told);
+            assert_eq!(anna.person.name, reported);
             anna.person = person("");
             names.give(Source::ActiveDirectory, &mut anna);
             assert_eq!(anna.person.name, name, "better than none");

@@ -12,7 +12,7 @@ pub mod sync;
 
 use serde::{Deserialize, Serialize};
 
-/// What Lync shows of a person. The availability is a number and not an enum, because each version of Lync
+/// A person's presence in Lync. The availability is a number and not an enum, because each version of Lync
 /// has its own values. A smaller one is more available.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LyncPresence {
@@ -29,7 +29,7 @@ pub struct LyncPresence {
 pub struct CentreStatus {
     /// The key that the rules use: `Available`, `At Lunch`. Empty: no contact centre knows the person.
     pub id: String,
-    /// What people see. It may be translated.
+    /// The text that people see. It may be translated.
     pub text: String,
     /// Whether calls of a queue are delivered now.
     pub is_in_queue: bool,

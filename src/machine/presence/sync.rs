@@ -5,7 +5,7 @@
 //!  contact centre ◀── being set ◀──a new presence── Lync
 //! ```
 //!
-//! What we have changed ourselves comes back as a change, and must not go the way again. So each side's changes are
+//! Our own change comes back as a change, and must not be forwarded again. So each side's changes are
 //! compared with what was sent there. The state is stored before an effect is carried out: another node continues with
 //! it, and compares both sides with what they showed last.
 
@@ -30,17 +30,17 @@ const BE_RIGHT_BACK: u32 = 12_000;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Sync {
-    /// What each side showed last. `None`: nothing yet.
+    /// The last state of each side. `None`: nothing yet.
     centre: Option<CentreStatus>,
     lync: Option<LyncPresence>,
-    /// What Lync is to show because of the contact centre. `None`: the person has chosen something in Lync since.
+    /// The presence that Lync must show because of the contact centre. `None`: the person has chosen something in Lync since.
     #[serde(rename = "told")]
     publication: Option<Publication>,
     /// Statuses that were sent to the contact centre and have not been seen there, oldest first.
     being_set: Vec<BeingSet>,
     /// The status that the person has chosen in the contact centre while another one was being set.
     insists: Option<String>,
-    /// What Lync showed before a call.
+    /// The presence in Lync before a call.
     before_call: Option<LyncPresence>,
     /// Another node, or another connection, has not seen yet what Lync shows now.
     #[serde(default)]
@@ -65,7 +65,7 @@ struct Publication {
     is_published: bool,
     /// Whether Lync has shown it. If the computer is not used, Lync may continue to show "away".
     is_shown: bool,
-    /// What Lync showed before.
+    /// The presence in Lync before.
     over: Option<LyncPresence>,
 }
 
@@ -78,9 +78,9 @@ struct BeingSet {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Input {
-    /// What the contact centre, or else the phone, shows of the person.
+    /// The person's status at the contact centre, or else at the phone.
     Centre(CentreStatus),
-    /// What Lync shows. `is_own`: it is what we published.
+    /// The presence in Lync. `is_own`: it is what we published.
     Lync {
         presence: LyncPresence,
         is_own: bool,
@@ -116,7 +116,7 @@ pub struct Context<'c> {
 }
 
 impl Sync {
-    /// What Lync showed last. `None`: it is not known, or Lync finds it out by itself.
+    /// The last presence in Lync. `None`: it is not known, or Lync finds it out by itself.
     pub fn shown(&self) -> Option<&LyncPresence> {
         self.lync.as_ref().filter(|shown| class_of(shown.availability) > 0)
     }
@@ -356,7 +356,7 @@ fn is_alike(one: &LyncPresence, other: &LyncPresence, context: &Context<'_>) -> 
     class_of(one.availability) == class_of(other.availability) && status(one) == status(other)
 }
 
-/// What the person has chosen before a call. Everything else was found out by Lync, which does so again.
+/// The person's choice before a call. Everything else was found out by Lync, which does so again.
 fn after_call(before: LyncPresence) -> LyncPresence {
     let is_choice = [BUSY, BE_RIGHT_BACK].contains(&class_of(before.availability));
     let is_manual = ["", "busy", "be-right-back"].contains(&before.token.as_str());

@@ -218,7 +218,7 @@ impl Session {
             Input::Response { message } => self.on_response(cx, &message, &mut effects),
             Input::Undeliverable { cseq } => self.on_undeliverable(cx, cseq, &mut effects),
             Input::Reachable => {
-                self.outbox_heard();
+                self.client_is_reachable();
                 self.pump(cx, &mut effects);
             }
             Input::FlowLost => self.on_flow_lost(cx, &mut effects),

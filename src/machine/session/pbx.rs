@@ -169,7 +169,7 @@ impl Session {
         self.pbx.features = features;
     }
 
-    /// The link is up again, and this session still waits for its recovery. Its client is not told of a loss
+    /// The link is up again, and this session still waits for its recovery. Its client is not notified of a loss
     /// that is over: reports to thousands of clients would delay the other sessions.
     pub fn awaits_its_turn(&mut self, cx: Context<'_>) {
         if let View::Down { since } = self.pbx.view

@@ -274,7 +274,7 @@ impl Session {
     }
 
     /// The client can be reached again: a request of the dialog was received, or a flow is open.
-    pub(super) fn outbox_heard(&mut self) {
+    pub(super) fn client_is_reachable(&mut self) {
         let is_tired = matches!(self.outbox.lane, Lane::Held) && self.outbox.rested_ms > 0;
         if is_tired || matches!(self.outbox.lane, Lane::Resting { .. }) {
             self.outbox.release();

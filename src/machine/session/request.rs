@@ -55,7 +55,7 @@ impl Session {
         if is_invite {
             self.dialog.invite_branch = branch_of(request);
         }
-        self.outbox_heard();
+        self.client_is_reachable();
         let refused = unknown_extension(request);
         if !refused.is_empty() {
             let mut response = self.dialog.answer(&open, 420, reason_of(420), cx.rules, None);

@@ -20,7 +20,7 @@ enum Verdict {
     Done(Outcome),
     NotDone,
     /// The state looks the same either way.
-    CannotTell,
+    Undecided,
 }
 
 impl Verdict {
@@ -28,7 +28,7 @@ impl Verdict {
         match self {
             Self::Done(_) => "done",
             Self::NotDone => "not done",
-            Self::CannotTell => "cannot tell",
+            Self::Undecided => "cannot tell",
         }
     }
 }
@@ -158,7 +158,7 @@ impl Session {
                     let failure = Outcome::Failed(Failure::resource_out_of_service());
                     self.answer_service(cx, &asked.open, &asked.namespace, failure, effects);
                 }
-                Verdict::CannotTell => self.answer_unknown(cx, &asked, effects),
+                Verdict::Undecided => self.answer_unknown(cx, &asked, effects),
             }
         }
     }
@@ -306,12 +306,12 @@ impl Session {
         match &asked.service {
             Service::MakeCall { .. } => match &asked.found {
                 Some(calling) => Verdict::Done(Outcome::MakeCall { calling: calling.clone() }),
-                None if snapshot.has_strangers => Verdict::CannotTell,
+                None if snapshot.has_strangers => Verdict::Undecided,
                 None => Verdict::NotDone,
             },
             Service::ConsultationCall { .. } => match &asked.found {
                 Some(initiated) => Verdict::Done(Outcome::ConsultationCall { initiated: initiated.clone() }),
-                None if snapshot.has_strangers => Verdict::CannotTell,
+                None if snapshot.has_strangers => Verdict::Undecided,
                 None => Verdict::NotDone,
             },
             Service::AnswerCall { call } => when(is(find(call), LocalState::Connected), Outcome::AnswerCall),
@@ -334,11 +334,11 @@ impl Session {
             }
             Service::ConferenceCall { held, active } => match (find(held), find(active)) {
                 (Some(_), Some(_)) => Verdict::NotDone,
-                _ => Verdict::CannotTell,
+                _ => Verdict::Undecided,
             },
             // A question changed nothing; the client may ask again.
             service if !service.changes_world() => Verdict::NotDone,
-            _ => Verdict::CannotTell,
+            _ => Verdict::Undecided,
         }
     }
 }

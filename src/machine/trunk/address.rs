@@ -128,7 +128,7 @@ pub(super) fn caller(value: &str, from: (&str, Side), to: &TrunkPeer, settings: 
     if address.display.is_empty() { written } else { format!("{} {written}", address.display) }
 }
 
-/// What a Diversion or History-Info header says about its address (RFC 5806 §4, RFC 7044 §5). Lync's own parameters do
+/// The parameters of an address in a Diversion or History-Info header (RFC 5806 §4, RFC 7044 §5). Lync's own parameters do
 /// not pass.
 const FORWARDER_PARAMS: [&str; 9] = ["reason", "counter", "limit", "privacy", "screen", "index", "rc", "mp", "np"];
 

@@ -116,7 +116,7 @@ pub(super) fn companion(invite: &Message, method: &str, to: Option<&str>, side: 
     message
 }
 
-/// What is the same in the INVITEs of one call to all peers.
+/// The parts that are the same in the INVITEs of one call to all peers.
 pub(super) struct Wanted<'a> {
     /// The caller's INVITE, or one made from a REFER.
     pub invite: &'a Message,

@@ -1,4 +1,4 @@
-//! What the caller gets to see of a failed call, and whether another peer is tried first.
+//! The status that the caller receives for a failed call, and whether another peer is tried first.
 
 use crate::config::{Trunk, TrunkCode};
 use crate::sip::Message;

@@ -6,7 +6,7 @@ use super::{AnsweredInLync, Effect, Side};
 use crate::sip::{Message, NameAddr, Uri};
 
 impl Step<'_> {
-    /// The caller gives up, because another phone has answered. Those that still ring are told so.
+    /// The caller gives up, because another phone has answered. Those that still ring receive that reason.
     pub fn answered_elsewhere(&mut self) {
         for attempt in self.call.attempts.iter_mut().filter(|attempt| attempt.is_live()) {
             attempt.is_answered_elsewhere = true;

@@ -101,7 +101,7 @@ impl Timer {
         self.is_agreed.then_some(Agreed { interval_s: self.interval_s, refresher })
     }
 
-    /// What the 2xx to our INVITE or UPDATE says. `uac` is the gateway here.
+    /// Reads the 2xx to our INVITE or UPDATE. `uac` is the gateway here.
     pub fn of_response(response: &Message, settings: &Settings, now: Moment) -> Self {
         let agreed = response.headers.session_expires().ok().flatten().map(|(seconds, refresher)| {
             let is_theirs = refresher.as_deref() == Some(Refresher::Uas.name());

@@ -74,7 +74,7 @@ impl From<TrunkSide> for Side {
     }
 }
 
-/// What changes only with the configuration.
+/// Settings that change only with the configuration.
 #[derive(Clone, Debug)]
 pub struct Settings {
     pub trunk: config::Trunk,
@@ -231,7 +231,7 @@ pub struct Call {
     is_over: bool,
 }
 
-/// What a list of calls shows.
+/// One row of a list of calls.
 #[derive(Clone, Debug, PartialEq)]
 pub struct View<'c> {
     pub caller: &'c str,

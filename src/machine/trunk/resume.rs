@@ -97,7 +97,7 @@ impl Step<'_> {
         }
     }
 
-    /// Refreshes the session (RFC 4028 §7.4), which also tells the peer our present Contact. A peer without UPDATE is
+    /// Refreshes the session (RFC 4028 §7.4), which also sends the peer our present Contact. A peer without UPDATE is
     /// only asked whether it still has the call.
     pub fn refresh(&mut self, no: u32) {
         let (now, settings) = (self.now(), self.at.settings);

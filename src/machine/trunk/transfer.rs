@@ -41,7 +41,7 @@ impl Step<'_> {
         self.try_next(503);
     }
 
-    /// What to call. `None`: the address leads to no peer.
+    /// The target to call. `None`: the address leads to no peer.
     fn transfer_setup(&mut self, by: u32, message: &Message, target: &NameAddr) -> Option<Setup> {
         let settings = self.at.settings;
         let (peer, side, with) = self.leg(by).map(|leg| (leg.peer.clone(), leg.side, leg.mate))?;

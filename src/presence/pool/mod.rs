@@ -81,7 +81,7 @@ enum Line {
 }
 
 impl Line {
-    /// What the connection has for the machine. It can be dropped at any await without loss.
+    /// The connection's next input for the machine. It can be dropped at any await without loss.
     async fn next(&mut self) -> Input {
         let lost = |why: String| Input::Lost { why };
         let (next, input) = match self {
@@ -124,7 +124,7 @@ impl<'a> Link<'a> {
                 Effect::Disconnect => self.line = Line::Closed,
                 Effect::Send(message) => self.send(&message.to_bytes()),
                 Effect::KeepAlive => self.send(b"\r\n\r\n"),
-                Effect::Tell(event) => {
+                Effect::Report(event) => {
                     self.log(&event);
                     self.events.push_back(event);
                 }

@@ -11,7 +11,7 @@ use super::{ClusterNode, ClusterNodeError, certificates};
 /// All the watcher needs. Changes with the membership and the certificates.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ExitNotice {
-    last_word: ExitMessage,
+    exit_message: ExitMessage,
     /// Certificate, key and authority; `None`: every voter is on this machine.
     tls: Option<[PathBuf; 3]>,
     /// How often those files were read again.
@@ -21,20 +21,20 @@ pub struct ExitNotice {
 impl ClusterNode {
     /// `None`: this node has not joined yet.
     pub fn exit_notice(&self) -> Option<ExitNotice> {
-        let last_word = self.0.node.last_word()?;
+        let exit_message = self.0.node.exit_message()?;
         let reloads = self.0.reloads.load(Ordering::Relaxed);
         let tls = match self.certificate_trouble() {
             Some(_) => certificates::copied(&self.0.tls, &self.0.copies),
             None => self.0.tls.clone(),
         };
-        Some(ExitNotice { last_word, tls, reloads })
+        Some(ExitNotice { exit_message, tls, reloads })
     }
 }
 
 impl ExitNotice {
     /// Notifies the other nodes once `ended` confirms that the process has exited.
     pub async fn send_after(&self, ended: impl Future<Output = bool>) -> Result<(), ClusterNodeError> {
-        self.last_word.say_after(certificates::load(&self.tls)?, ended).await;
+        self.exit_message.send_after(certificates::load(&self.tls)?, ended).await;
         Ok(())
     }
 }

@@ -13,7 +13,7 @@ use tokio::task::{JoinHandle, LocalSet};
 use super::*;
 use crate::supervision::child::Order;
 
-/// Tells a child how to behave.
+/// Sets a child's behaviour.
 #[derive(Clone, Copy, Debug, Message)]
 #[rtype(result = "()")]
 enum Do {

@@ -24,18 +24,18 @@ fn options(files: &Files) -> ClientTlsOptions {
 /// The server's answer, or why there is no connection. Every engine in this build must agree.
 async fn attempt(echo: &Echo, options: ClientTlsOptions) -> Result<Vec<u8>, String> {
     let engines = if cfg!(feature = "legacy-tls") { vec![true, false] } else { vec![false] };
-    let mut said = Vec::new();
+    let mut output = Vec::new();
     for legacy in engines {
         let tls = ClientTls::new(ClientTlsOptions { legacy, ..options.clone() }).unwrap();
         let connector = Connector::to_server(ConnectOptions::default(), Some(Arc::new(tls)));
         let connected = connector.connect("localhost", echo.address.port(), true).await;
-        said.push(match connected {
+        output.push(match connected {
             Ok(mut stream) => Ok(said_back(&mut stream).await),
             Err(error) => Err(error.to_string()),
         });
     }
-    assert!(said.iter().all(|one| one.is_ok() == said[0].is_ok()), "{said:?}");
-    said.pop().unwrap()
+    assert!(output.iter().all(|one| one.is_ok() == output[0].is_ok()), "{output:?}");
+    output.pop().unwrap()
 }
 
 #[tokio::test]

@@ -18,8 +18,8 @@ fn run_inside(test: &str) {
         ])
         .output()
         .unwrap();
-    let told = format!("{}{}", String::from_utf8_lossy(&child.stdout), String::from_utf8_lossy(&child.stderr));
-    assert!(child.status.success() && told.contains("1 passed"), "{told}");
+    let reported = format!("{}{}", String::from_utf8_lossy(&child.stdout), String::from_utf8_lossy(&child.stderr));
+    assert!(child.status.success() && reported.contains("1 passed"), "{reported}");
 }
 
 #[test]

@@ -154,9 +154,9 @@ async fn heard_by_client(files: &Files, address: SocketAddr) -> Vec<u8> {
     let mut input = child.stdin.take().unwrap();
     let _ = input.write_all(b"INFO").await;
     let mut answer = [0; 4];
-    let heard = child.stdout.take().unwrap().read_exact(&mut answer).await;
+    let received = child.stdout.take().unwrap().read_exact(&mut answer).await;
     drop(input);
-    heard.map_or(Vec::new(), |_| answer.to_vec())
+    received.map_or(Vec::new(), |_| answer.to_vec())
 }
 
 #[tokio::test]

@@ -60,11 +60,11 @@ impl Drop for Node {
 }
 
 impl Node {
-    pub async fn hand_over(&self, heir: &str) -> super::super::Moved {
+    pub async fn hand_over(&self, successor: &str) -> super::super::Moved {
         self.is_leaving.set(true);
         let (done, moved) = oneshot::channel();
         let requests = self.requests.borrow()[&self.name].clone();
-        requests.send(Request::HandOver { heir: heir.to_owned(), done }).await.unwrap();
+        requests.send(Request::HandOver { successor: successor.to_owned(), done }).await.unwrap();
         moved.await.unwrap()
     }
 
@@ -175,11 +175,13 @@ impl Site {
             ask: Box::new(move |to, message| {
                 let node = all.borrow().get(to).cloned();
                 Box::pin(async move {
-                    let (word, text) = PeerMessage::read(&message)?;
-                    let (answer, said) = oneshot::channel();
+                    let (peer_message, text) = PeerMessage::read(&message)?;
+                    let (answer, output) = oneshot::channel();
                     let node = node.ok_or("it does not answer")?;
-                    node.send(Request::PeerMessage { word, text, answer }).await.map_err(|why| why.to_string())?;
-                    serde_json::to_vec(&said.await.map_err(|why| why.to_string())?).map_err(|why| why.to_string())
+                    node.send(Request::PeerMessage { peer_message, text, answer })
+                        .await
+                        .map_err(|why| why.to_string())?;
+                    serde_json::to_vec(&output.await.map_err(|why| why.to_string())?).map_err(|why| why.to_string())
                 })
             }),
             count: Box::new({

@@ -15,7 +15,7 @@ use crate::support::asterisk::{numbers, shared, tell};
 
 const PATIENCE: Duration = Duration::from_secs(60);
 
-/// What `lyncpin check-directory` prints.
+/// The output of `lyncpin check-directory`.
 fn check_directory(settings: &str) -> String {
     let folder = tempfile::tempdir().unwrap();
     std::fs::write(folder.path().join("lyncpin.toml"), settings).unwrap();

@@ -73,7 +73,7 @@ impl Backend for Set {
         Box::pin(async { Ok(Vec::new()) })
     }
     fn execute(&self, command: AdminCommand) -> BoxFuture<'_, Result<Done, NotDone>> {
-        Box::pin(async move { Ok(Done::told(command.name())) })
+        Box::pin(async move { Ok(Done::new(command.name())) })
     }
 }
 

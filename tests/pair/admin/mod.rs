@@ -82,7 +82,7 @@ impl Backend for Counting {
     }
     fn execute(&self, command: AdminCommand) -> BoxFuture<'_, Result<Done, NotDone>> {
         self.executed.fetch_add(1, Ordering::SeqCst);
-        Box::pin(async move { Ok(Done::told(command.name())) })
+        Box::pin(async move { Ok(Done::new(command.name())) })
     }
 }
 

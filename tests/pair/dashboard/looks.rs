@@ -47,7 +47,7 @@ const TOO_WIDE: &str = r#"
     return [Math.max(0, document.documentElement.scrollWidth - width), wide.map((one) => one.outerHTML.slice(0, 120))];
 "#;
 
-/// What is shown now fits a phone and a desk, and has enough contrast in light and dark.
+/// Checks that the page fits a phone and a desk, and has enough contrast in light and dark.
 pub async fn is_legible_everywhere(browser: &Browser, what: &str) {
     for width in [320, 390, 768, 1280] {
         browser.resize(width, 740).await;

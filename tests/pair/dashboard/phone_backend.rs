@@ -67,9 +67,9 @@ impl PhoneBackend for OnePhone {
         Box::pin(ready(vec![AppearanceView { choice, is_chosen: true, is_registered: None }]))
     }
     fn choose(&self, _: String, choice: Choice) -> BoxFuture<'_, Result<Done, NotDone>> {
-        Box::pin(ready(Ok(Done::told(choice.device))))
+        Box::pin(ready(Ok(Done::new(choice.device))))
     }
     fn execute(&self, _: String, command: PhoneCommand) -> BoxFuture<'_, Result<Done, NotDone>> {
-        Box::pin(ready(Ok(Done::told(format!("{command:?}")))))
+        Box::pin(ready(Ok(Done::new(format!("{command:?}")))))
     }
 }

@@ -74,7 +74,7 @@ impl Told {
             }
         };
         self.change(|told| told["users"] = json!(users));
-        Ok(Done::told(done))
+        Ok(Done::new(done))
     }
 }
 
@@ -206,7 +206,7 @@ impl Backend for Told {
         Box::pin(async { Ok(found) })
     }
     fn execute_at(&self, node: String, command: NodeCommand, by: Author) -> BoxFuture<'_, Result<Done, NotDone>> {
-        Box::pin(async move { Ok(Done::told(format!("{node}: {command:?} for {}", by.name))) })
+        Box::pin(async move { Ok(Done::new(format!("{node}: {command:?} for {}", by.name))) })
     }
     fn counters(&self) -> Vec<(&'static str, &'static str, u64)> {
         Vec::new()

@@ -148,7 +148,7 @@ fn a_dead_node_is_replaced_by_an_empty_one_and_users_never_notice() {
         let nodes = status["cluster"]["nodes"].as_array().unwrap();
         let ids: Vec<u64> = nodes.iter().map(|node| node["id"].as_u64().unwrap()).collect();
         assert!(ids.len() == 3 && ids[0] > 65_535 && nodes[0]["name"] == "node1" && ids[1..] == [2, 3], "{status:#}");
-        is_refused(pair.ctl(1, &["remove", "2"]).await, "lives: drain and stop it first");
+        is_refused(pair.ctl(1, &["remove", "2"]).await, "is running: check the id, then drain and stop it first");
         pair.kill(2);
         all_go_on(&pair, &users, &were).await;
         assert!(users[0].hang_up(&call).await.unwrap().is_done());

@@ -1,4 +1,4 @@
-//! What holds for any inputs in any order: each message is good (the rig checks it), no side keeps a call that the
+//! Properties of any inputs in any order: each message is good (the rig checks it), no side keeps a call that the
 //! other side has ended, and every call ends.
 
 use lyncpin::machine::trunk::{Input, key_of};

@@ -16,8 +16,8 @@ fn accepted() -> Arrival {
 /// Everybody is followed, and Ann has an account.
 fn following() -> Talk {
     let (mut talk, _) = Talk::up();
-    let said = talk.driver.ask_centre(CentreAsk::Follow, talk.now);
-    assert_eq!(talk.kept(said), []);
+    let outputs = talk.driver.ask_centre(CentreAsk::Follow, talk.now);
+    assert_eq!(talk.kept(outputs), []);
     let (id, _) = talk.next("", "Accounts");
     let account = CentreAccount { user: "Ann".into(), kind: Default::default() };
     assert_eq!(talk.reply(id, Arrival::Accounts { accounts: [("5101".into(), account)].into() }), []);
@@ -27,8 +27,8 @@ fn following() -> Talk {
 
 fn set(talk: &mut Talk, status: &str) {
     let ask = CentreAsk::SetStatus { device: "5101".into(), status: status.to_owned() };
-    let said = talk.driver.ask_centre(ask, talk.now);
-    assert_eq!(talk.kept(said), []);
+    let outputs = talk.driver.ask_centre(ask, talk.now);
+    assert_eq!(talk.kept(outputs), []);
 }
 
 /// The request that sets this status.

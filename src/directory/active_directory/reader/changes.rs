@@ -24,7 +24,7 @@ const CHECK_PAUSE: u32 = 3;
 /// Accounts in one question.
 const ACCOUNTS_MAX: usize = 100;
 
-/// What differs from the last read.
+/// The changes since the last read.
 #[derive(Default)]
 struct Changes {
     /// Accounts that are no longer wanted. Some may be unknown.

@@ -53,7 +53,7 @@ async fn a_connection_that_has_to_close_while_its_link_is_frozen_closes_once_it_
         let board = pbx.board();
         let mut board = super::super::flow::lock(&board);
         for flow in board.flows_of(0) {
-            board.close(flow, super::super::board::Life::Closing);
+            board.close(flow, super::super::board::FlowState::Closing);
         }
     }
     assert!(client.is_quiet().await);

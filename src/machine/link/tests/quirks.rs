@@ -43,7 +43,7 @@ impl Rig {
 #[test]
 fn a_granted_session_is_enough_to_serve() {
     let mut rig = Rig::connected();
-    assert_eq!(rig.heard(granted(60_000)), [Effect::LinkRequest(LinkRequest::AskStatus)]);
+    assert_eq!(rig.received(granted(60_000)), [Effect::LinkRequest(LinkRequest::AskStatus)]);
     let began = rig.now;
     let served = loop {
         let (_, effects) = rig.next();
@@ -54,29 +54,29 @@ fn a_granted_session_is_enough_to_serve() {
     assert_eq!((served, rig.now.ms_from(began)), (vec![up(1)], 3 * TIMING.heartbeat_ms));
     // From now on, the session's timer is the heartbeat.
     assert_eq!(rig.next().1, [Effect::LinkRequest(LinkRequest::ResetTimer)]);
-    assert_eq!(rig.heard(Received::TimerReset { duration_ms: 60_000 }), []);
+    assert_eq!(rig.received(Received::TimerReset { duration_ms: 60_000 }), []);
     assert!(rig.link.heartbeat_rtt_ms().is_some());
     // The next connection does not wait for a status.
     rig.reconnect();
-    assert_eq!(rig.heard(granted(60_000)), [Effect::LinkRequest(LinkRequest::AskStatus), up(2)]);
+    assert_eq!(rig.received(granted(60_000)), [Effect::LinkRequest(LinkRequest::AskStatus), up(2)]);
 }
 
 #[test]
 fn a_status_that_cannot_be_read_is_neither_a_heartbeat_nor_waited_for_permanently() {
     let mut rig = Rig::connected();
-    rig.heard(granted(0));
+    rig.received(granted(0));
     let began = rig.now;
     while rig.link.state() == LinkState::Syncing {
         assert!(rig.now.ms_from(began) <= TIMING.request_timeout_ms);
         rig.next();
-        rig.heard(unreadable(None, false));
+        rig.received(unreadable(None, false));
     }
     assert_eq!(rig.link.state(), LinkState::Up);
 
     let mut rig = Rig::up();
     for _ in 0..3 {
         assert_eq!(rig.next(), (1_000, vec![Effect::LinkRequest(LinkRequest::AskStatus)]));
-        assert_eq!(rig.heard(unreadable(None, false)), []);
+        assert_eq!(rig.received(unreadable(None, false)), []);
     }
     let down = Effect::Down { trouble: Trouble::HeartbeatMissed };
     assert_eq!(rig.next(), (1_000, vec![Effect::Disconnect { generation: 1 }, down]));
@@ -85,33 +85,33 @@ fn a_status_that_cannot_be_read_is_neither_a_heartbeat_nor_waited_for_permanentl
 #[test]
 fn a_link_that_waits_for_its_phone_system_reports_the_cause_once() {
     let mut rig = Rig::connected();
-    rig.heard(granted(0));
-    let mut said = Vec::new();
+    rig.received(granted(0));
+    let mut output = Vec::new();
     for _ in 0..20 {
-        rig.heard(Received::Status(SystemStatus::Unusable));
-        said.extend(rig.next().1.into_iter().filter(|effect| *effect != Effect::LinkRequest(LinkRequest::AskStatus)));
+        rig.received(Received::Status(SystemStatus::Unusable));
+        output.extend(rig.next().1.into_iter().filter(|effect| *effect != Effect::LinkRequest(LinkRequest::AskStatus)));
     }
-    assert_eq!(said, [Effect::Waiting { trouble: Trouble::SystemNotInService }]);
+    assert_eq!(output, [Effect::Waiting { trouble: Trouble::SystemNotInService }]);
     assert_eq!(rig.link.state(), LinkState::Syncing);
-    assert_eq!(rig.heard(Received::Status(SystemStatus::Usable)), [up(1)]);
+    assert_eq!(rig.received(Received::Status(SystemStatus::Usable)), [up(1)]);
 }
 
 #[test]
 fn a_status_that_was_answered_before_is_waited_for_until_heartbeats_are_missed() {
     let mut rig = Rig::up();
     rig.reconnect();
-    rig.heard(granted(0));
-    let mut said = Vec::new();
+    rig.received(granted(0));
+    let mut output = Vec::new();
     while rig.link.state() == LinkState::Syncing {
-        said.extend(rig.next().1.into_iter().filter(|effect| *effect != Effect::LinkRequest(LinkRequest::AskStatus)));
+        output.extend(rig.next().1.into_iter().filter(|effect| *effect != Effect::LinkRequest(LinkRequest::AskStatus)));
     }
     let trouble = Trouble::HeartbeatMissed;
     let lost = [Effect::Disconnect { generation: 2 }, Effect::Down { trouble }];
-    assert_eq!(said.split_last_chunk().unwrap().1, &lost);
+    assert_eq!(output.split_last_chunk().unwrap().1, &lost);
     // Since an update it may no longer answer: after one more such connection, the link serves without a status.
     rig.next();
     rig.step(Input::Connected { generation: 3 });
-    rig.heard(granted(0));
+    rig.received(granted(0));
     while rig.link.state() == LinkState::Syncing {
         rig.next();
     }
@@ -123,20 +123,20 @@ fn without_application_sessions_a_reported_status_is_enough() {
     let report = || Received::StatusReport { invoke: 7, status: SystemStatus::Usable };
     let answer = || Effect::LinkRequest(LinkRequest::AnswerStatus { invoke: 7 });
     let mut rig = Rig::connected();
-    assert_eq!(rig.heard(report()), [answer()]);
+    assert_eq!(rig.received(report()), [answer()]);
     assert_eq!(rig.next(), (TIMING.request_timeout_ms, vec![up(1)]));
     // The next connection does not wait for an answer to the log-in.
     rig.reconnect();
-    assert_eq!(rig.heard(report()), [answer(), up(2)]);
+    assert_eq!(rig.received(report()), [answer(), up(2)]);
     // A session that is granted late is extended like any other.
-    assert_eq!(rig.heard(granted(800)), []);
+    assert_eq!(rig.received(granted(800)), []);
     assert_eq!(rig.next(), (400, vec![Effect::LinkRequest(LinkRequest::ResetTimer)]));
 }
 
 #[test]
 fn a_system_out_of_service_does_not_replace_the_login() {
     let mut rig = Rig::connected();
-    rig.heard(Received::StatusReport { invoke: 7, status: SystemStatus::Unusable });
+    rig.received(Received::StatusReport { invoke: 7, status: SystemStatus::Unusable });
     let down = Effect::Down { trouble: Trouble::LoginTimedOut };
     assert_eq!(rig.next().1, [Effect::Disconnect { generation: 1 }, down]);
 }
@@ -144,7 +144,7 @@ fn a_system_out_of_service_does_not_replace_the_login() {
 #[test]
 fn an_idle_system_that_never_answered_a_heartbeat_is_not_given_up() {
     let mut rig = Rig::connected();
-    rig.heard(granted(0));
+    rig.received(granted(0));
     for _ in 0..50 {
         assert_eq!(rig.next().1.iter().find(|effect| matches!(effect, Effect::Down { .. })), None);
     }
@@ -161,9 +161,9 @@ fn an_answer_that_lacks_an_element_refuses_a_question_and_leaves_a_command_unset
     let ticket = Ticket(1);
     rig.step(Input::Ask { ticket, kind: ServiceKind::Question, timeout_ms: 500 });
     let refused = Outcome::Failed(Failure::service_not_supported());
-    assert_eq!(rig.heard(unreadable(Some(1), true)), [settled(1, Ok(refused))]);
+    assert_eq!(rig.received(unreadable(Some(1), true)), [settled(1, Ok(refused))]);
     rig.step(ask(2));
-    assert_eq!(rig.heard(unreadable(Some(2), true)), [settled(2, Err(LinkFailed::TimedOut))]);
+    assert_eq!(rig.received(unreadable(Some(2), true)), [settled(2, Err(LinkFailed::TimedOut))]);
 }
 
 #[test]
@@ -173,17 +173,17 @@ fn after_two_silences_call_snapshots_are_refused_at_once() {
         let unanswered = settled(number, Err(LinkFailed::TimedOut));
         // The heartbeat distinguishes a system without the service from a frozen one.
         assert_eq!(rig.snapshot_unanswered(number), [unanswered, Effect::LinkRequest(LinkRequest::AskStatus)]);
-        rig.heard(Received::Status(SystemStatus::Usable));
+        rig.received(Received::Status(SystemStatus::Usable));
     }
     let ask = |number| Input::Ask { ticket: Ticket(number), kind: ServiceKind::CallSnapshot, timeout_ms: 500 };
     let refused = || Ok(Outcome::Failed(Failure::service_not_supported()));
     assert_eq!(rig.step(ask(3)), [settled(3, refused())]);
     // A new connection tries once.
     rig.reconnect();
-    rig.heard(granted(0));
-    rig.heard(Received::Status(SystemStatus::Usable));
+    rig.received(granted(0));
+    rig.received(Received::Status(SystemStatus::Usable));
     rig.snapshot_unanswered(4);
-    rig.heard(Received::Status(SystemStatus::Usable));
+    rig.received(Received::Status(SystemStatus::Usable));
     assert_eq!(rig.step(ask(5)), [settled(5, refused())]);
 }
 
@@ -193,14 +193,14 @@ fn a_system_that_was_frozen_or_has_answered_before_is_asked_again() {
     for number in 1..=5 {
         rig.snapshot_unanswered(number);
         // It resumes: the late answer comes first.
-        rig.heard(Received::Noise);
-        rig.heard(Received::Status(SystemStatus::Usable));
+        rig.received(Received::Noise);
+        rig.received(Received::Status(SystemStatus::Usable));
     }
     let ticket = Ticket(6);
     rig.step(Input::Ask { ticket, kind: ServiceKind::CallSnapshot, timeout_ms: 500 });
-    rig.heard(answer(6));
+    rig.received(answer(6));
     for number in 7..=9 {
         assert_eq!(rig.snapshot_unanswered(number), [settled(number, Err(LinkFailed::TimedOut))]);
-        rig.heard(Received::Status(SystemStatus::Usable));
+        rig.received(Received::Status(SystemStatus::Usable));
     }
 }

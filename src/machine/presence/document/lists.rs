@@ -40,7 +40,7 @@ impl Batch {
         Ok(Self { watcher: text(tree.root(), "uri"), actions: actions.collect::<Result<_, _>>()? })
     }
 
-    /// Asks for `state` alone. A `context` is never written: it would make each person's client show that somebody has
+    /// Asks for `state` alone. A `context` is never written: it would make each person's client show that another user has
     /// added them.
     pub fn write(&self) -> Vec<u8> {
         Writer::fragment(|writer| {

@@ -37,7 +37,7 @@ pub fn parts<'a>(content_type: &str, body: &'a [u8]) -> Result<Vec<Part<'a>>, Do
     Ok(found)
 }
 
-/// What follows the next delimiter, which begins a line.
+/// The bytes after the next delimiter, which begins a line.
 fn after_delimiter<'a>(body: &'a [u8], delimiter: &str) -> Option<&'a [u8]> {
     let mut found = memmem::find_iter(body, delimiter);
     let at = found.find(|at| *at == 0 || body[at - 1] == b'\n')?;

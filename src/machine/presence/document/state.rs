@@ -12,13 +12,13 @@ const ENGLISH: &str = "1033";
 /// Who published a state.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum StateKind {
-    /// What the person has chosen.
+    /// The person's choice.
     User,
     /// Whether a device is in use.
     Machine,
     Phone,
     Calendar,
-    /// What the server makes of all the others.
+    /// The server's aggregate of all the others.
     Aggregate,
     /// A kind of another version of Lync.
     Other(String),

@@ -7,14 +7,14 @@ use serde::{Deserialize, Serialize};
 use crate::machine::presence::LyncPresence;
 use crate::sip::Message;
 
-/// What the connection must keep to continue after a takeover. Stored with the person's record. The registration needs
+/// State that the connection needs to continue after a takeover. Stored with the person's record. The registration needs
 /// no entry: its ids are made from the person's address, so both nodes have the same ones.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PoolMemory {
-    /// What we published last. Without it, the new owner would take it for a choice that the person made in Lync.
+    /// Our last publication. Without it, the new owner would take it for a choice that the person made in Lync.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub published: Option<LyncPresence>,
-    /// What was chosen for the person last, by us or in their own client. If the pool loses its data, it is published
+    /// The last choice for the person, by us or in their own client. If the pool loses its data, it is published
     /// again.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub chosen: Vec<Choice>,
@@ -40,7 +40,7 @@ pub enum PoolRequest {
     /// The person leaves for good: what we published is cleared if it is still in force, and the registration ends.
     /// For a takeover, only end the requests.
     Forget { sip: Arc<str> },
-    /// Replaces an older one that still waits. Availability 0: nothing is chosen. What we published is deleted, and Lync
+    /// Replaces an older one that still waits. Availability 0: nothing is chosen. Our publications are deleted, and Lync
     /// finds out the presence by itself.
     Publish { sip: Arc<str>, presence: LyncPresence },
 }
@@ -53,7 +53,7 @@ pub enum PoolEvent {
     Down {
         why: String,
     },
-    /// What Lync shows of the person. `is_own`: it is what we published. Availabilities of the same meaning count as
+    /// The person's presence in Lync. `is_own`: it is what we published. Availabilities of the same meaning count as
     /// equal, because the pool changes them.
     Presence {
         sip: Arc<str>,
@@ -124,5 +124,5 @@ pub enum Effect {
     Send(Message),
     /// A double CRLF between messages (RFC 5626 §3.5.1).
     KeepAlive,
-    Tell(PoolEvent),
+    Report(PoolEvent),
 }

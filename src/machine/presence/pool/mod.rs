@@ -125,12 +125,12 @@ impl Pool {
     fn watch(&mut self, sip: &Arc<str>) {
         let Some(watcher) = self.wire.settings.watcher.clone() else {
             let why = "no address of the application is configured, which would subscribe to this person".to_owned();
-            return self.wire.tell(PoolEvent::Refused { sip: Arc::clone(sip), why });
+            return self.wire.report(PoolEvent::Refused { sip: Arc::clone(sip), why });
         };
         let watcher: Arc<str> = watcher.into();
         if !self.watch.add(sip, key_of(sip), &watcher) {
             let why = "more people are watched than one subscription can hold".to_owned();
-            return self.wire.tell(PoolEvent::Refused { sip: Arc::clone(sip), why });
+            return self.wire.report(PoolEvent::Refused { sip: Arc::clone(sip), why });
         }
         let key = key_of(&watcher);
         if !self.people.contains_key(&key) {
@@ -177,7 +177,7 @@ impl Pool {
         // The same trouble is reported once, not at every attempt.
         if self.last_trouble.as_ref() != Some(&why) {
             self.last_trouble = Some(why.clone());
-            self.wire.tell(PoolEvent::Down { why });
+            self.wire.report(PoolEvent::Down { why });
         }
     }
 
@@ -214,7 +214,7 @@ impl Pool {
     }
 
     fn received(&mut self, message: &Message) {
-        self.wire.heard();
+        self.wire.received();
         match message.status() {
             Some(100..200) => {}
             Some(_) => {

@@ -223,7 +223,7 @@ impl OwnPresence {
         }
     }
 
-    /// What must change in the table, so that Lync shows this presence. Availability 0 means that nothing is chosen, so
+    /// The changes that the table needs, so that Lync shows this presence. Availability 0 means that nothing is chosen, so
     /// only what we published is deleted.
     fn changes(&self, presence: &LyncPresence) -> Vec<Publication> {
         let user = CONTAINERS.into_iter().filter_map(|container| {
@@ -264,7 +264,7 @@ impl OwnPresence {
         Publication { category: "state".to_owned(), instance, container, version, expire_type, expires_s, state }
     }
 
-    /// Deletes what we published. What the person has chosen since then stays.
+    /// Deletes what we published. The person's choice since then stays.
     pub fn farewell(&self, uri: &str) -> Option<Publish> {
         let user = CONTAINERS.into_iter().filter(|container| self.is_ours(*container));
         let user = user.map(|container| self.publication(container, USER_STATE, ExpireType::Static, None));
@@ -272,7 +272,7 @@ impl OwnPresence {
         (!all.is_empty()).then(|| Publish { uri: uri.to_owned(), all })
     }
 
-    /// What Lync shows of the person, and whether it is ours. `None`: it has been reported, or could still change.
+    /// The person's presence in Lync, and whether it is ours. `None`: it has been reported, or could still change.
     pub fn report(&mut self, now: Moment) -> Option<(LyncPresence, bool)> {
         let shown = self.unreported()?;
         let is_certain = shown.1 && !self.is_restored && self.lost.is_empty();

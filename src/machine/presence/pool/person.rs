@@ -24,7 +24,7 @@ const LOST_MS_MAX: u64 = 8_000;
 const REFUSED_MS: u64 = 3_600_000;
 /// The first notification must arrive in this time.
 const TABLE_MS_MAX: u64 = 32_000;
-/// What this endpoint receives. Without INVITE and MESSAGE, the pool offers it no calls and no conversations.
+/// The methods that this endpoint receives. Without INVITE and MESSAGE, the pool offers it no calls and no conversations.
 const METHODS: &str = "OPTIONS, NOTIFY, BENOTIFY";
 
 /// ```text
@@ -329,9 +329,9 @@ impl Person {
         let next = self.own.next(&self.sip);
         self.act(next, wire);
         if let Some((presence, is_own)) = self.own.report(wire.now) {
-            wire.tell(PoolEvent::Presence { sip: Arc::clone(&self.sip), presence, is_own });
+            wire.report(PoolEvent::Presence { sip: Arc::clone(&self.sip), presence, is_own });
         }
-        self.tell_memory(wire);
+        self.report_memory(wire);
         self.set_timer(wire);
     }
 
@@ -339,19 +339,19 @@ impl Person {
         match next {
             Next::Nothing => {}
             Next::Send(publish) => self.send(&publish, Purpose::Publish, wire),
-            Next::Published(presence) => self.tell_published(presence, wire),
+            Next::Published(presence) => self.report_published(presence, wire),
         }
     }
 
-    fn tell_memory(&mut self, wire: &mut Wire) {
+    fn report_memory(&mut self, wire: &mut Wire) {
         if let Some(memory) = self.own.new_memory() {
-            wire.tell(PoolEvent::Remember { sip: Arc::clone(&self.sip), memory });
+            wire.report(PoolEvent::Remember { sip: Arc::clone(&self.sip), memory });
         }
     }
 
-    fn tell_published(&mut self, presence: LyncPresence, wire: &mut Wire) {
-        self.tell_memory(wire);
-        wire.tell(PoolEvent::Published { sip: Arc::clone(&self.sip), presence });
+    fn report_published(&mut self, presence: LyncPresence, wire: &mut Wire) {
+        self.report_memory(wire);
+        wire.report(PoolEvent::Published { sip: Arc::clone(&self.sip), presence });
     }
 
     fn send(&self, publish: &Publish, purpose: Purpose, wire: &mut Wire) {
@@ -367,17 +367,17 @@ impl Person {
             Verdict::Done => {
                 let data = RoamingData::read(&answer.body).ok();
                 if let Some(presence) = self.own.published(data.as_ref().map(|data| &data.categories), wire.now) {
-                    self.tell_published(presence, wire);
+                    self.report_published(presence, wire);
                 }
             }
             Verdict::Conflict => match self.own.conflict(&Fault::read(&answer.body).unwrap_or_default(), &self.sip) {
                 Repair::Continue(next) => return self.act(next, wire),
                 Repair::ReadTable => return self.read_table(wire),
-                Repair::Refused { why } => self.tell_refused(why, wire),
+                Repair::Refused { why } => self.report_refused(why, wire),
             },
             Verdict::Refused { why } => {
                 self.own.failed(true);
-                self.tell_refused(why, wire);
+                self.report_refused(why, wire);
             }
             verdict => {
                 self.own.failed(false);
@@ -387,8 +387,8 @@ impl Person {
         self.proceed(wire);
     }
 
-    fn tell_refused(&self, why: String, wire: &mut Wire) {
-        wire.tell(PoolEvent::Refused { sip: Arc::clone(&self.sip), why });
+    fn report_refused(&self, why: String, wire: &mut Wire) {
+        wire.report(PoolEvent::Refused { sip: Arc::clone(&self.sip), why });
     }
 
     /// Signs in again after a while.
@@ -403,11 +403,11 @@ impl Person {
         let wait_ms = match verdict {
             Verdict::Elsewhere { host, why } if !self.is_watcher => {
                 self.own.memory = PoolMemory::default();
-                wire.tell(PoolEvent::Elsewhere { sip: Arc::clone(&self.sip), host, why });
+                wire.report(PoolEvent::Elsewhere { sip: Arc::clone(&self.sip), host, why });
                 REFUSED_MS
             }
             Verdict::Refused { why } | Verdict::Elsewhere { why, .. } => {
-                self.tell_refused(why, wire);
+                self.report_refused(why, wire);
                 REFUSED_MS
             }
             Verdict::Lost { .. } => growing_ms.min(LOST_MS_MAX),

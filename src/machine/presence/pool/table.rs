@@ -85,7 +85,7 @@ impl Table {
         self.entries.get(&(container, instance))?.state.as_ref()
     }
 
-    /// What is chosen for the person.
+    /// The presence chosen for the person.
     pub fn choices(&self) -> Vec<Choice> {
         let choice = |container: u32| {
             let Entry { state, published_at, .. } = self.entries.get(&(container, USER_STATE))?;
@@ -115,7 +115,7 @@ impl Table {
         if is_taken_back || known.iter().any(is_replaced) { Vec::new() } else { missing }
     }
 
-    /// What others see of the person.
+    /// The person's presence as others see it.
     pub fn shown(&self) -> Option<&LyncPresence> {
         let states = self.entries.range((SELF, 0)..=(SELF, u32::MAX)).filter_map(|(_, entry)| entry.state.as_ref());
         let mut aggregate = states.filter(|state| state.kind == StateKind::Aggregate);

@@ -196,7 +196,7 @@ impl Watch {
                 return self.notified(answer, wire);
             }
             Verdict::Refused { why } | Verdict::Elsewhere { why, .. } => {
-                wire.tell(PoolEvent::Refused { sip: Arc::clone(at), why });
+                wire.report(PoolEvent::Refused { sip: Arc::clone(at), why });
                 REFUSED_MS
             }
             Verdict::Later { after_ms, .. } => after_ms.unwrap_or(RETRY_MS),
@@ -261,7 +261,7 @@ impl Watched {
         let presence = presence.unwrap_or(LyncPresence { availability: OFFLINE, ..LyncPresence::default() });
         if self.shown.as_ref() != Some(&presence) {
             self.shown = Some(presence.clone());
-            wire.tell(PoolEvent::Presence { sip: Arc::clone(&self.sip), presence, is_own: false });
+            wire.report(PoolEvent::Presence { sip: Arc::clone(&self.sip), presence, is_own: false });
         }
     }
 }

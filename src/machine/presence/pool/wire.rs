@@ -40,7 +40,7 @@ pub(super) enum Purpose {
     Register,
     Subscribe,
     Publish,
-    /// What we published is deleted, because the person leaves.
+    /// Our publications are deleted, because the person leaves.
     Clear,
     Unregister,
 }
@@ -67,7 +67,7 @@ struct Line {
     last: u64,
     keep_alive_ms: u64,
     /// When the last message was received.
-    heard_at: Moment,
+    received_at: Moment,
     /// A request has been served.
     is_up: bool,
 }
@@ -87,8 +87,8 @@ impl Wire {
         }
     }
 
-    pub fn tell(&mut self, event: PoolEvent) {
-        self.effects.push(Effect::Tell(event));
+    pub fn report(&mut self, event: PoolEvent) {
+        self.effects.push(Effect::Report(event));
     }
 
     pub fn is_open(&self) -> bool {
@@ -100,21 +100,21 @@ impl Wire {
     }
 
     pub fn opened(&mut self, local: String, token: String) {
-        let heard_at = self.now;
-        self.line = Some(Line { local, token, last: 0, keep_alive_ms: KEEP_ALIVE_MS, heard_at, is_up: false });
+        let received_at = self.now;
+        self.line = Some(Line { local, token, last: 0, keep_alive_ms: KEEP_ALIVE_MS, received_at, is_up: false });
         self.touched();
     }
 
     /// A message has been received.
-    pub fn heard(&mut self) {
+    pub fn received(&mut self) {
         if let Some(line) = &mut self.line {
-            line.heard_at = self.now;
+            line.received_at = self.now;
         }
     }
 
     /// Whether the server has sent nothing for as long as a request may wait.
     pub fn is_silent(&self) -> bool {
-        self.line.as_ref().is_some_and(|line| line.heard_at.after_ms(ANSWER_MS_MAX) <= self.now)
+        self.line.as_ref().is_some_and(|line| line.received_at.after_ms(ANSWER_MS_MAX) <= self.now)
     }
 
     /// Forgets everything that belongs to the connection.
@@ -133,7 +133,7 @@ impl Wire {
     pub fn served(&mut self) {
         if let Some(line) = self.line.as_mut().filter(|line| !line.is_up) {
             line.is_up = true;
-            self.tell(PoolEvent::Up);
+            self.report(PoolEvent::Up);
         }
     }
 

@@ -51,10 +51,10 @@ pub fn read(text: &str) -> Result<(Rules, Vec<Problem>), Vec<Problem>> {
         Ok(tree) => tree,
         Err(why) => {
             let at = why.at().map(|at| text.len() - body.len() + at);
-            let told = why.to_string();
-            let told = told.split(" at byte").next().unwrap_or_default().trim_end_matches(',');
+            let reported = why.to_string();
+            let reported = reported.split(" at byte").next().unwrap_or_default().trim_end_matches(',');
             let problem = Problem::fault("syntax", "").at(at.map(|at| reader.line_at(at)));
-            return Err(vec![problem.allowed(format!("this is no XML: {told}")).remedy("correct the line")]);
+            return Err(vec![problem.allowed(format!("this is no XML: {reported}")).remedy("correct the line")]);
         }
     };
     let rules = reader.rules(tree.root());
@@ -81,7 +81,7 @@ impl<'t> Reader<'t> {
         self.line_starts.partition_point(|start| *start <= at)
     }
 
-    /// An element's name is a part of the text, so its address tells the place.
+    /// An element's name is a part of the text, so its address gives the place.
     fn line(&self, element: Element<'_, '_>) -> usize {
         self.line_at((element.name().as_ptr() as usize).saturating_sub(self.text.as_ptr() as usize))
     }

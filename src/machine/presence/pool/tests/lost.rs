@@ -8,7 +8,7 @@ use crate::machine::presence::pool::Input;
 const NOTHING: [&str; 0] = [];
 const RESTORED: &str = "SERVICE alice 2:user@0=9500 3:user@0=6900";
 
-/// What the pool has of her choice, with these versions.
+/// The pool's copy of her choice, with these versions.
 fn do_not_disturb(version: u32) -> Vec<Category> {
     vec![shown(9_500, ""), chosen(2, version, 9_500, ""), chosen(3, version, 6_900, ""), device(3_500)]
 }
@@ -129,10 +129,10 @@ fn a_choice_that_she_has_taken_back_does_not_return() {
         let (name, instance, container) = ("contactCard".to_owned(), Some(0), Some(200));
         at(time, Category { name, instance, container, version: 1, expire_type, ..Category::default() })
     };
-    for (published_at, said) in [("08:00:00.000", "presence alice 3500"), ("10:00:00.000", RESTORED)] {
+    for (published_at, output) in [("08:00:00.000", "presence alice 3500"), ("10:00:00.000", RESTORED)] {
         let choice: Vec<_> = do_not_disturb(7).into_iter().map(|category| at("09:00:00.000", category)).collect();
         let mut rig = Rig::signed_in(&choice);
-        assert_eq!(reconnect(&mut rig, &[&nothing()[..], &[card(published_at)]].concat()), [said], "{published_at}");
+        assert_eq!(reconnect(&mut rig, &[&nothing()[..], &[card(published_at)]].concat()), [output], "{published_at}");
     }
 }
 

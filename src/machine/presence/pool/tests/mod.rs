@@ -47,8 +47,8 @@ fn fifty_people_sign_in_at_a_time() {
 fn an_unknown_application_is_reported_and_retries_rarely() {
     let mut rig = Rig::connected();
     rig.follow(ALICE);
-    let said = rig.answer(401);
-    assert!(said[0] == "disconnect" && said[1].contains("Get-CsTrustedApplicationPool"), "{said:?}");
+    let output = rig.answer(401);
+    assert!(output[0] == "disconnect" && output[1].contains("Get-CsTrustedApplicationPool"), "{output:?}");
     assert_eq!(rig.until_next(), (300_000, vec!["connect 1".to_owned()]));
 }
 
@@ -82,25 +82,25 @@ fn a_person_in_trouble_waits_and_a_refused_one_waits_for_an_administrator() {
     ] {
         let mut rig = Rig::connected();
         rig.follow(ALICE);
-        let said = rig.answer_with(status, |answer, _| {
+        let output = rig.answer_with(status, |answer, _| {
             header.into_iter().for_each(|value| answer.headers.push("Retry-After", value));
         });
-        assert_eq!(said.len(), usize::from(tells.is_some()), "{status}: {said:?}");
-        assert!(tells.is_none_or(|tells| said[0].starts_with(tells)), "{status}: {said:?}");
+        assert_eq!(output.len(), usize::from(tells.is_some()), "{status}: {output:?}");
+        assert!(tells.is_none_or(|tells| output[0].starts_with(tells)), "{status}: {output:?}");
         let before = rig.now;
         while !rig.until_next().1.contains(&"REGISTER alice".to_owned()) {}
         assert_eq!(rig.now.ms_from(before), waits_ms, "{status}");
     }
 }
 
-/// What was published is in the other pool now, so nothing must be cleared here.
+/// The publications are in the other pool now, so nothing must be cleared here.
 #[test]
 fn a_person_of_another_pool_is_reported_with_it_and_can_leave_at_once() {
     let mut rig = Rig::connected();
     rig.memory.published = Some(presence(6_500, ""));
     rig.follow(ALICE);
-    let said = rig.answer_with(301, |answer, _| answer.headers.push("Contact", "<sip:Pool02.lab.example:5061>"));
-    assert_eq!(said, ["alice is at home in pool02.lab.example"]);
+    let output = rig.answer_with(301, |answer, _| answer.headers.push("Contact", "<sip:Pool02.lab.example:5061>"));
+    assert_eq!(output, ["alice is at home in pool02.lab.example"]);
     assert_eq!(rig.step(Input::Request(PoolRequest::Forget { sip: ALICE.into() })), Vec::<String>::new());
     assert!(rig.pool.people.is_empty());
 }

@@ -50,8 +50,8 @@ fn a_text_is_cut_to_what_clients_show() {
     let cut = "ä".repeat(64);
     assert_eq!(rig.publish(6_500, &long), [format!("SERVICE alice 2:user@0=6500 {cut} 3:user@0=6500 {cut}")]);
     assert_eq!(rig.answer(200), [format!("published alice 6500 {long}")]);
-    let told = rig.notify("BENOTIFY", &categories(&[shown(6_500, &cut), device(3_500)]));
-    assert_eq!(told, [format!("presence alice 6500 {cut}, ours")]);
+    let reported = rig.notify("BENOTIFY", &categories(&[shown(6_500, &cut), device(3_500)]));
+    assert_eq!(reported, [format!("presence alice 6500 {cut}, ours")]);
 }
 
 #[test]
@@ -95,8 +95,8 @@ fn another_fault_is_for_an_administrator_and_is_not_repeated() {
     let mut rig = Rig::signed_in(&[device(3_500)]);
     rig.publish(6_500, "");
     let fault = Fault { code: "Client.BadCall.TooMany".to_owned(), versions: Vec::new() };
-    let said = rig.answer_with(409, |answer, _| answer.body = fault.write().into());
-    assert_eq!(said, ["refused alice: the pool does not accept the publication: Client.BadCall.TooMany"]);
+    let output = rig.answer_with(409, |answer, _| answer.body = fault.write().into());
+    assert_eq!(output, ["refused alice: the pool does not accept the publication: Client.BadCall.TooMany"]);
     rig.publish(6_500, "");
     assert_eq!(rig.answer(403), ["refused alice: the pool answers 403 Forbidden"]);
     assert_eq!(rig.pass(60_000), NOTHING);
@@ -117,7 +117,7 @@ fn what_was_not_confirmed_is_sent_again_after_a_lost_connection() {
 
 #[test]
 fn a_shown_presence_is_ours_if_it_means_the_same() {
-    for (published, text, now_shown, shown_text, told) in [
+    for (published, text, now_shown, shown_text, reported) in [
         (6_500, "On Phone", 6_500, "On Phone", "presence alice 6500 On Phone, ours"),
         (6_500, "On Phone", 7_500, "", "presence alice 7500, ours"),
         (9_500, "", 9_500, "", "presence alice 9500, ours"),
@@ -129,7 +129,7 @@ fn a_shown_presence_is_ours_if_it_means_the_same() {
         rig.answer(200);
         rig.pass(2_000);
         let change = categories(&[shown(now_shown, shown_text), device(3_500)]);
-        assert_eq!(rig.notify("BENOTIFY", &change), [told]);
+        assert_eq!(rig.notify("BENOTIFY", &change), [reported]);
     }
 }
 
@@ -174,13 +174,13 @@ fn our_device_makes_way_for_the_persons_own() {
 
 #[test]
 fn a_choice_of_ours_is_taken_back_and_one_of_the_person_stays() {
-    for (now_chosen, said) in [(6_500, "SERVICE alice 2:user@1 gone 3:user@1 gone"), (12_500, "published alice 0")] {
+    for (now_chosen, output) in [(6_500, "SERVICE alice 2:user@1 gone 3:user@1 gone"), (12_500, "published alice 0")] {
         let mut rig = Rig::signed_in(&[device(3_500)]);
         rig.publish(6_500, "");
         rig.answer(200);
         let change = [2, 3].map(|container| chosen(container, 1, now_chosen, ""));
         rig.notify("BENOTIFY", &categories(&[&change[..], &[device(3_500)]].concat()));
-        assert_eq!(rig.publish(0, ""), [said]);
+        assert_eq!(rig.publish(0, ""), [output]);
     }
 }
 
@@ -193,7 +193,7 @@ fn an_absent_person_has_no_device() {
 #[test]
 fn people_who_leave_keep_only_their_own_choices() {
     let forget = || Input::Request(PoolRequest::Forget { sip: ALICE.into() });
-    for (now_chosen, said) in
+    for (now_chosen, output) in
         [(6_500, &["SERVICE alice 2:user@1 gone 3:user@1 gone"][..]), (12_500, &["REGISTER alice"])]
     {
         let mut rig = Rig::signed_in(&[device(3_500)]);
@@ -202,7 +202,7 @@ fn people_who_leave_keep_only_their_own_choices() {
         rig.pass(2_000);
         let change = [2, 3].map(|container| chosen(container, 1, now_chosen, ""));
         rig.notify("BENOTIFY", &categories(&[&change[..], &[device(3_500)]].concat()));
-        assert_eq!(rig.step(forget()), said);
+        assert_eq!(rig.step(forget()), output);
         while rig.open[0].method() != Some("REGISTER") {
             rig.answer(200);
         }

@@ -38,12 +38,12 @@ fn category(kind: StateKind, instance: u32, container: u32, version: u32, presen
     }
 }
 
-/// What others see.
+/// The presence that others see.
 pub fn shown(availability: u32, text: &str) -> Category {
     category(StateKind::Aggregate, 1, 2, 1, presence(availability, text))
 }
 
-/// What the person has chosen, in one container.
+/// The person's choice, in one container.
 pub fn chosen(container: u32, version: u32, availability: u32, text: &str) -> Category {
     category(StateKind::User, USER_STATE, container, version, presence(availability, text))
 }
@@ -103,7 +103,7 @@ fn line(effect: &Effect) -> Option<String> {
                 }
             }
         }
-        Effect::Tell(event) => match event {
+        Effect::Report(event) => match event {
             PoolEvent::Up => "up".to_owned(),
             PoolEvent::Down { why } => format!("down: {why}"),
             PoolEvent::Presence { sip, presence, is_own } => {
@@ -168,7 +168,7 @@ impl Rig {
             match effect {
                 Effect::Disconnect => self.open.clear(),
                 Effect::Send(message) if message.method().is_some() => self.open.push_back(message.clone()),
-                Effect::Tell(PoolEvent::Remember { memory, .. }) => self.memory = memory.clone(),
+                Effect::Report(PoolEvent::Remember { memory, .. }) => self.memory = memory.clone(),
                 _ => {}
             }
         }
@@ -248,21 +248,21 @@ impl Rig {
         let began = self.now;
         loop {
             self.now = self.pool.deadline().expect("a deadline").max(self.now);
-            let said = self.step(Input::Tick);
-            if !said.is_empty() {
-                return (self.now.ms_from(began), said);
+            let output = self.step(Input::Tick);
+            if !output.is_empty() {
+                return (self.now.ms_from(began), output);
             }
         }
     }
 
     pub fn pass(&mut self, ms: u64) -> Vec<String> {
         let end = self.now.after_ms(ms);
-        let mut said = Vec::new();
+        let mut output = Vec::new();
         while let Some(next) = self.pool.deadline().filter(|next| *next <= end) {
             self.now = next.max(self.now);
-            said.extend(self.step(Input::Tick));
+            output.extend(self.step(Input::Tick));
         }
         self.now = end;
-        said
+        output
     }
 }

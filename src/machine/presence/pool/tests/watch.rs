@@ -39,8 +39,8 @@ fn watching() -> Rig {
 fn one_subscription_serves_all_and_the_answer_is_the_first_notification() {
     let mut rig = watching();
     assert_eq!(watch(&mut rig, "eve"), NOTHING, "one request at a time");
-    let told = rig.answer_with(200, |answer, _| fill(answer, &[("bob", Some(6_500))], Vec::new()));
-    assert_eq!(told, ["presence bob 6500", "SUBSCRIBE lyncpin +eve"]);
+    let reported = rig.answer_with(200, |answer, _| fill(answer, &[("bob", Some(6_500))], Vec::new()));
+    assert_eq!(reported, ["presence bob 6500", "SUBSCRIBE lyncpin +eve"]);
     assert!(rig.open[0].headers.get("To").is_some_and(|to| to.ends_with(";tag=far")), "in the same dialog");
     rig.answer_with(200, |answer, _| fill(answer, &[("eve", Some(3_500)), ("bob", Some(6_500))], Vec::new()));
     let mut notification = rig.notification("BENOTIFY");
@@ -59,9 +59,9 @@ fn people_of_another_pool_are_subscribed_to_there() {
         ("bob", Fate::Resubscribe { pool: Some("pool02.lab.example".to_owned()) }),
         ("eve", Fate::Resubscribe { pool: None }),
     ];
-    let mut said = rig.answer_with(200, |answer, _| fill(answer, &[], fates));
-    said.sort();
-    assert_eq!(said, ["SUBSCRIBE eve +eve", "SUBSCRIBE pool02.lab.example +bob"]);
+    let mut output = rig.answer_with(200, |answer, _| fill(answer, &[], fates));
+    output.sort();
+    assert_eq!(output, ["SUBSCRIBE eve +eve", "SUBSCRIBE pool02.lab.example +bob"]);
 }
 
 #[test]
@@ -82,12 +82,12 @@ fn a_lost_subscription_is_made_again_for_all_people() {
 #[test]
 fn a_thousand_people_are_added_in_portions_and_no_more() {
     let mut rig = watching();
-    let said: Vec<_> = (1..1_001).flat_map(|n| watch(&mut rig, &format!("user{n}"))).collect();
-    assert_eq!(said, ["refused user1000: more people are watched than one subscription can hold"]);
+    let output: Vec<_> = (1..1_001).flat_map(|n| watch(&mut rig, &format!("user{n}"))).collect();
+    assert_eq!(output, ["refused user1000: more people are watched than one subscription can hold"]);
     let mut sizes = Vec::new();
     while !rig.open.is_empty() {
-        let said = rig.answer(200);
-        sizes.extend(said.iter().map(|line| line.split(',').count()));
+        let output = rig.answer(200);
+        sizes.extend(output.iter().map(|line| line.split(',').count()));
     }
     assert_eq!((sizes.len(), sizes.iter().sum()), (10, 999));
 }
