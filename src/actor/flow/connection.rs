@@ -5,9 +5,9 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use tokio::io::{AsyncRead, AsyncWrite};
-use tracing::debug;
+use tracing::{debug, warn};
 
-use crate::actor::flow;
+use crate::actor::flow::{self, FlowEnd};
 use crate::actor::node::Node;
 use crate::actor::node::flows::FlowHandle;
 use crate::actor::router;
@@ -42,6 +42,9 @@ where
     .await;
     relay::flow_closed(&node, handle.id, end.is_broken());
     drop(carried);
+    if end == FlowEnd::TooSlow {
+        warn!(peer = %handle.peer, "connection closed: more than 1 MiB was queued for it, because its peer reads too slowly");
+    }
     node.counters.count("flow_end", end.name());
     debug!(peer = %handle.peer, flow = handle.id.0, reason = end.name(), "flow closed");
 }
