@@ -56,6 +56,10 @@ async fn follow(node: &Node) -> Infallible {
             let voters = pair.status().voters;
             for (id, status) in pair.peer_statuses().await {
                 let Some(voter) = voters.get(&id) else { continue };
+                // A voter may start and fail between two looks.
+                if pair.was_connected_to(id) {
+                    others.0.entry(id).or_default();
+                }
                 if let Some(entry) = others.update(id, &voter.name, status.is_some()) {
                     node.history.record(entry);
                 }

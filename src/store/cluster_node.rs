@@ -346,6 +346,11 @@ impl ClusterNode {
         let _ = self.on_runtime(async move { node.hand_over(id).await }).await;
     }
 
+    /// Whether this node has had a connection to this voter since it started.
+    pub fn was_connected_to(&self, id: u64) -> bool {
+        self.0.node.links().to(id).is_some_and(|link| link.heard().is_some())
+    }
+
     /// Whether a peer was lost within this time: it may be restarting.
     pub fn lost_peer_within(&self, time: Duration) -> bool {
         self.0.node.lost().is_some_and(|(_, received)| received.elapsed() < time)
