@@ -54,7 +54,7 @@ const fn stored(mutant: Mutant, breaks: &'static [&'static str], seeds: u64, kno
 
 const ALL: &[Planted] = &[
     late(Mutant::NoFence, &["I5", "I14"], 300, 1),
-    Planted { profile: Profile::Lease, ..planted(Mutant::FenceWithoutLease, &["I5"], 100, 1) },
+    Planted { profile: Profile::Lease, ..planted(Mutant::FenceWithoutLease, &["I5"], 100, 5) },
     late(Mutant::FencedLivesOn, &["I13", "I4", "I5"], 100, 1),
     planted(Mutant::OwnJoinEndsLife, &["I13"], 5, 1),
     planted(Mutant::JoinLeavesFormer, &["I13", "I4"], 100, 1),
@@ -65,12 +65,12 @@ const ALL: &[Planted] = &[
     planted(Mutant::StuckElection, &["I13"], 100, 2),
     planted(Mutant::WitnessKeepsLeading, &["I13"], 100, 21),
     // A leader restarts before the others elect a new one, with a shorter log than theirs: one run in some hundreds.
-    planted(Mutant::LeaderRestored, &["I9", "I13", "I14", "I1", "panic"], 1_000, 304),
+    planted(Mutant::LeaderRestored, &["I9", "I13", "I14", "I1", "panic"], 1_000, 1),
     planted(Mutant::NoFsync, &["I9", "I13", "I14", "I1", "panic"], 100, 1),
     planted(Mutant::AnswerBeforeCommit, &["I2", "I5", "I6", "I7", "I4", "I1"], 300, 6),
     planted(Mutant::BlindRepeat, &["I2"], 300, 1),
     planted(Mutant::CSeqInMemory, &["I6", "I4", "I3"], 100, 1),
-    planted(Mutant::DropEventAtTakeover, &["I4", "I3"], 300, 5),
+    planted(Mutant::DropEventAtTakeover, &["I4", "I3"], 300, 10),
     planted(Mutant::EventTwice, &["I3"], 300, 2),
     planted(Mutant::EventOutOfOrder, &["I3", "I4"], 100, 2),
     planted(Mutant::NoReconcile, &["I4", "I3"], 100, 1),
@@ -78,10 +78,10 @@ const ALL: &[Planted] = &[
     planted(Mutant::MonitorNotRemade, &["I4"], 100, 1),
     planted(Mutant::StaleVersionAccepted, &["I14"], 100, 1),
     planted(Mutant::RepliesSwapped, &["I14"], 100, 1),
-    planted(Mutant::LostIsDefinite, &["I14"], 400, 10),
+    planted(Mutant::LostIsDefinite, &["I14"], 400, 27),
     planted(Mutant::AskedNotRecorded, &["I7"], 100, 1),
-    planted(Mutant::PerNodeTransactionCache, &["I7"], 100, 13),
-    Planted { profile: Profile::Churn, ..planted(Mutant::EndForgotten, &["I7"], 100, 1) },
+    planted(Mutant::PerNodeTransactionCache, &["I7"], 100, 10),
+    Planted { profile: Profile::Churn, ..planted(Mutant::EndForgotten, &["I7"], 100, 70) },
     stored(Mutant::TruncateForgotten, &["I9", "I13"], 100, 1),
     stored(Mutant::VoteAfterEmptyStore, &["I9", "I13", "I14", "I1", "panic"], 300, 5),
 ];

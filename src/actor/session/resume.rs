@@ -14,9 +14,8 @@ use crate::store::CommitError;
 /// Interval between two checks for a quorum.
 const RESUME_PAUSE_MS: u64 = 50;
 
-/// Waits until the state of the
-/// record is known, then starts the session if this node still owns it. The request that it was handling is
-/// routed again to the current owner. If the record already contains the request, it counts as a
+/// Waits until the state of the record is known, then starts the session if this node still owns it. The request that
+/// it was handling is routed again to the current owner. If the record already contains the request, it counts as a
 /// retransmission.
 pub fn resume(node: Arc<Node>, id: SessionId, at_work: Option<(FlowId, Box<Message>)>) {
     actix_rt::spawn(async move {
@@ -27,9 +26,13 @@ pub fn resume(node: Arc<Node>, id: SessionId, at_work: Option<(FlowId, Box<Messa
 }
 
 async fn resume_when_known(node: &Arc<Node>, id: &SessionId, at_work: Option<(FlowId, Box<Message>)>) {
-    while node.records.store().catch_up().await == Err(CommitError::NoQuorum) {
-        // Meanwhile the router answers 503.
+    // Meanwhile the router answers 503.
+    while let Err(error @ (CommitError::NoQuorum | CommitError::Closed)) = node.records.store().catch_up().await {
         tokio::time::sleep(Duration::from_millis(RESUME_PAUSE_MS)).await;
+        // A closed store fails every commit at once. The pause keeps the session from restarting in a busy loop.
+        if error == CommitError::Closed {
+            break;
+        }
     }
     let is_ours = node.records.owner_of(&record::key(id)) == Some(node.records.incarnation());
     if !is_ours {
