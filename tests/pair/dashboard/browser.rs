@@ -17,8 +17,10 @@ pub const PATIENCE: Duration = Duration::from_secs(30);
 /// Time limit for the driver's responses.
 const ANSWER: Duration = Duration::from_secs(60);
 
-/// Chromium without its windows and services, which cost much processor time. The name of the program and of its package.
-const BROWSER: &str = "chromium-headless-shell";
+/// Chromium without its windows and services, which cost much processor time. Not the script in `/usr/bin`: the driver
+/// would kill only that, and leave the browser running.
+const BROWSER: &str = "/usr/lib/chromium/chromium-headless-shell";
+const DRIVER: &str = "/usr/bin/chromedriver";
 
 pub const TAB: &str = "\u{E004}";
 pub const ENTER: &str = "\u{E007}";
@@ -26,9 +28,9 @@ pub const ESCAPE: &str = "\u{E00C}";
 
 /// Whether both programs are installed. With `LYNCPIN_REQUIRE_PARTS` the test fails if they are not.
 pub fn is_here() -> bool {
-    let missing: Vec<&str> = [(BROWSER, BROWSER), ("chromedriver", "chromium-driver")]
+    let missing: Vec<&str> = [(BROWSER, "chromium-headless-shell"), (DRIVER, "chromium-driver")]
         .into_iter()
-        .filter(|(program, _)| !Path::new("/usr/bin").join(program).exists())
+        .filter(|(program, _)| !Path::new(program).exists())
         .map(|(_, package)| package)
         .collect();
     if missing.is_empty() {
@@ -81,7 +83,7 @@ impl Browser {
 
     fn launch() -> Self {
         let port = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port();
-        let mut command = Command::new("/usr/bin/chromedriver");
+        let mut command = Command::new(DRIVER);
         command.arg(format!("--port={port}")).stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
         let driver = command.spawn().unwrap();
         let config = Agent::config_builder().timeout_global(Some(ANSWER)).http_status_as_error(false).proxy(None);
@@ -96,7 +98,7 @@ impl Browser {
         let arguments = ["--no-sandbox", "--disable-gpu", "--disable-dev-shm-usage", "--hide-scrollbars"];
         let wanted = json!({ "capabilities": { "alwaysMatch": {
             "browserName": "chrome",
-            "goog:chromeOptions": { "binary": format!("/usr/bin/{BROWSER}"), "args": arguments },
+            "goog:chromeOptions": { "binary": BROWSER, "args": arguments },
             "goog:loggingPrefs": { "browser": "ALL", "performance": "ALL" },
         } } });
         let session = running.ask("POST", "/session", &wanted);
