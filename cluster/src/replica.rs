@@ -264,11 +264,7 @@ impl Replica {
                     // The leader has committed it. This node can read it after the leader's next message.
                     let applied = tokio::time::timeout_at(deadline, self.0.records.applied(index)).await;
                     applied.map_err(|_| CommitError::TimedOut)?;
-                    return if self.is_confirmation_valid(asked, &command).await {
-                        Ok(reply)
-                    } else {
-                        Err(CommitError::Lost)
-                    };
+                    return self.is_confirmation_valid(asked, &command).await.then_some(reply).ok_or(CommitError::Lost);
                 }
                 Ok(Proposed::Failed(error)) if error != CommitError::NoQuorum => return Err(error),
                 // Once: while the leadership moves, the leader names its successor, and the successor the leader.
@@ -381,14 +377,14 @@ impl Replica {
         if count >= PROPOSALS_MAX {
             return Pending::ready(Err(CommitError::Full));
         }
-        let (sender, reported) = oneshot::channel();
+        let (sender, receiver) = oneshot::channel();
         runtime::spawn_on(&self.0.runtime, async move {
             let outcome = work.await;
             drop(place);
             // Err: the caller no longer waits.
             let _ = sender.send(outcome);
         });
-        Pending::waiting(async move { reported.await.unwrap_or(Err(CommitError::Lost)) })
+        Pending::waiting(async move { receiver.await.unwrap_or(Err(CommitError::Lost)) })
     }
 }
 

@@ -63,13 +63,13 @@ pub fn contacts(config: &Config, plan: &DialPlan) -> Result<LoadedContacts, Vec<
     let text = Text::of(&bytes).map_err(|why| whole("csv_text", why.to_string(), SAVE_AS_UTF8))?;
     let name = path.file_name().unwrap_or_default().to_string_lossy();
     let loaded = read(&text, plan);
-    let reported = |problem: Problem| Problem { file: Some(name.to_string()), ..problem };
-    let loaded = loaded.map_err(|faults| shortened(faults.into_iter().map(reported).collect()))?;
+    let in_file = |problem: Problem| Problem { file: Some(name.to_string()), ..problem };
+    let loaded = loaded.map_err(|faults| shortened(faults.into_iter().map(in_file).collect()))?;
     if loaded.people.len() > USERS_MAX {
         let allowed = format!("the file has more than {USERS_MAX} people");
         return Err(whole("too_many_contacts", allowed, "remove some"));
     }
-    Ok(LoadedContacts { warnings: shortened(loaded.warnings.into_iter().map(reported).collect()), ..loaded })
+    Ok(LoadedContacts { warnings: shortened(loaded.warnings.into_iter().map(in_file).collect()), ..loaded })
 }
 
 fn read(text: &Text, plan: &DialPlan) -> Result<LoadedContacts, Vec<Problem>> {
@@ -178,18 +178,18 @@ mod tests {
 
     /// `name, department, title, mail: numbers` of each person, and `line rule` of each problem.
     fn read_text(bytes: &[u8]) -> (Vec<String>, Vec<String>) {
-        let reported = |problems: &[Problem]| {
-            let reported = |problem: &Problem| format!("{} {}", problem.line.unwrap_or_default(), problem.rule);
-            problems.iter().map(reported).collect()
+        let describe = |problems: &[Problem]| {
+            let describe = |problem: &Problem| format!("{} {}", problem.line.unwrap_or_default(), problem.rule);
+            problems.iter().map(describe).collect()
         };
         match read(&Text::of(bytes).unwrap(), &DialPlan::default()) {
             Ok(LoadedContacts { people, warnings }) => {
                 let person = |(_, contact): &(String, Contact)| {
                     format!("{}: {}", contact.person.texts().join(", "), contact.numbers.join(" "))
                 };
-                (people.iter().map(person).collect(), reported(&warnings))
+                (people.iter().map(person).collect(), describe(&warnings))
             }
-            Err(faults) => (Vec::new(), reported(&faults)),
+            Err(faults) => (Vec::new(), describe(&faults)),
         }
     }
 

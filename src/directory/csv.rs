@@ -59,12 +59,12 @@ const LINE_PARAMETERS: [&str; 5] = ["ext=", "phone-context=", "isub=", "device="
 
 /// Returns the rows in order and all problems. Stops after `rows_max` rows or `problems_max` problems.
 pub(super) fn read(text: &Text, file: &Arc<str>, rows_max: usize, problems_max: usize) -> (Vec<Row>, Vec<Problem>) {
-    let reported = |problem: Problem| Problem { file: Some(file.to_string()), ..problem };
+    let in_file = |problem: Problem| Problem { file: Some(file.to_string()), ..problem };
     let mut table = match Table::open(&text.text, &COLUMNS) {
         Ok(table) => table,
-        Err(faults) => return (Vec::new(), faults.into_iter().map(reported).collect()),
+        Err(faults) => return (Vec::new(), faults.into_iter().map(in_file).collect()),
     };
-    let mut problems: Vec<Problem> = device_column(&table).into_iter().map(reported).collect();
+    let mut problems: Vec<Problem> = device_column(&table).into_iter().map(in_file).collect();
     if problems.iter().any(Problem::is_fault) {
         return (Vec::new(), problems);
     }
@@ -83,13 +83,13 @@ pub(super) fn read(text: &Text, file: &Arc<str>, rows_max: usize, problems_max: 
         match found {
             Ok(Some(row)) => rows.push(row),
             Ok(None) => left_out += 1,
-            Err(faults) => problems.extend(faults.into_iter().map(reported)),
+            Err(faults) => problems.extend(faults.into_iter().map(in_file)),
         }
     }
     if rows.is_empty() && left_out > 0 && problems.iter().all(|problem| !problem.is_fault()) {
         let problem = Problem::warning("no_user", "entry").value(format!("{left_out} rows")).at(Some(table.line));
         let problem = problem.allowed("none has a Line URI and is enabled for remote call control");
-        problems.push(reported(problem.remedy("enable the users in Lync (LYNC.md), then export them again")));
+        problems.push(in_file(problem.remedy("enable the users in Lync (LYNC.md), then export them again")));
     }
     (rows, problems)
 }

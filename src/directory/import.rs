@@ -52,8 +52,8 @@ pub fn import(name: &str, bytes: &[u8], users_max: usize) -> Import {
     }
     // Only duplicates are left.
     if let Err(twice) = Directory::new(good.iter().map(|row| row.appearance.clone())) {
-        let reported = twice.iter().take(PROBLEMS_MAX).map(|entry| problem_of(entry, &good));
-        problems.extend(reported.map(|problem| Problem { severity: Severity::Warning, ..problem }));
+        let repeated = twice.iter().take(PROBLEMS_MAX).map(|entry| problem_of(entry, &good));
+        problems.extend(repeated.map(|problem| Problem { severity: Severity::Warning, ..problem }));
         let rows: BTreeSet<usize> = twice.iter().map(|entry| entry.row).collect();
         let all = std::mem::take(&mut good).into_iter().enumerate();
         good = all.filter(|(n, _)| !rows.contains(n)).map(|(_, row)| row).collect();
@@ -83,8 +83,8 @@ mod tests {
     /// `line key rule` of each problem, and the users' addresses.
     fn read(name: &str, bytes: impl AsRef<[u8]>, users_max: usize) -> (Vec<String>, Vec<String>) {
         let read = import(name, bytes.as_ref(), users_max);
-        let reported = |p: &Problem| format!("{} {} {}", p.line.unwrap_or_default(), p.key, p.rule);
-        (read.problems.iter().map(reported).collect(), read.users.into_iter().map(|(user, _)| user.sip).collect())
+        let describe = |p: &Problem| format!("{} {} {}", p.line.unwrap_or_default(), p.key, p.rule);
+        (read.problems.iter().map(describe).collect(), read.users.into_iter().map(|(user, _)| user.sip).collect())
     }
 
     #[test]

@@ -29,8 +29,8 @@ fn problems(name: &str, text: impl AsRef<[u8]>) -> Vec<String> {
     let (_folder, config) = with_file(name, text);
     let problems = load(&config, &Lines::default()).map(|loaded| loaded.warnings).unwrap_or_else(|problems| problems);
     let place = |at: Option<usize>| at.map(|at| at.to_string()).unwrap_or_default();
-    let reported = |p: &Problem| format!("{}:{} {} {}", place(p.line), place(p.column), p.key, p.rule);
-    problems.iter().map(reported).collect()
+    let describe = |p: &Problem| format!("{}:{} {} {}", place(p.line), place(p.column), p.key, p.rule);
+    problems.iter().map(describe).collect()
 }
 
 #[test]
@@ -176,10 +176,10 @@ fn what_a_spreadsheet_did_to_a_phone_is_told_and_keeps_nobody_else_out() {
         loaded.users.directory.appearance("sip:u4@contoso.com", None).map(|user| user.device),
         Ok("5105".to_owned())
     );
-    let reported = loaded.warnings[0].to_string();
+    let warning = loaded.warnings[0].to_string();
     assert!(
-        reported.contains("the spreadsheet shortened a long number") && reported.contains("format the column as text"),
-        "{reported}"
+        warning.contains("the spreadsheet shortened a long number") && warning.contains("format the column as text"),
+        "{warning}"
     );
 }
 

@@ -235,7 +235,7 @@ async fn a_changed_user_of_a_large_source_costs_one_record_and_a_faulty_source_k
     let store = MemoryStore::new();
     let (a, b) = (node(&store, "node1", &["alice 5999"], 1).await, node(&store, "node2", &["alice 5999"], 1).await);
     let entry = |n: usize| ListedUser { id: format!("guid{n}"), ..user(&format!("u{n}"), &(10_000 + n).to_string()) };
-    let mut users: Vec<ListedUser> = (0..700).map(entry).collect();
+    let mut users: Vec<ListedUser> = (0..3_000).map(entry).collect();
     assert!(a.replace(Source::ActiveDirectory, users.clone(), Vec::new()).await.unwrap() > 1_000);
     assert_eq!(served(&b).await.len(), 3_001);
     assert_eq!(a.replace(Source::ActiveDirectory, users.clone(), Vec::new()).await.unwrap(), 0);
@@ -273,7 +273,7 @@ async fn a_change_reads_only_the_users_concerned_and_gives_the_same_list_as_all_
     let a = node(&store, "node1", &file, 1).await;
     publish(&a).await;
     let entry = |n: usize| ListedUser { id: format!("guid{n}"), ..user(&format!("u{n}"), &(10_000 + n).to_string()) };
-    let mut users: Vec<ListedUser> = (0..3_000).map(entry).collect();
+    let mut users: Vec<ListedUser> = (0..700).map(entry).collect();
     a.replace(Source::ActiveDirectory, users.clone(), Vec::new()).await.unwrap();
     a.rebuild().await;
     let all = a.in_use().read;

@@ -15,11 +15,11 @@ pub fn check(history: &History) -> Checked {
         })
         .collect();
     let Some((last_us, users, differ)) = compared.last() else { return (0, Vec::new()) };
-    let reported = |differ: &crate::history::Difference| {
+    let describe = |differ: &crate::history::Difference| {
         let operator = differ.operator.as_ref().map_or(String::new(), |calls| format!(", the operator sees {calls:?}"));
         format!("user {} shows {:?}, the PBX has {:?}{operator}", differ.user, differ.client, differ.pbx)
     };
-    let mut breaches: Vec<Breach> = differ.iter().map(|one| Breach::at(*last_us, reported(one))).collect();
+    let mut breaches: Vec<Breach> = differ.iter().map(|one| Breach::at(*last_us, describe(one))).collect();
     let healed_us = history.faults().iter().filter_map(|fault| fault.healed_us).max();
     let begun_us = healed_us.into_iter().chain(history.phase_at(Phase::Healing)).max();
     let agreed_us = compared.iter().find(|(at_us, _, differ)| begun_us <= Some(*at_us) && differ.is_empty());

@@ -228,12 +228,12 @@ fn disks(inside: bool, folder: &Path) -> Result<Vec<(&'static str, String)>, Liv
 fn shim(folder: &Path) -> Result<String, LiveError> {
     std::fs::create_dir_all(folder)?;
     let library = preload::build_shim(folder)?;
-    let reported = folder.join("fsync-told");
-    std::fs::write(&reported, "eio")?;
+    let order_file = folder.join("fsync-told");
+    std::fs::write(&order_file, "eio")?;
     let output = Command::new("sync")
         .arg(folder.join("fsync.c"))
         .env("LD_PRELOAD", &library)
-        .env("LYNCPIN_CHAOS_FSYNC", &reported)
+        .env("LYNCPIN_CHAOS_FSYNC", &order_file)
         .output()?;
     match output.status.success() {
         false => Ok("a preloaded fsync failed when it was told to".to_owned()),

@@ -145,7 +145,7 @@ fn torture(rng: &mut Rng) -> Vec<u8> {
 }
 
 /// Sends torture messages one after the other, and counts them.
-pub async fn torture_all(nodes: Vec<SocketAddr>, seed: u64, output: Arc<AtomicU64>) {
+pub async fn torture_all(nodes: Vec<SocketAddr>, seed: u64, sent_count: Arc<AtomicU64>) {
     let mut rng = Rng::new(seed);
     loop {
         let node = nodes[rng.between(0, nodes.len() as u64 - 1) as usize];
@@ -154,7 +154,7 @@ pub async fn torture_all(nodes: Vec<SocketAddr>, seed: u64, output: Arc<AtomicU6
             continue;
         };
         if stream.write_all(&torture(&mut rng)).await.is_ok() {
-            output.fetch_add(1, Ordering::Relaxed);
+            sent_count.fetch_add(1, Ordering::Relaxed);
         }
         let mut answer = [0; 1024];
         let _ = timeout(Duration::from_millis(5), stream.read(&mut answer)).await;
@@ -162,10 +162,10 @@ pub async fn torture_all(nodes: Vec<SocketAddr>, seed: u64, output: Arc<AtomicU6
 }
 
 /// Sends OPTIONS as fast as the connections accept them, and counts them.
-pub async fn flood(nodes: Vec<SocketAddr>, output: Arc<AtomicU64>) {
+pub async fn flood(nodes: Vec<SocketAddr>, sent_count: Arc<AtomicU64>) {
     let mut tasks = JoinSet::new();
     for n in 0..FLOOD_CONNECTIONS {
-        let (node, output) = (nodes[n % nodes.len()], output.clone());
+        let (node, sent_count) = (nodes[n % nodes.len()], sent_count.clone());
         tasks.spawn(async move {
             let one =
                 format!("OPTIONS sip:rccgw@localhost SIP/2.0\r\n{HEAD}CSeq: 1 OPTIONS\r\nContent-Length: 0\r\n\r\n");
@@ -182,7 +182,7 @@ pub async fn flood(nodes: Vec<SocketAddr>, output: Arc<AtomicU64>) {
                 };
                 let writes = async {
                     while write.write_all(many.as_bytes()).await.is_ok() {
-                        output.fetch_add(16, Ordering::Relaxed);
+                        sent_count.fetch_add(16, Ordering::Relaxed);
                     }
                 };
                 tokio::select! { () = reads => {}, () = writes => {} }

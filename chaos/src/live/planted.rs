@@ -77,7 +77,7 @@ pub fn prove(names: &[String], is_json: bool) -> anyhow::Result<()> {
     let wanted: Vec<&Planted> = ALL.iter().filter(|one| names.is_empty() || names.contains(&one.name())).collect();
     ensure!(!wanted.is_empty(), "there is no such bug");
     let (mut rows, mut wrong, mut seeds) = (Vec::new(), Vec::new(), Vec::new());
-    let mut reply = |name: &str, one: &Planted, is_caught: bool, says: String, began: Instant| {
+    let mut report = |name: &str, one: &Planted, is_caught: bool, says: String, began: Instant| {
         if !is_json {
             println!("{name:<20}{:<12}{:<5}{says} ({:.0} s)", one.scenario, one.breaks, began.elapsed().as_secs_f64());
         }
@@ -91,7 +91,7 @@ pub fn prove(names: &[String], is_json: bool) -> anyhow::Result<()> {
             broken = run(&dir, one, one.bug, seed).with_context(|| name.clone())?;
         }
         seeds.push(seed);
-        reply(
+        report(
             &name,
             one,
             broken.is_some(),
@@ -107,7 +107,7 @@ pub fn prove(names: &[String], is_json: bool) -> anyhow::Result<()> {
     for (one, seed) in again.filter(|(one, seed)| tried.insert((one.scenario, one.says, *seed))) {
         let began = Instant::now();
         let broken = run(&dir, one, None, seed).with_context(|| one.scenario)?;
-        reply(
+        report(
             "no bug",
             one,
             broken.is_some(),

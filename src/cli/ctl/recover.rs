@@ -33,10 +33,10 @@ pub struct Recover {
 
 impl Recover {
     pub(super) fn run(&self, as_json: bool, out: &mut impl Write) -> Result<(), Failed> {
-        let reported = |why: &dyn std::fmt::Display| Failed::Reason(why.to_string());
+        let failure = |why: &dyn std::fmt::Display| Failed::Reason(why.to_string());
         let report = Report::of_file(&self.file);
         if !report.is_good() {
-            return Err(reported(&report));
+            return Err(failure(&report));
         }
         let folder = load(&self.file).config.node.data_dir;
         let outcome = self.go_on_alone(&folder, as_json, out);
@@ -46,9 +46,9 @@ impl Recover {
     }
 
     fn go_on_alone(&self, folder: &Path, as_json: bool, out: &mut impl Write) -> Result<(), Failed> {
-        let reported = |why: &dyn std::fmt::Display| Failed::Reason(why.to_string());
+        let failure = |why: &dyn std::fmt::Display| Failed::Reason(why.to_string());
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
-        let survey = runtime.block_on(recovery::survey(folder)).map_err(|why| reported(&why))?;
+        let survey = runtime.block_on(recovery::survey(folder)).map_err(|why| failure(&why))?;
         let answering: Vec<String> = survey
             .others()
             .into_iter()
@@ -83,9 +83,9 @@ impl Recover {
                 super::shown(out, &facts)?;
                 return Err(Failed::Shown);
             }
-            return Err(reported(&why));
+            return Err(failure(&why));
         }
-        let (epoch, aside) = runtime.block_on(recovery::recover(folder, &survey)).map_err(|why| reported(&why))?;
+        let (epoch, aside) = runtime.block_on(recovery::recover(folder, &survey)).map_err(|why| failure(&why))?;
         if as_json {
             facts["epoch"] = epoch.into();
             facts["former_store"] = json!(aside);

@@ -209,8 +209,8 @@ mod tests {
 
     fn parse(text: &str) -> Result<Attributes, Vec<String>> {
         let text = Text::of(text.as_bytes()).unwrap();
-        let reported = |fault: &Problem| format!("{} {}", fault.line.unwrap_or_default(), fault.allowed);
-        Attributes::parse(&text).map_err(|faults| faults.iter().map(reported).collect())
+        let describe = |fault: &Problem| format!("{} {}", fault.line.unwrap_or_default(), fault.allowed);
+        Attributes::parse(&text).map_err(|faults| faults.iter().map(describe).collect())
     }
 
     #[test]

@@ -57,11 +57,11 @@ fn problems(text: &str) -> (Vec<(usize, &'static str)>, bool) {
         Ok((_, warnings)) => (warnings, false),
         Err(problems) => (problems, true),
     };
-    let reported = |problem: crate::config::Problem| {
+    let describe = |problem: crate::config::Problem| {
         assert!(!problem.allowed.is_empty() && !problem.remedy.is_empty(), "{problem}");
         (problem.line.expect("a line"), problem.rule)
     };
-    (problems.into_iter().map(reported).collect(), is_refused)
+    (problems.into_iter().map(describe).collect(), is_refused)
 }
 
 fn alice() -> Person {
