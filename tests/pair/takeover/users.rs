@@ -1,5 +1,6 @@
 //! One list of users for both nodes, while nodes are killed.
 
+use std::collections::BTreeSet;
 use std::fs;
 use std::io::{Read, Write};
 use std::net::{SocketAddr, TcpStream};
@@ -184,11 +185,22 @@ fn entered_users_survive_their_node_and_no_acknowledged_change_is_lost() {
             done.extend(some);
             unknown.extend(others);
         }
+        let numbers: BTreeSet<_> = done.iter().map(|title| title.split(' ').next()).collect();
+        assert_eq!(numbers.len(), done.len(), "an acknowledged change was overwritten: {done:?}");
         // Each change counts one further, so the last number is that of all changes.
         let path = format!("/api/v1/users/{}", ID.replace('@', "%40"));
         for id in [1, 2] {
-            let (_, last) = ask(pair.admin_address(id), "GET", &path, &Value::Null).unwrap();
-            let last: usize = last["title"].as_str().and_then(|title| title.split(' ').next()?.parse().ok()).unwrap();
+            let read = || -> usize {
+                let (_, entry) = ask(pair.admin_address(id), "GET", &path, &Value::Null).unwrap();
+                entry["title"].as_str().and_then(|title| title.split(' ').next()?.parse().ok()).unwrap()
+            };
+            // A node answers from its own copy, which may lag behind a change that the other node has acknowledged.
+            let (mut last, began) = (read(), std::time::Instant::now());
+            while last < done.len() && began.elapsed() < PATIENCE {
+                println!("node {id} lags: {last} of {}", done.len());
+                tokio::time::sleep(Duration::from_millis(20)).await;
+                last = read();
+            }
             assert!(
                 done.len() > 10 && (done.len()..=done.len() + unknown.len()).contains(&last),
                 "node {id}: {last} of {} and {unknown:?}",
