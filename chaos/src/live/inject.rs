@@ -53,7 +53,7 @@ fn nodes_of(target: Target, owner: u32) -> Vec<u32> {
         Target::Standby => vec![standby],
         Target::Witness => vec![WITNESS],
         Target::All => vec![1, 2, WITNESS],
-        Target::Nobody | Target::Next => Vec::new(),
+        Target::NoNode | Target::Next => Vec::new(),
     }
 }
 
@@ -78,7 +78,7 @@ impl Injection {
         }
         site.recorder.add(What::Fault { fault, name: kind, nodes: nodes.clone(), turn: FaultTurn::Began });
         let next_kill_us = site.recorder.now_us() + 700_000;
-        let (undo, proof, has_bitten, storm) = (Undo::Nothing, Proof::Nobody, false, Storm::default());
+        let (undo, proof, has_bitten, storm) = (Undo::Nothing, Proof::NotNeeded, false, Storm::default());
         let mut injection =
             Self { fault, kind, nodes, ends_us, undo, proof, has_bitten, next_kill_us, storm, replacement: None };
         let proof = injection.strike(site, owner, rng).await?;

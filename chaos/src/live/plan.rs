@@ -20,7 +20,7 @@ pub enum Target {
     /// Owner or standby, depending on the seed.
     Any,
     /// No node, only its surroundings.
-    Nobody,
+    NoNode,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -59,14 +59,14 @@ scenarios! {
     "one-way", "owner and standby cut off from each other, first one way, then the other", [(CutOneWay, Owner), (CutOneWay, Standby)];
     "power-all", "the power of all three nodes is cut", [(PowerCutAll, All)];
     "disk", "the owner's disk is full; later its disk answers EIO", [(NoSpace, Owner), (DiskError, Owner)];
-    "intruders", "unauthorised connections to every port, requests that never end, torture messages", [(Intruders, Nobody), (Slowloris, Nobody), (Torture, Nobody)];
-    "doors", "unauthorised connections to every port", [(Intruders, Nobody)];
-    "slowloris", "requests that never end", [(Slowloris, Nobody)];
+    "intruders", "unauthorised connections to every port, requests that never end, torture messages", [(Intruders, NoNode), (Slowloris, NoNode), (Torture, NoNode)];
+    "doors", "unauthorised connections to every port", [(Intruders, NoNode)];
+    "slowloris", "requests that never end", [(Slowloris, NoNode)];
     "disk-error", "the owner's disk answers EIO", [(DiskError, Owner)];
     "restarts", "the owner is killed again and again", [(Restarts, Owner)];
     "switchover", "a planned stop every few seconds", [(Switchover, Owner), (Switchover, Owner), (Switchover, Owner)];
     "upgrade", "witness and nodes of the version before (--previous) are upgraded one at a time, the feature level is raised, and the owner is killed and moves its log", [
-        (Upgrade, Next), (Upgrade, Next), (Upgrade, Next), (RaiseLevel, Nobody), (Kill, Owner)];
+        (Upgrade, Next), (Upgrade, Next), (Upgrade, Next), (RaiseLevel, NoNode), (Kill, Owner)];
     "rollback", "an upgrade is interrupted, the owner of the mixed pair is killed, and all go back to the version before", [
         (Upgrade, Next), (UpgradeCut, Next), (Kill, Owner), (RollBack, Next), (RollBack, Next)];
     "partitions", "both ways, one node from everybody, the witness", [(CutBoth, Owner), (Isolate, Owner), (CutWitness, Witness)];
@@ -87,17 +87,17 @@ scenarios! {
     "truncation", "the log of the stopped standby is cut short", [(Truncate, Standby)];
     "wipe", "the store of one data node is wiped, later that of the other one; each comes back under a new id", [(Wipe, Standby), (Wipe, Owner)];
     "certificates", "the owner's certificate is rotated, later one has expired", [(CertRotated, Owner), (CertExpired, Owner)];
-    "storm", "calls ring and end at idle phones as fast as they can, and the owner is killed meanwhile", [(EventStorm, Nobody), (Kill, Owner)];
+    "storm", "calls ring and end at idle phones as fast as they can, and the owner is killed meanwhile", [(EventStorm, NoNode), (Kill, Owner)];
     "clocks", "clocks jump and run at other rates", [(ClockJump, Owner), (ClockRate, Any)];
-    "balancer", "the balancer is frozen, later killed", [(BalancerPause, Nobody), (BalancerKill, Nobody)];
+    "balancer", "the balancer is frozen, later killed", [(BalancerPause, NoNode), (BalancerKill, NoNode)];
     "pbx", "the PBX answers late, drops answers, answers twice, freezes, restarts", [
-        (PbxSlow, Nobody), (PbxDrops, Nobody), (PbxTwice, Nobody), (PbxFreeze, Nobody), (PbxRestart, Nobody)];
-    "flood", "OPTIONS as fast as four connections take them", [(Flood, Nobody)];
+        (PbxSlow, NoNode), (PbxDrops, NoNode), (PbxTwice, NoNode), (PbxFreeze, NoNode), (PbxRestart, NoNode)];
+    "flood", "OPTIONS as fast as four connections take them", [(Flood, NoNode)];
     "asterisk", "twenty calls on a real Asterisk, some held, some ringing; the owner is killed, frozen, switched over and cut off from it", [
         (Kill, Owner), (Pause, Owner), (Switchover, Owner), (CutPbx, Owner)];
     "presence", "fifty people change their status in the contact centre and in Lync; the node that synchronises them, both systems and the connections fail", [
-        (Kill, Synchroniser), (CentreSwitchover, Nobody), (Pause, Synchroniser), (PoolCut, Nobody), (HoldOld, Synchroniser),
-        (PoolRestart, Nobody), (PoolLoss, Nobody)];
+        (Kill, Synchroniser), (CentreSwitchover, NoNode), (Pause, Synchroniser), (PoolCut, NoNode), (HoldOld, Synchroniser),
+        (PoolRestart, NoNode), (PoolLoss, NoNode)];
     "trunk", "twelve calls between Lync and the phone system, some of them ringing; their nodes are killed, frozen, drained and restarted", [
         (Kill, Owner), (Restarts, Owner), (Pause, Owner), (PlannedRestart, Owner)];
     "mixed", "six faults of any kind, drawn from the seed", [(Kill, Any)];
@@ -117,9 +117,9 @@ const MIXED: &[(Kind, Target)] = &[
     (Kind::HoldOld, Target::Owner),
     (Kind::Reset, Target::Any),
     (Kind::Switchover, Target::Any),
-    (Kind::PbxSlow, Target::Nobody),
-    (Kind::PbxTwice, Target::Nobody),
-    (Kind::PbxRestart, Target::Nobody),
+    (Kind::PbxSlow, Target::NoNode),
+    (Kind::PbxTwice, Target::NoNode),
+    (Kind::PbxRestart, Target::NoNode),
 ];
 const MIXED_COUNT: usize = 6;
 /// Minimum and maximum pause of a process: from a storm of page faults to a virtual machine that is migrated.

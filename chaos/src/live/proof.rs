@@ -19,7 +19,7 @@ const CLOCK_S: i64 = 2;
 /// Checked repeatedly during the fault, until there is a proof.
 pub enum Proof {
     /// The fault had an immediate effect, or there is no way to observe one.
-    Nobody,
+    NotNeeded,
     /// A counter, and the text for its value.
     Counts(Arc<AtomicU64>, &'static str),
     /// The preloaded libraries append a byte to these files for each effect.
@@ -45,7 +45,7 @@ impl Proof {
     pub fn sees(&mut self, site: &Site) -> Option<String> {
         let pid_of = |node: &u32| site.nodes.get(node).map(Process::pid);
         match self {
-            Self::Nobody => None,
+            Self::NotNeeded => None,
             Self::Counts(count, what) => some(count.load(Ordering::Relaxed), what),
             Self::Tallies(files, what) => {
                 some(files.iter().filter_map(|file| Some(std::fs::metadata(file).ok()?.len())).sum(), what)
