@@ -109,8 +109,8 @@ fn main() {
             for cluster in &mut clusters {
                 let (level, leader) = (cluster.feature_level, cluster.leader());
                 let at = if place == "leader" { leader } else { 1 - leader };
-                let told = cluster.voter(at).ask(&format!("write {count} {seconds}"));
-                let [rate, p50, p99, failed] = told.split(' ').collect::<Vec<_>>()[..] else { panic!("{told}") };
+                let reply = cluster.voter(at).ask(&format!("write {count} {seconds}"));
+                let [rate, p50, p99, failed] = reply.split(' ').collect::<Vec<_>>()[..] else { panic!("{reply}") };
                 println!("| {count:>7} | {place:<8} | {rate:>9} | {p50:>6} | {p99:>6} | {failed:>6} | {level:>5} |");
             }
         }

@@ -83,25 +83,25 @@ async fn in_batches(feature_level: u32, batch: u64) -> (f64, Vec<Duration>) {
 async fn appenders(feature_level: u32, count: usize) -> (f64, Vec<Duration>) {
     let folder = tempfile::tempdir().expect("a folder");
     let (_, mut log) = fresh(feature_level, folder.path());
-    let (tell, mut told) = tokio::sync::mpsc::channel(count);
+    let (sender, mut durations) = tokio::sync::mpsc::channel(count);
     let (begun, mut next, mut times) = (Instant::now(), 0, Vec::new());
     let mut open = 0;
     while begun.elapsed() < ROUND {
         while open < count {
-            let (done, hear) = Types::oneshot();
+            let (done, flushed) = Types::oneshot();
             let before = Instant::now();
             log.append([entry(next, 300)], IOFlushed::signal(done)).await.expect("appended");
-            let tell = tell.clone();
+            let sender = sender.clone();
             tokio::spawn(async move {
-                hear.await.expect("an answer").expect("durable");
-                tell.send(before.elapsed()).await.expect("the bench listens");
+                flushed.await.expect("an answer").expect("durable");
+                sender.send(before.elapsed()).await.expect("the bench listens");
             });
             next += 1;
             open += 1;
         }
-        times.push(told.recv().await.expect("an appender"));
+        times.push(durations.recv().await.expect("an appender"));
         open -= 1;
-        while let Ok(time) = told.try_recv() {
+        while let Ok(time) = durations.try_recv() {
             times.push(time);
             open -= 1;
         }

@@ -90,14 +90,14 @@ fn restart(cluster: &mut Cluster, which: &[usize], records: u64) -> (Duration, u
     std::thread::sleep(Duration::from_millis(1_000));
     let begun = Instant::now();
     which.iter().for_each(|at| cluster.launch(*at));
-    which.iter().for_each(|at| cluster.voter(*at).say(&format!("ready {records}")));
+    which.iter().for_each(|at| cluster.voter(*at).send_line(&format!("ready {records}")));
     let mut cpu_ms = 0;
     for at in which {
-        assert_eq!(cluster.voter(*at).heard(), "started");
-        let told = cluster.voter(*at).heard();
-        let told: Vec<u64> = told.split(' ').map(|number| number.parse().expect("a number")).collect();
-        assert_eq!(told[0], records);
-        cpu_ms = cpu_ms.max(told[1]);
+        assert_eq!(cluster.voter(*at).read_line(), "started");
+        let reply = cluster.voter(*at).read_line();
+        let reply: Vec<u64> = reply.split(' ').map(|number| number.parse().expect("a number")).collect();
+        assert_eq!(reply[0], records);
+        cpu_ms = cpu_ms.max(reply[1]);
     }
     (begun.elapsed(), cpu_ms)
 }
@@ -111,9 +111,9 @@ fn main() {
     for cluster in &mut clusters {
         let leader = cluster.leader();
         assert_eq!(cluster.voter(leader).ask(&format!("fill {records} {bytes}")), "filled");
-        let told = cluster.voter(leader).ask(&format!("ready {records}"));
+        let reply = cluster.voter(leader).ask(&format!("ready {records}"));
         println!("feature level {}: {records} records of {bytes} bytes", cluster.feature_level);
-        println!("records, ms of processor, MB on the disk, MB of log: {told}");
+        println!("records, ms of processor, MB on the disk, MB of log: {reply}");
     }
     println!("| restarted  | level | until the last has its records and a quorum, ms | processor of one voter, ms |");
     println!("|------------|------:|-------------------------------------------------|---------------------------:|");

@@ -108,8 +108,8 @@ impl Lease {
         // `last_from_leader` and `led` are read before the gaps: a gap is counted after the message that ended it. `led` still
         // counts after a hand-over: no other node fences a former leader before its lease has expired.
         let last = self.last_from_leader.load(Ordering::Acquire).max(self.led.load(Ordering::Acquire));
-        let is_heard = last > 0 && self.began.elapsed().saturating_sub(Duration::from_micros(last - 1)) < self.length;
-        is_heard && self.closed.load(Ordering::Acquire) == self.gaps.load(Ordering::Acquire)
+        let is_recent = last > 0 && self.began.elapsed().saturating_sub(Duration::from_micros(last - 1)) < self.length;
+        is_recent && self.closed.load(Ordering::Acquire) == self.gaps.load(Ordering::Acquire)
     }
 
     /// A candidate with an older log has asked for this node's vote: it cannot win without this node's entries.

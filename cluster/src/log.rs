@@ -165,9 +165,9 @@ impl Log {
     }
 
     async fn durable(&self, writes: Vec<Write>, promises: Option<high_water_mark::Promises>) -> io::Result<()> {
-        let (reply, reported) = oneshot::channel();
+        let (reply, receiver) = oneshot::channel();
         self.0.queue.push(Job { writes, promises, done: Done::Reply(reply) });
-        reported.await.map_err(|_| writer::gone())?
+        receiver.await.map_err(|_| writer::gone())?
     }
 
     fn promises(tail: &Tail) -> high_water_mark::Promises {
@@ -272,7 +272,7 @@ impl RaftLogStorage<Types> for Log {
                 return Ok(());
             }
             tail.purged = Some(upto);
-            let gone = tail.behead(upto.index() + 1);
+            let gone = tail.take_before(upto.index() + 1);
             (gone, removals(&tail.segments.forget(upto.index())), Self::promises(&tail))
         };
         self.0.queue.free(gone);

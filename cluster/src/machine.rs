@@ -67,10 +67,10 @@ pub enum Reply {
 pub struct Machine {
     /// The last version assigned.
     revision: u64,
-    /// The last incarnation assigned. Every earlier one that is not in `living` is fenced.
+    /// The last incarnation assigned. Every earlier one that is not in `live` is fenced.
     incarnation: u64,
     feature_level: u32,
-    living: BTreeMap<Incarnation, Arc<str>>,
+    live: BTreeMap<Incarnation, Arc<str>>,
     records: BTreeMap<Arc<str>, Record>,
     /// (claim, key of a record that holds it). The claim's holder is in the record.
     claims: BTreeSet<(Arc<str>, Arc<str>)>,
@@ -85,7 +85,8 @@ pub struct Snapshot {
     pub(crate) incarnation: u64,
     #[serde(default)]
     pub(crate) feature_level: u32,
-    pub(crate) living: Vec<(Incarnation, Arc<str>)>,
+    #[serde(rename = "living")]
+    pub(crate) live: Vec<(Incarnation, Arc<str>)>,
     pub(crate) records: Vec<Record>,
 }
 
@@ -96,7 +97,7 @@ impl Snapshot {
 
     /// The records of the whole site alone. No node is active.
     pub fn of_site(mut self) -> Self {
-        self.living.clear();
+        self.live.clear();
         self.records.retain(|record| record.key.starts_with(SITE));
         self
     }
@@ -139,8 +140,8 @@ impl Machine {
     }
 
     /// Active incarnations and their nodes.
-    pub fn living(&self) -> impl Iterator<Item = (Incarnation, &Arc<str>)> {
-        self.living.iter().map(|(incarnation, node)| (*incarnation, node))
+    pub fn live(&self) -> impl Iterator<Item = (Incarnation, &Arc<str>)> {
+        self.live.iter().map(|(incarnation, node)| (*incarnation, node))
     }
 
     /// Whether this incarnation owns any record that a node must serve.
@@ -148,8 +149,8 @@ impl Machine {
         self.records.values().any(|record| record.owner == incarnation && !record.key.starts_with(SITE))
     }
 
-    pub fn is_living(&self, incarnation: Incarnation) -> bool {
-        self.living.contains_key(&incarnation)
+    pub fn is_live(&self, incarnation: Incarnation) -> bool {
+        self.live.contains_key(&incarnation)
     }
 
     /// Keys of the records that hold a claim, in order.
@@ -175,7 +176,7 @@ impl Machine {
             revision: self.revision,
             incarnation: self.incarnation,
             feature_level: self.feature_level,
-            living: self.living.iter().map(|(incarnation, node)| (*incarnation, node.clone())).collect(),
+            live: self.live.iter().map(|(incarnation, node)| (*incarnation, node.clone())).collect(),
             records: self.records.values().take(kept).cloned().collect(),
         }
     }
@@ -185,7 +186,7 @@ impl Machine {
             revision: snapshot.revision,
             incarnation: snapshot.incarnation,
             feature_level: snapshot.feature_level,
-            living: snapshot.living.into_iter().collect(),
+            live: snapshot.live.into_iter().collect(),
             ..Self::default()
         };
         for record in snapshot.records {
@@ -196,19 +197,19 @@ impl Machine {
 
     fn join(&mut self, node: Arc<str>) -> Reply {
         let former = self
-            .living()
+            .live()
             .filter(|_| !mutant(Mutant::JoinLeavesFormer))
             .find(|(_, name)| **name == node)
             .map(|(incarnation, _)| incarnation);
         self.incarnation += 1;
         let incarnation = Incarnation(self.incarnation);
-        self.living.insert(incarnation, node);
+        self.live.insert(incarnation, node);
         let inherited = former.map_or(0, |former| self.pass_records(former, incarnation));
         Reply::Joined { incarnation, inherited }
     }
 
     fn fence(&mut self, incarnation: Incarnation, successor: Incarnation) -> Result<u64, Refusal> {
-        self.check_living(successor)?;
+        self.check_live(successor)?;
         if incarnation == successor {
             return Err(Refusal::OwnSuccessor { incarnation });
         }
@@ -220,7 +221,7 @@ impl Machine {
 
     /// Returns the number of records that the new owner must serve.
     fn pass_records(&mut self, from: Incarnation, to: Incarnation) -> u64 {
-        self.living.remove(&from);
+        self.live.remove(&from);
         if mutant(Mutant::RecordsDieWithOwner) {
             self.records.retain(|_, record| record.owner != from);
         }
@@ -309,13 +310,13 @@ impl Machine {
         }
     }
 
-    fn check_living(&self, incarnation: Incarnation) -> Result<(), Refusal> {
-        let is_living = self.living.contains_key(&incarnation) || mutant(Mutant::NoFence);
-        if is_living { Ok(()) } else { Err(Refusal::Fenced { incarnation }) }
+    fn check_live(&self, incarnation: Incarnation) -> Result<(), Refusal> {
+        let is_live = self.live.contains_key(&incarnation) || mutant(Mutant::NoFence);
+        if is_live { Ok(()) } else { Err(Refusal::Fenced { incarnation }) }
     }
 
     fn check_writer(&self, writer: Incarnation, key: &str, expected: u64, must_own: bool) -> Result<(), Refusal> {
-        self.check_living(writer)?;
+        self.check_live(writer)?;
         let Some(record) = self.records.get(key) else {
             return if expected == 0 { Ok(()) } else { Err(Refusal::Stale { version: 0 }) };
         };

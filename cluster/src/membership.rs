@@ -21,7 +21,7 @@ use crate::raft::Voter;
 use crate::replica::Replica;
 use crate::wire::{self, Kind};
 
-const SEAT_BITS: u32 = 16;
+const NODE_NUMBER_BITS: u32 = 16;
 /// Catching up may include the transfer of a whole snapshot.
 const CHANGE_MS: u64 = 120_000;
 const UNDER_WAY_MS: u64 = 5_000;
@@ -29,14 +29,14 @@ const UNDER_WAY_MS: u64 = 5_000;
 const ALIVE_MS: u64 = 1_000;
 
 /// The seat of the node that votes under this id.
-pub fn seat(id: u64) -> u64 {
-    id & ((1 << SEAT_BITS) - 1)
+pub fn node_number(id: u64) -> u64 {
+    id & ((1 << NODE_NUMBER_BITS) - 1)
 }
 
 /// A new random id for this seat. Below 2^48, so that every JSON reader accepts it.
-pub fn fresh_id(seat: u64) -> io::Result<u64> {
+pub fn fresh_id(node_number: u64) -> io::Result<u64> {
     let bits = getrandom::u32().map_err(|error| io::Error::other(error.to_string()))?;
-    Ok(u64::from(bits.max(1)) << SEAT_BITS | seat)
+    Ok(u64::from(bits.max(1)) << NODE_NUMBER_BITS | node_number)
 }
 
 /// One request to openraft. A change consists of several, in order.
@@ -82,7 +82,7 @@ pub(crate) async fn lead(replica: &Replica, links: &Links, change: Change) -> io
                 return Ok(());
             }
             refuse_if_taken(replica, links, id).await?;
-            links.know(id, &voter.address);
+            links.add_peer(id, &voter.address);
             commit(raft, Step::Learn(id, voter)).await?;
             has_caught_up(raft, id).await?;
             // Catching up took time: check the voters and the seat again. The lock excludes
@@ -141,8 +141,8 @@ async fn refuse_if_needed(replica: &Replica, links: &Links, id: u64) -> io::Resu
     }
     let mut others = voters_of(replica);
     others.remove(&id);
-    let living = join_all(others.iter().map(|other| is_alive(replica, links, *other))).await;
-    if living.iter().filter(|lives| **lives).count() <= others.len() / 2 {
+    let alive = join_all(others.iter().map(|other| is_alive(replica, links, *other))).await;
+    if alive.iter().filter(|is_up| **is_up).count() <= others.len() / 2 {
         return refused(format!(
             "without voter {id} too few would be left that live: start the others again, or replace them, first"
         ));
@@ -155,7 +155,7 @@ async fn refuse_if_needed(replica: &Replica, links: &Links, id: u64) -> io::Resu
 
 /// The former members with this seat. Refused while one of them is running.
 async fn refuse_if_taken(replica: &Replica, links: &Links, id: u64) -> io::Result<BTreeSet<u64>> {
-    let is_former = |other: &u64| *other != id && seat(*other) == seat(id);
+    let is_former = |other: &u64| *other != id && node_number(*other) == node_number(id);
     let former: BTreeSet<u64> = nodes_of(replica).into_keys().filter(is_former).collect();
     for former in &former {
         if is_alive(replica, links, *former).await {
@@ -261,23 +261,23 @@ mod tests {
     fn a_fresh_id_keeps_its_seat_and_is_another_one_each_time() {
         let ids: BTreeSet<u64> = (0..100).map(|_| fresh_id(255).unwrap()).collect();
         assert_eq!(ids.len(), 100);
-        assert!(ids.iter().all(|id| seat(*id) == 255 && *id > 65_535 && *id < 1 << 53));
-        assert_eq!(seat(3), 3);
+        assert!(ids.iter().all(|id| node_number(*id) == 255 && *id > 65_535 && *id < 1 << 53));
+        assert_eq!(node_number(3), 3);
     }
 
     #[test]
     fn a_node_is_found_under_the_id_it_votes_with_and_not_under_one_it_left_behind() {
         let membership = |configs: &[&[u64]], learners: &[u64]| {
             let named = |id: u64| {
-                let voter = Voter { name: format!("node{}", seat(id)), ..Voter::default() };
+                let voter = Voter { name: format!("node{}", node_number(id)), ..Voter::default() };
                 (id, voter)
             };
             let configs: Vec<BTreeSet<u64>> = configs.iter().map(|ids| ids.iter().copied().collect()).collect();
             let all = configs.iter().flatten().chain(learners).copied();
             Membership::new(configs.clone(), all.map(named).collect::<BTreeMap<u64, Voter>>()).unwrap()
         };
-        let fresh = (7 << SEAT_BITS) | 1;
-        let former_learner = (3 << SEAT_BITS) | 1;
+        let fresh = (7 << NODE_NUMBER_BITS) | 1;
+        let former_learner = (3 << NODE_NUMBER_BITS) | 1;
         let found = |membership: Membership<u64, Voter>| named_in(&membership, "node1");
         assert_eq!(found(membership(&[&[1, 2, 3]], &[])), Some(1));
         assert_eq!(found(membership(&[&[1, 2, 3]], &[fresh])), Some(1), "it does not vote yet");

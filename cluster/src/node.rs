@@ -38,7 +38,7 @@ use crate::replica::{Parts, Replica};
 use crate::runtime::ends_node_by_panic;
 use crate::store::{CommitError, FencedStore};
 use crate::timers::Timers;
-use crate::wire::{Farewell, Hello, PROTOCOL};
+use crate::wire::{Hello, PROTOCOL, StopNotice};
 
 pub use self::local_node::LocalNode;
 
@@ -46,7 +46,7 @@ pub use self::local_node::LocalNode;
 pub const FEATURE_LEVEL: u32 = 4;
 /// The feature level of version 0.1.0.
 pub const FIRST_RELEASED_LEVEL: u32 = 2;
-const FAREWELLS_MAX: usize = 64;
+const STOP_NOTICES_MAX: usize = 64;
 /// Pause between two requests to the same successor.
 const HAND_OVER_AGAIN_MS: u64 = 50;
 /// By then a successful election has finished.
@@ -163,12 +163,12 @@ impl Node {
         if let (true, Some((reason, aside))) = (others.is_empty(), &opened.damaged) {
             return Err(StartError::Damaged { reason: reason.clone(), aside: aside.clone() });
         }
-        let birth = getrandom::u64().map_err(|error| io::Error::other(error.to_string()))?.max(1);
-        let listener = ClusterListener::open(&options, &opened.identity, birth).await?;
+        let boot_nonce = getrandom::u64().map_err(|error| io::Error::other(error.to_string()))?.max(1);
+        let listener = ClusterListener::open(&options, &opened.identity, boot_nonce).await?;
         let links = Links::new(options.security.clone(), listener.hello.clone(), mpsc::channel(1).0);
         let discovery = Discovery::to(&links, &options.voters, options.id);
         match discovery.ask(opened.damaged.is_some()).await {
-            Discovered::AllBlank { births, understand } => {
+            Discovered::AllBlank { boot_nonces, understand } => {
                 links.close();
                 let feature_level = understand.min(options.feature_level);
                 let (log, identity) = match feature_level < FILES_SINCE {
@@ -176,7 +176,7 @@ impl Node {
                     true => opening::replace_unused(opened, &options.folder, options.id, 0, feature_level).await?,
                     false => (opened.log, opened.identity),
                 };
-                Self::begin(options, log, identity, listener, StartMode::Bootstrap { births, feature_level }).await
+                Self::begin(options, log, identity, listener, StartMode::Bootstrap { boot_nonces, feature_level }).await
             }
             Discovered::Exists { epoch, feature_level } => {
                 refuse_if_too_old(feature_level)?;
@@ -186,7 +186,7 @@ impl Node {
                 tracing::warn!(seat = options.id, id, "this node has no records and asks to join under a new id");
                 let (log, identity) =
                     opening::replace_unused(opened, &options.folder, id, epoch, feature_level).await?;
-                let listener = ClusterListener::open(&options, &identity, birth).await?;
+                let listener = ClusterListener::open(&options, &identity, boot_nonce).await?;
                 let links = Links::new(options.security.clone(), listener.hello.clone(), mpsc::channel(1).0);
                 let discovery = Discovery::to(&links, &options.voters, options.id);
                 Self::begin(options, log, identity, listener, StartMode::Join { discovery }).await
@@ -202,15 +202,15 @@ impl Node {
         mode: StartMode,
     ) -> Result<Self, StartError> {
         let NodeOptions { name, role, voters, folder, security, timers, runtime, relay, .. } = options;
-        let ClusterListener { hello, acceptor, tell_service } = listener;
+        let ClusterListener { hello, acceptor, service_sender } = listener;
         let id = identity.node_id;
         let address = acceptor.address();
-        let (tell_farewells, farewells) = mpsc::channel(FAREWELLS_MAX);
+        let (stop_notice_sender, stop_notices) = mpsc::channel(STOP_NOTICES_MAX);
         let configured = voters.iter().map(|(id, voter)| (*id, voter.address.clone())).collect();
-        let links = Links::with(security, hello, tell_farewells, configured);
+        let links = Links::with(security, hello, stop_notice_sender, configured);
         if let StartMode::Bootstrap { .. } = &mode {
             for (other, voter) in voters.iter().filter(|(other, _)| **other != id) {
-                links.know(*other, &voter.address);
+                links.add_peer(*other, &voter.address);
             }
         }
         let parts = Parts {
@@ -225,15 +225,15 @@ impl Node {
         };
         let replica = Replica::build(parts).await?;
         let begun_with = match &mode {
-            StartMode::Bootstrap { births, .. } => Some(births.clone()),
+            StartMode::Bootstrap { boot_nonces, .. } => Some(boot_nonces.clone()),
             StartMode::Resume | StartMode::Join { .. } => None,
         };
         let service = Service { replica: replica.clone(), relay, links: links.clone(), begun_with };
         let service = Arc::new(service);
         links.inbound().answer_with(&service);
-        tell_service.send_replace(Some(service));
+        service_sender.send_replace(Some(service));
         replica.run();
-        let own = voters.get(&membership::seat(id)).cloned();
+        let own = voters.get(&membership::node_number(id)).cloned();
         if let StartMode::Bootstrap { feature_level, .. } = mode
             && voters.keys().next() == Some(&id)
         {
@@ -252,7 +252,7 @@ impl Node {
             exit_reason: watch::Sender::new(None),
             folder,
         }));
-        node.look_after(farewells, tell_service);
+        node.start_background_tasks(stop_notices, service_sender);
         let asking = match (mode, own) {
             (StartMode::Join { discovery }, Some(own)) => {
                 node.begin_task("being taken in", join::ask_to_be_added(node.clone(), discovery, own))
@@ -263,9 +263,13 @@ impl Node {
         Ok(node)
     }
 
-    fn look_after(&self, farewells: mpsc::Receiver<(u64, Farewell)>, service: watch::Sender<Option<Arc<Service>>>) {
+    fn start_background_tasks(
+        &self,
+        stop_notices: mpsc::Receiver<(u64, StopNotice)>,
+        service: watch::Sender<Option<Arc<Service>>>,
+    ) {
         let tasks = vec![
-            self.begin_task("failure detector", failure_detector::watch(self.0.local.clone(), farewells)),
+            self.begin_task("failure detector", failure_detector::watch(self.0.local.clone(), stop_notices)),
             self.begin_task("watchdog", watchdog::watch(self.0.local.clone())),
             self.begin_task("housekeeping", housekeeping::keep(self.clone())),
             self.begin_task("links", join::watch(self.clone())),
@@ -384,12 +388,12 @@ fn refuse_if_too_old(level: u32) -> Result<(), StartError> {
 struct ClusterListener {
     hello: Hello,
     acceptor: Acceptor,
-    tell_service: watch::Sender<Option<Arc<Service>>>,
+    service_sender: watch::Sender<Option<Arc<Service>>>,
 }
 
 impl ClusterListener {
-    /// `birth`: a random number if the store is empty, otherwise 0.
-    async fn open(options: &NodeOptions, identity: &Identity, birth: u64) -> Result<Self, StartError> {
+    /// `boot_nonce`: a random number if the store is empty, otherwise 0.
+    async fn open(options: &NodeOptions, identity: &Identity, boot_nonce: u64) -> Result<Self, StartError> {
         let hello = Hello {
             protocol: PROTOCOL,
             cluster_id: options.cluster_id.clone(),
@@ -400,7 +404,7 @@ impl ClusterListener {
             feature_level: store_folder::feature_level(&options.folder),
             understands: FEATURE_LEVEL,
             any: false,
-            birth,
+            boot_nonce,
             has_state: false,
             answers: false,
             lease_ms: options.timers.election_max_ms,
@@ -408,9 +412,9 @@ impl ClusterListener {
         };
         let failed = |source| StartError::Listen { address: options.listen, source };
         let listener = TcpListener::bind(options.listen).await.map_err(failed)?;
-        let (tell_service, service) = watch::channel(None);
+        let (service_sender, service) = watch::channel(None);
         let acceptor = Acceptor::start(listener, options.security.clone(), hello.clone(), service)?;
-        Ok(Self { hello, acceptor, tell_service })
+        Ok(Self { hello, acceptor, service_sender })
     }
 }
 
@@ -419,7 +423,7 @@ enum StartMode {
     /// It has a store.
     Resume,
     /// It founds a new cluster together with all other voters.
-    Bootstrap { births: BTreeSet<u64>, feature_level: u32 },
+    Bootstrap { boot_nonces: BTreeSet<u64>, feature_level: u32 },
     /// The cluster exists, but this node is not a member.
     Join { discovery: Discovery },
 }

@@ -120,7 +120,7 @@ impl Records {
     }
 
     pub fn members(&self) -> Vec<Member> {
-        self.machine().living().map(|(incarnation, node)| Member { incarnation, node: node.clone() }).collect()
+        self.machine().live().map(|(incarnation, node)| Member { incarnation, node: node.clone() }).collect()
     }
 
     pub fn watch(&self) -> Watch {

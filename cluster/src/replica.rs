@@ -287,7 +287,7 @@ impl Replica {
     /// this node has not applied yet: it catches up first, then checks.
     async fn is_confirmation_valid(&self, asked: Instant, command: &Command) -> bool {
         let Command::Batch { changes } = command else { return true };
-        if asked.elapsed() < self.0.timers.word() || self.is_sure() {
+        if asked.elapsed() < self.0.timers.reply_validity() || self.has_current_state() {
             return true;
         }
         let is_known = self.follow_up_together().await.is_ok();
@@ -297,7 +297,7 @@ impl Replica {
 
     /// While this node leads and may act, no other node can fence it, and all that it reported as
     /// committed is applied here.
-    fn is_sure(&self) -> bool {
+    fn has_current_state(&self) -> bool {
         self.is_leader() && self.may_act()
     }
 
@@ -338,7 +338,7 @@ impl Replica {
         let deadline = Instant::now() + Duration::from_millis(PROPOSAL_MS);
         loop {
             // Repeat early: a lost request delays every waiting caller, and a late reply proves too little.
-            let error = match tokio::time::timeout(self.0.timers.word(), self.follow_up_once()).await {
+            let error = match tokio::time::timeout(self.0.timers.reply_validity(), self.follow_up_once()).await {
                 Ok(Ok(())) => return Ok(()),
                 Ok(Err(CommitError::Closed)) => return Err(CommitError::Closed),
                 Ok(Err(error)) => error,
@@ -373,7 +373,7 @@ impl Replica {
         work: impl Future<Output = Result<T, CommitError>> + Send + 'static,
     ) -> Pending<T> {
         let count = self.0.under_way.fetch_add(1, Ordering::Relaxed);
-        let place = Place(self.0.clone());
+        let place = InFlightGuard(self.0.clone());
         if count >= PROPOSALS_MAX {
             return Pending::ready(Err(CommitError::Full));
         }
@@ -389,9 +389,9 @@ impl Replica {
 }
 
 /// Counts as one command in progress until dropped, also by a panic.
-struct Place(Arc<Inner>);
+struct InFlightGuard(Arc<Inner>);
 
-impl Drop for Place {
+impl Drop for InFlightGuard {
     fn drop(&mut self) {
         self.0.under_way.fetch_sub(1, Ordering::Relaxed);
     }
@@ -414,7 +414,7 @@ impl FencedStore for Replica {
     }
 
     fn confirm(&self) -> Pending<()> {
-        if self.is_sure() {
+        if self.has_current_state() {
             return Pending::ready(Ok(()));
         }
         let replica = self.clone();

@@ -85,13 +85,13 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn a_task_that_panics_begins_again_and_one_that_returns_does_not() {
-        let lives = Cell::new(0);
+        let starts = Cell::new(0);
         let task = || async {
-            lives.set(lives.get() + 1);
-            assert!(lives.get() == 3, "planted");
+            starts.set(starts.get() + 1);
+            assert!(starts.get() == 3, "planted");
         };
         again_after_panic("test", task).await;
-        assert_eq!(lives.get(), 3);
+        assert_eq!(starts.get(), 3);
     }
 
     #[tokio::test]

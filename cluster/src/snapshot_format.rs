@@ -30,7 +30,8 @@ struct Head {
     incarnation: u64,
     #[serde(default)]
     feature_level: u32,
-    living: Vec<(Incarnation, Arc<str>)>,
+    #[serde(rename = "living")]
+    live: Vec<(Incarnation, Arc<str>)>,
     records: u64,
 }
 
@@ -55,7 +56,7 @@ impl SnapshotImage {
                         revision: image.revision,
                         incarnation: image.incarnation,
                         feature_level: image.feature_level,
-                        living: image.living.clone(),
+                        live: image.live.clone(),
                         records: image.records.len() as u64,
                     };
                     return Some(encode(&Chunk::Head(head)));
@@ -110,7 +111,7 @@ impl SnapshotDecoder {
             revision: head.revision,
             incarnation: head.incarnation,
             feature_level: head.feature_level,
-            living: head.living,
+            live: head.live,
             records: self.records,
         }))
     }

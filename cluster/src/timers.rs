@@ -24,7 +24,7 @@ impl Timers {
 
     /// How long after a request its reply still proves that the sender is not fenced. A node is fenced after a lease
     /// without contact, and its last answered heartbeat was at most one beat before the request.
-    pub fn word(self) -> Duration {
+    pub fn reply_validity(self) -> Duration {
         Duration::from_millis(self.election_max_ms - self.heartbeat_ms)
     }
 }

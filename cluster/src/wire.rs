@@ -13,7 +13,7 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 
-use crate::membership::seat;
+use crate::membership::node_number;
 use crate::record::Incarnation;
 
 /// Maximum size of a frame. openraft limits the number of entries in an append, not their size.
@@ -42,8 +42,8 @@ pub enum Kind {
     Status = 12,
     /// A membership change, sent to the leader.
     Membership = 13,
-    /// The sender stops in order, see [`Farewell`].
-    Farewell = 14,
+    /// The sender stops in order, see [`StopNotice`].
+    StopNotice = 14,
     /// The response, with the request's id.
     Answer = 64,
     /// The response to an unknown kind.
@@ -67,7 +67,7 @@ impl Kind {
         Self::Relay,
         Self::Status,
         Self::Membership,
-        Self::Farewell,
+        Self::StopNotice,
         Self::Answer,
         Self::NotKnown,
         Self::Failed,
@@ -96,10 +96,11 @@ impl Frame {
 /// The last request of a voter that stops in order. It carries out no more effects, so the others need
 /// not wait for its lease.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Farewell {
+pub struct StopNotice {
     /// The incarnation that has ended; only from data nodes.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub life: Option<Incarnation>,
+    #[serde(rename = "life")]
+    pub incarnation: Option<Incarnation>,
 }
 
 /// Identifies the sender, and the voter that it wants to reach.
@@ -127,7 +128,8 @@ pub struct Hello {
     /// Random number of a node with an empty store, drawn when its process started. The nodes that found a cluster
     /// with it recognise it by this.
     #[serde(default)]
-    pub birth: u64,
+    #[serde(rename = "birth")]
+    pub boot_nonce: u64,
     /// The sender already takes part, and did not found the cluster together with the receiver. The receiver may have
     /// voted under its seat's id.
     #[serde(default)]
@@ -157,7 +159,7 @@ impl Hello {
         if self.epoch != own.epoch && !is_blank {
             return Some(format!("the cluster is in epoch {}, not {}", own.epoch, self.epoch));
         }
-        let is_meant = self.to == own.from || (self.any && seat(self.to) == seat(own.from));
+        let is_meant = self.to == own.from || (self.any && node_number(self.to) == node_number(own.from));
         if !is_meant {
             return Some(format!("this is node {}, not {}", own.from, self.to));
         }

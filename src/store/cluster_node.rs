@@ -103,7 +103,7 @@ struct PeerRequests {
 
 impl Relay for PeerRequests {
     fn handle(&self, from: u64, body: Vec<u8>) -> BoxFuture<'static, Result<Vec<u8>, String>> {
-        let from = membership::seat(from);
+        let from = membership::node_number(from);
         let name = self.names.get(&from).cloned().unwrap_or_else(|| Cluster::voter_name(from as u32));
         match self.handlers.peer_handler.get() {
             Some(peer_handler) => peer_handler.handle(name, body),
@@ -195,7 +195,7 @@ impl ClusterNode {
     }
 
     pub fn name(&self) -> String {
-        Cluster::voter_name(u32::try_from(membership::seat(self.0.node.id())).unwrap_or_default())
+        Cluster::voter_name(u32::try_from(membership::node_number(self.0.node.id())).unwrap_or_default())
     }
 
     /// Receives the messages of the other nodes. Set once.
@@ -304,8 +304,8 @@ impl ClusterNode {
     /// Adds a voter. It replaces the former voter of its seat.
     pub async fn add_voter(&self, id: u64, address: &str, is_witness: bool) -> io::Result<()> {
         let role = if is_witness { Role::Witness } else { Role::Data };
-        let seat = u32::try_from(membership::seat(id)).unwrap_or_default();
-        let voter = Voter { name: Cluster::voter_name(seat), address: address.to_owned(), role };
+        let number = u32::try_from(membership::node_number(id)).unwrap_or_default();
+        let voter = Voter { name: Cluster::voter_name(number), address: address.to_owned(), role };
         let node = self.0.node.clone();
         self.on_runtime(async move { node.add(id, voter).await }).await
     }
@@ -348,7 +348,7 @@ impl ClusterNode {
 
     /// Whether this node has had a connection to this voter since it started.
     pub fn was_connected_to(&self, id: u64) -> bool {
-        self.0.node.links().to(id).is_some_and(|link| link.heard().is_some())
+        self.0.node.links().to(id).is_some_and(|link| link.peer_hello().is_some())
     }
 
     /// Whether a peer was lost within this time: it may be restarting.

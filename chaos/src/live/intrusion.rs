@@ -190,7 +190,7 @@ fn greeting(node: u32) -> Vec<u8> {
         feature_level: 0,
         understands: 0,
         any: false,
-        birth: 0,
+        boot_nonce: 0,
         has_state: true,
         answers: false,
         lease_ms: 0,

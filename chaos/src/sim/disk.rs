@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::io;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use lyncpin_cluster::log::disk::{Disk, See, Write};
+use lyncpin_cluster::log::disk::{Disk, Visitor, Write};
 use lyncpin_cluster::mutant::{Mutant, mutant};
 
 type Pairs = BTreeMap<Vec<u8>, Vec<u8>>;
@@ -113,7 +113,7 @@ impl Disk for Handle {
         Ok(())
     }
 
-    fn each(&self, prefix: &[u8], see: See<'_>) -> io::Result<()> {
+    fn each(&self, prefix: &[u8], see: Visitor<'_>) -> io::Result<()> {
         let platter = self.disk.lock();
         let mut found = platter.pairs.range(prefix.to_vec()..).take_while(|(key, _)| key.starts_with(prefix));
         found.try_for_each(|(key, value)| see(key, value))

@@ -4,7 +4,7 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use lyncpin_cluster::mutant::{Mutant, mutant};
-use lyncpin_cluster::wire::Farewell;
+use lyncpin_cluster::wire::StopNotice;
 use tokio::task::spawn_local;
 use tokio::time::sleep;
 
@@ -38,7 +38,7 @@ impl Fault {
 }
 
 /// Delay of a farewell.
-const FAREWELL_US: std::ops::Range<u64> = 500..4_000;
+const STOP_NOTICE_US: std::ops::Range<u64> = 500..4_000;
 /// How many of a thousand killed processes end without a farewell, because the process that
 /// watched them was killed, too.
 const SILENT_PERMILLE: u64 = 250;
@@ -123,7 +123,7 @@ impl World {
     /// Ends the process. Mostly its watcher reports that to the others; otherwise they wait for its lease to expire.
     fn kill(&self, node: u64) {
         let id = self.machine(node).borrow().id;
-        let life = self.machine(node).borrow().running().and_then(|running| running.incarnation.get());
+        let incarnation = self.machine(node).borrow().running().and_then(|running| running.incarnation.get());
         self.stop(node);
         if random::happens(SILENT_PERMILLE) {
             return tell!(self.story, "node {node} ends without a farewell");
@@ -133,12 +133,12 @@ impl World {
                 continue;
             }
             let Some(running) = self.machine(other).borrow().running() else { continue };
-            let delay = Duration::from_micros(random::within(FAREWELL_US));
-            let farewells = running.farewells.clone();
+            let delay = Duration::from_micros(random::within(STOP_NOTICE_US));
+            let stop_notices = running.stop_notices.clone();
             spawn_local(async move {
                 sleep(delay).await;
                 // Err: that node has stopped, too.
-                let _ = farewells.try_send((id, Farewell { life }));
+                let _ = stop_notices.try_send((id, StopNotice { incarnation }));
             });
         }
     }

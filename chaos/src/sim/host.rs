@@ -20,7 +20,7 @@ use lyncpin_cluster::raft::{LogId, Role, Voter};
 use lyncpin_cluster::replica::{Parts, Replica};
 use lyncpin_cluster::store::FencedStore;
 use lyncpin_cluster::timers::Timers;
-use lyncpin_cluster::wire::Farewell;
+use lyncpin_cluster::wire::StopNotice;
 use lyncpin_cluster::{Command, CommitError, Incarnation};
 use openraft::entry::RaftEntry;
 use openraft::storage::{RaftLogReader, RaftLogStorage};
@@ -36,7 +36,7 @@ use super::random;
 use super::serve;
 use super::story::{Story, tell};
 
-const FAREWELLS_MAX: usize = 64;
+const STOP_NOTICES_MAX: usize = 64;
 /// Pause before a process that has ended is restarted.
 pub const RESTART_MS: u64 = 60;
 
@@ -51,7 +51,7 @@ pub struct Running {
     pub incarnation: Cell<Option<Incarnation>>,
     /// Typed access to the records, once joined.
     pub records: RefCell<Option<Records>>,
-    pub farewells: mpsc::Sender<(u64, Farewell)>,
+    pub stop_notices: mpsc::Sender<(u64, StopNotice)>,
     pub log: Log,
 }
 
@@ -329,7 +329,7 @@ impl Begin {
             drop(replica.propose(Command::Raise { level: feature_level }));
         }
         let life = Arc::new(LocalNode::new(replica.clone(), voter(machine).name));
-        let (farewells, left) = mpsc::channel(FAREWELLS_MAX);
+        let (stop_notices, left) = mpsc::channel(STOP_NOTICES_MAX);
         tokio::task::spawn_local(failure_detector::watch(life.clone(), left));
         tokio::task::spawn_local(watchdog::watch(life.clone()));
         let own = Rc::new(Running {
@@ -338,7 +338,7 @@ impl Begin {
             life,
             incarnation: Cell::new(None),
             records: RefCell::default(),
-            farewells,
+            stop_notices,
             log,
         });
         *running.borrow_mut() = Some(own.clone());

@@ -122,15 +122,15 @@ impl Remote {
     }
 
     pub fn ask(&mut self, what: &str) -> String {
-        self.say(what);
-        self.heard()
+        self.send_line(what);
+        self.read_line()
     }
 
-    pub fn say(&mut self, what: &str) {
+    pub fn send_line(&mut self, what: &str) {
         writeln!(self.to, "{what}").expect("it listens");
     }
 
-    pub fn heard(&mut self) -> String {
+    pub fn read_line(&mut self) -> String {
         let mut line = String::new();
         self.from.read_line(&mut line).expect("it speaks");
         line.trim().to_owned()
@@ -161,7 +161,7 @@ impl Cluster {
         let folders = (0..3).map(|_| tempfile::tempdir().expect("a folder")).collect();
         let mut cluster = Self { feature_level, addresses, folders, voters: vec![None, None, None] };
         (0..3).for_each(|at| cluster.launch(at));
-        (0..3).for_each(|at| assert_eq!(cluster.voter(at).heard(), "started"));
+        (0..3).for_each(|at| assert_eq!(cluster.voter(at).read_line(), "started"));
         cluster.leader();
         (0..2).for_each(|at| assert_eq!(cluster.voter(at).ask("join"), "true"));
         cluster

@@ -17,7 +17,7 @@ impl Write {
 }
 
 /// Receives a key and its value.
-pub type See<'a> = &'a mut dyn FnMut(&[u8], &[u8]) -> io::Result<()>;
+pub type Visitor<'a> = &'a mut dyn FnMut(&[u8], &[u8]) -> io::Result<()>;
 
 pub trait Disk: Send + Sync + 'static {
     /// Carries out a batch in order. After it has returned, a power cut cannot undo it. After an error the
@@ -25,7 +25,7 @@ pub trait Disk: Send + Sync + 'static {
     fn commit(&self, writes: &[Write]) -> io::Result<()>;
 
     /// Calls `see` with each pair whose key begins with `prefix`, in order of keys, until the first error.
-    fn each(&self, prefix: &[u8], see: See<'_>) -> io::Result<()>;
+    fn each(&self, prefix: &[u8], see: Visitor<'_>) -> io::Result<()>;
 
     /// Size on disk.
     fn bytes(&self) -> u64;

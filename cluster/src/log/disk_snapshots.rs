@@ -51,7 +51,7 @@ pub(super) struct Held {
 }
 
 /// Reads every chunk. `Err`: the current snapshot is incomplete.
-pub(super) fn look_over(disk: &dyn Disk) -> io::Result<Held> {
+pub(super) fn verify(disk: &dyn Disk) -> io::Result<Held> {
     let current = Current::read(disk)?;
     let (mut next, mut chunks, mut stale) = (0, Vec::new(), Vec::new());
     read_each(disk, CHUNKS, |(number, _, fragments)| {
@@ -79,9 +79,9 @@ impl DiskSnapshots {
     }
 
     async fn write(&self, writes: Vec<Write>) -> io::Result<()> {
-        let (reply, reported) = oneshot::channel();
+        let (reply, receiver) = oneshot::channel();
         self.queue.push(Job { writes, promises: None, done: Done::Reply(reply) });
-        reported.await.map_err(|_| gone())?
+        receiver.await.map_err(|_| gone())?
     }
 
     /// Writes the new chunks under a new number, makes them the current snapshot, then removes the old chunks.

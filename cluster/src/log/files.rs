@@ -20,7 +20,7 @@ use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use super::disk::{Disk, See, Write};
+use super::disk::{Disk, Visitor, Write};
 use super::error::OpenError;
 use super::frame;
 use super::sled::Sync;
@@ -52,7 +52,7 @@ struct State {
     next: u64,
     /// By the number of their first batch.
     files: BTreeMap<u64, LogFile>,
-    places: BTreeMap<Vec<u8>, Place>,
+    places: BTreeMap<Vec<u8>, Location>,
 }
 
 struct LogFile {
@@ -67,7 +67,7 @@ struct LogFile {
 
 /// Where a value is.
 #[derive(Clone, Copy)]
-struct Place {
+struct Location {
     file: u64,
     at: u64,
     length: usize,
@@ -189,7 +189,7 @@ impl Disk for FileDisk {
         self.write(writes)
     }
 
-    fn each(&self, prefix: &[u8], see: See<'_>) -> io::Result<()> {
+    fn each(&self, prefix: &[u8], see: Visitor<'_>) -> io::Result<()> {
         let state = self.lock();
         let mut found = state.places.range(prefix.to_vec()..).take_while(|(key, _)| key.starts_with(prefix));
         found.try_for_each(|(key, place)| see(key, &state.value(place)?))
@@ -227,7 +227,7 @@ impl State {
     fn note(&mut self, file: u64, at: u64, batch: &[u8]) {
         let at = at + frame::HEAD_BYTES as u64;
         for (key, value) in frame::keys(&batch[frame::HEAD_BYTES..]) {
-            let place = value.map(|value| Place { file, at: at + value.start as u64, length: value.len() });
+            let place = value.map(|value| Location { file, at: at + value.start as u64, length: value.len() });
             let former = match place {
                 Some(place) => self.places.insert(key.to_vec(), place),
                 None => self.places.remove(key),
@@ -250,7 +250,7 @@ impl State {
         needed.map(|(key, place)| Ok(Write::Put(key.clone(), self.value(place)?))).collect()
     }
 
-    fn value(&self, place: &Place) -> io::Result<Vec<u8>> {
+    fn value(&self, place: &Location) -> io::Result<Vec<u8>> {
         let mut value = vec![0; place.length];
         if let Some(file) = self.files.get(&place.file) {
             file.file.read_exact_at(&mut value, place.at)?;

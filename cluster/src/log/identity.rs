@@ -29,7 +29,7 @@ pub struct Identity {
 
 /// The content of the identity file.
 #[derive(Serialize, Deserialize)]
-struct Kept {
+struct IdentityFile {
     #[serde(flatten)]
     identity: Identity,
     checksum: u32,
@@ -47,7 +47,7 @@ impl Identity {
     pub fn read(folder: &Path) -> Result<Option<Self>, OpenError> {
         match fs::read(folder.join(IDENTITY)) {
             Ok(bytes) => {
-                let kept: Kept = serde_json::from_slice(&bytes)
+                let kept: IdentityFile = serde_json::from_slice(&bytes)
                     .map_err(|why| OpenError::Damaged(format!("{IDENTITY} cannot be read: {why}")))?;
                 if kept.checksum != kept.identity.checksum() {
                     return Err(OpenError::Damaged(format!("{IDENTITY} does not fit its checksum")));
@@ -73,7 +73,10 @@ impl Identity {
     /// Writes the file atomically.
     pub fn write(&self, folder: &Path) -> io::Result<()> {
         let next = folder.join("identity.next");
-        fs::write(&next, serde_json::to_vec_pretty(&Kept { checksum: self.checksum(), identity: self.clone() })?)?;
+        fs::write(
+            &next,
+            serde_json::to_vec_pretty(&IdentityFile { checksum: self.checksum(), identity: self.clone() })?,
+        )?;
         File::open(&next)?.sync_all()?;
         fs::rename(&next, folder.join(IDENTITY))?;
         File::open(folder)?.sync_all()

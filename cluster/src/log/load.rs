@@ -20,7 +20,7 @@ pub(super) fn load(disk: &dyn Disk) -> Result<(Tail, Vec<(Name, u16)>), OpenErro
         purged: one(disk, Name::Purged, "the purge index")?,
         ..Tail::default()
     };
-    let held = disk_snapshots::look_over(disk).map_err(|why| damaged("the snapshot", &why))?;
+    let held = disk_snapshots::verify(disk).map_err(|why| damaged("the snapshot", &why))?;
     if held.last < tail.purged {
         return Err(OpenError::Damaged("there is no snapshot of what the log no longer holds".to_owned()));
     }

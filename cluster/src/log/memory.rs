@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::io;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use super::disk::{Disk, See, Write};
+use super::disk::{Disk, Visitor, Write};
 
 /// Clones share the disk.
 #[derive(Clone, Debug, Default)]
@@ -28,7 +28,7 @@ impl Disk for MemoryDisk {
         Ok(())
     }
 
-    fn each(&self, prefix: &[u8], see: See<'_>) -> io::Result<()> {
+    fn each(&self, prefix: &[u8], see: Visitor<'_>) -> io::Result<()> {
         let pairs = self.pairs();
         let mut found = pairs.range(prefix.to_vec()..).take_while(|(key, _)| key.starts_with(prefix));
         found.try_for_each(|(key, value)| see(key, value))

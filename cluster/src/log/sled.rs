@@ -11,7 +11,7 @@ use std::io;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
 
-use super::disk::{Disk, See, Write};
+use super::disk::{Disk, Visitor, Write};
 use super::error::OpenError;
 use crate::mutant::{Mutant, mutant};
 
@@ -61,7 +61,7 @@ impl SledDisk {
 }
 
 /// Turns a panic into an error: sled panics whenever it reads a damaged page.
-fn unpanicked<T>(what: impl FnOnce() -> io::Result<T>) -> io::Result<T> {
+fn catch_panic<T>(what: impl FnOnce() -> io::Result<T>) -> io::Result<T> {
     catch_unwind(AssertUnwindSafe(what))
         .unwrap_or_else(|_| Err(io::Error::new(io::ErrorKind::InvalidData, "sled panicked over a page it cannot read")))
 }
@@ -71,8 +71,8 @@ impl Disk for SledDisk {
         self.write(writes)
     }
 
-    fn each(&self, prefix: &[u8], see: See<'_>) -> io::Result<()> {
-        unpanicked(|| {
+    fn each(&self, prefix: &[u8], see: Visitor<'_>) -> io::Result<()> {
+        catch_panic(|| {
             self.db.scan_prefix(prefix).try_for_each(|pair| {
                 let (key, value) = pair.map_err(failed)?;
                 see(&key, &value)
@@ -97,7 +97,7 @@ impl SledDisk {
                 Write::Delete(key) => batch.remove(key.as_slice()),
             }
         }
-        unpanicked(|| {
+        catch_panic(|| {
             self.db.apply_batch(batch).map_err(failed)?;
             self.db.flush().map_err(failed)?;
             if mutant(Mutant::NoFsync) {

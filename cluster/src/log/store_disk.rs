@@ -3,7 +3,7 @@
 use std::io;
 use std::sync::Arc;
 
-use super::disk::{Disk, See, Write};
+use super::disk::{Disk, Visitor, Write};
 use super::files::FileDisk;
 use super::fragments::IN_FILES;
 use super::sled::SledDisk;
@@ -34,7 +34,7 @@ impl Disk for StoreDisk {
         if others.is_empty() { Ok(()) } else { self.sled.write(others) }
     }
 
-    fn each(&self, prefix: &[u8], see: See<'_>) -> io::Result<()> {
+    fn each(&self, prefix: &[u8], see: Visitor<'_>) -> io::Result<()> {
         if is_of_log(prefix) { self.log.each(prefix, see) } else { self.sled.each(prefix, see) }
     }
 

@@ -16,13 +16,13 @@ pub(super) struct Tail {
     pub vote: Option<Vote>,
     pub committed: Option<LogId>,
     pub purged: Option<LogId>,
-    pub entries: BTreeMap<u64, Kept>,
+    pub entries: BTreeMap<u64, TailEntry>,
     /// How the entries are stored on the disk.
     pub segments: Segments,
     pub bytes: u64,
 }
 
-pub(super) struct Kept {
+pub(super) struct TailEntry {
     pub entry: Entry,
     pub bytes: u64,
 }
@@ -34,11 +34,11 @@ impl Tail {
 
     pub fn keep(&mut self, entry: Entry, bytes: u64) {
         self.bytes += bytes;
-        self.entries.insert(entry.index(), Kept { entry, bytes });
+        self.entries.insert(entry.index(), TailEntry { entry, bytes });
     }
 
     /// Removes and returns the entries before this one.
-    pub fn behead(&mut self, index: u64) -> BTreeMap<u64, Kept> {
+    pub fn take_before(&mut self, index: u64) -> BTreeMap<u64, TailEntry> {
         let rest = self.entries.split_off(&index);
         let gone = std::mem::replace(&mut self.entries, rest);
         self.bytes -= gone.values().map(|kept| kept.bytes).sum::<u64>();

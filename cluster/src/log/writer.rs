@@ -40,11 +40,11 @@ pub enum Done {
 }
 
 impl Done {
-    fn tell(self, result: io::Result<()>) {
+    fn complete(self, result: io::Result<()>) {
         match self {
             Self::Nothing => {}
             // Err: the caller is gone.
-            Self::Reply(tell) => drop(tell.send(result)),
+            Self::Reply(failure_sender) => drop(failure_sender.send(result)),
             Self::Flushed(callback) => callback.io_completed(result),
         }
     }
@@ -101,7 +101,7 @@ impl Waiting {
 struct Writer {
     disk: Arc<dyn Disk>,
     mark: Option<HighWaterMark>,
-    tell: watch::Sender<Option<String>>,
+    failure_sender: watch::Sender<Option<String>>,
     failed: Option<String>,
 }
 
@@ -109,10 +109,10 @@ impl Queue {
     pub fn new(
         disk: Arc<dyn Disk>,
         mark: Option<HighWaterMark>,
-        tell: watch::Sender<Option<String>>,
+        failure_sender: watch::Sender<Option<String>>,
         mode: Mode,
     ) -> io::Result<Arc<Self>> {
-        let mut writer = Writer { disk, mark, tell, failed: None };
+        let mut writer = Writer { disk, mark, failure_sender, failed: None };
         let queue = |writer, is_inline| {
             let (waiting, wake, turn) = (Mutex::default(), Condvar::new(), Notify::new());
             Arc::new(Self { waiting, wake, writer, is_inline, turn, steps: AtomicU64::new(0) })
@@ -161,7 +161,7 @@ impl Queue {
         let mut waiting = self.lock();
         if waiting.is_closed {
             drop(waiting);
-            return job.done.tell(Err(gone()));
+            return job.done.complete(Err(gone()));
         }
         place(&mut waiting).push_back(job);
         self.wake.notify_one();
@@ -237,11 +237,11 @@ impl Writer {
         {
             let why = error.to_string();
             tracing::error!(%error, "the record store cannot be written; this node stops, so that it promises nothing more");
-            self.tell.send_replace(Some(why.clone()));
+            self.failure_sender.send_replace(Some(why.clone()));
             self.failed = Some(why);
         }
         for job in batch {
-            job.done.tell(match &self.failed {
+            job.done.complete(match &self.failed {
                 None => Ok(()),
                 Some(why) => Err(io::Error::other(why.clone())),
             });

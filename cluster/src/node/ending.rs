@@ -3,10 +3,10 @@
 use std::sync::PoisonError;
 
 use super::Node;
-use crate::farewell::{self, ExitMessage};
 use crate::log::store_folder;
 use crate::raft::Role;
-use crate::wire::Farewell;
+use crate::stop_notice::{self, ExitMessage};
+use crate::wire::StopNotice;
 
 impl Node {
     /// Hands over the leadership if this node has it, stops, and sends a farewell: the others need
@@ -26,15 +26,15 @@ impl Node {
         self.end(false).await;
     }
 
-    async fn end(&self, says_farewell: bool) {
+    async fn end(&self, sends_stop_notice: bool) {
         for task in self.0.tasks.lock().unwrap_or_else(PoisonError::into_inner).drain(..) {
             task.abort();
         }
         self.0.local.replica().leave();
         self.0.local.replica().stop().await;
-        if says_farewell {
+        if sends_stop_notice {
             let others = self.voters().into_keys().filter(|id| *id != self.id());
-            farewell::send(&self.0.links, others, self.farewell()).await;
+            stop_notice::send(&self.0.links, others, self.stop_notice()).await;
         }
         self.0.links.close();
         self.0.log.close().await;
@@ -44,8 +44,8 @@ impl Node {
         }
     }
 
-    fn farewell(&self) -> Farewell {
-        Farewell { life: self.incarnation() }
+    fn stop_notice(&self) -> StopNotice {
+        StopNotice { incarnation: self.incarnation() }
     }
 
     /// For a process that watches this one. `None`: this node has not joined, so there is nothing to report.
@@ -53,7 +53,7 @@ impl Node {
         self.incarnation()?;
         Some(ExitMessage {
             hello: self.0.links.hello().clone(),
-            farewell: self.farewell(),
+            stop_notice: self.stop_notice(),
             others: self.0.links.addresses_of_others(),
         })
     }

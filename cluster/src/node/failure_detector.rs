@@ -20,7 +20,7 @@ use crate::raft::Role;
 use crate::record::Incarnation;
 use crate::replica::{PROPOSAL_MS, Proposed};
 use crate::store::{FencedStore, Member};
-use crate::wire::Farewell;
+use crate::wire::StopNotice;
 
 const TICK_MS: u64 = 10;
 /// A sixth of the lease is added before fencing: clocks drift, and a last effect may still be on its way.
@@ -46,9 +46,9 @@ struct FailureDetector {
     campaigned: Option<Instant>,
 }
 
-/// Runs on data nodes, and with fewer duties on a witness, until it is dropped. `farewells`: each with the id of
+/// Runs on data nodes, and with fewer duties on a witness, until it is dropped. `stop_notices`: each with the id of
 /// the voter that sent it.
-pub async fn watch(local: Arc<LocalNode>, mut farewells: mpsc::Receiver<(u64, Farewell)>) {
+pub async fn watch(local: Arc<LocalNode>, mut stop_notices: mpsc::Receiver<(u64, StopNotice)>) {
     let mut detector = FailureDetector {
         local,
         ended: BTreeSet::new(),
@@ -62,7 +62,7 @@ pub async fn watch(local: Arc<LocalNode>, mut farewells: mpsc::Receiver<(u64, Fa
     loop {
         tokio::select! {
             biased;
-            Some((id, farewell)) = farewells.recv() => detector.left(id, farewell).await,
+            Some((id, stop_notice)) = stop_notices.recv() => detector.left(id, stop_notice).await,
             _ = tick.tick() => {}
         }
         detector.look().await;
@@ -72,12 +72,14 @@ pub async fn watch(local: Arc<LocalNode>, mut farewells: mpsc::Receiver<(u64, Fa
 impl FailureDetector {
     /// A node has sent its farewell. If it led, an election starts at once, although its lease is still valid: the
     /// lease protects against a leader that may still act, and this one does not.
-    async fn left(&mut self, id: u64, farewell: Farewell) {
+    async fn left(&mut self, id: u64, stop_notice: StopNotice) {
         let name = self.local.voters().get(&id).map(|voter| voter.name.clone());
         let members = self.local.replica().members();
         // A farewell counts only for the sender's own incarnation. A restarted node has a new one.
         match members.iter().find(|member| Some(&*member.node) == name.as_deref()) {
-            Some(member) if Some(member.incarnation) == farewell.life => _ = self.ended.insert(member.incarnation),
+            Some(member) if Some(member.incarnation) == stop_notice.incarnation => {
+                _ = self.ended.insert(member.incarnation)
+            }
             Some(_) => return,
             None => {}
         }

@@ -24,7 +24,7 @@ pub async fn watch(node: Node) {
         let named = node.voters();
         if named != known && !named.is_empty() {
             for (id, voter) in named.iter().filter(|(id, _)| **id != node.id()) {
-                node.links().know(*id, &voter.address);
+                node.links().add_peer(*id, &voter.address);
             }
             node.links().keep_only(|id| named.contains_key(&id));
             known = named;
@@ -51,7 +51,7 @@ pub(super) async fn finish_changes(node: Node) {
 /// Asks the other voters until the membership lists this node as a voter.
 pub(super) async fn ask_to_be_added(node: Node, discovery: Discovery, own: Voter) {
     let question = wire::encode(&Change::Admit { id: node.id(), voter: own });
-    let mut reported = String::new();
+    let mut last_logged = String::new();
     loop {
         for link in discovery.links() {
             if crate::membership::voters_of(node.replica()).contains(&node.id()) {
@@ -60,9 +60,9 @@ pub(super) async fn ask_to_be_added(node: Node, discovery: Discovery, own: Voter
             }
             if let Err(why) = link.ask(Kind::Membership, &question, Duration::from_millis(TAKEN_IN_MS)).await {
                 let why = why.to_string();
-                if why != reported {
+                if why != last_logged {
                     tracing::info!(node = link.to(), why, "not joined yet");
-                    reported = why;
+                    last_logged = why;
                 }
             }
         }

@@ -56,8 +56,8 @@ impl LocalNode {
 
     /// Whether this incarnation may carry out effects: its lease is valid, and it is not known to be fenced.
     pub fn may_act(&self) -> bool {
-        let lives = |own| self.replica.records().machine().is_living(own);
-        self.replica.may_act() && self.incarnation().is_none_or(lives)
+        let is_live = |own| self.replica.records().machine().is_live(own);
+        self.replica.may_act() && self.incarnation().is_none_or(is_live)
     }
 
     /// This node is about to fence an incarnation that last answered at this time.

@@ -17,7 +17,7 @@ use super::{FEATURE_LEVEL, StartError};
 use crate::log::identity::Identity;
 use crate::log::store_folder;
 use crate::log::{Log, OpenError};
-use crate::membership::seat;
+use crate::membership::node_number;
 use crate::peer::{Link, Links};
 use crate::raft::Voter;
 use crate::wire::Hello;
@@ -36,11 +36,11 @@ pub(super) struct Opened {
 }
 
 /// Opens the store of this seat, or creates one. A process that is stopping may still hold its lock for a moment.
-pub(super) async fn open(folder: &Path, cluster_id: &str, own_seat: u64) -> Result<Opened, StartError> {
+pub(super) async fn open(folder: &Path, cluster_id: &str, own_number: u64) -> Result<Opened, StartError> {
     let mut damaged = None;
     let mut turn = 0;
     loop {
-        match open_now(folder, cluster_id, own_seat) {
+        match open_now(folder, cluster_id, own_number) {
             Ok((log, identity)) => {
                 // A store created by an interrupted start counts as none.
                 let is_blank = log.is_blank();
@@ -68,7 +68,7 @@ enum Failed {
     Other(StartError),
 }
 
-fn open_now(folder: &Path, cluster_id: &str, own_seat: u64) -> Result<(Log, Identity), Failed> {
+fn open_now(folder: &Path, cluster_id: &str, own_number: u64) -> Result<(Log, Identity), Failed> {
     let failed = |error: OpenError| match error {
         OpenError::Damaged(reason) => Failed::Damaged(reason),
         OpenError::InUse => Failed::Other(StartError::InUse { folder: folder.to_owned() }),
@@ -78,13 +78,13 @@ fn open_now(folder: &Path, cluster_id: &str, own_seat: u64) -> Result<(Log, Iden
         return Err(Failed::Damaged(why));
     }
     match Identity::read(folder).map_err(failed)? {
-        Some(found) if found.cluster_id != cluster_id || seat(found.node_id) != own_seat => {
+        Some(found) if found.cluster_id != cluster_id || node_number(found.node_id) != own_number => {
             let (folder, cluster_id) = (folder.to_owned(), cluster_id.to_owned());
-            Err(Failed::Other(StartError::Foreign { folder, found, cluster_id, id: own_seat }))
+            Err(Failed::Other(StartError::Foreign { folder, found, cluster_id, id: own_number }))
         }
         Some(found) => store_folder::open(folder, &found).map(|log| (log, found)).map_err(failed),
         None => {
-            let identity = Identity::fresh(cluster_id, 0, own_seat).map_err(|error| Failed::Other(error.into()))?;
+            let identity = Identity::fresh(cluster_id, 0, own_number).map_err(|error| Failed::Other(error.into()))?;
             store_folder::create(folder, &identity).map(|log| (log, identity)).map_err(failed)
         }
     }
@@ -123,7 +123,7 @@ pub(super) struct Discovery(Vec<Link>);
 pub(super) enum Discovered {
     /// All of them have empty stores. The nodes with these birth numbers found the cluster; all
     /// support this feature level.
-    AllBlank { births: BTreeSet<u64>, understand: u32 },
+    AllBlank { boot_nonces: BTreeSet<u64>, understand: u32 },
     /// The cluster exists.
     Exists { epoch: u64, feature_level: u32 },
 }
@@ -134,7 +134,7 @@ impl Discovery {
             voters
                 .iter()
                 .filter(|(id, _)| **id != own)
-                .map(|(id, voter)| links.link_to_seat(*id, &voter.address))
+                .map(|(id, voter)| links.link_to_number(*id, &voter.address))
                 .collect(),
         )
     }
@@ -147,14 +147,16 @@ impl Discovery {
     /// waits until one takes part.
     pub(super) async fn ask(&self, must_live: bool) -> Discovered {
         for turn in 0_u32.. {
-            let heard: Vec<Option<Hello>> = self.0.iter().map(Link::heard).collect();
-            if let Some(hello) = heard.iter().flatten().find(|hello| hello.has_state) {
+            let peer_hello: Vec<Option<Hello>> = self.0.iter().map(Link::peer_hello).collect();
+            if let Some(hello) = peer_hello.iter().flatten().find(|hello| hello.has_state) {
                 return Discovered::Exists { epoch: hello.epoch, feature_level: hello.feature_level };
             }
-            let births: Option<BTreeSet<u64>> = heard.iter().map(|hello| Some(hello.as_ref()?.birth)).collect();
-            if let Some(births) = births.filter(|_| !must_live) {
-                let understand = heard.iter().flatten().map(|hello| hello.understands).min().unwrap_or(FEATURE_LEVEL);
-                return Discovered::AllBlank { births, understand };
+            let boot_nonces: Option<BTreeSet<u64>> =
+                peer_hello.iter().map(|hello| Some(hello.as_ref()?.boot_nonce)).collect();
+            if let Some(boot_nonces) = boot_nonces.filter(|_| !must_live) {
+                let understand =
+                    peer_hello.iter().flatten().map(|hello| hello.understands).min().unwrap_or(FEATURE_LEVEL);
+                return Discovered::AllBlank { boot_nonces, understand };
             }
             if turn == PATIENCE_TURNS {
                 match must_live {
@@ -170,6 +172,6 @@ impl Discovery {
             }
             sleep(Duration::from_millis(10)).await;
         }
-        Discovered::AllBlank { births: BTreeSet::new(), understand: 0 }
+        Discovered::AllBlank { boot_nonces: BTreeSet::new(), understand: 0 }
     }
 }

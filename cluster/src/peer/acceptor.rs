@@ -78,7 +78,7 @@ async fn accept(listener: Arc<TcpListener>, shared: Arc<Shared>, mut stopped: wa
                 Ok((socket, peer)) => {
                     let shared = shared.clone();
                     connections.spawn(async move {
-                        if let Err(error) = shared.welcome(socket, peer).await {
+                        if let Err(error) = shared.serve_connection(socket, peer).await {
                             tracing::debug!(%peer, %error, "a connection to the cluster listener ended");
                         }
                     });
@@ -93,21 +93,21 @@ async fn accept(listener: Arc<TcpListener>, shared: Arc<Shared>, mut stopped: wa
 }
 
 impl Shared {
-    async fn welcome(&self, socket: tokio::net::TcpStream, peer: SocketAddr) -> io::Result<()> {
+    async fn serve_connection(&self, socket: tokio::net::TcpStream, peer: SocketAddr) -> io::Result<()> {
         let Ok(place) = self.strangers.try_acquire() else {
             return Err(io::Error::other("too many connections have not identified themselves"));
         };
         socket.set_nodelay(true)?;
         // A machine that loses its power does not close its connections.
         SockRef::from(&socket).set_tcp_user_timeout(Some(Duration::from_millis(UNACKNOWLEDGED_MS)))?;
-        let introduced = timeout(Duration::from_millis(STRANGER_MS), self.introduce(socket, peer)).await;
+        let introduced = timeout(Duration::from_millis(STRANGER_MS), self.handshake(socket, peer)).await;
         let (stream, hello) = introduced.map_err(|_| io::Error::from(io::ErrorKind::TimedOut))??;
         drop(place);
         self.serve(stream, &hello).await
     }
 
     /// TLS, then a `Hello` from each side. The node id in the `Hello` must match the certificate.
-    async fn introduce(&self, socket: tokio::net::TcpStream, peer: SocketAddr) -> io::Result<(Box<dyn Stream>, Hello)> {
+    async fn handshake(&self, socket: tokio::net::TcpStream, peer: SocketAddr) -> io::Result<(Box<dyn Stream>, Hello)> {
         let (mut stream, names) = self.security.accept(socket).await?;
         let first = wire::read(&mut stream, HELLO_BYTES_MAX).await?.ok_or(io::ErrorKind::UnexpectedEof)?;
         if Kind::of(first.kind) != Some(Kind::Hello) {
@@ -123,7 +123,7 @@ impl Shared {
         let answer = Hello {
             to: hello.from,
             any: false,
-            has_state: self.takes_part_without(hello.birth),
+            has_state: self.takes_part_without(hello.boot_nonce),
             feature_level: self.feature_level(),
             refusal: refusal.clone(),
             ..self.own.clone()
@@ -139,11 +139,12 @@ impl Shared {
     }
 
     /// Whether this node already takes part, other than by founding the cluster with the node of this birth number.
-    fn takes_part_without(&self, birth: u64) -> bool {
+    fn takes_part_without(&self, boot_nonce: u64) -> bool {
         let service = self.service.borrow();
         let begun = service.as_ref().map(|service| &service.begun_with);
         // Without a birth number, this node had a store when it started.
-        self.own.birth == 0 || begun.is_some_and(|begun| begun.as_ref().is_none_or(|begun| !begun.contains(&birth)))
+        self.own.boot_nonce == 0
+            || begun.is_some_and(|begun| begun.as_ref().is_none_or(|begun| !begun.contains(&boot_nonce)))
     }
 
     /// May have risen since this node started.

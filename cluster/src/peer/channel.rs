@@ -49,7 +49,7 @@ impl Channel {
     pub async fn ask(&self, to: u64, kind: Kind, body: &[u8], deadline: Instant) -> Result<Frame, AskError> {
         let not_sent = |why: &str| AskError::NotSent { to, why: why.to_owned() };
         let id = self.asked.next_id.fetch_add(1, Ordering::Relaxed);
-        let (reply, reported) = oneshot::channel();
+        let (reply, receiver) = oneshot::channel();
         match &mut *self.asked.by_id() {
             Some(asked) => asked.insert(id, reply),
             None => return Err(not_sent("the connection was just lost")),
@@ -58,7 +58,7 @@ impl Channel {
             self.asked.forget(id);
             return Err(not_sent("too much waits for the connection"));
         }
-        match timeout_at(deadline, reported).await {
+        match timeout_at(deadline, receiver).await {
             Ok(Ok(frame)) => Ok(frame),
             Ok(Err(_)) => Err(AskError::Lost(to)),
             Err(_) => {

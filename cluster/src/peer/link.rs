@@ -53,7 +53,7 @@ struct Shared {
     options: LinkOptions,
     connecting: tokio::sync::Mutex<Backoff>,
     channel: Mutex<Option<Channel>>,
-    heard: Mutex<Option<Hello>>,
+    peer_hello: Mutex<Option<Hello>>,
     is_closed: AtomicBool,
 }
 
@@ -92,7 +92,7 @@ impl Link {
             options,
             connecting: tokio::sync::Mutex::default(),
             channel: Mutex::default(),
-            heard: Mutex::default(),
+            peer_hello: Mutex::default(),
             is_closed: AtomicBool::new(false),
         }))
     }
@@ -106,8 +106,8 @@ impl Link {
     }
 
     /// The peer's last `Hello`.
-    pub fn heard(&self) -> Option<Hello> {
-        self.0.heard.lock().unwrap_or_else(PoisonError::into_inner).clone()
+    pub fn peer_hello(&self) -> Option<Hello> {
+        self.0.peer_hello.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
     /// Reconnects whenever the connection is lost, until the link is closed or dropped.
@@ -236,14 +236,14 @@ impl Shared {
         let mut stream = self.options.security.connect(self.options.to, socket).await?;
         wire::write(&mut stream, &wire::frame(Kind::Hello, 0, &wire::encode(&self.options.hello))).await?;
         let answer = wire::read(&mut stream, HELLO_BYTES_MAX).await?.ok_or(io::ErrorKind::UnexpectedEof)?;
-        let heard: Hello = wire::decode(&answer.body)?;
-        let refusal = heard.refusal.clone().or_else(|| heard.refused_by(&self.options.hello));
+        let peer_hello: Hello = wire::decode(&answer.body)?;
+        let refusal = peer_hello.refusal.clone().or_else(|| peer_hello.refused_by(&self.options.hello));
         if let Some(why) = refusal {
             let own = &self.options.hello;
-            if let Some(epochs) = self.options.epochs.as_ref().filter(|_| heard.cluster_id == own.cluster_id) {
+            if let Some(epochs) = self.options.epochs.as_ref().filter(|_| peer_hello.cluster_id == own.cluster_id) {
                 epochs.send_if_modified(|newest| {
-                    heard.epoch > *newest && {
-                        *newest = heard.epoch;
+                    peer_hello.epoch > *newest && {
+                        *newest = peer_hello.epoch;
                         true
                     }
                 });
@@ -251,7 +251,7 @@ impl Shared {
             tracing::warn!(node = self.options.to, %why, "the other voter belongs to another cluster");
             return Err(io::Error::new(io::ErrorKind::PermissionDenied, why));
         }
-        *self.heard.lock().unwrap_or_else(PoisonError::into_inner) = Some(heard);
+        *self.peer_hello.lock().unwrap_or_else(PoisonError::into_inner) = Some(peer_hello);
         let (outbox, waiting) = mpsc::channel(OUTBOX_MAX);
         let (to, inbound) = (self.options.to, self.options.inbound.clone());
         let weak = outbox.downgrade();

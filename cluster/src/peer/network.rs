@@ -20,12 +20,12 @@ use super::inbound::Inbound;
 use super::link::{AskError, Link, LinkOptions};
 use super::security::Security;
 use crate::machine::Command;
-use crate::membership::seat;
+use crate::membership::node_number;
 use crate::raft::{Types, Vote, Voter};
 use crate::replica::{PROPOSAL_MS, Peers, Proposed};
 use crate::snapshot_transfer::SnapshotTransfer;
 use crate::store::CommitError;
-use crate::wire::{self, Farewell, Hello, Kind};
+use crate::wire::{self, Hello, Kind, StopNotice};
 
 /// openraft's own time limit for an append is one heartbeat. After a slow fsync it would send
 /// the same entries again.
@@ -40,7 +40,7 @@ pub struct Links(Arc<Shared>);
 struct Shared {
     security: Security,
     hello: Hello,
-    farewells: mpsc::Sender<(u64, Farewell)>,
+    stop_notices: mpsc::Sender<(u64, StopNotice)>,
     inbound: Inbound,
     epochs: watch::Sender<u64>,
     open: Mutex<BTreeMap<(u64, Purpose), Link>>,
@@ -53,31 +53,31 @@ struct Shared {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Purpose {
-    Words,
+    Requests,
     Heartbeat,
     Snapshot,
 }
 
 impl Links {
-    /// Links that only send requests. `farewells` receives those of other voters, each with the voter's id.
-    pub fn new(security: Security, hello: Hello, farewells: mpsc::Sender<(u64, Farewell)>) -> Self {
-        Self::build(security, hello, farewells, BTreeMap::new(), false)
+    /// Links that only send requests. `stop_notices` receives those of other voters, each with the voter's id.
+    pub fn new(security: Security, hello: Hello, stop_notices: mpsc::Sender<(u64, StopNotice)>) -> Self {
+        Self::build(security, hello, stop_notices, BTreeMap::new(), false)
     }
 
     /// The links of a voter. `configured`: addresses by seat, from its configuration.
     pub fn with(
         security: Security,
         hello: Hello,
-        farewells: mpsc::Sender<(u64, Farewell)>,
+        stop_notices: mpsc::Sender<(u64, StopNotice)>,
         configured: BTreeMap<u64, String>,
     ) -> Self {
-        Self::build(security, hello, farewells, configured, true)
+        Self::build(security, hello, stop_notices, configured, true)
     }
 
     fn build(
         security: Security,
         hello: Hello,
-        farewells: mpsc::Sender<(u64, Farewell)>,
+        stop_notices: mpsc::Sender<(u64, StopNotice)>,
         configured: BTreeMap<u64, String>,
         is_voter: bool,
     ) -> Self {
@@ -85,7 +85,7 @@ impl Links {
         Self(Arc::new(Shared {
             security,
             hello,
-            farewells,
+            stop_notices,
             inbound: Inbound::default(),
             epochs,
             open: Mutex::default(),
@@ -96,10 +96,10 @@ impl Links {
     }
 
     /// Keeps a connection to this voter up from now on.
-    pub fn know(&self, id: u64, address: &str) {
+    pub fn add_peer(&self, id: u64, address: &str) {
         let address = self.configured(id).unwrap_or(address).to_owned();
         self.addresses().insert(id, address);
-        self.link(id, Purpose::Words).keep_up();
+        self.link(id, Purpose::Requests).keep_up();
     }
 
     /// The newest epoch that any other voter of this cluster has reported.
@@ -117,12 +117,12 @@ impl Links {
 
     /// A link to the voter with this seat, whatever its id. For a node with an empty store, which
     /// does not know any ids.
-    pub fn link_to_seat(&self, seat: u64, address: &str) -> Link {
+    pub fn link_to_number(&self, node_number: u64, address: &str) -> Link {
         let link = Link::new(LinkOptions {
-            to: seat,
+            to: node_number,
             address: address.to_owned(),
             security: self.0.security.clone(),
-            hello: Hello { to: seat, any: true, ..self.0.hello.clone() },
+            hello: Hello { to: node_number, any: true, ..self.0.hello.clone() },
             inbound: Inbound::default(),
             epochs: None,
         });
@@ -133,7 +133,7 @@ impl Links {
     /// The link for requests to this voter, if its address is known.
     pub fn to(&self, id: u64) -> Option<Link> {
         let is_known = self.addresses().contains_key(&id);
-        is_known.then(|| self.link(id, Purpose::Words))
+        is_known.then(|| self.link(id, Purpose::Requests))
     }
 
     /// Closes all links.
@@ -148,7 +148,7 @@ impl Links {
                 to,
                 address,
                 security: self.0.security.clone(),
-                hello: Hello { to, answers: self.0.is_voter && purpose == Purpose::Words, ..self.0.hello.clone() },
+                hello: Hello { to, answers: self.0.is_voter && purpose == Purpose::Requests, ..self.0.hello.clone() },
                 inbound: self.0.inbound.clone(),
                 epochs: Some(self.0.epochs.clone()),
             })
@@ -171,13 +171,13 @@ impl Links {
     }
 
     /// Another voter has sent its farewell.
-    pub(super) fn left(&self, id: u64, farewell: Farewell) {
+    pub(super) fn left(&self, id: u64, stop_notice: StopNotice) {
         // Err: the queue is full. The voter is fenced when its lease has expired.
-        let _ = self.0.farewells.try_send((id, farewell));
+        let _ = self.0.stop_notices.try_send((id, stop_notice));
     }
 
     fn configured(&self, id: u64) -> Option<&str> {
-        self.0.configured.get(&seat(id)).map(String::as_str)
+        self.0.configured.get(&node_number(id)).map(String::as_str)
     }
 
     fn open(&self) -> MutexGuard<'_, BTreeMap<(u64, Purpose), Link>> {
@@ -225,7 +225,7 @@ impl RaftNetworkFactory<Types> for Links {
     type Network = Network;
 
     async fn new_client(&mut self, target: u64, node: &Voter) -> Network {
-        self.network(target, node, Purpose::Words)
+        self.network(target, node, Purpose::Requests)
     }
 
     async fn new_heartbeat_client(&mut self, target: u64, node: &Voter) -> Network {

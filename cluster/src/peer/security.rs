@@ -14,11 +14,11 @@ use tokio::net::TcpStream;
 use tokio_rustls::{TlsAcceptor, TlsConnector};
 use x509_parser::prelude::{FromDer, GeneralName, X509Certificate};
 
-use crate::membership::seat;
+use crate::membership::node_number;
 
 /// The DNS name that a voter's certificate must contain. It depends on the seat only.
 pub fn node_name(id: u64) -> String {
-    format!("node-{}.lyncpin.internal", seat(id))
+    format!("node-{}.lyncpin.internal", node_number(id))
 }
 
 /// A stream to another voter.

@@ -180,7 +180,7 @@ async fn answer(service: &Service, from: u64, frame: Frame) -> Vec<u8> {
         Some(Kind::Relay) => service.relay.handle(from, frame.body).await,
         Some(Kind::Membership) => match wire::decode(body) {
             Ok(Change::Admit { id, .. })
-                if membership::seat(id) != membership::seat(from)
+                if membership::node_number(id) != membership::node_number(from)
                     && !membership::voters_of(&service.replica).contains(&from) =>
             {
                 Err(format!("node {from} asks for another seat"))
@@ -197,9 +197,9 @@ async fn answer(service: &Service, from: u64, frame: Frame) -> Vec<u8> {
             Err(why) => Err(why.to_string()),
         },
         Some(Kind::Status) => Ok(service.relay.status().await),
-        Some(Kind::Farewell) => match wire::decode(body) {
-            Ok(farewell) => {
-                service.links.left(from, farewell);
+        Some(Kind::StopNotice) => match wire::decode(body) {
+            Ok(stop_notice) => {
+                service.links.left(from, stop_notice);
                 Ok(Vec::new())
             }
             Err(why) => Err(why.to_string()),

@@ -9,7 +9,7 @@ use crate::rig::platter::Platter;
 use crate::rig::{batch, disk_in, entries, fresh, fresh_at, image, log_id, no_sync, reopened};
 use lyncpin_cluster::Machine;
 use lyncpin_cluster::apply::Applier;
-use lyncpin_cluster::log::disk::{Disk, See, Write};
+use lyncpin_cluster::log::disk::{Disk, Visitor, Write};
 use lyncpin_cluster::log::memory::MemoryDisk;
 use lyncpin_cluster::log::migration::FILES_SINCE;
 use lyncpin_cluster::log::sled::SledDisk;
@@ -153,7 +153,7 @@ impl Disk for Failing {
     fn commit(&self, writes: &[Write]) -> io::Result<()> {
         if self.1.load(Ordering::Relaxed) { Err(io::Error::other("EIO")) } else { self.0.commit(writes) }
     }
-    fn each(&self, prefix: &[u8], see: See<'_>) -> io::Result<()> {
+    fn each(&self, prefix: &[u8], see: Visitor<'_>) -> io::Result<()> {
         self.0.each(prefix, see)
     }
     fn bytes(&self) -> u64 {
@@ -186,7 +186,7 @@ impl Disk for Hanging {
         }
         self.0.commit(writes)
     }
-    fn each(&self, prefix: &[u8], see: See<'_>) -> io::Result<()> {
+    fn each(&self, prefix: &[u8], see: Visitor<'_>) -> io::Result<()> {
         self.0.each(prefix, see)
     }
     fn bytes(&self) -> u64 {
@@ -214,13 +214,13 @@ async fn a_disk_that_keeps_a_write_hangs_and_an_idle_one_does_not() {
 async fn callbacks_come_in_order() {
     let folder = tempfile::tempdir().unwrap();
     let (_, mut log) = fresh(folder.path());
-    let mut told = Vec::new();
+    let mut receivers = Vec::new();
     for n in 0..200 {
-        let (tell, hear) = Types::oneshot();
-        log.append([batch(n, 100)], IOFlushed::signal(tell)).await.unwrap();
-        told.push(hear);
+        let (sender, receiver) = Types::oneshot();
+        log.append([batch(n, 100)], IOFlushed::signal(sender)).await.unwrap();
+        receivers.push(receiver);
     }
-    for hear in told {
-        hear.await.unwrap().unwrap();
+    for receiver in receivers {
+        receiver.await.unwrap().unwrap();
     }
 }

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use crate::rig::{batch, entries, fresh, image, log_id, reopened};
-use lyncpin_cluster::log::disk::{Disk, See, Write};
+use lyncpin_cluster::log::disk::{Disk, Visitor, Write};
 use lyncpin_cluster::log::identity::Identity;
 use lyncpin_cluster::log::memory::MemoryDisk;
 use lyncpin_cluster::log::store_folder;
@@ -57,15 +57,15 @@ async fn a_killed_process_loses_nothing_it_acknowledged() {
             .stdout(Stdio::piped())
             .spawn()
             .unwrap();
-        let mut told = BufReader::new(child.stdout.take().unwrap())
+        let mut acknowledged = BufReader::new(child.stdout.take().unwrap())
             .lines()
             .map_while(Result::ok)
             .filter_map(|line| line.rsplit_once("acknowledged ")?.1.trim().parse::<u64>().ok());
-        let mut last = told.nth(round).expect("the child writes");
+        let mut last = acknowledged.nth(round).expect("the child writes");
         child.kill().unwrap();
         child.wait().unwrap();
         // Lines that were still in the pipe were acknowledged, too.
-        last = told.last().unwrap_or(last);
+        last = acknowledged.last().unwrap_or(last);
         let log = reopened(folder.path(), &identity).unwrap();
         let found = entries(&log).await;
         assert!(found.len() as u64 > last, "round {round}: {last} was acknowledged, {} are there", found.len());
@@ -88,8 +88,8 @@ fn append_until_full(folder: &Path) -> Option<u64> {
         .unwrap();
     let why = String::from_utf8_lossy(&child.stderr);
     assert!(!child.status.success() && why.contains("File too large"), "{why}");
-    let told = String::from_utf8_lossy(&child.stdout);
-    told.lines().filter_map(|line| line.rsplit_once("acknowledged ")?.1.trim().parse().ok()).next_back()
+    let acknowledged = String::from_utf8_lossy(&child.stdout);
+    acknowledged.lines().filter_map(|line| line.rsplit_once("acknowledged ")?.1.trim().parse().ok()).next_back()
 }
 
 #[tokio::test]
@@ -112,15 +112,15 @@ async fn a_full_disk_loses_nothing_and_the_log_continues_when_there_is_room_agai
 }
 
 /// A disk whose process ends at its n-th commit.
-struct Fuse(MemoryDisk, AtomicUsize);
+struct FailingAtCommit(MemoryDisk, AtomicUsize);
 
-impl Disk for Fuse {
+impl Disk for FailingAtCommit {
     fn commit(&self, writes: &[Write]) -> io::Result<()> {
         let left = self.1.load(Ordering::Relaxed).checked_sub(1).ok_or_else(|| io::Error::other("dead"))?;
         self.1.store(left, Ordering::Relaxed);
         self.0.commit(writes)
     }
-    fn each(&self, prefix: &[u8], see: See<'_>) -> io::Result<()> {
+    fn each(&self, prefix: &[u8], see: Visitor<'_>) -> io::Result<()> {
         self.0.each(prefix, see)
     }
     fn bytes(&self) -> u64 {
@@ -130,30 +130,34 @@ impl Disk for Fuse {
 
 /// Everything acknowledged before the disk failed.
 #[derive(Clone, Debug, Default, PartialEq)]
-struct Told {
+struct Acknowledged {
     last: Option<u64>,
     snapshot: Option<(SnapshotMeta, SnapshotImage)>,
     vote: Option<Vote>,
 }
 
-async fn live(log: &mut Log, snapshots: &[(SnapshotMeta, SnapshotImage)], told: &mut Told) -> io::Result<()> {
+async fn live(
+    log: &mut Log,
+    snapshots: &[(SnapshotMeta, SnapshotImage)],
+    acknowledged: &mut Acknowledged,
+) -> io::Result<()> {
     for (round, (meta, image)) in (1..).zip(snapshots) {
         let vote = Vote::new_committed(round, 1);
         log.save_vote(&vote).await?;
-        told.vote = Some(vote);
-        let next = told.last.map_or(0, |last| last + 1);
+        acknowledged.vote = Some(vote);
+        let next = acknowledged.last.map_or(0, |last| last + 1);
         let upto = meta.last_log_id.unwrap();
         for first in (next..upto.index() + 20).step_by(100) {
             let end = (first + 100).min(upto.index() + 20);
             log.blocking_append((first..end).map(|n| batch(n, if n % 90 == 7 { 15_000 } else { 50 }))).await?;
-            told.last = Some(end - 1);
+            acknowledged.last = Some(end - 1);
         }
         log.snapshots().save(meta.clone(), image.clone()).await?;
-        told.snapshot = Some((meta.clone(), image.clone()));
+        acknowledged.snapshot = Some((meta.clone(), image.clone()));
         log.purge(upto).await?;
         // Entries of another leader replace the last ten.
         log.truncate_after(Some(log_id(1, upto.index() + 9))).await?;
-        told.last = Some(upto.index() + 9);
+        acknowledged.last = Some(upto.index() + 9);
     }
     Ok(())
 }
@@ -164,22 +168,26 @@ async fn a_death_between_any_two_writes_leaves_a_store_that_opens_and_keeps_no_r
     let mut deaths = 0;
     for commits in 0.. {
         let disk = MemoryDisk::default();
-        let dying = Arc::new(Fuse(disk.clone(), AtomicUsize::new(commits)));
-        let mut told = Told::default();
-        let mut log = Log::open(dying.clone(), None, Mode::Inline).unwrap();
-        let end = live(&mut log, &snapshots, &mut told).await;
+        let failing = Arc::new(FailingAtCommit(disk.clone(), AtomicUsize::new(commits)));
+        let mut acknowledged = Acknowledged::default();
+        let mut log = Log::open(failing.clone(), None, Mode::Inline).unwrap();
+        let end = live(&mut log, &snapshots, &mut acknowledged).await;
         let mut log = Log::open(Arc::new(disk.clone()), None, Mode::Inline)
             .unwrap_or_else(|why| panic!("death at commit {commits}: {why}"));
         let state = log.get_log_state().await.unwrap();
         // The interrupted write may be there or not. A truncation that was not acknowledged may be done.
         let last = state.last_log_id.map(|id| id.index());
         assert!(
-            last >= told.last || end.is_err() && last.is_some_and(|last| last + 10 == told.last.unwrap()),
+            last >= acknowledged.last
+                || end.is_err() && last.is_some_and(|last| last + 10 == acknowledged.last.unwrap()),
             "{commits}"
         );
-        assert!(log.read_vote().await.unwrap() >= told.vote, "{commits}");
+        assert!(log.read_vote().await.unwrap() >= acknowledged.vote, "{commits}");
         let found = log.snapshots().load().await.unwrap();
-        assert!(found == told.snapshot || snapshots.iter().any(|newer| Some(newer) == found.as_ref()), "{commits}");
+        assert!(
+            found == acknowledged.snapshot || snapshots.iter().any(|newer| Some(newer) == found.as_ref()),
+            "{commits}"
+        );
         let (mut indexes, mut numbers) = (BTreeSet::new(), BTreeSet::new());
         disk.each(b"l", &mut |key, _| {
             indexes.insert(u64::from_be_bytes(key[1..9].try_into().unwrap()));

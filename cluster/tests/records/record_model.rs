@@ -17,13 +17,13 @@ struct Oracle {
 }
 
 impl Oracle {
-    fn lives(&self, incarnation: Incarnation) -> bool {
-        incarnation.0 > 0 && self.nodes.get(incarnation.0 as usize - 1).is_some_and(|(_, lives)| *lives)
+    fn is_live(&self, incarnation: Incarnation) -> bool {
+        incarnation.0 > 0 && self.nodes.get(incarnation.0 as usize - 1).is_some_and(|(_, is_live)| *is_live)
     }
 
     fn pass_records(&mut self, from: Incarnation, to: Incarnation) -> u64 {
-        if let Some((_, lives)) = self.nodes.get_mut((from.0 as usize).wrapping_sub(1)) {
-            *lives = false;
+        if let Some((_, is_live)) = self.nodes.get_mut((from.0 as usize).wrapping_sub(1)) {
+            *is_live = false;
         }
         self.records.sort_by(|a, b| a.key.cmp(&b.key));
         let mut moved = 0;
@@ -41,13 +41,13 @@ impl Oracle {
     fn apply(&mut self, command: &Command) -> Reply {
         match command {
             Command::Join { node } => {
-                let former = self.nodes.iter().rposition(|(name, lives)| **name == **node && *lives);
+                let former = self.nodes.iter().rposition(|(name, is_live)| **name == **node && *is_live);
                 self.nodes.push((node.to_string(), true));
                 let incarnation = Incarnation(self.nodes.len() as u64);
                 let inherited = former.map_or(0, |at| self.pass_records(Incarnation(at as u64 + 1), incarnation));
                 Reply::Joined { incarnation, inherited }
             }
-            Command::Fence { successor, .. } if !self.lives(*successor) => {
+            Command::Fence { successor, .. } if !self.is_live(*successor) => {
                 refused(0, Refusal::Fenced { incarnation: *successor })
             }
             Command::Fence { incarnation, successor } if incarnation == successor => {
@@ -88,7 +88,7 @@ impl Oracle {
         | Change::Amend { expected, .. }
         | Change::Delete { expected, .. }
         | Change::Take { expected, .. }) = change;
-        if !self.lives(incarnation) {
+        if !self.is_live(incarnation) {
             return Err(Refusal::Fenced { incarnation });
         }
         let found = self.records.iter().position(|record| record.key == key);
@@ -348,8 +348,8 @@ proptest! {
             let after = records(&machine);
             prop_assert_eq!(&after, &oracle.records(), "{:?}", command);
             check_invariants(&mut history, &command, &reply, &before, &after)?;
-            for (incarnation, _) in machine.living() {
-                prop_assert!(oracle.lives(incarnation));
+            for (incarnation, _) in machine.live() {
+                prop_assert!(oracle.is_live(incarnation));
             }
             for claim in after.values().flat_map(|record| record.claims.iter()) {
                 let held = after.values().filter(|record| record.claims.holder(&claim.name).is_some());

@@ -31,8 +31,8 @@ async fn a_command_put_to_any_voter_is_applied_on_all() {
     assert_eq!(put(lab.node(1), a, "session/2", version).await, Err(Refusal::NotOwner { owner: b }));
     // Messages between gateways.
     let link = lab.node(1).links().to(2).unwrap();
-    let said = link.ask(lyncpin_cluster::wire::Kind::Relay, b"INFO", PATIENCE).await.unwrap();
-    assert_eq!(said, b"1>2:INFO");
+    let reply = link.ask(lyncpin_cluster::wire::Kind::Relay, b"INFO", PATIENCE).await.unwrap();
+    assert_eq!(reply, b"1>2:INFO");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -46,7 +46,7 @@ async fn when_the_leader_s_process_dies_the_other_owns_its_records() {
         let key = format!("session/{a}");
         let version = put(lab.node(1), a, &key, 0).await.unwrap();
         let mut watch = lab.node(2).replica().watch();
-        let died = Instant::now();
+        let failed_at = Instant::now();
         lab.crash(1).await;
         let fenced = async {
             loop {
@@ -56,7 +56,7 @@ async fn when_the_leader_s_process_dies_the_other_owns_its_records() {
             }
         };
         assert_eq!(timeout(PATIENCE, fenced).await.expect("fenced"), (a, b));
-        gaps.push(died.elapsed());
+        gaps.push(failed_at.elapsed());
         let record = lab.node(2).replica().read(&key).unwrap();
         assert_eq!(record.owner, b);
         assert!(record.version > version);
@@ -76,10 +76,10 @@ async fn when_a_follower_s_process_dies_the_leader_owns_its_records() {
     let a = lab.node(1).join().await.unwrap();
     let b = lab.node(2).join().await.unwrap();
     put(lab.node(1), a, "session/1", 0).await.unwrap();
-    let died = Instant::now();
+    let failed_at = Instant::now();
     lab.crash(1).await;
     lab.until("its records move", || (lab.node(2).replica().read("session/1")?.owner == b).then_some(())).await;
-    println!("follower's process gone until its records belong to the leader: {:?}", died.elapsed());
+    println!("follower's process gone until its records belong to the leader: {:?}", failed_at.elapsed());
 }
 
 /// The lease is longer than the test's time limit.

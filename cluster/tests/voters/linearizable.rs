@@ -6,7 +6,7 @@ use std::time::Duration;
 use lyncpin_cluster::FencedStore;
 use tokio::time::{Instant, sleep, timeout};
 
-use crate::clients::{Chance, Clients, History, Reads};
+use crate::clients::{Clients, History, Reads, Rng};
 use crate::history::{Outcome, check};
 use crate::lab::{Lab, PATIENCE};
 
@@ -15,7 +15,7 @@ const RUN: Duration = Duration::from_secs(18);
 const ANSWERED_MIN: usize = 1_000;
 
 /// Causes faults one after the other; each is repaired before the next. Returns the number of each kind.
-async fn trouble(lab: &mut Lab, clients: &Clients, chance: &mut Chance) -> [u32; 4] {
+async fn trouble(lab: &mut Lab, clients: &Clients, chance: &mut Rng) -> [u32; 4] {
     let mut done = [0; 4];
     let end = Instant::now() + RUN;
     while Instant::now() < end {
@@ -71,7 +71,7 @@ fn explained(history: &History) -> Result<(), String> {
 async fn each_record_is_linearizable_while_voters_die_and_links_are_cut() {
     let seed = seed();
     println!("SEED={seed}");
-    let mut chance = Chance::new(seed);
+    let mut chance = Rng::new(seed);
     let mut lab = Lab::prepared().wired().await.started().await;
     let clients = Clients::start(&lab, &mut chance, Reads::CaughtUp).await;
     let faults = trouble(&mut lab, &clients, &mut chance).await;
@@ -82,14 +82,14 @@ async fn each_record_is_linearizable_while_voters_die_and_links_are_cut() {
         timeout(PATIENCE, lab.node(id).replica().catch_up()).await.expect("in time").expect("caught up");
         copies.push(lab.node(id).replica().scan(""));
     }
-    let told = history.told();
-    println!("{faults:?} handovers, deaths, cuts, voters cut off; {told}");
+    let summary = history.summary();
+    println!("{faults:?} handovers, deaths, cuts, voters cut off; {summary}");
     explained(&history).unwrap_or_else(|why| panic!("SEED={seed}\n{why}"));
     assert!(copies.iter().all(|copy| *copy == copies[0]), "SEED={seed}: the voters differ: {copies:#?}");
     let count = |which: fn(&Outcome) -> bool| history.count(which);
     let unknown = count(|outcome| *outcome == Outcome::Unknown);
     let answered = count(|outcome| *outcome != Outcome::Unknown);
-    assert!(answered >= ANSWERED_MIN && unknown * 5 < answered, "too little was done to prove anything: {told}");
+    assert!(answered >= ANSWERED_MIN && unknown * 5 < answered, "too little was done to prove anything: {summary}");
     assert!(faults.iter().sum::<u32>() >= 5 && history.owners() > 4, "nothing went wrong: {faults:?}");
 }
 
@@ -108,7 +108,7 @@ async fn a_read_that_does_not_catch_up_is_found_out() {
 }
 
 async fn stale_reads(seed: u64) -> History {
-    let mut chance = Chance::new(seed);
+    let mut chance = Rng::new(seed);
     let lab = Lab::prepared().wired().await.started().await;
     lab.lead(1).await;
     let clients = Clients::start(&lab, &mut chance, Reads::AsItIs).await;

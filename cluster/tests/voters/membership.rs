@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use lyncpin_cluster::membership::{fresh_id, seat};
+use lyncpin_cluster::membership::{fresh_id, node_number};
 use lyncpin_cluster::node::{FEATURE_LEVEL, StartError};
 use lyncpin_cluster::raft::{Role, Voter};
 use lyncpin_cluster::recover;
@@ -18,7 +18,7 @@ use crate::lab::{Lab, PATIENCE, free_address, put, voter};
 async fn comes_back_under_a_fresh_id(lab: &mut Lab) -> u64 {
     lab.restart(2).await;
     let id = lab.node(2).id();
-    assert!(id > 65_535 && seat(id) == 2, "{id}");
+    assert!(id > 65_535 && node_number(id) == 2, "{id}");
     lab.until("it is taken in", || {
         let voters: Vec<u64> = lab.node(1).voters().into_keys().collect();
         (voters == [1, 3, id] && lab.node(2).voters().len() == 3).then_some(())
@@ -135,7 +135,7 @@ async fn a_voter_of_a_new_seat_may_lose_its_store_again_and_again() {
         }
         assert!(ids.insert(lab.node(4).id()), "an id comes once: {ids:?}");
     }
-    assert!(ids.iter().all(|id| seat(*id) == 4 && *id > 65_535), "{ids:?}");
+    assert!(ids.iter().all(|id| node_number(*id) == 4 && *id > 65_535), "{ids:?}");
 }
 
 /// Regression: the node's first id stayed a member that does not answer, and no feature level could be raised.

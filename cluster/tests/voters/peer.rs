@@ -19,7 +19,7 @@ use lyncpin_cluster::peer::{
 use lyncpin_cluster::raft::{Role, Voter};
 use lyncpin_cluster::replica::{Parts, Replica};
 use lyncpin_cluster::timers::Timers;
-use lyncpin_cluster::wire::{self, Farewell, Hello, Kind, PROTOCOL};
+use lyncpin_cluster::wire::{self, Hello, Kind, PROTOCOL, StopNotice};
 use rcgen::{BasicConstraints, CertificateParams, DnType, IsCa, Issuer, KeyPair};
 use tempfile::TempDir;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -81,7 +81,7 @@ fn hello(from: u64, to: u64) -> Hello {
         feature_level: 1,
         understands: 1,
         any: false,
-        birth: 0,
+        boot_nonce: 0,
         has_state: true,
         answers: false,
         lease_ms: 0,
@@ -91,16 +91,16 @@ fn hello(from: u64, to: u64) -> Hello {
 
 struct Shared {
     address: SocketAddr,
-    heard: Arc<AtomicUsize>,
+    received: Arc<AtomicUsize>,
     acceptor: Acceptor,
-    farewells: mpsc::Receiver<(u64, Farewell)>,
+    stop_notices: mpsc::Receiver<(u64, StopNotice)>,
     _service: watch::Sender<Option<Arc<Service>>>,
 }
 
 impl Shared {
     async fn open(security: Security) -> Self {
-        let (tell_farewells, farewells) = mpsc::channel(1);
-        let links = Links::new(security.clone(), hello(1, 0), tell_farewells);
+        let (stop_notice_sender, stop_notices) = mpsc::channel(1);
+        let links = Links::new(security.clone(), hello(1, 0), stop_notice_sender);
         let log = Log::open(Arc::new(MemoryDisk::default()), None, Mode::Inline).unwrap();
         let parts = Parts {
             id: 1,
@@ -114,13 +114,13 @@ impl Shared {
         };
         let replica = Replica::build(parts).await.unwrap();
         replica.run();
-        let heard = Arc::new(AtomicUsize::new(0));
-        let relay = Arc::new(Counting(heard.clone()));
+        let received = Arc::new(AtomicUsize::new(0));
+        let relay = Arc::new(Counting(received.clone()));
         let service = Service { replica, relay, links, begun_with: None };
-        let (tell, service) = watch::channel(Some(Arc::new(service)));
+        let (sender, service) = watch::channel(Some(Arc::new(service)));
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let acceptor = Acceptor::start(listener, security, hello(1, 0), service).unwrap();
-        Self { address: acceptor.address(), heard, acceptor, farewells, _service: tell }
+        Self { address: acceptor.address(), received, acceptor, stop_notices, _service: sender }
     }
 
     fn link(&self, security: Security, hello: Hello) -> Link {
@@ -128,13 +128,13 @@ impl Shared {
         Link::new(LinkOptions { to: 1, address, security, hello, inbound, epochs: None })
     }
 
-    fn heard(&self) -> usize {
-        self.heard.load(Ordering::Relaxed)
+    fn peer_hello(&self) -> usize {
+        self.received.load(Ordering::Relaxed)
     }
 }
 
-async fn say(link: &Link, word: &[u8]) -> Result<Vec<u8>, AskError> {
-    link.ask(Kind::Relay, word, PATIENCE).await
+async fn request(link: &Link, payload: &[u8]) -> Result<Vec<u8>, AskError> {
+    link.ask(Kind::Relay, payload, PATIENCE).await
 }
 
 #[tokio::test]
@@ -146,15 +146,15 @@ async fn voters_of_one_authority_speak_and_answers_find_their_questions() {
     let link = listening.link(two, hello(2, 1));
     let many = futures_util::future::join_all((0..500_u16).map(|n| {
         let link = link.clone();
-        async move { (n, say(&link, &n.to_be_bytes()).await.unwrap()) }
+        async move { (n, request(&link, &n.to_be_bytes()).await.unwrap()) }
     }));
     for (n, answer) in many.await {
         assert_eq!(answer, [&[2][..], &n.to_be_bytes()].concat());
     }
-    assert!(matches!(say(&link, b"fail").await, Err(AskError::Refused { why, .. }) if why == "no"));
+    assert!(matches!(request(&link, b"fail").await, Err(AskError::Refused { why, .. }) if why == "no"));
     let unknown = link.ask(Kind::Answer, b"", PATIENCE).await;
     assert!(matches!(unknown, Err(AskError::Refused { .. })), "a kind it does not know is answered so: {unknown:?}");
-    assert_eq!(link.heard().unwrap().from, 1);
+    assert_eq!(link.peer_hello().unwrap().from, 1);
     listening.acceptor.stop().await;
 }
 
@@ -189,21 +189,21 @@ async fn two_hundred_intruders_say_nothing_that_is_heard() {
     ];
     for _ in 0..23 {
         for (who, (_, security), hello) in &others {
-            let said = say(&listening.link(security.clone(), hello.clone()), b"let me in").await;
-            assert!(matches!(said, Err(AskError::NotSent { .. })), "{who}: {said:?}");
+            let reply = request(&listening.link(security.clone(), hello.clone()), b"let me in").await;
+            assert!(matches!(reply, Err(AskError::NotSent { .. })), "{who}: {reply:?}");
         }
     }
-    assert_eq!(listening.heard(), 0);
+    assert_eq!(listening.peer_hello(), 0);
     let (_b, two) = authority.voter(&node_name(2), &authority, always);
-    assert!(say(&listening.link(two, hello(2, 1)), b"x").await.is_ok(), "the good one is heard after all of them");
-    assert_eq!(listening.heard(), 1);
+    assert!(request(&listening.link(two, hello(2, 1)), b"x").await.is_ok(), "the good one is heard after all of them");
+    assert_eq!(listening.peer_hello(), 1);
 }
 
 #[tokio::test]
 async fn frames_that_are_none_end_their_connection_and_nothing_else() {
     let listening = Shared::open(Security::Loopback).await;
     let good = listening.link(Security::Loopback, hello(2, 1));
-    say(&good, b"before").await.unwrap();
+    request(&good, b"before").await.unwrap();
     let greeting = wire::frame(Kind::Hello, 0, &wire::encode(&hello(2, 1)));
     let long = |kind: Kind| wire::frame(kind, 1, &[0xff; 64]);
     let wrong: Vec<(&str, Vec<u8>)> = vec![
@@ -231,8 +231,8 @@ async fn frames_that_are_none_end_their_connection_and_nothing_else() {
     for kind in [Kind::SnapshotChunk, Kind::SnapshotEnd] {
         assert!(good.ask(kind, &[], PATIENCE).await.is_err(), "{kind:?} before a snapshot began");
     }
-    say(&good, b"after").await.unwrap();
-    assert_eq!(listening.heard(), 2);
+    request(&good, b"after").await.unwrap();
+    assert_eq!(listening.peer_hello(), 2);
 }
 
 #[tokio::test]
@@ -250,19 +250,19 @@ async fn a_crowd_of_strangers_is_bounded_and_passes() {
         turned_away += usize::from(matches!(read, Ok(0) | Err(_)));
     }
     assert_eq!(turned_away, 200, "the patient ones after their time");
-    assert!(say(&listening.link(Security::Loopback, hello(2, 1)), b"x").await.is_ok());
+    assert!(request(&listening.link(Security::Loopback, hello(2, 1)), b"x").await.is_ok());
 }
 
 #[tokio::test]
 async fn a_farewell_names_the_life_that_is_over_and_comes_from_whom_the_connection_is() {
     let mut listening = Shared::open(Security::Loopback).await;
-    let farewell = Farewell { life: Some(Incarnation(7)) };
+    let stop_notice = StopNotice { incarnation: Some(Incarnation(7)) };
     listening
         .link(Security::Loopback, hello(2, 1))
-        .ask(Kind::Farewell, &wire::encode(&farewell), PATIENCE)
+        .ask(Kind::StopNotice, &wire::encode(&stop_notice), PATIENCE)
         .await
         .unwrap();
-    assert_eq!(listening.farewells.recv().await, Some((2, farewell)));
+    assert_eq!(listening.stop_notices.recv().await, Some((2, stop_notice)));
 }
 
 #[test]

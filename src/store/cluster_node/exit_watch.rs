@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 use std::sync::atomic::Ordering;
 
-use lyncpin_cluster::farewell::ExitMessage;
+use lyncpin_cluster::stop_notice::ExitMessage;
 use serde::{Deserialize, Serialize};
 
 use super::{ClusterNode, ClusterNodeError, certificates};

@@ -21,9 +21,9 @@ const CLIENTS_OF_A_VOTER: usize = 6;
 const PAUSE_MS: u64 = 12;
 
 /// Numbers from a seed (splitmix64).
-pub struct Chance(u64);
+pub struct Rng(u64);
 
-impl Chance {
+impl Rng {
     pub fn new(seed: u64) -> Self {
         Self(seed)
     }
@@ -70,19 +70,19 @@ impl History {
         self.0.values().flatten().filter_map(owner).collect::<BTreeSet<_>>().len()
     }
 
-    pub fn told(&self) -> String {
-        let mut told = String::new();
-        let mut say = |what: &str, which: fn(&Outcome) -> bool| {
-            let _ = write!(told, "{what} {}, ", self.count(which));
+    pub fn summary(&self) -> String {
+        let mut summary = String::new();
+        let mut add_count = |what: &str, which: fn(&Outcome) -> bool| {
+            let _ = write!(summary, "{what} {}, ", self.count(which));
         };
-        say("done", |outcome| matches!(outcome, Outcome::Done(_)));
-        say("found", |outcome| matches!(outcome, Outcome::Found(_)));
-        say("stale", |outcome| matches!(outcome, Outcome::Stale(_)));
-        say("not owner", |outcome| matches!(outcome, Outcome::NotOwner(_)));
-        say("fenced", |outcome| *outcome == Outcome::Fenced);
-        say("unknown", |outcome| *outcome == Outcome::Unknown);
-        let _ = write!(told, "by {} owners", self.owners());
-        told
+        add_count("done", |outcome| matches!(outcome, Outcome::Done(_)));
+        add_count("found", |outcome| matches!(outcome, Outcome::Found(_)));
+        add_count("stale", |outcome| matches!(outcome, Outcome::Stale(_)));
+        add_count("not owner", |outcome| matches!(outcome, Outcome::NotOwner(_)));
+        add_count("fenced", |outcome| *outcome == Outcome::Fenced);
+        add_count("unknown", |outcome| *outcome == Outcome::Unknown);
+        let _ = write!(summary, "by {} owners", self.owners());
+        summary
     }
 }
 
@@ -110,7 +110,7 @@ fn name(key: u64) -> Arc<str> {
 }
 
 impl Clients {
-    pub async fn start(lab: &Lab, chance: &mut Chance, reads: Reads) -> Self {
+    pub async fn start(lab: &Lab, chance: &mut Rng, reads: Reads) -> Self {
         let shared = Arc::new(Shared {
             nodes: Mutex::new(lab.nodes.clone()),
             deaths: watch::Sender::new(()),
@@ -128,7 +128,7 @@ impl Clients {
                 id: client,
                 node: 1 + client as u64 % 2,
                 shared: shared.clone(),
-                chance: Chance::new(chance.next()),
+                chance: Rng::new(chance.next()),
                 seen: BTreeMap::new(),
             };
             tasks.spawn(client.run());
@@ -166,7 +166,7 @@ struct Client {
     /// The voter it uses.
     node: u64,
     shared: Arc<Shared>,
-    chance: Chance,
+    chance: Rng,
     /// The last known version and owner of each record.
     seen: BTreeMap<u64, (u64, u64)>,
 }

@@ -56,7 +56,7 @@ struct Held {
 impl Cell {
     /// The possible records after an operation with this outcome. None: this outcome is impossible here.
     pub fn after(&self, action: &Action, outcome: &Outcome) -> Vec<Self> {
-        self.now_or_moved().filter_map(|cell| cell.told(action, outcome)).collect()
+        self.now_or_moved().filter_map(|cell| cell.with_outcome(action, outcome)).collect()
     }
 
     /// The possible records after a change without a response. None: the change would have had no effect here.
@@ -75,7 +75,7 @@ impl Cell {
         [self.clone()].into_iter().chain(moved)
     }
 
-    fn told(mut self, action: &Action, outcome: &Outcome) -> Option<Self> {
+    fn with_outcome(mut self, action: &Action, outcome: &Outcome) -> Option<Self> {
         let fits = match (action, outcome) {
             (Action::Read, Outcome::Found(None)) => self.held.is_none(),
             (Action::Read, Outcome::Found(Some(seen))) => {
@@ -85,16 +85,16 @@ impl Cell {
             }
             (_, Outcome::Done(version)) => return self.changed(action)?.risen_to(*version),
             (Action::Put { writer, .. } | Action::Delete { writer, .. }, Outcome::NotOwner(owner)) => {
-                self.lives(*writer) && writer != owner && self.is_owned_by(*owner)
+                self.is_live(*writer) && writer != owner && self.is_owned_by(*owner)
             }
             (Action::Put { writer, expected, .. } | Action::Delete { writer, expected }, Outcome::Stale(version)) => {
-                self.lives(*writer)
+                self.is_live(*writer)
                     && expected != version
                     && (*version == 0 || self.is_owned_by(*writer))
                     && self.is_at(*version)
             }
             (Action::Take { writer, expected }, Outcome::Stale(version)) => {
-                self.lives(*writer) && expected != version && self.is_at(*version)
+                self.is_live(*writer) && expected != version && self.is_at(*version)
             }
             (
                 Action::Put { writer, .. } | Action::Delete { writer, .. } | Action::Take { writer, .. },
@@ -115,7 +115,7 @@ impl Cell {
             Action::Take { writer, expected } => (*writer, *expected, false),
             Action::Read => return None,
         };
-        let may = self.lives(writer)
+        let may = self.is_live(writer)
             && (expected != 0 || matches!(action, Action::Put { .. }))
             && (expected == 0 || !must_own || self.is_owned_by(writer))
             && self.is_at(expected);
@@ -138,13 +138,13 @@ impl Cell {
         rises.then_some(self)
     }
 
-    fn lives(&self, incarnation: u64) -> bool {
+    fn is_live(&self, incarnation: u64) -> bool {
         !self.gone.contains(&incarnation)
     }
 
     fn is_owned_by(&mut self, owner: u64) -> bool {
-        let lives = self.lives(owner);
-        self.held.as_mut().is_some_and(|held| lives && *held.owner.get_or_insert(owner) == owner)
+        let is_live = self.is_live(owner);
+        self.held.as_mut().is_some_and(|held| is_live && *held.owner.get_or_insert(owner) == owner)
     }
 
     /// 0: there is no record.

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use tokio::sync::mpsc;
 
 use crate::peer::{Links, Security};
-use crate::wire::{self, Farewell, Hello, Kind};
+use crate::wire::{self, Hello, Kind, StopNotice};
 
 /// Time limit for the others to accept it.
 const TAKEN_WITHIN: Duration = Duration::from_millis(200);
@@ -18,7 +18,8 @@ const TAKEN_WITHIN: Duration = Duration::from_millis(200);
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ExitMessage {
     pub(crate) hello: Hello,
-    pub(crate) farewell: Farewell,
+    #[serde(rename = "farewell")]
+    pub(crate) stop_notice: StopNotice,
     /// The other voters' ids and addresses.
     pub(crate) others: BTreeMap<u64, String>,
 }
@@ -28,21 +29,21 @@ impl ExitMessage {
     /// Only then is the farewell sent.
     pub async fn send_after(&self, security: Security, ended: impl Future<Output = bool>) {
         let links = Links::new(security, self.hello.clone(), mpsc::channel(1).0);
-        self.others.iter().for_each(|(id, address)| links.know(*id, address));
+        self.others.iter().for_each(|(id, address)| links.add_peer(*id, address));
         if ended.await {
-            send(&links, self.others.keys().copied(), self.farewell).await;
+            send(&links, self.others.keys().copied(), self.stop_notice).await;
         }
         links.close();
     }
 }
 
 /// Returns when each of the others has accepted the farewell or failed to.
-pub(crate) async fn send(links: &Links, others: impl Iterator<Item = u64>, farewell: Farewell) {
-    let farewell = wire::encode(&farewell);
-    let saying = others.filter_map(|id| links.to(id)).map(|link| {
-        let farewell = &farewell;
+pub(crate) async fn send(links: &Links, others: impl Iterator<Item = u64>, stop_notice: StopNotice) {
+    let stop_notice = wire::encode(&stop_notice);
+    let sending = others.filter_map(|id| links.to(id)).map(|link| {
+        let stop_notice = &stop_notice;
         // Err: that voter has stopped, too, or its release has no farewells. It waits for the lease to expire.
-        async move { drop(link.ask(Kind::Farewell, farewell, TAKEN_WITHIN).await) }
+        async move { drop(link.ask(Kind::StopNotice, stop_notice, TAKEN_WITHIN).await) }
     });
-    join_all(saying).await;
+    join_all(sending).await;
 }
