@@ -100,7 +100,7 @@ pub fn steps(data: &[u8]) {
     let (mut session, mut asks, mut now, mut cseq) = (signed_in(), Vec::new(), BEGAN, 1_u32);
     for line in super::lines(data).take(STEPS_MAX) {
         let (word, text) = line.split_at(line.len().min(1));
-        let payload = || decode(text.as_bytes()).ok().map(|document| document.payload.said_by_switch());
+        let payload = || decode(text.as_bytes()).ok().map(|document| document.payload.sent_by_switch());
         let input = match word {
             "I" => {
                 let mut info = sample(INFO);

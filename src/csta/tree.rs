@@ -156,7 +156,7 @@ impl<'t, 'a> Element<'t, 'a> {
     }
 
     /// A text that is a word of the standard (enumeration, boolean, number): surrounding blanks do not count.
-    pub fn word(self) -> Cow<'t, str> {
+    pub fn token(self) -> Cow<'t, str> {
         match self.text() {
             Cow::Borrowed(text) => Cow::Borrowed(text.trim_ascii()),
             Cow::Owned(text) => Cow::Owned(text.trim_ascii().to_owned()),

@@ -44,7 +44,7 @@ impl Payload {
 
     /// Interprets a message from the switching function. Its MonitorStop is an event: the monitor has ended
     /// ([`EventBody::MonitorStopped`]). [`decode`] always returns the service.
-    pub fn said_by_switch(self) -> Self {
+    pub fn sent_by_switch(self) -> Self {
         match self {
             Self::Service(Service::MonitorStop { xref }) => {
                 Self::Event(Event { xref, body: EventBody::MonitorStopped })

@@ -135,7 +135,7 @@ fn read_body(root: &Fields<'_, '_>) -> Result<Option<EventBody>, XmlError> {
             calling: calling(),
             called: called(),
             last_redirection: root.last_redirection(),
-            number_queued: root.word_if("numberQueued").and_then(|number| number.parse().ok()),
+            number_queued: root.token_if("numberQueued").and_then(|number| number.parse().ok()),
             local,
             cause,
         },
@@ -164,7 +164,7 @@ fn read_feature_event(root: &Fields<'_, '_>) -> Result<Option<EventBody>, XmlErr
         },
         "ForwardingEvent" => EventBody::Forwarding {
             device: device(),
-            forwarding_type: root.word_if("forwardingType").unwrap_or_else(|| "forwardImmediate".to_owned()),
+            forwarding_type: root.token_if("forwardingType").unwrap_or_else(|| "forwardImmediate".to_owned()),
             on: root.flag("forwardStatus")?,
             to: root.text_if("forwardTo"),
         },
@@ -172,8 +172,8 @@ fn read_feature_event(root: &Fields<'_, '_>) -> Result<Option<EventBody>, XmlErr
         "MessageWaitingEvent" => {
             EventBody::MessageWaiting { device: root.device("targetDevice"), on: root.flag("messageWaitingOn")? }
         }
-        "BackInServiceEvent" => EventBody::BackInService { device: device(), cause: root.word_if("cause") },
-        "OutOfServiceEvent" => EventBody::OutOfService { device: device(), cause: root.word_if("cause") },
+        "BackInServiceEvent" => EventBody::BackInService { device: device(), cause: root.token_if("cause") },
+        "OutOfServiceEvent" => EventBody::OutOfService { device: device(), cause: root.token_if("cause") },
         _ => return Ok(None),
     }))
 }

@@ -50,12 +50,12 @@ impl<'t, 'a> Fields<'t, 'a> {
         self.element.child(name).map(|child| child.text().into_owned())
     }
 
-    pub(super) fn word(&self, name: &'static str) -> Result<String, XmlError> {
-        self.child(name).map(|child| child.word().into_owned())
+    pub(super) fn token(&self, name: &'static str) -> Result<String, XmlError> {
+        self.child(name).map(|child| child.token().into_owned())
     }
 
-    pub(super) fn word_if(&self, name: &str) -> Option<String> {
-        self.element.child(name).map(|child| child.word().into_owned())
+    pub(super) fn token_if(&self, name: &str) -> Option<String> {
+        self.element.child(name).map(|child| child.token().into_owned())
     }
 
     pub(super) fn flag(&self, name: &'static str) -> Result<bool, XmlError> {
@@ -64,7 +64,7 @@ impl<'t, 'a> Fields<'t, 'a> {
 
     pub(super) fn flag_if(&self, name: &'static str) -> Result<Option<bool>, XmlError> {
         let Some(child) = self.element.child(name) else { return Ok(None) };
-        match &*child.word() {
+        match &*child.token() {
             "true" | "1" => Ok(Some(true)),
             "false" | "0" => Ok(Some(false)),
             _ => Err(self.invalid(name)),
@@ -94,17 +94,17 @@ impl<'t, 'a> Fields<'t, 'a> {
 
     /// `localConnectionInfo`; an unknown value counts as missing.
     pub(super) fn local(&self) -> Option<LocalState> {
-        self.element.child("localConnectionInfo").and_then(|child| read_state(&child.word()))
+        self.element.child("localConnectionInfo").and_then(|child| read_state(&child.token()))
     }
 
     pub(super) fn cause(&self) -> String {
-        self.word_if("cause").unwrap_or_default()
+        self.token_if("cause").unwrap_or_default()
     }
 
     /// A value of an enumeration, compared without case and returned in the schema's spelling. An unknown value
     /// is an error.
     pub(super) fn listed(&self, name: &'static str, known: &[&'static str]) -> Result<Option<String>, XmlError> {
-        let Some(word) = self.word_if(name).filter(|word| !word.is_empty()) else { return Ok(None) };
+        let Some(word) = self.token_if(name).filter(|word| !word.is_empty()) else { return Ok(None) };
         let listed = known.iter().find(|known| known.eq_ignore_ascii_case(&word));
         listed.map(|listed| Some((*listed).to_owned())).ok_or_else(|| self.invalid(name))
     }
@@ -113,7 +113,7 @@ impl<'t, 'a> Fields<'t, 'a> {
     pub(super) fn correlator(&self) -> Option<String> {
         let data = self.element.child("correlatorData")?;
         let bare = || data.children().next().is_none().then_some(data);
-        let digits = data.child("string").or_else(bare)?.word().into_owned();
+        let digits = data.child("string").or_else(bare)?.token().into_owned();
         (!digits.is_empty()).then_some(digits)
     }
 

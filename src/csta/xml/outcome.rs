@@ -12,7 +12,7 @@ use crate::csta::{
 
 pub(super) fn read(root: &Fields<'_, '_>) -> Result<Option<Outcome>, XmlError> {
     Ok(Some(match root.element().name() {
-        "RequestSystemStatusResponse" => Outcome::RequestSystemStatus { system_status: root.word("systemStatus")? },
+        "RequestSystemStatusResponse" => Outcome::RequestSystemStatus { system_status: root.token("systemStatus")? },
         "SystemStatusResponse" => Outcome::SystemStatus,
         "SystemRegisterResponse" => {
             Outcome::SystemRegister { register_id: root.text_if("sysStatRegisterID").unwrap_or_default() }
@@ -66,7 +66,7 @@ pub(super) fn read(root: &Fields<'_, '_>) -> Result<Option<Outcome>, XmlError> {
 
 fn read_failure(root: Element<'_, '_>) -> Failure {
     let Some(group) = root.children().next() else { return Failure::Unspecified };
-    let value = group.word().into_owned();
+    let value = group.token().into_owned();
     match group.name() {
         "operation" => Failure::Operation(value),
         "stateIncompatibility" => Failure::StateIncompatibility(value),
@@ -94,7 +94,7 @@ fn read_forwards(root: &Fields<'_, '_>) -> Result<Vec<ForwardItem>, XmlError> {
     let read_item = |item| {
         let item = root.at(item);
         Ok(ForwardItem {
-            forwarding_type: item.word_if("forwardingType").unwrap_or_else(|| "forwardImmediate".to_owned()),
+            forwarding_type: item.token_if("forwardingType").unwrap_or_else(|| "forwardImmediate".to_owned()),
             on: item.flag("forwardStatus")?,
             to: item.text_if("forwardDN"),
         })
@@ -122,11 +122,11 @@ fn read_states(call: &Fields<'_, '_>) -> Result<Vec<LocalState>, XmlError> {
         let states = compound.children().filter(|child| child.name() == "localConnectionState");
         // An unknown state is an error: if it were skipped, the next one would count as the device's own.
         return states
-            .map(|state| read_state(&state.word()).ok_or_else(|| call.invalid("localConnectionState")))
+            .map(|state| read_state(&state.token()).ok_or_else(|| call.invalid("localConnectionState")))
             .collect();
     }
     let Some(simple) = state.child("simpleCallState") else { return Ok(Vec::new()) };
-    simple_state(&simple.word()).map(<[LocalState]>::to_vec).ok_or_else(|| call.invalid("simpleCallState"))
+    simple_state(&simple.token()).map(<[LocalState]>::to_vec).ok_or_else(|| call.invalid("simpleCallState"))
 }
 
 /// The simple call states of a two-party call, own state first.

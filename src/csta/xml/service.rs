@@ -13,7 +13,7 @@ const PARTICIPATION_TYPES: &[&str] = &["silent", "active"];
 pub(super) fn read(root: &Fields<'_, '_>) -> Result<Option<Service>, XmlError> {
     Ok(Some(match root.element().name() {
         "RequestSystemStatus" => Service::RequestSystemStatus { line: root.line() },
-        "SystemStatus" => Service::SystemStatus { system_status: root.word("systemStatus")? },
+        "SystemStatus" => Service::SystemStatus { system_status: root.token("systemStatus")? },
         "SystemRegister" => Service::SystemRegister,
         "GetCSTAFeatures" => Service::GetCstaFeatures { line: root.line() },
         "MonitorStart" => Service::MonitorStart { object: read_object(root)?, line: root.line() },
@@ -27,7 +27,7 @@ pub(super) fn read(root: &Fields<'_, '_>) -> Result<Option<Service>, XmlError> {
         "AnswerCall" => Service::AnswerCall { call: root.connection("callToBeAnswered")? },
         "ClearConnection" => Service::ClearConnection {
             connection: root.connection("connectionToBeCleared")?,
-            reason: root.word_if("reason").as_deref().and_then(known_cause).map(str::to_owned),
+            reason: root.token_if("reason").as_deref().and_then(known_cause).map(str::to_owned),
         },
         "ClearCall" => Service::ClearCall { call: root.connection("callToBeCleared")? },
         "HoldCall" => Service::HoldCall { call: root.connection("callToBeHeld")? },

@@ -87,7 +87,7 @@ pub fn read(body: &[u8]) -> Result<Option<AppSession>, XmlError> {
             }),
             protocol_versions: root
                 .child("requestedProtocolVersions")
-                .map(|list| list.children().map(|version| version.word().into_owned()).collect())
+                .map(|list| list.children().map(|version| version.token().into_owned()).collect())
                 .unwrap_or_default(),
             duration_s: seconds(root, "requestedSessionDuration"),
         },
@@ -215,15 +215,15 @@ fn write_login(writer: &mut Writer, login: &LoginInfo) {
 }
 
 fn below(element: Element<'_, '_>, name: &str) -> String {
-    element.descendant(name).map(|child| child.word().into_owned()).unwrap_or_default()
+    element.descendant(name).map(|child| child.token().into_owned()).unwrap_or_default()
 }
 
 fn seconds(element: Element<'_, '_>, name: &str) -> u32 {
-    element.descendant(name).and_then(|child| child.word().parse().ok()).unwrap_or(0)
+    element.descendant(name).and_then(|child| child.token().parse().ok()).unwrap_or(0)
 }
 
 fn cut(element: Element<'_, '_>) -> String {
-    let mut text = element.word().into_owned();
+    let mut text = element.token().into_owned();
     if text.len() > REASON_BYTES_MAX {
         let end = (0..=REASON_BYTES_MAX).rev().find(|at| text.is_char_boundary(*at)).unwrap_or(0);
         text.truncate(end);

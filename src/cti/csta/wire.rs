@@ -122,7 +122,7 @@ impl Wire {
     pub(in crate::cti) fn sort(&mut self, frame: Frame) -> Result<Decoded, LinkBroken> {
         let invoke = frame.invoke;
         let payload = match csta::decode(&frame.body) {
-            Ok(document) => document.payload.said_by_switch(),
+            Ok(document) => document.payload.sent_by_switch(),
             Err(error) => return self.unreadable(&frame, &error),
         };
         self.unreadable_in_a_row = 0;

@@ -251,7 +251,7 @@ impl DmccDriver {
             Content::Other(body) => Tree::parse(body).ok().and_then(|tree| {
                 let root = tree.root();
                 let found = root.child("device").filter(|_| root.name() == "GetThirdPartyDeviceIdResponse");
-                found.map(|device| device.word().into_owned()).filter(|opaque| !opaque.is_empty())
+                found.map(|device| device.token().into_owned()).filter(|opaque| !opaque.is_empty())
             }),
             _ => None,
         };

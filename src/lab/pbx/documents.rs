@@ -55,13 +55,13 @@ pub fn read(body: &[u8]) -> Option<Asked> {
     let tree = Tree::parse(body).ok()?;
     let root = tree.root();
     let text = |element: Element<'_, '_>, name: &str| {
-        element.descendant(name).map(|found| found.word().into_owned()).unwrap_or_default()
+        element.descendant(name).map(|found| found.token().into_owned()).unwrap_or_default()
     };
     let seconds = |name: &str| text(root, name).parse().unwrap_or(0);
     Some(match root.name() {
         "StartApplicationSession" => Asked::Start(Start {
             application: text(root, "applicationID"),
-            protocol_version: root.descendant("protocolVersion").map(|version| version.word().into_owned()),
+            protocol_version: root.descendant("protocolVersion").map(|version| version.token().into_owned()),
             duration_s: seconds("requestedSessionDuration"),
             login: root.descendant("SessionLoginInfo").map(|login| Login {
                 user: text(login, "userName"),

@@ -117,7 +117,7 @@ fn a_tree_gives_names_and_text_without_prefixes() {
     assert_eq!(info.children().map(|id| id.text().into_owned()).collect::<Vec<_>>(), ["x", "y"]);
     assert_eq!(info.text(), "xy");
     let t = root.child("t").expect("there");
-    assert_eq!((t.text(), t.word()), (" 5 ".into(), "5".into()));
+    assert_eq!((t.text(), t.token()), (" 5 ".into(), "5".into()));
     assert_eq!(root.descendant("id").map(|id| id.text().into_owned()), Some("x".to_owned()));
     assert!(root.child("id").is_none() && info.descendant("t").is_none());
 }

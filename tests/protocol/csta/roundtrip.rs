@@ -357,7 +357,7 @@ proptest! {
         prop_assert_eq!(&*document.namespace, &*namespace);
         // MonitorStop is the only root with two meanings. The sender decides which applies.
         let read = match &payload {
-            Payload::Event(_) => document.payload.said_by_switch(),
+            Payload::Event(_) => document.payload.sent_by_switch(),
             _ => document.payload,
         };
         prop_assert_eq!(read, payload);

@@ -195,7 +195,7 @@ fn monitor_stop_from_a_switch_is_the_end_of_the_monitor() {
     let stopped = Payload::Event(Event { xref: "m".to_owned(), body: EventBody::MonitorStopped });
     let read = decode(&encode(&stopped, ED3)).expect("our own").payload;
     assert_eq!(read, Payload::Service(Service::MonitorStop { xref: "m".to_owned() }));
-    assert_eq!(read.said_by_switch(), stopped);
+    assert_eq!(read.sent_by_switch(), stopped);
 }
 
 #[test]

@@ -34,7 +34,7 @@ impl Fault {
                 current: number(operation, "curVersion")?,
             })
         });
-        let code = tree.root().child("Faultcode").map(|code| code.word().into_owned()).unwrap_or_default();
+        let code = tree.root().child("Faultcode").map(|code| code.token().into_owned()).unwrap_or_default();
         Ok(Self { code, versions: versions.collect() })
     }
 

@@ -59,7 +59,7 @@ pub struct State {
 impl State {
     /// Reads `state`. Of several activities, the first counts whose range holds the availability (MS-PRES).
     pub fn read(element: Element<'_, '_>) -> Self {
-        let availability = element.child("availability").and_then(|child| child.word().parse().ok()).unwrap_or(0);
+        let availability = element.child("availability").and_then(|child| child.token().parse().ok()).unwrap_or(0);
         let is_shown = |activity: &Element<'_, '_>| {
             let bound = |name| super::number(*activity, name);
             bound("minAvailability").is_none_or(|min| min <= availability)
@@ -98,7 +98,7 @@ impl State {
 fn custom_text(activity: Element<'_, '_>) -> Option<String> {
     let texts = || activity.children().filter(|child| child.name() == "custom");
     let english = texts().find(|text| text.attribute("LCID").as_deref() == Some(ENGLISH));
-    english.or_else(|| texts().next()).map(|text| text.word().into_owned())
+    english.or_else(|| texts().next()).map(|text| text.token().into_owned())
 }
 
 /// The availability that stands for all with the same meaning: 6500, 6900 and 7500 are all 6000, busy. Idle devices

@@ -162,7 +162,7 @@ impl<'t> Reader<'t> {
 
     fn users(&mut self, element: Element<'_, '_>) -> Vec<String> {
         let list = element.child("users").map(|users| self.children(users, "user")).unwrap_or_default();
-        let users = list.into_iter().map(|user| user.word().trim_start_matches("sip:").to_owned());
+        let users = list.into_iter().map(|user| user.token().trim_start_matches("sip:").to_owned());
         let users: Vec<String> = users.filter(|user| !user.is_empty()).collect();
         if users.is_empty() {
             let problem = Problem::warning("no_users", "users").allowed("a custom profile applies to its <users> only");
@@ -305,7 +305,7 @@ impl<'t> Reader<'t> {
 /// A value that is written as an attribute or as a child element. `None`: missing or empty.
 fn value(element: Element<'_, '_>, name: &str) -> Option<String> {
     let attribute = element.attribute(name).map(|text| text.trim().to_owned());
-    let found = attribute.or_else(|| element.child(name).map(|child| child.word().into_owned()));
+    let found = attribute.or_else(|| element.child(name).map(|child| child.token().into_owned()));
     found.filter(|text| !text.is_empty())
 }
 
