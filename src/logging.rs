@@ -50,7 +50,7 @@ pub struct BadFilter;
 pub fn start(log: &Log) {
     let asked = std::env::var("LYNCPIN_LOG").ok();
     let is_wrong = asked.as_ref().is_some_and(|filter| parsed(filter).is_err());
-    let configured = asked.filter(|_| !is_wrong).unwrap_or_else(|| log.level.word().to_owned());
+    let configured = asked.filter(|_| !is_wrong).unwrap_or_else(|| log.level.keyword().to_owned());
     let Ok(filter) = parsed(&configured) else { return };
     let (filter, handle) = reload::Layer::new(filter);
     let is_terminal = io::stderr().is_terminal();

@@ -204,14 +204,14 @@ fn field_problems(user: &ListedUser) -> Vec<FieldProblemView> {
 }
 
 #[derive(Serialize)]
-struct Unfit {
+struct Invalid {
     error: String,
     fields: Vec<FieldProblemView>,
 }
 
 fn unfit(fields: Vec<FieldProblemView>) -> Response {
     let told: Vec<String> = fields.iter().map(|one| format!("{}: {}; {}", one.field, one.says, one.remedy)).collect();
-    (StatusCode::UNPROCESSABLE_ENTITY, Json(Unfit { error: told.join(". "), fields })).into_response()
+    (StatusCode::UNPROCESSABLE_ENTITY, Json(Invalid { error: told.join(". "), fields })).into_response()
 }
 
 /// An entry as the list shows it, to compare it with others.

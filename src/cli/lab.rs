@@ -7,7 +7,7 @@ use std::process::ExitCode;
 use clap::{Args, Subcommand};
 
 use super::serve::chain;
-use crate::config::{Host, Unfit};
+use crate::config::{Host, Invalid};
 use crate::lab::balancer::Balancer;
 use crate::lab::office::{self, OfficeOptions};
 use crate::lab::pbx::{DeviceRange, LinkOptions, PbxLab, PbxOptions, Sessions};
@@ -270,7 +270,7 @@ impl Directory {
     }
 }
 
-fn domain(text: &str) -> Result<String, Unfit> {
+fn domain(text: &str) -> Result<String, Invalid> {
     text.parse::<Host>().map(|host| host.as_str().to_owned())
 }
 

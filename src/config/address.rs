@@ -10,7 +10,7 @@ use super::phone_system::{Facts, PhoneSystem};
 /// The text does not have the form that its key requires. The report names that form.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("the text has not the form asked for")]
-pub struct Unfit;
+pub struct Invalid;
 
 /// How a listener's flows are protected.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
@@ -53,15 +53,15 @@ impl ListenAddress {
 }
 
 impl FromStr for ListenAddress {
-    type Err = Unfit;
+    type Err = Invalid;
 
-    fn from_str(text: &str) -> Result<Self, Unfit> {
-        let (scheme, rest) = text.split_once("://").ok_or(Unfit)?;
+    fn from_str(text: &str) -> Result<Self, Invalid> {
+        let (scheme, rest) = text.split_once("://").ok_or(Invalid)?;
         let security = match scheme {
             "tcp" => Security::Tcp,
             "tls" => Security::Tls,
             "mtls" => Security::Mtls,
-            _ => return Err(Unfit),
+            _ => return Err(Invalid),
         };
         let (host, port) = host_and_port(rest)?;
         Ok(Self { security, host, port })
@@ -113,36 +113,36 @@ impl CtiAddress {
         self.socket.is_some()
     }
 
-    fn of_socket(path: &str) -> Result<Self, Unfit> {
+    fn of_socket(path: &str) -> Result<Self, Invalid> {
         let is_path = path.len() <= SOCKET_BYTES_MAX
             && path.starts_with('/')
             && !path.ends_with('/')
             && !path.contains(char::is_control);
-        let socket = is_path.then(|| Path::new(path).to_owned()).ok_or(Unfit)?;
+        let socket = is_path.then(|| Path::new(path).to_owned()).ok_or(Invalid)?;
         Ok(Self { socket: Some(socket), ..Self::default() })
     }
 }
 
 impl FromStr for CtiAddress {
-    type Err = Unfit;
+    type Err = Invalid;
 
     /// Without a port, the phone system's default port is used.
-    fn from_str(text: &str) -> Result<Self, Unfit> {
+    fn from_str(text: &str) -> Result<Self, Invalid> {
         if let Some(path) = text.strip_prefix(UNIX) {
             return Self::of_socket(path);
         }
-        let (scheme, rest) = text.split_once("://").ok_or(Unfit)?;
-        let (system, secure) = PhoneSystem::of_scheme(scheme).ok_or(Unfit)?;
+        let (scheme, rest) = text.split_once("://").ok_or(Invalid)?;
+        let (system, secure) = PhoneSystem::of_scheme(scheme).ok_or(Invalid)?;
         let (user, rest) = rest.rsplit_once('@').map_or((None, rest), |(user, rest)| (Some(user), rest));
         let is_user = |user: &str| !user.is_empty() && !user.contains([':', '/']) && !user.contains(char::is_control);
         if user.is_some_and(|user| !is_user(user)) {
-            return Err(Unfit);
+            return Err(Invalid);
         }
         let Facts { port, tls_port, .. } = system.facts();
         let usual = if secure { tls_port } else { port };
         let (host, port) = host_and_port(rest).or_else(|_| host_and_port(&format!("{rest}:{usual}")))?;
         if port == 0 {
-            return Err(Unfit);
+            return Err(Invalid);
         }
         Ok(Self { system, secure, user: user.map(str::to_owned), host, port, socket: None })
     }
@@ -170,11 +170,11 @@ pub struct HepAddress {
 }
 
 impl FromStr for HepAddress {
-    type Err = Unfit;
+    type Err = Invalid;
 
-    fn from_str(text: &str) -> Result<Self, Unfit> {
-        let (host, port) = host_and_port(text.strip_prefix("udp://").ok_or(Unfit)?)?;
-        if port == 0 { Err(Unfit) } else { Ok(Self { host, port }) }
+    fn from_str(text: &str) -> Result<Self, Invalid> {
+        let (host, port) = host_and_port(text.strip_prefix("udp://").ok_or(Invalid)?)?;
+        if port == 0 { Err(Invalid) } else { Ok(Self { host, port }) }
     }
 }
 
@@ -217,20 +217,20 @@ impl Default for Network {
 }
 
 impl FromStr for Network {
-    type Err = Unfit;
+    type Err = Invalid;
 
     /// Bits after the prefix must be zero: `10.0.0.5/8` is a mistake for `10.0.0.5` or for `10.0.0.0/8`.
-    fn from_str(text: &str) -> Result<Self, Unfit> {
+    fn from_str(text: &str) -> Result<Self, Invalid> {
         let (address, prefix) = text.split_once('/').map_or((text, None), |(address, prefix)| (address, Some(prefix)));
-        let address: IpAddr = address.parse().map_err(|_| Unfit)?;
+        let address: IpAddr = address.parse().map_err(|_| Invalid)?;
         let (value, width) = bits(address);
         let prefix_bits = match prefix {
             None => width,
-            Some(digits) if digits.bytes().all(|b| b.is_ascii_digit()) => digits.parse().map_err(|_| Unfit)?,
-            Some(_) => return Err(Unfit),
+            Some(digits) if digits.bytes().all(|b| b.is_ascii_digit()) => digits.parse().map_err(|_| Invalid)?,
+            Some(_) => return Err(Invalid),
         };
         let is_network = prefix_bits <= width && mask(value, width, prefix_bits) == value;
-        if is_network { Ok(Self { address, prefix_bits }) } else { Err(Unfit) }
+        if is_network { Ok(Self { address, prefix_bits }) } else { Err(Invalid) }
     }
 }
 
@@ -266,10 +266,10 @@ impl Host {
 }
 
 impl FromStr for Host {
-    type Err = Unfit;
+    type Err = Invalid;
 
-    fn from_str(text: &str) -> Result<Self, Unfit> {
-        if is_host(text) { Ok(Self(text.to_ascii_lowercase())) } else { Err(Unfit) }
+    fn from_str(text: &str) -> Result<Self, Invalid> {
+        if is_host(text) { Ok(Self(text.to_ascii_lowercase())) } else { Err(Invalid) }
     }
 }
 
@@ -288,18 +288,18 @@ impl PeerName {
         &self.0
     }
 
-    pub fn is_everybody(&self) -> bool {
+    pub fn matches_any_name(&self) -> bool {
         self.0 == "*"
     }
 }
 
 impl FromStr for PeerName {
-    type Err = Unfit;
+    type Err = Invalid;
 
-    fn from_str(text: &str) -> Result<Self, Unfit> {
+    fn from_str(text: &str) -> Result<Self, Invalid> {
         let name = text.strip_prefix("*.").unwrap_or(text);
         let is_name = is_host(name) && name.parse::<IpAddr>().is_err();
-        if is_name || text == "*" { Ok(Self(text.to_ascii_lowercase())) } else { Err(Unfit) }
+        if is_name || text == "*" { Ok(Self(text.to_ascii_lowercase())) } else { Err(Invalid) }
     }
 }
 
@@ -326,17 +326,17 @@ fn is_host(text: &str) -> bool {
 }
 
 /// An IPv6 address before a port is in brackets.
-pub(super) fn host_and_port(text: &str) -> Result<(String, u16), Unfit> {
-    let (host, port) = text.rsplit_once(':').ok_or(Unfit)?;
+pub(super) fn host_and_port(text: &str) -> Result<(String, u16), Invalid> {
+    let (host, port) = text.rsplit_once(':').ok_or(Invalid)?;
     let host = match host.strip_prefix('[') {
-        Some(rest) => rest.strip_suffix(']').filter(|inner| inner.contains(':')).ok_or(Unfit)?,
-        None if host.contains(':') => return Err(Unfit),
+        Some(rest) => rest.strip_suffix(']').filter(|inner| inner.contains(':')).ok_or(Invalid)?,
+        None if host.contains(':') => return Err(Invalid),
         None => host,
     };
     let is_port = !port.is_empty() && port.bytes().all(|b| b.is_ascii_digit());
     match is_host(host) && is_port {
-        true => Ok((host.to_ascii_lowercase(), port.parse().map_err(|_| Unfit)?)),
-        false => Err(Unfit),
+        true => Ok((host.to_ascii_lowercase(), port.parse().map_err(|_| Invalid)?)),
+        false => Err(Invalid),
     }
 }
 
@@ -364,7 +364,7 @@ mod tests {
         let wrong = "udp://1.2.3.4:5060 tcp://1.2.3.4 tcp://:5060 tcp://::1:5060 tcp://1.2.3.4:65536 tcp://a_b:1 \
                      tcp://300.1.1.1:1 tcp://[1.2.3.4]:1 tcp://a:+1 tcp:a:1 1.2.3.4:5060 TCP://a:1";
         for text in wrong.split_whitespace() {
-            assert_eq!(text.parse::<ListenAddress>(), Err(Unfit), "{text}");
+            assert_eq!(text.parse::<ListenAddress>(), Err(Invalid), "{text}");
         }
     }
 
@@ -384,7 +384,7 @@ mod tests {
         }
         for text in ["csta://127.0.0.1:0", "tapi://a:1", "csta://127.0.0.1:8800/", "csta://", "csta://::1", "csta://a:"]
         {
-            assert_eq!(text.parse::<CtiAddress>(), Err(Unfit), "{text}");
+            assert_eq!(text.parse::<CtiAddress>(), Err(Invalid), "{text}");
         }
         let socket = "csta+unix:///run/lyncpin-cisco/cm1.sock".parse::<CtiAddress>().expect("an address");
         assert_eq!(socket.socket.as_deref(), Some(Path::new("/run/lyncpin-cisco/cm1.sock")));
@@ -394,10 +394,10 @@ mod tests {
         );
         let long = format!("csta+unix:///{}", "a".repeat(SOCKET_BYTES_MAX));
         for text in ["csta+unix://run/cm1.sock", "csta+unix:///run/", "csta+unix://", "dmcc+unix:///run/a", &long] {
-            assert_eq!(text.parse::<CtiAddress>(), Err(Unfit), "{text}");
+            assert_eq!(text.parse::<CtiAddress>(), Err(Invalid), "{text}");
         }
         for text in ["dmcc://@aes:1", "dmcc://gateway:secret@aes:1", "dmcc://a/b@aes:1"] {
-            assert_eq!(text.parse::<CtiAddress>(), Err(Unfit), "{text}");
+            assert_eq!(text.parse::<CtiAddress>(), Err(Invalid), "{text}");
         }
     }
 
@@ -412,7 +412,7 @@ mod tests {
         assert!(network("::/0").contains(ip("fe80::1")));
         assert!(network("fd00::/8").contains(ip("fd12::1")) && !network("fd00::/8").contains(ip("fe00::1")));
         for text in ["10.0.0.5/8", "10.0.0.0/33", "10.0.0", "10.0.0.0/", "10.0.0.0/+8", "::/129", "localhost"] {
-            assert_eq!(text.parse::<Network>(), Err(Unfit), "{text}");
+            assert_eq!(text.parse::<Network>(), Err(Invalid), "{text}");
         }
     }
 

@@ -4,7 +4,7 @@
 use std::fmt;
 use std::str::FromStr;
 
-use super::address::Unfit;
+use super::address::Invalid;
 
 /// Family names. An empty one: the dial plan does not have this feature.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -30,28 +30,28 @@ impl AstDb {
 }
 
 impl FromStr for AstDb {
-    type Err = Unfit;
+    type Err = Invalid;
 
-    fn from_str(text: &str) -> Result<Self, Unfit> {
+    fn from_str(text: &str) -> Result<Self, Invalid> {
         match text.trim() {
             NONE => return Ok(Self::default()),
             FREEPBX => return Ok(Self::freepbx()),
-            "" => return Err(Unfit),
+            "" => return Err(Invalid),
             _ => {}
         }
         let mut families = Self::default();
         for part in text.split_whitespace() {
-            let (feature, family) = part.split_once('=').ok_or(Unfit)?;
+            let (feature, family) = part.split_once('=').ok_or(Invalid)?;
             let place = match feature {
                 "always" => &mut families.always,
                 "busy" => &mut families.busy,
                 "no_answer" => &mut families.no_answer,
                 "do_not_disturb" => &mut families.do_not_disturb,
-                _ => return Err(Unfit),
+                _ => return Err(Invalid),
             };
             let is_name = |c: char| c.is_ascii_alphanumeric() || "_-.".contains(c);
             if !place.is_empty() || family.is_empty() || !family.chars().all(is_name) {
-                return Err(Unfit);
+                return Err(Invalid);
             }
             family.clone_into(place);
         }
@@ -84,7 +84,7 @@ mod tests {
             assert_eq!(text.parse::<AstDb>().unwrap().to_string(), text);
         }
         for text in ["", "FREEPBX", "always", "always=", "always=A always=B", "later=X", "busy=A/B", "busy=a,b"] {
-            assert_eq!(text.parse::<AstDb>(), Err(Unfit), "{text}");
+            assert_eq!(text.parse::<AstDb>(), Err(Invalid), "{text}");
         }
     }
 }

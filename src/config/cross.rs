@@ -109,7 +109,7 @@ fn peers(config: &Config, found: &mut Vec<Problem>) {
                 .remedy("name the front ends as their certificates do, e.g. peer_names = [\"fe01.contoso.com\"]"),
         );
     }
-    if let Some(n) = sip.peer_names.iter().position(|name| name.is_everybody()) {
+    if let Some(n) = sip.peer_names.iter().position(|name| name.matches_any_name()) {
         found.push(
             Problem::warning("every_certificate", format!("sip.peer_names[{n}]"))
                 .value("\"*\"")
@@ -138,7 +138,7 @@ fn tls(config: &Config, found: &mut Vec<Problem>) {
     if tls.min_version < TlsVersion::Tls12 && !tls.legacy {
         found.push(
             Problem::fault("old_tls", "sip.tls.min_version")
-                .value(format!("{:?}", tls.min_version.word()))
+                .value(format!("{:?}", tls.min_version.keyword()))
                 .allowed("versions below \"1.2\" are spoken by OpenSSL only")
                 .remedy("set legacy = true beside it, or ask for \"1.2\""),
         );

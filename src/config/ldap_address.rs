@@ -3,7 +3,7 @@
 use std::fmt;
 use std::str::FromStr;
 
-use super::address::{Unfit, host_and_port, is_loopback};
+use super::address::{Invalid, host_and_port, is_loopback};
 
 const PORT: u16 = 389;
 const TLS_PORT: u16 = 636;
@@ -32,20 +32,20 @@ impl LdapAddress {
 }
 
 impl FromStr for LdapAddress {
-    type Err = Unfit;
+    type Err = Invalid;
 
     /// Without a port, the default port of the scheme is used.
-    fn from_str(text: &str) -> Result<Self, Unfit> {
-        let (scheme, rest) = text.split_once("://").ok_or(Unfit)?;
+    fn from_str(text: &str) -> Result<Self, Invalid> {
+        let (scheme, rest) = text.split_once("://").ok_or(Invalid)?;
         let (secure, usual) = match scheme {
             "ldaps" => (true, TLS_PORT),
             "ldap" => (false, PORT),
-            _ => return Err(Unfit),
+            _ => return Err(Invalid),
         };
         let rest = rest.strip_suffix('/').unwrap_or(rest);
         let (host, port) = host_and_port(rest).or_else(|_| host_and_port(&format!("{rest}:{usual}")))?;
         // The LDAP library does not compare a certificate with an IPv6 address.
-        if port == 0 || host.contains(':') { Err(Unfit) } else { Ok(Self { secure, host, port }) }
+        if port == 0 || host.contains(':') { Err(Invalid) } else { Ok(Self { secure, host, port }) }
     }
 }
 
@@ -69,7 +69,7 @@ mod tests {
         let usual = "ldaps://DC1.contoso.com:636/".parse::<LdapAddress>().map(|address| address.to_string());
         assert_eq!(usual, Ok("ldaps://dc1.contoso.com".to_owned()));
         for text in ["dc1.contoso.com", "https://dc1", "ldaps://", "ldap://[::1]", "ldaps://a:0", "ldaps://a/dc=b"] {
-            assert_eq!(text.parse::<LdapAddress>(), Err(Unfit), "{text}");
+            assert_eq!(text.parse::<LdapAddress>(), Err(Invalid), "{text}");
         }
     }
 }

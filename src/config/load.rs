@@ -78,7 +78,7 @@ fn read<T: Setting + Default>(file: &Text) -> (T, Vec<Problem>, Lines) {
         let is_guess = file.is_guess && !line.is_ascii();
         let encoding =
             is_guess.then_some(("the file does not tell its encoding, so this line may be misread", SAVE_AS_UTF8));
-        input.report(match encoding.or_else(|| slip_in(line)) {
+        input.report(match encoding.or_else(|| probable_mistake(line)) {
             Some((allowed, remedy)) => problem.allowed(allowed).remedy(remedy),
             None => {
                 problem.allowed(format!("this is no TOML: {}", error.message())).remedy("correct the line; see toml.io")
@@ -104,7 +104,7 @@ fn read<T: Setting + Default>(file: &Text) -> (T, Vec<Problem>, Lines) {
 }
 
 /// The probable mistake in a line that is not TOML, and its remedy.
-fn slip_in(line: &str) -> Option<(&'static str, &'static str)> {
+fn probable_mistake(line: &str) -> Option<(&'static str, &'static str)> {
     let value = line.split_once('=').map_or("", |(_, value)| value.split('#').next().unwrap_or_default().trim());
     if line.contains(['“', '”', '„', '‟', '«', '»', '‘', '’', '‚']) {
         return Some(("a word processor or web page has put typographic quotes here", "write straight ones: \"...\""));

@@ -78,9 +78,9 @@ fn the_reference_names_every_key_and_its_defaults_are_taken() {
 fn unknown_keys_are_faults_that_name_the_nearest_one() {
     let checked =
         examine(&format!("{SAMPLE}\n[sipp]\nfqdn = \"a\"\n[log]\nlevl = \"info\"\nkeepalive_s = 5\nzzz = 1\n"));
-    let told: Vec<_> = checked.problems.iter().map(|p| (p.key.as_str(), p.line, p.remedy.as_str())).collect();
+    let reported: Vec<_> = checked.problems.iter().map(|p| (p.key.as_str(), p.line, p.remedy.as_str())).collect();
     assert_eq!(
-        told,
+        reported,
         [
             ("sipp", Some(18), "did you mean `sip`?"),
             ("log.levl", Some(21), "did you mean `level`?"),
@@ -193,8 +193,11 @@ fn listeners_and_peers_must_fit_together() {
 #[test]
 fn a_line_that_is_no_toml_is_reported_and_the_rest_is_still_checked() {
     let checked = examine("[sip]\nfqdn = \nkeepalive_s = 1200\n[log]\nlevel = \"loud\"\n");
-    let told: Vec<_> = checked.problems.iter().map(|p| (p.key.as_str(), p.line, p.rule)).collect();
-    assert_eq!(told, [("", Some(2), "syntax"), ("sip.keepalive_s", Some(3), "range"), ("log.level", Some(5), "form"),]);
+    let reported: Vec<_> = checked.problems.iter().map(|p| (p.key.as_str(), p.line, p.rule)).collect();
+    assert_eq!(
+        reported,
+        [("", Some(2), "syntax"), ("sip.keepalive_s", Some(3), "range"), ("log.level", Some(5), "form"),]
+    );
 }
 
 #[test]
@@ -215,18 +218,18 @@ fn what_programs_do_to_a_file_changes_nothing_or_is_named() {
         let checked = load_bytes(bytes);
         assert_eq!((&checked.config, &checked.problems), (&plain.config, &Vec::new()), "{bytes:x?}");
     }
-    let told = |bytes: &[u8]| {
+    let reported = |bytes: &[u8]| {
         let problem = load_bytes(bytes).problems.swap_remove(0);
         (problem.line, problem.rule, problem.remedy)
     };
     let name = SAMPLE.find("cm1").expect("a link");
     let guess = [&SAMPLE.as_bytes()[..name], b"B\xfcro", &SAMPLE.as_bytes()[name + 3..]].concat();
-    assert_eq!(told(&guess), (Some(10), "encoding", crate::config::SAVE_AS_UTF8.to_owned()));
+    assert_eq!(reported(&guess), (Some(10), "encoding", crate::config::SAVE_AS_UTF8.to_owned()));
     let quotes = SAMPLE.replace("\"cm1\"", "“cm1”");
-    assert_eq!(told(quotes.as_bytes()), (Some(10), "syntax", "write straight ones: \"...\"".to_owned()));
+    assert_eq!(reported(quotes.as_bytes()), (Some(10), "syntax", "write straight ones: \"...\"".to_owned()));
     let capital = SAMPLE.replace("licensed = true", "licensed = True");
-    assert_eq!(told(capital.as_bytes()), (Some(16), "syntax", "write true or false".to_owned()));
-    assert_eq!(told(b"PK\x03\x04").1, "unreadable");
+    assert_eq!(reported(capital.as_bytes()), (Some(16), "syntax", "write true or false".to_owned()));
+    assert_eq!(reported(b"PK\x03\x04").1, "unreadable");
     assert_eq!(
         check(&format!("{SAMPLE}[log]\nlevel = \"WARN\"\n")).expect("good").log.level,
         crate::config::LogLevel::Warn

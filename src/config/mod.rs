@@ -34,7 +34,7 @@ mod value;
 mod voters;
 
 pub use active_directory::{ActiveDirectory, EXTENSION};
-pub use address::{CtiAddress, HepAddress, Host, ListenAddress, Network, PeerName, Security, Unfit};
+pub use address::{CtiAddress, HepAddress, Host, Invalid, ListenAddress, Network, PeerName, Security};
 pub use admin::Admin;
 pub use astdb::AstDb;
 pub use cluster::{Cluster, ClusterTls, Pace, Voter, VoterRole};

@@ -3,7 +3,7 @@
 use std::fmt;
 use std::str::FromStr;
 
-use super::address::{Unfit, host_and_port, is_loopback};
+use super::address::{Invalid, host_and_port, is_loopback};
 
 /// Where a Lync pool listens for trusted applications.
 const PORT: u16 = 5061;
@@ -27,18 +27,18 @@ impl PoolAddress {
 }
 
 impl FromStr for PoolAddress {
-    type Err = Unfit;
+    type Err = Invalid;
 
     /// Without a port, it is 5061.
-    fn from_str(text: &str) -> Result<Self, Unfit> {
-        let (scheme, rest) = text.split_once("://").ok_or(Unfit)?;
+    fn from_str(text: &str) -> Result<Self, Invalid> {
+        let (scheme, rest) = text.split_once("://").ok_or(Invalid)?;
         let secure = match scheme {
             "tls" => true,
             "tcp" => false,
-            _ => return Err(Unfit),
+            _ => return Err(Invalid),
         };
         let (host, port) = host_and_port(rest).or_else(|_| host_and_port(&format!("{rest}:{PORT}")))?;
-        if port == 0 { Err(Unfit) } else { Ok(Self { secure, host, port }) }
+        if port == 0 { Err(Invalid) } else { Ok(Self { secure, host, port }) }
     }
 }
 
@@ -66,7 +66,7 @@ mod tests {
             assert_eq!(text.parse::<PoolAddress>().map(|address| address.to_string()), Ok(shown.to_owned()));
         }
         for text in ["pool01.contoso.com", "mtls://pool01", "tls://", "tls://a:0", "tls://a/b"] {
-            assert_eq!(text.parse::<PoolAddress>(), Err(Unfit), "{text}");
+            assert_eq!(text.parse::<PoolAddress>(), Err(Invalid), "{text}");
         }
     }
 }

@@ -141,7 +141,7 @@ impl Sip {
 
     /// `sip:rccgw@rccgw.contoso.com:5061;transport=tls`.
     pub fn contact_uri(&self, bound_port: u16) -> String {
-        format!("sip:{}@{};transport={}", self.contact_user, self.sent_by(bound_port), self.transport().word())
+        format!("sip:{}@{};transport={}", self.contact_user, self.sent_by(bound_port), self.transport().keyword())
     }
 }
 

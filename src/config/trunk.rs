@@ -153,7 +153,7 @@ pub(super) fn check(config: &Config, found: &mut Vec<Problem>) {
             found.push(
                 Problem::fault("no_trunk_peer", "trunk.peers")
                     .allowed(format!("calls need a {what}, and none is named"))
-                    .remedy(format!("add a [[trunk.peers]] table with side = {:?}", side.word())),
+                    .remedy(format!("add a [[trunk.peers]] table with side = {:?}", side.keyword())),
             );
         }
     }

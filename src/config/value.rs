@@ -203,7 +203,7 @@ macro_rules! choice {
 
         impl $name {
             /// The word in the file.
-            pub fn word(self) -> &'static str {
+            pub fn keyword(self) -> &'static str {
                 match self { $( Self::$variant => $word ),* }
             }
         }
@@ -234,7 +234,7 @@ macro_rules! choice {
             }
 
             fn show(&self) -> Option<String> {
-                Some(format!("{:?}", self.word()))
+                Some(format!("{:?}", self.keyword()))
             }
         }
     };

@@ -160,7 +160,7 @@ impl Trunk {
     fn view(&self) -> TrunkView {
         let (state, config) = (self.0.state.get(), &self.0.config);
         let peers = state.peers.into_iter().map(|peer| TrunkPeerView {
-            side: config.peer(&peer.name).map(|known| known.side.word().to_owned()).unwrap_or_default(),
+            side: config.peer(&peer.name).map(|known| known.side.keyword().to_owned()).unwrap_or_default(),
             name: peer.name,
             is_up: peer.is_up,
             why: peer.why,
