@@ -159,7 +159,7 @@ impl Framer {
             self.buffer = BytesMut::new();
         }
         result.map_err(|fault| {
-            let error = FrameError { fault, reply: self.last_words(fault) };
+            let error = FrameError { fault, reply: self.closing_response(fault) };
             self.buffer = BytesMut::new();
             self.progress = Progress::default();
             self.closed = Some(error.clone());
@@ -287,7 +287,7 @@ impl Framer {
     }
 
     /// The response before closing, made from the complete lines of the head.
-    fn last_words(&self, fault: StreamFault) -> Option<Box<Message>> {
+    fn closing_response(&self, fault: StreamFault) -> Option<Box<Message>> {
         let lines_end = match self.progress {
             Progress::Between { .. } => return None,
             Progress::Head(scan) => scan.lines_end,

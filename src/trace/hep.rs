@@ -83,7 +83,7 @@ impl Collector {
 fn send(target: &(String, u16), copies: &Receiver<Vec<u8>>, lost: &AtomicU64) {
     let mut socket = None;
     let mut next_look: Option<Instant> = None;
-    let mut is_told = false;
+    let mut is_logged = false;
     for copy in copies {
         if socket.is_none() && next_look.is_none_or(|at| at <= Instant::now()) {
             next_look = Some(Instant::now() + LOOK_UP_AGAIN);
@@ -92,8 +92,8 @@ fn send(target: &(String, u16), copies: &Receiver<Vec<u8>>, lost: &AtomicU64) {
                     info!(peer = %target.0, "SIP is copied to the HEP collector");
                     socket = Some(found);
                 }
-                Err(why) if !is_told => {
-                    is_told = true;
+                Err(why) if !is_logged => {
+                    is_logged = true;
                     warn!(peer = %target.0, reason = %why, "the HEP collector cannot be reached; see [trace] hep");
                 }
                 Err(_) => {}

@@ -48,7 +48,7 @@ fn alice() -> Filter {
     Filter::new(["sip:Alice@contoso.com".to_owned()], ["5101".to_owned()])
 }
 
-fn hear(tap: &Tap) {
+fn receive_sample(tap: &Tap) {
     tap.received(ends, &Message::parse(&info()).unwrap());
 }
 
@@ -126,7 +126,7 @@ async fn a_trace_shows_the_user_s_messages_and_their_sessions_links_alone() {
     let (hers, his) = (SessionId::new("hers"), SessionId::new("his"));
     tap.meets(&hers, "sip:alice@CONTOSO.com", "5101");
     tap.meets(&his, "sip:bob@contoso.com", "5102");
-    hear(&tap);
+    receive_sample(&tap);
     let other = Bytes::from(String::from_utf8(info().to_vec()).unwrap().replace("alice@", "bob@"));
     tap.sent(ends, &other);
     tap.sent(ends, &Bytes::from_static(b"\r\n"));
@@ -149,14 +149,14 @@ async fn a_slow_listener_loses_lines_and_gets_their_number() {
     let tap = Arc::new(Tap::new(1, None));
     let mut tracing = tap.begin(alice(), begun(), false, Duration::from_secs(60)).unwrap();
     for _ in 0..TRACE_LINES_MAX + 5 {
-        hear(&tap);
+        receive_sample(&tap);
     }
     assert_eq!(tap.lost(), 5);
     assert_eq!(tracing.next().await.unwrap().what, begun());
     for _ in 0..TRACE_LINES_MAX {
         assert!(matches!(tracing.next().await.unwrap().what, What::Sip { .. }));
     }
-    hear(&tap);
+    receive_sample(&tap);
     assert_eq!(tracing.next().await.unwrap().what, What::Lost { count: 5 }, "before what came next");
     assert!(matches!(tracing.next().await.unwrap().what, What::Sip { .. }));
 }
@@ -201,7 +201,7 @@ fn copies_reach_a_collector_as_hep3_and_are_masked() {
     let target = ("127.0.0.1".to_owned(), socket.local_addr().unwrap().port());
     let tap = Tap::new(1, Some(Collector::start(target, 42, false).unwrap()));
     assert!(tap.is_open(), "all SIP is copied, whoever is followed");
-    hear(&tap);
+    receive_sample(&tap);
     tap.sent(ends, &info());
     let mut taken = [0; 65_536];
     for way in [Way::In, Way::Out] {

@@ -213,10 +213,11 @@ fn reason_of(error: &ssl::Error, verified: X509VerifyResult) -> Refused {
         68 => return Refused::CertificateWeakSignature,
         _ => return Refused::CertificateInvalid,
     }
-    let says = |code| error.ssl_error().is_some_and(|stack| stack.errors().iter().any(|one| one.reason_code() == code));
-    if says(NO_CERTIFICATE) {
+    let has_reason =
+        |code| error.ssl_error().is_some_and(|stack| stack.errors().iter().any(|one| one.reason_code() == code));
+    if has_reason(NO_CERTIFICATE) {
         Refused::CertificateMissing
-    } else if error.code() == ErrorCode::SYSCALL || error.io_error().is_some() || says(UNEXPECTED_EOF) {
+    } else if error.code() == ErrorCode::SYSCALL || error.io_error().is_some() || has_reason(UNEXPECTED_EOF) {
         Refused::ClosedEarly
     } else {
         Refused::HandshakeFailed

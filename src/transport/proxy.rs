@@ -102,10 +102,10 @@ impl FirstBytes {
         self.count += taken;
         let seen = &self.seen[..self.count];
         // The fifth byte of the signature is zero. No SIP message and no keep-alive has a zero there.
-        let telling = &SIGNATURE[..5];
-        if seen.starts_with(telling) || seen == VERSION_1 {
+        let prefix = &SIGNATURE[..5];
+        if seen.starts_with(prefix) || seen == VERSION_1 {
             FirstVerdict::ProxyHeader
-        } else if telling.starts_with(seen) || VERSION_1.starts_with(seen) {
+        } else if prefix.starts_with(seen) || VERSION_1.starts_with(seen) {
             FirstVerdict::Undecided
         } else {
             FirstVerdict::Harmless

@@ -54,7 +54,7 @@ impl TlsClient for RustlsEngine {
             let name = ServerName::try_from(host.to_owned())
                 .map_err(|error| io::Error::new(io::ErrorKind::InvalidInput, error))?;
             let connector = TlsConnector::from(Arc::clone(&self.0.current().client));
-            let tls = connector.connect(name, socket).await.map_err(in_words)?;
+            let tls = connector.connect(name, socket).await.map_err(with_plain_message)?;
             let names = names_of(tls.get_ref().1.peer_certificates());
             Ok(Secured { stream: Stream::tls(tls), names })
         })
@@ -72,7 +72,7 @@ impl TlsEngine for RustlsEngine {
             let tls = acceptor
                 .accept(socket)
                 .await
-                .map_err(|error| TlsRefused { reason: reason_of(&error), detail: Some(in_words(error)) })?;
+                .map_err(|error| TlsRefused { reason: reason_of(&error), detail: Some(with_plain_message(error)) })?;
             let names = names_of(tls.get_ref().1.peer_certificates());
             Ok(Secured { stream: Stream::tls(tls), names })
         })
@@ -96,7 +96,7 @@ fn weak(error: &io::Error) -> Option<&Weak> {
 }
 
 /// rustls embeds our text about a certificate in its own. An administrator needs only ours.
-fn in_words(error: io::Error) -> io::Error {
+fn with_plain_message(error: io::Error) -> io::Error {
     weak(&error).cloned().map_or(error, |weak| io::Error::new(io::ErrorKind::InvalidData, weak))
 }
 

@@ -31,7 +31,7 @@ async fn the_announced_address_is_the_peer_and_the_socket_is_the_way() {
     let mut echo = echo(behind_a_balancer(), None).await;
     let mut socket = TcpStream::connect(echo.address).await.unwrap();
     socket.write_all(&header("192.0.2.7:40000")).await.unwrap();
-    assert_eq!(said_back(&mut socket).await, b"INFO");
+    assert_eq!(echoed(&mut socket).await, b"INFO");
     let peer = echo.peers.recv().await.unwrap();
     assert_eq!(
         peer,
@@ -55,7 +55,7 @@ async fn tls_goes_on_behind_the_header() {
     let shown = authority.issue(&Wanted::named("fe01.contoso.com"));
     let connector = raw_client(&authority, Some(shown), TlsVersion::Tls13);
     let mut stream = connector.connect("localhost".try_into().unwrap(), socket).await.unwrap();
-    assert_eq!(said_back(&mut stream).await, b"INFO");
+    assert_eq!(echoed(&mut stream).await, b"INFO");
     let peer = echo.peers.recv().await.unwrap();
     assert_eq!((peer.address.to_string(), peer.names), ("192.0.2.7:40000".into(), vec!["fe01.contoso.com".into()]));
 }
@@ -120,7 +120,7 @@ async fn a_balancers_own_connection_needs_its_own_place_on_the_list() {
     let mut known = echo(options, None).await;
     let mut socket = TcpStream::connect(known.address).await.unwrap();
     socket.write_all(&local()).await.unwrap();
-    assert_eq!(said_back(&mut socket).await, b"INFO");
+    assert_eq!(echoed(&mut socket).await, b"INFO");
     let peer = known.peers.recv().await.unwrap();
     assert_eq!(peer.address, peer.via);
 }
@@ -178,7 +178,7 @@ async fn connections_are_counted_by_the_announced_address() {
     for source in ["192.0.2.7:1", "192.0.2.7:2", "192.0.2.8:1"] {
         let mut socket = TcpStream::connect(echo.address).await.unwrap();
         socket.write_all(&header(source)).await.unwrap();
-        assert_eq!(said_back(&mut socket).await, b"INFO");
+        assert_eq!(echoed(&mut socket).await, b"INFO");
         held.push(socket);
     }
     assert_eq!(raw(echo.address, &header("192.0.2.7:3")).await, b"");

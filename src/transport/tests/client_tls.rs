@@ -30,7 +30,7 @@ async fn attempt(echo: &Echo, options: ClientTlsOptions) -> Result<Vec<u8>, Stri
         let connector = Connector::to_server(ConnectOptions::default(), Some(Arc::new(tls)));
         let connected = connector.connect("localhost", echo.address.port(), true).await;
         output.push(match connected {
-            Ok(mut stream) => Ok(said_back(&mut stream).await),
+            Ok(mut stream) => Ok(echoed(&mut stream).await),
             Err(error) => Err(error.to_string()),
         });
     }

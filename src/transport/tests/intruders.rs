@@ -64,7 +64,7 @@ async fn intrude(
     };
     let socket = TcpStream::connect(address).await.unwrap();
     match raw_client(authority, shown, version).connect("localhost".try_into().unwrap(), socket).await {
-        Ok(mut stream) => said_back(&mut stream).await,
+        Ok(mut stream) => echoed(&mut stream).await,
         Err(_) => Vec::new(),
     }
 }
@@ -111,11 +111,11 @@ async fn a_stranger_is_refused_before_a_byte_is_read() {
     for secure in [false, true] {
         let authority = Authority::new("contoso");
         let (_files, options) = gateway(&authority);
-        let echo = echo(trusting_nobody(), secure.then(|| rustls(options))).await;
+        let echo = echo(trusting_no_peer(), secure.then(|| rustls(options))).await;
         let connector = front_end(&authority);
         for attempts in 1..=3 {
             if let Ok(mut stream) = connector.connect("localhost", echo.address.port(), secure).await {
-                assert_eq!(said_back(&mut stream).await, b"");
+                assert_eq!(echoed(&mut stream).await, b"");
             }
             echo.until_refused(Refused::PeerNotTrusted, attempts).await;
         }

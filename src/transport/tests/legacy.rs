@@ -147,7 +147,7 @@ async fn an_old_front_end_under_a_false_name_gets_no_byte() {
 }
 
 /// The data that an old front end receives as a client after it has sent INFO.
-async fn heard_by_client(files: &Files, address: SocketAddr) -> Vec<u8> {
+async fn received_by_client(files: &Files, address: SocketAddr) -> Vec<u8> {
     let connect = address.to_string();
     let limits = ["s_client", "-quiet", "-tls1_2", "-cipher", SUITES_2012_R2, "-connect", &connect];
     let mut child = tool(files, &limits).spawn().unwrap();
@@ -171,15 +171,15 @@ async fn an_old_front_end_comes_in_by_openssl_and_not_by_rustls() {
 
     let legacy = Arc::new(LegacyEngine::new(options.clone()).unwrap());
     let mut reachable = echo(ListenOptions::default(), Some(legacy)).await;
-    assert_eq!(heard_by_client(&theirs, reachable.address).await, b"INFO");
+    assert_eq!(received_by_client(&theirs, reachable.address).await, b"INFO");
     assert_eq!(reachable.peers.recv().await.unwrap().names, ["fe01.contoso.com"]);
 
     let unreachable = echo(ListenOptions::default(), Some(rustls(options))).await;
-    assert_eq!(heard_by_client(&theirs, unreachable.address).await, b"");
+    assert_eq!(received_by_client(&theirs, unreachable.address).await, b"");
     unreachable.until_refused(Refused::HandshakeFailed, 1).await;
 
     let stranger = Files::new(rsa(&authority, "fe01.fabrikam.com"), authority.pem());
-    assert_eq!(heard_by_client(&stranger, reachable.address).await, b"");
+    assert_eq!(received_by_client(&stranger, reachable.address).await, b"");
     reachable.until_refused(Refused::CertificateNameNotAllowed, 1).await;
 }
 

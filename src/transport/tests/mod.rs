@@ -88,7 +88,7 @@ async fn until(is_so: impl Fn() -> bool) {
 }
 
 /// Sends INFO and returns whatever is received. An error and the end of the stream both mean: no answer.
-async fn said_back<S: AsyncRead + AsyncWrite + Unpin>(stream: &mut S) -> Vec<u8> {
+async fn echoed<S: AsyncRead + AsyncWrite + Unpin>(stream: &mut S) -> Vec<u8> {
     if stream.write_all(b"INFO").await.is_err() || stream.flush().await.is_err() {
         return Vec::new();
     }
@@ -110,12 +110,12 @@ async fn raw(address: SocketAddr, bytes: &[u8]) -> Vec<u8> {
     received
 }
 
-fn trusting_nobody() -> ListenOptions {
+fn trusting_no_peer() -> ListenOptions {
     ListenOptions { peers_allowed: Vec::new(), ..ListenOptions::default() }
 }
 
 async fn assert_alive(address: SocketAddr, connector: &Connector, secure: bool) -> io::Result<()> {
     let mut stream = connector.connect("localhost", address.port(), secure).await?;
-    assert_eq!(said_back(&mut stream).await, b"INFO");
+    assert_eq!(echoed(&mut stream).await, b"INFO");
     Ok(())
 }

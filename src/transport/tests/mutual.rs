@@ -11,7 +11,7 @@ use super::*;
 async fn attempt(address: SocketAddr, connector: &tokio_rustls::TlsConnector) -> Vec<u8> {
     let socket = TcpStream::connect(address).await.unwrap();
     match connector.connect(ServerName::try_from("localhost").unwrap(), socket).await {
-        Ok(mut stream) => said_back(&mut stream).await,
+        Ok(mut stream) => echoed(&mut stream).await,
         Err(_) => Vec::new(),
     }
 }

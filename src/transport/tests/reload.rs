@@ -5,7 +5,7 @@ use super::*;
 
 async fn greeted(address: SocketAddr, connector: &Connector) -> Option<Stream> {
     let mut stream = connector.connect("localhost", address.port(), true).await.ok()?;
-    (said_back(&mut stream).await == b"INFO").then_some(stream)
+    (echoed(&mut stream).await == b"INFO").then_some(stream)
 }
 
 #[tokio::test]
@@ -15,7 +15,7 @@ async fn a_new_certificate_serves_new_connections_while_old_ones_live() {
     let engine = rustls(options);
     let echo = echo(ListenOptions::default(), Some(Arc::clone(&engine))).await;
     let (of_old, of_new) = (front_end(&old), front_end(&new));
-    let mut living = greeted(echo.address, &of_old).await.unwrap();
+    let mut open = greeted(echo.address, &of_old).await.unwrap();
     assert!(greeted(echo.address, &of_new).await.is_none());
 
     let (certificate, key) = new.issue(&Wanted { not_after_year: 2091, ..Wanted::named("localhost") });
@@ -29,7 +29,7 @@ async fn a_new_certificate_serves_new_connections_while_old_ones_live() {
 
     assert!(greeted(echo.address, &of_new).await.is_some());
     assert!(greeted(echo.address, &of_old).await.is_none(), "clients of a withdrawn authority are refused");
-    assert_eq!(said_back(&mut living).await, b"INFO");
+    assert_eq!(echoed(&mut open).await, b"INFO");
 }
 
 #[tokio::test]

@@ -16,7 +16,7 @@ pub const OPTIONS: &str = "OPTIONS sip:rccgw@localhost SIP/2.0\r\nVia: SIP/2.0/T
     CSeq: 1 OPTIONS\r\nContent-Length: 0\r\n\r\n";
 
 /// Sends an OPTIONS. Returns the response, or an empty string if the connection ends.
-async fn said_back<S: AsyncReadExt + AsyncWriteExt + Unpin>(stream: &mut S) -> String {
+async fn echoed<S: AsyncReadExt + AsyncWriteExt + Unpin>(stream: &mut S) -> String {
     // After an error the connection is closed, which the read below shows.
     let _ = stream.write_all(OPTIONS.as_bytes()).await;
     let _ = stream.flush().await;
@@ -73,12 +73,12 @@ fn mutual_tls_refuses_all_other_clients() {
             ] {
                 // With TLS 1.3 a client may see a successful connection before its certificate is checked.
                 if let Ok(mut stream) = rig.files.connect(rig.address(0), shown).await {
-                    assert_eq!(said_back(&mut stream).await, "", "{who}");
+                    assert_eq!(echoed(&mut stream).await, "", "{who}");
                 }
             }
             let shown = rig.files.issue("fe01.contoso.com", &[Purpose::ClientAuth]);
             let mut good = rig.files.connect(rig.address(0), Some(shown)).await.unwrap();
-            assert!(said_back(&mut good).await.starts_with("SIP/2.0 200 "), "the good one is heard");
+            assert!(echoed(&mut good).await.starts_with("SIP/2.0 200 "), "the good one is heard");
             assert_eq!(rig.gateway.node().flows.count(), 1);
         },
     );
@@ -154,14 +154,14 @@ fn behind_a_balancer_the_announced_address_is_who_counts() {
             one_call(&users[0], &users[1]).await;
             // Three addresses without access: announced by the balancer but not trusted, the balancer itself without
             // a PROXY header, and another host that sends a PROXY header.
-            assert_eq!(said_back(&mut announced("10.1.3.3:40001").await).await, "");
-            assert_eq!(said_back(&mut TcpStream::connect(to).await.unwrap()).await, "");
+            assert_eq!(echoed(&mut announced("10.1.3.3:40001").await).await, "");
+            assert_eq!(echoed(&mut TcpStream::connect(to).await.unwrap()).await, "");
             let socket = TcpSocket::new_v4().unwrap();
             socket.bind("127.0.0.2:0".parse().unwrap()).unwrap();
             let mut liar = socket.connect(to).await.unwrap();
             // Err: the connection was already closed.
             let _ = liar.write_all(&proxy_header("10.1.2.3:40002".parse().unwrap(), to)).await;
-            assert_eq!(said_back(&mut liar).await, "");
+            assert_eq!(echoed(&mut liar).await, "");
             assert_eq!(rig.gateway.node().flows.count(), 1);
             is_clean(&[&users[0], &users[1]]);
             front_end.flows().into_iter().for_each(|flow| front_end.close(flow));
