@@ -33,7 +33,7 @@ impl Node {
     }
 
     pub fn record_session_end(&self, session: &Session, reason: EndReason) {
-        let says = format!("{}, {}", reason.words(), after(session.began, self.clock.now()));
+        let says = format!("{}, {}", reason.description(), after(session.began, self.clock.now()));
         let is_problem = matches!(reason, EndReason::NeverConfirmed | EndReason::RouteLost);
         let entry = Entry { is_problem, reason: reason.name().to_owned(), ..Entry::new(Kind::Session, says) };
         self.history.record(of_session(session, entry));

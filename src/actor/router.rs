@@ -49,7 +49,7 @@ impl View for Node {
         match self.records.owner_of(&key) {
             Some(owner) if owner == self.records.incarnation() => Owner::ThisNode,
             Some(owner) => Owner::Node(owner.0),
-            None => Owner::Nobody { has_ended: self.records.store().was_removed(&key) },
+            None => Owner::Unowned { has_ended: self.records.store().was_removed(&key) },
         }
     }
 

@@ -189,11 +189,11 @@ impl Dialog {
         let refresh_at = |agreed: Agreed| now.after_ms(u64::from(agreed.interval_s) * 500);
         self.refresh = agreed.filter(is_ours).map(|agreed| Refresh { at: refresh_at(agreed), asked: None });
         let grace_s = rules.switches(&self.user_agent).grace_s.unwrap_or(rules.session_grace_s);
-        let lives_s = match self.session_expires_s {
+        let lifetime_s = match self.session_expires_s {
             Some(seconds) => u64::from(seconds.min(rules.idle_expires_s)) + u64::from(grace_s),
             None => u64::from(rules.idle_expires_s),
         };
-        self.expires_at = now.after_ms(lives_s * 1000);
+        self.expires_at = now.after_ms(lifetime_s * 1000);
     }
 
     /// The 200 to INVITE or UPDATE (RFC 4028 §9): Record-Route of the request, Contact, Allow and the session timer.

@@ -76,7 +76,7 @@ impl EndReason {
     }
 
     /// For the history of the user.
-    pub fn words(self) -> &'static str {
+    pub fn description(self) -> &'static str {
         match self {
             Self::SignedOut => "signed out",
             Self::Expired => "the client stopped renewing its session",

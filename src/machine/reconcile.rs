@@ -7,14 +7,14 @@ use super::call::{Call, Calls};
 use crate::csta::{ConnectionId, DeviceRef, EventBody, LocalState, RedirectionRef};
 use crate::mutant::{Mutant, mutant};
 
-/// Events that lead from `view` to `truth`, ended calls first. `own` is the monitored device.
-pub fn reconcile(own: &str, view: &Calls, truth: &Calls) -> Vec<EventBody> {
+/// Events that lead from `view` to `actual`, ended calls first. `own` is the monitored device.
+pub fn reconcile(own: &str, view: &Calls, actual: &Calls) -> Vec<EventBody> {
     if mutant(Mutant::NoReconcile) {
         return Vec::new();
     }
     let mut events: Vec<EventBody> =
-        view.0.keys().filter(|id| !truth.contains(id)).map(|id| cleared(id, own, own, LocalState::Null)).collect();
-    for (id, target) in &truth.0 {
+        view.0.keys().filter(|id| !actual.contains(id)).map(|id| cleared(id, own, own, LocalState::Null)).collect();
+    for (id, target) in &actual.0 {
         one_call(own, id, view.0.get(id), target, &mut events);
     }
     events
@@ -213,12 +213,12 @@ mod tests {
         #![proptest_config(ProptestConfig { cases: 1_000, ..ProptestConfig::default() })]
 
         #[test]
-        fn reconciling_moves_any_view_to_any_truth(view in calls(), truth in calls()) {
+        fn reconciling_moves_any_view_to_any_truth(view in calls(), actual in calls()) {
             let mut client = view.clone();
-            for event in reconcile(OWN, &view, &truth) {
+            for event in reconcile(OWN, &view, &actual) {
                 client.apply(OWN, &event);
             }
-            prop_assert_eq!(client, truth);
+            prop_assert_eq!(client, actual);
         }
 
         #[test]
@@ -235,9 +235,9 @@ mod tests {
         ringing.called = DeviceRef::device(OWN);
         ringing.parties.insert("tel:+14255550202".into(), LocalState::Connected);
         view.0.insert("4711".into(), ringing.clone());
-        let mut truth = Calls::default();
-        truth.0.insert("4711".into(), Call { local: LocalState::Connected, ..ringing });
-        let names: Vec<&str> = reconcile(OWN, &view, &truth).iter().map(EventBody::name).collect();
+        let mut actual = Calls::default();
+        actual.0.insert("4711".into(), Call { local: LocalState::Connected, ..ringing });
+        let names: Vec<&str> = reconcile(OWN, &view, &actual).iter().map(EventBody::name).collect();
         assert_eq!(names, ["EstablishedEvent"]);
     }
 
@@ -250,7 +250,8 @@ mod tests {
             let call = Call { calling, parties, is_offered, ..Call::new(LocalState::Alerting) };
             Calls(BTreeMap::from([("4711".to_owned(), call)]))
         };
-        let names = |view, truth| -> Vec<&str> { reconcile(OWN, &view, &truth).iter().map(EventBody::name).collect() };
+        let names =
+            |view, actual| -> Vec<&str> { reconcile(OWN, &view, &actual).iter().map(EventBody::name).collect() };
         assert_eq!(names(ringing(true), ringing(false)), ["DeliveredEvent"]);
         assert_eq!(names(Calls::default(), ringing(true)), ["OfferedEvent"]);
     }
@@ -265,7 +266,8 @@ mod tests {
             let (calling, called) = (DeviceRef::device(OWN), DeviceRef::device(far));
             Calls(BTreeMap::from([("4711".to_owned(), Call { calling, called, parties, ..Call::new(local) })]))
         };
-        let names = |view, truth| -> Vec<&str> { reconcile(OWN, &view, &truth).iter().map(EventBody::name).collect() };
+        let names =
+            |view, actual| -> Vec<&str> { reconcile(OWN, &view, &actual).iter().map(EventBody::name).collect() };
         let (connected, held) = (LocalState::Connected, LocalState::Hold);
         assert_eq!(names(reported(held), known(held)), ["EstablishedEvent", "HeldEvent", "EstablishedEvent"]);
         assert_eq!(names(reported(connected), known(connected)), ["EstablishedEvent", "EstablishedEvent"]);

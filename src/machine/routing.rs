@@ -177,7 +177,7 @@ impl<H: Clone> Router<H> {
             Owner::ThisNode if self.switching_over.contains(session) => Location::SwitchingOver,
             Owner::ThisNode => Location::Starting,
             Owner::Node(node) => Location::Remote { node },
-            Owner::Nobody { has_ended } => Location::Ended { has_ended },
+            Owner::Unowned { has_ended } => Location::Ended { has_ended },
         }
     }
 

@@ -81,10 +81,10 @@ impl OpenRequest {
 
     /// Whether `later` is a retransmission of this request.
     pub fn is_repeated_by(&self, later: &OpenRequest) -> bool {
-        self.print().is_repeated_by(later)
+        self.as_fingerprint().is_repeated_by(later)
     }
 
-    fn print(&self) -> Fingerprint<'_> {
+    fn as_fingerprint(&self) -> Fingerprint<'_> {
         let Self { cseq, method, fingerprint, branch, is_past, .. } = self;
         Fingerprint { cseq: *cseq, method, fingerprint: *fingerprint, branch: *branch, is_past: *is_past }
     }
@@ -185,8 +185,8 @@ pub struct Answered {
 impl Answered {
     fn is_repeated_by(&self, later: &OpenRequest) -> bool {
         let Self { cseq, method, fingerprint, branch, is_past, .. } = self;
-        let print = Fingerprint { cseq: *cseq, method, fingerprint: *fingerprint, branch: *branch, is_past: *is_past };
-        print.is_repeated_by(later)
+        let own = Fingerprint { cseq: *cseq, method, fingerprint: *fingerprint, branch: *branch, is_past: *is_past };
+        own.is_repeated_by(later)
     }
 }
 

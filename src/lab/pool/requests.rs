@@ -10,8 +10,8 @@ use super::subscriptions::{Subscription, Topic};
 use crate::csta::writer::Writer;
 use crate::machine::presence::LyncPresence;
 use crate::machine::presence::document::{
-    BATCH_TYPE, Batch, CATEGORIES_TYPE, CONTAINERS, FAULT_TYPE, Fate, PRESENCE, PUBLISH_TYPE, Publish, RLMI_TYPE,
-    ROAMING_SELF, ROAMING_SELF_TYPE, ResourceList, RoamingData, related, roaming_list_types,
+    BATCH_TYPE, Batch, CATEGORIES_TYPE, CONTAINERS, FAULT_TYPE, PRESENCE, PUBLISH_TYPE, Publish, RLMI_TYPE,
+    ROAMING_SELF, ROAMING_SELF_TYPE, ResourceList, RoamingData, SubscriptionResult, related, roaming_list_types,
 };
 use crate::sip::{Message, reason_of};
 
@@ -337,10 +337,10 @@ impl Inside {
             let home = self.elsewhere.get(&key).filter(|pool| to != format!("sip:{pool}"));
             if let Some(pool) = home {
                 people.remove(&key);
-                fates.push((person, Fate::Resubscribe { pool: Some(pool.clone()) }));
+                fates.push((person, SubscriptionResult::Resubscribe { pool: Some(pool.clone()) }));
             } else if !key.ends_with(&format!("@{}", self.domain)) {
                 people.remove(&key);
-                fates.push((person, Fate::Terminated { reason: "noresource".to_owned() }));
+                fates.push((person, SubscriptionResult::Terminated { reason: "noresource".to_owned() }));
             } else {
                 let seen = self.people.entry(key).or_default().published.seen(&person);
                 documents.push((CATEGORIES_TYPE, person.trim_start_matches("sip:").to_owned(), seen.write()));

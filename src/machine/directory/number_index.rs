@@ -208,7 +208,7 @@ mod tests {
     }
 
     /// Number, extension, device, the line's `device=`, the partition's column, the line's partition, and the system.
-    type Drawn = (usize, usize, usize, usize, usize, usize, usize);
+    type DrawnFields = (usize, usize, usize, usize, usize, usize, usize);
 
     proptest::proptest! {
         #[test]
@@ -223,7 +223,7 @@ mod tests {
                 let device = ["", ";device=5101", ";device=SEP1", ";device=sep2"][device];
                 format!("{ext}{device}{}", ["", ";partition=A", ";partition=b"][partition])
             };
-            let appearance = |(n, (number, ext, device, own, column, partition, system)): (usize, &Drawn)| {
+            let appearance = |(n, (number, ext, device, own, column, partition, system)): (usize, &DrawnFields)| {
                 let line = format!("tel:{}{}", numbers[*number], params(*ext, *own, *partition));
                 let device = ["5101", "SEP1", "SEP2", "5102"][*device];
                 let mut entry = Appearance::new(format!("sip:u{n}@contoso.com"), line, device);

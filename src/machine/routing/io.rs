@@ -27,7 +27,7 @@ pub enum Owner {
     ThisNode,
     /// By its incarnation.
     Node(u64),
-    Nobody {
+    Unowned {
         /// The record was removed recently.
         has_ended: bool,
     },

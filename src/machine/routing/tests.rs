@@ -6,7 +6,7 @@ const ID: &str = "0123456789abcdef";
 const FLOW: FlowId = FlowId(7);
 /// Another node, and the one that takes over from it.
 const OWNER: u64 = 3;
-const HEIR: u64 = 4;
+const SUCCESSOR: u64 = 4;
 
 struct Known {
     now: Moment,
@@ -18,7 +18,7 @@ struct Known {
 
 impl Default for Known {
     fn default() -> Self {
-        let owner = Owner::Nobody { has_ended: false };
+        let owner = Owner::Unowned { has_ended: false };
         Self { now: Moment(1_000_000), may_act: true, has_peers: true, owner, fenced: None }
     }
 }
@@ -118,7 +118,7 @@ fn running() -> Router<&'static str> {
 
 #[test]
 fn a_message_goes_where_its_session_is() {
-    let nobody = |has_ended| Known::owned_by(Owner::Nobody { has_ended });
+    let unowned = |has_ended| Known::owned_by(Owner::Unowned { has_ended });
     let mut signing_in = Router::default();
     signing_in.sign_ins.begin(session(), None);
     let mut leaving = Router::default();
@@ -127,13 +127,13 @@ fn a_message_goes_where_its_session_is() {
     let alone = Known { has_peers: false, ..Known::default() };
     for (location, mut router, known, expected) in [
         ("here", running(), Known::owned_by(Owner::ThisNode), vec![deliver(1)]),
-        ("signing in", signing_in, nobody(false), vec![]),
+        ("signing in", signing_in, unowned(false), vec![]),
         ("starting", Router::default(), Known::owned_by(Owner::ThisNode), vec![Effect::Start { session: session() }]),
         ("switching over", leaving, Known::owned_by(Owner::ThisNode), vec![]),
         ("remote", Router::default(), Known::owned_by(Owner::Node(OWNER)), vec![relay(1, OWNER)]),
         ("at a dead node", Router::default(), fenced, vec![]),
-        ("perhaps just committed", Router::default(), nobody(false), vec![Effect::Confirm { session: session() }]),
-        ("ended", Router::default(), nobody(true), vec![refuse(1, NotRouted::NoDialog { has_ended: true })]),
+        ("perhaps just committed", Router::default(), unowned(false), vec![Effect::Confirm { session: session() }]),
+        ("ended", Router::default(), unowned(true), vec![refuse(1, NotRouted::NoDialog { has_ended: true })]),
         ("unknown", Router::default(), alone, vec![Effect::OutOfDialog { flow: FLOW, message: info(1) }]),
     ] {
         assert_eq!(receive(&mut router, &known, 1), expected, "{location}");
@@ -231,7 +231,7 @@ fn an_invite_behind_a_session_that_is_over_is_another_sign_in() {
     known.may_act = false;
     assert_eq!(router.receive(&known, Sequence(1), FLOW, invite()), [], "the session of its dialog knows it");
     router.stopped(&session(), ("c1", "theirs"));
-    (known.may_act, known.owner) = (true, Owner::Nobody { has_ended: true });
+    (known.may_act, known.owner) = (true, Owner::Unowned { has_ended: true });
     assert_eq!(router.tick(&known), [Effect::OutOfDialog { flow: FLOW, message: invite() }]);
     assert_eq!(router.session_of(&invite()), None);
 }
@@ -276,10 +276,10 @@ fn the_next_message_is_relayed_when_the_owner_has_the_one_before() {
 fn a_frozen_owner_does_not_hold_up_what_has_moved() {
     let (mut router, mut known) = (Router::default(), Known::owned_by(Owner::Node(OWNER)));
     assert_eq!(receive(&mut router, &known, 1), [relay(1, OWNER)]);
-    known.owner = Owner::Node(HEIR);
-    assert_eq!(router.step(&known, &session(), Input::Moved), [relay(1, HEIR)]);
+    known.owner = Owner::Node(SUCCESSOR);
+    assert_eq!(router.step(&known, &session(), Input::Moved), [relay(1, SUCCESSOR)]);
     assert_eq!(router.step(&known, &session(), taken(1, OWNER, true)), [], "it thaws: its word is about the past");
-    assert_eq!(router.step(&known, &session(), taken(1, HEIR, false)), []);
+    assert_eq!(router.step(&known, &session(), taken(1, SUCCESSOR, false)), []);
     known.owner = Owner::ThisNode;
     assert_eq!(router.step(&known, &session(), Input::Moved), [Effect::Start { session: session() }]);
     router.started(&session(), ("c1", "theirs"), "actor");
@@ -298,12 +298,12 @@ fn what_an_owner_took_with_it_is_routed_again_and_what_it_answered_is_not() {
     known.passes(relayed::REPEAT_MS - 1);
     assert_eq!(router.tick(&known), []);
     known.fenced = Some(OWNER);
-    known.owner = Owner::Node(HEIR);
-    assert_eq!(router.moved_all(&known), [Effect::Repeated, Effect::Repeated, relay(2, HEIR)]);
-    assert_eq!(router.step(&known, &session(), taken(2, HEIR, true)), [relay(3, HEIR)]);
-    assert_eq!(router.step(&known, &session(), taken(3, HEIR, true)), []);
+    known.owner = Owner::Node(SUCCESSOR);
+    assert_eq!(router.moved_all(&known), [Effect::Repeated, Effect::Repeated, relay(2, SUCCESSOR)]);
+    assert_eq!(router.step(&known, &session(), taken(2, SUCCESSOR, true)), [relay(3, SUCCESSOR)]);
+    assert_eq!(router.step(&known, &session(), taken(3, SUCCESSOR, true)), []);
     known.passes(relayed::REPEAT_MS);
-    assert_eq!(router.tick(&known), [Effect::Repeated, Effect::Repeated, relay(2, HEIR)], "nothing has come");
+    assert_eq!(router.tick(&known), [Effect::Repeated, Effect::Repeated, relay(2, SUCCESSOR)], "nothing has come");
 }
 
 #[test]

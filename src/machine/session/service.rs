@@ -158,7 +158,7 @@ impl Session {
         }
         let ask = self.next_ask(cx, &open);
         let refused = refused_here(&service);
-        match self.in_pbx_words(cx, service, ask) {
+        match self.with_pbx_ids(cx, service, ask) {
             Ok(service) => {
                 let deadline = cx.now.after_ms(cx.rules.request_timeout_ms);
                 effects.push(Effect::Invoke { ask, service: service.clone(), deadline });
@@ -209,7 +209,7 @@ impl Session {
 
     /// Translates a service for the PBX. A connection is found by its call id alone, because clients shorten or
     /// swap device ids.
-    fn in_pbx_words(&self, cx: Context<'_>, mut service: Service, ask: ServiceId) -> Result<Service, Failure> {
+    fn with_pbx_ids(&self, cx: Context<'_>, mut service: Service, ask: ServiceId) -> Result<Service, Failure> {
         if let Some(leaf) = Features::of_service(&service) {
             let is_offered =
                 self.pbx.features().is_none_or(|offered| offered.offers(leaf)) && cx.rules.features.offers(leaf);
@@ -332,7 +332,7 @@ impl Session {
         let outcome = match outcome {
             // The PBX sends the list later or never, and not to this client.
             Outcome::SnapshotDevice { service_xref: Some(_), .. } => Outcome::Failed(Failure::service_not_supported()),
-            outcome => self.in_client_words(cx, outcome),
+            outcome => self.with_client_ids(cx, outcome),
         };
         let begun = match &outcome {
             Outcome::MakeCall { calling } => Some(calling),
@@ -351,7 +351,7 @@ impl Session {
         self.answer_service(cx, &asked.open, &asked.namespace, outcome, effects);
     }
 
-    fn in_client_words(&mut self, cx: Context<'_>, mut outcome: Outcome) -> Outcome {
+    fn with_client_ids(&mut self, cx: Context<'_>, mut outcome: Outcome) -> Outcome {
         outcome.for_each_connection_mut(|connection| {
             connection.call = self.client_call(&connection.call);
             connection.device = self.show_text(cx, &connection.device);

@@ -24,7 +24,7 @@ enum Verdict {
 }
 
 impl Verdict {
-    fn word(&self) -> &'static str {
+    fn label(&self) -> &'static str {
         match self {
             Self::Done(_) => "done",
             Self::NotDone => "not done",
@@ -150,8 +150,8 @@ impl Session {
                 self.asked.push(asked);
                 continue;
             }
-            let (service, word) = (asked.service.name(), verdict.word());
-            effects.push(Effect::Note(Note::Settled { service, verdict: word }));
+            let (service, label) = (asked.service.name(), verdict.label());
+            effects.push(Effect::Note(Note::Settled { service, verdict: label }));
             match verdict {
                 Verdict::Done(outcome) => self.answer_asked(cx, &asked, outcome, effects),
                 Verdict::NotDone => {

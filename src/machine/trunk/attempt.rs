@@ -3,8 +3,8 @@
 use serde::{Deserialize, Serialize};
 
 use super::address::{Own, hop, loop_mark};
-use super::kept::Kept;
 use super::key::Names;
+use super::stored_message::StoredMessage;
 use super::{Outgoing, Settings, Side, code, header};
 use crate::id::Moment;
 use crate::machine::rules::TIMER_F_MS;
@@ -31,7 +31,7 @@ pub(super) enum Stage {
 pub(super) struct Attempt {
     pub peer: String,
     pub side: Side,
-    pub invite: Kept,
+    pub invite: StoredMessage,
     pub sent_at: Moment,
     pub stage: Stage,
     /// When the next stage must be reached.

@@ -1,12 +1,12 @@
 //! The first INVITE of a call: refused at once, or the beginning of the record.
 
 use super::address::{is_emergency, is_loop};
-use super::kept::Kept;
 use super::key::{Key, Names, Replaces};
 use super::leg::Timer;
 use super::served::Served;
 use super::setup::{Exact, Origin, Setup};
 use super::step::Step;
+use super::stored_message::StoredMessage;
 use super::{Call, Context, Effect, Side, header, stray};
 use crate::machine::input::FlowId;
 use crate::machine::session_timer::Asked;
@@ -126,7 +126,7 @@ impl Setup {
         served.timer = agreed.map(|agreed| (Timer::new(Some(agreed), settings, now), asked.is_supported));
         Ok(Self {
             origin: Origin::Invite { served: Box::new(served), tag: String::new() },
-            invite: Kept::new(invite.clone()),
+            invite: StoredMessage::new(invite.clone()),
             asked: uri.text,
             caller_at: (from.to_owned(), side),
             called_as: (from.to_owned(), side),

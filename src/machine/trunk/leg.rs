@@ -4,8 +4,8 @@ use serde::{Deserialize, Serialize};
 
 use super::address::{Own, bare};
 use super::header;
-use super::kept::Kept;
 use super::key::Names;
+use super::stored_message::StoredMessage;
 use super::{Reason, Settings, Side};
 use crate::id::Moment;
 use crate::machine::session_timer::{Agreed, Refresher};
@@ -65,9 +65,9 @@ pub(super) struct Leg {
     /// CSeq of our INVITE whose 2xx still waits for our ACK.
     pub owes_ack: Option<u32>,
     /// The ACK to the peer's last 2xx. It is sent again if the 2xx is.
-    pub ack: Option<Kept>,
+    pub ack: Option<StoredMessage>,
     /// Our last response to a request other than INVITE, for a repeated request.
-    pub answered: Option<Kept>,
+    pub answered: Option<StoredMessage>,
     /// The last reliable provisional response (RFC 3262).
     pub rseq: u32,
     /// How many transfers the peer has asked for, and the CSeq of the last REFER.

@@ -13,24 +13,24 @@
 //! [`Call::step`] accepts each input in every state. A changed record is committed before its effects are carried out.
 
 mod address;
-mod again;
+mod answered_elsewhere;
 mod attempt;
 mod begin;
 mod code;
-mod elsewhere;
 mod end;
 mod header;
-mod kept;
 mod key;
 mod leg;
 mod peers;
 mod pending;
 mod relay;
+mod repeated_invite;
 mod resume;
 mod sent;
 mod served;
 mod setup;
 mod step;
+mod stored_message;
 mod stray;
 mod transfer;
 

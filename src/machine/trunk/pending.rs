@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::Effect;
-use super::kept::Kept;
+use super::stored_message::StoredMessage;
 use crate::id::Moment;
 use crate::machine::input::FlowId;
 use crate::machine::rules::{T1_MS, T2_MS, TIMER_F_MS};
@@ -15,7 +15,7 @@ pub(super) struct Pending {
     pub leg: Option<u32>,
     pub peer: String,
     pub flow: FlowId,
-    pub message: Kept,
+    pub message: StoredMessage,
     /// When to send it again. Failures are not sent again over a reliable transport.
     pub again_at: Option<Moment>,
     gap_ms: u64,
@@ -38,7 +38,7 @@ impl Pending {
             leg,
             peer: to.0.to_owned(),
             flow: to.1,
-            message: Kept::new(message),
+            message: StoredMessage::new(message),
             again_at: is_repeated.then(|| now.after_ms(T1_MS)),
             gap_ms: T1_MS,
             until: now.after_ms(TIMER_F_MS),

@@ -2,12 +2,12 @@
 
 use super::address::Own;
 use super::attempt::companion;
-use super::kept::Kept;
 use super::leg::{Offer, State, Timer};
 use super::pending::Pending;
 use super::sent::Why;
 use super::served::Served;
 use super::step::Step;
+use super::stored_message::StoredMessage;
 use super::{Effect, header};
 use crate::machine::input::FlowId;
 use crate::machine::session_timer::Asked;
@@ -304,7 +304,7 @@ impl Step<'_> {
             header::pass(answer, &mut ack);
         }
         (leg.owes_ack, leg.offer) = (None, Offer::None);
-        leg.ack = Some(Kept::new(ack.clone()));
+        leg.ack = Some(StoredMessage::new(ack.clone()));
         let peer = leg.peer.clone();
         self.send(&peer, ack);
     }

@@ -3,10 +3,10 @@
 use serde::{Deserialize, Serialize};
 
 use super::attempt::companion;
-use super::kept::Kept;
 use super::leg::Timer;
 use super::served::Served;
 use super::step::Step;
+use super::stored_message::StoredMessage;
 use super::{Side, header};
 use crate::id::Moment;
 use crate::machine::rules::TIMER_F_MS;
@@ -22,7 +22,7 @@ const JOINS_MAX: u8 = 5;
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(super) struct Sent {
     pub leg: u32,
-    pub message: Kept,
+    pub message: StoredMessage,
     /// Timer F, or how long a re-INVITE may ring.
     pub until: Moment,
     /// When to try again: there was no connection, or `is_refused`.
@@ -56,7 +56,7 @@ pub(super) enum Why {
 }
 
 impl Sent {
-    pub fn new(leg: u32, message: Kept, until: Moment, why: Why) -> Self {
+    pub fn new(leg: u32, message: StoredMessage, until: Moment, why: Why) -> Self {
         let (is_refused, has_response, is_cancelled) = (false, false, false);
         Self { leg, message, until, retry_at: None, is_refused, why, has_response, is_cancelled }
     }
@@ -95,7 +95,7 @@ impl Step<'_> {
         } else if is_invite && let Some((peer, side)) = self.place_of(sent.leg) {
             self.send(&peer, companion(&sent.message, "ACK", message.headers.get("To"), side, settings));
         }
-        self.learns(&sent, message);
+        self.update_from(&sent, message);
         // RFC 3261 §12.2.1.2: the peer no longer has the call. A PRACK may only have come too late.
         let is_gone = matches!(status, 408 | 481) && !matches!(sent.message.method(), Some("PRACK" | "NOTIFY"));
         let (no, why) = (sent.leg, sent.why.clone());
@@ -138,14 +138,14 @@ impl Step<'_> {
                 sent.message.headers.fields(name).for_each(|value| invite.headers.push(name, value));
             }
             header::pass(&sent.message, &mut invite);
-            (sent.message, sent.is_refused) = (Kept::new(invite), false);
+            (sent.message, sent.is_refused) = (StoredMessage::new(invite), false);
         }
         let (peer, message) = (leg.peer.clone(), Message::clone(&sent.message));
         self.send(&peer, message);
     }
 
     /// Contact, abilities, session timer and offer, as a final response changes them.
-    fn learns(&mut self, sent: &Sent, message: &Message) {
+    fn update_from(&mut self, sent: &Sent, message: &Message) {
         let (now, settings) = (self.now(), self.at.settings);
         let status = message.status().unwrap_or_default();
         let is_success = status < 300;

@@ -2,8 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::kept::Kept;
 use super::leg::Timer;
+use super::stored_message::StoredMessage;
 use super::{Effect, Settings, Side, header};
 use crate::machine::input::FlowId;
 use crate::sip::{Message, reason_of};
@@ -14,7 +14,7 @@ pub(super) struct Served {
     pub side: Side,
     pub flow: FlowId,
     /// The headers that every response copies.
-    reply: Kept,
+    reply: StoredMessage,
     record_routes: Vec<String>,
     /// The request has a session description.
     pub has_offer: bool,
@@ -28,7 +28,7 @@ impl Served {
             peer: peer.0.to_owned(),
             side: peer.1,
             flow,
-            reply: Kept::new(Message::reply_to(request, 100, reason_of(100))),
+            reply: StoredMessage::new(Message::reply_to(request, 100, reason_of(100))),
             record_routes: request.headers.fields("Record-Route").map(str::to_owned).collect(),
             has_offer: !request.body.is_empty(),
             timer: None,
@@ -56,7 +56,7 @@ impl Served {
 
     /// The response goes where the request came from last.
     pub fn comes_again(&mut self, flow: FlowId, request: &Message) {
-        (self.flow, self.reply) = (flow, Kept::new(answer_to(request, &self.reply)));
+        (self.flow, self.reply) = (flow, StoredMessage::new(answer_to(request, &self.reply)));
     }
 
     /// `tag`: ours in this dialog; `None` for 100 Trying.

@@ -3,14 +3,14 @@
 use serde::{Deserialize, Serialize};
 
 use super::address::{called, caller, forwarder, is_emergency, loop_mark, peer_uri};
+use super::answered_elsewhere::answered_in_lync;
 use super::attempt::{Attempt, Stage, Wanted, companion};
 use super::code::{self, Verdict};
-use super::elsewhere::answered_in_lync;
-use super::kept::Kept;
 use super::leg::{Leg, State, Timer};
 use super::pending::Pending;
 use super::served::Served;
 use super::step::Step;
+use super::stored_message::StoredMessage;
 use super::{Effect, Note, Reason, Side};
 use crate::id::Moment;
 use crate::machine::rules::TIMER_F_MS;
@@ -23,7 +23,7 @@ const REDIRECTS_MAX: u8 = 5;
 pub(super) struct Setup {
     pub origin: Origin,
     /// The caller's INVITE, or one made from a REFER.
-    pub invite: Kept,
+    pub invite: StoredMessage,
     /// The URI that is called; a redirection changes it.
     pub asked: String,
     /// The peers in whose form caller and called number are written.
@@ -113,7 +113,7 @@ impl Step<'_> {
         let attempt = Attempt {
             peer: name.to_owned(),
             side,
-            invite: Kept::new(invite.clone()),
+            invite: StoredMessage::new(invite.clone()),
             sent_at: self.now(),
             stage: Stage::Calling,
             until: self.now().after_ms(settings.trunk.trying_timeout_ms),

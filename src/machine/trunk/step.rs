@@ -1,12 +1,12 @@
 //! One input of a call: which dialog it concerns, and the rule that ends the other side.
 
 use super::address::hop;
-use super::kept::Kept;
 use super::leg::{Leg, State};
 use super::pending::Pending;
 use super::sent::{Sent, Why};
 use super::served::{Served, answer_to};
 use super::setup::Origin;
+use super::stored_message::StoredMessage;
 use super::{Call, Context, Effect, Input, Outgoing, Reason, code, stray};
 use crate::id::Moment;
 use crate::machine::input::FlowId;
@@ -78,7 +78,7 @@ impl Step<'_> {
         if let Some(pending) =
             self.call.pending.iter_mut().find(|pending| pending.leg == Some(no) && is_its(&pending.message))
         {
-            (pending.flow, pending.message) = (flow, Kept::new(answer_to(message, &pending.message)));
+            (pending.flow, pending.message) = (flow, StoredMessage::new(answer_to(message, &pending.message)));
             let again = pending.again(self.at.now);
             return self.effects.push(again);
         }
@@ -177,7 +177,7 @@ impl Step<'_> {
         let Some(leg) = self.leg(no) else { return };
         let peer = leg.peer.clone();
         let until = self.now().after_ms(TIMER_F_MS);
-        self.call.sent.push(Sent::new(no, Kept::new(message.clone()), until, why));
+        self.call.sent.push(Sent::new(no, StoredMessage::new(message.clone()), until, why));
         self.send(&peer, message);
     }
 
@@ -199,7 +199,7 @@ impl Step<'_> {
             let to = (served.peer.as_str(), served.flow);
             self.call.pending.push(Pending::new(Some(no), to, response.clone(), None, now));
         } else if let Some(leg) = self.leg(no) {
-            leg.answered = Some(Kept::new(response.clone()));
+            leg.answered = Some(StoredMessage::new(response.clone()));
         }
         self.effects.push(served.respond(response));
     }

@@ -9,13 +9,13 @@
 //! ```
 
 use super::address::Own;
-use super::kept::Kept;
 use super::key::Replaces;
 use super::leg::{Offer, State};
 use super::sent::{Sent, Why};
 use super::served::Served;
 use super::setup::{Exact, Origin, Setup};
 use super::step::Step;
+use super::stored_message::StoredMessage;
 use super::{Note, Reason};
 use crate::sip::{Message, NameAddr, reason_of};
 
@@ -64,7 +64,7 @@ impl Step<'_> {
         }
         Some(Setup {
             origin: Origin::Refer { by, with },
-            invite: Kept::new(invite),
+            invite: StoredMessage::new(invite),
             asked: target.uri.text.clone(),
             caller_at,
             called_as: (peer, side),

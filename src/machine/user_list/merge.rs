@@ -283,9 +283,9 @@ mod tests {
         assert_eq!((merged.entries.len(), merged.conflicts), (1, vec![]));
     }
 
-    type Drawn = (usize, usize, usize, usize, bool);
+    type DrawnFields = (usize, usize, usize, usize, bool);
 
-    fn drawn((n, (source, user, device, line, licensed)): (usize, &Drawn)) -> SourceEntry {
+    fn drawn((n, (source, user, device, line, licensed)): (usize, &DrawnFields)) -> SourceEntry {
         let source = [Source::Entered, Source::File, Source::ActiveDirectory][*source];
         let sip = ["sip:alice@contoso.com", "sip:Alice@contoso.com", "sip:bob@CONTOSO.com", "carol"][*user];
         let device = ["5101", "SEP1", "sep1", ""][*device];

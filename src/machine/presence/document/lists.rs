@@ -65,7 +65,7 @@ impl Batch {
 
 /// The result of the subscription to one person.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Fate {
+pub enum SubscriptionResult {
     Active,
     /// Subscribe again, at that pool or at the person's own address.
     Resubscribe {
@@ -80,7 +80,7 @@ pub enum Fate {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ResourceList {
     pub watcher: String,
-    pub people: Vec<(String, Fate)>,
+    pub people: Vec<(String, SubscriptionResult)>,
 }
 
 impl ResourceList {
@@ -93,10 +93,10 @@ impl ResourceList {
             let fate = match &*text(instance, "state") {
                 "resubscribe" => {
                     let pool = instance.attribute("poolFqdn").filter(|pool| !pool.is_empty());
-                    Fate::Resubscribe { pool: pool.map(|pool| pool.into_owned()) }
+                    SubscriptionResult::Resubscribe { pool: pool.map(|pool| pool.into_owned()) }
                 }
-                "terminated" => Fate::Terminated { reason: text(instance, "reason") },
-                _ => Fate::Active,
+                "terminated" => SubscriptionResult::Terminated { reason: text(instance, "reason") },
+                _ => SubscriptionResult::Active,
             };
             Some((text(resource, "uri"), fate))
         });
@@ -111,12 +111,12 @@ impl ResourceList {
                     let cid = uri.trim_start_matches("sip:");
                     let mut attributes = vec![("id", "0"), ("cid", cid)];
                     match fate {
-                        Fate::Active => attributes.push(("state", "active")),
-                        Fate::Resubscribe { pool } => {
+                        SubscriptionResult::Active => attributes.push(("state", "active")),
+                        SubscriptionResult::Resubscribe { pool } => {
                             attributes.push(("state", "resubscribe"));
                             attributes.extend(pool.iter().map(|pool| ("poolFqdn", pool.as_str())));
                         }
-                        Fate::Terminated { reason } => {
+                        SubscriptionResult::Terminated { reason } => {
                             attributes.extend([("state", "terminated"), ("reason", reason.as_str())]);
                         }
                     }

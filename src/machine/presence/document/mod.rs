@@ -14,7 +14,7 @@ mod state;
 
 pub use category::{Categories, Category};
 pub use fault::{Fault, WRONG_VERSION, WrongVersion};
-pub use lists::{Batch, BatchAction, Fate, ResourceList};
+pub use lists::{Batch, BatchAction, ResourceList, SubscriptionResult};
 pub use multipart::{Part, parts, related};
 pub use notification::Notification;
 pub use publish::{ExpireType, Publication, Publish};

@@ -127,9 +127,12 @@ fn a_notification_holds_one_person_or_many() {
     single.body = person(1).write().into();
     assert_eq!(Notification::read(&single).map(|notification| notification.people), Ok(vec![person(1)]));
     for count in [0, 1, 2, 200] {
-        let fates =
-            [Fate::Active, Fate::Resubscribe { pool: None }, Fate::Terminated { reason: "rejected".to_owned() }];
-        let other = Fate::Resubscribe { pool: Some("pool02.lab.example".to_owned()) };
+        let fates = [
+            SubscriptionResult::Active,
+            SubscriptionResult::Resubscribe { pool: None },
+            SubscriptionResult::Terminated { reason: "rejected".to_owned() },
+        ];
+        let other = SubscriptionResult::Resubscribe { pool: Some("pool02.lab.example".to_owned()) };
         let people =
             fates.into_iter().chain([other]).zip(0..).map(|(fate, n)| (format!("sip:user{n}@lab.example"), fate));
         let list = ResourceList { watcher: "sip:lyncpin@lab.example".to_owned(), people: people.collect() };

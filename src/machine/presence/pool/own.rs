@@ -265,7 +265,7 @@ impl OwnPresence {
     }
 
     /// Deletes what we published. The person's choice since then stays.
-    pub fn farewell(&self, uri: &str) -> Option<Publish> {
+    pub fn withdrawal(&self, uri: &str) -> Option<Publish> {
         let user = CONTAINERS.into_iter().filter(|container| self.is_ours(*container));
         let user = user.map(|container| self.publication(container, USER_STATE, ExpireType::Static, None));
         let all: Vec<_> = user.chain(self.device_changes(None)).collect();

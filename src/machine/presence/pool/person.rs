@@ -320,7 +320,7 @@ impl Person {
         }
         if self.is_leaving {
             self.enter(Phase::Leaving, wire);
-            match self.own.farewell(&self.sip) {
+            match self.own.withdrawal(&self.sip) {
                 Some(publish) => self.send(&publish, Purpose::Clear, wire),
                 None => self.register(0, Purpose::Unregister, wire),
             }

@@ -12,7 +12,8 @@ use super::wire::{Owner, Purpose, Timer, Wire};
 use crate::id::Moment;
 use crate::machine::presence::LyncPresence;
 use crate::machine::presence::document::{
-    BATCH_TYPE, Batch, BatchAction, CATEGORIES_TYPE, Categories, Fate, Notification, PRESENCE, RELATED_TYPE, RLMI_TYPE,
+    BATCH_TYPE, Batch, BatchAction, CATEGORIES_TYPE, Categories, Notification, PRESENCE, RELATED_TYPE, RLMI_TYPE,
+    SubscriptionResult,
 };
 use crate::sip::Message;
 
@@ -235,12 +236,12 @@ impl Watch {
         for (uri, fate) in notification.subscriptions.people {
             let Some(watched) = self.people.get_mut(uri.to_ascii_lowercase().as_str()) else { continue };
             match fate {
-                Fate::Active => {}
-                Fate::Resubscribe { pool } => {
+                SubscriptionResult::Active => {}
+                SubscriptionResult::Resubscribe { pool } => {
                     let at = pool.map_or_else(|| watched.sip.to_string(), |pool| format!("sip:{pool}"));
                     (watched.at, watched.membership) = (Arc::from(at), Membership::New);
                 }
-                Fate::Terminated { .. } => {
+                SubscriptionResult::Terminated { .. } => {
                     watched.membership = Membership::New;
                     // Only this person waits: the others of the subscription are active.
                     let at = Arc::clone(&watched.at);

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
-use super::warnings::doubts;
+use super::warnings::overlap_warnings;
 use super::{Condition, Configuration, Mapping, Profile, Rules, Scope, UserState, UserType};
 use crate::config::Problem;
 use crate::csta::tree::{Element, Tree};
@@ -192,7 +192,7 @@ impl<'t> Reader<'t> {
             let mapping = self.mapping(one, to_lync.unwrap_or(true), to_centre.unwrap_or(true));
             mappings.extend(mapping.map(|mapping| (one, mapping)));
         }
-        for (at, problem) in doubts(&mappings.iter().map(|(_, mapping)| mapping).collect::<Vec<_>>()) {
+        for (at, problem) in overlap_warnings(&mappings.iter().map(|(_, mapping)| mapping).collect::<Vec<_>>()) {
             self.report(mappings[at].0, problem);
         }
         let mappings = mappings.into_iter().map(|(_, mapping)| mapping).collect();

@@ -291,6 +291,6 @@ fn a_person_or_type_with_two_profiles_refuses_the_file() {
 fn a_misspelt_element_is_a_warning() {
     let text = file(&profile(RCC, &configuration(1, "", "<presenceMaping/>")));
     assert_eq!(problems(&text), (vec![(8, "unknown_element")], false));
-    let nobody = profile("scope=\"Custom\" qualifier=\"x\"", &configuration(1, "", ""));
-    assert_eq!(problems(&file(&nobody)), (vec![(3, "no_users")], false));
+    let without_users = profile("scope=\"Custom\" qualifier=\"x\"", &configuration(1, "", ""));
+    assert_eq!(problems(&file(&without_users)), (vec![(3, "no_users")], false));
 }

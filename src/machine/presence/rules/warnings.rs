@@ -4,7 +4,7 @@ use super::{Mapping, is_same};
 use crate::config::Problem;
 
 /// Warnings about the mappings of one configuration, each with the position of its mapping.
-pub(super) fn doubts(mappings: &[&Mapping]) -> Vec<(usize, Problem)> {
+pub(super) fn overlap_warnings(mappings: &[&Mapping]) -> Vec<(usize, Problem)> {
     let mut found = Vec::new();
     for (at, mapping) in mappings.iter().enumerate() {
         let before = &mappings[..at];

@@ -71,7 +71,7 @@ fn a_server_that_does_not_serve_is_left_for_the_next_one() {
 
 #[test]
 fn a_person_in_trouble_waits_and_a_refused_one_waits_for_an_administrator() {
-    for (status, header, waits_ms, tells) in [
+    for (status, header, waits_ms, expected_start) in [
         (480, None, 1_000, None),
         (504, None, 1_000, None),
         (500, None, 1_000, None),
@@ -85,8 +85,11 @@ fn a_person_in_trouble_waits_and_a_refused_one_waits_for_an_administrator() {
         let output = rig.answer_with(status, |answer, _| {
             header.into_iter().for_each(|value| answer.headers.push("Retry-After", value));
         });
-        assert_eq!(output.len(), usize::from(tells.is_some()), "{status}: {output:?}");
-        assert!(tells.is_none_or(|tells| output[0].starts_with(tells)), "{status}: {output:?}");
+        assert_eq!(output.len(), usize::from(expected_start.is_some()), "{status}: {output:?}");
+        assert!(
+            expected_start.is_none_or(|expected_start| output[0].starts_with(expected_start)),
+            "{status}: {output:?}"
+        );
         let before = rig.now;
         while !rig.until_next().1.contains(&"REGISTER alice".to_owned()) {}
         assert_eq!(rig.now.ms_from(before), waits_ms, "{status}");
@@ -164,7 +167,7 @@ fn requests_of_the_pool_are_answered_as_it_expects() {
 
 #[test]
 fn an_ended_subscription_or_registration_is_made_again() {
-    for (event, body, waits_ms, tells) in [
+    for (event, body, waits_ms, expected_start) in [
         (None, "", 1_000, 0),
         (Some("registration-notify"), "deregistered;event=deactivated", 1_000, 0),
         (Some("registration-notify"), "deregistered;event=rejected", 3_600_000, 1),
@@ -174,7 +177,7 @@ fn an_ended_subscription_or_registration_is_made_again() {
         request.headers.push("Subscription-State", "terminated;expires=0");
         event.into_iter().for_each(|event| request.headers.set("Event", event));
         request.body = body.into();
-        assert_eq!(rig.receive(request).len(), tells, "{body}");
+        assert_eq!(rig.receive(request).len(), expected_start, "{body}");
         let before = rig.now;
         while !rig.until_next().1.contains(&"REGISTER alice".to_owned()) {}
         assert_eq!(rig.now.ms_from(before), waits_ms, "{body}");

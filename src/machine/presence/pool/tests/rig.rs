@@ -67,9 +67,9 @@ fn name(sip: &str) -> &str {
     sip.trim_start_matches("sip:").split('@').next().unwrap_or_default()
 }
 
-fn words(presence: &LyncPresence) -> String {
+fn describe(presence: &LyncPresence) -> String {
     let texts = [&presence.text, &presence.token].into_iter().filter(|text| !text.is_empty());
-    texts.fold(presence.availability.to_string(), |words, text| format!("{words} {text}"))
+    texts.fold(presence.availability.to_string(), |line, text| format!("{line} {text}"))
 }
 
 /// `2:user@7=6500 On Phone`: container, instance, version and value. `2:device@1 gone` deletes it.
@@ -78,7 +78,7 @@ fn publications(publish: &Publish) -> String {
         let instance = if publication.instance == USER_STATE { "user" } else { "device" };
         let key = format!("{}:{instance}@{}", publication.container, publication.version);
         match &publication.state {
-            Some(state) => format!(" {key}={}", words(&state.presence)),
+            Some(state) => format!(" {key}={}", describe(&state.presence)),
             None => format!(" {key} gone"),
         }
     });
@@ -107,9 +107,9 @@ fn line(effect: &Effect) -> Option<String> {
             PoolEvent::Up => "up".to_owned(),
             PoolEvent::Down { why } => format!("down: {why}"),
             PoolEvent::Presence { sip, presence, is_own } => {
-                format!("presence {} {}{}", name(sip), words(presence), if *is_own { ", ours" } else { "" })
+                format!("presence {} {}{}", name(sip), describe(presence), if *is_own { ", ours" } else { "" })
             }
-            PoolEvent::Published { sip, presence } => format!("published {} {}", name(sip), words(presence)),
+            PoolEvent::Published { sip, presence } => format!("published {} {}", name(sip), describe(presence)),
             PoolEvent::Refused { sip, why } => format!("refused {}: {why}", name(sip)),
             PoolEvent::Elsewhere { sip, host, .. } => format!("{} is at home in {host}", name(sip)),
             PoolEvent::Remember { .. } => return None,

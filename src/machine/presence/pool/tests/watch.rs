@@ -2,7 +2,7 @@
 
 use super::rig::{Rig, presence};
 use crate::machine::presence::document::{
-    CATEGORIES_TYPE, Categories, Category, Fate, RLMI_TYPE, ResourceList, State, StateKind, related,
+    CATEGORIES_TYPE, Categories, Category, RLMI_TYPE, ResourceList, State, StateKind, SubscriptionResult, related,
 };
 use crate::machine::presence::pool::{Input, PoolRequest};
 use crate::sip::Message;
@@ -13,7 +13,7 @@ fn watch(rig: &mut Rig, name: &str) -> Vec<String> {
     rig.step(Input::Request(PoolRequest::Watch { sip: format!("sip:{name}@lab.example").into() }))
 }
 
-fn fill(message: &mut Message, people: &[(&str, Option<u32>)], fates: Vec<(&str, Fate)>) {
+fn fill(message: &mut Message, people: &[(&str, Option<u32>)], fates: Vec<(&str, SubscriptionResult)>) {
     let sip = |name: &str| format!("sip:{name}@lab.example");
     let fates = fates.into_iter().map(|(name, fate)| (sip(name), fate)).collect();
     let list = ResourceList { watcher: sip("lyncpin"), people: fates };
@@ -56,8 +56,8 @@ fn people_of_another_pool_are_subscribed_to_there() {
     watch(&mut rig, "eve");
     rig.answer(200);
     let fates = vec![
-        ("bob", Fate::Resubscribe { pool: Some("pool02.lab.example".to_owned()) }),
-        ("eve", Fate::Resubscribe { pool: None }),
+        ("bob", SubscriptionResult::Resubscribe { pool: Some("pool02.lab.example".to_owned()) }),
+        ("eve", SubscriptionResult::Resubscribe { pool: None }),
     ];
     let mut output = rig.answer_with(200, |answer, _| fill(answer, &[], fates));
     output.sort();

@@ -1,11 +1,11 @@
 //! The INVITE that began the call, sent again: the caller has lost its connection, perhaps with its node.
 
 use super::address::Own;
-use super::kept::Kept;
 use super::leg::{Leg, State};
 use super::served::answer_to;
 use super::setup::Origin;
 use super::step::Step;
+use super::stored_message::StoredMessage;
 use super::{Call, header};
 use crate::machine::input::FlowId;
 use crate::sip::Message;
@@ -29,7 +29,7 @@ impl Step<'_> {
                 && response.headers.get("CSeq") == invite.headers.get("CSeq")
         };
         for pending in self.call.pending.iter_mut().filter(|pending| pending.flow != flow && is_its(&pending.message)) {
-            (pending.flow, pending.message) = (flow, Kept::new(answer_to(invite, &pending.message)));
+            (pending.flow, pending.message) = (flow, StoredMessage::new(answer_to(invite, &pending.message)));
             self.effects.push(pending.again(now));
             is_again = true;
         }

@@ -8,9 +8,9 @@ use crate::sip::Message;
 
 /// Stored as it is sent. Each character of the stored text is one byte, so a body may have any encoding.
 #[derive(Clone, Debug, PartialEq)]
-pub(super) struct Kept(Message);
+pub(super) struct StoredMessage(Message);
 
-impl Kept {
+impl StoredMessage {
     pub fn new(mut message: Message) -> Self {
         // Printing adds it. With it, the stored message equals this one.
         message.headers.set("Content-Length", message.body.len().to_string());
@@ -18,7 +18,7 @@ impl Kept {
     }
 }
 
-impl std::ops::Deref for Kept {
+impl std::ops::Deref for StoredMessage {
     type Target = Message;
 
     fn deref(&self) -> &Message {
@@ -26,14 +26,14 @@ impl std::ops::Deref for Kept {
     }
 }
 
-impl Serialize for Kept {
+impl Serialize for StoredMessage {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let text: String = self.0.to_bytes().iter().map(|byte| char::from(*byte)).collect();
         serializer.serialize_str(&text)
     }
 }
 
-impl<'de> Deserialize<'de> for Kept {
+impl<'de> Deserialize<'de> for StoredMessage {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let text = String::deserialize(deserializer)?;
         let bytes: Result<Vec<u8>, _> = text.chars().map(u8::try_from).collect();
