@@ -37,7 +37,7 @@ use crate::actor::messages::FromLink;
 use crate::clock::Clock;
 use crate::config::Cti;
 use crate::csta::{Event, EventBody};
-use crate::cti::centre::CentreNews;
+use crate::cti::centre::CentreReport;
 use crate::cti::{Connector, Driver, LinkFailed};
 use crate::id::{Moment, SessionId};
 use crate::machine::link::{Effect, Input, Link, LinkRequest, LinkState, LinkTiming, Ticket, Trouble};
@@ -79,7 +79,7 @@ pub struct LinkActor {
     unreadable: HashSet<Box<str>>,
     last_unreadable: Option<Box<str>>,
     on_unreadable: Arc<dyn Fn() + Send + Sync>,
-    on_centre: Arc<dyn Fn(CentreNews) + Send + Sync>,
+    on_centre: Arc<dyn Fn(CentreReport) + Send + Sync>,
     on_phones: OnPhones,
     /// Advice for the phone system's administrator. The link works without it.
     advice: Option<&'static str>,

@@ -13,13 +13,13 @@ use crate::machine::presence::rules::UserType;
 pub enum CentreAsk {
     /// Report the status of everybody with an account, now and after each change. Also on later connections.
     Follow,
-    /// Set the status of the person with this phone. [`CentreNews::Shown`] confirms it.
+    /// Set the status of the person with this phone. [`CentreReport::Shown`] confirms it.
     SetStatus { device: Arc<str>, status: String },
 }
 
 /// A report of the contact centre about the person with this phone.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum CentreNews {
+pub enum CentreReport {
     Shown {
         device: Arc<str>,
         account: CentreAccount,
@@ -37,7 +37,7 @@ pub enum CentreNews {
     },
 }
 
-impl CentreNews {
+impl CentreReport {
     pub fn device(&self) -> &Arc<str> {
         match self {
             Self::Shown { device, .. } | Self::Gone { device } | Self::NotSet { device, .. } => device,
@@ -59,7 +59,7 @@ pub struct CentreAccount {
 pub struct CentreBoard {
     /// Whether the reports have a reader. Links to a contact centre then follow the status of all people.
     pub is_read: bool,
-    news: Mutex<BTreeMap<(Phone, bool), CentreNews>>,
+    news: Mutex<BTreeMap<(Phone, bool), CentreReport>>,
     changed: Notify,
 }
 
@@ -71,14 +71,14 @@ impl CentreBoard {
         Self { is_read, ..Self::default() }
     }
 
-    pub fn put(&self, system: Option<Arc<str>>, news: CentreNews) {
-        let is_refusal = matches!(news, CentreNews::NotSet { .. });
+    pub fn put(&self, system: Option<Arc<str>>, news: CentreReport) {
+        let is_refusal = matches!(news, CentreReport::NotSet { .. });
         let key = ((system, news.device().clone()), is_refusal);
         self.news.lock().unwrap_or_else(PoisonError::into_inner).insert(key, news);
         self.changed.notify_one();
     }
 
-    pub fn take(&self) -> Vec<(Phone, CentreNews)> {
+    pub fn take(&self) -> Vec<(Phone, CentreReport)> {
         let news = std::mem::take(&mut *self.news.lock().unwrap_or_else(PoisonError::into_inner));
         news.into_iter().map(|((phone, _), news)| (phone, news)).collect()
     }

@@ -1,7 +1,7 @@
 //! The interface of a driver: a codec that tracks its open requests and does no I/O.
 
 use super::asterisk::block::BlockError;
-use super::centre::{CentreAsk, CentreNews};
+use super::centre::{CentreAsk, CentreReport};
 use super::csta::frame::{FrameError, TooLong};
 use super::csta::invoke::NoInvokeId;
 use super::icws::wire::LineError;
@@ -33,7 +33,7 @@ pub enum Output {
     /// The link serves, but an administrator should change a setting of the phone system.
     Advise(&'static str),
     /// For those who follow people's statuses.
-    Centre(CentreNews),
+    Centre(CentreReport),
 }
 
 /// The connection is unusable. The link must close it and begin a new generation.

@@ -16,7 +16,7 @@ use super::pool::{PoolEvent, PoolMemory, PoolRequest};
 use super::*;
 use crate::clock::Clock;
 use crate::config::{Presence, PresencePool};
-use crate::cti::centre::{CentreAccount, CentreAsk, CentreBoard, CentreNews};
+use crate::cti::centre::{CentreAccount, CentreAsk, CentreBoard, CentreReport};
 use crate::machine::directory::{Appearance, Directory};
 use crate::machine::presence::{CentreStatus, LyncPresence};
 use crate::machine::session::Session;
@@ -131,7 +131,7 @@ impl Centre {
     fn report(&self, device: &str) {
         let status = self.statuses.borrow()[device].clone();
         let account = CentreAccount { user: format!("user{device}").into(), kind: Default::default() };
-        let news = CentreNews::Shown { device: device.into(), account, status };
+        let news = CentreReport::Shown { device: device.into(), account, status };
         self.boards.borrow().iter().for_each(|board| board.put(None, news.clone()));
     }
 

@@ -26,7 +26,7 @@ use super::state::{PresenceState, State};
 use super::working_node::{release, until_chosen};
 use crate::clock::Clock;
 use crate::config::PresencePool;
-use crate::cti::centre::{CentreAsk, CentreBoard, CentreNews, Phone};
+use crate::cti::centre::{CentreAsk, CentreBoard, CentreReport, Phone};
 use crate::machine::directory::Directory;
 use crate::machine::presence::rules::Rules;
 use crate::machine::presence::sync::{Context, Effect, Input, Sync};
@@ -302,10 +302,10 @@ impl<'s> Worker<'s> {
         self.advance(address);
     }
 
-    fn centre_reported(&mut self, phone: Phone, news: CentreNews) {
+    fn centre_reported(&mut self, phone: Phone, news: CentreReport) {
         let Some(sip) = self.phones.get(&phone).cloned() else { return };
         let Some(address) = address_of(&sip) else { return };
-        if matches!(news, CentreNews::Shown { .. }) {
+        if matches!(news, CentreReport::Shown { .. }) {
             self.enter(&address, sip);
         }
         let Some(member) = self.people.get_mut(&address) else { return };
@@ -314,9 +314,9 @@ impl<'s> Worker<'s> {
             return;
         }
         match news {
-            CentreNews::Shown { account, status, .. } => member.centre = Some((phone, account, status)),
-            CentreNews::Gone { .. } => member.centre = None,
-            CentreNews::NotSet { status, why, .. } => {
+            CentreReport::Shown { account, status, .. } => member.centre = Some((phone, account, status)),
+            CentreReport::Gone { .. } => member.centre = None,
+            CentreReport::NotSet { status, why, .. } => {
                 warn!(user = %address, status, reason = %why, "the contact centre does not accept the status");
                 member.take(Input::NotSet { status });
             }

@@ -6,7 +6,7 @@ use actix::prelude::*;
 
 use super::{Connection, LinkActor, Owner};
 use crate::actor::messages::FromLink;
-use crate::cti::centre::CentreNews;
+use crate::cti::centre::CentreReport;
 use crate::cti::{LinkBroken, Output};
 use crate::machine::link::{Input, Received, Ticket, Trouble};
 use crate::machine::phone_book::NamedPhone;
@@ -19,7 +19,7 @@ pub(super) type OnPhones = Arc<dyn Fn(Vec<NamedPhone>, bool) + Send + Sync>;
 
 impl LinkActor {
     /// `on_centre` is called for each report about people's statuses.
-    pub fn on_centre(self, on_centre: Arc<dyn Fn(CentreNews) + Send + Sync>) -> Self {
+    pub fn on_centre(self, on_centre: Arc<dyn Fn(CentreReport) + Send + Sync>) -> Self {
         Self { on_centre, ..self }
     }
 

@@ -158,7 +158,7 @@ impl Channels {
             after.since = now;
         }
         let has_changed = has_moved || after.number != before.number;
-        let mut devices = if has_changed { self.who_sees(&before) } else { Vec::new() };
+        let mut devices = if has_changed { self.affected_devices(&before) } else { Vec::new() };
         if is_joining {
             self.unlist(&before);
             self.list(&after);
@@ -170,7 +170,7 @@ impl Channels {
             self.join(&bridge, &after.linked);
         }
         if has_changed {
-            devices.extend(self.who_sees(&after));
+            devices.extend(self.affected_devices(&after));
         }
         Change { devices, is_partial, ended: None }
     }
@@ -229,7 +229,7 @@ impl Channels {
         if let Some(device) = &channel.device {
             self.of_device.entry(device.clone()).or_default().push(channel.id.clone());
         }
-        let devices = self.who_sees(&channel);
+        let devices = self.affected_devices(&channel);
         self.all.insert(channel.id.clone(), channel);
         Change { devices, ..Change::default() }
     }
@@ -239,7 +239,7 @@ impl Channels {
             list.ended.insert(id.into());
         }
         let Some(channel) = self.all.remove(id) else { return Change::default() };
-        let mut devices = self.who_sees(&channel);
+        let mut devices = self.affected_devices(&channel);
         self.unlist(&channel);
         if let Some(device) = &channel.device {
             unlist(&mut self.of_device, device, id);
@@ -257,7 +257,7 @@ impl Channels {
     }
 
     /// The devices whose calls look different when this channel changes. Ringing phones do not see each other.
-    fn who_sees(&self, channel: &Channel) -> Vec<Arc<str>> {
+    fn affected_devices(&self, channel: &Channel) -> Vec<Arc<str>> {
         let is_quiet = |one: &Channel| matches!(one.stage, Stage::Down | Stage::Ringing);
         let others = self.linked(&channel.linked).filter(|other| !(is_quiet(channel) && is_quiet(other)));
         channel.device.iter().chain(others.filter_map(|other| other.device.as_ref())).cloned().collect()

@@ -10,14 +10,14 @@ use crate::id::Moment;
 
 /// The CSTA failure for the message of a refused action.
 fn refused(message: &str) -> Failure {
-    let says = |text: &str| message.contains(text);
-    if says("Extension does not exist") {
+    let mentions = |text: &str| message.contains(text);
+    if mentions("Extension does not exist") {
         Failure::invalid_called_device_id()
-    } else if says("Unable to retrieve endpoint") {
+    } else if mentions("Unable to retrieve endpoint") {
         Failure::invalid_device_id()
-    } else if says("No such channel") || says("not exist") || says("not found") {
+    } else if mentions("No such channel") || mentions("not exist") || mentions("not found") {
         Failure::invalid_connection_id()
-    } else if says("Permission denied") {
+    } else if mentions("Permission denied") {
         Failure::security_violation()
     } else {
         Failure::state_generic()
@@ -148,7 +148,7 @@ impl AsteriskDriver {
             job.until = None;
             match job.steps.pop_front() {
                 Some(Step::Obeyed(_, otherwise)) => {
-                    self.phones.disobeyed(&job.device);
+                    self.phones.note_ignored_talk_event(&job.device);
                     if otherwise.is_empty() {
                         self.fail(ticket, Failure::request_incompatible_with_device(), outputs);
                         continue;

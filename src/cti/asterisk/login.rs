@@ -79,7 +79,7 @@ impl Login {
                 "" => LoginRefusal::Unspecified,
                 // Asterisk does not report which of them is wrong, or whether the user may not log in from here.
                 "Authentication failed" => LoginRefusal::InvalidApplicationInfo,
-                words => LoginRefusal::Application(words.into()),
+                text => LoginRefusal::Application(text.into()),
             }))),
             STATUS if !is_success => Some(self.finished()),
             LISTED => Some(self.finished()),

@@ -73,7 +73,7 @@ impl AsteriskDriver {
         }
     }
 
-    fn understood(&mut self, block: &Block, now: Moment, outputs: &mut Vec<Output>) {
+    fn interpret(&mut self, block: &Block, now: Moment, outputs: &mut Vec<Output>) {
         let event = block.get("Event");
         if event.is_empty() {
             return self.answered(block, now, outputs);
@@ -194,7 +194,7 @@ impl Driver for AsteriskDriver {
     fn received(&mut self, bytes: &[u8], now: Moment) -> Result<Vec<Output>, LinkBroken> {
         let mut outputs = Vec::new();
         for block in self.reader.received(bytes)? {
-            self.understood(&block, now, &mut outputs);
+            self.interpret(&block, now, &mut outputs);
         }
         outputs.extend(self.survey.look(now));
         Ok(outputs)

@@ -75,7 +75,7 @@ impl Phones {
 
     /// Whether the phone answers, holds and resumes on a NOTIFY inside the call. A phone without support may
     /// end the call instead. So `Auto` includes only phones that are known to support it.
-    pub fn obeys(&self, device: &str) -> bool {
+    pub fn takes_talk_events(&self, device: &str) -> bool {
         match self.rule {
             TalkEvents::Always => self.all.get(device).is_none_or(|phone| phone.talks != Some(false)),
             TalkEvents::Never => false,
@@ -99,7 +99,7 @@ impl Phones {
     }
 
     /// The phone did not act on a command. It gets no more of them.
-    pub fn disobeyed(&mut self, device: &str) {
+    pub fn note_ignored_talk_event(&mut self, device: &str) {
         if let Some(phone) = self.phone(device) {
             phone.talks = Some(false);
         }

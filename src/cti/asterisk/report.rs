@@ -98,9 +98,9 @@ impl Report<'_> {
     /// Reports that this device has joined two of its calls. It has left both (transfer), or is in one with
     /// the parties of both (conference). Returns the call that has become a conference.
     fn joined_by_device(&mut self, gone: &[(&String, &Leg)], after: &Legs) -> Option<String> {
-        let lives = |leg: &Leg| leg.far.iter().find_map(|far| self.channels.get(far)).map(|far| far.linked.clone());
+        let linked_id = |leg: &Leg| leg.far.iter().find_map(|far| self.channels.get(far)).map(|far| far.linked.clone());
         if let [(first, one), (second, other)] = gone {
-            let is_joined = lives(one).is_some_and(|linked| Some(linked) == lives(other));
+            let is_joined = linked_id(one).is_some_and(|linked| Some(linked) == linked_id(other));
             if is_joined {
                 let one_held = one.call.local == LocalState::Hold;
                 let ((held, old), (active, new)) =
@@ -178,8 +178,8 @@ impl Report<'_> {
         let is_refused = is_refusal(ending.cause) && (is_prompt || leg.call.calling.as_device() == Some(self.device));
         let was_answered =
             leg.call.parties.values().any(|state| matches!(state, LocalState::Connected | LocalState::Hold));
-        let is_told = leg.call.parties.values().any(|state| *state == LocalState::Fail);
-        if is_refused && !was_answered && !is_told {
+        let is_reported = leg.call.parties.values().any(|state| *state == LocalState::Fail);
+        if is_refused && !was_answered && !is_reported {
             let failing = if is_prompt { self.device } else { leg.call.called.as_device().unwrap_or_default() };
             self.report(EventBody::Failed {
                 connection: ConnectionId::new(id, failing),

@@ -71,13 +71,13 @@ fn a_missing_right_is_named() {
 
 #[test]
 fn a_wrong_secret_is_a_refused_login() {
-    for (words, refusal) in [
+    for (message, refusal) in [
         ("Authentication failed", LoginRefusal::InvalidApplicationInfo),
         ("Permission denied", LoginRefusal::Application("Permission denied".into())),
     ] {
         let mut driver = driver();
         driver.received(BANNER.as_bytes(), NOW).unwrap();
-        let outputs = receive(&mut driver, &format!("Response: Error\nActionID: login\nMessage: {words}\n\n"));
+        let outputs = receive(&mut driver, &format!("Response: Error\nActionID: login\nMessage: {message}\n\n"));
         assert_eq!(outputs, [Output::Received(Received::LoginRefused(refusal))]);
     }
 }

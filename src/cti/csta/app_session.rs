@@ -144,9 +144,9 @@ pub fn write(document: &AppSession) -> Vec<u8> {
             }
             LoginRefusal::ServerResourcesBusy => writer.text("definedError", "serverResourcesBusy"),
             LoginRefusal::MaxNumberSessions => writer.text("definedError", "maxNumberSessions"),
-            LoginRefusal::Application(words)
-            | LoginRefusal::MissingRights(words)
-            | LoginRefusal::NoServerActive(words) => writer.text("applError", words),
+            LoginRefusal::Application(text)
+            | LoginRefusal::MissingRights(text)
+            | LoginRefusal::NoServerActive(text) => writer.text("applError", text),
             LoginRefusal::Unspecified | LoginRefusal::Unreadable(_) => {}
         }),
         AppSession::ResetTimer { session_id, duration_s } => {
@@ -242,7 +242,7 @@ fn refusal(root: Element<'_, '_>) -> LoginRefusal {
         "requestedProtocolVersionNotSupported" => LoginRefusal::ProtocolVersionNotSupported,
         "serverResourcesBusy" => LoginRefusal::ServerResourcesBusy,
         "maxNumberSessions" => LoginRefusal::MaxNumberSessions,
-        words => LoginRefusal::Application(words.into()),
+        text => LoginRefusal::Application(text.into()),
     }
 }
 
@@ -331,8 +331,8 @@ mod tests {
 
     #[test]
     fn a_server_that_talks_too_much_is_cut() {
-        let words = "ä".repeat(1000);
-        let document = AppSession::StartRefused(LoginRefusal::Application(words.into()));
+        let text = "ä".repeat(1000);
+        let document = AppSession::StartRefused(LoginRefusal::Application(text.into()));
         let Ok(Some(AppSession::StartRefused(LoginRefusal::Application(read)))) = read(&write(&document)) else {
             panic!("not a refusal")
         };

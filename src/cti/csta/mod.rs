@@ -39,7 +39,7 @@ impl CstaDriver {
         }
     }
 
-    fn understood(&mut self, decoded: Decoded, now: Moment) -> Result<Vec<Output>, LinkBroken> {
+    fn interpret(&mut self, decoded: Decoded, now: Moment) -> Result<Vec<Output>, LinkBroken> {
         if let Decoded::Answer { purpose: Purpose::Service(ticket), content: Content::Outcome(outcome) } = &decoded
             && let Some(service) = self.parameters.again(*ticket, outcome)
         {
@@ -49,7 +49,7 @@ impl CstaDriver {
         }
         Ok(vec![match decoded {
             Decoded::Answer { purpose: Purpose::Login, content } => Output::Received(self.logged_in(content)),
-            other => understood(&self.wire, other)?,
+            other => interpret(&self.wire, other)?,
         }])
     }
 
@@ -90,7 +90,7 @@ impl Driver for CstaDriver {
     fn received(&mut self, bytes: &[u8], now: Moment) -> Result<Vec<Output>, LinkBroken> {
         let mut outputs = Vec::new();
         for decoded in self.wire.read(bytes)? {
-            outputs.extend(self.understood(decoded, now)?);
+            outputs.extend(self.interpret(decoded, now)?);
         }
         Ok(outputs)
     }
@@ -170,7 +170,7 @@ pub(super) fn encode_own(
 }
 
 /// Interprets the documents that all CSTA drivers share. Answers to a driver's own requests are `Noise` here.
-pub(super) fn understood(wire: &Wire, decoded: Decoded) -> Result<Output, LinkBroken> {
+pub(super) fn interpret(wire: &Wire, decoded: Decoded) -> Result<Output, LinkBroken> {
     let received = match decoded {
         Decoded::Answer { purpose, content } => answered(purpose, content),
         Decoded::Service { invoke, service: Service::SystemStatus { system_status } } => {
@@ -334,12 +334,12 @@ mod tests {
                 "the server says: security/userNotAuthorised",
             ),
         ];
-        for (body, words) in cases {
+        for (body, text) in cases {
             let mut driver = CstaDriver::new(&Cti::default());
             let (invoke, _) = document(&driver.send_own(LinkRequest::Login, NOW).unwrap());
             let received = reply(&mut driver, invoke, body);
             let [Output::Received(Received::LoginRefused(refusal))] = &received[..] else { panic!("{received:?}") };
-            assert_eq!(refusal.to_string(), words);
+            assert_eq!(refusal.to_string(), text);
         }
     }
 

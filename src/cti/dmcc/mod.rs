@@ -12,7 +12,7 @@ pub use self::system::SYSTEM;
 use super::csta::app_session::{self, AppSession, LoginInfo};
 use super::csta::parameters::Parameters;
 use super::csta::wire::{Content, Decoded, Purpose, Wire};
-use super::csta::{encode_own, for_the_switch, refusal, understood};
+use super::csta::{encode_own, for_the_switch, interpret, refusal};
 use super::{Driver, EncodeError, LinkBroken, Output};
 use crate::config::{Cti, Secret};
 use crate::csta::tree::Tree;
@@ -131,7 +131,7 @@ impl DmccDriver {
         self.wire.request(Purpose::Login, &app_session::write(&start), now)
     }
 
-    fn understood(&mut self, decoded: Decoded, now: Moment) -> Result<Vec<Output>, LinkBroken> {
+    fn interpret(&mut self, decoded: Decoded, now: Moment) -> Result<Vec<Output>, LinkBroken> {
         if let Decoded::Answer { purpose: Purpose::Service(ticket), content: Content::Outcome(outcome) } = &decoded
             && let Some(service) = self.parameters.again(*ticket, outcome)
         {
@@ -157,7 +157,7 @@ impl DmccDriver {
                 Ok(vec![Output::Received(Received::Terminated)])
             }
             other => {
-                let mut what = understood(&self.wire, other)?;
+                let mut what = interpret(&self.wire, other)?;
                 match &mut what {
                     Output::Received(Received::Answer { outcome, .. }) => {
                         outcome.for_each_connection_mut(|connection| self.devices.show_connection(connection));
@@ -342,7 +342,7 @@ impl Driver for DmccDriver {
         let mut outputs = Vec::new();
         for frame in self.wire.frames(bytes)? {
             let decoded = self.wire.sort(frame)?;
-            outputs.extend(self.understood(decoded, now)?);
+            outputs.extend(self.interpret(decoded, now)?);
         }
         Ok(outputs)
     }

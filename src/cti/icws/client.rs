@@ -169,7 +169,7 @@ impl Client {
 
     async fn carry_out(&self, request: Request, session: Option<Arc<Session>>, replies: &mpsc::Sender<Reply>) {
         let Request { id, session: name, what } = request;
-        let came = match (what, session) {
+        let arrival = match (what, session) {
             (What::LogIn { host }, _) => self.log_in(id, &name, host).await,
             (What::Accounts, _) => match self.accounts.people() {
                 Ok(accounts) => Arrival::Accounts { accounts },
@@ -184,7 +184,7 @@ impl Client {
             (What::Listen, Some(session)) => self.listen(id, &session, replies).await,
         };
         // Err: the link has gone.
-        let _ = replies.send(Reply { id, came }).await;
+        let _ = replies.send(Reply { id, arrival }).await;
     }
 
     /// The account for the log-in. `None`: the phone has none.
@@ -253,8 +253,8 @@ impl Client {
             let status = if response.status().is_success() { StatusCode::NOT_ACCEPTABLE } else { response.status() };
             return Arrival::Answer { status: status.as_u16(), body: Value::Null };
         }
-        let came = Arrival::Answer { status: StatusCode::OK.as_u16(), body: Value::Null };
-        let mut is_read = replies.send(Reply { id, came }).await.is_ok();
+        let arrival = Arrival::Answer { status: StatusCode::OK.as_u16(), body: Value::Null };
+        let mut is_read = replies.send(Reply { id, arrival }).await.is_ok();
         let (mut body, mut events) = (response.into_body(), EventReader::default());
         let why = loop {
             let bytes = match body.frame().await {
@@ -267,14 +267,14 @@ impl Client {
                 Err(why) => break why.to_string(),
             };
             for event in events {
-                let came = match event {
+                let arrival = match event {
                     Event::Data(text) => match serde_json::from_str(&text) {
                         Ok(message) => Arrival::Message { message },
                         Err(_) => Arrival::Alive,
                     },
                     Event::Comment => Arrival::Alive,
                 };
-                is_read &= replies.send(Reply { id, came }).await.is_ok();
+                is_read &= replies.send(Reply { id, arrival }).await.is_ok();
             }
             if !is_read {
                 break "the link has gone".to_owned();

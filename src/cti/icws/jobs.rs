@@ -66,8 +66,8 @@ impl IcwsDriver {
         outputs.push(Output::Received(Received::Answer { ticket, outcome }));
     }
 
-    pub(super) fn job_answered(&mut self, ticket: Ticket, came: Arrival, now: Moment, outputs: &mut Vec<Output>) {
-        let (status, body) = match came {
+    pub(super) fn job_answered(&mut self, ticket: Ticket, arrival: Arrival, now: Moment, outputs: &mut Vec<Output>) {
+        let (status, body) = match arrival {
             Arrival::Answer { status, body } => (status, body),
             // The request may have taken effect: the link's time-out settles the service by the calls themselves.
             _ => return,

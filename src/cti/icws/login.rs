@@ -14,7 +14,7 @@ const POLL_MS: u64 = 500;
 /// If the stream of messages ends within this time, it is not opened again.
 const STREAM_MIN_MS: u64 = 10_000;
 /// Longest text of a refusal, in characters.
-const WORDS_MAX: usize = 256;
+const MESSAGE_CHARS_MAX: usize = 256;
 
 #[derive(Debug, Default)]
 pub struct Login {
@@ -66,22 +66,23 @@ impl IcwsDriver {
         Output::Write(line)
     }
 
-    pub(super) fn logged_in(&mut self, came: Arrival, now: Moment, outputs: &mut Vec<Output>) {
+    pub(super) fn logged_in(&mut self, arrival: Arrival, now: Moment, outputs: &mut Vec<Output>) {
         self.login.attempt = None;
-        let why = match came {
+        let why = match arrival {
             Arrival::LoggedIn { body, .. } => return self.opened(&body, now, outputs),
             Arrival::Answer { status, body } => {
                 self.servers.learn(&body, false);
-                let words: String = body["message"].as_str().unwrap_or_default().chars().take(WORDS_MAX).collect();
+                let message: String =
+                    body["message"].as_str().unwrap_or_default().chars().take(MESSAGE_CHARS_MAX).collect();
                 if (400..500).contains(&status) {
                     let is_account = status == 401 || is_about_account(&body);
-                    let refusal = match is_account || words.is_empty() {
+                    let refusal = match is_account || message.is_empty() {
                         true => LoginRefusal::InvalidApplicationInfo,
-                        false => LoginRefusal::Application(words.into()),
+                        false => LoginRefusal::Application(message.into()),
                     };
                     return outputs.push(Output::Received(Received::LoginRefused(refusal)));
                 }
-                if words.is_empty() { format!("answers {status}") } else { words }
+                if message.is_empty() { format!("answers {status}") } else { message }
             }
             Arrival::Failed { why } => why,
             Arrival::NoAccount
@@ -135,11 +136,11 @@ impl IcwsDriver {
         outputs.extend(self.login.granted());
     }
 
-    pub(super) fn listened(&mut self, request: u64, came: Arrival, now: Moment, outputs: &mut Vec<Output>) {
+    pub(super) fn listened(&mut self, request: u64, arrival: Arrival, now: Moment, outputs: &mut Vec<Output>) {
         let Some(since) = self.login.stream.as_ref().filter(|one| one.request == request).map(|one| one.since) else {
             return;
         };
-        match came {
+        match arrival {
             Arrival::Message { message } => {
                 outputs.push(Output::Received(Received::Noise));
                 self.message(&message, now, outputs);
@@ -169,8 +170,8 @@ impl IcwsDriver {
         }
     }
 
-    pub(super) fn polled(&mut self, came: Arrival, now: Moment, outputs: &mut Vec<Output>) {
-        match came {
+    pub(super) fn polled(&mut self, arrival: Arrival, now: Moment, outputs: &mut Vec<Output>) {
+        match arrival {
             Arrival::Answer { status: 200, body } => {
                 // No JSON is the page of a proxy.
                 outputs.extend((!body.is_null()).then_some(Output::Received(Received::Noise)));

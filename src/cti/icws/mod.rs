@@ -132,30 +132,30 @@ impl IcwsDriver {
         self.request(session, purpose, What::Resource { method, path: path.to_owned(), body })
     }
 
-    fn came(&mut self, reply: Reply, now: Moment, outputs: &mut Vec<Output>) {
+    fn on_reply(&mut self, reply: Reply, now: Moment, outputs: &mut Vec<Output>) {
         // A message arrives with the id of the request for all messages, which stays open.
-        let purpose = match reply.came {
+        let purpose = match reply.arrival {
             Arrival::Message { .. } | Arrival::Alive => self.open.get(&reply.id).cloned(),
             _ => self.open.remove(&reply.id),
         };
         match purpose {
-            Some(Purpose::LogIn) if self.login.is_attempt(reply.id) => self.logged_in(reply.came, now, outputs),
+            Some(Purpose::LogIn) if self.login.is_attempt(reply.id) => self.logged_in(reply.arrival, now, outputs),
             Some(Purpose::StatusList) => {
-                if let Arrival::Answer { status: 200, body } = &reply.came {
+                if let Arrival::Answer { status: 200, body } = &reply.arrival {
                     self.statuses.read(body);
                 }
                 self.login.has_statuses = true;
                 outputs.extend(self.login.granted());
             }
-            Some(Purpose::Listen) => self.listened(reply.id, reply.came, now, outputs),
-            Some(Purpose::Poll) => self.polled(reply.came, now, outputs),
-            Some(Purpose::Check) => outputs.extend(checked(&reply.came)),
+            Some(Purpose::Listen) => self.listened(reply.id, reply.arrival, now, outputs),
+            Some(Purpose::Poll) => self.polled(reply.arrival, now, outputs),
+            Some(Purpose::Check) => outputs.extend(checked(&reply.arrival)),
             Some(Purpose::LogOut) => outputs.push(Output::Received(Received::LoggedOut)),
-            Some(Purpose::SignIn(device, stage)) => self.signed_in(&device, stage, reply.came, now, outputs),
-            Some(Purpose::KeepAlive(device)) => self.kept_alive(&device, &reply.came, now, outputs),
-            Some(Purpose::Job(ticket)) => self.job_answered(ticket, reply.came, now, outputs),
-            Some(Purpose::Accounts) => self.accounts_read(reply.came, outputs),
-            Some(Purpose::Names) => outputs.extend(names_read(reply.came)),
+            Some(Purpose::SignIn(device, stage)) => self.signed_in(&device, stage, reply.arrival, now, outputs),
+            Some(Purpose::KeepAlive(device)) => self.kept_alive(&device, &reply.arrival, now, outputs),
+            Some(Purpose::Job(ticket)) => self.job_answered(ticket, reply.arrival, now, outputs),
+            Some(Purpose::Accounts) => self.accounts_read(reply.arrival, outputs),
+            Some(Purpose::Names) => outputs.extend(names_read(reply.arrival)),
             Some(Purpose::SetStatus(device, status)) => self.status_answered(device, status, &reply, now, outputs),
             Some(Purpose::LogIn | Purpose::Aside) | None => {}
         }
@@ -228,8 +228,8 @@ impl IcwsDriver {
 }
 
 /// The answer to the check of the gateway's own session.
-fn checked(came: &Arrival) -> Option<Output> {
-    let Arrival::Answer { status, body } = came else { return None };
+fn checked(arrival: &Arrival) -> Option<Output> {
+    let Arrival::Answer { status, body } = arrival else { return None };
     Some(Output::Received(match status {
         200 if body["connectionState"].as_u64() == Some(2) => Received::Terminated,
         200 if body.is_object() => Received::Status(SystemStatus::Usable),
@@ -265,7 +265,7 @@ impl Driver for IcwsDriver {
     fn received(&mut self, bytes: &[u8], now: Moment) -> Result<Vec<Output>, LinkBroken> {
         let mut outputs = Vec::new();
         for reply in self.lines.received(bytes)? {
-            self.came(reply, now, &mut outputs);
+            self.on_reply(reply, now, &mut outputs);
         }
         Ok(outputs)
     }
@@ -352,7 +352,7 @@ impl Driver for IcwsDriver {
         }
         while self.due.first().is_some_and(|(at, _)| *at <= now) {
             let Some((_, device)) = self.due.pop_first() else { break };
-            self.look_after(&device, now, &mut outputs);
+            self.run_due(&device, now, &mut outputs);
         }
         Ok(outputs)
     }

@@ -32,7 +32,7 @@ impl IcwsDriver {
 }
 
 /// If the list cannot be read, the former names stay.
-pub(super) fn names_read(came: Arrival) -> Option<Output> {
-    let Arrival::Names { phones } = came else { return None };
+pub(super) fn names_read(arrival: Arrival) -> Option<Output> {
+    let Arrival::Names { phones } = arrival else { return None };
     Some(Output::Phones { phones, is_all: true })
 }

@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use super::status::Statuses;
 use super::wire::{Arrival, Method, Reply, What, segment};
 use super::{IcwsDriver, Output, Purpose};
-use crate::cti::centre::{CentreAccount, CentreAsk, CentreNews};
+use crate::cti::centre::{CentreAccount, CentreAsk, CentreReport};
 use crate::id::Moment;
 use crate::machine::presence::CentreStatus;
 use crate::mutant::{Mutant, mutant};
@@ -116,7 +116,7 @@ impl IcwsDriver {
     fn set_status(&mut self, device: Arc<str>, status: String, now: Moment) -> Output {
         let Some(account) = self.people.accounts.get(&device) else {
             let why = "the person has no row in accounts_file".to_owned();
-            return Output::Centre(CentreNews::NotSet { device, status, why });
+            return Output::Centre(CentreReport::NotSet { device, status, why });
         };
         let path = format!("/status/user-statuses/{}", segment(&account.user));
         let body = json!({"statusId": status});
@@ -136,8 +136,8 @@ impl IcwsDriver {
     }
 
     /// `None`: the file cannot be read now, and the former accounts stay in use.
-    pub(super) fn accounts_read(&mut self, came: Arrival, outputs: &mut Vec<Output>) {
-        let Arrival::Accounts { accounts } = came else { return };
+    pub(super) fn accounts_read(&mut self, arrival: Arrival, outputs: &mut Vec<Output>) {
+        let Arrival::Accounts { accounts } = arrival else { return };
         let people = &mut self.people;
         if people.is_subscribed && people.accounts == accounts {
             return;
@@ -145,7 +145,7 @@ impl IcwsDriver {
         let gone = people.accounts.keys().filter(|device| !accounts.contains_key(*device)).cloned();
         for device in gone.collect::<Vec<_>>() {
             people.reported.remove(&device);
-            outputs.push(Output::Centre(CentreNews::Gone { device }));
+            outputs.push(Output::Centre(CentreReport::Gone { device }));
         }
         people.phones.clear();
         for (device, account) in &accounts {
@@ -181,7 +181,7 @@ impl IcwsDriver {
             if people.reported.get(device) != Some(&status) {
                 people.reported.insert(device.clone(), status.clone());
                 let (device, account, status) = (device.clone(), account.clone(), status.clone());
-                outputs.push(Output::Centre(CentreNews::Shown { device, account, status }));
+                outputs.push(Output::Centre(CentreReport::Shown { device, account, status }));
             }
         }
     }
@@ -197,13 +197,13 @@ impl IcwsDriver {
     ) {
         let is_last = self.people.being_set.get(&device).is_some_and(|open| open.request == reply.id);
         let open = if is_last { self.people.being_set.remove(&device) } else { None };
-        let is_accepted = matches!(reply.came, Arrival::Answer { status: 200..300, .. });
+        let is_accepted = matches!(reply.arrival, Arrival::Answer { status: 200..300, .. });
         // The same status again would replace what the person has chosen since.
         let next = open.and_then(|open| open.next).filter(|next| !is_accepted || *next != status);
-        if let Arrival::Answer { status: code @ (400 | 403 | 404), body } = &reply.came {
-            let words: String = body["message"].as_str().unwrap_or_default().chars().take(WHY_CHARS_MAX).collect();
-            let why = if words.is_empty() { format!("it answers {code}") } else { words };
-            outputs.push(Output::Centre(CentreNews::NotSet { device: device.clone(), status, why }));
+        if let Arrival::Answer { status: code @ (400 | 403 | 404), body } = &reply.arrival {
+            let message: String = body["message"].as_str().unwrap_or_default().chars().take(WHY_CHARS_MAX).collect();
+            let why = if message.is_empty() { format!("it answers {code}") } else { message };
+            outputs.push(Output::Centre(CentreReport::NotSet { device: device.clone(), status, why }));
         }
         outputs.extend(next.map(|next| self.set_status(device, next, now)));
     }

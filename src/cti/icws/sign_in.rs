@@ -107,12 +107,12 @@ impl IcwsDriver {
         &mut self,
         device: &Arc<str>,
         stage: Stage,
-        came: Arrival,
+        arrival: Arrival,
         now: Moment,
         outputs: &mut Vec<Output>,
     ) {
         let Some(phone) = self.phones.get_mut(device).filter(|phone| phone.stage == stage) else { return };
-        match (stage, came) {
+        match (stage, arrival) {
             (Stage::LoggingIn, Arrival::LoggedIn { body, station, remote_number }) => {
                 body["userID"].as_str().unwrap_or_default().clone_into(&mut phone.user);
                 let settings = match &remote_number {
@@ -203,14 +203,14 @@ impl IcwsDriver {
         }
     }
 
-    pub(super) fn kept_alive(&mut self, device: &Arc<str>, came: &Arrival, now: Moment, outputs: &mut Vec<Output>) {
-        if matches!(came, Arrival::Answer { status: 401 | 410, .. }) {
+    pub(super) fn kept_alive(&mut self, device: &Arc<str>, arrival: &Arrival, now: Moment, outputs: &mut Vec<Output>) {
+        if matches!(arrival, Arrival::Answer { status: 401 | 410, .. }) {
             self.session_lost(device, now, outputs);
         }
     }
 
     /// Does what is due for a phone.
-    pub(super) fn look_after(&mut self, device: &Arc<str>, now: Moment, outputs: &mut Vec<Output>) {
+    pub(super) fn run_due(&mut self, device: &Arc<str>, now: Moment, outputs: &mut Vec<Output>) {
         let Some(phone) = self.phones.get(device) else { return };
         let is_watched = !phone.xrefs.is_empty() || !phone.waiting.is_empty();
         match phone.stage {

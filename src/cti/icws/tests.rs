@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use super::wire::written;
 use super::*;
 use crate::csta::LocalState;
-use crate::cti::centre::{CentreAccount, CentreNews};
+use crate::cti::centre::{CentreAccount, CentreReport};
 use crate::machine::link::LoginRefusal;
 use crate::machine::phone_book::NamedPhone;
 use crate::machine::presence::CentreStatus;
@@ -68,8 +68,8 @@ impl Talk {
         (id, body)
     }
 
-    fn reply(&mut self, id: u64, came: Arrival) -> Vec<Output> {
-        let outputs = self.driver.received(&written(&Reply { id, came }), self.now).unwrap();
+    fn reply(&mut self, id: u64, arrival: Arrival) -> Vec<Output> {
+        let outputs = self.driver.received(&written(&Reply { id, arrival }), self.now).unwrap();
         self.kept(outputs)
     }
 
@@ -187,8 +187,8 @@ fn the_log_in_finds_the_active_server() {
     let (id, _) = talk.next("", "LogIn ic3");
     let outputs = talk.reply(id, Arrival::Failed { why: "connection refused".into() });
     let [Output::Received(Received::LoginRefused(refusal))] = &outputs[..] else { panic!("{outputs:?}") };
-    let words = "no server accepts the log-in: ic1: answers 503; ic2: no answer; ic3: connection refused";
-    assert_eq!((refusal.to_string().as_str(), talk.asked.len()), (words, 0));
+    let message = "no server accepts the log-in: ic1: answers 503; ic2: no answer; ic3: connection refused";
+    assert_eq!((refusal.to_string().as_str(), talk.asked.len()), (message, 0));
 }
 
 #[test]
@@ -409,7 +409,7 @@ fn everybody_with_an_account_is_followed_and_their_status_can_be_set() {
         talk.message(stream, message)
     };
     let shown = |status: CentreStatus| {
-        vec![Output::Centre(CentreNews::Shown { device: "5101".into(), account: account.clone(), status })]
+        vec![Output::Centre(CentreReport::Shown { device: "5101".into(), account: account.clone(), status })]
     };
     let (id, text) = ("Available".to_owned(), "Available".to_owned());
     let status = CentreStatus { id, text, is_logged_in: true, ..CentreStatus::default() };
@@ -425,7 +425,7 @@ fn everybody_with_an_account_is_followed_and_their_status_can_be_set() {
     assert_eq!(talk.answer("", "Put /status/user-statuses/Ann", 202, Value::Null), []);
     assert_eq!(ask(&mut talk, set()), []);
     let outputs = talk.answer("", "Put /status/user-statuses/Ann", 403, json!({"message": "no right"}));
-    let refused = CentreNews::NotSet { device: "5101".into(), status: "At Lunch".into(), why: "no right".into() };
+    let refused = CentreReport::NotSet { device: "5101".into(), status: "At Lunch".into(), why: "no right".into() };
     assert_eq!(outputs, [Output::Centre(refused)]);
 
     // A new connection reports every status, also one that has not changed.

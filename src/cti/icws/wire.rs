@@ -49,7 +49,8 @@ pub enum Method {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Reply {
     pub id: u64,
-    pub came: Arrival,
+    #[serde(rename = "came")]
+    pub arrival: Arrival,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

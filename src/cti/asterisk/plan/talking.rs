@@ -69,10 +69,10 @@ impl Planner<'_> {
     pub(super) fn answer(&self, call: &ConnectionId) -> Steps {
         let leg = self.leg(call)?;
         let own = self.own(&leg)?;
-        let obeys = self.phones.obeys(&call.device);
+        let takes_talk_events = self.phones.takes_talk_events(&call.device);
         let answer = match leg.call.local {
             LocalState::Alerting => self.answer_for(&leg, own, &call.device)?,
-            LocalState::Initiated if obeys => Vec::new(),
+            LocalState::Initiated if takes_talk_events => Vec::new(),
             LocalState::Initiated => return Err(Failure::request_incompatible_with_device()),
             _ => return Err(Failure::no_call_to_answer()),
         };
@@ -81,7 +81,7 @@ impl Planner<'_> {
             Some((id, _)) => self.hold(&ConnectionId::new(id, call.device.as_str()))?,
             None => Vec::new(),
         };
-        if obeys {
+        if takes_talk_events {
             steps.extend([notify(own, "talk"), Step::Obeyed(Goal::Up(own.id.clone()), answer)]);
         } else {
             steps.extend(answer);
@@ -122,7 +122,7 @@ impl Planner<'_> {
             return Err(Failure::invalid_connection_state());
         }
         let own = self.own(&leg)?;
-        if !self.phones.obeys(&call.device) {
+        if !self.phones.takes_talk_events(&call.device) {
             return self.hold_for(&leg, own);
         }
         let otherwise = self.hold_for(&leg, own).unwrap_or_default();
@@ -171,9 +171,9 @@ impl Planner<'_> {
         let own = self.own(&leg)?;
         if own.is_held {
             // The phone itself holds the call, so only the phone can resume it.
-            let obeys = self.phones.obeys(&call.device);
+            let takes_talk_events = self.phones.takes_talk_events(&call.device);
             let resume = vec![notify(own, "talk"), Step::Obeyed(Goal::Resumed(own.id.clone()), Vec::new())];
-            return if obeys { Ok(resume) } else { Err(Failure::request_incompatible_with_device()) };
+            return if takes_talk_events { Ok(resume) } else { Err(Failure::request_incompatible_with_device()) };
         }
         let far = self.far(&leg)?;
         let mut steps = self.part(&leg);
