@@ -13,7 +13,7 @@ const FALSE: &str = "\
     ψευδεσ ψευδήσ όχι ложь нет хибність ні нетачно не salah tidak 假 否 いいえ 아니요 sai";
 
 /// `None`: neither of them, or the code page is ambiguous.
-pub(super) fn truth(word: &str, text: &Text) -> Option<bool> {
+pub(super) fn parse_boolean(word: &str, text: &Text) -> Option<bool> {
     let known = |word: &str| {
         // In lower case, Greek has a second form of `σ` at the end of a word.
         let word = word.to_lowercase().replace('ς', "σ");
@@ -41,13 +41,13 @@ mod tests {
         for (word, is_true) in
             [("WAHR", true), ("Falsch", false), ("ИСТИНА", true), ("ΨΕΥΔΕΣ", false), ("FAŁSZ", false)]
         {
-            assert_eq!(truth(word, &certain), Some(is_true), "{word}");
+            assert_eq!(parse_boolean(word, &certain), Some(is_true), "{word}");
         }
-        assert_eq!(truth("maybe", &certain), None);
+        assert_eq!(parse_boolean("maybe", &certain), None);
         // ЛОЖЬ in windows-1251, FAŁSZ in windows-1250, DOĞRU in windows-1254.
         for (bytes, is_true) in [(&b"\xcb\xce\xc6\xdc"[..], false), (b"FA\xa3SZ", false), (b"DO\xd0RU", true)] {
             let text = Text::of(bytes).expect("text");
-            assert_eq!(truth(&text.text, &text), Some(is_true), "{bytes:x?}");
+            assert_eq!(parse_boolean(&text.text, &text), Some(is_true), "{bytes:x?}");
         }
     }
 }

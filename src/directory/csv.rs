@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::boolean::truth;
+use super::boolean::parse_boolean;
 use super::records::Record;
 use super::row::{Place, Row};
 use super::table::{Column, Table};
@@ -122,7 +122,7 @@ fn user(record: &Record, table: &Table<'_>, text: &Text) -> Result<Option<Appear
     let mut faults = Vec::new();
     let mut flag = |column: usize, name: &str| match table.value(record, column) {
         "" => true,
-        word => truth(word, text).unwrap_or_else(|| {
+        word => parse_boolean(word, text).unwrap_or_else(|| {
             let problem = Problem::fault("csv_licensed", name).value(format!("{word:?}"));
             let problem = problem.allowed("allowed is true or false, in any language; nothing means true");
             faults.push(at(problem.remedy("write one of the two"), column));
@@ -180,8 +180,9 @@ fn shifted(record: &Record, table: &Table<'_>, text: &Text) -> Option<Problem> {
     }
     // `…,5101,no` below `…,device,partition,licensed`: the last value given may belong to a later column.
     let last = fields.last().map_or("", String::as_str);
-    let is_shifted =
-        fields.len() < table.width() && table.field(PARTITION) == Some(fields.len() - 1) && truth(last, text).is_some();
+    let is_shifted = fields.len() < table.width()
+        && table.field(PARTITION) == Some(fields.len() - 1)
+        && parse_boolean(last, text).is_some();
     // In our own table each user has a line. In an export most users have none.
     let is_absent = |&column: &usize| table.field(column).is_some_and(|field| field >= fields.len());
     let is_cut_off = !table.is_alias(LINE) && [SIP, LINE, DEVICE].iter().any(is_absent);

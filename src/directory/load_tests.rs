@@ -158,8 +158,8 @@ fn an_export_of_lync_has_the_users_with_remote_call_control() {
     assert_eq!(users("users.csv", directory), expected);
     let without = format!("{header}{}", row("dave", "True", "tel:+14255550105", "True"));
     assert_eq!(problems("users.csv", without), ["2:5 line no_device"]);
-    let nobody = format!("{header}{}", others.concat());
-    assert_eq!(problems("users.csv", nobody), ["1: entry no_user", "1: header device_from_line"]);
+    let without_user = format!("{header}{}", others.concat());
+    assert_eq!(problems("users.csv", without_user), ["1: entry no_user", "1: header device_from_line"]);
 }
 
 #[test]

@@ -6,7 +6,7 @@ use std::fmt;
 use super::attributes::{AttributeFile, Attributes, Field};
 use super::entry::Entry;
 use crate::config::{Config, EXTENSION, Text};
-use crate::directory::boolean::truth;
+use crate::directory::boolean::parse_boolean;
 use crate::machine::directory::{Appearance, Fault};
 use crate::machine::phone_book::Contact;
 use crate::machine::tel::Tel;
@@ -187,7 +187,7 @@ impl Mapping {
 
 /// "FALSE", "nein", "0": as in the column `licensed` of a users file.
 fn is_no(value: &str) -> bool {
-    Text::of(value.as_bytes()).is_ok_and(|text| truth(value, &text) == Some(false))
+    Text::of(value.as_bytes()).is_ok_and(|text| parse_boolean(value, &text) == Some(false))
 }
 
 #[cfg(test)]

@@ -63,7 +63,7 @@ pub enum Cause {
     #[error("the account may not read here")]
     NoRights,
     #[error("no Lync user is visible to this account")]
-    NobodyVisible,
+    NoAccountVisible,
     #[error("the container in `base` does not exist")]
     NoBase,
     #[error("the LDAP filter in `filter` is invalid")]
@@ -103,7 +103,7 @@ impl Cause {
             Self::Password { .. }
                 | Self::Authorities { .. }
                 | Self::LogOn(_)
-                | Self::NobodyVisible
+                | Self::NoAccountVisible
                 | Self::NoBase
                 | Self::Filter
                 | Self::NoGroup { .. }
@@ -127,7 +127,7 @@ impl Cause {
             Self::TlsRequired => "remove password_without_tls, or write ldaps:// in servers",
             Self::LogOn(why) => why.remedy(),
             Self::NoRights => "check user in [active_directory], and that the account may read the domain",
-            Self::NobodyVisible => {
+            Self::NoAccountVisible => {
                 "check base; else let the account read the msRTCSIP attributes: ACTIVE_DIRECTORY.md, \"The account\""
             }
             Self::NoBase => "copy distinguishedName from the attribute editor, or remove base",

@@ -269,7 +269,7 @@ impl<C: Controller> Reader<C> {
             return Err(Cause::TooMany { max: USERS_MAX });
         }
         if accounts.is_empty() {
-            self.sees_somebody(&state).await?;
+            self.check_visibility(&state).await?;
         }
         let now = Instant::now();
         let took = now - began;
@@ -371,12 +371,12 @@ impl<C: Controller> Reader<C> {
 
     /// Missing rights give no error: accounts and attributes are just absent. So if there is no user, the account
     /// must at least see one Lync user.
-    async fn sees_somebody(&mut self, state: &State) -> Result<(), Cause> {
+    async fn check_visibility(&mut self, state: &State) -> Result<(), Cause> {
         let base = self.settings.base.as_deref().unwrap_or(&state.domain);
         let mut is_seen = false;
         let filter = format!("(&{PEOPLE}(msRTCSIP-PrimaryUserAddress=*))");
         self.controller.search(base, &filter, &["objectGUID"], &mut |_| is_seen = true).await?;
-        if is_seen { Ok(()) } else { Err(Cause::NobodyVisible) }
+        if is_seen { Ok(()) } else { Err(Cause::NoAccountVisible) }
     }
 }
 

@@ -383,7 +383,7 @@ async fn an_account_that_sees_no_users_is_a_fault_and_no_empty_list() {
         rig.reader.read().await.unwrap();
         rig.domain().remove(1..=3);
         advance(pause).await;
-        let not_read = NotRead(vec![("ldaps://dc1".to_owned(), Cause::NobodyVisible)]);
+        let not_read = NotRead(vec![("ldaps://dc1".to_owned(), Cause::NoAccountVisible)]);
         assert_eq!((rig.reader.read().await, rig.users()), (Err(not_read), 3));
         rig.domain().put(1, "without remote call control", false);
         assert_eq!((rig.reader.read().await, rig.users()), (Ok(true), 0));

@@ -55,7 +55,7 @@ async fn ldap_uses_start_tls_and_a_password_in_clear_is_refused() {
 async fn a_wrong_container_or_group_is_explained() {
     let Some(lab) = shared() else { return };
     assert_eq!(cause(lab, "base = \"OU=Nowhere,DC=contoso,DC=test\"").await, Cause::NoBase);
-    assert_eq!(cause(lab, "base = \"OU=Groups,DC=contoso,DC=test\"").await, Cause::NobodyVisible);
+    assert_eq!(cause(lab, "base = \"OU=Groups,DC=contoso,DC=test\"").await, Cause::NoAccountVisible);
     let group = "Phones)(cn=*".to_owned();
     assert_eq!(cause(lab, &format!("licensed_group = \"{group}\"")).await, Cause::NoGroup { group });
 }

@@ -134,7 +134,7 @@ impl<C: Controller> Reader<C> {
             return Err(Cause::TooMany { max: USERS_MAX });
         }
         if ids.is_empty() {
-            self.sees_somebody(state).await?;
+            self.check_visibility(state).await?;
         }
         changes.present.retain(|guid, _| ids.contains(guid));
         changes.gone = known.accounts.keys().filter(|guid| !ids.contains(*guid)).copied().collect();
