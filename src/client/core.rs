@@ -9,7 +9,7 @@ use tokio::time::Instant;
 use super::call_view::CallView;
 use super::dialog::{self, Dialog};
 use super::front_end::{FlowId, Shared};
-use super::seat::{Reaction, UserState};
+use super::user_state::{Reaction, UserState};
 use super::{UserOptions, Violation};
 use crate::csta::{self, Event, Outcome, Payload, Service};
 use crate::sip::{CSeq, Message};
@@ -212,7 +212,7 @@ impl Core {
     /// Handles a response to one of our requests.
     pub fn response(
         &mut self,
-        seat: &UserState,
+        state: &UserState,
         message: Message,
         status: u16,
         reaction: &mut Reaction,
@@ -224,7 +224,7 @@ impl Core {
         };
         let cseq = number.number;
         let Some(at) = self.open.iter().position(|o| o.cseq == cseq && o.method == number.method) else {
-            self.second_response(seat, &message, &number, status, reaction, violations);
+            self.second_response(state, &message, &number, status, reaction, violations);
             return;
         };
         let vias = message.headers.fields("Via");
@@ -241,12 +241,12 @@ impl Core {
             self.refreshed(&message, open.method, cseq, was_confirmed, violations);
         }
         if open.method == "INVITE" {
-            self.acknowledge(seat, cseq, &open.branch, status, reaction);
+            self.acknowledge(state, cseq, &open.branch, status, reaction);
         }
         if was_confirmed && matches!(status, 404 | 408 | 410 | 481) && open.method != "BYE" {
             violations.push(Violation::DialogDenied { method: open.method.to_owned(), status });
         }
-        let outcome = self.outcome(seat, &open, &message, status, violations);
+        let outcome = self.outcome(state, &open, &message, status, violations);
         self.remember(&open, status, dialog::digest(&message), open.was_repeated);
         if let Some(settled) = self.settled.back_mut() {
             settled.is_for_now = dialog::is_for_now(&message);
@@ -259,17 +259,17 @@ impl Core {
         }
     }
 
-    fn acknowledge(&self, seat: &UserState, cseq: u32, invite_branch: &str, status: u16, reaction: &mut Reaction) {
-        let new_branch = seat.front_end.branch();
+    fn acknowledge(&self, state: &UserState, cseq: u32, invite_branch: &str, status: u16, reaction: &mut Reaction) {
+        let new_branch = state.front_end.branch();
         let branch = if status < 300 { new_branch.as_str() } else { invite_branch };
-        let ack = self.dialog.ack(&self.options, &seat.front_end.path(branch), cseq);
+        let ack = self.dialog.ack(&self.options, &state.front_end.path(branch), cseq);
         // The ACK of a refusal takes the same hop as its INVITE. The ACK of a 2xx is routed separately.
         if status < 300 { reaction.sends.push(ack) } else { reaction.replies.push(ack) }
     }
 
     fn second_response(
         &mut self,
-        seat: &UserState,
+        state: &UserState,
         message: &Message,
         number: &CSeq,
         status: u16,
@@ -304,7 +304,7 @@ impl Core {
             if status < 300 && self.dialog.remote_tag.is_none() {
                 self.dialog.check_response(message, violations);
             }
-            self.acknowledge(seat, cseq, &branch, status, reaction);
+            self.acknowledge(state, cseq, &branch, status, reaction);
         }
     }
 
@@ -346,7 +346,7 @@ impl Core {
     /// may be an event that depends on it.
     fn outcome(
         &mut self,
-        seat: &UserState,
+        state: &UserState,
         open: &Open,
         message: &Message,
         status: u16,
@@ -360,16 +360,16 @@ impl Core {
             violations.push(Violation::UnreadableBody { cseq: open.cseq });
             return None;
         };
-        let (asked, told) = (service.name(), outcome.name());
-        if told.strip_suffix("Response") != Some(asked) && !matches!(outcome, Outcome::Failed(_)) {
-            violations.push(Violation::WrongOutcome { service: asked, outcome: told });
+        let (asked, answered) = (service.name(), outcome.name());
+        if answered.strip_suffix("Response") != Some(asked) && !matches!(outcome, Outcome::Failed(_)) {
+            violations.push(Violation::WrongOutcome { service: asked, outcome: answered });
             return None;
         }
         match (&outcome, service) {
             (Outcome::MonitorStart { xref, .. }, _) => {
                 self.xref = Some(xref.clone());
                 for (cseq, event) in std::mem::take(&mut self.early) {
-                    self.event(seat, cseq, event, violations);
+                    self.event(state, cseq, event, violations);
                 }
             }
             (Outcome::MonitorStop, _) => self.xref = None,
@@ -390,7 +390,7 @@ impl Core {
                         .push(Violation::WrongDevice { expected: self.options.line.clone(), got: call.device.clone() });
                 }
                 let is_known = self.view.call(&call.call).is_some() || self.view.has_ended(&call.call);
-                if is_known && !open.was_repeated && !self.may_be_overtaken(&seat.front_end) {
+                if is_known && !open.was_repeated && !self.may_be_overtaken(&state.front_end) {
                     violations.push(Violation::EventBeforeOutcome { call: call.call.clone() });
                 }
                 if self.placed.len() >= PLACED_MAX {

@@ -132,7 +132,7 @@ impl FakeGateway {
     }
 
     /// While `is_silent`, requests are received and not answered.
-    pub fn fall_silent(&self, is_silent: bool) {
+    pub fn set_silent(&self, is_silent: bool) {
         self.state().mute = is_silent;
     }
 
@@ -212,7 +212,7 @@ impl FakeGateway {
     }
 
     /// `METHOD Service` or the status of everything received so far.
-    pub fn heard(&self) -> Vec<String> {
+    pub fn received_names(&self) -> Vec<String> {
         self.received().iter().map(|(_, message)| brief(message)).collect()
     }
 
@@ -328,9 +328,9 @@ impl State {
             }
             if let Ok(csta::Document { payload: Payload::Service(service), .. }) = csta::decode(&request.body) {
                 reply.headers.push("Content-Type", "application/csta+xml");
-                let (body, reported) = self.serve(&call_id, &service);
+                let (body, notices) = self.serve(&call_id, &service);
                 reply.body = body;
-                events = reported;
+                events = notices;
             }
         }
         self.send(reply, out);

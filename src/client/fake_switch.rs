@@ -71,27 +71,27 @@ impl Switch {
                     local: Some(LocalState::Connected),
                     cause: "newCall".to_owned(),
                 };
-                let mut reported = vec![
+                let mut notices = vec![
                     (calling.clone(), originated),
                     (calling.clone(), delivered(far.clone(), &parties, LocalState::Connected)),
                     (called.clone(), delivered(far.clone(), &parties, LocalState::Alerting)),
                 ];
                 // This number stands for an outside party that answers at once.
                 if called.starts_with("tel:+1900") {
-                    reported.push((calling.clone(), established(far, &parties)));
+                    notices.push((calling.clone(), established(far, &parties)));
                 }
                 self.calls.insert(id, parties);
-                (Outcome::MakeCall { calling: own(id) }, reported)
+                (Outcome::MakeCall { calling: own(id) }, notices)
             }
             Service::AnswerCall { call } => {
                 let Some((id, parties)) = find(&self.calls, &call.call) else { return refused() };
-                let reported = parties.iter().map(|to| (to.clone(), established(own(id), &parties))).collect();
-                (Outcome::AnswerCall, reported)
+                let notices = parties.iter().map(|to| (to.clone(), established(own(id), &parties))).collect();
+                (Outcome::AnswerCall, notices)
             }
             Service::HoldCall { call } | Service::RetrieveCall { call } => {
                 let Some((id, parties)) = find(&self.calls, &call.call) else { return refused() };
                 let is_hold = matches!(service, Service::HoldCall { .. });
-                let reported = parties.iter().map(|to| {
+                let notices = parties.iter().map(|to| {
                     let (connection, cause) = (own(id), "normal".to_owned());
                     let local = Some(if is_hold && to == line { LocalState::Hold } else { LocalState::Connected });
                     let body = match is_hold {
@@ -100,17 +100,17 @@ impl Switch {
                     };
                     (to.clone(), body)
                 });
-                (if is_hold { Outcome::HoldCall } else { Outcome::RetrieveCall }, reported.collect())
+                (if is_hold { Outcome::HoldCall } else { Outcome::RetrieveCall }, notices.collect())
             }
             Service::ClearConnection { connection, .. } => {
                 let Some((id, parties)) = find(&self.calls, &connection.call) else { return refused() };
                 self.calls.remove(&id);
-                let reported = parties.iter().flat_map(|to| {
+                let notices = parties.iter().flat_map(|to| {
                     let theirs = cleared(ConnectionId::new(id.to_string(), to.as_str()), LocalState::Null);
                     let far = (to != line).then(|| (to.clone(), cleared(own(id), LocalState::Connected)));
                     far.into_iter().chain([(to.clone(), theirs)])
                 });
-                (Outcome::ClearConnection, reported.collect())
+                (Outcome::ClearConnection, notices.collect())
             }
             Service::SingleStepTransferCall { active, to } => {
                 let Some((id, parties)) = find(&self.calls, &active.call) else { return refused() };
@@ -134,13 +134,13 @@ impl Switch {
                 };
                 let now = [stays.clone(), to.clone()];
                 let far = ConnectionId::new(new.to_string(), to.as_str());
-                let reported = vec![
+                let notices = vec![
                     (line.to_owned(), transferred(LocalState::Null)),
                     (stays.clone(), transferred(LocalState::Connected)),
                     (to.clone(), delivered(far.clone(), &now, LocalState::Alerting)),
                 ];
                 self.calls.insert(new, now);
-                (Outcome::SingleStepTransferCall { transferred: far, connections: Vec::new() }, reported)
+                (Outcome::SingleStepTransferCall { transferred: far, connections: Vec::new() }, notices)
             }
             _ => (Outcome::Failed(Failure::Operation("serviceNotSupported".to_owned())), Vec::new()),
         }

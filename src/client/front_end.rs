@@ -18,7 +18,7 @@ use super::flow::{Flow, FlowEnd, Replies};
 use super::history::{Entry, Origin, What};
 use super::options::{Direction, FrontEndOptions, Spread};
 use super::redial::Redial;
-use super::seat::UserState;
+use super::user_state::UserState;
 use super::{RccUser, UserOptions};
 use crate::sip::Message;
 
@@ -49,7 +49,7 @@ pub struct FrontEnd {
 pub(super) struct Shared {
     pub options: FrontEndOptions,
     pub origin: Origin,
-    seats: Mutex<HashMap<Arc<str>, Weak<UserState>>>,
+    users: Mutex<HashMap<Arc<str>, Weak<UserState>>>,
     flows: Mutex<Vec<FlowSender>>,
     /// Shared with the redialling tasks, which must not keep the other fields in memory.
     flows_changed: Arc<Notify>,
@@ -77,7 +77,7 @@ impl FrontEnd {
         let shared = Shared {
             options,
             origin: Origin::now(),
-            seats: Mutex::default(),
+            users: Mutex::default(),
             flows: Mutex::default(),
             flows_changed: Arc::default(),
             flows_seen: AtomicU64::new(0),
@@ -252,7 +252,7 @@ async fn redial(shared: Weak<Shared>, addresses: Vec<String>, nth: usize) {
             }
             Err(ConnectError::TooMany) => return,
             Err(why) => {
-                front_end.shared.troubled(format!("{address}: {why}"));
+                front_end.shared.set_trouble(format!("{address}: {why}"));
                 drop(front_end);
                 tokio::time::sleep(redial.refused()).await;
             }
@@ -274,16 +274,16 @@ impl Shared {
         self.flows.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn seats(&self) -> MutexGuard<'_, HashMap<Arc<str>, Weak<UserState>>> {
-        self.seats.lock().unwrap_or_else(PoisonError::into_inner)
+    fn users(&self) -> MutexGuard<'_, HashMap<Arc<str>, Weak<UserState>>> {
+        self.users.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    pub fn seat(&self, call_id: Arc<str>, seat: &Arc<UserState>) {
-        self.seats().insert(call_id, Arc::downgrade(seat));
+    pub fn register_user(&self, call_id: Arc<str>, state: &Arc<UserState>) {
+        self.users().insert(call_id, Arc::downgrade(state));
     }
 
     pub fn forget(&self, call_id: &str) {
-        self.seats().remove(call_id);
+        self.users().remove(call_id);
     }
 
     pub fn note(&self, user: &Arc<str>, what: impl FnOnce() -> What) {
@@ -369,14 +369,14 @@ impl Shared {
             let is_compressed = message.status() == Some(200) && message.headers.get("Compression").is_some();
             return Replies { messages: Vec::new(), opens_queue: !is_compressed };
         }
-        let seat = message.headers.call_id().ok().and_then(|id| self.seats().get(id).and_then(Weak::upgrade));
-        let Some(seat) = seat else {
+        let state = message.headers.call_id().ok().and_then(|id| self.users().get(id).and_then(Weak::upgrade));
+        let Some(state) = state else {
             self.strays.fetch_add(1, Ordering::Relaxed);
             let messages: Vec<Message> = self.answer_stray(&message).into_iter().collect();
             messages.iter().for_each(|m| self.tap(Direction::Out, flow, m));
             return Replies { messages, opens_queue: false };
         };
-        let reaction = seat.receive(message, flow);
+        let reaction = state.receive(message, flow);
         let mut replies = reaction.replies;
         for send in reaction.sends {
             match self.pick(Some(flow)).filter(|f| f.id != flow) {
@@ -398,7 +398,7 @@ impl Shared {
         }
     }
 
-    fn troubled(&self, why: String) {
+    fn set_trouble(&self, why: String) {
         *self.trouble.lock().unwrap_or_else(PoisonError::into_inner) = Some(why);
     }
 
@@ -406,13 +406,13 @@ impl Shared {
         self.flows().retain(|f| f.id != id);
         if !matches!(end, FlowEnd::ClosedHere) {
             self.lost.fetch_add(1, Ordering::Relaxed);
-            self.troubled(end.to_string());
+            self.set_trouble(end.to_string());
             tracing::debug!(flow = id.0, %end, "connection to the gateway ended");
         }
-        let mut seats: Vec<Arc<UserState>> = self.seats().values().filter_map(Weak::upgrade).collect();
+        let mut users: Vec<Arc<UserState>> = self.users().values().filter_map(Weak::upgrade).collect();
         // In the order of names, so that a simulated run can be repeated exactly.
-        seats.sort_by(|one, other| one.name.cmp(&other.name));
-        seats.iter().for_each(|seat| seat.flow_lost(id));
+        users.sort_by(|one, other| one.name.cmp(&other.name));
+        users.iter().for_each(|state| state.flow_lost(id));
         self.flows_changed.notify_waiters();
     }
 }

@@ -7,7 +7,7 @@ use super::core::{Core, EARLY_EVENTS_MAX};
 use super::dialog::{self, CONTENT_TYPE, Order};
 use super::front_end::FlowId;
 use super::history::What;
-use super::seat::{Reaction, UserState};
+use super::user_state::{Reaction, UserState};
 use super::{EventAnswer, Violation};
 use crate::csta::{self, Event, EventBody, Outcome, Payload, Service};
 use crate::sip::{Message, StartLine, reason_of};
@@ -16,7 +16,7 @@ impl Core {
     /// Checks, answers and applies a request of this dialog.
     pub fn request(
         &mut self,
-        seat: &UserState,
+        state: &UserState,
         message: Message,
         flow: FlowId,
         reaction: &mut Reaction,
@@ -65,7 +65,7 @@ impl Core {
             "INFO" => {
                 let mut answer = reply(200, "OK");
                 if order == Order::Next {
-                    self.info(seat, &message, cseq, &mut answer, violations);
+                    self.info(state, &message, cseq, &mut answer, violations);
                 }
                 if self.options.answers_events != EventAnswer::Silent {
                     reaction.replies.push(answer);
@@ -96,7 +96,7 @@ impl Core {
 
     fn info(
         &mut self,
-        seat: &UserState,
+        state: &UserState,
         message: &Message,
         cseq: u32,
         answer: &mut Message,
@@ -109,9 +109,9 @@ impl Core {
         }
         let is_csta = message.headers.is_content_type(CONTENT_TYPE);
         match csta::decode(&message.body).map(|d| d.payload) {
-            Ok(Payload::Event(event)) if is_csta => self.event(seat, cseq, event, violations),
+            Ok(Payload::Event(event)) if is_csta => self.event(state, cseq, event, violations),
             Ok(Payload::Service(Service::MonitorStop { xref })) if is_csta => {
-                self.event(seat, cseq, Event { xref, body: EventBody::MonitorStopped }, violations);
+                self.event(state, cseq, Event { xref, body: EventBody::MonitorStopped }, violations);
                 answer.headers.push("Content-Type", CONTENT_TYPE);
                 answer.body = csta::encode(&Payload::Outcome(Outcome::MonitorStop), csta::ED3).into();
             }
@@ -119,13 +119,13 @@ impl Core {
         }
     }
 
-    pub fn event(&mut self, seat: &UserState, cseq: u32, event: Event, violations: &mut Vec<Violation>) {
-        if self.xref.is_none() && self.may_be_overtaken(&seat.front_end) && self.early.len() < EARLY_EVENTS_MAX {
+    pub fn event(&mut self, state: &UserState, cseq: u32, event: Event, violations: &mut Vec<Violation>) {
+        if self.xref.is_none() && self.may_be_overtaken(&state.front_end) && self.early.len() < EARLY_EVENTS_MAX {
             self.early.push((cseq, event));
             return;
         }
-        seat.front_end.note(&seat.name, || What::Event {
-            at_us: seat.front_end.origin.at_us(Instant::now()),
+        state.front_end.note(&state.name, || What::Event {
+            at_us: state.front_end.origin.at_us(Instant::now()),
             cseq,
             event: event.body.name(),
             call: event.call().unwrap_or_default().to_owned(),

@@ -20,11 +20,11 @@ mod incoming;
 mod options;
 mod product;
 mod redial;
-mod seat;
 mod services;
 #[cfg(test)]
 mod tests;
 mod user;
+mod user_state;
 mod violation;
 
 pub use call_view::{Call, CallView, Missed, Party, Phase, Surprise};
@@ -34,6 +34,6 @@ pub use front_end::{ConnectError, FLOWS_MAX, FlowId, FrontEnd};
 pub use history::{Entry, History, Operation, OperationResult, RecentHistory, StreamedHistory, What};
 pub use options::{Direction, EventAnswer, FrontEndOptions, Io, Secure, Spread, Tap, UserOptions};
 pub use product::{Product, RefreshMethod};
-pub use seat::VIOLATIONS_MAX;
 pub use user::{RccUser, Refreshed, Reply, SignInError, SignedIn, Unanswered};
+pub use user_state::VIOLATIONS_MAX;
 pub use violation::Violation;

@@ -25,9 +25,9 @@ impl Redial {
     }
 
     /// The wait after a connection has ended: none if it lasted `STAYED_MS`.
-    pub fn ended(&mut self, lived: Duration) -> Duration {
+    pub fn ended(&mut self, lasted: Duration) -> Duration {
         self.refused_ms = REDIAL_MS;
-        if lived >= Duration::from_millis(STAYED_MS) {
+        if lasted >= Duration::from_millis(STAYED_MS) {
             *self = Self::FIRST;
             return Duration::ZERO;
         }
@@ -44,7 +44,7 @@ mod tests {
     #[test]
     fn a_connection_that_does_not_stay_is_dialled_again_after_a_pause_and_one_that_stayed_at_once() {
         let mut redial = Redial::FIRST;
-        let mut ended = |lived_ms| redial.ended(Duration::from_millis(lived_ms)).as_millis();
+        let mut ended = |lasted_ms| redial.ended(Duration::from_millis(lasted_ms)).as_millis();
         let short: Vec<u128> = (0..9).map(|_| ended(3)).collect();
         assert_eq!(short, [1, 2, 4, 8, 16, 32, 64, 100, 100]);
         assert_eq!(ended(STAYED_MS), 0);

@@ -10,7 +10,7 @@ use super::core::{Ready, Settlement};
 use super::dialog::{self, Dialog};
 use super::front_end::FlowId;
 use super::history::{Operation, OperationResult, What};
-use super::seat::UserState;
+use super::user_state::UserState;
 use super::{Direction, EventAnswer, RefreshMethod, Violation, classify};
 use crate::csta::{self, ConnectionId, Failure, Features, MonitorObject, Outcome, Payload, Service};
 use crate::sip::Message;
@@ -18,7 +18,7 @@ use crate::sip::Message;
 /// A handle; clones share the user.
 #[derive(Clone)]
 pub struct RccUser {
-    pub(super) seat: Arc<UserState>,
+    pub(super) state: Arc<UserState>,
 }
 
 /// The answer to a service: done, or refused by the switch ([`Outcome::Failed`]); either is definite.
@@ -83,7 +83,7 @@ pub enum Unanswered {
 impl Unanswered {
     /// The gateway asks to try again later.
     pub fn is_for_now(&self) -> bool {
-        matches!(self, Self::Sip { status, retry_after_s, .. } if dialog::says_later(*status, retry_after_s.is_some()))
+        matches!(self, Self::Sip { status, retry_after_s, .. } if dialog::asks_to_retry(*status, retry_after_s.is_some()))
     }
 
     /// Whether the service was certainly not carried out. After 408, 500 and 504 this is unknown. It is also
@@ -135,8 +135,8 @@ struct Exchange {
 }
 
 impl RccUser {
-    pub(super) fn new(seat: Arc<UserState>) -> Self {
-        Self { seat }
+    pub(super) fn new(state: Arc<UserState>) -> Self {
+        Self { state }
     }
 
     /// INVITE with RequestSystemStatus, ACK, then GetCSTAFeatures and MonitorStart without waiting in between. A second
@@ -174,13 +174,13 @@ impl RccUser {
 
     /// Starts a new dialog, unless the present one is unused. Returns the line.
     fn begin(&self) -> String {
-        let mut core = self.seat.core();
+        let mut core = self.state.core();
         if core.has_begun() {
-            let shared = &self.seat.front_end;
+            let shared = &self.state.front_end;
             let route = core.options.record_route.clone().unwrap_or_else(|| shared.options.record_route.clone());
             let new = Dialog::new(&core.options, route);
             shared.forget(&core.dialog.call_id);
-            shared.seat(new.call_id.clone(), &self.seat);
+            shared.register_user(new.call_id.clone(), &self.state);
             core.restart(new);
         }
         core.options.line.clone()
@@ -189,7 +189,7 @@ impl RccUser {
     /// Refreshes the session as the product does: re-INVITE with RequestSystemStatus, or UPDATE.
     pub async fn refresh(&self) -> Result<Refreshed, Unanswered> {
         let (method, line) = {
-            let core = self.seat.core();
+            let core = self.state.core();
             (core.options.product.refresh_method(), core.options.line.clone())
         };
         let exchange = match method {
@@ -207,10 +207,10 @@ impl RccUser {
 
     /// Repairs the dialog's route set, as Lync does after 430: UPDATE with a fresh Record-Route (MS-SIPRE 3.7.5).
     pub async fn update_route(&self, record_route: Arc<[String]>) -> Result<Refreshed, Unanswered> {
-        self.seat.core().dialog.next_record_route = Some(record_route);
+        self.state.core().dialog.next_record_route = Some(record_route);
         let result = self.exchange("UPDATE", None).await;
         if result.is_err() {
-            self.seat.core().dialog.next_record_route = None;
+            self.state.core().dialog.next_record_route = None;
         }
         Ok(Refreshed { took: result?.took, system_status: None })
     }
@@ -218,7 +218,7 @@ impl RccUser {
     /// How long until this product refreshes: its own period, or a minute before the session ends if that is sooner.
     /// `None` while there is no dialog.
     pub fn refresh_in(&self) -> Option<Duration> {
-        let core = self.seat.core();
+        let core = self.state.core();
         let at = core.refreshed_at.filter(|_| !core.is_over)?;
         let own = core.options.product.refresh_s();
         let session = core.dialog.session_expires_s.map_or(own, |s| s.saturating_sub(60).max(s / 2));
@@ -233,13 +233,13 @@ impl RccUser {
     /// MonitorStop if there is a monitor, then BYE. The dialog is over, whatever the answers.
     pub async fn sign_out(&self) -> Result<Duration, Unanswered> {
         let started = Instant::now();
-        let xref = self.seat.core().xref.clone();
+        let xref = self.state.core().xref.clone();
         if let Some(xref) = xref {
             // Real clients ignore this answer, too: BYE also ends the monitor.
             let _ = self.invoke(Service::MonitorStop { xref }).await;
         }
         let bye = self.exchange("BYE", None).await;
-        let mut core = self.seat.core();
+        let mut core = self.state.core();
         core.is_over = true;
         core.xref = None;
         bye.map(|_| started.elapsed())
@@ -254,8 +254,8 @@ impl RccUser {
     async fn exchange(&self, method: &'static str, service: Option<Service>) -> Result<Exchange, Unanswered> {
         let started = Instant::now();
         let result = self.transact(method, service.clone(), started).await;
-        let shared = &self.seat.front_end;
-        shared.note(&self.seat.name, || {
+        let shared = &self.state.front_end;
+        shared.note(&self.state.name, || {
             let (op, target) = match &service {
                 Some(service) => (service.name(), classify::target(service)),
                 None => (method, None),
@@ -283,13 +283,13 @@ impl RccUser {
         service: Option<Service>,
         started: Instant,
     ) -> Result<Exchange, Unanswered> {
-        let shared = &self.seat.front_end;
+        let shared = &self.state.front_end;
         let body = service.clone().map(|s| csta::encode(&Payload::Service(s), csta::ED3)).unwrap_or_default();
-        let deadline = started + self.seat.core().options.answer_timeout;
+        let deadline = started + self.state.core().options.answer_timeout;
         let mut sent: Option<(u32, Message)> = None;
         loop {
             let late = if sent.is_some() { Unanswered::TimedOut } else { Unanswered::NotSent };
-            let wanted = self.seat.core().flow;
+            let wanted = self.state.core().flow;
             let Some(flow) = shared.flow_for(wanted, deadline).await else { return Err(late) };
             let room = match timeout_at(deadline, flow.queue.reserve()).await {
                 Ok(Ok(room)) => room,
@@ -298,7 +298,7 @@ impl RccUser {
             };
             // Numbered and queued under one lock, so that CSeq order is the flow's order.
             let Ready { cseq, message, answer } = {
-                let mut core = self.seat.core();
+                let mut core = self.state.core();
                 core.flow = Some(flow.id);
                 let ready = match &sent {
                     None => core.open(shared, method, service.clone(), body.clone()).ok_or(Unanswered::Busy)?,
@@ -312,7 +312,7 @@ impl RccUser {
             // The flow was lost after it was picked. Its end was reported before this request was open, so it
             // is reported again.
             if !shared.has_flow(flow.id) {
-                self.seat.flow_lost(flow.id);
+                self.state.flow_lost(flow.id);
             }
             drop(flow);
             match timeout_at(deadline, answer).await {
@@ -324,7 +324,7 @@ impl RccUser {
                 // `Err`: a new sign-in has replaced the dialog.
                 Ok(Ok(Settlement::FlowLost) | Err(_)) => return Err(Unanswered::FlowLost),
                 Err(_) => {
-                    self.seat.core().give_up(cseq);
+                    self.state.core().give_up(cseq);
                     return Err(Unanswered::TimedOut);
                 }
             }
@@ -335,7 +335,7 @@ impl RccUser {
     pub async fn until<T>(&self, within: Duration, mut look: impl FnMut(&CallView) -> Option<T>) -> Option<T> {
         let deadline = Instant::now() + within;
         loop {
-            let changed = self.seat.changed.notified();
+            let changed = self.state.changed.notified();
             tokio::pin!(changed);
             changed.as_mut().enable();
             if let Some(found) = self.with_view(&mut look) {
@@ -346,68 +346,68 @@ impl RccUser {
     }
 
     pub fn view(&self) -> CallView {
-        self.seat.core().view.clone()
+        self.state.core().view.clone()
     }
 
     pub fn with_view<T>(&self, look: impl FnOnce(&CallView) -> T) -> T {
-        look(&self.seat.core().view)
+        look(&self.state.core().view)
     }
 
     /// The gateway's faults so far, oldest first, at most [`super::VIOLATIONS_MAX`].
     pub fn violations(&self) -> Vec<Violation> {
-        self.seat.core().violations.clone()
+        self.state.core().violations.clone()
     }
 
     /// Number of violations that were not stored.
     pub fn violations_lost(&self) -> u64 {
-        self.seat.core().violations_lost
+        self.state.core().violations_lost
     }
 
     /// Events applied so far.
     pub fn events(&self) -> u64 {
-        self.seat.core().events
+        self.state.core().events
     }
 
     /// INFOs without a body so far.
     pub fn keepalives(&self) -> u64 {
-        self.seat.core().keepalives
+        self.state.core().keepalives
     }
 
     pub fn name(&self) -> &str {
-        &self.seat.name
+        &self.state.name
     }
 
     pub fn line(&self) -> String {
-        self.seat.core().options.line.clone()
+        self.state.core().options.line.clone()
     }
 
     pub fn call_id(&self) -> Arc<str> {
-        self.seat.core().dialog.call_id.clone()
+        self.state.core().dialog.call_id.clone()
     }
 
     /// The gateway's tag, once the dialog is established.
     pub fn remote_tag(&self) -> Option<String> {
-        self.seat.core().dialog.remote_tag.clone()
+        self.state.core().dialog.remote_tag.clone()
     }
 
     pub fn xref(&self) -> Option<String> {
-        self.seat.core().xref.clone()
+        self.state.core().xref.clone()
     }
 
     /// False before sign-in, after sign-out, and after the gateway's BYE.
     pub fn is_signed_in(&self) -> bool {
-        let core = self.seat.core();
+        let core = self.state.core();
         !core.is_over && core.xref.is_some()
     }
 
     /// Continues the dialog over this connection.
     pub fn use_flow(&self, flow: FlowId) {
-        self.seat.core().flow = Some(flow);
+        self.state.core().flow = Some(flow);
     }
 
     /// Sets how events are answered from now on.
     pub fn answer_events(&self, answer: EventAnswer) {
-        self.seat.core().options.answers_events = answer;
+        self.state.core().options.answers_events = answer;
     }
 }
 

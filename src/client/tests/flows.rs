@@ -82,7 +82,7 @@ async fn a_dialog_goes_on_over_another_connection() {
 #[tokio::test]
 async fn a_request_whose_connection_is_lost_is_unknown() {
     let rig = Rig::signed_in().await;
-    rig.gateway.fall_silent(true);
+    rig.gateway.set_silent(true);
     let user = rig.user.clone();
     let asked = tokio::spawn(async move { user.make_call("tel:+14255550202").await });
     rig.gateway.until(|all| (all.len() == 5).then_some(())).await;
@@ -98,12 +98,12 @@ async fn a_lost_request_is_repeated_unchanged_where_that_is_wanted() {
         FrontEndOptions { repeats_on_flow_loss: true, ..FrontEndOptions::front_end("fe01.contoso.com") },
     );
     rig.user.sign_in().await.expect("signs in");
-    rig.gateway.fall_silent(true);
+    rig.gateway.set_silent(true);
     let user = rig.user.clone();
     let asked = tokio::spawn(async move { user.make_call("tel:+14255550202").await });
     rig.gateway.until(|all| (all.len() == 5).then_some(())).await;
     rig.gateway.hang_up_connection().await;
-    rig.gateway.fall_silent(false);
+    rig.gateway.set_silent(false);
     rig.front_end.attach(rig.gateway.connect()).expect("a flow");
     let reply = asked.await.expect("no panic").expect("answered");
     assert_eq!(reply.call().map(|c| c.call.as_str()), Some("4720"));

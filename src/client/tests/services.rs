@@ -88,7 +88,7 @@ async fn the_history_names_each_call_by_its_number_and_id() {
 #[tokio::test(start_paused = true)]
 async fn a_service_without_an_answer_is_unknown_after_32_seconds() {
     let rig = Rig::signed_in().await;
-    rig.gateway.fall_silent(true);
+    rig.gateway.set_silent(true);
     let started = tokio::time::Instant::now();
     let why = rig.user.make_call("tel:+14255550202").await.expect_err("no answer");
     assert_eq!((why.clone(), why.is_definite()), (crate::client::Unanswered::TimedOut, false));

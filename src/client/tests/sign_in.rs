@@ -12,7 +12,7 @@ async fn sign_in_is_invite_ack_and_two_infos_back_to_back_for_every_product() {
         assert_eq!(signed_in.xref, "7f3a19c2");
         assert!(!signed_in.features.services.is_empty());
         let expected = ["INVITE RequestSystemStatus", "ACK", "INFO GetCSTAFeatures", "INFO MonitorStart"];
-        assert_eq!(rig.gateway.heard(), expected, "{product:?}");
+        assert_eq!(rig.gateway.received_names(), expected, "{product:?}");
         assert_eq!(rig.user.violations(), [], "{product:?}");
         for (_, message) in rig.gateway.received() {
             assert_eq!(message.headers.get("User-Agent"), Some(product.user_agent()));
@@ -51,7 +51,7 @@ async fn features_and_monitor_do_not_wait_for_each_other() {
 /// In a separate task, because the fake's lock is held while it tampers.
 fn gateway_silent_later(gateway: &FakeGateway) {
     let gateway = gateway.clone();
-    tokio::spawn(async move { gateway.fall_silent(true) });
+    tokio::spawn(async move { gateway.set_silent(true) });
 }
 
 #[tokio::test]
@@ -87,18 +87,18 @@ async fn older_products_refresh_by_reinvite_and_newer_by_update() {
         let (left, own) = (rig.user.refresh_in().expect("a dialog"), product.refresh_s());
         assert_eq!(left.as_secs(), u64::from(own));
         let refreshed = rig.user.refresh().await.expect("refreshes");
-        let heard = rig.gateway.heard();
+        let received = rig.gateway.received_names();
         match product.refresh_method() {
             RefreshMethod::ReInvite => {
                 assert_eq!(own, 600);
-                assert_eq!(heard[4], "INVITE RequestSystemStatus", "{product:?}");
+                assert_eq!(received[4], "INVITE RequestSystemStatus", "{product:?}");
                 assert_eq!(refreshed.system_status.as_deref(), Some("normal"));
                 let acks = |all: &[(usize, Message)]| all.iter().filter(|(_, m)| brief(m) == "ACK").count();
                 rig.gateway.until(|all| (acks(all) == 2).then_some(())).await;
             }
             RefreshMethod::Update => {
                 assert_eq!(own, 1500);
-                assert_eq!(heard[4..], ["UPDATE"], "{product:?}");
+                assert_eq!(received[4..], ["UPDATE"], "{product:?}");
                 assert_eq!(refreshed.system_status, None);
             }
         }
@@ -163,7 +163,7 @@ async fn a_refused_invite_is_acknowledged_on_its_own_hop() {
 async fn signing_out_stops_the_monitor_then_says_bye() {
     let rig = Rig::signed_in().await;
     rig.user.sign_out().await.expect("signs out");
-    assert_eq!(rig.gateway.heard()[4..], ["INFO MonitorStop", "BYE"]);
+    assert_eq!(rig.gateway.received_names()[4..], ["INFO MonitorStop", "BYE"]);
     assert!(!rig.user.is_signed_in());
 }
 
@@ -184,7 +184,7 @@ async fn a_second_sign_in_is_a_new_dialog() {
 async fn negotiate_comes_first_and_everything_waits_for_its_answer() {
     let rig = Rig::new(alice(), FrontEndOptions { negotiates: true, ..FrontEndOptions::front_end("fe01.contoso.com") });
     rig.user.sign_in().await.expect("signs in");
-    assert_eq!(rig.gateway.heard()[..2], ["NEGOTIATE", "INVITE RequestSystemStatus"]);
+    assert_eq!(rig.gateway.received_names()[..2], ["NEGOTIATE", "INVITE RequestSystemStatus"]);
 }
 
 #[tokio::test]
@@ -200,5 +200,5 @@ async fn a_gateway_that_agrees_to_compress_is_not_talked_to() {
         }
     });
     assert_eq!(rig.user.sign_in().await, Err(SignInError::Invite(Unanswered::TimedOut)));
-    assert_eq!(rig.gateway.heard(), ["NEGOTIATE"]);
+    assert_eq!(rig.gateway.received_names(), ["NEGOTIATE"]);
 }

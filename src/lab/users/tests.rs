@@ -28,8 +28,8 @@ async fn users_sign_in_call_each_other_and_sign_out() {
     assert_eq!((report.signed_in, report.sign_in.count), (30, 30));
     assert!(report.calls > 0 && report.calls_ok == report.calls, "{report}");
     assert!(report.ring.count > 0 && report.ring_outside.count > 0 && report.answer.count > 0, "{report}");
-    let heard = gateway.heard();
-    let count = |what: &str| heard.iter().filter(|h| *h == what).count();
+    let received = gateway.received_names();
+    let count = |what: &str| received.iter().filter(|h| *h == what).count();
     assert_eq!(count("INFO MakeCall") as u64, report.calls);
     assert!(count("INFO SingleStepTransferCall") > 0 && count("INFO HoldCall") > 0);
     assert_eq!(count("BYE"), 30);
@@ -87,8 +87,8 @@ async fn the_demonstration_is_one_whole_call() {
     let gateway = FakeGateway::with_switch();
     let report = run_against(&gateway, "--demo --talk-ms 1").await;
     assert!(report.is_clean() && report.calls_ok == 1, "{report}");
-    let heard = gateway.heard();
-    let services: Vec<&str> = heard.iter().filter_map(|h| h.strip_prefix("INFO ")).collect();
+    let received = gateway.received_names();
+    let services: Vec<&str> = received.iter().filter_map(|h| h.strip_prefix("INFO ")).collect();
     let talked = &services[services.iter().position(|s| *s == "MakeCall").expect("a call")..];
     let wanted =
         ["MakeCall", "AnswerCall", "HoldCall", "RetrieveCall", "ClearConnection", "MonitorStop", "MonitorStop"];

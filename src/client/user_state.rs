@@ -44,9 +44,9 @@ impl UserState {
         let core = Core::new(options, record_route);
         let call_id = core.dialog.call_id.clone();
         let name = core.options.user.as_str().into();
-        let seat = Arc::new(Self { name, front_end, changed: Notify::new(), core: Mutex::new(core) });
-        seat.front_end.seat(call_id, &seat);
-        seat
+        let state = Arc::new(Self { name, front_end, changed: Notify::new(), core: Mutex::new(core) });
+        state.front_end.register_user(call_id, &state);
+        state
     }
 
     /// Held only for the length of one message, never across an await.
