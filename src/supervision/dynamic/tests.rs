@@ -19,7 +19,7 @@ enum Input {
     Panic,
     Stop,
     Fail,
-    WaitForEver,
+    Hang,
     IgnoreStops,
     BlockThread,
 }
@@ -76,7 +76,7 @@ impl Handler<Input> for Counter {
                 self.handle.fail();
                 ctx.stop();
             }
-            Input::WaitForEver => {
+            Input::Hang => {
                 ctx.wait(std::future::pending().into_actor(self));
                 return Ok(0);
             }
@@ -114,7 +114,7 @@ impl Fixture {
     }
 
     fn plan(&self) -> Plan<u64> {
-        let (fixture, told) = (self.clone(), self.clone());
+        let (fixture, reported) = (self.clone(), self.clone());
         Plan::new(move |key: &u64, starter| {
             let fixture = fixture.clone();
             let value = fixture.0.stored.lock().unwrap().get(key).copied().unwrap_or_default();
@@ -131,7 +131,7 @@ impl Fixture {
             fixture.0.starts.fetch_add(1, Ordering::AcqRel);
             fixture.0.started.notify_waiters();
         })
-        .on(move |event| told.0.events.lock().unwrap().push(event.clone()))
+        .on(move |event| reported.0.events.lock().unwrap().push(event.clone()))
     }
 
     async fn ask(&self, key: u64, input: Input) -> Option<Result<u64, Parked>> {
@@ -269,8 +269,8 @@ async fn a_child_in_a_crash_loop_is_given_up_and_the_others_go_on() {
         }
         pass_ms(100_000).await;
         let (key, exit) = (1, Exit::Killed);
-        let died = DynamicEvent::Exited { key, exit };
-        assert_eq!(fixture.events(), [died.clone(), died, DynamicEvent::GivenUp { key, exit }]);
+        let exited = DynamicEvent::Exited { key, exit };
+        assert_eq!(fixture.events(), [exited.clone(), exited, DynamicEvent::GivenUp { key, exit }]);
         assert_eq!(running.children.children_count(), 1);
         assert_eq!(fixture.ask(2, Input::Add).await, Some(Ok(1)));
         running.stop().await;
@@ -313,7 +313,7 @@ async fn a_hung_child_is_found_killed_and_replaced() {
         }
         pass_ms(60_000).await;
         assert_eq!(fixture.events(), [], "healthy children answer");
-        fixture.ask(7, Input::WaitForEver).await;
+        fixture.ask(7, Input::Hang).await;
         pass_ms(20_100).await;
         assert_eq!(fixture.events(), [DynamicEvent::Exited { key: 7, exit: Exit::Killed }]);
         assert_eq!(fixture.ask(7, Input::Add).await, Some(Ok(1)));
@@ -331,11 +331,11 @@ async fn an_input_that_hangs_its_child_three_times_is_parked_too() {
         running.children.start(1).unwrap();
         for _ in 0..3 {
             pass_ms(100).await;
-            fixture.ask(1, Input::WaitForEver).await;
+            fixture.ask(1, Input::Hang).await;
             pass_ms(20_100).await;
         }
-        assert_eq!(running.children.parked(), [(1, 1000 + Input::WaitForEver as u64)]);
-        assert_eq!(fixture.ask(1, Input::WaitForEver).await, Some(Err(Parked)));
+        assert_eq!(running.children.parked(), [(1, 1000 + Input::Hang as u64)]);
+        assert_eq!(fixture.ask(1, Input::Hang).await, Some(Err(Parked)));
         running.stop().await;
     })
     .await;
@@ -387,12 +387,12 @@ async fn a_key_is_started_once_and_the_number_of_children_is_bounded() {
 async fn a_factory_that_panics_or_finds_no_record_does_no_harm() {
     local(async {
         let events = Arc::new(Mutex::new(Vec::new()));
-        let told = events.clone();
+        let reported = events.clone();
         let mut plan = Plan::new(|key: &u64, starter: Starter| match key {
             1 => panic!("planted"),
             _ => starter.ignore(),
         })
-        .on(move |event| told.lock().unwrap().push(event.clone()));
+        .on(move |event| reported.lock().unwrap().push(event.clone()));
         plan.intensity.restarts_max = 1;
         let running = Running::new(plan);
         running.children.start(1).unwrap();

@@ -19,7 +19,7 @@ use crate::supervision::child::Order;
 enum Do {
     Panic,
     Stop,
-    WaitForEver,
+    Hang,
     IgnoreStops,
 }
 
@@ -56,7 +56,7 @@ impl Handler<Do> for Child {
         match what {
             Do::Panic => panic!("planted"),
             Do::Stop => ctx.stop(),
-            Do::WaitForEver => ctx.wait(actix::fut::wrap_future(std::future::pending())),
+            Do::Hang => ctx.wait(actix::fut::wrap_future(std::future::pending())),
             Do::IgnoreStops => self.ignores_stops = true,
         }
     }
@@ -83,7 +83,7 @@ impl Fixture {
         std::mem::take(&mut *self.events.lock().unwrap())
     }
 
-    fn tell(&self, id: &'static str, what: Do) {
+    fn send(&self, id: &'static str, what: Do) {
         self.addrs.borrow()[id].do_send(what);
     }
 
@@ -147,7 +147,7 @@ async fn log_after(strategy: Strategy, crash: &'static str) -> Vec<String> {
     let fixture = Fixture::default();
     let running = fixture.run(three(&fixture, strategy)).await;
     fixture.taken();
-    fixture.tell(crash, Do::Panic);
+    fixture.send(crash, Do::Panic);
     pass_ms(100).await;
     let log = fixture.taken();
     assert_eq!(running.stop().await, Ended::Stopped);
@@ -198,10 +198,10 @@ async fn a_transient_child_is_restarted_after_a_panic_and_not_after_a_normal_end
         let fixture = Fixture::default();
         let supervisor = fixture.supervisor(Strategy::OneForOne).child(fixture.child("a").restart(Restart::Transient));
         let running = fixture.run(supervisor).await;
-        fixture.tell("a", Do::Panic);
+        fixture.send("a", Do::Panic);
         pass_ms(100).await;
         assert_eq!(fixture.taken(), ["a started", "a stopped", "a started"]);
-        fixture.tell("a", Do::Stop);
+        fixture.send("a", Do::Stop);
         pass_ms(100_000).await;
         assert_eq!(fixture.taken(), ["a stopped"]);
         running.stop().await;
@@ -214,7 +214,7 @@ async fn a_permanent_child_is_restarted_after_a_normal_end_too() {
     local(async {
         let fixture = Fixture::default();
         let running = fixture.run(fixture.supervisor(Strategy::OneForOne).child(fixture.child("a"))).await;
-        fixture.tell("a", Do::Stop);
+        fixture.send("a", Do::Stop);
         pass_ms(100).await;
         assert_eq!(fixture.taken(), ["a started", "a stopped", "a started"]);
         running.stop().await;
@@ -230,7 +230,7 @@ async fn a_temporary_child_is_never_restarted_not_even_with_its_siblings() {
         let supervisor = supervisor.child(fixture.child("a")).child(fixture.child("b").restart(Restart::Temporary));
         let running = fixture.run(supervisor).await;
         fixture.taken();
-        fixture.tell("a", Do::Panic);
+        fixture.send("a", Do::Panic);
         pass_ms(100).await;
         assert_eq!(fixture.taken(), ["a stopped", "b stopped", "a started"]);
         running.stop().await;
@@ -247,12 +247,12 @@ async fn one_restart_too_many_stops_all_children_in_reverse_order_and_escalates(
             three(&fixture, Strategy::OneForOne).intensity(Intensity { restarts_max: 2, period_ms: 10_000 });
         let running = fixture.run(supervisor).await;
         for _ in 0..2 {
-            fixture.tell("b", Do::Panic);
+            fixture.send("b", Do::Panic);
             pass_ms(100).await;
         }
         assert!(!running.ended.is_finished());
         fixture.taken();
-        fixture.tell("b", Do::Panic);
+        fixture.send("b", Do::Panic);
         assert_eq!(running.ended().await, Ended::Escalated);
         assert_eq!(fixture.taken(), ["b stopped", "c stopped", "a stopped"]);
         assert_eq!(
@@ -271,7 +271,7 @@ async fn restarts_spread_over_more_than_the_period_are_not_too_many() {
             three(&fixture, Strategy::OneForOne).intensity(Intensity { restarts_max: 2, period_ms: 1_000 });
         let running = fixture.run(supervisor).await;
         for _ in 0..20 {
-            fixture.tell("b", Do::Panic);
+            fixture.send("b", Do::Panic);
             pass_ms(600).await;
         }
         assert_eq!(running.stop().await, Ended::Stopped);
@@ -289,7 +289,7 @@ async fn a_child_supervisor_that_escalates_is_restarted_by_its_parent_with_its_c
         }));
         let running = fixture.run(supervisor).await;
         fixture.taken();
-        fixture.tell("b", Do::Panic);
+        fixture.send("b", Do::Panic);
         pass_ms(100).await;
         assert_eq!(fixture.taken(), ["b stopped", "c stopped", "a stopped", "a started", "b started", "c started"]);
         let on_exit = SupervisorEvent::Exited { child: "inner", exit: Exit::Failed };
@@ -306,7 +306,7 @@ async fn a_child_that_does_not_stop_in_time_is_killed_and_the_others_still_stop(
         let fixture = Fixture::default();
         let supervisor = fixture.supervisor(Strategy::OneForOne).child(fixture.child("a"));
         let running = fixture.run(supervisor.child(fixture.child("b").stop_timeout_ms(700))).await;
-        fixture.tell("b", Do::IgnoreStops);
+        fixture.send("b", Do::IgnoreStops);
         pass_ms(1).await;
         fixture.events();
         let before = Instant::now();
@@ -326,7 +326,7 @@ async fn a_hung_child_is_found_by_the_probe_and_replaced() {
         let running = fixture.run(supervisor).await;
         pass_ms(60_500).await;
         assert_eq!(fixture.taken(), ["a started"], "a healthy child answers");
-        fixture.tell("a", Do::WaitForEver);
+        fixture.send("a", Do::Hang);
         pass_ms(2_000).await;
         assert_eq!(fixture.taken(), ["a stopped", "a started"]);
         assert!(fixture.events().contains(&SupervisorEvent::Exited { child: "a", exit: Exit::Killed }));
@@ -347,7 +347,7 @@ async fn a_death_of_an_older_generation_is_not_counted() {
         let State::Up(first) = &supervisor.children[0].state else { panic!("it has started") };
         let (first, (stop, signal)) = (first.clone(), StopSignal::new());
         let ended = tokio::task::spawn_local(supervisor.run(signal));
-        fixture.tell("a", Do::Panic);
+        fixture.send("a", Do::Panic);
         pass_ms(100).await;
         fixture.taken();
         // The same run reports its exit again. The second report has a generation that is not up.
@@ -385,7 +385,7 @@ async fn a_restart_that_fails_is_tried_again_with_growing_delays() {
         let supervisor = fixture.supervisor(Strategy::OneForOne).backoff(backoff).child(spec.start_timeout_ms(100));
         let running = fixture.run(supervisor).await;
         fixture.events();
-        fixture.tell("a", Do::Panic);
+        fixture.send("a", Do::Panic);
         pass_ms(1_000).await;
         let (child, failed) = ("a", SupervisorEvent::StartFailed { child: "a" });
         let restart = |delay_ms| SupervisorEvent::RestartIn { child, delay_ms };
