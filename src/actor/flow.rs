@@ -121,7 +121,7 @@ struct Flow<'a, S, F> {
 }
 
 /// Whether this is a request outside a dialog that does not begin one, such as OPTIONS.
-fn is_strange(message: &Message) -> bool {
+fn is_out_of_dialog_query(message: &Message) -> bool {
     message.method().is_some_and(|method| method != "INVITE") && message.headers.to().is_ok_and(|to| to.tag().is_none())
 }
 
@@ -200,7 +200,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin, F: FnMut(Box<Message>)> Flow<'_, S, F> {
                 Ok(Some(Frame::Message(message))) => {
                     self.head_timer = None;
                     self.tap.received(|| self.handle.ends(), &message);
-                    self.strange = if is_strange(&message) { self.strange + 1 } else { 0 };
+                    self.strange = if is_out_of_dialog_query(&message) { self.strange + 1 } else { 0 };
                     (self.on_message)(message);
                 }
                 Ok(Some(Frame::Ping)) => {

@@ -28,14 +28,14 @@ impl Node {
     }
 
     pub fn record_sign_in(&self, session: &Session) {
-        let says = format!("signed in with {}, link {}", session.profile.product(), session.link);
-        self.history.record(of_session(session, Entry::new(Kind::Session, says)));
+        let text = format!("signed in with {}, link {}", session.profile.product(), session.link);
+        self.history.record(of_session(session, Entry::new(Kind::Session, text)));
     }
 
     pub fn record_session_end(&self, session: &Session, reason: EndReason) {
-        let says = format!("{}, {}", reason.description(), after(session.began, self.clock.now()));
+        let text = format!("{}, {}", reason.description(), after(session.began, self.clock.now()));
         let is_problem = matches!(reason, EndReason::NeverConfirmed | EndReason::RouteLost);
-        let entry = Entry { is_problem, reason: reason.name().to_owned(), ..Entry::new(Kind::Session, says) };
+        let entry = Entry { is_problem, reason: reason.name().to_owned(), ..Entry::new(Kind::Session, text) };
         self.history.record(of_session(session, entry));
     }
 
@@ -43,24 +43,24 @@ impl Node {
     pub fn record_takeover(&self, takeover: Takeover) {
         let Takeover { is_planned, from, to, moved, stayed, gap, .. } = &takeover;
         let (from, gap_ms) = (from.as_deref().unwrap_or("a node"), gap.as_millis());
-        let mut says = match is_planned {
+        let mut text = match is_planned {
             true => format!("{from} gave {moved} sessions to {to}; the longest pause was {gap_ms} ms"),
             false => format!("{from} was lost; {to} took over {moved} sessions within {gap_ms} ms"),
         };
         if *stayed > 0 {
-            says += &format!("; {stayed} sessions did not move");
+            text += &format!("; {stayed} sessions did not move");
         }
         let is_problem = !is_planned || *stayed > 0;
         self.history.count(if *is_planned { Figure::Switchover } else { Figure::Takeover }, 1);
-        self.history.record(Entry { is_problem, ..Entry::new(Kind::Takeover, says) });
+        self.history.record(Entry { is_problem, ..Entry::new(Kind::Takeover, text) });
         self.last_takeover.was(takeover);
     }
 
     /// `why`: the reason why it is down, if it is known.
     pub fn record_link(&self, link: &str, is_up: bool, why: Option<String>) {
         let why = why.map(|why| format!(": {why}")).unwrap_or_default();
-        let says = if is_up { format!("{link} is up") } else { format!("{link} is down{why}") };
-        self.history.record(Entry { is_problem: !is_up, ..Entry::new(Kind::Link, says) });
+        let text = if is_up { format!("{link} is up") } else { format!("{link} is down{why}") };
+        self.history.record(Entry { is_problem: !is_up, ..Entry::new(Kind::Link, text) });
     }
 
     pub fn record_quorum(&self, is_found: bool) {

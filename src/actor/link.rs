@@ -229,7 +229,7 @@ impl LinkActor {
             self.sessions.unroute(&event.xref);
         }
         // A session that waits for its recovery takes a snapshot then.
-        if self.sessions.of_mut(&session).is_some_and(|bound| bound.knows_up) {
+        if self.sessions.of_mut(&session).is_some_and(|bound| bound.is_notified_up) {
             self.deliver(&session, FromLink::Event(event));
         }
     }
@@ -257,8 +257,8 @@ impl LinkActor {
         while let Some(session) = self.recovery.admit(now) {
             let generation = self.machine.generation();
             let Some(bound) = self.sessions.of_mut(&session) else { continue };
-            let mail = if bound.knows_up { FromLink::Missed } else { FromLink::Up { generation } };
-            bound.knows_up = true;
+            let mail = if bound.is_notified_up { FromLink::Missed } else { FromLink::Up { generation } };
+            bound.is_notified_up = true;
             self.deliver(&session, mail);
         }
     }
@@ -272,12 +272,12 @@ impl LinkActor {
             _ => tracing::warn!(link = %self.config.name, %trouble, "link down"),
         }
         self.recovery.clear();
-        let told: Vec<_> = self
+        let notified: Vec<_> = self
             .sessions
             .all_mut()
-            .filter_map(|(session, bound)| std::mem::take(&mut bound.knows_up).then(|| session.clone()))
+            .filter_map(|(session, bound)| std::mem::take(&mut bound.is_notified_up).then(|| session.clone()))
             .collect();
-        for session in told {
+        for session in notified {
             self.deliver(&session, FromLink::Down);
         }
     }

@@ -119,14 +119,14 @@ pub enum SessionNotice {
 
 /// Node → session: stop here, because another node continues the session.
 #[derive(Message)]
-#[rtype(result = "Given")]
-pub struct Give {
+#[rtype(result = "StopOutcome")]
+pub struct StopForSwitchover {
     /// Stop even if the PBX has not answered a service.
     pub at_once: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, MessageResponse)]
-pub enum Given {
+pub enum StopOutcome {
     /// The session has stopped. `version`: of its record.
     At { version: u64 },
     /// The PBX has not answered a service, or a commit is pending.

@@ -119,7 +119,7 @@ impl SessionActor {
         SessionMail {
             inbound: addr.clone().recipient(),
             notices: addr.clone().recipient(),
-            give: addr.clone().recipient(),
+            stop_for_switchover: addr.clone().recipient(),
         }
     }
 

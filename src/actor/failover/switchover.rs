@@ -18,7 +18,7 @@ use tokio::sync::{mpsc, oneshot};
 use tracing::{info, warn};
 
 use crate::actor::failover::takeover;
-use crate::actor::messages::Given;
+use crate::actor::messages::StopOutcome;
 use crate::actor::node::Node;
 use crate::actor::router::relay::{Offer, PeerMessage, Taking, ask_successor};
 use crate::actor::{record, router};
@@ -79,7 +79,7 @@ pub async fn hand_over(node: &Arc<Node>, successor: &str, is_wanted: impl Fn() -
     let began = Instant::now();
     let (offers, offered) = mpsc::channel(ON_THE_WAY_MAX);
     let (all, ()) =
-        tokio::join!(give_all(node, successor, offers, &is_wanted), offer_in_groups(node, successor, offered));
+        tokio::join!(switch_over_all(node, successor, offers, &is_wanted), offer_in_groups(node, successor, offered));
     if all != HandedOver::default() {
         let (moved, stayed, ms) = (all.moved, all.stayed, all.pause_max.as_millis());
         info!(
@@ -122,7 +122,7 @@ async fn offer_in_groups(node: &Arc<Node>, successor: &str, mut offered: mpsc::R
     }
 }
 
-async fn give_all(
+async fn switch_over_all(
     node: &Arc<Node>,
     successor: &str,
     offers: mpsc::Sender<Offered>,
@@ -137,7 +137,8 @@ async fn give_all(
     };
     let prepared = stream::iter(node.routes.ids()).chunks(ON_THE_WAY_MAX).map(prepare).buffered(2).flatten();
     let offers = &offers;
-    let giving = |id| async move { if is_wanted() { give(node, &id, offers, is_wanted).await } else { None } };
+    let giving =
+        |id| async move { if is_wanted() { switch_over_one(node, &id, offers, is_wanted).await } else { None } };
     let mut giving = pin!(prepared.map(giving).buffer_unordered(ON_THE_WAY_MAX));
     let mut all = HandedOver::default();
     while let Some(given) = giving.next().await {
@@ -159,7 +160,7 @@ async fn give_all(
 
 /// Returns how long the session was without service. `None`: it has ended, or it stays because the switchover
 /// was cancelled.
-async fn give(
+async fn switch_over_one(
     node: &Arc<Node>,
     id: &SessionId,
     offers: &mpsc::Sender<Offered>,
@@ -171,16 +172,16 @@ async fn give(
         asks += 1;
         // Begins before the session stops: messages that arrive from then on must be queued.
         let switching_over = SwitchingOver::begin(node, id);
-        match entry.give(asks > ASKS).await {
-            Given::At { version } => break (switching_over, version, Instant::now()),
-            Given::Busy => {
+        match entry.stop_for_switchover(asks > ASKS).await {
+            StopOutcome::At { version } => break (switching_over, version, Instant::now()),
+            StopOutcome::Busy => {
                 switching_over.ends();
                 if !is_wanted() {
                     return None;
                 }
                 tokio::time::sleep(ASK_PAUSE).await;
             }
-            Given::Gone => {
+            StopOutcome::Gone => {
                 switching_over.ends();
                 return None;
             }

@@ -268,11 +268,11 @@ mod tests {
 
     /// The part of a session's record that is read here.
     #[derive(Serialize, Deserialize)]
-    struct Sketch {
+    struct PartialRecord {
         calls: BTreeMap<String, ()>,
     }
 
-    impl RecordBody for Sketch {
+    impl RecordBody for PartialRecord {
         const KIND: u8 = Session::KIND;
     }
 
@@ -282,7 +282,7 @@ mod tests {
         for (id, calls) in [("1", 0), ("2", 1), ("3", 0), ("4", 2), ("served", 1)] {
             let calls = (0..calls).map(|call| (format!("{call}"), ())).collect();
             let key = record::key(&SessionId::new(id));
-            records.commit(&key, 0, Claims::default(), &Sketch { calls }).await.unwrap();
+            records.commit(&key, 0, Claims::default(), &PartialRecord { calls }).await.unwrap();
         }
         let unserved = unserved(&records, |id| id.as_str() == "served");
         let order: Vec<&str> = unserved.iter().map(|(_, id)| id.as_str()).collect();

@@ -42,8 +42,8 @@ impl Actor for FeatureProbe {
 impl Handler<FromLink> for FeatureProbe {
     type Result = ();
 
-    fn handle(&mut self, word: FromLink, _: &mut Self::Context) {
-        match word {
+    fn handle(&mut self, message: FromLink, _: &mut Self::Context) {
+        match message {
             FromLink::Up { .. } => {
                 let service = Service::GetCstaFeatures { line: None };
                 let ask = Invoke { session: self.id(), ask: ServiceId(1), service, deadline_ms: ANSWER_TIMEOUT_MS };

@@ -59,7 +59,7 @@ impl Handler<Unbind> for LinkActor {
     fn handle(&mut self, Unbind { session }: Unbind, ctx: &mut Self::Context) {
         for pending in self.asks.values_mut() {
             if matches!(&pending.owner, Owner::Session { session: owner, .. } if *owner == session) {
-                pending.owner = Owner::Nobody;
+                pending.owner = Owner::Abandoned;
             }
         }
         self.recovery.leave(&session);

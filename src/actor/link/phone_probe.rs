@@ -65,8 +65,8 @@ impl Actor for PhoneProbe {
 impl Handler<FromLink> for PhoneProbe {
     type Result = ();
 
-    fn handle(&mut self, word: FromLink, ctx: &mut Self::Context) {
-        match word {
+    fn handle(&mut self, message: FromLink, ctx: &mut Self::Context) {
+        match message {
             FromLink::Up { .. } => {
                 for (at, device) in self.devices.iter().enumerate() {
                     let service = Service::MonitorStart { object: MonitorObject::Device(device.clone()), line: None };

@@ -35,7 +35,7 @@ pub(super) enum Owner {
         _pending: mpsc::Sender<Infallible>,
     },
     /// The session has unbound.
-    Nobody,
+    Abandoned,
     /// The link itself, to stop a monitor.
     Link,
 }
@@ -117,14 +117,16 @@ impl LinkActor {
                 match &pending.owner {
                     Owner::Session { session, .. } => self.sessions.route(session, xref, device),
                     Owner::Prepared { session, .. } if self.prepared.granted(session, xref) => {}
-                    Owner::Prepared { .. } | Owner::Nobody | Owner::Link => {
+                    Owner::Prepared { .. } | Owner::Abandoned | Owner::Link => {
                         self.to_stop.push_back(xref.as_str().into())
                     }
                 }
             }
             // Even if the PBX refuses because it has no such monitor.
             (OnSuccess::MonitorStop { xref }, Ok(_)) => self.sessions.unroute(xref),
-            (OnSuccess::MonitorStop { xref }, Err(LinkFailed::NotSent)) if matches!(pending.owner, Owner::Nobody) => {
+            (OnSuccess::MonitorStop { xref }, Err(LinkFailed::NotSent))
+                if matches!(pending.owner, Owner::Abandoned) =>
+            {
                 self.to_stop.push_back(xref.as_str().into());
             }
             (OnSuccess::MonitorStop { xref }, Err(LinkFailed::NotSent)) => self.sessions.is_stopping(xref, false),
@@ -135,7 +137,7 @@ impl LinkActor {
         }
         match pending.owner {
             Owner::Session { session, ask } => self.deliver(&session, FromLink::Settled { ask, result }),
-            Owner::Prepared { .. } | Owner::Nobody => {}
+            Owner::Prepared { .. } | Owner::Abandoned => {}
             Owner::Link => self.stops_open -= 1,
         }
     }

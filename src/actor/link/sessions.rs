@@ -25,7 +25,7 @@ pub(super) struct Bound {
     pub(super) inbox: Inbox,
     pub(super) has_calls: bool,
     /// The session was notified that the link is up in this generation.
-    pub(super) knows_up: bool,
+    pub(super) is_notified_up: bool,
     monitors: Monitors,
 }
 
@@ -99,12 +99,12 @@ impl Sessions {
             Some(bound) => {
                 bound.inbox.replace(inbox);
                 bound.has_calls = has_calls;
-                bound.knows_up = false;
+                bound.is_notified_up = false;
                 bound.monitors.as_mut_slice().iter_mut().for_each(|monitor| monitor.inherited = true);
             }
             None => {
                 let inbox = Inbox::new(inbox);
-                let bound = Bound { inbox, has_calls, knows_up: false, monitors: Monitors::None };
+                let bound = Bound { inbox, has_calls, is_notified_up: false, monitors: Monitors::None };
                 self.bound.insert(session, Box::new(bound));
             }
         }
@@ -193,7 +193,7 @@ impl Sessions {
             self.routes.clear();
         }
         for bound in self.bound.values_mut() {
-            bound.knows_up = false;
+            bound.is_notified_up = false;
             if resumed {
                 // A MonitorStop may have been lost with the connection, so the monitor counts as running.
                 let monitors = bound.monitors.as_mut_slice().iter_mut();

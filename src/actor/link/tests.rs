@@ -202,8 +202,8 @@ fn sessions_recover_in_a_window_those_with_calls_first() {
             assert!(reported.len() <= 4 && status.recovering <= 4, "{} told, {status:?}", reported.len());
             assert_eq!(status.waiting, waiting.len());
             let is_live = |number: &usize| number.is_multiple_of(3);
-            let idle_were_told = reported.iter().any(|number| !is_live(number));
-            assert!(!idle_were_told || !waiting.iter().any(is_live), "{reported:?} before {waiting:?}");
+            let idle_were_notified = reported.iter().any(|number| !is_live(number));
+            assert!(!idle_were_notified || !waiting.iter().any(is_live), "{reported:?} before {waiting:?}");
             for number in reported {
                 assert_eq!(probes[number].next().await, FromLink::Up { generation: 1 });
                 rig.recovered(&format!("s{number:02}"));
@@ -428,18 +428,18 @@ fn a_monitor_is_stopped_once_also_when_its_session_leaves_at_once() {
 fn a_session_that_was_restarted_takes_its_monitor_up_again() {
     in_stopped_time(async {
         let (mut rig, mut pbx) = Rig::up(fast()).await;
-        let mut first_life = rig.bind_up("alice").await;
+        let mut first_run = rig.bind_up("alice").await;
         rig.invoke("alice", 1, monitor("5101"));
         pbx.answer_monitor("7").await;
-        assert_eq!(first_life.next().await, settled(1, monitoring("7")));
-        let mut second_life = rig.bind("alice").await;
-        assert_eq!(second_life.next().await, FromLink::Up { generation: 1 });
+        assert_eq!(first_run.next().await, settled(1, monitoring("7")));
+        let mut second_run = rig.bind("alice").await;
+        assert_eq!(second_run.next().await, FromLink::Up { generation: 1 });
         rig.invoke("alice", 2, monitor("5101"));
-        assert_eq!(second_life.next().await, settled(2, monitoring("7")));
+        assert_eq!(second_run.next().await, settled(2, monitoring("7")));
         rig.recovered("alice");
         pbx.event(rig::back_in_service("7")).await;
-        assert_eq!(second_life.next().await, back_in_service("7"));
-        first_life.is_silent().await;
+        assert_eq!(second_run.next().await, back_in_service("7"));
+        first_run.is_silent().await;
     });
 }
 
@@ -447,12 +447,12 @@ fn a_session_that_was_restarted_takes_its_monitor_up_again() {
 fn a_monitor_that_is_not_taken_up_again_is_stopped() {
     in_stopped_time(async {
         let (mut rig, mut pbx) = Rig::up(fast()).await;
-        let mut first_life = rig.bind_up("alice").await;
+        let mut first_run = rig.bind_up("alice").await;
         rig.invoke("alice", 1, monitor("5101"));
         pbx.answer_monitor("7").await;
-        assert_eq!(first_life.next().await, settled(1, monitoring("7")));
-        let mut second_life = rig.bind("alice").await;
-        assert_eq!(second_life.next().await, FromLink::Up { generation: 1 });
+        assert_eq!(first_run.next().await, settled(1, monitoring("7")));
+        let mut second_run = rig.bind("alice").await;
+        assert_eq!(second_run.next().await, FromLink::Up { generation: 1 });
         rig.recovered("alice");
         assert_eq!(pbx.service().await.1, Service::MonitorStop { xref: "7".into() });
     });

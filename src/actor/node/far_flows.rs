@@ -60,11 +60,11 @@ mod tests {
             far.lock().insert((node.to_owned(), number), handle.clone());
             handle.id
         };
-        let (dead, living) = ([open("node1", 1), open("node1", 2)], open("node2", 1));
+        let (dead, alive) = ([open("node1", 1), open("node1", 2)], open("node2", 1));
         assert!(flows.send(dead[1], Bytes::new()));
         assert_eq!(far.lost("node1", &flows), [dead[1]], "a session has used it");
         assert_eq!(dead.map(|flow| flows.if_open(flow)), [FlowId::GONE; 2]);
-        assert_eq!(flows.if_open(living), living);
+        assert_eq!(flows.if_open(alive), alive);
         assert_eq!(far.lock().len(), 1);
     }
 }

@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 use actix::Recipient;
 use actix::prelude::SendError;
 
-use crate::actor::messages::{Give, Given, SessionNotice};
+use crate::actor::messages::{SessionNotice, StopForSwitchover, StopOutcome};
 use crate::actor::node::Node;
 use crate::machine::input::FlowId;
 use crate::machine::routing::Sequence;
@@ -28,7 +28,7 @@ pub struct SessionHandle {
 pub struct SessionMail {
     pub inbound: Recipient<Inbound>,
     pub notices: Recipient<SessionNotice>,
-    pub give: Recipient<Give>,
+    pub stop_for_switchover: Recipient<StopForSwitchover>,
 }
 
 /// Routes a message that no actor has handled.
@@ -164,9 +164,9 @@ impl SessionHandle {
     }
 
     /// Asks the session to stop for another node.
-    pub async fn give(&self, at_once: bool) -> Given {
+    pub async fn stop_for_switchover(&self, at_once: bool) -> StopOutcome {
         // Err: its actor has exited.
-        self.mail.give.send(Give { at_once }).await.unwrap_or(Given::Gone)
+        self.mail.stop_for_switchover.send(StopForSwitchover { at_once }).await.unwrap_or(StopOutcome::Gone)
     }
 }
 

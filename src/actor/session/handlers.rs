@@ -4,7 +4,7 @@ use actix::{ActorContext, Context, Handler};
 use tracing::info;
 
 use super::SessionActor;
-use crate::actor::messages::{FromLink, Give, Given, SessionNotice, Unbind};
+use crate::actor::messages::{FromLink, SessionNotice, StopForSwitchover, StopOutcome, Unbind};
 use crate::actor::node::hops::DeliveryStatus;
 use crate::actor::node::session_handle::Inbound;
 use crate::actor::router;
@@ -87,19 +87,19 @@ impl Handler<DeliveryStatus> for SessionActor {
     }
 }
 
-impl Handler<Give> for SessionActor {
-    type Result = Given;
+impl Handler<StopForSwitchover> for SessionActor {
+    type Result = StopOutcome;
 
-    fn handle(&mut self, give: Give, ctx: &mut Self::Context) -> Given {
+    fn handle(&mut self, give: StopForSwitchover, ctx: &mut Self::Context) -> StopOutcome {
         if self.is_over {
-            return Given::Gone;
+            return StopOutcome::Gone;
         }
         let owes = |asked: &Asked| !asked.is_unsettled;
         if self.is_committing {
-            return Given::Busy;
+            return StopOutcome::Busy;
         }
         if !give.at_once && self.session.asked.iter().any(owes) {
-            return Given::Busy;
+            return StopOutcome::Busy;
         }
         self.is_over = true;
         self.node.routes.leave(&self.session);
@@ -109,7 +109,7 @@ impl Handler<Give> for SessionActor {
             link.unbind.do_send(Unbind { session: self.session.id.clone() });
         }
         ctx.stop();
-        Given::At { version: self.version }
+        StopOutcome::At { version: self.version }
     }
 }
 
