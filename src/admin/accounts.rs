@@ -123,7 +123,7 @@ pub(super) async fn change(
     let changed = async {
         let store = state.backend().accounts()?;
         let name = account_name(&name)?;
-        let told: Vec<String> = [
+        let details: Vec<String> = [
             role.map(|role| format!("{name} is {role}")),
             password.as_ref().map(|_| format!("{name} has a new password and must sign in again")),
             user.as_ref().map(|user| {
@@ -148,7 +148,7 @@ pub(super) async fn change(
             user.clone().map_or(Ok(()), |user| book.change_user(&name, user))
         };
         store.change(Box::new(change)).await?;
-        Ok(Done::new(told.join("; ")))
+        Ok(Done::new(details.join("; ")))
     };
     answer(changed.await)
 }
@@ -157,10 +157,10 @@ pub(super) async fn remove(State(state): Shared, Path(name): Path<String>) -> Re
     let removed = async {
         let name = account_name(&name)?;
         let keeps_administrator = !state.authenticator.has_secret();
-        let told = format!("{name} is removed and signed out");
+        let details = format!("{name} is removed and signed out");
         let store = state.backend().accounts()?;
         store.change(Box::new(move |book| book.remove(&name, keeps_administrator))).await?;
-        Ok(Done::new(told))
+        Ok(Done::new(details))
     };
     answer(removed.await)
 }

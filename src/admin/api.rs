@@ -122,7 +122,7 @@ async fn cluster(State(state): Shared) -> Response {
 }
 
 #[derive(Deserialize)]
-struct Wanted {
+struct Parameters {
     #[serde(default)]
     like: String,
     sort: Option<Order<SessionColumn>>,
@@ -135,7 +135,7 @@ struct Sessions {
     sessions: Vec<SessionView>,
 }
 
-async fn sessions(State(state): Shared, Query(wanted): Query<Wanted>) -> Response {
+async fn sessions(State(state): Shared, Query(wanted): Query<Parameters>) -> Response {
     let max = wanted.max.unwrap_or(1_000).min(SESSIONS_MAX);
     let find = move |backend: &dyn Backend| backend.sessions(&wanted.like, wanted.sort, max);
     let found = state.scans.run(state.backend().clone(), find).await;

@@ -40,24 +40,24 @@ const CHANGES: &[(&str, &str, &str)] = &[
 ];
 
 /// `path`: as in the router, with its parameters in braces.
-fn words(method: &Method, path: &str) -> Option<&'static str> {
+fn description(method: &Method, path: &str) -> Option<&'static str> {
     let known = CHANGES.iter().find(|(its_method, its_path, _)| method == its_method && path == *its_path);
-    known.map(|(_, _, words)| *words).filter(|words| !words.is_empty())
+    known.map(|(_, _, text)| *text).filter(|text| !text.is_empty())
 }
 
 /// The entry for a request, if it is carried out. `None`: it changes nothing.
 pub(super) async fn change_of(request: Request) -> (Request, Option<Entry>) {
     let path = request.extensions().get::<MatchedPath>().map_or("", MatchedPath::as_str);
     let is_preview = request.uri().query().is_some_and(|query| query.contains("dry_run=true"));
-    let Some(words) = words(request.method(), path).filter(|_| !is_preview) else { return (request, None) };
+    let Some(text) = description(request.method(), path).filter(|_| !is_preview) else { return (request, None) };
     let (mut parts, body) = request.into_parts();
     let parameters = RawPathParams::from_request_parts(&mut parts, &()).await;
     // The id of a user says nothing to people.
     let named = parameters.ok().and_then(|parameters| {
         let mut named = parameters.iter().filter(|_| !parts.uri.path().starts_with("/api/v1/users/"));
-        named.next().map(|(_, value)| format!("{words} {value}"))
+        named.next().map(|(_, value)| format!("{text} {value}"))
     });
-    let entry = Entry::new(Kind::Change, named.unwrap_or_else(|| words.to_owned()));
+    let entry = Entry::new(Kind::Change, named.unwrap_or_else(|| text.to_owned()));
     (Request::from_parts(parts, body), Some(entry))
 }
 

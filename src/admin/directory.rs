@@ -22,7 +22,7 @@ pub(super) fn routes() -> Router<Arc<AdminState>> {
 }
 
 #[derive(Deserialize)]
-struct Wanted {
+struct Parameters {
     #[serde(default)]
     search: String,
     sort: Option<Order<DirectoryColumn>>,
@@ -35,7 +35,7 @@ struct Directory {
     entries: Vec<DirectoryEntryView>,
 }
 
-async fn find(State(state): Shared, Query(wanted): Query<Wanted>) -> Response {
+async fn find(State(state): Shared, Query(wanted): Query<Parameters>) -> Response {
     let limit = wanted.limit.unwrap_or(LIMIT_USUAL).min(LIMIT_MAX);
     let find = move |backend: &dyn Backend| backend.directory(&wanted.search, wanted.sort, limit);
     let found = state.scans.run(state.backend().clone(), find);

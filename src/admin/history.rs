@@ -29,7 +29,7 @@ pub(super) fn routes() -> Router<Arc<AdminState>> {
 }
 
 #[derive(Deserialize)]
-struct Wanted {
+struct Parameters {
     #[serde(default)]
     like: String,
     /// Names of kinds, separated by commas. Empty: all.
@@ -41,7 +41,7 @@ struct Wanted {
     max: Option<usize>,
 }
 
-impl Wanted {
+impl Parameters {
     /// Err: a kind that does not exist.
     fn query(self, max: usize) -> Result<history::Query, String> {
         let names = self.kind.split(',').map(str::trim).filter(|name| !name.is_empty());
@@ -62,7 +62,7 @@ impl Wanted {
     }
 }
 
-async fn list(State(state): Shared, Query(wanted): Query<Wanted>) -> Response {
+async fn list(State(state): Shared, Query(wanted): Query<Parameters>) -> Response {
     let max = wanted.max.unwrap_or(ENTRIES_USUAL).min(ENTRIES_MAX);
     match wanted.query(max) {
         Ok(query) => Json(state.backend().history(query).await).into_response(),
@@ -70,7 +70,7 @@ async fn list(State(state): Shared, Query(wanted): Query<Wanted>) -> Response {
     }
 }
 
-async fn table(State(state): Shared, Query(wanted): Query<Wanted>) -> Response {
+async fn table(State(state): Shared, Query(wanted): Query<Parameters>) -> Response {
     let max = wanted.max.unwrap_or(ROWS_MAX).min(ROWS_MAX);
     let query = match wanted.query(max) {
         Ok(query) => query,
@@ -142,7 +142,7 @@ mod tests {
 
     #[test]
     fn a_kind_that_does_not_exist_is_named_with_those_that_do() {
-        let wanted = |kind: &str| Wanted {
+        let wanted = |kind: &str| Parameters {
             like: " sip:ALICE@x ".into(),
             kind: kind.into(),
             since_ms: 0,

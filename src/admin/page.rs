@@ -30,7 +30,7 @@ const PARTS: &[(&str, &str, &str)] = &[
     ("directory.js", JS, include_str!("page/directory.js")),
     ("dom.js", JS, include_str!("page/dom.js")),
     ("graph.js", JS, include_str!("page/graph.js")),
-    ("happened.js", JS, include_str!("page/happened.js")),
+    ("history_row.js", JS, include_str!("page/history_row.js")),
     ("history.js", JS, include_str!("page/history.js")),
     ("links.js", JS, include_str!("page/links.js")),
     ("order.js", JS, include_str!("page/order.js")),
@@ -44,7 +44,7 @@ const PARTS: &[(&str, &str, &str)] = &[
     ("settings.js", JS, include_str!("page/settings.js")),
     ("sign_in.js", JS, include_str!("page/sign_in.js")),
     ("systems.js", JS, include_str!("page/systems.js")),
-    ("told.js", JS, include_str!("page/told.js")),
+    ("recent.js", JS, include_str!("page/recent.js")),
     ("trace.js", JS, include_str!("page/trace.js")),
     ("user_card.js", JS, include_str!("page/user_card.js")),
     ("user_edit.js", JS, include_str!("page/user_edit.js")),
@@ -52,7 +52,7 @@ const PARTS: &[(&str, &str, &str)] = &[
     ("users.js", JS, include_str!("page/users.js")),
     ("verdict.js", JS, include_str!("page/verdict.js")),
     ("views.js", JS, include_str!("page/views.js")),
-    ("words.js", JS, include_str!("page/words.js")),
+    ("labels.js", JS, include_str!("page/labels.js")),
 ];
 
 /// No external and no inline content, no conversion of text to markup (Trusted Types), and no embedding in

@@ -83,14 +83,14 @@ impl AdminServer {
             Some((authenticator, _)) => authenticator?,
             None => Authenticator::new(None).map_err(StartError::Hash)?,
         };
-        let mut life = [0; 8];
-        getrandom::fill(&mut life).map_err(|why| StartError::Thread(io::Error::other(why.to_string())))?;
-        let journal = Arc::new(Journal::new(u64::from_le_bytes(life)));
+        let mut run_id = [0; 8];
+        getrandom::fill(&mut run_id).map_err(|why| StartError::Thread(io::Error::other(why.to_string())))?;
+        let journal = Arc::new(Journal::new(u64::from_le_bytes(run_id)));
         let (slot, certificate) = (BackendSlot::of(backend), engine(config, copies, "admin")?);
         let reporter = Reporter::new(slot.clone(), journal.clone());
         let state = Arc::new(AdminState::new(slot.clone(), authenticator, journal.clone(), certificate.clone()));
         let (closing, closed) = watch::channel(false);
-        let (publish, reported) = oneshot::channel();
+        let (publish, receiver) = oneshot::channel();
         let (config, troubles) = (config.clone(), troubles_of(&state));
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(StartError::Thread)?;
         let serve = move || {
@@ -115,7 +115,7 @@ impl AdminServer {
             });
         };
         let thread = std::thread::Builder::new().name("admin".into()).spawn(serve).map_err(StartError::Thread)?;
-        let addresses = reported.await.map_err(|_| StartError::Thread(io::ErrorKind::BrokenPipe.into()))??;
+        let addresses = receiver.await.map_err(|_| StartError::Thread(io::ErrorKind::BrokenPipe.into()))??;
         Ok(Self { slot, troubles, addresses, phone_addresses: Vec::new(), closing, thread: Some(thread) })
     }
 

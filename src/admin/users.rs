@@ -33,7 +33,7 @@ pub(super) fn routes() -> Router<Arc<AdminState>> {
 }
 
 #[derive(Deserialize)]
-struct Wanted {
+struct Parameters {
     #[serde(default)]
     like: String,
     source: Option<Source>,
@@ -47,7 +47,7 @@ struct UserList {
     users: Vec<ListedUserView>,
 }
 
-async fn list(State(state): Shared, Query(wanted): Query<Wanted>) -> Response {
+async fn list(State(state): Shared, Query(wanted): Query<Parameters>) -> Response {
     let max = wanted.max.unwrap_or(USERS_USUAL).min(USERS_MAX);
     let found = state.scans.run(state.backend().clone(), move |backend| {
         let (users, total) = backend.users(&wanted.like, wanted.source, wanted.sort, max);
@@ -210,8 +210,9 @@ struct Invalid {
 }
 
 fn unfit(fields: Vec<FieldProblemView>) -> Response {
-    let told: Vec<String> = fields.iter().map(|one| format!("{}: {}; {}", one.field, one.says, one.remedy)).collect();
-    (StatusCode::UNPROCESSABLE_ENTITY, Json(Invalid { error: told.join(". "), fields })).into_response()
+    let details: Vec<String> =
+        fields.iter().map(|one| format!("{}: {}; {}", one.field, one.says, one.remedy)).collect();
+    (StatusCode::UNPROCESSABLE_ENTITY, Json(Invalid { error: details.join(". "), fields })).into_response()
 }
 
 /// An entry as the list shows it, to compare it with others.

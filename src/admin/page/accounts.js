@@ -1,9 +1,9 @@
 // The accounts that may sign in. An administrator adds, changes and removes them.
 
 import { ask, order } from "./api.js";
-import { by, el, fill, say } from "./dom.js";
+import { by, el, fill, set_text } from "./dom.js";
 import * as views from "./views.js";
-import { sentence } from "./words.js";
+import { sentence } from "./labels.js";
 
 const PATH = "/api/v1/accounts";
 
@@ -39,9 +39,9 @@ async function read() {
     const accounts = await ask(PATH);
     listed = new Map(accounts.map((account) => [account.name, account]));
     fill(by("accounts"), accounts.map(row));
-    say(by("accounts-says"), accounts.length ? "They sign in to this page and the API, at either node." : "There are none yet. Until there are, people share the token or work on the node itself.");
+    set_text(by("accounts-says"), accounts.length ? "They sign in to this page and the API, at either node." : "There are none yet. Until there are, people share the token or work on the node itself.");
   } catch (why) {
-    say(by("accounts-says"), sentence(why instanceof Error ? why.message : `${why}`));
+    set_text(by("accounts-says"), sentence(why instanceof Error ? why.message : `${why}`));
   }
 }
 
@@ -51,18 +51,18 @@ async function read() {
  */
 function outcome(level, text) {
   by("account-outcome").dataset.level = level;
-  say(by("account-outcome"), text);
+  set_text(by("account-outcome"), text);
 }
 
 function explain() {
-  say(by("account-role-says"), ROLES[by("account-role").value]);
+  set_text(by("account-role-says"), ROLES[by("account-role").value]);
   by("account-user").required = by("account-role").value === "user";
 }
 
 /** @param {Api.AccountView | null} account */
 function open(account) {
   opened = account;
-  say(by("account-title"), account ? `Change ${account.name}` : "Add an account");
+  set_text(by("account-title"), account ? `Change ${account.name}` : "Add an account");
   by("account-name").value = account?.name ?? "";
   by("account-name").closest("p")?.toggleAttribute("hidden", account !== null);
   by("account-role").value = account?.role ?? "viewer";
@@ -70,9 +70,9 @@ function open(account) {
   by("account-user").value = account?.user ?? "";
   by("account-password").value = "";
   by("account-password").required = account === null;
-  say(by("account-password-says"), account ? "Empty: it stays as it is. A new one signs the account out everywhere." : "At least 12 characters.");
+  set_text(by("account-password-says"), account ? "Empty: it stays as it is. A new one signs the account out everywhere." : "At least 12 characters.");
   by("account-remove").hidden = account === null;
-  say(by("account-remove"), "Remove …");
+  set_text(by("account-remove"), "Remove …");
   outcome("", "");
   by("account-dialog").showModal();
   by(account ? "account-role" : "account-name").focus();
@@ -105,7 +105,7 @@ function remove() {
   if (!opened) return undefined;
   const really = `Remove ${opened.name}`;
   // The second click removes the account.
-  if (by("account-remove").textContent !== really) return say(by("account-remove"), really);
+  if (by("account-remove").textContent !== really) return set_text(by("account-remove"), really);
   return carry_out("DELETE", `${PATH}/${encodeURIComponent(opened.name)}`);
 }
 

@@ -1,13 +1,13 @@
 // The commands of the page. Each one is explained and confirmed before it is executed.
 
-import { know_operator, operator, order } from "./api.js";
-import { by, el, fill, say } from "./dom.js";
-import { count, gap, sentence } from "./words.js";
+import { set_operator, operator, order } from "./api.js";
+import { by, el, fill, set_text } from "./dom.js";
+import { count, gap, sentence } from "./labels.js";
 
 /** @import { Cluster } from "./verdict.js" */
 
-/** @typedef {{ text: string, level?: string }} Said */
-/** @typedef {{ id: string, method: string, path: string, button: string, title: string, yes?: string, says: Said[], body?: Blob | string, done?: string }} Choice `done`: what is said afterwards; without it, the node's answer */
+/** @typedef {{ text: string, level?: string }} Paragraph */
+/** @typedef {{ id: string, method: string, path: string, button: string, title: string, yes?: string, says: Paragraph[], body?: Blob | string, done?: string }} Choice `done`: what is said afterwards; without it, the node's answer */
 
 /**
  * Who would take the users.
@@ -121,13 +121,13 @@ function done_words(done) {
 export function open(choice, changed) {
   opened = choice;
   after = changed;
-  say(by("confirm-title"), choice.title);
+  set_text(by("confirm-title"), choice.title);
   fill(by("confirm-says"), choice.says.map(({ text, level }) => el("li", { "data-level": level }, text)));
-  say(by("confirm-yes"), choice.yes ?? choice.button);
+  set_text(by("confirm-yes"), choice.yes ?? choice.button);
   outcome("", "");
   by("confirm-yes").hidden = false;
   by("confirm-yes").disabled = false;
-  say(by("confirm-no"), "Leave it as it is");
+  set_text(by("confirm-no"), "Leave it as it is");
   by("operator").disabled = false;
   by("operator").value = operator();
   by("confirm").showModal();
@@ -140,13 +140,13 @@ export function open(choice, changed) {
  */
 function outcome(level, text) {
   by("confirm-outcome").dataset.level = level;
-  say(by("confirm-outcome"), text);
+  set_text(by("confirm-outcome"), text);
 }
 
 async function carry_out() {
   const name = by("operator").value.trim();
   if (!name || !opened) return by("operator").focus();
-  know_operator(name);
+  set_operator(name);
   by("confirm-yes").disabled = true;
   by("operator").disabled = true;
   outcome("busy", "It is being done …");
@@ -160,7 +160,7 @@ async function carry_out() {
     by("confirm-yes").disabled = false;
     by("operator").disabled = false;
   }
-  say(by("confirm-no"), "Close");
+  set_text(by("confirm-no"), "Close");
   by("confirm-no").focus();
   after();
 }

@@ -23,7 +23,7 @@ export class Refused extends Error {
 }
 
 /** @param {string} token */
-export function know(token) {
+export function set_token(token) {
   sessionStorage.setItem(TOKEN, token);
 }
 
@@ -39,7 +39,7 @@ export function forget() {
 export const operator = () => sessionStorage.getItem(OPERATOR) ?? "";
 
 /** @param {string} name */
-export function know_operator(name) {
+export function set_operator(name) {
   sessionStorage.setItem(OPERATOR, name);
 }
 
@@ -109,7 +109,7 @@ export async function ask_for_blob(path, query = "") {
 export async function enter(name, password) {
   const body = JSON.stringify({ name, password });
   const response = await fetched("/api/v1/sign-in", { method: "POST", headers: { "lyncpin-operator": "admin page" }, body });
-  know((await response.json()).token);
+  set_token((await response.json()).token);
 }
 
 /**
@@ -194,12 +194,12 @@ function fields(block) {
 }
 
 /**
- * Follows the node until the page is left. `heard` gets each event, `state` is called when the connection comes or goes; a
+ * Follows the node until the page is left. `on_event` gets each event, `state` is called when the connection comes or goes; a
  * NotLetIn ends it and is thrown.
- * @param {(event: Api.Event) => void} heard
+ * @param {(event: Api.Event) => void} on_event
  * @param {(state: "live" | "lost") => void} state
  */
-export async function follow(heard, state) {
+export async function follow(on_event, state) {
   /** @type {string | null} */
   let last = null;
   let retry_ms = 1000;
@@ -226,7 +226,7 @@ export async function follow(heard, state) {
         rest = blocks.pop() ?? "";
         for (const { id, data, retry } of blocks.map(fields)) {
           if (retry) retry_ms = Math.min(Number(retry) || retry_ms, RETRY_MAX_MS);
-          if (data) heard(JSON.parse(data));
+          if (data) on_event(JSON.parse(data));
           if (id) last = id;
         }
       }

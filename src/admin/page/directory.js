@@ -1,10 +1,10 @@
 // The company directory, with search as one types. It follows what the phones do.
 
 import { Refused, ask } from "./api.js";
-import { by, el, fill, say } from "./dom.js";
+import { by, el, fill, set_text } from "./dom.js";
 import { sortable } from "./order.js";
 import * as views from "./views.js";
-import { address, count, line_words, presence_words, sentence } from "./words.js";
+import { address, count, line_words, presence_words, sentence } from "./labels.js";
 
 const ROWS = 50;
 const ROWS_MAX = 500;
@@ -64,17 +64,17 @@ async function read() {
     by("directory-more").hidden = entries.length >= total || rows_max >= ROWS_MAX;
     const none = search ? "No entry matches." : "The directory is empty. Its people come from the list of users.";
     const all = count(total, "person", "people");
-    say(by("directory-says"), total === 0 ? none : entries.length < total ? `First ${entries.length} of ${all}` : all);
+    set_text(by("directory-says"), total === 0 ? none : entries.length < total ? `First ${entries.length} of ${all}` : all);
   } catch (why) {
     // Another failure is a lost connection, which the head of the page shows.
-    if (why instanceof Refused) say(by("directory-says"), sentence(why.message));
+    if (why instanceof Refused) set_text(by("directory-says"), sentence(why.message));
   }
 }
 
 const is_shown = () => views.current() === "directory" && !document.hidden && !by("main").hidden;
 
 /** @param {Api.Event} event */
-export function heard(event) {
+export function on_event(event) {
   if (is_shown() && reading === undefined && ["session", "calls", "session_ended", "sessions", "gap"].includes(event.kind)) {
     reading = setTimeout(read, GATHER_MS);
   }

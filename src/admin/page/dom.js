@@ -41,7 +41,7 @@ export function save(blob, name) {
  * @param {Element} element
  * @param {string} text
  */
-export function say(element, text) {
+export function set_text(element, text) {
   if (element.textContent !== text) element.textContent = text;
 }
 

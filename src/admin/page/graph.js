@@ -1,6 +1,6 @@
 // Graphs as plain SVG, with a cursor for mouse and keyboard, and a table of the same data.
 
-import { el, fill, say } from "./dom.js";
+import { el, fill, set_text } from "./dom.js";
 
 /**
  * One line, area or row of bars. `tone`: which of the colours in history.css.
@@ -139,7 +139,7 @@ export function graph(title, shape, words) {
       picture.setAttribute("viewBox", `0 0 ${width} ${HEIGHT}`);
       picture.replaceChildren(...shapes(data, shape, width, chosen));
     }
-    say(readout, chosen < 0 ? summary(data) : point_words(data, shown));
+    set_text(readout, chosen < 0 ? summary(data) : point_words(data, shown));
     stage.setAttribute("aria-valuemax", `${at_ms.length - 1}`);
     stage.setAttribute("aria-valuenow", `${shown}`);
     stage.setAttribute("aria-valuetext", point_words(data, shown));

@@ -1,11 +1,11 @@
 // The history of all nodes: graphs, and a list that can be searched and exported.
 
 import { Refused, ask, ask_for_blob } from "./api.js";
-import { by, el, fill, save, say } from "./dom.js";
+import { by, el, fill, save, set_text } from "./dom.js";
 import { graph } from "./graph.js";
-import * as happened from "./happened.js";
+import * as happened from "./history_row.js";
 import * as views from "./views.js";
-import { count, sentence } from "./words.js";
+import { count, sentence } from "./labels.js";
 
 const ROWS = 50;
 const MORE = 200;
@@ -77,7 +77,7 @@ function show_figures({ span, nodes, missing }) {
 /** @param {Api.MissingNodeView[]} missing */
 function show_missing(missing) {
   by("history-missing").hidden = missing.length === 0;
-  say(by("history-missing"), missing.map(({ node, why }) => `The part of ${node} is missing: ${sentence(why)}`).join(" "));
+  set_text(by("history-missing"), missing.map(({ node, why }) => `The part of ${node} is missing: ${sentence(why)}`).join(" "));
 }
 
 /** The filter, as the API reads it. */
@@ -116,10 +116,10 @@ async function read() {
     by("entries").closest("table")?.toggleAttribute("hidden", found.entries.length === 0);
     by("history-more").hidden = !found.has_more || rows_max >= ROWS_MAX;
     const number = count(found.entries.length, "entry", "entries");
-    say(by("history-says"), found.entries.length === 0 ? "Nothing like that is in the history." : found.has_more ? `The newest ${number}` : number);
+    set_text(by("history-says"), found.entries.length === 0 ? "Nothing like that is in the history." : found.has_more ? `The newest ${number}` : number);
   } catch (why) {
     // Another failure is a lost connection, which the head of the page shows.
-    if (why instanceof Refused) say(by("history-says"), sentence(why.message));
+    if (why instanceof Refused) set_text(by("history-says"), sentence(why.message));
   }
 }
 
@@ -128,13 +128,13 @@ async function save_table() {
   try {
     save(await ask_for_blob("/api/v1/history.csv", `?${wanted()}`), `lyncpin-history-${new Date().toISOString().slice(0, 10)}.csv`);
   } catch (why) {
-    say(by("history-says"), `There is no table: ${sentence(why instanceof Error ? why.message : `${why}`)}`);
+    set_text(by("history-says"), `There is no table: ${sentence(why instanceof Error ? why.message : `${why}`)}`);
   }
   by("history-export").disabled = false;
 }
 
 /** @param {Api.Event} event */
-export function heard(event) {
+export function on_event(event) {
   if (views.current() === "history" && ["node", "link", "refusal", "takeover"].includes(event.kind)) setTimeout(read, 500);
 }
 

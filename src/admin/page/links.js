@@ -1,7 +1,7 @@
 // The CTI links, with their state at each node.
 
 import { el } from "./dom.js";
-import { count, gap, sentence } from "./words.js";
+import { count, gap, sentence } from "./labels.js";
 
 /** @import { Cluster } from "./verdict.js" */
 

@@ -4,7 +4,7 @@ import * as accounts from "./accounts.js";
 import * as actions from "./actions.js";
 import { NotLetIn, Refused, ask, follow } from "./api.js";
 import * as directory from "./directory.js";
-import { by, el, fill, say } from "./dom.js";
+import { by, el, fill, set_text } from "./dom.js";
 import * as history from "./history.js";
 import * as links from "./links.js";
 import * as own_password from "./own_password.js";
@@ -13,11 +13,11 @@ import * as sessions from "./sessions.js";
 import * as settings from "./settings.js";
 import * as sign_in from "./sign_in.js";
 import * as systems from "./systems.js";
-import * as told from "./told.js";
+import * as recent from "./recent.js";
 import * as users from "./users.js";
 import { as_cluster, verdict } from "./verdict.js";
 import * as views from "./views.js";
-import { duration, moment, sentence } from "./words.js";
+import { duration, moment, sentence } from "./labels.js";
 
 /** @import { Cluster } from "./verdict.js" */
 
@@ -78,10 +78,10 @@ function show_verdict(seen) {
   by("verdict").dataset.level = level;
   document.body.dataset.level = level;
   const title = is_lost ? `No connection to ${node.name}` : judged.title;
-  say(by("verdict-title"), title);
+  set_text(by("verdict-title"), title);
   const since = moment(lost_at_ms ?? 0);
   const lost = `Since ${since}. What stands below is from ${moment(seen.at_ms)} and may be over. This page keeps trying; the other node's page, or lyncpin ctl there, may know more.`;
-  say(by("verdict-says"), is_lost ? lost : judged.says);
+  set_text(by("verdict-says"), is_lost ? lost : judged.says);
   const problems = is_lost ? [] : judged.problems;
   fill(
     by("verdict-problems"),
@@ -93,7 +93,7 @@ function show_verdict(seen) {
   );
   const sign = { ok: "✓", warn: "!", bad: "✗", lost: "?" }[level];
   by("overview-sign").dataset.level = level;
-  say(by("overview-sign"), level === "ok" ? "" : sign);
+  set_text(by("overview-sign"), level === "ok" ? "" : sign);
   const view = views.current() === "overview" ? title : views.title();
   document.title = `${sign} ${view}${cluster.name ? ` – ${cluster.name}` : ""} – Lyncpin`;
 }
@@ -113,26 +113,26 @@ function show(seen) {
     by("sign-in").hidden = true;
     views.open();
   }
-  say(by("place"), cluster.is_alone ? node.name : `${cluster.name}, seen from ${node.name}`);
+  set_text(by("place"), cluster.is_alone ? node.name : `${cluster.name}, seen from ${node.name}`);
   show_verdict(seen);
   fill(by("nodes"), pair.nodes(cluster, node.name));
-  say(by("pair-says"), pair.says(cluster));
+  set_text(by("pair-says"), pair.says(cluster));
   actions.buttons(cluster, node.name);
   by("witness-says").hidden = node.service !== null;
-  const knows_users = node.service?.is_starting === false;
-  if (knows_users && by("sessions").closest("section")?.hidden) sessions.read(true);
-  for (const link of [by("users-link"), by("directory-link"), by("systems-link")]) link.hidden = !knows_users;
+  const has_users = node.service?.is_starting === false;
+  if (has_users && by("sessions").closest("section")?.hidden) sessions.read(true);
+  for (const link of [by("users-link"), by("directory-link"), by("systems-link")]) link.hidden = !has_users;
   if (node.service === null && ["users", "directory", "systems"].includes(views.current())) location.hash = "overview";
-  for (const part of [by("links"), by("sessions"), by("refusals")]) hide_section(part, !knows_users);
+  for (const part of [by("links"), by("sessions"), by("refusals")]) hide_section(part, !has_users);
   hide_section(by("takeover"), node.service?.is_starting ?? false);
   fill(by("links-head"), links.head(cluster, node.name));
   fill(by("links"), links.rows(seen.links, cluster, node.name));
-  say(by("links-says"), links.says(seen.links));
+  set_text(by("links-says"), links.says(seen.links));
   systems.show(seen.links, cluster, node.name);
   settings.show(cluster);
-  fill(by("takeover"), told.takeover(told.last_takeover(cluster)));
-  fill(by("refusals"), told.refusals(seen.refusals));
-  say(by("refusals-says"), cluster.is_alone ? "" : "at either node");
+  fill(by("takeover"), recent.takeover(recent.last_takeover(cluster)));
+  fill(by("refusals"), recent.refusals(seen.refusals));
+  set_text(by("refusals-says"), cluster.is_alone ? "" : "at either node");
 }
 
 /** @param {"live" | "lost"} state */
@@ -150,27 +150,27 @@ function connected(state) {
 
 function show_connection() {
   const { state } = by("connection").dataset;
-  if (state === "live") return say(by("connection"), "live");
+  if (state === "live") return set_text(by("connection"), "live");
   if (state === "lost") {
     const seconds = Math.floor((Date.now() - (lost_at_ms ?? Date.now())) / 1000);
-    say(by("connection"), seconds < 1 ? "no connection, trying again" : `no connection for ${duration(seconds)}, trying again`);
+    set_text(by("connection"), seconds < 1 ? "no connection, trying again" : `no connection for ${duration(seconds)}, trying again`);
   }
 }
 
 /** @param {Api.Event} event */
-function heard(event) {
-  users.heard(event);
-  directory.heard(event);
-  history.heard(event);
-  told.happened(event);
-  if (["session", "calls", "session_ended", "sessions"].includes(event.kind)) sessions.heard(event);
+function on_event(event) {
+  users.on_event(event);
+  directory.on_event(event);
+  history.on_event(event);
+  recent.happened(event);
+  if (["session", "calls", "session_ended", "sessions"].includes(event.kind)) sessions.on_event(event);
   else if (event.kind === "gap") sessions.read(true);
   if (!["calls", "session", "session_ended", "hello"].includes(event.kind)) read_soon();
 }
 
 async function begin() {
   try {
-    await follow(heard, connected);
+    await follow(on_event, connected);
   } catch (why) {
     if (!(why instanceof NotLetIn)) throw why;
     ask_to_sign_in(why.message);
@@ -183,7 +183,7 @@ function ask_to_sign_in(why) {
   by("main").hidden = true;
   by("views").hidden = true;
   by("connection").dataset.state = "asked";
-  say(by("connection"), "not signed in");
+  set_text(by("connection"), "not signed in");
   sign_in.ask_again(why);
 }
 
@@ -198,6 +198,6 @@ systems.begin();
 history.begin();
 settings.begin(() => seen?.node ?? null);
 views.begin(() => seen && show_verdict(seen));
-told.show();
+recent.show();
 setInterval(show_connection, 1000);
 begin();

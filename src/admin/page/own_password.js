@@ -1,8 +1,8 @@
 // The dialog in which people change the password of their own account.
 
 import { operator, order } from "./api.js";
-import { by, say } from "./dom.js";
-import { sentence } from "./words.js";
+import { by, set_text } from "./dom.js";
+import { sentence } from "./labels.js";
 
 /**
  * @param {string} level
@@ -10,7 +10,7 @@ import { sentence } from "./words.js";
  */
 function outcome(level, text) {
   by("own-password-outcome").dataset.level = level;
-  say(by("own-password-outcome"), text);
+  set_text(by("own-password-outcome"), text);
 }
 
 async function save() {

@@ -1,7 +1,7 @@
 // The nodes side by side: the leader, the sessions of each node, and the state of its lease.
 
 import { el } from "./dom.js";
-import { ago, count, duration, list, sentence } from "./words.js";
+import { ago, count, duration, list, sentence } from "./labels.js";
 
 /** @import { Cluster, Level } from "./verdict.js" */
 

@@ -1,10 +1,10 @@
 // The phone page: signs a person in, shows the phone, and carries out what the person does with it.
 
-import { by, el, fill, say } from "./dom.js";
+import { by, el, fill, set_text } from "./dom.js";
 import { SignedOut, ask, command, enter, follow, forget, is_known, order } from "./phone_api.js";
 import * as calls from "./phone_calls.js";
 import { initials, plain_number, suggest } from "./phone_people.js";
-import { sentence } from "./words.js";
+import { sentence } from "./labels.js";
 
 /** A short interruption is not shown. */
 const LOST_MS = 1500;
@@ -56,29 +56,29 @@ function show(now) {
   phone = now;
   const ringing = now.calls.find(({ state }) => state === "incoming");
   document.title = ringing ? `${ringing.name || plain_number(ringing.number)} calls you` : now.name || "My phone";
-  say(by("own-name"), now.name || "My phone");
+  set_text(by("own-name"), now.name || "My phone");
   by("own-status").dataset.status = now.status;
-  say(by("own-status"), status_of(now));
+  set_text(by("own-status"), status_of(now));
   calls.show(by("calls"), now);
   const is_ready = now.status === "ready";
   by("dial").hidden = !is_ready;
   by("quiet-part").hidden = !now.can.includes("do_not_disturb") || !is_ready;
   by("quiet").checked = now.is_do_not_disturb;
   by("forward-part").hidden = !now.can.includes("forward") || !is_ready;
-  say(by("forward-says"), now.forwarded_to ? `to ${plain_number(now.forwarded_to)}` : "off");
-  say(by("forward"), now.forwarded_to ? "Stop" : "Forward …");
+  set_text(by("forward-says"), now.forwarded_to ? `to ${plain_number(now.forwarded_to)}` : "off");
+  set_text(by("forward"), now.forwarded_to ? "Stop" : "Forward …");
   fill(by("missed"), now.missed.map(missed_row));
-  say(by("missed-says"), now.missed.length ? "" : "None.");
+  set_text(by("missed-says"), now.missed.length ? "" : "None.");
 }
 
 /** @param {Api.PhoneCommand} what */
 async function carry_out(what) {
-  say(by("phone-outcome"), "");
+  set_text(by("phone-outcome"), "");
   try {
     await command(what);
   } catch (why) {
     if (why instanceof SignedOut) return sign_in_again("");
-    say(by("phone-outcome"), words(why));
+    set_text(by("phone-outcome"), words(why));
   }
 }
 
@@ -90,8 +90,8 @@ async function carry_out(what) {
  */
 function ask_number(title, yes, then) {
   with_number = then;
-  say(by("number-title"), title);
-  say(by("number-yes"), yes);
+  set_text(by("number-title"), title);
+  set_text(by("number-yes"), yes);
   by("number-text").value = "";
   fill(by("number-found"), []);
   by("number-dialog").showModal();
@@ -113,7 +113,7 @@ function phone_row({ choice, is_chosen, is_registered }) {
 
 async function open_phones() {
   fill(by("phones"), []);
-  say(by("phones-says"), "Looking for your phones …");
+  set_text(by("phones-says"), "Looking for your phones …");
   if (!by("phones-dialog").open) by("phones-dialog").showModal();
   try {
     const all = await ask("/api/v1/phone/appearances");
@@ -121,9 +121,9 @@ async function open_phones() {
     const buttons = [...by("phones").querySelectorAll("button")];
     (buttons.find((button) => button.ariaPressed === "true") ?? buttons[0])?.focus();
     const in_call = phone?.calls.length ? "Your present call stays on the phone where it is." : "";
-    say(by("phones-says"), all.length > 1 ? in_call : "This is your only phone.");
+    set_text(by("phones-says"), all.length > 1 ? in_call : "This is your only phone.");
   } catch (why) {
-    say(by("phones-says"), words(why));
+    set_text(by("phones-says"), words(why));
   }
 }
 
@@ -133,7 +133,7 @@ async function choose(choice) {
     await order("PUT", "/api/v1/phone/appearance", JSON.parse(choice));
     by("phones-dialog").close();
   } catch (why) {
-    say(by("phones-says"), words(why));
+    set_text(by("phones-says"), words(why));
   }
 }
 
@@ -143,7 +143,7 @@ function sign_in_again(why) {
   document.title = "My phone";
   by("phone-main").hidden = true;
   by("phone-sign-in").hidden = false;
-  say(by("phone-sign-in-problem"), why);
+  set_text(by("phone-sign-in-problem"), why);
   by("phone-password").value = "";
   by(by("phone-account").value ? "phone-password" : "phone-account").focus();
 }
@@ -169,12 +169,12 @@ async function begin() {
 by("phone-sign-in-form").addEventListener("submit", async (event) => {
   event.preventDefault();
   by("phone-enter").disabled = true;
-  say(by("phone-sign-in-problem"), "");
+  set_text(by("phone-sign-in-problem"), "");
   try {
     await enter(by("phone-account").value, by("phone-password").value, by("phone-stay").checked);
     void begin();
   } catch (why) {
-    say(by("phone-sign-in-problem"), words(why));
+    set_text(by("phone-sign-in-problem"), words(why));
     by("phone-password").select();
   }
   by("phone-enter").disabled = false;

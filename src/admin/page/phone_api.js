@@ -78,11 +78,11 @@ export async function enter(name, password, stays) {
 /**
  * Follows the phone until the person is signed out, which is thrown. After a failure of the node, the next request goes to
  * the other one if both have this page's name.
- * @param {(phone: Api.PhoneView) => void} heard
+ * @param {(phone: Api.PhoneView) => void} on_phone
  * @param {(is_live: boolean) => void} state
  * @returns {Promise<never>}
  */
-export async function follow(heard, state) {
+export async function follow(on_phone, state) {
   for (let tries = 0; ; tries += 1) {
     const giving_up = new AbortController();
     // The browser may keep the page, and with it one of its six connections to the node.
@@ -102,7 +102,7 @@ export async function follow(heard, state) {
         state(true);
         const blocks = (rest + value).split("\n\n");
         rest = blocks.pop() ?? "";
-        for (const block of blocks) if (block.startsWith("data: ")) heard(JSON.parse(block.slice("data: ".length)));
+        for (const block of blocks) if (block.startsWith("data: ")) on_phone(JSON.parse(block.slice("data: ".length)));
       }
     } catch (why) {
       if (why instanceof SignedOut) throw why;

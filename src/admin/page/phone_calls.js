@@ -1,6 +1,6 @@
 // The calls, each with what can be done with it.
 
-import { el, fill, say } from "./dom.js";
+import { el, fill, set_text } from "./dom.js";
 import { initials, plain_number } from "./phone_people.js";
 
 /** @type {Record<Api.PhoneCallState, string>} */
@@ -109,5 +109,5 @@ export function show(list, phone) {
 
 /** @param {HTMLElement} list */
 export function tick(list) {
-  for (const time of list.querySelectorAll("time")) say(time, clock(Number(time.dataset.since)));
+  for (const time of list.querySelectorAll("time")) set_text(time, clock(Number(time.dataset.since)));
 }

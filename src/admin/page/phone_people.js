@@ -2,7 +2,7 @@
 
 import { el, fill } from "./dom.js";
 import { ask } from "./phone_api.js";
-import { presence_words } from "./words.js";
+import { presence_words } from "./labels.js";
 
 const PAUSE_MS = 150;
 

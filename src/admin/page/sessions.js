@@ -1,9 +1,9 @@
 // Sessions and their calls: a bounded list, updated by events. It is read again when too much has changed.
 
 import { NotLetIn, ask } from "./api.js";
-import { by, el, say } from "./dom.js";
+import { by, el, set_text } from "./dom.js";
 import { sortable } from "./order.js";
-import { call_word, client_word, count, list, minute } from "./words.js";
+import { call_word, client_word, count, list, minute } from "./labels.js";
 
 const ROWS = 15;
 const MORE = 50;
@@ -86,23 +86,23 @@ function remove(id) {
   rows.delete(id);
 }
 
-function tell() {
+function show_count() {
   const shown = rows.size;
   by("sessions").closest("table")?.toggleAttribute("hidden", shown === 0);
   by("more").hidden = shown < rows_max || rows_max >= ROWS_MAX || (!only_calls && shown >= total);
-  if (total === 0) say(by("sessions-says"), like ? "No such user is signed in" : "No user is signed in");
-  else if (only_calls) say(by("sessions-says"), `${shown} with calls, of ${count(total, "session")}`);
-  else if (shown < total) say(by("sessions-says"), `First ${shown} of ${total.toLocaleString("en")}`);
-  else say(by("sessions-says"), count(total, "session"));
+  if (total === 0) set_text(by("sessions-says"), like ? "No such user is signed in" : "No user is signed in");
+  else if (only_calls) set_text(by("sessions-says"), `${shown} with calls, of ${count(total, "session")}`);
+  else if (shown < total) set_text(by("sessions-says"), `First ${shown} of ${total.toLocaleString("en")}`);
+  else set_text(by("sessions-says"), count(total, "session"));
 }
 
 /** The first of those that are wanted; calls are looked for in more of them than are shown. */
 async function read_now() {
   const query = new URLSearchParams({ like, max: `${only_calls ? LOOKED_MAX : rows_max}` });
   if (order()) query.set("sort", order());
-  const told = await ask("/api/v1/sessions", `?${query}`);
-  const wanted = told.sessions.filter(is_wanted).slice(0, rows_max);
-  total = told.total;
+  const reply = await ask("/api/v1/sessions", `?${query}`);
+  const wanted = reply.sessions.filter(is_wanted).slice(0, rows_max);
+  total = reply.total;
   const ids = new Set(wanted.map((session) => session.id));
   [...rows.keys()].filter((id) => !ids.has(id)).forEach(remove);
   /** @type {HTMLElement | null} */
@@ -116,7 +116,7 @@ async function read_now() {
     }
     before = made;
   }
-  tell();
+  show_count();
 }
 
 /** Reads the list again, now or as soon as that may be. Err: the node does not answer, which is told elsewhere. */
@@ -139,7 +139,7 @@ export function read(is_urgent = false) {
 }
 
 /** @param {Api.Event} event */
-export function heard(event) {
+export function on_event(event) {
   const known = event.kind === "calls" ? rows.get(event.id)?.session : undefined;
   if (event.kind === "session" && rows.has(event.session.id) && is_wanted(event.session)) put(event.session, true);
   else if (event.kind === "calls" && known && (event.calls.length || !only_calls)) put({ ...known, calls: event.calls }, true);

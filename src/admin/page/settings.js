@@ -2,8 +2,8 @@
 
 import * as actions from "./actions.js";
 import { Refused, ask, ask_for_blob } from "./api.js";
-import { by, el, fill, save, say } from "./dom.js";
-import { count, duration, moment, sentence } from "./words.js";
+import { by, el, fill, save, set_text } from "./dom.js";
+import { count, duration, moment, sentence } from "./labels.js";
 import * as views from "./views.js";
 
 const DAY_S = 86400;
@@ -104,15 +104,15 @@ async function read(node) {
 async function back_up() {
   by("backup").disabled = true;
   by("backup-outcome").dataset.level = "busy";
-  say(by("backup-outcome"), "The node collects its records …");
+  set_text(by("backup-outcome"), "The node collects its records …");
   try {
     const name = `lyncpin-${new Date().toISOString().slice(0, 16).replace(/[-:]/g, "")}.backup`;
     save(await ask_for_blob("/api/v1/backup"), name);
     by("backup-outcome").dataset.level = "ok";
-    say(by("backup-outcome"), `The browser saves it as ${name}. Keep it where only administrators can read it.`);
+    set_text(by("backup-outcome"), `The browser saves it as ${name}. Keep it where only administrators can read it.`);
   } catch (why) {
     by("backup-outcome").dataset.level = "bad";
-    say(by("backup-outcome"), `There is no backup: ${sentence(why instanceof Error ? why.message : `${why}`)}`);
+    set_text(by("backup-outcome"), `There is no backup: ${sentence(why instanceof Error ? why.message : `${why}`)}`);
   }
   by("backup").disabled = false;
 }

@@ -1,8 +1,8 @@
 // Signing in with name and password or with the token, and who is signed in.
 
-import { enter, forget, has_token, know, know_operator, order } from "./api.js";
-import { by, say } from "./dom.js";
-import { sentence } from "./words.js";
+import { enter, forget, has_token, set_token, set_operator, order } from "./api.js";
+import { by, set_text } from "./dom.js";
+import { sentence } from "./labels.js";
 
 /** @type {Api.MeView | null} */
 let me = null;
@@ -16,11 +16,11 @@ export function show(now) {
   document.body.dataset.role = now.role;
   const is_account = now.proof === "password" || now.proof === "domain";
   by("own-password").hidden = now.proof !== "password";
-  if (is_account) know_operator(now.name);
+  if (is_account) set_operator(now.name);
   by("operator").closest("p")?.toggleAttribute("hidden", is_account);
   by("me").hidden = false;
-  say(by("me-name"), { password: `${now.name}, ${now.role}`, domain: `${now.name}, ${now.role}`, token: "with the token", nothing: "not signed in" }[now.proof]);
-  say(by("sign-out"), now.proof === "nothing" ? "Sign in" : "Sign out");
+  set_text(by("me-name"), { password: `${now.name}, ${now.role}`, domain: `${now.name}, ${now.role}`, token: "with the token", nothing: "not signed in" }[now.proof]);
+  set_text(by("sign-out"), now.proof === "nothing" ? "Sign in" : "Sign out");
 }
 
 /**
@@ -30,7 +30,7 @@ export function show(now) {
 export function ask_again(why) {
   by("sign-in").hidden = false;
   by("me").hidden = true;
-  say(by("sign-in-problem"), has_token() ? sentence(why) : "");
+  set_text(by("sign-in-problem"), has_token() ? sentence(why) : "");
   forget();
   document.title = "Sign in – Lyncpin";
   for (const field of [by("password"), by("token")]) field.value = "";
@@ -44,7 +44,7 @@ async function sign_in(after) {
     await enter(by("account").value, by("password").value);
     after();
   } catch (why) {
-    say(by("sign-in-problem"), sentence(why instanceof Error ? why.message : `${why}`));
+    set_text(by("sign-in-problem"), sentence(why instanceof Error ? why.message : `${why}`));
     by("password").select();
   }
   by("enter").disabled = false;
@@ -72,7 +72,7 @@ export function begin(follow, ask) {
   });
   by("token-form").addEventListener("submit", (event) => {
     event.preventDefault();
-    know(by("token").value.trim());
+    set_token(by("token").value.trim());
     after();
   });
   by("by-token").addEventListener("toggle", () => by("by-token").open && by("token").focus());

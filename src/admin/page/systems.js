@@ -1,9 +1,9 @@
 // The phone systems: each link with its state at each node, and a test of a phone.
 
 import { order } from "./api.js";
-import { by, el, fill, say } from "./dom.js";
+import { by, el, fill, set_text } from "./dom.js";
 import * as links from "./links.js";
-import { gap, list, sentence } from "./words.js";
+import { gap, list, sentence } from "./labels.js";
 
 /** @import { Cluster } from "./verdict.js" */
 
@@ -43,29 +43,29 @@ function result(found) {
 async function test() {
   by("test").disabled = true;
   by("test-found").replaceChildren();
-  say(by("test-says"), "The node logs in to the phone system …");
+  set_text(by("test-says"), "The node logs in to the phone system …");
   try {
     const path = `/api/v1/links/${encodeURIComponent(by("test-link").value)}/test`;
     /** @type {Api.LinkTestView} */
     const found = await order("POST", path, JSON.stringify({ phone: by("test-phone").value.trim() }));
-    say(by("test-says"), "");
+    set_text(by("test-says"), "");
     fill(by("test-found"), result(found));
   } catch (why) {
-    say(by("test-says"), `It was not tested: ${sentence(why instanceof Error ? why.message : `${why}`)}`);
+    set_text(by("test-says"), `It was not tested: ${sentence(why instanceof Error ? why.message : `${why}`)}`);
   }
   by("test").disabled = false;
 }
 
 /**
- * @param {Api.LinkView[]} told
+ * @param {Api.LinkView[]} own_links
  * @param {Cluster} cluster
  * @param {string} own
  */
-export function show(told, cluster, own) {
+export function show(own_links, cluster, own) {
   fill(by("systems-head"), links.head(cluster, own));
-  fill(by("systems"), links.rows(told, cluster, own));
-  say(by("systems-says"), links.says(told));
-  fill(by("test-link"), told.map(({ name }) => el("option", { value: name }, name)));
+  fill(by("systems"), links.rows(own_links, cluster, own));
+  set_text(by("systems-says"), links.says(own_links));
+  fill(by("test-link"), own_links.map(({ name }) => el("option", { value: name }, name)));
 }
 
 export function begin() {

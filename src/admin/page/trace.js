@@ -1,8 +1,8 @@
 // A live trace of one user: the messages between client, node and phone system as they pass.
 
 import { lines } from "./api.js";
-import { by, el, save, say } from "./dom.js";
-import { count, sentence } from "./words.js";
+import { by, el, save, set_text } from "./dom.js";
+import { count, sentence } from "./labels.js";
 
 /**
  * One line of the API's trace.
@@ -48,18 +48,18 @@ function message(line) {
 }
 
 /** @param {Line} line */
-function heard(line) {
+function on_line(line) {
   kept.push(text_of(line));
   if (kept.length > KEPT_MAX) kept.shift();
   if (line.kind === "begun") {
     const others = (line.served_by ?? []).filter((node) => node !== line.node);
     const elsewhere = others.length ? ` ${others.join(" and ")} serves the user: what the phone system says is seen on the page of that node.` : "";
-    return say(by("trace-says"), `Waiting for messages at ${line.node}, numbers masked.${elsewhere}`);
+    return set_text(by("trace-says"), `Waiting for messages at ${line.node}, numbers masked.${elsewhere}`);
   }
-  if (line.kind === "ended") return say(by("trace-says"), `The trace has ended: ${sentence(line.why ?? "")}`);
-  if (line.kind === "lost") return say(by("trace-says"), `${count(line.count ?? 0, "message")} came too fast and are missing.`);
+  if (line.kind === "ended") return set_text(by("trace-says"), `The trace has ended: ${sentence(line.why ?? "")}`);
+  if (line.kind === "lost") return set_text(by("trace-says"), `${count(line.count ?? 0, "message")} came too fast and are missing.`);
   messages += 1;
-  say(by("trace-says"), count(messages, "message"));
+  set_text(by("trace-says"), count(messages, "message"));
   by("trace-lines").prepend(message(line));
   if (by("trace-lines").children.length > SHOWN_MAX) by("trace-lines").lastElementChild?.remove();
 }
@@ -74,16 +74,16 @@ async function start() {
   const own = new AbortController();
   [running, kept, messages] = [own, [], 0];
   by("trace-lines").replaceChildren();
-  say(by("trace-says"), "The trace begins …");
+  set_text(by("trace-says"), "The trace begins …");
   show();
   by("trace-stop").focus();
   try {
     for await (const line of lines("/api/v1/trace", { who, for_s: FOR_S }, own.signal)) {
-      heard(line);
+      on_line(line);
       by("trace-save").hidden = false;
     }
   } catch (why) {
-    if (!own.signal.aborted) say(by("trace-says"), `The trace broke off: ${sentence(why instanceof Error ? why.message : `${why}`)}`);
+    if (!own.signal.aborted) set_text(by("trace-says"), `The trace broke off: ${sentence(why instanceof Error ? why.message : `${why}`)}`);
   }
   if (running === own) running = null;
   show();
@@ -105,7 +105,7 @@ export function of(user) {
   [who, kept, messages] = [user, [], 0];
   by("trace").hidden = !user;
   by("trace-lines").replaceChildren();
-  say(by("trace-says"), "");
+  set_text(by("trace-says"), "");
   show();
 }
 
@@ -113,7 +113,7 @@ export function begin() {
   by("trace-start").addEventListener("click", start);
   by("trace-stop").addEventListener("click", () => {
     stop();
-    say(by("trace-says"), `Stopped after ${count(messages, "message")}.`);
+    set_text(by("trace-says"), `Stopped after ${count(messages, "message")}.`);
     by("trace-start").focus();
   });
   by("trace-save").addEventListener("click", () => {

@@ -2,12 +2,12 @@
 
 import * as actions from "./actions.js";
 import { Refused, ask } from "./api.js";
-import { by, el, fill, say } from "./dom.js";
-import * as happened from "./happened.js";
-import { nearest_words } from "./told.js";
+import { by, el, fill, set_text } from "./dom.js";
+import * as happened from "./history_row.js";
+import { nearest_words } from "./recent.js";
 import * as trace from "./trace.js";
 import * as edit from "./user_edit.js";
-import { address, ago, call_word, client_word, line_words, list, moment, reason_words, sentence, source_word } from "./words.js";
+import { address, ago, call_word, client_word, line_words, list, moment, reason_words, sentence, source_word } from "./labels.js";
 
 const GATHER_MS = 300;
 const SESSIONS_MAX = 20;
@@ -127,7 +127,7 @@ export async function read() {
     if (id !== opened) return;
     shown = user;
     trace.of(user.user);
-    say(by("card-title"), user.name || address(user.user));
+    set_text(by("card-title"), user.name || address(user.user));
     const own = sessions.filter((session) => is_same(session.user, user.user));
     /** @param {{ user: string }} one */
     const is_own = (one) => is_same(one.user, user.user);
@@ -135,7 +135,7 @@ export async function read() {
   } catch (why) {
     if (!(why instanceof Refused) || id !== opened) return;
     shown = null;
-    say(by("card-title"), why.status === 404 ? "Not in the list" : "Cannot be shown");
+    set_text(by("card-title"), why.status === 404 ? "Not in the list" : "Cannot be shown");
     fill(by("card-body"), [el("p", {}, sentence(why.message))]);
   }
 }

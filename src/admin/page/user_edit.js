@@ -1,9 +1,9 @@
 // The dialog that enters a user or changes an entry. It shows faults at their fields, and never overwrites what another
 // administrator has changed meanwhile.
 
-import { Refused, know_operator, operator, order } from "./api.js";
-import { by, el, fill, say } from "./dom.js";
-import { address, sentence } from "./words.js";
+import { Refused, set_operator, operator, order } from "./api.js";
+import { by, el, fill, set_text } from "./dom.js";
+import { address, sentence } from "./labels.js";
 
 /** @typedef {"user" | "line" | "device" | "name" | "department" | "title" | "mail" | "system" | "partition"} Field */
 
@@ -49,7 +49,7 @@ function mark(problems) {
     const found = problems.find((problem) => problem.field === field);
     input.setAttribute("aria-invalid", `${found !== undefined}`);
     const place = document.getElementById(`edit-${field}-problem`);
-    if (place) say(place, found ? `${sentence(found.says)} ${sentence(found.remedy)}` : "");
+    if (place) set_text(place, found ? `${sentence(found.says)} ${sentence(found.remedy)}` : "");
   }
   inputs.get(problems[0]?.field)?.focus();
 }
@@ -60,7 +60,7 @@ function mark(problems) {
  */
 function outcome(level, text) {
   by("edit-outcome").dataset.level = level;
-  say(by("edit-outcome"), text);
+  set_text(by("edit-outcome"), text);
 }
 
 /**
@@ -69,7 +69,7 @@ function outcome(level, text) {
  */
 function show_conflict(current) {
   version = current?.version ?? 0;
-  say(by("edit-yes"), "Save mine");
+  set_text(by("edit-yes"), "Save mine");
   if (!current) return fill(by("edit-conflict"), [el("p", {}, "Another administrator has removed this user. Saving enters the user again.")]);
   const differing = FIELDS.filter(([field]) => text_of(current, field) !== value(field));
   const rows = differing.map(([field, label]) => el("tr", {}, el("th", { scope: "row" }, label), el("td", { "data-label": "Now" }, text_of(current, field) || "none"), el("td", { "data-label": "Yours" }, value(field) || "none")));
@@ -89,7 +89,7 @@ function show_conflict(current) {
 
 function settle() {
   fill(by("edit-conflict"), []);
-  say(by("edit-yes"), "Save");
+  set_text(by("edit-yes"), "Save");
   outcome("", "");
 }
 
@@ -97,7 +97,7 @@ async function save() {
   if (!operator()) {
     const name = by("edit-operator").value.trim();
     if (!name) return by("edit-operator").focus();
-    know_operator(name);
+    set_operator(name);
   }
   const texts = Object.fromEntries(FIELDS.map(([field]) => [field, value(field)]));
   const body = JSON.stringify({ ...texts, is_licensed: licence.checked });
@@ -136,8 +136,8 @@ export function open(entry, like) {
   id = entry?.id ?? null;
   version = entry?.version ?? 0;
   const name = like ? like.name || address(like.user) : "";
-  say(by("edit-title"), entry ? `Change ${name}` : like ? `Exception for ${name}` : "Add a user");
-  say(by("edit-says"), entry || !like ? "" : "It takes precedence over the entry of the other source, and stays until you remove it.");
+  set_text(by("edit-title"), entry ? `Change ${name}` : like ? `Exception for ${name}` : "Add a user");
+  set_text(by("edit-says"), entry || !like ? "" : "It takes precedence over the entry of the other source, and stays until you remove it.");
   write(like);
   settle();
   mark([]);

@@ -1,8 +1,8 @@
 // The import of a file: first a preview with every faulty row, then the change.
 
-import { know_operator, operator, order } from "./api.js";
-import { by, el, fill, say } from "./dom.js";
-import { address, count, sentence } from "./words.js";
+import { set_operator, operator, order } from "./api.js";
+import { by, el, fill, set_text } from "./dom.js";
+import { address, count, sentence } from "./labels.js";
 
 /** Rows of the preview. The node counts the others. */
 const ROWS_MAX = 50;
@@ -23,7 +23,7 @@ function path(is_dry_run) {
  */
 function outcome(level, text) {
   by("import-outcome").dataset.level = level;
-  say(by("import-outcome"), text);
+  set_text(by("import-outcome"), text);
 }
 
 /** @param {unknown} why */
@@ -66,7 +66,7 @@ async function look() {
     const changes = view.new + view.changed + view.removed;
     const is_risky = by("import-replace").checked && view.faults > 0;
     by("import-yes").disabled = changes === 0 || is_risky || view.users === 0;
-    say(by("import-yes"), changes ? `Make ${count(changes, "change")}` : "Enter the users");
+    set_text(by("import-yes"), changes ? `Make ${count(changes, "change")}` : "Enter the users");
     const none = view.users === 0 ? "The file has no valid user." : "The list has these users already.";
     outcome("", is_risky ? "Users of faulty rows would be removed. Correct the rows, or keep the other users." : changes ? "" : none);
   } catch (why) {
@@ -78,7 +78,7 @@ async function enter() {
   const file = by("import-file").files?.[0];
   const name = by("import-operator").value.trim();
   if (!operator() && !name) return by("import-operator").focus();
-  if (!operator()) know_operator(name);
+  if (!operator()) set_operator(name);
   if (!file) return;
   by("import-yes").disabled = true;
   outcome("busy", "The node enters the users …");
@@ -86,7 +86,7 @@ async function enter() {
     await order("POST", path(false), file);
     fill(by("import-preview"), []);
     outcome("ok", "The users were entered.");
-    say(by("import-no"), "Close");
+    set_text(by("import-no"), "Close");
     by("import-no").focus();
     changed();
   } catch (why) {
@@ -98,8 +98,8 @@ async function enter() {
 export function open() {
   by("import-form").reset();
   by("import-operator-part").hidden = operator() !== "";
-  say(by("import-no"), "Cancel");
-  say(by("import-yes"), "Enter the users");
+  set_text(by("import-no"), "Cancel");
+  set_text(by("import-yes"), "Enter the users");
   look();
   by("import").showModal();
 }

@@ -1,13 +1,13 @@
 // The list of users: search, sources, and the entry that is open. It never has more than ROWS_MAX rows.
 
 import { Refused, ask } from "./api.js";
-import { by, el, fill, say } from "./dom.js";
+import { by, el, fill, set_text } from "./dom.js";
 import { sortable } from "./order.js";
 import * as card from "./user_card.js";
 import * as edit from "./user_edit.js";
 import * as importing from "./user_import.js";
 import * as views from "./views.js";
-import { address, ago, count, line_words, sentence, source_word } from "./words.js";
+import { address, ago, count, line_words, sentence, source_word } from "./labels.js";
 
 const ROWS = 50;
 const MORE = 100;
@@ -92,7 +92,7 @@ async function read() {
     const left_out = sources.flatMap((source) => source.left_out);
     const accounts = left_out.reduce((sum, reason) => sum + reason.accounts, 0);
     by("left-out").hidden = accounts === 0;
-    say(by("left-out-says"), `${count(accounts, "account")} with remote call control left out`);
+    set_text(by("left-out-says"), `${count(accounts, "account")} with remote call control left out`);
     fill(by("left-out-reasons"), left_out.map(reason));
     fill(by("users"), found.users.map(row));
     by("users").closest("table")?.toggleAttribute("hidden", found.total === 0);
@@ -100,10 +100,10 @@ async function read() {
     const empty = sources.length ? "The list is empty. Add a user, or import a file." : "This node has no list of users.";
     const none = like ? missing(like, left_out) : by("users-source").value ? "The list has no such user." : empty;
     const some = found.users.length < found.total ? `First ${found.users.length} of ${count(found.total, "user")}` : count(found.total, "user");
-    say(by("users-says"), found.total === 0 ? none : some);
+    set_text(by("users-says"), found.total === 0 ? none : some);
   } catch (why) {
     // Another failure is a lost connection, which the head of the page shows.
-    if (why instanceof Refused) say(by("users-says"), sentence(why.message));
+    if (why instanceof Refused) set_text(by("users-says"), sentence(why.message));
   }
 }
 
@@ -129,7 +129,7 @@ function changed() {
 }
 
 /** @param {Api.Event} event */
-export function heard(event) {
+export function on_event(event) {
   if (views.current() === "users" && ["session", "calls", "session_ended", "sessions", "refusal", "gap"].includes(event.kind)) card.read_soon();
 }
 

@@ -1,6 +1,6 @@
 // Summarizes the state of the pair in one sentence and lists its problems. Does not draw anything.
 
-import { count, list, sentence } from "./words.js";
+import { count, list, sentence } from "./labels.js";
 
 /** @typedef {"ok" | "warn" | "bad"} Level */
 /** @typedef {{ level: Level, what: string, remedy: string }} Problem */
@@ -39,9 +39,9 @@ function links_down(cluster) {
   /** @type {Map<string, string[]>} */
   const found = new Map();
   for (const node of cluster.nodes) {
-    const told = service(node);
-    if (!told || told.links_up === 0) continue;
-    for (const link of told.links_down ?? []) found.set(link, [...(found.get(link) ?? []), node.name]);
+    const state = service(node);
+    if (!state || state.links_up === 0) continue;
+    for (const link of state.links_down ?? []) found.set(link, [...(found.get(link) ?? []), node.name]);
   }
   return found;
 }
@@ -73,18 +73,18 @@ function problems(cluster, own, links) {
     } else if (node.says.voter && !node.says.voter.may_act) {
       add("warn", `${node.name} does not reach a quorum`, "It accepts no requests until it does. Check the network between the nodes.");
     }
-    const told = service(node);
+    const state = service(node);
     if (cluster.drained?.can_be_stopped === node.name) {
       const { can_be_stopped, served_by } = cluster.drained;
       add("warn", `${can_be_stopped} can be stopped now; ${served_by} serves its users`, `Do not stop ${served_by}. If ${can_be_stopped} is not to be stopped after all, let it take users again.`);
-    } else if (told && !told.is_ready && node.says?.voter?.may_act !== false) {
-      const remedy = told.is_draining ? "Let it take users again, or wait until it is empty." : "";
-      add("warn", `${node.name} takes no users: ${list(told.not_ready)}`, remedy);
+    } else if (state && !state.is_ready && node.says?.voter?.may_act !== false) {
+      const remedy = state.is_draining ? "Let it take users again, or wait until it is empty." : "";
+      add("warn", `${node.name} takes no users: ${list(state.not_ready)}`, remedy);
     }
     for (const { says, remedy } of node.says?.troubles ?? []) add("warn", `${node.name}: ${says}`, sentence(remedy));
   }
   for (const { says, remedy } of cluster.troubles ?? []) add("warn", says, sentence(remedy));
-  const has_no_link = (/** @type {Api.ServiceView | null} */ told) => told !== null && told.links > 0 && told.links_up === 0;
+  const has_no_link = (/** @type {Api.ServiceView | null} */ state) => state !== null && state.links > 0 && state.links_up === 0;
   const cut_off = cluster.nodes.filter((node) => has_no_link(service(node))).map((node) => node.name);
   if (cut_off.length) {
     const [reach, whose] = cut_off.length > 1 ? ["reach", "Their"] : ["reaches", "Its"];

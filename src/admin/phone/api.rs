@@ -85,7 +85,7 @@ async fn command(
 }
 
 #[derive(Deserialize)]
-struct Wanted {
+struct Parameters {
     #[serde(default)]
     search: String,
 }
@@ -96,7 +96,7 @@ struct Found {
     entries: Vec<DirectoryEntryView>,
 }
 
-async fn directory(State(state): Shared, Query(Wanted { search }): Query<Wanted>) -> Response {
+async fn directory(State(state): Shared, Query(Parameters { search }): Query<Parameters>) -> Response {
     let found =
         state.scans.run(state.backend().clone(), move |backend| backend.directory(&search, None, FOUND_MAX)).await;
     match found {

@@ -24,7 +24,7 @@ impl AdminServer {
         let certificate = engine(&config, copies, "phone_page")?;
         let app = Router::new().merge(page::phone_routes()).merge(routes(PhoneState::new(self.slot.clone())));
         let closed = self.closing.subscribe();
-        let (reply, reported) = oneshot::channel();
+        let (reply, receiver) = oneshot::channel();
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(StartError::Thread)?;
         let serving = move || {
             runtime.block_on(async move {
@@ -46,7 +46,7 @@ impl AdminServer {
         // Not joined: it ends with its connections.
         std::thread::Builder::new().name("phone-page".into()).spawn(serving).map_err(StartError::Thread)?;
         self.phone_addresses =
-            reported.await.map_err(|_| StartError::Thread(std::io::ErrorKind::BrokenPipe.into()))??;
+            receiver.await.map_err(|_| StartError::Thread(std::io::ErrorKind::BrokenPipe.into()))??;
         Ok(())
     }
 }

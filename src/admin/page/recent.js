@@ -1,7 +1,7 @@
 // The last takeover, the refused sign-ins, and the latest changes in one line each.
 
 import { by, el, fill } from "./dom.js";
-import { address, ago, count, gap, line_words, moment, reason_words, sentence } from "./words.js";
+import { address, ago, count, gap, line_words, moment, reason_words, sentence } from "./labels.js";
 
 /** @import { Cluster, Level } from "./verdict.js" */
 
@@ -16,8 +16,8 @@ const time = (at_ms) => el("time", { datetime: new Date(at_ms).toISOString() }, 
  * @param {Cluster} cluster
  */
 export function last_takeover(cluster) {
-  const told = cluster.nodes.flatMap((node) => node.says?.service?.last_takeover ?? []);
-  return told.sort((one, other) => other.at_ms - one.at_ms)[0] ?? null;
+  const reported = cluster.nodes.flatMap((node) => node.says?.service?.last_takeover ?? []);
+  return reported.sort((one, other) => other.at_ms - one.at_ms)[0] ?? null;
 }
 
 /** @param {Api.TakeoverView} takeover */
@@ -48,10 +48,10 @@ export function nearest_words({ user, name, line, device, source }) {
   return `${line_words(line)} at ${device}, ${name || address(user)}, ${where}`;
 }
 
-/** @param {Api.RefusalView[]} told */
-export function refusals(told) {
-  if (told.length === 0) return [el("li.quiet", {}, "No sign-in was refused.")];
-  return told.slice(0, REFUSALS_MAX).map((refusal) =>
+/** @param {Api.RefusalView[]} reported */
+export function refusals(reported) {
+  if (reported.length === 0) return [el("li.quiet", {}, "No sign-in was refused.")];
+  return reported.slice(0, REFUSALS_MAX).map((refusal) =>
     el(
       "li",
       {},
@@ -102,9 +102,9 @@ const lines = [];
 
 /** @param {Api.Event} event */
 export function happened(event) {
-  const told = line(event);
-  if (!told || lines[0]?.words === told[1]) return;
-  lines.unshift({ level: told[0], words: told[1], at_ms: Date.now() });
+  const reported = line(event);
+  if (!reported || lines[0]?.words === reported[1]) return;
+  lines.unshift({ level: reported[0], words: reported[1], at_ms: Date.now() });
   lines.length = Math.min(lines.length, LINES_MAX);
   show();
 }

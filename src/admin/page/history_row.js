@@ -1,7 +1,7 @@
 // One entry of the history as a row, for the history and for the card of a user.
 
 import { el } from "./dom.js";
-import { address, line_words, moment, reason_words, sentence } from "./words.js";
+import { address, line_words, moment, reason_words, sentence } from "./labels.js";
 
 /** @type {Record<Api.HistoryKind, string>} */
 export const KINDS = {
