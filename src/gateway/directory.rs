@@ -16,14 +16,14 @@ use crate::machine::phone_book::{Contact, sort_key};
 use crate::machine::presence::LyncPresence;
 use crate::machine::presence::document::class_of;
 use crate::machine::session::Session;
-use crate::presence::ShownPresences;
+use crate::presence::LyncPresences;
 use crate::store::{Parts, Records};
 
 /// The phone states of signed-in users, on any node, and people's presence in Lync.
 #[derive(Default)]
 pub(super) struct PhoneStates {
     sessions: Mutex<Parts<Session, PhoneSummary>>,
-    presences: ShownPresences,
+    presences: LyncPresences,
 }
 
 /// The members of a session that show the state of its phone.

@@ -11,19 +11,19 @@
 //! continues with the same records.
 
 mod calls;
-mod homes;
+mod home_pools;
+mod lync_presences;
 mod person;
 pub mod pool;
 mod pool_entry;
 mod rules_file;
-mod shown;
 mod state;
 #[cfg(test)]
 mod tests;
 mod worker;
 mod working_node;
 
+pub use lync_presences::LyncPresences;
 pub use rules_file::{RulesFile, check};
-pub use shown::ShownPresences;
 pub use state::{PoolState, PresenceState, State};
 pub use worker::{AskCentre, ConnectPool, Setup, run};

@@ -35,7 +35,7 @@ impl PoolEntry {
         Self { requests, waiting: BTreeMap::new(), people: BTreeMap::new(), state }
     }
 
-    pub fn knows(&self, sip: &Arc<str>) -> Option<Known> {
+    pub fn known_as(&self, sip: &Arc<str>) -> Option<Known> {
         self.people.get(sip).map(|(known, _)| *known)
     }
 
@@ -55,7 +55,7 @@ impl PoolEntry {
     }
 
     pub fn publish(&mut self, sip: &Arc<str>, presence: LyncPresence) {
-        if self.knows(sip) == Some(Known::Followed) {
+        if self.known_as(sip) == Some(Known::Followed) {
             self.waiting.insert((sip.clone(), true), PoolRequest::Publish { sip: sip.clone(), presence });
             self.send();
         }

@@ -258,9 +258,9 @@ fn both_sides_follow_each_other_and_nothing_comes_back() {
         site.centre.change("5101", |status| status.is_on_phone = false);
         site.both_show("5101", ALICE, "At Lunch", "15500 At Lunch").await;
         assert_eq!(site.sent(), (5, 1));
-        let shown = ShownPresences::default().all(&node.records);
-        let words: Vec<(&str, &str)> = shown.iter().map(|(who, shown)| (&**who, shown.text.as_str())).collect();
-        assert_eq!(words, [("alice@contoso.com", "At Lunch"), ("bob@contoso.com", "At Lunch")]);
+        let shown = LyncPresences::default().all(&node.records);
+        let texts: Vec<(&str, &str)> = shown.iter().map(|(who, shown)| (&**who, shown.text.as_str())).collect();
+        assert_eq!(texts, [("alice@contoso.com", "At Lunch"), ("bob@contoso.com", "At Lunch")]);
         let state = node.state.get();
         assert_eq!((state.works_here, state.people, state.pools[0].is_up), (true, 2, true));
     });
@@ -352,14 +352,14 @@ fn two_pools_that_name_each_other_are_asked_rarely() {
 
 /// The parts of a session's record that are read here.
 #[derive(Serialize, Deserialize)]
-struct Sketch {
+struct PartialRecord {
     appearance: Appearance,
     monitors: Vec<()>,
     is_out_of_service: bool,
     calls: BTreeMap<String, BTreeMap<String, String>>,
 }
 
-impl RecordBody for Sketch {
+impl RecordBody for PartialRecord {
     const KIND: u8 = Session::KIND;
 }
 
@@ -372,7 +372,7 @@ fn lync_shows_the_calls_of_phones_without_a_contact_centre() {
             let call = |state: &&str| ((*state).to_owned(), [("local".to_owned(), (*state).to_owned())].into());
             let calls = calls.iter().map(call).collect();
             let appearance = Appearance::new(ALICE, "tel:+14255550101;ext=5101", "5101");
-            let sketch = Sketch { appearance, monitors: vec![()], is_out_of_service: false, calls };
+            let sketch = PartialRecord { appearance, monitors: vec![()], is_out_of_service: false, calls };
             version = node.records.commit("session/1", version, Claims::default(), &sketch).await.unwrap();
             sleep(Duration::from_secs(3)).await;
             (version, site.lync.shows(ALICE))

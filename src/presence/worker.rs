@@ -18,7 +18,7 @@ use tracing::{info, warn};
 
 use super::RulesFile;
 use super::calls::Calls;
-use super::homes::Homes;
+use super::home_pools::HomePools;
 use super::person::{Member, PREFIX, PersonRecord, address_of, remove, store};
 use super::pool::{PoolEvent, PoolMemory, PoolRequest};
 use super::pool_entry::{Known, PoolEntry};
@@ -105,8 +105,8 @@ struct Worker<'s> {
     phones: BTreeMap<Phone, Arc<str>>,
     calls: Calls,
     people: BTreeMap<Arc<str>, Member>,
-    homes: Homes,
-    seats: Vec<PoolEntry>,
+    homes: HomePools,
+    pool_entries: Vec<PoolEntry>,
     events: Receiver<(usize, PoolEvent)>,
     storing: FuturesUnordered<LocalBoxFuture<'static, Stored>>,
     /// The connections to the pools. They end with the worker.
@@ -118,14 +118,14 @@ impl<'s> Worker<'s> {
         // Before anything is read, so that no change is missed.
         let notices = setup.records.store().watch();
         let (report, events) = channel(POOL_QUEUE_MAX);
-        let (mut seats, mut connections) = (Vec::new(), JoinSet::new());
+        let (mut pool_entries, mut connections) = (Vec::new(), JoinSet::new());
         for (at, pool) in setup.pools.iter().enumerate() {
             let (requests, waiting) = channel(POOL_QUEUE_MAX);
-            let (reply, mut reported) = channel(POOL_QUEUE_MAX);
-            seats.push(PoolEntry::new(&pool.name, requests));
+            let (reply, mut pool_reports) = channel(POOL_QUEUE_MAX);
+            pool_entries.push(PoolEntry::new(&pool.name, requests));
             let (connection, report) = ((setup.connect)(pool.clone(), waiting, reply), report.clone());
             let reporting = async move {
-                while let Some(event) = reported.recv().await {
+                while let Some(event) = pool_reports.recv().await {
                     // Err: the worker has ended.
                     let _ = report.send((at, event)).await;
                 }
@@ -140,8 +140,8 @@ impl<'s> Worker<'s> {
             phones: BTreeMap::new(),
             calls: Calls::default(),
             people: BTreeMap::new(),
-            homes: Homes::default(),
-            seats,
+            homes: HomePools::default(),
+            pool_entries,
             events,
             storing: FuturesUnordered::new(),
             _connections: connections,
@@ -228,22 +228,22 @@ impl<'s> Worker<'s> {
     fn register(&mut self, address: &Arc<str>) {
         let Some(at) = self.pool_of(address) else { return };
         let Some(member) = self.people.get_mut(address).filter(|member| member.is_known()) else { return };
-        let (seat, sip) = (&mut self.seats[at], &member.record.sip);
+        let (entry, sip) = (&mut self.pool_entries[at], &member.record.sip);
         let must_be_followed = self.setup.pools[at].watcher.is_none() || self.rules.may_publish_for(&member.who);
         let wanted = match self.rules.apply_to(&member.who) {
             false => None,
             true if must_be_followed => Some(Known::Followed),
             true => Some(Known::Watched),
         };
-        if seat.knows(sip) == wanted {
+        if entry.known_as(sip) == wanted {
             return;
         }
         match wanted {
-            None => seat.remove(sip),
-            Some(Known::Watched) => seat.add(sip, Known::Watched, PoolRequest::Watch { sip: sip.clone() }),
+            None => entry.remove(sip),
+            Some(Known::Watched) => entry.add(sip, Known::Watched, PoolRequest::Watch { sip: sip.clone() }),
             Some(Known::Followed) => {
                 let memory = member.record.memory.clone();
-                seat.add(sip, Known::Followed, PoolRequest::Follow { sip: sip.clone(), memory });
+                entry.add(sip, Known::Followed, PoolRequest::Follow { sip: sip.clone(), memory });
                 member.resume();
             }
         }
@@ -285,7 +285,7 @@ impl<'s> Worker<'s> {
                 Effect::Publish(presence) => {
                     (self.setup.count)("to_lync");
                     if let Some(at) = self.pool_of(address) {
-                        self.seats[at].publish(&sip, presence);
+                        self.pool_entries[at].publish(&sip, presence);
                     }
                 }
                 Effect::SetStatus(status) => {
@@ -328,19 +328,19 @@ impl<'s> Worker<'s> {
         if let PoolEvent::Elsewhere { sip, host, .. } = &event
             && self.homes.moved(sip, at, host, &self.setup.pools)
         {
-            return self.seats[at].remove(sip);
+            return self.pool_entries[at].remove(sip);
         }
-        let seat = &mut self.seats[at];
+        let entry = &mut self.pool_entries[at];
         let (sip, input) = match event {
-            PoolEvent::Up => return seat.is_up(None),
-            PoolEvent::Down { why } => return seat.is_up(Some(why)),
+            PoolEvent::Up => return entry.is_up(None),
+            PoolEvent::Down { why } => return entry.is_up(Some(why)),
             PoolEvent::Presence { sip, presence, is_own } => (sip, Input::Lync { presence, is_own }),
             PoolEvent::Published { sip, presence } => {
-                seat.refused(&sip, None);
+                entry.refused(&sip, None);
                 (sip, Input::Published(presence))
             }
             PoolEvent::Refused { sip, why } | PoolEvent::Elsewhere { sip, why, .. } => {
-                seat.refused(&sip, Some(why));
+                entry.refused(&sip, Some(why));
                 (sip, Input::NotPublished)
             }
             PoolEvent::Remember { sip, memory } => {
@@ -389,12 +389,12 @@ impl<'s> Worker<'s> {
             self.register(&address);
             self.advance(&address);
         }
-        for seat in &mut self.seats {
-            seat.send();
-            seat.count();
+        for entry in &mut self.pool_entries {
+            entry.send();
+            entry.count();
         }
-        let people = self.seats.iter().map(|seat| seat.state.people).sum();
-        let pools = self.seats.iter().map(|seat| seat.state.clone()).collect();
+        let people = self.pool_entries.iter().map(|entry| entry.state.people).sum();
+        let pools = self.pool_entries.iter().map(|entry| entry.state.clone()).collect();
         self.setup.state.set(State { works_here: true, people, pools });
     }
 
@@ -406,7 +406,7 @@ impl<'s> Worker<'s> {
         }
         let (Some(member), at) = (self.people.remove(address), self.pool_of(address)) else { return };
         if let Some(at) = at {
-            self.seats[at].remove(&member.record.sip);
+            self.pool_entries[at].remove(&member.record.sip);
         }
         self.homes.forget(address);
         if member.version > 0 {

@@ -11,7 +11,7 @@ use crate::machine::presence::sync::Sync;
 use crate::store::{Parts, Records};
 
 #[derive(Default)]
-pub struct ShownPresences(Mutex<Parts<PersonRecord, Shown>>);
+pub struct LyncPresences(Mutex<Parts<PersonRecord, Shown>>);
 
 /// The members of a person's record that are read.
 #[derive(Deserialize)]
@@ -20,7 +20,7 @@ struct Shown {
     sync: Sync,
 }
 
-impl ShownPresences {
+impl LyncPresences {
     /// The presences that are known, by address: `alice@contoso.com` in lower case. Reads every record that has changed since
     /// the last call.
     pub fn all(&self, records: &Records) -> BTreeMap<Arc<str>, LyncPresence> {

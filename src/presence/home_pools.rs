@@ -15,14 +15,14 @@ use crate::config::PresencePool;
 const MOVES_EVERY: Duration = Duration::from_secs(10);
 
 #[derive(Default)]
-pub struct Homes {
+pub struct HomePools {
     /// People who are not in the first pool of their domain, by address, with the time of their last move.
     found: BTreeMap<Arc<str>, (usize, Instant)>,
     /// People who are not registered in their new pool yet, and when they may be.
     moving: BTreeSet<(Instant, Arc<str>)>,
 }
 
-impl Homes {
+impl HomePools {
     pub fn pool_of(&self, address: &str, pools: &[PresencePool]) -> Option<usize> {
         let found = self.found.get(address).map(|(at, _)| *at);
         found.or_else(|| {
