@@ -61,7 +61,7 @@ impl CallEntry {
 
 #[derive(Default)]
 pub struct Calls {
-    seats: HashMap<Arc<str>, CallEntry>,
+    entries: HashMap<Arc<str>, CallEntry>,
     index: HashMap<Key, Arc<str>>,
     due: BTreeSet<(Moment, Arc<str>)>,
     /// Calls with each peer.
@@ -74,71 +74,71 @@ impl Calls {
     }
 
     pub fn is_empty(&self) -> bool {
-        self.seats.is_empty()
+        self.entries.is_empty()
     }
 
     /// Calls that have not ended at every side. See [`Call::has_ended`].
     pub fn going_on(&self) -> usize {
-        self.seats.values().filter(|seat| !seat.peers.is_empty()).count()
+        self.entries.values().filter(|entry| !entry.peers.is_empty()).count()
     }
 
     pub fn get(&self, id: &str) -> Option<&CallEntry> {
-        self.seats.get(id)
+        self.entries.get(id)
     }
 
     pub fn get_mut(&mut self, id: &str) -> Option<&mut CallEntry> {
-        self.seats.get_mut(id)
+        self.entries.get_mut(id)
     }
 
     pub fn ids(&self) -> Vec<Arc<str>> {
-        self.seats.keys().cloned().collect()
+        self.entries.keys().cloned().collect()
     }
 
     pub fn find(&self, key: &Key) -> Option<Arc<str>> {
         self.index.get(key).cloned()
     }
 
-    pub fn insert(&mut self, id: Arc<str>, seat: CallEntry) {
-        self.seats.insert(id.clone(), seat);
+    pub fn insert(&mut self, id: Arc<str>, entry: CallEntry) {
+        self.entries.insert(id.clone(), entry);
         self.changed(&id);
     }
 
     /// The call has changed: its dialogs and its deadline may be others.
     pub fn changed(&mut self, id: &Arc<str>) {
-        let Some(seat) = self.seats.get_mut(id) else { return };
-        let keys = seat.call.keys();
-        if keys != seat.keys {
-            for old in seat.keys.iter().filter(|old| !keys.contains(old)) {
+        let Some(entry) = self.entries.get_mut(id) else { return };
+        let keys = entry.call.keys();
+        if keys != entry.keys {
+            for old in entry.keys.iter().filter(|old| !keys.contains(old)) {
                 self.index.remove(old);
             }
             self.index.extend(keys.iter().map(|key| (key.clone(), id.clone())));
-            seat.keys = keys;
+            entry.keys = keys;
         }
-        let due = seat.call.deadline();
-        if due != seat.due {
-            if let Some(old) = seat.due {
+        let due = entry.call.deadline();
+        if due != entry.due {
+            if let Some(old) = entry.due {
                 self.due.remove(&(old, id.clone()));
             }
             self.due.extend(due.map(|due| (due, id.clone())));
-            seat.due = due;
+            entry.due = due;
         }
-        let peers = seat.call.peers();
-        if seat.peers != peers {
+        let peers = entry.call.peers();
+        if entry.peers != peers {
             let peers: Vec<String> = peers.into_iter().map(str::to_owned).collect();
-            count(&mut self.counts, &std::mem::replace(&mut seat.peers, peers), &seat.peers);
+            count(&mut self.counts, &std::mem::replace(&mut entry.peers, peers), &entry.peers);
         }
     }
 
     pub fn remove(&mut self, id: &Arc<str>) -> Option<CallEntry> {
-        let mut seat = self.seats.remove(id)?;
-        for key in seat.keys.drain(..) {
+        let mut entry = self.entries.remove(id)?;
+        for key in entry.keys.drain(..) {
             self.index.remove(&key);
         }
-        if let Some(due) = seat.due.take() {
+        if let Some(due) = entry.due.take() {
             self.due.remove(&(due, id.clone()));
         }
-        count(&mut self.counts, &seat.peers, &[]);
-        Some(seat)
+        count(&mut self.counts, &entry.peers, &[]);
+        Some(entry)
     }
 
     pub fn next_due(&self) -> Option<Moment> {
@@ -151,8 +151,8 @@ impl Calls {
             return None;
         }
         let (_, id) = self.due.pop_first()?;
-        if let Some(seat) = self.seats.get_mut(&id) {
-            seat.due = None;
+        if let Some(entry) = self.entries.get_mut(&id) {
+            entry.due = None;
         }
         Some(id)
     }

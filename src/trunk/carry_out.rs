@@ -63,8 +63,8 @@ impl Worker<'_> {
     /// The caller lets the call advance.
     fn undeliverable(&mut self, Waiting { call, message }: Waiting) {
         (self.setup.count)("undeliverable");
-        if let Some(seat) = call.and_then(|call| self.calls.get_mut(&call)) {
-            seat.waiting.push_back(Input::Undeliverable { message });
+        if let Some(entry) = call.and_then(|call| self.calls.get_mut(&call)) {
+            entry.waiting.push_back(Input::Undeliverable { message });
         }
     }
 

@@ -245,7 +245,7 @@ impl Worker<'_> {
         match records.owner_of(&key(id)) {
             None => Place::Nowhere,
             Some(owner) if owner == records.incarnation() => {
-                let may_resume = self.may_act() && !self.handover.is_moving(id);
+                let may_resume = self.may_act() && !self.switchover.is_moving(id);
                 if may_resume && self.resume(id) { Place::Here } else { Place::Unclear }
             }
             Some(owner) => records.node_of(owner).map_or(Place::Unclear, Place::At),

@@ -20,11 +20,11 @@ use tracing::{debug, error, info, warn};
 
 use super::calls::{CallEntry, Calls, PREFIX, key};
 use super::connections::{Connections, Event, Way, whose};
-use super::handover::Handover;
 use super::lanes::Lanes;
 use super::probes::Probes;
 use super::serving_nodes;
 use super::state::{PeerState, State};
+use super::switchover::Switchover;
 use super::{Request, Setup};
 use crate::id::Moment;
 use crate::machine::input::FlowId;
@@ -69,7 +69,7 @@ pub(super) struct Worker<'s> {
     pub calls: Calls,
     pub connections: Connections,
     pub lanes: Lanes,
-    pub handover: Handover,
+    pub switchover: Switchover,
     pub probes: Probes,
     pub opening: FuturesUnordered<BoxFuture<'static, (Way, io::Result<Stream>)>>,
     pub storing: FuturesUnordered<LocalBoxFuture<'static, Written>>,
@@ -79,7 +79,7 @@ pub(super) struct Worker<'s> {
     /// See [`BUSY_LOOKS`].
     busy_looks: u8,
     /// When to look for calls of nodes that handle none.
-    adopt_at: Option<Instant>,
+    take_over_at: Option<Instant>,
 }
 
 impl<'s> Worker<'s> {
@@ -100,7 +100,7 @@ impl<'s> Worker<'s> {
             calls: Calls::default(),
             connections: Connections::new(setup.records.incarnation(), setup.reading, inbox, setup.tap.clone()),
             lanes: Lanes::default(),
-            handover: Handover::default(),
+            switchover: Switchover::default(),
             probes: Probes::new(&setup.trunk),
             opening: FuturesUnordered::new(),
             storing: FuturesUnordered::new(),
@@ -108,7 +108,7 @@ impl<'s> Worker<'s> {
             notices,
             could_act: false,
             busy_looks: 0,
-            adopt_at: Some(Instant::now() + ENTERS_WITHIN),
+            take_over_at: Some(Instant::now() + ENTERS_WITHIN),
         }
     }
 
@@ -141,7 +141,7 @@ impl<'s> Worker<'s> {
                 }
                 Some((way, stream)) = self.opening.next(), if !self.opening.is_empty() => self.opened(way, stream),
                 Some((lane, answer)) = self.lanes.next(), if self.lanes.is_asking() => self.answered(&lane, answer),
-                Some(given) = self.handover.next(), if self.handover.is_asking() => self.given(given),
+                Some(given) = self.switchover.next(), if self.switchover.is_asking() => self.given(given),
                 noticed = self.notices.next() => match noticed {
                     Some(noticed) => self.noticed(noticed),
                     // The store has stopped, and the node with it.
@@ -241,9 +241,9 @@ impl<'s> Worker<'s> {
             Ok(Begun::Call { call, effects }) => {
                 (self.setup.count)("begun");
                 self.peers.began(now);
-                let mut seat = CallEntry::new(call, 0);
-                seat.invite = Some((flow, invite));
-                self.calls.insert(id.clone(), seat);
+                let mut entry = CallEntry::new(call, 0);
+                entry.invite = Some((flow, invite));
+                self.calls.insert(id.clone(), entry);
                 self.store(&id, effects);
                 self.advance(&id);
             }
@@ -259,19 +259,19 @@ impl<'s> Worker<'s> {
     }
 
     pub fn input(&mut self, id: &Arc<str>, input: Input) {
-        let Some(seat) = self.calls.get_mut(id) else { return };
-        if seat.waiting.len() >= WAITING_MAX {
+        let Some(entry) = self.calls.get_mut(id) else { return };
+        if entry.waiting.len() >= WAITING_MAX {
             return (self.setup.count)("overflow");
         }
-        seat.waiting.push_back(input);
+        entry.waiting.push_back(input);
         self.advance(id);
     }
 
     /// Handles what waits for a call, until its record must be written.
     pub fn advance(&mut self, id: &Arc<str>) {
         while self.may_act() {
-            let Some(seat) = self.calls.get_mut(id).filter(|seat| seat.effects.is_none()) else { return };
-            let Some(input) = seat.waiting.pop_front() else { return };
+            let Some(entry) = self.calls.get_mut(id).filter(|entry| entry.effects.is_none()) else { return };
+            let Some(input) = entry.waiting.pop_front() else { return };
             if let Some(effects) = self.step(id, input) {
                 self.store(id, effects);
             }
@@ -281,7 +281,7 @@ impl<'s> Worker<'s> {
     /// The call with the dialog that this message wants to replace.
     fn replaced_by(&self, message: &Message) -> Option<Box<Call>> {
         let id = self.calls.find(&key_replaced(message)?)?;
-        self.calls.get(&id).map(|seat| seat.call.clone())
+        self.calls.get(&id).map(|entry| entry.call.clone())
     }
 
     /// `None`: the call is as it was before.
@@ -296,8 +296,8 @@ impl<'s> Worker<'s> {
             peers: &self.peers,
             other: other.as_deref(),
         };
-        let seat = self.calls.get_mut(id)?;
-        let stepped = catch_unwind(AssertUnwindSafe(|| seat.call.step(input, &context)));
+        let entry = self.calls.get_mut(id)?;
+        let stepped = catch_unwind(AssertUnwindSafe(|| entry.call.step(input, &context)));
         if stepped.is_err() {
             self.crashed(id);
         }
@@ -309,16 +309,16 @@ impl<'s> Worker<'s> {
     fn crashed(&mut self, id: &Arc<str>) {
         (self.setup.count)("crashed");
         let stored = self.setup.records.load::<Call>(&key(id)).ok().flatten();
-        let Some(seat) = self.calls.get_mut(id) else { return };
-        seat.crashes += 1;
+        let Some(entry) = self.calls.get_mut(id) else { return };
+        entry.crashes += 1;
         match stored {
-            Some(stored) if seat.crashes < CRASHES_MAX => {
+            Some(stored) if entry.crashes < CRASHES_MAX => {
                 error!(call = %id, "a message has caused a panic and is ignored; please report this with the lines above");
-                *seat.call = stored.value;
+                *entry.call = stored.value;
             }
             _ => {
                 error!(call = %id, "a call crashes repeatedly and is given up; please report this with the lines above");
-                let version = seat.version;
+                let version = entry.version;
                 self.calls.remove(id);
                 let removing = self.setup.records.remove(&key(id), version);
                 tokio::task::spawn_local(async move {
@@ -338,16 +338,16 @@ impl<'s> Worker<'s> {
                 if successor == own {
                     self.resume_all();
                 }
-                self.adopt_at = Some(Instant::now() + ENTERS_WITHIN);
+                self.take_over_at = Some(Instant::now() + ENTERS_WITHIN);
             }
             Watched::Notice(Notice::Joined { .. }) => {
                 // A node that restarts quickly is not fenced.
                 self.repeat_invites();
-                self.adopt_at = Some(Instant::now() + ENTERS_WITHIN);
+                self.take_over_at = Some(Instant::now() + ENTERS_WITHIN);
             }
             Watched::Notice(Notice::Replaced) | Watched::Missed(_) => {
                 for id in self.calls.ids() {
-                    let is_stored = self.calls.get(&id).is_some_and(|seat| seat.version > 0);
+                    let is_stored = self.calls.get(&id).is_some_and(|entry| entry.version > 0);
                     if is_stored && self.setup.records.owner_of(&key(&id)).is_some_and(|owner| owner != own) {
                         self.calls.remove(&id);
                     }
@@ -356,9 +356,9 @@ impl<'s> Worker<'s> {
             }
             Watched::Notice(Notice::Taken { key, owner, .. }) if owner != own => {
                 if let Some(id) = key.strip_prefix(PREFIX).map(Arc::from)
-                    && let Some(seat) = self.calls.remove(&id)
+                    && let Some(entry) = self.calls.remove(&id)
                 {
-                    self.pass_on_waiting(&id, seat.waiting);
+                    self.pass_on_waiting(&id, entry.waiting);
                 }
             }
             Watched::Notice(_) => {}
@@ -373,7 +373,7 @@ impl<'s> Worker<'s> {
             match loaded {
                 Ok(loaded) if loaded.owner == own => {
                     let id: Arc<str> = loaded.key.strip_prefix(PREFIX).unwrap_or(&loaded.key).into();
-                    if self.calls.get(&id).is_none() && !self.handover.is_moving(&id) {
+                    if self.calls.get(&id).is_none() && !self.switchover.is_moving(&id) {
                         resumed += 1;
                         self.calls.insert(id.clone(), CallEntry::new(Box::new(loaded.value), loaded.version));
                         self.input(&id, Input::Resume);
@@ -415,12 +415,12 @@ impl<'s> Worker<'s> {
         if !Arc::ptr_eq(&rules, &self.settings.rules) {
             self.settings.rules = rules;
         }
-        if can_act && self.adopt_at.is_some_and(|at| at <= Instant::now()) {
-            self.adopt_at = None;
-            self.adopt();
+        if can_act && self.take_over_at.is_some_and(|at| at <= Instant::now()) {
+            self.take_over_at = None;
+            self.take_over_orphans();
         }
         self.probe();
-        self.give();
+        self.offer_calls();
         self.show();
         self.busy_looks = self.busy_looks.saturating_sub(1);
     }

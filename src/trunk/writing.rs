@@ -19,14 +19,14 @@ const PAUSE: Duration = Duration::from_millis(50);
 impl Worker<'_> {
     /// Writes the record, or removes it if the call has ended. Then the effects are carried out.
     pub(super) fn store(&mut self, id: &Arc<str>, effects: Vec<Effect>) {
-        let Some(seat) = self.calls.get_mut(id) else { return };
+        let Some(entry) = self.calls.get_mut(id) else { return };
         let has_ended = matches!(effects.last(), Some(Effect::Ended(_)));
-        seat.effects = Some(effects);
-        let (key, version) = (key(id), seat.version);
+        entry.effects = Some(effects);
+        let (key, version) = (key(id), entry.version);
         let commit = match has_ended {
             true if version == 0 => return self.written(id, Ok(0), true),
             true => self.setup.records.remove(&key, version),
-            false => self.setup.records.commit(&key, version, Claims::default(), &*seat.call),
+            false => self.setup.records.commit(&key, version, Claims::default(), &*entry.call),
         };
         match commit.now() {
             Ok(done) => self.written(id, done, false),
@@ -38,11 +38,11 @@ impl Worker<'_> {
     }
 
     pub(super) fn written(&mut self, id: &Arc<str>, done: Result<u64, CommitRefused>, is_last: bool) {
-        let Some(seat) = self.calls.get_mut(id) else { return };
+        let Some(entry) = self.calls.get_mut(id) else { return };
         let why = match done {
             Ok(version) => {
-                (seat.version, seat.invite) = (version, None);
-                let effects = seat.effects.take().unwrap_or_default();
+                (entry.version, entry.invite) = (version, None);
+                let effects = entry.effects.take().unwrap_or_default();
                 return self.carry_out(id, effects);
             }
             Err(why) => why,
@@ -50,10 +50,10 @@ impl Worker<'_> {
         if is_last {
             return self.lost(id, &why);
         }
-        let has_ended = seat.effects.as_ref().is_some_and(|effects| matches!(effects.last(), Some(Effect::Ended(_))));
-        let call = (!has_ended).then(|| seat.call.clone());
-        let within = if seat.invite.is_some() { BEGINS_WITHIN } else { Duration::MAX };
-        let (id, records, key, version) = (id.clone(), self.setup.records.clone(), key(id), seat.version);
+        let has_ended = entry.effects.as_ref().is_some_and(|effects| matches!(effects.last(), Some(Effect::Ended(_))));
+        let call = (!has_ended).then(|| entry.call.clone());
+        let within = if entry.invite.is_some() { BEGINS_WITHIN } else { Duration::MAX };
+        let (id, records, key, version) = (id.clone(), self.setup.records.clone(), key(id), entry.version);
         self.storing.push(Box::pin(async move {
             let writing = write_again(records, key, version, call, why);
             let late = || Err(CommitError::TimedOut.into());
@@ -63,9 +63,9 @@ impl Worker<'_> {
 
     /// The store does not accept the call: another node has it, or a new call came while there was no quorum.
     fn lost(&mut self, id: &Arc<str>, why: &CommitRefused) {
-        let Some(seat) = self.calls.remove(id) else { return };
+        let Some(entry) = self.calls.remove(id) else { return };
         info!(call = %id, reason = %why, "this node does not continue a call");
-        match seat.invite {
+        match entry.invite {
             Some((flow, invite)) => {
                 let peer = self.connections.peer_of(flow).cloned().unwrap_or_default();
                 self.refuse(flow, &peer, &invite, 503, None);
@@ -73,7 +73,7 @@ impl Worker<'_> {
                     self.forget(id);
                 }
             }
-            None => self.pass_on_waiting(id, seat.waiting),
+            None => self.pass_on_waiting(id, entry.waiting),
         }
     }
 }

@@ -44,7 +44,7 @@ pub struct Moved {
 }
 
 /// The result of offering or taking a call.
-pub enum Given {
+pub enum OfferOutcome {
     /// Offered to the node to which all calls go.
     Offered { id: Arc<str>, is_taken: bool },
     /// Taken from another node. `answer`: to the node that has offered it.
@@ -54,13 +54,13 @@ pub enum Given {
 }
 
 #[derive(Default)]
-pub struct Handover {
+pub struct Switchover {
     plan: Option<Plan>,
     /// Calls that were offered.
     giving: HashMap<Arc<str>, CallEntry>,
     /// Calls that are being taken from other nodes.
     taking: HashSet<Arc<str>>,
-    asking: FuturesUnordered<LocalBoxFuture<'static, Given>>,
+    asking: FuturesUnordered<LocalBoxFuture<'static, OfferOutcome>>,
 }
 
 struct Plan {
@@ -70,7 +70,7 @@ struct Plan {
     done: oneshot::Sender<Moved>,
 }
 
-impl Handover {
+impl Switchover {
     pub fn is_asking(&self) -> bool {
         !self.asking.is_empty()
     }
@@ -80,7 +80,7 @@ impl Handover {
         self.giving.contains_key(id) || self.taking.contains(id)
     }
 
-    pub async fn next(&mut self) -> Option<Given> {
+    pub async fn next(&mut self) -> Option<OfferOutcome> {
         self.asking.next().await
     }
 }
@@ -90,8 +90,8 @@ impl Worker<'_> {
         match request {
             Request::HandOver { successor, done } => {
                 let until = Instant::now() + PATIENCE;
-                self.handover.plan = Some(Plan { successor, until, moved: Moved::default(), done });
-                self.give();
+                self.switchover.plan = Some(Plan { successor, until, moved: Moved::default(), done });
+                self.offer_calls();
             }
             Request::PeerMessage { peer_message: PeerMessage::Take { call, version }, answer, .. } => {
                 if !self.may_act() || (self.setup.is_leaving)() {
@@ -129,7 +129,7 @@ impl Worker<'_> {
             PeerMessage::Received { call, flow, .. } => {
                 let id = match call {
                     Some(call) => {
-                        Some(Arc::<str>::from(call)).filter(|id| !self.handover.is_moving(id) && self.resume(id))
+                        Some(Arc::<str>::from(call)).filter(|id| !self.switchover.is_moving(id) && self.resume(id))
                     }
                     None => key_of(&message).and_then(|key| self.calls.find(&key)),
                 };
@@ -142,35 +142,35 @@ impl Worker<'_> {
     }
 
     /// Offers the next calls to the node to which all go. A call whose record is being written is offered later.
-    pub(super) fn give(&mut self) {
-        let Some(plan) = &self.handover.plan else { return };
+    pub(super) fn offer_calls(&mut self) {
+        let Some(plan) = &self.switchover.plan else { return };
         let is_late = Instant::now() > plan.until;
         let successor = plan.successor.clone();
         for id in self.calls.ids() {
-            if is_late || self.handover.giving.len() >= AT_ONCE {
+            if is_late || self.switchover.giving.len() >= AT_ONCE {
                 break;
             }
-            if !self.calls.get(&id).is_some_and(|seat| seat.is_idle() && seat.version > 0) {
+            if !self.calls.get(&id).is_some_and(|entry| entry.is_idle() && entry.version > 0) {
                 continue;
             }
-            let Some(seat) = self.calls.remove(&id) else { continue };
-            let peer_message = PeerMessage::Take { call: id.to_string(), version: seat.version };
+            let Some(entry) = self.calls.remove(&id) else { continue };
+            let peer_message = PeerMessage::Take { call: id.to_string(), version: entry.version };
             let (asking, records) = ((self.setup.ask)(&successor, peer_message.with(&[])), self.setup.records.clone());
-            self.handover.giving.insert(id.clone(), seat);
-            self.handover.asking.push(Box::pin(async move {
+            self.switchover.giving.insert(id.clone(), entry);
+            self.switchover.asking.push(Box::pin(async move {
                 let answer = asking.await;
                 // The other node may have taken it although its answer was lost.
                 let is_known = records.store().catch_up().await.is_ok();
                 let is_own = records.owner_of(&key(&id)) == Some(records.incarnation());
-                let is_said = answer.is_ok_and(|answer| {
+                let is_accepted = answer.is_ok_and(|answer| {
                     serde_json::from_slice(&answer).is_ok_and(|output: Answer| output == Answer::Taken)
                 });
-                Given::Offered { id, is_taken: if is_known { !is_own } else { is_said } }
+                OfferOutcome::Offered { id, is_taken: if is_known { !is_own } else { is_accepted } }
             }));
         }
-        if self.handover.giving.is_empty()
+        if self.switchover.giving.is_empty()
             && (is_late || self.calls.is_empty())
-            && let Some(Plan { successor, mut moved, done, .. }) = self.handover.plan.take()
+            && let Some(Plan { successor, mut moved, done, .. }) = self.switchover.plan.take()
         {
             moved.stayed = self.calls.going_on();
             if moved.moved + moved.stayed > 0 {
@@ -181,27 +181,27 @@ impl Worker<'_> {
         }
     }
 
-    pub(super) fn given(&mut self, given: Given) {
+    pub(super) fn given(&mut self, given: OfferOutcome) {
         match given {
-            Given::Forgotten { id } => {
-                self.handover.taking.remove(&id);
+            OfferOutcome::Forgotten { id } => {
+                self.switchover.taking.remove(&id);
             }
-            Given::Offered { id, is_taken } => {
-                let Some(seat) = self.handover.giving.remove(&id) else { return };
+            OfferOutcome::Offered { id, is_taken } => {
+                let Some(entry) = self.switchover.giving.remove(&id) else { return };
                 if !is_taken {
                     // It is offered again with the next tick.
-                    return self.calls.insert(id, seat);
+                    return self.calls.insert(id, entry);
                 }
-                if let Some(plan) = &mut self.handover.plan {
-                    plan.moved.moved += usize::from(!seat.call.has_ended());
-                    if seat.call.is_in_set_up() {
+                if let Some(plan) = &mut self.switchover.plan {
+                    plan.moved.moved += usize::from(!entry.call.has_ended());
+                    if entry.call.is_in_set_up() {
                         plan.moved.in_set_up.push(key(&id));
                     }
                 }
-                self.give();
+                self.offer_calls();
             }
-            Given::Taken { id, is_taken, answer } => {
-                self.handover.taking.remove(&id);
+            OfferOutcome::Taken { id, is_taken, answer } => {
+                self.switchover.taking.remove(&id);
                 let loaded = self.setup.records.load::<Call>(&key(&id)).ok().flatten().filter(|_| is_taken);
                 let output = match loaded {
                     Some(loaded) => {
@@ -223,16 +223,18 @@ impl Worker<'_> {
 
     fn take(&mut self, id: Arc<str>, version: u64, answer: Option<oneshot::Sender<Answer>>) {
         let taking = self.setup.records.take(&key(&id), version);
-        self.handover.taking.insert(id.clone());
-        self.handover.asking.push(Box::pin(async move { Given::Taken { id, is_taken: taking.await.is_ok(), answer } }));
+        self.switchover.taking.insert(id.clone());
+        self.switchover
+            .asking
+            .push(Box::pin(async move { OfferOutcome::Taken { id, is_taken: taking.await.is_ok(), answer } }));
     }
 
     /// Removes the record of a refused call whenever it appears: the store has not answered in time. Otherwise a later
     /// takeover would continue the call.
     pub(super) fn forget(&mut self, id: &Arc<str>) {
         let (id, records) = (id.clone(), self.setup.records.clone());
-        self.handover.taking.insert(id.clone());
-        self.handover.asking.push(Box::pin(async move {
+        self.switchover.taking.insert(id.clone());
+        self.switchover.asking.push(Box::pin(async move {
             for _ in 0..LOOKS_MAX {
                 sleep(LOOK).await;
                 if let Some(record) = records.store().read(&key(&id))
@@ -241,7 +243,7 @@ impl Worker<'_> {
                     break;
                 }
             }
-            Given::Forgotten { id }
+            OfferOutcome::Forgotten { id }
         }));
     }
 
@@ -249,14 +251,14 @@ impl Worker<'_> {
     /// A repeated INVITE shows them another one.
     pub(super) fn repeat_invites(&mut self) {
         for id in self.calls.ids() {
-            if self.calls.get(&id).is_some_and(|seat| seat.call.is_in_set_up()) {
+            if self.calls.get(&id).is_some_and(|entry| entry.call.is_in_set_up()) {
                 self.input(&id, Input::Resume);
             }
         }
     }
 
     /// Takes the calls of nodes that handle none.
-    pub(super) fn adopt(&mut self) {
+    pub(super) fn take_over_orphans(&mut self) {
         let nodes = serving_nodes::all(&self.setup.records);
         let records = self.setup.records.store().scan(PREFIX);
         for record in records.into_iter().filter(|record| !nodes.contains(&record.owner)) {
