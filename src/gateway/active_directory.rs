@@ -106,8 +106,8 @@ impl Poll {
         let checking = tokio::task::spawn_blocking(move || attribute_faults(&config));
         // Err: it has panicked. The reader reports it again.
         let faults = checking.await.unwrap_or_default();
-        let says = "the attribute file of Active Directory is rejected, the last good attributes stay in use";
-        self.troubles.set_file(ATTRIBUTE_FILE, of_file(ATTRIBUTE_FILE, says, &faults));
+        let message = "the attribute file of Active Directory is rejected, the last good attributes stay in use";
+        self.troubles.set_file(ATTRIBUTE_FILE, of_file(ATTRIBUTE_FILE, message, &faults));
     }
 
     async fn read(&mut self) {

@@ -106,12 +106,12 @@ impl NodeBackend {
     /// Whether every session thread accepts work and answers.
     pub async fn threads_answer(&self) -> bool {
         let asked = self.arbiters.iter().map(|arbiter| {
-            let (reply, reported) = oneshot::channel();
+            let (reply, receiver) = oneshot::channel();
             let is_taken = arbiter.spawn_fn(move || {
                 // Err: the time-out has passed.
                 let _ = reply.send(());
             });
-            async move { is_taken && matches!(timeout(PROBE, reported).await, Ok(Ok(()))) }
+            async move { is_taken && matches!(timeout(PROBE, receiver).await, Ok(Ok(()))) }
         });
         join_all(asked).await.into_iter().all(|answers| answers)
     }
@@ -126,7 +126,7 @@ impl Backend for NodeBackend {
     fn node(&self) -> NodeView {
         let node = &self.node;
         let not_ready = self.reasons();
-        let links_up = node.links.iter().filter(|seat| seat.is_up()).count();
+        let links_up = node.links.iter().filter(|link| link.is_up()).count();
         let service = ServiceView {
             is_ready: not_ready.is_empty(),
             not_ready,
@@ -139,7 +139,7 @@ impl Backend for NodeBackend {
             flows: node.flows.count(),
             links_up,
             links: node.links.iter().count(),
-            links_down: node.links.iter().filter(|seat| !seat.is_up()).map(|seat| seat.name.clone()).collect(),
+            links_down: node.links.iter().filter(|link| !link.is_up()).map(|link| link.name.clone()).collect(),
             last_takeover: node.last_takeover.last().map(takeover_view),
             users: Some(users_view(&self.directory, &self.users)),
             presence: self.presence_view(),
@@ -153,8 +153,8 @@ impl Backend for NodeBackend {
         NodeView { troubles, ..cluster_status::node_view(&self.name, self.began, node.pair.as_ref(), Some(service)) }
     }
 
-    fn set_admin_troubles(&self, tells: TroubleSource) {
-        self.troubles.set_admin_troubles(tells);
+    fn set_admin_troubles(&self, source: TroubleSource) {
+        self.troubles.set_admin_troubles(source);
     }
 
     fn readiness(&self) -> BoxFuture<'_, Result<(), Vec<String>>> {
@@ -238,12 +238,12 @@ impl Backend for NodeBackend {
 
     fn links(&self) -> BoxFuture<'_, Vec<LinkView>> {
         Box::pin(async move {
-            let asked = self.node.links.iter().map(|seat| async move {
-                let mail = seat.mail()?;
+            let asked = self.node.links.iter().map(|link| async move {
+                let mail = link.mail()?;
                 timeout(LINK_ANSWERS_WITHIN, mail.status.send(AskStatus)).await.ok()?.ok()
             });
             let answers = join_all(asked).await;
-            let view = |(seat, answer): (&Arc<LinkEntry>, Option<LinkStatus>)| {
+            let view = |(link, answer): (&Arc<LinkEntry>, Option<LinkStatus>)| {
                 match answer {
                     Some(status) => LinkView {
                         name: status.name,
@@ -261,12 +261,12 @@ impl Backend for NodeBackend {
                         unreadable: status.unreadable,
                     },
                     None => LinkView {
-                        name: seat.name.clone(),
+                        name: link.name.clone(),
                         address: String::new(),
-                        state: if self.troubles.of_link(&seat.name).is_some() { "down" } else { "no answer" }
+                        state: if self.troubles.of_link(&link.name).is_some() { "down" } else { "no answer" }
                             .to_owned(),
                         generation: 0,
-                        last_error: Some(match self.troubles.of_link(&seat.name) {
+                        last_error: Some(match self.troubles.of_link(&link.name) {
                             Some(why) => format!("its password cannot be read: {why}"),
                             None => "its actor does not answer".to_owned(),
                         }),
@@ -358,7 +358,7 @@ impl Backend for NodeBackend {
                 .map_or(0, |last| ms(last.gap).max(1)),
             traces: node.tap.traces() as u64,
             trace_lost: node.tap.lost(),
-            link_reconnects: node.links.iter().map(|seat| (seat.name.clone(), seat.reconnects())).collect(),
+            link_reconnects: node.links.iter().map(|link| (link.name.clone(), link.reconnects())).collect(),
             listed_users: self.users_by_source(),
             unused_entries: Some(self.users.in_use().conflicts_count as u64),
             certificates: self.certificates.expiries(),

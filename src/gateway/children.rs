@@ -55,20 +55,20 @@ pub(super) fn link_child(
                     return Ok(());
                 }
             };
-            let Some(seat) = node.links.iter().nth(at).cloned() else { return Ok(()) };
+            let Some(entry) = node.links.iter().nth(at).cloned() else { return Ok(()) };
             let may_act = {
                 let node = node.clone();
                 Arc::new(move || node.may_act())
             };
             let leave_after = Some(Duration::from_secs(config.leave_after_s.into())).filter(|after| !after.is_zero());
             let driver = crate::cti::driver(&config, &password);
-            let link = LinkActor::new(config, driver, connector).counting(seat.times_up()).tapped(node.tap.clone());
+            let link = LinkActor::new(config, driver, connector).counting(entry.times_up()).tapped(node.tap.clone());
             let on_unreadable = {
                 let node = node.clone();
                 Arc::new(move || node.counters.count("cti", "unreadable"))
             };
             let on_centre = {
-                let (node, system) = (node.clone(), seat.system.as_deref().map(Arc::from));
+                let (node, system) = (node.clone(), entry.system.as_deref().map(Arc::from));
                 Arc::new(move |news| node.centre.put(system.clone(), news))
             };
             let link =
@@ -76,18 +76,18 @@ pub(super) fn link_child(
             let state = link.watch_state();
             let addr = starter.actor(|_, _| link);
             let mail = Arc::new(LinkActor::mail(&addr));
-            seat.register(mail.clone());
+            entry.register(mail.clone());
             if node.centre.is_read {
                 // Ignores the mailbox's bound: sent once per run of the link.
                 mail.centre.do_send(AskCentre(CentreAsk::Follow));
             }
-            FeatureProbe::new(seat.clone(), mail).start();
-            node.routes.bind_again(&seat.name);
+            FeatureProbe::new(entry.clone(), mail).start();
+            node.routes.bind_again(&entry.name);
             actix_rt::spawn({
                 let node = node.clone();
                 async move {
-                    has_panicked("state of a link", follow(&node, &seat, state, leave_after)).await;
-                    seat.set_up(false);
+                    has_panicked("state of a link", follow(&node, &entry, state, leave_after)).await;
+                    entry.set_up(false);
                 }
             });
             Ok(())
@@ -111,17 +111,17 @@ fn phone_names(link: &Cti, node: Arc<Node>, users: Arc<UserList>) -> Arc<dyn Fn(
 
 /// Publishes whether the link is up. Each time that it has been down for `leave_after`, its sessions move to
 /// another link of their phone system, if one is up.
-async fn follow(node: &Node, seat: &LinkEntry, mut state: watch::Receiver<LinkState>, leave_after: Option<Duration>) {
+async fn follow(node: &Node, entry: &LinkEntry, mut state: watch::Receiver<LinkState>, leave_after: Option<Duration>) {
     let leave_at = || leave_after.map(|after| Instant::now() + after);
     let mut given_up_at = leave_at();
     loop {
         let is_up = *state.borrow_and_update() == LinkState::Up;
-        if seat.is_up() != is_up {
-            seat.set_up(is_up);
+        if entry.is_up() != is_up {
+            entry.set_up(is_up);
             node.counters.count("link", if is_up { "up" } else { "down" });
             given_up_at = leave_at();
-            let why = if is_up { None } else { reason(seat).await };
-            node.record_link(&seat.name, is_up, why);
+            let why = if is_up { None } else { reason(entry).await };
+            node.record_link(&entry.name, is_up, why);
         }
         let is_down_too_long = async {
             match given_up_at.filter(|_| !is_up) {
@@ -132,8 +132,8 @@ async fn follow(node: &Node, seat: &LinkEntry, mut state: watch::Receiver<LinkSt
         tokio::select! {
             changed = state.changed() => if changed.is_err() { return },
             () = is_down_too_long => {
-                seat.give_up();
-                node.routes.leave_link(&seat.name);
+                entry.give_up();
+                node.routes.leave_link(&entry.name);
                 given_up_at = leave_at();
             }
         }
@@ -141,8 +141,8 @@ async fn follow(node: &Node, seat: &LinkEntry, mut state: watch::Receiver<LinkSt
 }
 
 /// Why the link is down. `None`: the cause is unknown.
-async fn reason(seat: &LinkEntry) -> Option<String> {
-    let mail = seat.mail()?;
+async fn reason(entry: &LinkEntry) -> Option<String> {
+    let mail = entry.mail()?;
     timeout(REASON_WITHIN, mail.status.send(AskStatus)).await.ok()?.ok()?.last_error
 }
 

@@ -8,7 +8,7 @@ use std::time::Instant;
 use serde::{Deserialize, Serialize};
 
 use super::backend::ms;
-use super::troubles::{mind_the_difference, users_differ};
+use super::troubles::{correct_refusal_advice, users_differ};
 use crate::actor::node::last_takeover::Takeover;
 use crate::admin::{
     AdminCommand, Backend, ClusterView, Done, DrainedView, NodeView, NotDone, Readiness, RefusalView, SeenNode,
@@ -41,19 +41,19 @@ pub(super) fn node_view(
 pub(super) async fn cluster_view(pair: &ClusterNode, own: NodeView) -> ClusterView {
     let (name, epoch) = pair.cluster();
     let status = pair.status();
-    let mut told: BTreeMap<u64, Option<NodeView>> = pair
+    let mut statuses: BTreeMap<u64, Option<NodeView>> = pair
         .peer_statuses()
         .await
         .into_iter()
-        .map(|(id, told)| (id, told.and_then(|told| serde_json::from_slice(&told).ok())))
+        .map(|(id, bytes)| (id, bytes.and_then(|bytes| serde_json::from_slice(&bytes).ok())))
         .collect();
-    told.insert(status.id, Some(own));
-    let newest = told.values().flatten().filter_map(|node| node.voter.as_ref()?.last).max().unwrap_or_default();
+    statuses.insert(status.id, Some(own));
+    let newest = statuses.values().flatten().filter_map(|node| node.voter.as_ref()?.last).max().unwrap_or_default();
     let mut nodes: Vec<SeenNode> = status
         .voters
         .iter()
         .map(|(id, voter)| {
-            let says = told.remove(id).flatten();
+            let says = statuses.remove(id).flatten();
             let applied = says.as_ref().and_then(|node| node.voter.as_ref()).and_then(|voter| voter.applied);
             SeenNode {
                 id: *id,
@@ -93,16 +93,16 @@ fn drained(nodes: &[SeenNode]) -> Option<DrainedView> {
 
 /// The refused sign-ins of all nodes that answer, newest first.
 pub(super) async fn refusals(pair: &ClusterNode, own: NodeView, refusals: Vec<RefusalView>) -> Vec<RefusalView> {
-    let told: Vec<Vec<u8>> = pair.peer_statuses().await.into_values().flatten().collect();
-    let others = told.iter().filter_map(|told| serde_json::from_slice::<Refusals>(told).ok());
+    let statuses: Vec<Vec<u8>> = pair.peer_statuses().await.into_values().flatten().collect();
+    let others = statuses.iter().filter_map(|bytes| serde_json::from_slice::<Refusals>(bytes).ok());
     let mut all = refusals;
-    all.extend(others.flat_map(|told| told.refusals));
+    all.extend(others.flat_map(|other| other.refusals));
     all.sort_by_key(|refusal| Reverse(refusal.at_ms));
-    let nodes = told.iter().filter_map(|told| serde_json::from_slice::<NodeView>(told).ok());
+    let nodes = statuses.iter().filter_map(|bytes| serde_json::from_slice::<NodeView>(bytes).ok());
     let mut nodes: Vec<NodeView> = nodes.chain([own]).collect();
     nodes.sort_by(|one, other| one.name.cmp(&other.name));
     let services = nodes.iter().filter_map(|node| Some((node.name.as_str(), node.service.as_ref()?)));
-    mind_the_difference(&mut all, &services.collect::<Vec<_>>());
+    correct_refusal_advice(&mut all, &services.collect::<Vec<_>>());
     all
 }
 
@@ -332,8 +332,8 @@ mod tests {
             change(node.says.as_mut().and_then(|says| says.service.as_mut()).unwrap());
         };
         is(&mut nodes[1], |service| service.is_draining = true);
-        let told = drained(&nodes).map(|drained| drained.to_string());
-        assert_eq!(told.as_deref(), Some("node2 can be stopped now; node1 serves its users"));
+        let text = drained(&nodes).map(|drained| drained.to_string());
+        assert_eq!(text.as_deref(), Some("node2 can be stopped now; node1 serves its users"));
         is(&mut nodes[1], |service| service.sessions = 1);
         assert_eq!(drained(&nodes), None, "somebody is still there");
         is(&mut nodes[1], |service| service.sessions = 0);

@@ -51,9 +51,9 @@ impl Contacts {
                 *own = Some(next);
             }
             Some(Err(problems)) => {
-                let says = "the contacts file is not taken, the last good one stays in use";
-                self.troubles.set_file(WHAT, of_file(WHAT, says, &problems));
-                error!(faults = problems.len(), "{says}: run check-config and correct it");
+                let message = "the contacts file is not taken, the last good one stays in use";
+                self.troubles.set_file(WHAT, of_file(WHAT, message, &problems));
+                error!(faults = problems.len(), "{message}: run check-config and correct it");
                 return Err(problems);
             }
         }

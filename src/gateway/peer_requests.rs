@@ -135,13 +135,13 @@ impl NodeBackend {
         let is_done = done.is_ok();
         info!(target: AUDIT, operator, proof, through, what, is_done, "audit: an operator changed something");
         if is_done {
-            let says = match command {
+            let message = match command {
                 NodeCommand::Drain => "drained the node",
                 NodeCommand::Undrain => "let the node take users again",
                 NodeCommand::Switchover => "switched over to the other node",
                 NodeCommand::Reload => "reloaded users and certificates",
             };
-            self.node.history.record(Entry { by: operator, ..Entry::new(Kind::Change, says) });
+            self.node.history.record(Entry { by: operator, ..Entry::new(Kind::Change, message) });
         }
         done
     }

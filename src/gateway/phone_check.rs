@@ -68,7 +68,7 @@ impl LinkTests {
         let (config, system) = found.ok_or_else(|| refused(format!("this node has no link {link}")))?;
         let permit = self.permit.clone().try_acquire_owned();
         let permit = permit.map_err(|_| refused("another test is running; try again in a moment".to_owned()))?;
-        let (reply, reported) = oneshot::channel();
+        let (reply, receiver) = oneshot::channel();
         // On a thread of its own: the threads of the users have other work.
         let test = move || {
             let _permit = permit;
@@ -77,7 +77,7 @@ impl LinkTests {
         };
         let begun = std::thread::Builder::new().name("link-test".into()).spawn(test);
         begun.map_err(|why| admin::NotDone::Failed(format!("the test cannot be started: {why}")))?;
-        reported
+        receiver
             .await
             .map_err(|_| admin::NotDone::Failed("the test broke off; please report the panic in the log".into()))
     }

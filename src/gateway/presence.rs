@@ -147,9 +147,9 @@ fn setup(config: &Arc<Config>, node: &Arc<Node>, presence: &Presence, engine: Op
         ask_centre: Box::new(move |system, ask| {
             // Every link may report statuses. One that is up sets them.
             let is_for_all = ask == CentreAsk::Follow;
-            let seats = asking.links.iter().filter(|seat| seat.system.as_deref() == system.as_deref());
-            let seats = seats.filter(|seat| is_for_all || seat.is_up());
-            for mail in seats.take(if is_for_all { usize::MAX } else { 1 }).filter_map(|seat| seat.mail()) {
+            let links = asking.links.iter().filter(|entry| entry.system.as_deref() == system.as_deref());
+            let links = links.filter(|entry| is_for_all || entry.is_up());
+            for mail in links.take(if is_for_all { usize::MAX } else { 1 }).filter_map(|entry| entry.mail()) {
                 // Err: the mailbox is full. A status that does not appear is set again.
                 let _ = mail.centre.try_send(AskCentre(ask.clone()));
             }

@@ -161,10 +161,10 @@ mod tests {
 
     #[test]
     fn a_starting_node_names_the_missing_voters() {
-        let told = [&[][..], &[2, 3], &[3], &[2, 3, 4]]
+        let reported = [&[][..], &[2, 3], &[3], &[2, 3, 4]]
             .map(|missing_ids| waits_for(missing_ids, if missing_ids.len() > 2 { 5 } else { 3 }));
         assert_eq!(
-            told,
+            reported,
             [
                 "starting",
                 "starting: waits for a quorum; voters 2 and 3 do not answer",

@@ -222,7 +222,7 @@ pub(super) fn users_differ(nodes: &[SeenNode]) -> Option<TroubleView> {
 }
 
 /// Corrects the advice to add a user whom the other node already has.
-pub(super) fn mind_the_difference(refusals: &mut [RefusalView], services: &[(&str, &ServiceView)]) {
+pub(super) fn correct_refusal_advice(refusals: &mut [RefusalView], services: &[(&str, &ServiceView)]) {
     const OF_LISTS: [Refusal; 5] = [
         Refusal::UserUnknown,
         Refusal::LineUnknown,
@@ -309,7 +309,7 @@ mod tests {
         };
         let (one, other) = (service(41, "a", false), service(40, "b", false));
         let mut refusals = ["user_unknown", "station_in_use_by_another_user"].map(refusal);
-        mind_the_difference(&mut refusals, &[("node1", &one), ("node2", &other)]);
+        correct_refusal_advice(&mut refusals, &[("node1", &one), ("node2", &other)]);
         let remedy = &refusals[0].remedy;
         assert!(
             remedy.contains("node1 has 41 users, node2 has 40 users") && remedy.ends_with("add the user"),
@@ -317,7 +317,7 @@ mod tests {
         );
         assert_eq!(refusals[1].remedy, "add the user", "no list has to do with it");
         let mut same = [refusal("user_unknown")];
-        mind_the_difference(&mut same, &[("node1", &one), ("node2", &one)]);
+        correct_refusal_advice(&mut same, &[("node1", &one), ("node2", &one)]);
         assert_eq!(same[0].remedy, "add the user");
     }
 }

@@ -63,8 +63,8 @@ impl Backend for WitnessBackend {
         NodeView { troubles, ..node_view(&self.pair.name(), self.began, Some(&self.pair), None) }
     }
 
-    fn set_admin_troubles(&self, tells: TroubleSource) {
-        self.troubles.set_admin_troubles(tells);
+    fn set_admin_troubles(&self, source: TroubleSource) {
+        self.troubles.set_admin_troubles(source);
     }
 
     fn readiness(&self) -> BoxFuture<'_, Result<(), Vec<String>>> {

@@ -192,8 +192,8 @@ impl Phones {
     }
 
     async fn probe(&self, system: Option<&str>, devices: Vec<String>) -> Option<Registered> {
-        let seat = self.node.links.pick(system).filter(|seat| seat.is_up())?;
-        let mail = seat.mail()?;
+        let link = self.node.links.pick(system).filter(|link| link.is_up())?;
+        let mail = link.mail()?;
         let id = SessionId::new(format!("phones@{:016x}", getrandom::u64().ok()?));
         let (answer, answered) = oneshot::channel();
         let probe = move || {
