@@ -9,7 +9,7 @@ use clap::{Args, Subcommand};
 use super::serve::chain;
 use crate::config::{Host, Invalid};
 use crate::lab::balancer::Balancer;
-use crate::lab::office::{self, OfficeOptions};
+use crate::lab::load_generator::{self, LoadGeneratorOptions};
 use crate::lab::pbx::{DeviceRange, LinkOptions, PbxLab, PbxOptions, Sessions};
 use crate::lab::pool::{PoolLab, PoolOptions};
 use crate::lab::users::{self, UsersOptions};
@@ -25,7 +25,8 @@ pub enum Lab {
     /// Simulated Lync users that sign in, call each other and measure.
     Users(Box<UsersOptions>),
     /// Simulated Lync users for `lyncpin up`: they stay signed in, hold calls, and work on request of a control port.
-    Office(OfficeOptions),
+    #[command(name = "office")]
+    LoadGenerator(LoadGeneratorOptions),
     /// Print a users file (CSV) with generated users.
     Directory(Directory),
 }
@@ -115,7 +116,7 @@ impl Lab {
             Self::Pool(pool) => pool.run(out, err),
             Self::Balancer(balancer) => balancer.run(out, err),
             Self::Users(options) => run_users((**options).clone(), out, err),
-            Self::Office(options) => run_office(options.clone(), err),
+            Self::LoadGenerator(options) => run_load_generator(options.clone(), err),
             Self::Directory(directory) => directory.run(out),
         }
     }
@@ -239,10 +240,10 @@ fn run_users(options: UsersOptions, out: &mut impl Write, err: &mut impl Write) 
 }
 
 /// Runs until Ctrl-C.
-fn run_office(options: OfficeOptions, err: &mut impl Write) -> io::Result<ExitCode> {
+fn run_load_generator(options: LoadGeneratorOptions, err: &mut impl Write) -> io::Result<ExitCode> {
     runtime()?.block_on(async {
         tokio::select! {
-            ended = office::run(options) => {
+            ended = load_generator::run(options) => {
                 if let Err(why) = ended {
                     writeln!(err, "lyncpin: {why}")?;
                 }

@@ -17,7 +17,7 @@ use tokio::task::JoinHandle;
 const ASK_EVERY_MS: u64 = 50;
 const ANSWER_MS: u64 = 250;
 /// How long a connection waits for a healthy node.
-const NOBODY_MS: u64 = 2_000;
+const NO_BACKEND_MS: u64 = 2_000;
 
 const OPTIONS: &[u8] = b"OPTIONS sip:health@localhost SIP/2.0\r\nVia: SIP/2.0/TCP 127.0.0.1;branch=z9hG4bKhealth\r\n\
     Max-Forwards: 70\r\nFrom: <sip:balancer@localhost>;tag=health\r\nTo: <sip:health@localhost>\r\nCall-ID: health\r\n\
@@ -55,7 +55,7 @@ impl Balancer {
         let address = listener.local_addr()?;
         let backend = |address| Backend { address, is_well: watch::Sender::new(false) };
         let nodes: Arc<[Backend]> = nodes.into_iter().map(backend).collect();
-        let mut tasks: Vec<_> = (0..nodes.len()).map(|nth| tokio::spawn(look_after(nodes.clone(), nth))).collect();
+        let mut tasks: Vec<_> = (0..nodes.len()).map(|nth| tokio::spawn(check_health(nodes.clone(), nth))).collect();
         let turn = Arc::new(Turn::default());
         tasks.push(tokio::spawn(accept(listener, nodes.clone(), turn.clone())));
         Ok(Self { address, nodes, turn, tasks })
@@ -76,7 +76,7 @@ impl Balancer {
     }
 }
 
-async fn look_after(nodes: Arc<[Backend]>, nth: usize) {
+async fn check_health(nodes: Arc<[Backend]>, nth: usize) {
     loop {
         let is_well = serves(nodes[nth].address).await;
         nodes[nth].is_well.send_if_modified(|was| std::mem::replace(was, is_well) != is_well);
@@ -105,7 +105,7 @@ async fn accept(listener: TcpListener, nodes: Arc<[Backend]>, turn: Arc<Turn>) {
 
 async fn carry(mut client: TcpStream, nodes: Arc<[Backend]>, turn: Arc<Turn>) {
     let began = tokio::time::Instant::now();
-    while began.elapsed() < Duration::from_millis(NOBODY_MS) {
+    while began.elapsed() < Duration::from_millis(NO_BACKEND_MS) {
         let first = match turn.is_over.load(Ordering::Relaxed) {
             false => turn.next.fetch_add(1, Ordering::Relaxed),
             true => 0,

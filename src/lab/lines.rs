@@ -15,12 +15,12 @@ pub const LINE_BYTES_MAX: usize = 64 * 1024;
 
 /// Sends requests to another process. Clones share one connection.
 #[derive(Clone)]
-pub struct Asker {
+pub struct ControlClient {
     address: SocketAddr,
     connection: Arc<Mutex<Option<BufReader<TcpStream>>>>,
 }
 
-impl Asker {
+impl ControlClient {
     pub fn at(address: SocketAddr) -> Self {
         Self { address, connection: Arc::default() }
     }

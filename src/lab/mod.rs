@@ -5,7 +5,7 @@ pub mod balancer;
 pub mod embedded;
 pub mod icws;
 pub mod lines;
-pub mod office;
+pub mod load_generator;
 pub mod pair;
 pub mod pbx;
 pub mod pbx_control;

@@ -3,16 +3,16 @@
 use std::io;
 use std::net::SocketAddr;
 
-use super::lines::Asker;
+use super::lines::ControlClient;
 use super::pbx::{CallSeen, Entry, PAGE_MAX, Reply, Request};
 
 /// Clones share one connection.
 #[derive(Clone)]
-pub struct PbxControl(Asker);
+pub struct PbxControl(ControlClient);
 
 impl PbxControl {
     pub fn at(address: SocketAddr) -> Self {
-        Self(Asker::at(address))
+        Self(ControlClient::at(address))
     }
 
     pub fn address(&self) -> SocketAddr {

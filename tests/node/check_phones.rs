@@ -5,7 +5,7 @@ use std::fs;
 use std::net::SocketAddr;
 use std::process::{Command, Output};
 
-use lyncpin::lab::pbx::{DeviceRange, Happening, PbxLab, PbxOptions, Reply, Request};
+use lyncpin::lab::pbx::{DeviceRange, Occurrence, PbxLab, PbxOptions, Reply, Request};
 use serde_json::Value;
 use tempfile::TempDir;
 use tokio::runtime::Runtime;
@@ -63,8 +63,8 @@ impl Site {
     fn asked(&self) -> Vec<String> {
         let page = self.runtime.block_on(self.office.control(Request::History { after: 0, max: 10_000 }));
         let Reply::History(page) = page else { panic!("{page:?}") };
-        let name = |what: Happening| match what {
-            Happening::Service { service, .. } => Some(service.name().to_owned()),
+        let name = |what: Occurrence| match what {
+            Occurrence::Service { service, .. } => Some(service.name().to_owned()),
             _ => None,
         };
         page.entries.into_iter().filter_map(|entry| name(entry.what)).collect()

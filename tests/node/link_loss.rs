@@ -12,7 +12,7 @@ use crate::support::size;
 use futures_util::future::join_all;
 use lyncpin::client::{Phase, RccUser, Reply as Answer, Unanswered};
 use lyncpin::csta::{Failure, MonitorObject, Service};
-use lyncpin::lab::pbx::{Did, Happening, Request};
+use lyncpin::lab::pbx::{Did, Occurrence, Request};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep};
 
@@ -291,7 +291,7 @@ impl Storm {
         let mut at_pbx: BTreeMap<String, (usize, usize)> = BTreeMap::new();
         let (mut services, mut monitors) = (0, 0);
         for entry in self.lab.history().await {
-            let Happening::Service { service, did, .. } = entry.what else { continue };
+            let Occurrence::Service { service, did, .. } = entry.what else { continue };
             services += 1;
             monitors += usize::from(matches!(service, Service::MonitorStart { .. }));
             if let Some(key) = key(&service) {
@@ -325,7 +325,7 @@ impl Storm {
     async fn links_of_devices(&self) -> BTreeMap<String, Vec<String>> {
         let mut links: BTreeMap<String, Vec<String>> = BTreeMap::new();
         for entry in self.lab.history().await {
-            if let Happening::Service { link, service: Service::MonitorStart { object, .. }, .. } = entry.what
+            if let Occurrence::Service { link, service: Service::MonitorStart { object, .. }, .. } = entry.what
                 && let MonitorObject::Device(device) = object
             {
                 links.entry(device).or_default().push(link);

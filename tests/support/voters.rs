@@ -10,7 +10,7 @@ use lyncpin::csta::Service;
 use lyncpin::lab::accounts::users_csv;
 use lyncpin::lab::pair::{Addresses, Pair, Settings, configure, csta_links, log_of, name_of};
 use lyncpin::lab::pbx::{
-    DeviceRange, Did, Entry, Happening, OutsideDoes, OutsideRule, PbxLab, PbxOptions, Reply, Request,
+    DeviceRange, Did, Entry, Occurrence, OutsideDoes, OutsideRule, PbxLab, PbxOptions, Reply, Request,
 };
 use lyncpin::lab::pbx_control::PbxControl;
 use lyncpin::lab::process::Process;
@@ -90,7 +90,7 @@ impl Phones {
     /// Every number that was dialled, once for each time.
     pub async fn dialled(&self) -> Vec<String> {
         let number = |entry: Entry| match entry.what {
-            Happening::Service { service: Service::MakeCall { called, .. }, did: Did::Ok | Did::Call(_), .. } => {
+            Occurrence::Service { service: Service::MakeCall { called, .. }, did: Did::Ok | Did::Call(_), .. } => {
                 Some(called)
             }
             _ => None,

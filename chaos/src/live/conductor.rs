@@ -192,7 +192,7 @@ impl Conductor {
         self.site.restart_the_ended()?;
         self.watch.look(&self.site);
         if let Some(lab) = &self.site.trunk {
-            lab.heed(&self.site.doctor.health());
+            lab.follow_health(&self.site.doctor.health());
         }
         if now_us - self.account_us >= ACCOUNT_EVERY_US {
             self.account_us = now_us;

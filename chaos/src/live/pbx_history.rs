@@ -5,7 +5,7 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Instant;
 
-use lyncpin::lab::pbx::{Did, Entry, Happening, PbxLab, Reply, Request, SessionTurn};
+use lyncpin::lab::pbx::{Did, Entry, Occurrence, PbxLab, Reply, Request, SessionTurn};
 
 use super::recorder::Recorder;
 use crate::history::{Asked, What};
@@ -70,13 +70,13 @@ impl PbxHistory {
     fn note(&mut self, entry: Entry, life: &impl Fn(u32) -> u32) {
         let at_us = self.recorder.at_us(self.pbx_began) + entry.ms * 1000;
         match entry.what {
-            Happening::Session {
+            Occurrence::Session {
                 link, peer: Some(peer), turn: SessionTurn::Started | SessionTurn::Resumed, ..
             } => {
                 self.seen.sessions += 1;
                 self.lives.insert(peer, life(node_of(&link)));
             }
-            Happening::Service { link, peer, service, did, is_answered, .. } => {
+            Occurrence::Service { link, peer, service, did, is_answered, .. } => {
                 self.seen.services += 1;
                 self.seen.unanswered += u64::from(!is_answered);
                 let node = node_of(&link);
@@ -87,7 +87,7 @@ impl PbxHistory {
                 }
                 self.recorder.add_at(at_us, What::Asked(asked));
             }
-            Happening::Event { device, event } => {
+            Occurrence::Event { device, event } => {
                 self.recorder.add_at(at_us, What::told(&device, &event));
             }
             _ => {}

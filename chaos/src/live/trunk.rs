@@ -41,8 +41,8 @@ impl TrunkLab {
     }
 
     /// The health of the nodes, which both sides check like a balancer.
-    pub fn heed(&self, serving: &[bool]) {
-        self.sides.heed(serving);
+    pub fn follow_health(&self, serving: &[bool]) {
+        self.sides.follow_health(serving);
         for (node, serves) in self.serving.iter().zip(serving) {
             node.store(*serves, Ordering::Relaxed);
         }

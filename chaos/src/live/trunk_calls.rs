@@ -65,7 +65,7 @@ impl Party<'_> {
 
     /// The direction of the other party's media.
     fn hears(self) -> Option<&'static str> {
-        self.side.seen(self.id)?.heard.map(|(_, direction)| direction)
+        self.side.seen(self.id)?.remote_media.map(|(_, direction)| direction)
     }
 }
 

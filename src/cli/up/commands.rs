@@ -5,8 +5,8 @@ use std::fmt;
 
 use serde::Serialize;
 
-use crate::lab::office::{Told, name_of};
-use crate::lab::pbx::{Did, Entry, Happening};
+use crate::lab::load_generator::{CommandResult, name_of};
+use crate::lab::pbx::{Did, Entry, Occurrence};
 
 /// `doubled`, `lost` and `done_though_refused` must be 0.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
@@ -38,7 +38,7 @@ pub struct Account {
 pub fn accounts(history: &[Entry]) -> HashMap<String, Account> {
     let mut accounts: HashMap<String, Account> = HashMap::new();
     for entry in history {
-        if let Happening::Service { service, did, .. } = &entry.what
+        if let Occurrence::Service { service, did, .. } = &entry.what
             && let Some(name) = name_of(service)
         {
             let account = accounts.entry(name).or_default();
@@ -52,7 +52,11 @@ pub fn accounts(history: &[Entry]) -> HashMap<String, Account> {
 impl Commands {
     /// Counts one round, from the results that users got and the requests that the PBX received meanwhile.
     /// Returns a text for each violation.
-    pub fn count(&mut self, reported: Vec<(String, Told)>, mut accounts: HashMap<String, Account>) -> Vec<String> {
+    pub fn count(
+        &mut self,
+        reported: Vec<(String, CommandResult)>,
+        mut accounts: HashMap<String, Account>,
+    ) -> Vec<String> {
         let mut breaches = Vec::new();
         self.given += reported.len();
         for (name, reported) in reported {
@@ -62,21 +66,21 @@ impl Commands {
                 breaches.push(format!("{name}: put to the PBX {asked} times"));
             }
             match reported {
-                Told::Done => {
+                CommandResult::Done => {
                     self.done += 1;
                     if done == 0 {
                         self.lost += 1;
                         breaches.push(format!("{name}: acknowledged and never done"));
                     }
                 }
-                Told::Refused(why) => {
+                CommandResult::Refused(why) => {
                     self.refused += 1;
                     if done > 0 {
                         self.done_though_refused += 1;
                         breaches.push(format!("{name}: refused ({why}) and done all the same"));
                     }
                 }
-                Told::Unknown => {
+                CommandResult::Unknown => {
                     self.unknown += 1;
                     if asked == 0 {
                         self.open.insert(name);
@@ -117,10 +121,10 @@ mod tests {
     #[test]
     fn each_breach_is_counted() {
         let reported = [
-            ("1".to_owned(), Told::Done),
-            ("2".to_owned(), Told::Done),
-            ("3".to_owned(), Told::Refused("busy".to_owned())),
-            ("4".to_owned(), Told::Unknown),
+            ("1".to_owned(), CommandResult::Done),
+            ("2".to_owned(), CommandResult::Done),
+            ("3".to_owned(), CommandResult::Refused("busy".to_owned())),
+            ("4".to_owned(), CommandResult::Unknown),
         ];
         let accounts = |seen: &[(&str, usize, usize)]| {
             seen.iter()

@@ -10,15 +10,15 @@ use super::screen::Screen;
 use super::site::Site;
 use super::{Fault, TRUE_WITHIN};
 use crate::csta::Service;
-use crate::lab::office::{Crew, Worked};
-use crate::lab::pbx::{Entry, Happening};
+use crate::lab::load_generator::{LoadMix, LoadResults};
+use crate::lab::pbx::{Entry, Occurrence};
 
 /// How long the users are observed, before and after the fault.
 const WATCHED: Duration = Duration::from_secs(4);
 const KILLED_AFTER: Duration = Duration::from_secs(1);
 /// 100 users send requests all the time; the others are checked at the end. Only few give commands, so that
 /// the others wait for the takeover and not for the PBX.
-const CREW: Crew = Crew { asking: 100, working: 10, pause_ms: 50, round: 0 };
+const CREW: LoadMix = LoadMix { asking: 100, working: 10, pause_ms: 50, round: 0 };
 
 pub async fn run(site: &mut Site, fault: Fault, out: &mut Screen<'_>) -> io::Result<Report> {
     let node = 1;
@@ -28,7 +28,7 @@ pub async fn run(site: &mut Site, fault: Fault, out: &mut Screen<'_>) -> io::Res
     let wire_before = site.users.status().await?.wire;
     let history_before = site.pbx_control.history_end().await?;
     let began = Instant::now();
-    let crew = site.users.work(CREW).await?;
+    let mix = site.users.work(CREW).await?;
     writeln!(
         out,
         "\nDrill: {} node {node} (pid {}),\nwhich serves everybody, while {} users ask all the time and {} place, answer,\n\
@@ -41,8 +41,8 @@ pub async fn run(site: &mut Site, fault: Fault, out: &mut Screen<'_>) -> io::Res
             Fault::Links => "the PBX forgets all links and monitors of",
         },
         site.pid(node),
-        crew.asking,
-        crew.working
+        mix.asking,
+        mix.working
     )?;
     out.flush()?;
     tokio::time::sleep(KILLED_AFTER).await;
@@ -74,13 +74,13 @@ pub async fn run(site: &mut Site, fault: Fault, out: &mut Screen<'_>) -> io::Res
         back = Some(hit.elapsed());
     }
     tokio::time::sleep(WATCHED.saturating_sub(began.elapsed())).await;
-    let Worked { asked, told } = site.users.rest().await?;
+    let LoadResults { asked, results } = site.users.rest().await?;
     let roll_call = site.users.roll_call().await?;
     let wrong_views = site.users.wrong_views(TRUE_WITHIN).await?;
     let calls_after = calls(site).await?;
     let mut commands = Commands::default();
     let history = site.pbx_control.history(history_before).await?;
-    let mut breaches = commands.count(told, accounts(&history));
+    let mut breaches = commands.count(results, accounts(&history));
     let (ghosts, users_lost) = (wrong_views.len(), roll_call.lost.len());
     breaches.extend(wrong_views.into_iter().chain(roll_call.lost));
     let restarted = Instant::now();
@@ -124,8 +124,8 @@ fn monitors_back_ms(history: &[Entry]) -> Option<u64> {
     let (mut began, mut ended, mut seen) = (None, None, BTreeSet::new());
     for entry in history {
         match &entry.what {
-            Happening::Service { service: Service::MonitorStart { .. }, .. } => began = began.or(Some(entry.ms)),
-            Happening::Service { service: Service::SnapshotDevice { device }, .. } if seen.insert(device) => {
+            Occurrence::Service { service: Service::MonitorStart { .. }, .. } => began = began.or(Some(entry.ms)),
+            Occurrence::Service { service: Service::SnapshotDevice { device }, .. } if seen.insert(device) => {
                 ended = Some(entry.ms);
             }
             _ => {}

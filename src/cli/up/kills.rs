@@ -11,10 +11,10 @@ use super::TRUE_WITHIN;
 use super::commands::{Commands, accounts};
 use super::screen::Screen;
 use super::site::Site;
-use crate::lab::office::Crew;
+use crate::lab::load_generator::LoadMix;
 
 /// Every other user works, up to the limit `working`. The others only stay signed in.
-const CREW: Crew = Crew { asking: 0, working: 500, pause_ms: 20, round: 0 };
+const CREW: LoadMix = LoadMix { asking: 0, working: 500, pause_ms: 20, round: 0 };
 /// Pause before a kill, and after the node is back.
 const BETWEEN_KILLS: Duration = Duration::from_millis(300);
 /// Without a terminal, a progress line is written after this many kills.
@@ -39,12 +39,12 @@ pub async fn run(site: &mut Site, kills: u32, out: &mut Screen<'_>) -> io::Resul
     let mut seen = site.pbx_control.history_end().await?;
     let mut known = BTreeSet::new();
     for kill in 0..kills {
-        site.users.work(Crew { round: kill, ..CREW }).await?;
+        site.users.work(LoadMix { round: kill, ..CREW }).await?;
         tokio::time::sleep(BETWEEN_KILLS).await;
         site.pair.crash(1 + kill % 2)?;
         site.until_both_serve().await?;
         tokio::time::sleep(BETWEEN_KILLS).await;
-        let told = site.users.rest().await?.told;
+        let results = site.users.rest().await?.results;
         totals.kills += 1;
         for view in site.users.wrong_views(TRUE_WITHIN).await? {
             // Count each one once, however long it lasts.
@@ -55,7 +55,7 @@ pub async fn run(site: &mut Site, kills: u32, out: &mut Screen<'_>) -> io::Resul
         }
         let history = site.pbx_control.history(seen).await?;
         seen = history.last().map_or(seen, |entry| entry.seq);
-        for breach in totals.commands.count(told, accounts(&history)) {
+        for breach in totals.commands.count(results, accounts(&history)) {
             writeln!(out, "after {} kills: {breach}", totals.kills)?;
         }
         totals.took_s = began.elapsed().as_secs();

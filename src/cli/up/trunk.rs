@@ -60,7 +60,7 @@ impl Trunk {
 
     /// The end of the progress line. `serving`: whether each node serves.
     pub fn line(&self, serving: [bool; 2]) -> String {
-        self.sides.heed(&serving);
+        self.sides.follow_health(&serving);
         let talk = self.sides.lync.calls().into_iter().filter(|call| call.phase == Phase::Talking).count();
         format!(". Trunk: {talk} calls, {} lost", self.lost.load(Ordering::Relaxed))
     }

@@ -6,30 +6,30 @@ use std::time::Duration;
 
 use serde::de::DeserializeOwned;
 
-use crate::lab::lines::Asker;
-use crate::lab::office::{Answer, Crew, OfficeStatus, Request, RollCall, Worked};
+use crate::lab::lines::ControlClient;
+use crate::lab::load_generator::{Answer, LoadGeneratorStatus, LoadMix, LoadResults, Request, RollCall};
 
-pub struct Users(Asker);
+pub struct Users(ControlClient);
 
 impl Users {
     pub fn at(address: SocketAddr) -> Self {
-        Self(Asker::at(address))
+        Self(ControlClient::at(address))
     }
 
     pub fn address(&self) -> SocketAddr {
         self.0.address()
     }
 
-    pub async fn status(&self) -> io::Result<OfficeStatus> {
+    pub async fn status(&self) -> io::Result<LoadGeneratorStatus> {
         self.ask(Request::Status).await
     }
 
     /// Starts the work. Returns how many users ask and how many work.
-    pub async fn work(&self, crew: Crew) -> io::Result<Crew> {
-        self.ask(Request::Work(crew)).await
+    pub async fn work(&self, mix: LoadMix) -> io::Result<LoadMix> {
+        self.ask(Request::Work(mix)).await
     }
 
-    pub async fn rest(&self) -> io::Result<Worked> {
+    pub async fn rest(&self) -> io::Result<LoadResults> {
         self.ask(Request::Rest).await
     }
 

@@ -100,7 +100,7 @@ impl Centre {
         if asked.header("ININ-ICWS-CSRF-Token") != session.token || asked.header(COOKIE.as_str()) != session.cookie {
             return Err(Answer::refused(401, "error.request.invalidToken", "token or cookie is missing or wrong"));
         }
-        session.last_heard = Instant::now();
+        session.last_request = Instant::now();
         let segments = asked.segments();
         let path: Vec<&str> = segments.iter().map(String::as_str).collect();
         let answered = match (asked.method.as_str(), &path[..]) {

@@ -25,7 +25,7 @@ pub struct Session {
     /// The station that another user has.
     pub taken_station: Option<String>,
     pub has_licence: bool,
-    pub last_heard: Instant,
+    pub last_request: Instant,
     /// Connections that receive the messages as they occur.
     pub streams: usize,
     pub queues: BTreeMap<String, Queue>,
@@ -53,7 +53,7 @@ impl Session {
             station: None,
             taken_station: None,
             has_licence: false,
-            last_heard: Instant::now(),
+            last_request: Instant::now(),
             streams: 0,
             queues: BTreeMap::new(),
             users: BTreeMap::new(),
@@ -63,7 +63,7 @@ impl Session {
     }
 
     pub fn is_idle(&self) -> bool {
-        self.streams == 0 && self.last_heard.elapsed() > IDLE || self.messages.len() > MESSAGES_MAX
+        self.streams == 0 && self.last_request.elapsed() > IDLE || self.messages.len() > MESSAGES_MAX
     }
 
     pub fn send(&mut self, message: Value) {

@@ -12,7 +12,7 @@ use tokio::sync::{Notify, mpsc, watch};
 use tokio::time::Instant;
 
 use super::fault::Faults;
-use super::history::{Happening, History, SessionTurn};
+use super::history::{History, Occurrence, SessionTurn};
 use super::model::{Applied, Due, Model};
 use super::options::{PbxOptions, Sessions};
 use super::session::{Dialect, Session};
@@ -142,7 +142,7 @@ impl Board {
         }
     }
 
-    pub(super) fn record(&mut self, what: Happening) {
+    pub(super) fn record(&mut self, what: Occurrence) {
         let ms = u64::try_from(self.started.elapsed().as_millis()).unwrap_or(u64::MAX);
         self.history.add(ms, what);
     }
@@ -228,7 +228,7 @@ impl Board {
         }
         for (device, body) in applied.events {
             if self.options.history_has_events {
-                self.record(Happening::Event { device: device.to_string(), event: body.clone() });
+                self.record(Occurrence::Event { device: device.to_string(), event: body.clone() });
             }
             self.emit(&device, body);
         }
@@ -299,7 +299,7 @@ impl Board {
             let Reverse((_, _, task)) = self.timers.pop()?;
             match task {
                 Task::Model(due) if self.model.is_still_due(&due) => {
-                    self.record(Happening::Timer { what: format!("{due:?}") });
+                    self.record(Occurrence::Timer { what: format!("{due:?}") });
                     let applied = self.model.due(&due);
                     self.carry_out(applied);
                 }
@@ -312,7 +312,7 @@ impl Board {
 
     pub(super) fn record_turn(&mut self, session: u64, peer: Option<SocketAddr>, turn: SessionTurn) {
         let Some(session) = self.sessions.get(&session) else { return };
-        let what = Happening::Session {
+        let what = Occurrence::Session {
             link: self.links[session.link].name.clone(),
             peer,
             application: session.application.clone(),

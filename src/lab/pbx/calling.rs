@@ -11,19 +11,19 @@ impl Model {
     /// Calls a device from outside; `from: None` withholds the number. The outcome contains the caller's
     /// connection. If the device is busy or does not want to be disturbed, it refuses and there is no call.
     pub fn ring(&mut self, device: &str, from: Option<&str>) -> Applied {
-        let mut said = Emitted::default();
-        let outcome = self.ring_in(device, from, &mut said).unwrap_or_else(Outcome::Failed);
-        said.applied(outcome)
+        let mut emitted = Emitted::default();
+        let outcome = self.ring_in(device, from, &mut emitted).unwrap_or_else(Outcome::Failed);
+        emitted.applied(outcome)
     }
 
-    fn ring_in(&mut self, device: &str, from: Option<&str>, said: &mut Emitted) -> Result<Outcome, Failure> {
+    fn ring_in(&mut self, device: &str, from: Option<&str>, emitted: &mut Emitted) -> Result<Outcome, Failure> {
         let called = self.device_named(device).ok_or_else(|| operation("invalidCalledDeviceID"))?.name.clone();
         let party = match from {
             Some(from) => {
                 let from = self.number(from).ok_or_else(|| operation("invalidCallingDeviceID"))?;
                 if self.devices.contains_key(&from) {
                     self.may_call(&from, &called)?;
-                    return self.originate(&from, &called, None, "newCall", "newCall", said);
+                    return self.originate(&from, &called, None, "newCall", "newCall", emitted);
                 }
                 Party::outside(from)
             }
@@ -41,18 +41,18 @@ impl Model {
         let calling = call.connection_id(&party.name);
         call.connections.push(Connection::connected(party));
         self.calls.insert(id, call);
-        self.place(id, route, "newCall", said);
+        self.place(id, route, "newCall", emitted);
         Ok(Outcome::MakeCall { calling })
     }
 
     /// The user dials at the phone itself.
     pub fn dial(&mut self, device: &str, to: &str) -> Applied {
-        let mut said = Emitted::default();
+        let mut emitted = Emitted::default();
         let outcome = match self.may_call(device, to) {
-            Ok((from, to)) => self.originate(&from, &to, None, "newCall", "newCall", &mut said),
+            Ok((from, to)) => self.originate(&from, &to, None, "newCall", "newCall", &mut emitted),
             Err(failure) => Err(failure),
         };
-        said.applied(outcome.unwrap_or_else(Outcome::Failed))
+        emitted.applied(outcome.unwrap_or_else(Outcome::Failed))
     }
 
     pub(super) fn make_call(
@@ -61,13 +61,13 @@ impl Model {
         called: &str,
         correlator: Option<String>,
         prompts: bool,
-        said: &mut Emitted,
+        emitted: &mut Emitted,
     ) -> Result<Outcome, Failure> {
         let (from, to) = self.may_call(calling, called)?;
         if prompts {
-            self.prompt(&from, &to, correlator, said)
+            self.prompt(&from, &to, correlator, emitted)
         } else {
-            self.originate(&from, &to, correlator, "makeCall", "newCall", said)
+            self.originate(&from, &to, correlator, "makeCall", "newCall", emitted)
         }
     }
 
@@ -112,10 +112,10 @@ impl Model {
         correlator: Option<String>,
         initiated_by: &str,
         cause: &'static str,
-        said: &mut Emitted,
+        emitted: &mut Emitted,
     ) -> Result<Outcome, Failure> {
-        let at = self.off_hook(from, to, correlator, initiated_by, cause, said)?;
-        self.originated(&at, to.clone(), said);
+        let at = self.off_hook(from, to, correlator, initiated_by, cause, emitted)?;
+        self.originated(&at, to.clone(), emitted);
         Ok(self.outcome_of(&at))
     }
 
@@ -125,16 +125,16 @@ impl Model {
         from: &Arc<str>,
         to: &Arc<str>,
         correlator: Option<String>,
-        said: &mut Emitted,
+        emitted: &mut Emitted,
     ) -> Result<Outcome, Failure> {
-        let at = self.off_hook(from, to, correlator, "makeCall", "newCall", said)?;
+        let at = self.off_hook(from, to, correlator, "makeCall", "newCall", emitted)?;
         let alert = self.next_alert;
         self.next_alert += 1;
         let call = self.call_mut(at.call);
         call.prompted_to = Some(to.clone());
         call.connections[0].alert = alert;
         if let Some(after_ms) = self.options.ring_timeout_ms {
-            said.later(after_ms, Due::RingTimeout { call: at.call, alert });
+            emitted.later(after_ms, Due::RingTimeout { call: at.call, alert });
         }
         Ok(self.outcome_of(&at))
     }
@@ -150,13 +150,13 @@ impl Model {
         correlator: Option<String>,
         initiated_by: &str,
         cause: &'static str,
-        said: &mut Emitted,
+        emitted: &mut Emitted,
     ) -> Result<At, Failure> {
         let mut call = self.new_call(DeviceRef::device(&**from), DeviceRef::device(to), cause)?;
         call.correlator = correlator;
         let own = Connection { party: Party::device(from.clone()), state: LocalState::Initiated, alert: 0 };
         call.connections.push(own);
-        said.emit(&call, |own| EventBody::ServiceInitiated {
+        emitted.emit(&call, |own| EventBody::ServiceInitiated {
             connection: call.connection_id(from),
             device: DeviceRef::device(&**from),
             local: Some(own.state),
@@ -168,10 +168,10 @@ impl Model {
         Ok(at)
     }
 
-    pub(super) fn originated(&mut self, at: &At, to: Arc<str>, said: &mut Emitted) {
+    pub(super) fn originated(&mut self, at: &At, to: Arc<str>, emitted: &mut Emitted) {
         self.set_state(at, LocalState::Connected);
         let call = self.call(at.call);
-        said.emit(call, |own| EventBody::Originated {
+        emitted.emit(call, |own| EventBody::Originated {
             connection: call.connection_id(&at.name),
             calling: call.calling.clone(),
             called: call.called.clone(),
@@ -179,6 +179,6 @@ impl Model {
             cause: call.cause.to_owned(),
         });
         let (route, cause) = (self.route(to), call.cause);
-        self.place(at.call, route, cause, said);
+        self.place(at.call, route, cause, emitted);
     }
 }

@@ -47,8 +47,8 @@ impl Model {
                     return Err(Inconsistent::Unattached(call.id, name.clone()));
                 }
             }
-            let lives = |state| matches!(state, LocalState::Connected | LocalState::Hold | LocalState::Initiated);
-            if !call.connections.iter().any(|c| lives(c.state)) {
+            let is_active = |state| matches!(state, LocalState::Connected | LocalState::Hold | LocalState::Initiated);
+            if !call.connections.iter().any(|c| is_active(c.state)) {
                 return Err(Inconsistent::Dead(call.id));
             }
         }

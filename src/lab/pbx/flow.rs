@@ -31,8 +31,8 @@ pub async fn serve(board: Shared, link: usize, stream: TcpStream, peer: SocketAd
     let _ = stream.set_nodelay(true);
     let outbox_frames_max = lock(&board).options.outbox_frames_max.max(1);
     let (outbox, frames) = mpsc::channel(outbox_frames_max);
-    let (life_set, flow_state) = watch::channel(FlowState::Open);
-    let Some(flow) = lock(&board).connected(link, peer, outbox, life_set) else { return };
+    let (state_sender, flow_state) = watch::channel(FlowState::Open);
+    let Some(flow) = lock(&board).connected(link, peer, outbox, state_sender) else { return };
     let (read, write) = stream.into_split();
     let reading = async {
         let end = read_all(&board, flow, read, flow_state.clone(), is_frozen.clone()).await;

@@ -14,12 +14,12 @@ pub struct Entry {
     pub seq: u64,
     pub ms: u64,
     #[serde(flatten)]
-    pub what: Happening,
+    pub what: Occurrence,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(tag = "kind", rename_all = "snake_case")]
-pub enum Happening {
+pub enum Occurrence {
     /// A received service. `peer` and `application` (the session's applicationID) identify the sender.
     Service {
         link: String,
@@ -119,7 +119,7 @@ impl History {
         Self { entries: VecDeque::new(), entries_max, next_seq: 1 }
     }
 
-    pub fn add(&mut self, ms: u64, what: Happening) {
+    pub fn add(&mut self, ms: u64, what: Occurrence) {
         if self.entries.len() >= self.entries_max {
             self.entries.pop_front();
         }
@@ -146,7 +146,7 @@ mod tests {
     fn the_oldest_entries_are_dropped_and_counted() {
         let mut history = History::new(3);
         for n in 0..5 {
-            history.add(n, Happening::Timer { what: n.to_string() });
+            history.add(n, Occurrence::Timer { what: n.to_string() });
         }
         let seqs = |page: &HistoryPage| page.entries.iter().map(|entry| entry.seq).collect::<Vec<_>>();
         let all = history.page(0, 10);

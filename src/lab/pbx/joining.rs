@@ -14,7 +14,7 @@ impl Model {
         at: &At,
         consulted: &str,
         correlator: Option<String>,
-        said: &mut Emitted,
+        emitted: &mut Emitted,
     ) -> Result<Outcome, Failure> {
         self.require(at, LocalState::Connected, "invalidActiveConnectionState")?;
         let device = self.devices.get(&at.name).ok_or_else(|| operation("invalidConnectionID"))?;
@@ -24,15 +24,15 @@ impl Model {
             return Err(state("invalidDeviceState"));
         }
         self.room_for_a_call()?;
-        self.hold(at, "consultation", said);
-        match self.originate(&at.name, &to, correlator, "consultation", "consultation", said)? {
+        self.hold(at, "consultation", emitted);
+        match self.originate(&at.name, &to, correlator, "consultation", "consultation", emitted)? {
             Outcome::MakeCall { calling } => Ok(Outcome::ConsultationCall { initiated: calling }),
             other => Ok(other),
         }
     }
 
     /// The held call's parties join the active one, whose id stays; the transferring device leaves both.
-    pub(super) fn transfer(&mut self, held: &At, active: &At, said: &mut Emitted) -> Result<Outcome, Failure> {
+    pub(super) fn transfer(&mut self, held: &At, active: &At, emitted: &mut Emitted) -> Result<Outcome, Failure> {
         self.may_join(held, active, &[LocalState::Connected, LocalState::Hold, LocalState::Alerting])?;
         let (from, moved, transferred_to) = self.join(held, active);
         let mine = from.connection_id(&held.name);
@@ -58,16 +58,17 @@ impl Model {
                 cause: "transfer".to_owned(),
             };
         let second = call.connection_id(&active.name);
-        said.events.push((active.name.clone(), event(mine.clone(), Some(second.clone()), LocalState::Null)));
-        said.emit(call, |own| event(if moved.contains(own) { mine.clone() } else { second.clone() }, None, own.state));
+        emitted.events.push((active.name.clone(), event(mine.clone(), Some(second.clone()), LocalState::Null)));
+        emitted
+            .emit(call, |own| event(if moved.contains(own) { mine.clone() } else { second.clone() }, None, own.state));
         let transferred = call.connection_id(transferred_to.as_device().unwrap_or_default());
         self.detach(&active.name, active.call);
-        self.leave_outside(active.call, said);
+        self.leave_outside(active.call, emitted);
         Ok(Outcome::TransferCall { transferred, connections: rows })
     }
 
     /// Both calls become one conference under the active call's id.
-    pub(super) fn conference(&mut self, held: &At, active: &At, said: &mut Emitted) -> Result<Outcome, Failure> {
+    pub(super) fn conference(&mut self, held: &At, active: &At, emitted: &mut Emitted) -> Result<Outcome, Failure> {
         self.may_join(held, active, &[LocalState::Connected, LocalState::Hold])?;
         let parties = self.call(held.call).connections.len() + self.call(active.call).connections.len() - 1;
         self.room_for_parties(parties)?;
@@ -75,7 +76,7 @@ impl Model {
         let call = self.call(active.call);
         let rows = call.rows(|c| Some(if moved.contains(c) { held.call } else { active.call }));
         let (first, second) = (from.connection_id(&held.name), call.connection_id(&active.name));
-        said.emit(call, |own| {
+        emitted.emit(call, |own| {
             let is_mine = own.party.name == active.name;
             let primary = if is_mine || moved.contains(own) { first.clone() } else { second.clone() };
             EventBody::Conferenced {
@@ -125,7 +126,12 @@ impl Model {
 
     /// Moves the far party to a new call that rings the destination (ECMA-269, Single Step Transfer Call).
     /// The old call must have two parties, and the destination must be reachable.
-    pub(super) fn single_step_transfer(&mut self, at: &At, to: &str, said: &mut Emitted) -> Result<Outcome, Failure> {
+    pub(super) fn single_step_transfer(
+        &mut self,
+        at: &At,
+        to: &str,
+        emitted: &mut Emitted,
+    ) -> Result<Outcome, Failure> {
         self.require_device(at)?;
         self.require(at, LocalState::Connected, "invalidActiveConnectionState")?;
         let call = self.call(at.call);
@@ -162,15 +168,15 @@ impl Model {
             local: Some(local),
             cause: "singleStepTransfer".to_owned(),
         };
-        said.events.push((at.name.clone(), event(LocalState::Null)));
-        said.emit(self.call(id), |own| event(own.state));
-        self.place(id, route, "transfer", said);
-        self.leave_outside(id, said);
+        emitted.events.push((at.name.clone(), event(LocalState::Null)));
+        emitted.emit(self.call(id), |own| event(own.state));
+        self.place(id, route, "transfer", emitted);
+        self.leave_outside(id, emitted);
         Ok(Outcome::SingleStepTransferCall { transferred, connections: rows })
     }
 
     /// A ringing device sends its call elsewhere; the call id stays.
-    pub(super) fn deflect(&mut self, at: &At, to: &str, said: &mut Emitted) -> Result<(), Failure> {
+    pub(super) fn deflect(&mut self, at: &At, to: &str, emitted: &mut Emitted) -> Result<(), Failure> {
         self.require_device(at)?;
         self.require(at, LocalState::Alerting, "invalidConnectionState")?;
         let call = self.call(at.call);
@@ -189,15 +195,15 @@ impl Model {
             local: Some(local),
             cause: "redirected".to_owned(),
         };
-        said.events.push((at.name.clone(), event(LocalState::Null)));
+        emitted.events.push((at.name.clone(), event(LocalState::Null)));
         for own in call.devices().filter(|own| own.party.name != at.name) {
-            said.events.push((own.party.name.clone(), event(own.state)));
+            emitted.events.push((own.party.name.clone(), event(own.state)));
         }
         call.connections.retain(|c| c.party.name != at.name);
         call.last_redirection = RedirectionRef::NumberDialed(at.name.to_string());
         self.detach(&at.name, at.call);
-        self.place(at.call, route, "redirected", said);
-        self.leave_outside(at.call, said);
+        self.place(at.call, route, "redirected", emitted);
+        self.leave_outside(at.call, emitted);
         Ok(())
     }
 
@@ -207,7 +213,7 @@ impl Model {
         at: &At,
         join: &str,
         participation: Option<&str>,
-        said: &mut Emitted,
+        emitted: &mut Emitted,
     ) -> Result<Outcome, Failure> {
         self.require_device(at)?;
         self.require(at, LocalState::Connected, "invalidActiveConnectionState")?;
@@ -235,11 +241,11 @@ impl Model {
             local: Some(local),
             cause: cause.to_owned(),
         };
-        said.emit(call, |own| event(own.state));
+        emitted.emit(call, |own| event(own.state));
         if matches!(route.target, Target::Device(_)) {
-            said.events.push((joined.name.clone(), event(LocalState::Alerting)));
+            emitted.events.push((joined.name.clone(), event(LocalState::Alerting)));
         }
-        self.place(at.call, route, "conference", said);
+        self.place(at.call, route, "conference", emitted);
         Ok(Outcome::SingleStepConferenceCall { conferenced })
     }
 

@@ -39,7 +39,7 @@ pub use check::Inconsistent;
 pub use control::{CallSeen, LinkSeen, PAGE_MAX, PartySeen, Reply, Request, RequestError, StatusSeen};
 pub use device::{Device, Forward};
 pub use fault::Faults;
-pub use history::{Did, Entry, Happening, HistoryPage, SessionTurn};
+pub use history::{Did, Entry, HistoryPage, Occurrence, SessionTurn};
 pub use model::{AddDevicesError, Applied, Due, Later, Model, ModelOptions, OutsideDoes, OutsideRule};
 pub use number::{NumberPlan, PlanRule};
 pub use options::{DeviceRange, LinkOptions, PbxOptions, Sessions, Snapshots, Unknown};

@@ -3,7 +3,7 @@
 use super::board::{Board, FlowState};
 use super::control::{CallSeen, LinkSeen, PAGE_MAX, PartySeen, Reply, Request, RequestError};
 use super::fault::Faults;
-use super::history::{Did, Happening};
+use super::history::{Did, Occurrence};
 use super::model::Applied;
 use super::{call::PartyKind, documents};
 use crate::csta::{ConnectionId, LocalState, Outcome, Service};
@@ -76,7 +76,7 @@ impl Board {
 
     fn phone_did(&mut self, request: &Request, applied: Applied) -> Reply {
         let did = Did::of(&applied.outcome);
-        self.record(Happening::Phone { request: request.clone(), did });
+        self.record(Occurrence::Phone { request: request.clone(), did });
         let reply = match &applied.outcome {
             Outcome::Failed(failure) => Reply::Refused { failure: failure.clone() },
             Outcome::MakeCall { calling } => Reply::Call { call: calling.call.clone() },
@@ -206,7 +206,7 @@ impl Board {
             // All other requests were answered before.
             _ => {}
         }
-        self.record(Happening::Fault { request: request.clone() });
+        self.record(Occurrence::Fault { request: request.clone() });
         Ok(Reply::Done)
     }
 

@@ -2,7 +2,7 @@
 
 use super::board::Board;
 use super::documents;
-use super::history::{Did, Happening};
+use super::history::{Did, Occurrence};
 use super::model::Applied;
 use super::options::{Snapshots, Unknown};
 use super::session::Dialect;
@@ -100,7 +100,7 @@ impl Board {
         };
         let link = self.links[link].name.clone();
         let application = application.unwrap_or_default();
-        self.record(Happening::Service { link, peer, application, invoke, service, correlator, did, is_answered });
+        self.record(Occurrence::Service { link, peer, application, invoke, service, correlator, did, is_answered });
         self.carry_out(applied);
     }
 

@@ -9,7 +9,7 @@ use tokio::time::Instant;
 
 use super::board::{Board, FlowState, Monitor, Task};
 use super::documents::{self, Asked, DMCC_NAMESPACE, SESSION_NAMESPACE, Start};
-use super::history::{Happening, SessionTurn};
+use super::history::{Occurrence, SessionTurn};
 use super::options::Sessions;
 use crate::csta::Namespace;
 
@@ -48,8 +48,8 @@ const SWITCH: &str = "LAB";
 impl Board {
     /// Starts a session without a log-in. It begins with the system's status, and ends with its connection.
     pub(super) fn serve_without_login(&mut self, flow: u64, link: usize) {
-        let nobody = Start { application: String::new(), protocol_version: None, duration_s: 0, login: None };
-        let id = self.new_session(flow, link, &nobody);
+        let anonymous = Start { application: String::new(), protocol_version: None, duration_s: 0, login: None };
+        let id = self.new_session(flow, link, &anonymous);
         if let Some(session) = self.sessions.get_mut(&id) {
             session.wants_status = true;
         }
@@ -131,7 +131,7 @@ impl Board {
             () => None,
         };
         if let Some(error) = error {
-            let what = Happening::Session {
+            let what = Occurrence::Session {
                 link: self.links[link].name.clone(),
                 peer: Some(peer),
                 application: start.application,

@@ -12,12 +12,12 @@ impl Model {
         &mut self,
         service: &Service,
         acting: Option<&str>,
-        said: &mut Emitted,
+        emitted: &mut Emitted,
     ) -> Result<Outcome, Failure> {
         match service {
             Service::GetCstaFeatures { .. } => Ok(Outcome::GetCstaFeatures { features: features() }),
             Service::SetForwarding { device, forwarding_type, activate, to } => {
-                self.set_forwarding(device, forwarding_type, *activate, to.as_deref(), said)
+                self.set_forwarding(device, forwarding_type, *activate, to.as_deref(), emitted)
             }
             Service::GetForwarding { device } => {
                 let device = self.device_named(device).ok_or_else(|| operation("invalidDeviceID"))?;
@@ -27,7 +27,7 @@ impl Model {
                 let name = self.device_named(device).ok_or_else(|| operation("invalidDeviceID"))?.name.clone();
                 self.devices.entry(name.clone()).and_modify(|device| device.do_not_disturb = *on);
                 let device = DeviceRef::device(&*name);
-                said.events.push((name, EventBody::DoNotDisturb { device, on: *on }));
+                emitted.events.push((name, EventBody::DoNotDisturb { device, on: *on }));
                 Ok(Outcome::SetDoNotDisturb)
             }
             Service::GetDoNotDisturb { device } => {
@@ -38,7 +38,7 @@ impl Model {
                 let name = self.device_named(device).ok_or_else(|| operation("invalidDeviceID"))?.name.clone();
                 self.devices.entry(name.clone()).and_modify(|device| device.message_waiting = *on);
                 let device = DeviceRef::device(&*name);
-                said.events.push((name, EventBody::MessageWaiting { device, on: *on }));
+                emitted.events.push((name, EventBody::MessageWaiting { device, on: *on }));
                 Ok(Outcome::SetMessageWaitingIndicator)
             }
             Service::GetMessageWaitingIndicator { device } => {
@@ -67,7 +67,7 @@ impl Model {
         forwarding_type: &str,
         activate: bool,
         to: Option<&str>,
-        said: &mut Emitted,
+        emitted: &mut Emitted,
     ) -> Result<Outcome, Failure> {
         let name = self.device_named(device).ok_or_else(|| operation("invalidDeviceID"))?.name.clone();
         let kind = FORWARDING_TYPES.iter().copied().find(|kind| *kind == forwarding_type);
@@ -86,7 +86,7 @@ impl Model {
             on: activate,
             to: to.filter(|_| activate).map(|to| to.to_string()),
         };
-        said.events.push((name, event));
+        emitted.events.push((name, event));
         Ok(Outcome::SetForwarding)
     }
 

@@ -9,7 +9,7 @@ use super::board::Board;
 use super::call::Call;
 use super::device::Device;
 use super::flow::{Shared, lock};
-use super::history::{Did, Happening};
+use super::history::{Did, Occurrence};
 use crate::csta::{Outcome, Service};
 
 /// Clones share one PBX.
@@ -55,7 +55,7 @@ impl Board {
             _ => None,
         };
         let (link, application) = (link.to_owned(), application.to_owned());
-        self.record(Happening::Service {
+        self.record(Occurrence::Service {
             link,
             peer,
             application,

@@ -51,13 +51,13 @@ impl DeviceView {
             EventBody::Delivered { connection, calling, local, .. } => {
                 self.party(connection, Alerting, *local);
                 if connection.device == self.device {
-                    self.know(connection, calling);
+                    self.add_call(connection, calling);
                 }
             }
             EventBody::Established { connection, calling, local, .. } => {
                 self.party(connection, Connected, *local);
                 if connection.device == self.device {
-                    self.know(connection, calling);
+                    self.add_call(connection, calling);
                 }
             }
             EventBody::Retrieved { connection, local, .. } => self.party(connection, Connected, *local),
@@ -95,7 +95,7 @@ impl DeviceView {
         }
     }
 
-    fn know(&mut self, connection: &ConnectionId, calling: &DeviceRef) {
+    fn add_call(&mut self, connection: &ConnectionId, calling: &DeviceRef) {
         if let Some(calling) = calling.as_device().filter(|calling| *calling != self.device) {
             let calling = calling.to_owned();
             self.call(&connection.call).parties.entry(calling).or_insert(None);

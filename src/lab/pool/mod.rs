@@ -87,8 +87,8 @@ impl PoolLab {
         let mut lab = Self { shared, addresses: Vec::new(), is_down: Vec::new(), tasks: Vec::new() };
         for address in options.listen {
             // A laboratory on a network of its own takes clients from all of it.
-            let everybody = ["0.0.0.0/0", "::/0"].into_iter().filter_map(|network| network.parse::<Network>().ok());
-            let listen = ListenOptions { peers_allowed: everybody.collect(), ..ListenOptions::new(address) };
+            let all_networks = ["0.0.0.0/0", "::/0"].into_iter().filter_map(|network| network.parse::<Network>().ok());
+            let listen = ListenOptions { peers_allowed: all_networks.collect(), ..ListenOptions::new(address) };
             let listener = Listener::bind(listen, options.tls.clone()).await?;
             lab.addresses.push(listener.address());
             let is_down = watch::Sender::new(false);

@@ -70,7 +70,7 @@ impl Inside {
     pub fn received(&mut self, flow: u64, message: &Message) -> Outgoing {
         let Some(method) = message.method() else {
             if message.headers.cseq().is_ok_and(|cseq| cseq.method == "BENOTIFY") {
-                self.complain("a BENOTIFY was answered".to_owned());
+                self.record_fault("a BENOTIFY was answered".to_owned());
             }
             return Vec::new();
         };
@@ -87,7 +87,7 @@ impl Inside {
         std::iter::once((flow, answer)).chain(then).collect()
     }
 
-    fn complain(&mut self, fault: String) {
+    fn record_fault(&mut self, fault: String) {
         if self.faults.len() < FAULTS_MAX {
             self.faults.push(fault);
         }

@@ -68,9 +68,9 @@ async fn carry(pool: Shared, stream: Stream) {
                 match framer.next_frame() {
                     Ok(Some(Frame::Message(message))) => pool.with(|inside| inside.received(flow.0, &message)),
                     Ok(Some(Frame::Ping)) => pool.send(flow.0, Bytes::from_static(b"\r\n")),
-                    Ok(Some(Frame::Malformed { error, .. })) => pool.complain(format!("malformed: {error}")),
+                    Ok(Some(Frame::Malformed { error, .. })) => pool.record_fault(format!("malformed: {error}")),
                     Ok(None) => break,
-                    Err(error) => return pool.complain(format!("not SIP: {error}")),
+                    Err(error) => return pool.record_fault(format!("not SIP: {error}")),
                 }
             }
         }
@@ -105,7 +105,7 @@ impl Shared {
         Flow(number, self.clone())
     }
 
-    fn complain(&self, fault: String) {
+    fn record_fault(&self, fault: String) {
         self.0.inside.lock().unwrap_or_else(PoisonError::into_inner).faults.push(fault);
     }
 

@@ -50,7 +50,7 @@ pub struct Call {
     pub remote_cseq: u32,
     pub media: Media,
     /// Port and direction that the other side has sent last.
-    pub heard: Option<(u16, &'static str)>,
+    pub remote_media: Option<(u16, &'static str)>,
     pub exchange: Exchange,
     pub asked: Vec<Asked>,
     /// Branches of requests that were sent again with another one. Responses to them do not count.
@@ -208,7 +208,8 @@ impl Call {
             200..=299 => {
                 match self.exchange {
                     Exchange::Received => {
-                        self.media.direction = answer_to(self.heard.map_or("sendrecv", |(_, direction)| direction));
+                        self.media.direction =
+                            answer_to(self.remote_media.map_or("sendrecv", |(_, direction)| direction));
                         self.exchange = Exchange::Settled;
                     }
                     // The INVITE had no offer, so this is one.
@@ -233,15 +234,17 @@ impl Call {
     }
 
     /// A session description has come. Returns what is wrong with it.
-    pub fn hears(&mut self, message: &Message, is_answer_due: bool) -> Option<String> {
+    pub fn receive_description(&mut self, message: &Message, is_answer_due: bool) -> Option<String> {
         let what = message.method().map_or_else(|| message.status().unwrap_or_default().to_string(), str::to_owned);
         if message.body.is_empty() {
             return (is_answer_due && self.exchange == Exchange::Offered)
                 .then(|| format!("{what} has no answer to our offer"));
         }
         let text = std::str::from_utf8(&message.body).unwrap_or_default();
-        let Some(heard) = Media::read(text) else { return Some(format!("{what} has an unreadable description")) };
-        self.heard = Some(heard);
+        let Some(remote_media) = Media::read(text) else {
+            return Some(format!("{what} has an unreadable description"));
+        };
+        self.remote_media = Some(remote_media);
         let fault = (self.exchange == Exchange::Received).then(|| format!("{what} offers again before our answer"));
         self.exchange = if self.exchange == Exchange::Offered { Exchange::Settled } else { Exchange::Received };
         fault
@@ -294,7 +297,7 @@ impl Call {
             }
             return Some(ack);
         }
-        faults.extend(self.hears(response, true));
+        faults.extend(self.receive_description(response, true));
         match response.headers.contact() {
             Ok(Some(contact)) => self.target = contact.uri.text.clone(),
             _ => faults.push("a 200 to INVITE has no Contact".to_owned()),

@@ -56,7 +56,7 @@ pub struct SeenCall {
     pub caller: String,
     pub called: String,
     /// Port and direction of the other side's media.
-    pub heard: Option<(u16, &'static str)>,
+    pub remote_media: Option<(u16, &'static str)>,
     /// Our own port.
     pub port: u16,
     pub answers: Vec<(String, u16)>,
@@ -71,7 +71,7 @@ impl SeenCall {
             is_ours: call.is_ours,
             caller: call.caller.clone(),
             called: call.called.clone(),
-            heard: call.heard,
+            remote_media: call.remote_media,
             port: call.media.port,
             answers: call.answers.clone(),
             transfers: call.transfers.clone(),
@@ -321,7 +321,7 @@ impl Shared {
             cseq: 0,
             remote_cseq: 0,
             media: Media { address: address.ip(), port, direction: "sendrecv", version: 1 },
-            heard: None,
+            remote_media: None,
             exchange: Exchange::Settled,
             asked: Vec::new(),
             given_up: Vec::new(),

@@ -78,7 +78,7 @@ impl Shared {
         call.target = headers.contact().ok().flatten().map(|contact| contact.uri.text).unwrap_or_default();
         call.routes = headers.values("Record-Route").map(str::to_owned).collect();
         call.remote_cseq = headers.cseq().map_or(0, |cseq| cseq.number);
-        inside.faults.extend(call.hears(invite, false));
+        inside.faults.extend(call.receive_description(invite, false));
         call.invite = Some(invite.clone());
         let statuses: &[u16] = match inside.answering {
             Answering::AtOnce => &[100, 180, 200],
@@ -136,7 +136,7 @@ impl Inside {
                 vec![call.response(request, 491)]
             }
             "INVITE" => {
-                faults.extend(call.hears(request, false));
+                faults.extend(call.receive_description(request, false));
                 call.invite = Some(request.clone());
                 call.answer(200).into_iter().collect()
             }
@@ -147,7 +147,7 @@ impl Inside {
             }
             "UPDATE" if request.body.is_empty() => vec![call.response(request, 200)],
             "UPDATE" => {
-                faults.extend(call.hears(request, false));
+                faults.extend(call.receive_description(request, false));
                 let mut response = call.response(request, 200);
                 call.exchange = Exchange::Settled;
                 super::call::describe(&mut response, &call.media);
@@ -163,7 +163,7 @@ fn acknowledged(call: &mut Call, cseq: u32, ack: &Message, faults: &mut Vec<Stri
     // Others belong to a refusal, or come once more.
     if call.unacknowledged.as_ref().is_some_and(|(awaited, _)| *awaited == cseq) {
         call.unacknowledged = None;
-        faults.extend(call.hears(ack, true));
+        faults.extend(call.receive_description(ack, true));
     }
     Vec::new()
 }

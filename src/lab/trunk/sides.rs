@@ -33,7 +33,7 @@ impl Sides {
     }
 
     /// Both peers send further requests only to the nodes that serve, as after a health check.
-    pub fn heed(&self, serving: &[bool]) {
+    pub fn follow_health(&self, serving: &[bool]) {
         for (node, serves) in serving.iter().enumerate() {
             [&self.lync, &self.phones].into_iter().for_each(|peer| peer.avoid(node, !serves));
         }

@@ -150,9 +150,9 @@ impl Shared {
                             }
                         }
                         Ok(Some(Frame::Ping)) => {}
-                        Ok(Some(Frame::Malformed { error, .. })) => self.complain(format!("malformed: {error}")),
+                        Ok(Some(Frame::Malformed { error, .. })) => self.record_fault(format!("malformed: {error}")),
                         Ok(None) => break,
-                        Err(error) => return self.complain(format!("not SIP: {error}")),
+                        Err(error) => return self.record_fault(format!("not SIP: {error}")),
                     }
                 }
             }
@@ -170,7 +170,7 @@ impl Shared {
         }
     }
 
-    fn complain(&self, fault: String) {
+    fn record_fault(&self, fault: String) {
         self.lock().faults.push(fault);
     }
 }

@@ -42,14 +42,14 @@ fn line(who: &str, direction: Direction, at: Duration, message: &Message) -> Str
     };
     let mut text = format!("{:>9.3} ms  {who:<5} {arrow} gateway  {start:<12}", at.as_secs_f64() * 1e3);
     if !message.body.is_empty() {
-        let told = csta::decode(&message.body).map_or_else(|e| e.to_string(), |d| told(&d.payload));
-        let _ = write!(text, " {told}");
+        let body = csta::decode(&message.body).map_or_else(|e| e.to_string(), |d| describe(&d.payload));
+        let _ = write!(text, " {body}");
     }
     let _ = write!(text, "  [{cseq}]");
     text
 }
 
-fn told(payload: &Payload) -> String {
+fn describe(payload: &Payload) -> String {
     let name = payload.name();
     match payload {
         Payload::Event(event) => {

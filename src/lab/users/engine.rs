@@ -85,7 +85,7 @@ impl Engine {
     }
 
     pub async fn run(self: &Arc<Self>) -> Report {
-        let status = (!self.options.quiet).then(|| tokio::spawn(self.clone().tell()));
+        let status = (!self.options.quiet).then(|| tokio::spawn(self.clone().show_progress()));
         let refresher = tokio::spawn(self.clone().refresh());
         let interrupt = tokio::spawn({
             let engine = self.clone();
@@ -262,7 +262,7 @@ impl Engine {
     }
 
     /// Updates the status line once a second.
-    async fn tell(self: Arc<Self>) {
+    async fn show_progress(self: Arc<Self>) {
         let mut ticks = interval(Duration::from_secs(1));
         let started = Instant::now();
         loop {

@@ -21,7 +21,7 @@ pub enum PopulationError {
     #[error("{}: {why}", file.display())]
     File { file: PathBuf, why: Box<Problem> },
     #[error("no users")]
-    Nobody,
+    NoUsers,
     #[error("{users} users; at most {USERS_MAX}")]
     TooMany { users: usize },
 }
@@ -40,7 +40,7 @@ pub(super) fn population(options: &UsersOptions) -> Result<Vec<UserOptions>, Pop
     };
     match users.len() {
         0 if options.users > USERS_MAX => Err(PopulationError::TooMany { users: options.users }),
-        0 => Err(PopulationError::Nobody),
+        0 => Err(PopulationError::NoUsers),
         users if users > USERS_MAX => Err(PopulationError::TooMany { users }),
         _ => Ok(users),
     }
@@ -50,7 +50,7 @@ fn from_pattern(n: usize, options: &UsersOptions) -> UserOptions {
     let number = n.to_string();
     let user = fill(&options.user_pattern, "n", &number);
     let line = fill(&options.line_pattern, "n", &number);
-    dressed(UserOptions::new(user, line, options.server.as_str()), n, options.product)
+    with_product(UserOptions::new(user, line, options.server.as_str()), n, options.product)
 }
 
 fn from_file(file: &Path, options: &UsersOptions) -> Result<Vec<UserOptions>, PopulationError> {
@@ -74,7 +74,7 @@ fn from_file(file: &Path, options: &UsersOptions) -> Result<Vec<UserOptions>, Po
             })?),
         };
         let server = if server.is_empty() { options.server.as_str() } else { server };
-        let mut user = dressed(UserOptions::new(sip, line, server), users.len() + 1, options.product.or(product));
+        let mut user = with_product(UserOptions::new(sip, line, server), users.len() + 1, options.product.or(product));
         if !epid.is_empty() {
             epid.clone_into(&mut user.epid);
         }
@@ -83,7 +83,7 @@ fn from_file(file: &Path, options: &UsersOptions) -> Result<Vec<UserOptions>, Po
     Ok(users)
 }
 
-fn dressed(mut user: UserOptions, n: usize, product: Option<Product>) -> UserOptions {
+fn with_product(mut user: UserOptions, n: usize, product: Option<Product>) -> UserOptions {
     user.epid = format!("{n:010x}");
     user.product = product.unwrap_or(Product::ALL[n % Product::ALL.len()]);
     user.client_host = format!("10.{}.{}.{}:51063", 1 + (n >> 16) % 250, (n >> 8) % 256, n % 256);

@@ -13,11 +13,11 @@ fn calls_in_both_directions_with_hold_and_hang_up() {
         let site = Site::start("").await;
         let (ours, theirs) = site.talk().await;
         let (lync, phone) = (site.lync.seen(ours).unwrap(), site.phones.seen(theirs).unwrap());
-        assert_eq!(lync.heard, Some((phone.port, "sendrecv")), "the media flows directly");
-        assert_eq!(phone.heard, Some((lync.port, "sendrecv")));
+        assert_eq!(lync.remote_media, Some((phone.port, "sendrecv")), "the media flows directly");
+        assert_eq!(phone.remote_media, Some((lync.port, "sendrecv")));
         site.lync.offer(ours, "sendonly").await;
-        until("it is held", || site.phones.seen(theirs).unwrap().heard == Some((lync.port, "sendonly"))).await;
-        until("it is held", || site.lync.seen(ours).unwrap().heard == Some((phone.port, "recvonly"))).await;
+        until("it is held", || site.phones.seen(theirs).unwrap().remote_media == Some((lync.port, "sendonly"))).await;
+        until("it is held", || site.lync.seen(ours).unwrap().remote_media == Some((phone.port, "recvonly"))).await;
         site.phones.hang_up(theirs).await;
         site.sees(&site.lync, Phase::Ended(200)).await;
 
@@ -74,7 +74,7 @@ fn a_request_at_the_other_node_reaches_its_call() {
         site.lync.avoid(0, true);
         site.phones.avoid(0, true);
         site.lync.offer(ours, "sendonly").await;
-        until("it is held", || site.phones.seen(theirs).unwrap().heard.unwrap().1 == "sendonly").await;
+        until("it is held", || site.phones.seen(theirs).unwrap().remote_media.unwrap().1 == "sendonly").await;
         site.phones.hang_up(theirs).await;
         site.sees(&site.lync, Phase::Ended(200)).await;
         assert!(site.at(1).counts.borrow()["relayed"] >= 2);
@@ -90,7 +90,7 @@ fn a_call_outlives_its_node() {
         let (ours, theirs) = site.talk().await;
         site.lose(0).await;
         site.lync.offer(ours, "sendonly").await;
-        until("it is held", || site.phones.seen(theirs).unwrap().heard.unwrap().1 == "sendonly").await;
+        until("it is held", || site.phones.seen(theirs).unwrap().remote_media.unwrap().1 == "sendonly").await;
         // RFC 3261 §14.1: one INVITE at a time.
         until("the phone has the ACK", || site.phones.faults().is_empty()).await;
         site.phones.offer(theirs, "sendrecv").await;
@@ -114,7 +114,7 @@ fn a_node_that_handles_no_calls_does_not_keep_them() {
         let lost = site.nodes[0].take().expect("it runs").records.incarnation();
         old.fence(lost).await.unwrap();
         site.lync.offer(ours, "sendonly").await;
-        until("it is held", || site.phones.seen(theirs).unwrap().heard.unwrap().1 == "sendonly").await;
+        until("it is held", || site.phones.seen(theirs).unwrap().remote_media.unwrap().1 == "sendonly").await;
         site.phones.hang_up(theirs).await;
         site.sees(&site.lync, Phase::Ended(200)).await;
         site.is_clean().await;
@@ -216,7 +216,7 @@ fn a_node_is_busy_while_peers_send_messages_for_calls_that_have_moved() {
         until("the exchange is over", || !is_busy()).await;
         site.lync.offer(ours, "sendonly").await;
         until("there is another one", is_busy).await;
-        until("it is held", || site.phones.seen(theirs).unwrap().heard.unwrap().1 == "sendonly").await;
+        until("it is held", || site.phones.seen(theirs).unwrap().remote_media.unwrap().1 == "sendonly").await;
         until("it is over", || !is_busy()).await;
         site.lync.hang_up(ours).await;
         site.sees(&site.phones, Phase::Ended(200)).await;

@@ -10,7 +10,7 @@ use lyncpin::csta::{Outcome, Service};
 use lyncpin::cti::{BoxedStream, Connecting, Connector, CtiAddress};
 use lyncpin::gateway::Options;
 use lyncpin::id::SessionId;
-use lyncpin::lab::pbx::{CallSeen, Entry, Happening, Reply, Request};
+use lyncpin::lab::pbx::{CallSeen, Entry, Occurrence, Reply, Request};
 
 use super::raw::{CSTA, HandMade, service, status_request};
 use super::rig::{Rig, config_text, one_call, run, run_with, until};
@@ -98,7 +98,7 @@ async fn questions(rig: &Rig) -> usize {
         panic!("it has a history")
     };
     let is_question =
-        |entry: &&Entry| matches!(&entry.what, Happening::Service { service: Service::GetDoNotDisturb { .. }, .. });
+        |entry: &&Entry| matches!(&entry.what, Occurrence::Service { service: Service::GetDoNotDisturb { .. }, .. });
     page.entries.iter().filter(is_question).count()
 }
 

@@ -12,7 +12,7 @@ use lyncpin::config::{Lines, check};
 use lyncpin::csta::{ConnectionId, Failure, LocalState, Outcome, Service};
 use lyncpin::directory::DirectoryWatch;
 use lyncpin::gateway::{Gateway, Options, block_on};
-use lyncpin::lab::pbx::{CallSeen, DeviceRange, Did, Happening, LinkOptions, PbxLab, PbxOptions, Reply, Request};
+use lyncpin::lab::pbx::{CallSeen, DeviceRange, Did, LinkOptions, Occurrence, PbxLab, PbxOptions, Reply, Request};
 use lyncpin::lab::ports::free_address;
 
 use super::rig::{PATIENCE, account, is_clean, one_call, talk, until};
@@ -126,8 +126,8 @@ impl Site {
     /// How often the contact centre has dialled this number.
     async fn dialled(&self, number: &str) -> usize {
         let Reply::History(page) = self.ask_pbx(Request::History { after: 0, max: 10_000 }).await else { panic!() };
-        let is_it = |what: &Happening| match what {
-            Happening::Service {
+        let is_it = |what: &Occurrence| match what {
+            Occurrence::Service {
                 service: Service::MakeCall { called, .. } | Service::ConsultationCall { consulted: called, .. },
                 did: Did::Ok | Did::Call(_),
                 ..

@@ -6,7 +6,7 @@ use std::sync::{Arc, OnceLock};
 use lyncpin::client::FrontEndOptions;
 use lyncpin::cti::{BoxedStream, Connecting, Connector, CtiAddress};
 use lyncpin::gateway::Options;
-use lyncpin::lab::pbx::{Happening, PbxOptions, Request, SessionTurn};
+use lyncpin::lab::pbx::{Occurrence, PbxOptions, Request, SessionTurn};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
 use super::rig::{Files, PATIENCE, Wanted, account, is_clean, one_call, run, talk, until};
@@ -70,7 +70,7 @@ fn credentials(pbx: &mut PbxOptions) {
 
 /// How often an application session took this turn, according to the PBX.
 async fn turns(rig: &super::rig::Rig, wanted: SessionTurn) -> usize {
-    let is_wanted = |what: &Happening| matches!(what, Happening::Session { turn, .. } if *turn == wanted);
+    let is_wanted = |what: &Occurrence| matches!(what, Occurrence::Session { turn, .. } if *turn == wanted);
     rig.history().await.iter().filter(|entry| is_wanted(&entry.what)).count()
 }
 

@@ -128,9 +128,9 @@ impl Rig {
 
     /// How many services with this name the PBX has received.
     pub async fn asked(&self, name: &str) -> usize {
-        use lyncpin::lab::pbx::Happening;
+        use lyncpin::lab::pbx::Occurrence;
         let is_it = |entry: &&Entry| match &entry.what {
-            Happening::Service { service, .. } => service.name() == name,
+            Occurrence::Service { service, .. } => service.name() == name,
             _ => false,
         };
         self.history().await.iter().filter(is_it).count()

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use lyncpin::client::{RccUser, Unanswered, Violation, is_for_now};
-use lyncpin::lab::pbx::{Did, Entry, Happening, Request};
+use lyncpin::lab::pbx::{Did, Entry, Occurrence, Request};
 use lyncpin::sip::Message;
 use tokio::time::Instant;
 
@@ -25,7 +25,7 @@ const NO_QUORUM: &str = "no quorum: this node does not act";
 /// The addresses that sent services for a device, in order, without repetitions in a row.
 fn askers(history: &[Entry], device: &str) -> Vec<SocketAddr> {
     let asked = |entry: &Entry| match &entry.what {
-        Happening::Service { service, peer, .. } if names(service, device) => Some(*peer),
+        Occurrence::Service { service, peer, .. } if names(service, device) => Some(*peer),
         _ => None,
     };
     let mut peers: Vec<SocketAddr> = history.iter().filter_map(asked).collect();

@@ -8,7 +8,7 @@ use std::time::Duration;
 use futures_util::future::join_all;
 use lyncpin::client::{FrontEnd, FrontEndOptions, RccUser, UserOptions};
 use lyncpin::csta::Service;
-use lyncpin::lab::pbx::{Entry, Happening, Request};
+use lyncpin::lab::pbx::{Entry, Occurrence, Request};
 use tokio::io::AsyncWriteExt;
 use tokio::net::TcpStream;
 
@@ -86,8 +86,8 @@ fn a_switchover_prepares_the_monitors_and_takes_many_records_with_one_entry() {
             assert!(user.do_not_disturb().await.unwrap().is_done());
         }
         let is_start = |entry: Entry| match entry.what {
-            Happening::Service { service: Service::MonitorStart { .. }, .. } => Some(true),
-            Happening::Service { service: Service::MonitorStop { .. }, .. } => Some(false),
+            Occurrence::Service { service: Service::MonitorStart { .. }, .. } => Some(true),
+            Occurrence::Service { service: Service::MonitorStop { .. }, .. } => Some(false),
             _ => None,
         };
         let (mut starts, mut stops) = (0, 0);

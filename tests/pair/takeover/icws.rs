@@ -7,7 +7,7 @@ use std::path::Path;
 
 use lyncpin::client::{CallView, Phase, RccUser};
 use lyncpin::csta::{ConnectionId, LocalState, Service};
-use lyncpin::lab::pbx::{CallSeen, DeviceRange, Did, Happening, LinkOptions, PbxLab, PbxOptions, Reply, Request};
+use lyncpin::lab::pbx::{CallSeen, DeviceRange, Did, LinkOptions, Occurrence, PbxLab, PbxOptions, Reply, Request};
 use lyncpin::lab::ports::free_address;
 
 use super::{all_sign_in, identities, talk};
@@ -56,7 +56,7 @@ async fn calls(centre: &PbxLab) -> Vec<CallSeen> {
 async fn dialled(centre: &PbxLab) -> Vec<String> {
     let Reply::History(page) = centre.control(Request::History { after: 0, max: 10_000 }).await else { panic!() };
     let number = |what| match what {
-        Happening::Service { service: Service::MakeCall { called, .. }, did: Did::Call(_), .. } => Some(called),
+        Occurrence::Service { service: Service::MakeCall { called, .. }, did: Did::Call(_), .. } => Some(called),
         _ => None,
     };
     page.entries.into_iter().filter_map(|entry| number(entry.what)).collect()

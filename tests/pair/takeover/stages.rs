@@ -6,7 +6,7 @@ use futures_util::FutureExt;
 use futures_util::future::LocalBoxFuture;
 use lyncpin::client::{Phase, RccUser, Reply, SignInError, Unanswered};
 use lyncpin::csta::Service;
-use lyncpin::lab::pbx::{Did, Entry, Happening, Request};
+use lyncpin::lab::pbx::{Did, Entry, Occurrence, Request};
 use lyncpin::sip::Message;
 
 use crate::support::lines::{Cue, Line};
@@ -252,7 +252,7 @@ impl Stage {
 /// How the PBX handled each service of this name for this device.
 pub fn asks<'a>(history: &'a [Entry], service: &str, device: &str) -> Vec<&'a Did> {
     let about = |entry: &'a Entry| match &entry.what {
-        Happening::Service { service: asked, did, .. } if asked.name() == service && names(asked, device) => Some(did),
+        Occurrence::Service { service: asked, did, .. } if asked.name() == service && names(asked, device) => Some(did),
         _ => None,
     };
     history.iter().filter_map(about).collect()

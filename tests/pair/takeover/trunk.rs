@@ -64,13 +64,15 @@ impl Site {
 
     /// Everything that people do with a call works, and then it ends on both sides.
     async fn works(&self, n: usize, ends: Ends) {
-        let heard = |peer: &TrunkPeer, id| peer.seen(id).unwrap().heard.unwrap().1;
+        let remote_media = |peer: &TrunkPeer, id| peer.seen(id).unwrap().remote_media.unwrap().1;
         self.lync.offer(ends.0, "sendonly").await;
-        until("Lync holds the call", || heard(&self.phones, ends.1) == "sendonly").await;
-        until("Lync gets an answer", || heard(&self.lync, ends.0) == "recvonly").await;
+        until("Lync holds the call", || remote_media(&self.phones, ends.1) == "sendonly").await;
+        until("Lync gets an answer", || remote_media(&self.lync, ends.0) == "recvonly").await;
         self.lync.offer(ends.0, "sendrecv").await;
-        until("it goes on", || heard(&self.phones, ends.1) == "sendrecv" && heard(&self.lync, ends.0) == "sendrecv")
-            .await;
+        until("it goes on", || {
+            remote_media(&self.phones, ends.1) == "sendrecv" && remote_media(&self.lync, ends.0) == "sendrecv"
+        })
+        .await;
         match n % 2 {
             0 => self.lync.hang_up(ends.0).await,
             _ => self.phones.hang_up(ends.1).await,

@@ -106,7 +106,7 @@ async fn every_kth_answer_is_dropped_although_the_service_was_done() {
         .entries
         .iter()
         .filter_map(|entry| match &entry.what {
-            Happening::Service { is_answered, .. } => Some(*is_answered),
+            Occurrence::Service { is_answered, .. } => Some(*is_answered),
             _ => None,
         })
         .collect();

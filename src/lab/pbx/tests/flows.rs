@@ -24,7 +24,7 @@ impl Stage {
         let applied = self.apply(&line.split(' ').collect::<Vec<_>>());
         self.timers.extend(applied.later.into_iter().map(|later| later.what));
         self.model.check().unwrap();
-        let mut lines = vec![format!("< {}", said(&applied.outcome))];
+        let mut lines = vec![format!("< {}", describe(&applied.outcome))];
         lines.extend(applied.events.iter().map(|(device, event)| format!("{device}: {}", short(event))));
         lines
     }
@@ -85,7 +85,7 @@ impl Stage {
     }
 }
 
-fn said(outcome: &Outcome) -> String {
+fn describe(outcome: &Outcome) -> String {
     let id = |id: &ConnectionId| format!("{}/{}", id.call, id.device);
     match outcome {
         Outcome::MakeCall { calling } => format!("call {}", id(calling)),

@@ -16,13 +16,13 @@ fn driver(address: &str) -> Box<dyn Driver> {
 struct Line {
     driver: Box<dyn Driver>,
     stream: TcpStream,
-    heard: std::collections::VecDeque<Received>,
+    received: std::collections::VecDeque<Received>,
 }
 
 impl Line {
     async fn connect(mut driver: Box<dyn Driver>, address: SocketAddr) -> Self {
         driver.connected();
-        Self { driver, stream: TcpStream::connect(address).await.unwrap(), heard: Default::default() }
+        Self { driver, stream: TcpStream::connect(address).await.unwrap(), received: Default::default() }
     }
 
     async fn reconnect(self, address: SocketAddr) -> Self {
@@ -31,8 +31,8 @@ impl Line {
         Self::connect(driver, address).await
     }
 
-    async fn send_own(&mut self, say: LinkRequest) {
-        let outputs = self.driver.send_own(say, NOW).unwrap();
+    async fn send_own(&mut self, request: LinkRequest) {
+        let outputs = self.driver.send_own(request, NOW).unwrap();
         self.carry_out(outputs).await;
     }
 
@@ -44,7 +44,7 @@ impl Line {
     async fn carry_out(&mut self, outputs: Vec<Output>) {
         for output in outputs {
             match output {
-                Output::Received(heard) => self.heard.push_back(heard),
+                Output::Received(received) => self.received.push_back(received),
                 Output::Write(bytes) | Output::WriteToAct(bytes) | Output::WriteFor { bytes, .. } => {
                     self.stream.write_all(&bytes).await.unwrap();
                 }
@@ -59,9 +59,9 @@ impl Line {
     async fn next(&mut self) -> Received {
         let mut bytes = [0; 4096];
         loop {
-            match self.heard.pop_front() {
+            match self.received.pop_front() {
                 Some(Received::Noise) => continue,
-                Some(heard) => return heard,
+                Some(received) => return received,
                 None => {}
             }
             let read = tokio::time::timeout(PATIENCE, self.stream.read(&mut bytes)).await.expect("something comes");

@@ -187,7 +187,7 @@ async fn the_history_names_who_asked_for_what_and_what_came_of_it() {
     pbx.control(Request::Hangup { device: "5101".into(), call: None }).await;
     let Reply::History(page) = pbx.control(Request::History { after: 0, max: 10 }).await else { panic!() };
     assert_eq!(page.entries.iter().map(|entry| entry.seq).collect::<Vec<_>>(), [1, 2, 3, 4]);
-    let made = Happening::Service {
+    let made = Occurrence::Service {
         link: "pbx1".into(),
         peer: client.stream.local_addr().unwrap(),
         application: "node-a".into(),
@@ -198,9 +198,9 @@ async fn the_history_names_who_asked_for_what_and_what_came_of_it() {
         is_answered: true,
     };
     assert_eq!(page.entries[1].what, made);
-    let Happening::Service { did, .. } = &page.entries[2].what else { panic!() };
+    let Occurrence::Service { did, .. } = &page.entries[2].what else { panic!() };
     assert_eq!(*did, Did::Refused(Failure::StateIncompatibility("invalidCallingDeviceState".into())));
-    assert!(matches!(&page.entries[3].what, Happening::Phone { did: Did::Ok, .. }));
+    assert!(matches!(&page.entries[3].what, Occurrence::Phone { did: Did::Ok, .. }));
     let text = serde_json::to_string(&page).unwrap();
     assert_eq!(serde_json::from_str::<HistoryPage>(&text).unwrap(), page);
 }

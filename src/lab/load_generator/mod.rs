@@ -18,7 +18,7 @@ use serde::Serialize;
 use tokio::net::TcpListener;
 use tokio::sync::Mutex;
 
-pub use self::control::{Answer, Crew, OfficeStatus, Request, RollCall, Told, Worked};
+pub use self::control::{Answer, CommandResult, LoadGeneratorStatus, LoadMix, LoadResults, Request, RollCall};
 use self::load::Load;
 pub use self::load::name_of;
 use self::member::Member;
@@ -41,7 +41,7 @@ const KEEP_EVERY: Duration = Duration::from_secs(1);
 
 /// Simulated users that work on request of a control port, for `lyncpin up`.
 #[derive(Args, Clone, Debug)]
-pub struct OfficeOptions {
+pub struct LoadGeneratorOptions {
     /// Address of the load balancer.
     #[arg(long, value_name = "HOST:PORT")]
     pub gateway: SocketAddr,
@@ -70,7 +70,7 @@ pub struct OfficeOptions {
 
 /// Clones share the users.
 #[derive(Clone)]
-struct Office {
+struct LoadGenerator {
     members: Arc<[Member]>,
     pbx: PbxControl,
     wire: Arc<Wire>,
@@ -79,39 +79,41 @@ struct Office {
 }
 
 /// Runs until the process ends.
-pub async fn run(options: OfficeOptions) -> io::Result<()> {
+pub async fn run(options: LoadGeneratorOptions) -> io::Result<()> {
     while !join_all(options.nodes.iter().map(|node| balancer::serves(*node))).await.iter().all(|serves| *serves) {
         tokio::time::sleep(LOOK).await;
     }
-    let office = Office::new(&options).await?;
+    let generator = LoadGenerator::new(&options).await?;
     let control = TcpListener::bind(options.control).await?;
-    tokio::spawn(office.clone().open(options.calls));
-    tokio::spawn(office.clone().keep());
+    tokio::spawn(generator.clone().open(options.calls));
+    tokio::spawn(generator.clone().keep());
     loop {
         let (stream, _) = control.accept().await?;
-        let office = office.clone();
-        tokio::spawn(lines::serve(stream, move |line| answer(office.clone(), line)));
+        let generator = generator.clone();
+        tokio::spawn(lines::serve(stream, move |line| answer(generator.clone(), line)));
     }
 }
 
-async fn answer(office: Office, line: Option<Vec<u8>>) -> Vec<u8> {
+async fn answer(generator: LoadGenerator, line: Option<Vec<u8>>) -> Vec<u8> {
     fn written(answer: &Answer<impl Serialize>) -> Vec<u8> {
         let mut line = serde_json::to_vec(answer).expect("every answer is plain data");
         line.push(b'\n');
         line
     }
     match serde_json::from_slice(&line.unwrap_or_default()) {
-        Ok(Request::Status) => written(&Ok(office.status())),
-        Ok(Request::Work(crew)) => written(&office.work(crew).await),
-        Ok(Request::Rest) => written(&office.rest().await),
-        Ok(Request::RollCall) => written(&Ok(office.roll_call().await)),
-        Ok(Request::WrongViews { within_ms }) => written(&office.wrong_views(Duration::from_millis(within_ms)).await),
+        Ok(Request::Status) => written(&Ok(generator.status())),
+        Ok(Request::Work(mix)) => written(&generator.work(mix).await),
+        Ok(Request::Rest) => written(&generator.rest().await),
+        Ok(Request::RollCall) => written(&Ok(generator.roll_call().await)),
+        Ok(Request::WrongViews { within_ms }) => {
+            written(&generator.wrong_views(Duration::from_millis(within_ms)).await)
+        }
         Err(why) => written(&Answer::<()>::Err(why.to_string())),
     }
 }
 
-impl Office {
-    async fn new(options: &OfficeOptions) -> io::Result<Self> {
+impl LoadGenerator {
+    async fn new(options: &LoadGeneratorOptions) -> io::Result<Self> {
         let wire = Arc::<Wire>::default();
         let mut front_ends = Vec::new();
         for n in 0..options.front_ends {
@@ -172,9 +174,9 @@ impl Office {
         }
     }
 
-    fn status(&self) -> OfficeStatus {
+    fn status(&self) -> LoadGeneratorStatus {
         let opened = self.opened.get();
-        OfficeStatus {
+        LoadGeneratorStatus {
             signed_in: self.members.iter().filter(|member| member.user.is_signed_in()).count(),
             is_open: matches!(opened, Some(Ok(()))),
             failed: opened.and_then(|opened| opened.clone().err()),
@@ -184,23 +186,22 @@ impl Office {
 
     /// Users who give commands have no call. They come from the end of the list, and users who send requests
     /// from its start.
-    async fn work(&self, crew: Crew) -> Answer<Crew> {
+    async fn work(&self, mix: LoadMix) -> Answer<LoadMix> {
         let mut load = self.load.lock().await;
         if load.is_some() {
             return Err("they work already".to_owned());
         }
         let half = self.members.len() / 2;
-        let asking: Vec<_> =
-            self.members.iter().take(crew.asking.min(half)).map(|member| member.user.clone()).collect();
+        let asking: Vec<_> = self.members.iter().take(mix.asking.min(half)).map(|member| member.user.clone()).collect();
         let idle = self.members.iter().rev().filter(|member| member.user.with_view(|view| view.calls().is_empty()));
         let working: Vec<_> =
-            idle.take(crew.working.min(half)).map(|member| (member.user.clone(), member.device.clone())).collect();
-        let begun = Crew { asking: asking.len(), working: working.len(), ..crew };
-        *load = Some(Load::begin(asking, working, &self.pbx, crew));
+            idle.take(mix.working.min(half)).map(|member| (member.user.clone(), member.device.clone())).collect();
+        let begun = LoadMix { asking: asking.len(), working: working.len(), ..mix };
+        *load = Some(Load::begin(asking, working, &self.pbx, mix));
         Ok(begun)
     }
 
-    async fn rest(&self) -> Answer<Worked> {
+    async fn rest(&self) -> Answer<LoadResults> {
         match self.load.lock().await.take() {
             Some(load) => load.end().await.map_err(|why| why.to_string()),
             None => Err("no workload is running".to_owned()),

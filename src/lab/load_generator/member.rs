@@ -43,13 +43,13 @@ impl Member {
 
     pub async fn sign_in(&self) -> Result<(), SignInError> {
         let began = Instant::now();
-        let mut reported = self.user.sign_in().await;
-        while reported.as_ref().is_err_and(is_for_now) && began.elapsed() < SIGNED_IN_WITHIN {
+        let mut result = self.user.sign_in().await;
+        while result.as_ref().is_err_and(is_for_now) && began.elapsed() < SIGNED_IN_WITHIN {
             tokio::time::sleep(REFUSED_PAUSE).await;
-            reported = self.user.sign_in().await;
+            result = self.user.sign_in().await;
         }
         *self.dialog.lock().unwrap_or_else(PoisonError::into_inner) = self.dialog();
-        reported.map(drop)
+        result.map(drop)
     }
 
     /// Calls another user, who answers.

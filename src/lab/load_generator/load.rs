@@ -7,7 +7,7 @@ use futures_util::future::join_all;
 use tokio::task::{JoinError, JoinHandle};
 use tokio::time::sleep;
 
-use super::control::{Crew, Told, Worked};
+use super::control::{CommandResult, LoadMix, LoadResults};
 use crate::client::{Phase, RccUser, Reply, Unanswered};
 use crate::csta::Service;
 use crate::lab::pbx_control::PbxControl;
@@ -21,30 +21,30 @@ const RINGS_WITHIN: Duration = Duration::from_secs(5);
 pub struct Load {
     shift: Shift,
     asking: JoinHandle<Vec<Asked>>,
-    working: JoinHandle<Vec<Vec<(String, Told)>>>,
+    working: JoinHandle<Vec<Vec<(String, CommandResult)>>>,
 }
 
 impl Load {
     /// `working`: the users with their phones.
-    pub fn begin(asking: Vec<RccUser>, working: Vec<(RccUser, String)>, pbx: &PbxControl, crew: Crew) -> Self {
+    pub fn begin(asking: Vec<RccUser>, working: Vec<(RccUser, String)>, pbx: &PbxControl, mix: LoadMix) -> Self {
         let shift = Shift::new(1);
         let working = working.into_iter().enumerate().map(|(n, (user, phone))| {
-            let prefix = format!("{:04}{n:03}", crew.round);
-            let pause = Duration::from_millis(crew.pause_ms);
+            let prefix = format!("{:04}{n:03}", mix.round);
+            let pause = Duration::from_millis(mix.pause_ms);
             Worker { user, phone, pbx: pbx.clone(), prefix, pause }.work(shift.clone())
         });
         let working = tokio::spawn(join_all(working.collect::<Vec<_>>()));
         let asking = asking.into_iter().map(|user| {
             let service = Service::GetCstaFeatures { line: Some(user.line()) };
-            ask(user, service, [crew.pause_ms, UNANSWERED_PAUSE_MS], shift.clone())
+            ask(user, service, [mix.pause_ms, UNANSWERED_PAUSE_MS], shift.clone())
         });
         let asking = tokio::spawn(join_all(asking.collect::<Vec<_>>()));
         Self { shift, asking, working }
     }
 
-    pub async fn end(self) -> Result<Worked, JoinError> {
+    pub async fn end(self) -> Result<LoadResults, JoinError> {
         self.shift.end();
-        Ok(Worked { asked: self.asking.await?, told: self.working.await?.into_iter().flatten().collect() })
+        Ok(LoadResults { asked: self.asking.await?, results: self.working.await?.into_iter().flatten().collect() })
     }
 }
 
@@ -61,7 +61,7 @@ struct Worker {
 impl Worker {
     /// Places a call, or answers one, holds and retrieves it; then hangs up. Repeats this until the shift ends. Returns
     /// the commands with their results.
-    async fn work(self, shift: Shift) -> Vec<(String, Told)> {
+    async fn work(self, shift: Shift) -> Vec<(String, CommandResult)> {
         let commands = Commands::default();
         let caller = Caller { results: &commands, ..Caller::new(&self.user, RINGS_WITHIN) };
         for turn in 0.. {
@@ -99,17 +99,17 @@ impl Worker {
 
 /// The commands of one user, with the results that it got.
 #[derive(Default)]
-struct Commands(Mutex<Vec<(String, Told)>>);
+struct Commands(Mutex<Vec<(String, CommandResult)>>);
 
 impl Results for Commands {
     fn answered(&self, command: &'static str, about: &str, answer: &Result<Reply, Unanswered>) {
-        let told = match answer {
-            Ok(reply) if reply.is_done() => Told::Done,
-            Ok(reply) => Told::Refused(format!("{:?}", reply.refusal())),
-            Err(why) if why.is_definite() => Told::Refused(why.to_string()),
-            Err(_) => Told::Unknown,
+        let results = match answer {
+            Ok(reply) if reply.is_done() => CommandResult::Done,
+            Ok(reply) => CommandResult::Refused(format!("{:?}", reply.refusal())),
+            Err(why) if why.is_definite() => CommandResult::Refused(why.to_string()),
+            Err(_) => CommandResult::Unknown,
         };
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).push((name(command, about), told));
+        self.0.lock().unwrap_or_else(PoisonError::into_inner).push((name(command, about), results));
     }
 }
 

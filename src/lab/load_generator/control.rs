@@ -8,12 +8,12 @@ use crate::lab::workload::Asked;
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(tag = "op", rename_all = "snake_case", deny_unknown_fields)]
 pub enum Request {
-    /// Answered by [`OfficeStatus`].
+    /// Answered by [`LoadGeneratorStatus`].
     Status,
     /// Starts the load. Some users send one request after the other; others, who have no call, give commands.
-    /// Answered by [`Crew`].
-    Work(Crew),
-    /// Stops the load. Each user first waits for its open answer, or for the time-out. Answered by [`Worked`].
+    /// Answered by [`LoadMix`].
+    Work(LoadMix),
+    /// Stops the load. Each user first waits for its open answer, or for the time-out. Answered by [`LoadResults`].
     Rest,
     /// A request in each dialog, then a refresh of it. Answered by [`RollCall`].
     RollCall,
@@ -25,7 +25,7 @@ pub enum Request {
 pub type Answer<T> = Result<T, String>;
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub struct OfficeStatus {
+pub struct LoadGeneratorStatus {
     pub signed_in: usize,
     /// All have signed in, and their calls are placed.
     pub is_open: bool,
@@ -36,7 +36,7 @@ pub struct OfficeStatus {
 
 /// The number of users for each task: at most half of all users each.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
-pub struct Crew {
+pub struct LoadMix {
     pub asking: usize,
     pub working: usize,
     /// Pause between a user's requests, or commands.
@@ -46,16 +46,17 @@ pub struct Crew {
 }
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub struct Worked {
+pub struct LoadResults {
     /// One entry for each user who sent requests.
     pub asked: Vec<Asked>,
     /// Each command by its name, with the result that its user got.
-    pub told: Vec<(String, Told)>,
+    #[serde(rename = "told")]
+    pub results: Vec<(String, CommandResult)>,
 }
 
 /// The result of a command, with the text of a refusal.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Told {
+pub enum CommandResult {
     Done,
     Refused(String),
     Unknown,
