@@ -71,7 +71,7 @@ impl Report {
         if problems.iter().all(|problem| !matches!(problem.rule, "unreadable" | "syntax" | "too_long")) {
             problems.extend(named_files::check(&checked.config));
             // Do not report a fault of a `[[user]]` table a second time as a fault of the users.
-            let is_told = |key: &str| {
+            let is_reported = |key: &str| {
                 problems.iter().any(|reported| reported.is_fault() && reported.file.is_none() && reported.key == key)
             };
             let more = match DirectoryWatch::open(&checked.config, &checked.lines) {
@@ -82,7 +82,7 @@ impl Report {
                 Err(faults) => faults,
             };
             let more: Vec<_> =
-                more.into_iter().filter(|problem| problem.file.is_some() || !is_told(&problem.key)).collect();
+                more.into_iter().filter(|problem| problem.file.is_some() || !is_reported(&problem.key)).collect();
             problems.extend(more);
             match dial_plan(&checked.config) {
                 Ok(plan) => {

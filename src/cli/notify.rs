@@ -39,9 +39,9 @@ impl Notify {
 }
 
 /// Sets the text that `systemctl status` shows beside the state of the unit.
-pub fn status(words: &str) {
+pub fn status(text: &str) {
     if let Some(notify) = Notify::from_environment() {
-        notify.send(&format!("STATUS={words}"));
+        notify.send(&format!("STATUS={text}"));
     }
 }
 

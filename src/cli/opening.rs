@@ -22,14 +22,14 @@ pub async fn with_admin_api<T>(
     for address in admin.phone_addresses() {
         info!(%address, "listening for users of the phone page");
     }
-    let telling = starting.poll_voters(|waits| {
+    let polling = starting.poll_voters(|waits| {
         warn!("{waits}");
         notify::status(waits);
     });
     let begun = tokio::select! {
         begun = begin => begun,
         begun = async {
-            tokio::join!(telling, notify::while_healthy(async || true));
+            tokio::join!(polling, notify::while_healthy(async || true));
             std::future::pending().await
         } => begun,
     };

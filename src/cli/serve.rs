@@ -108,7 +108,7 @@ impl Serve {
                 exit_watch::start(pair.clone());
             }
             if is_demo {
-                welcome(out, &gateway, pbx.as_ref())?;
+                print_addresses(out, &gateway, pbx.as_ref())?;
             }
             for address in gateway.addresses() {
                 info!(%address, "listening for SIP");
@@ -169,7 +169,7 @@ pub(super) fn report_problem(problem: &Problem) {
 }
 
 /// Prints the addresses of the demo, and the next command to try.
-fn welcome(out: &mut impl Write, gateway: &Gateway, pbx: Option<&PbxLab>) -> io::Result<()> {
+fn print_addresses(out: &mut impl Write, gateway: &Gateway, pbx: Option<&PbxLab>) -> io::Result<()> {
     writeln!(out, "Lyncpin serves, on loopback, with a simulated PBX and twenty demo users.")?;
     for address in gateway.addresses() {
         writeln!(out, "  SIP        tcp://{address}")?;
@@ -192,7 +192,7 @@ fn welcome(out: &mut impl Write, gateway: &Gateway, pbx: Option<&PbxLab>) -> io:
 async fn until_signal(mut gateway: Gateway, mut signals: Signals, is_demo: bool) -> io::Result<ExitCode> {
     let backend = gateway.backend();
     // For the watchdog, a node without a quorum is healthy. A node whose session threads hang is not.
-    let mut living = pin!(notify::while_healthy(async || backend.threads_answer().await));
+    let mut watchdog = pin!(notify::while_healthy(async || backend.threads_answer().await));
     let code = loop {
         tokio::select! {
             wish = signals.next() => match wish {
@@ -201,7 +201,7 @@ async fn until_signal(mut gateway: Gateway, mut signals: Signals, is_demo: bool)
                 Request::Reload | Request::Stop => break ExitCode::SUCCESS,
             },
             () = gateway.failed() => break ExitCode::FAILURE,
-            () = &mut living => break ExitCode::FAILURE,
+            () = &mut watchdog => break ExitCode::FAILURE,
         }
     };
     if gateway.is_over() {

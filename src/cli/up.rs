@@ -122,10 +122,10 @@ impl Up {
             for kind in [SignalKind::interrupt(), SignalKind::terminate(), SignalKind::hangup()] {
                 ends.push(signal(kind)?);
             }
-            let told_to_end = select_all(ends.iter_mut().map(|end| Box::pin(end.recv())));
+            let stop_signal = select_all(ends.iter_mut().map(|end| Box::pin(end.recv())));
             let ended = tokio::select! {
                 ended = self.stay(own, out, err) => ended,
-                _ = told_to_end => {
+                _ = stop_signal => {
                     // Fails if the terminal is closed.
                     let _ = writeln!(err, "\nStopped, with all that was started.");
                     return Ok(if self.is_trial() { ExitCode::FAILURE } else { ExitCode::SUCCESS });

@@ -69,14 +69,14 @@ impl Witness {
             let _ = copies.serves();
             info!(node = config.node.id, "the witness votes");
             let mut failed = pair.failed();
-            let mut living = pin!(notify::while_healthy(async || true));
+            let mut watchdog = pin!(notify::while_healthy(async || true));
             let code = loop {
                 tokio::select! {
                     wish = signals.next() => match wish {
                         Request::Reload => signals::reload(backend.clone()),
                         Request::Stop => break ExitCode::SUCCESS,
                     },
-                    () = &mut living => break ExitCode::FAILURE,
+                    () = &mut watchdog => break ExitCode::FAILURE,
                     Ok(why) = failed.wait_for(Option::is_some) => {
                         error!(reason = why.clone().unwrap_or_default(), "the witness exits");
                         end_at_once()

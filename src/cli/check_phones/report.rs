@@ -42,17 +42,18 @@ impl fmt::Display for Report {
             }
             for phone in &link.phones {
                 writeln!(f, "  phone {}", phone.phone)?;
-                for (works, word) in [(Works::Yes, "works"), (Works::Offered, "offered"), (Works::Unknown, "untried")] {
+                for (works, label) in [(Works::Yes, "works"), (Works::Offered, "offered"), (Works::Unknown, "untried")]
+                {
                     let names: Vec<&str> =
                         phone.functions.iter().filter(|one| one.works == works).map(|one| one.name.as_str()).collect();
                     if !names.is_empty() {
-                        writeln!(f, "    {word:<8} {}", names.join(", "))?;
+                        writeln!(f, "    {label:<8} {}", names.join(", "))?;
                     }
                 }
                 for function in phone.functions.iter().filter(|one| one.works == Works::No) {
-                    let word = if function.is_needed { "FAILED" } else { "missing" };
+                    let label = if function.is_needed { "FAILED" } else { "missing" };
                     let trouble = function.trouble.as_ref().map(ToString::to_string).unwrap_or_default();
-                    writeln!(f, "    {word:<8} {}: {trouble}", function.name)?;
+                    writeln!(f, "    {label:<8} {}: {trouble}", function.name)?;
                 }
             }
         }

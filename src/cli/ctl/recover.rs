@@ -39,13 +39,13 @@ impl Recover {
             return Err(failure(&report));
         }
         let folder = load(&self.file).config.node.data_dir;
-        let outcome = self.go_on_alone(&folder, as_json, out);
+        let outcome = self.continue_alone(&folder, as_json, out);
         // Also after a mere survey, because it writes files, too.
-        give_back(&folder).map_err(|why| Failed::Reason(format!("{}: {why}", folder.display())))?;
+        restore_ownership(&folder).map_err(|why| Failed::Reason(format!("{}: {why}", folder.display())))?;
         outcome
     }
 
-    fn go_on_alone(&self, folder: &Path, as_json: bool, out: &mut impl Write) -> Result<(), Failed> {
+    fn continue_alone(&self, folder: &Path, as_json: bool, out: &mut impl Write) -> Result<(), Failed> {
         let failure = |why: &dyn std::fmt::Display| Failed::Reason(why.to_string());
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
         let survey = runtime.block_on(recovery::survey(folder)).map_err(|why| failure(&why))?;
@@ -102,7 +102,7 @@ impl Recover {
 }
 
 /// Gives all files to the owner of the folder. The node runs as that user and could not open files of root.
-fn give_back(folder: &Path) -> io::Result<()> {
+fn restore_ownership(folder: &Path) -> io::Result<()> {
     let owner = match fs::metadata(folder) {
         Ok(owner) => (owner.uid(), owner.gid()),
         Err(why) if why.kind() == io::ErrorKind::NotFound => return Ok(()),

@@ -56,7 +56,7 @@ impl Trace {
         let mut text = String::new();
         loop {
             text.clear();
-            let read = lines.by_ref().take(LINE_BYTES_MAX).read_line(&mut text).map_err(|why| broke_off(&why))?;
+            let read = lines.by_ref().take(LINE_BYTES_MAX).read_line(&mut text).map_err(|why| stream_ended(&why))?;
             if read == 0 {
                 return Err(Failed::Reason("the node has ended the trace; does it still run?".to_owned()));
             }
@@ -127,7 +127,7 @@ impl Trace {
     }
 }
 
-fn broke_off(why: &std::io::Error) -> Failed {
+fn stream_ended(why: &std::io::Error) -> Failed {
     Failed::Reason(format!("the trace broke off: {why}"))
 }
 

@@ -18,7 +18,7 @@ const CREW: LoadMix = LoadMix { asking: 0, working: 500, pause_ms: 20, round: 0 
 /// Pause before a kill, and after the node is back.
 const BETWEEN_KILLS: Duration = Duration::from_millis(300);
 /// Without a terminal, a progress line is written after this many kills.
-const TOLD_EVERY: u32 = 10;
+const PROGRESS_EVERY: u32 = 10;
 
 #[derive(Debug, Default, Serialize)]
 pub struct Totals {
@@ -59,7 +59,7 @@ pub async fn run(site: &mut Site, kills: u32, out: &mut Screen<'_>) -> io::Resul
             writeln!(out, "after {} kills: {breach}", totals.kills)?;
         }
         totals.took_s = began.elapsed().as_secs();
-        if out.is_terminal || totals.kills % TOLD_EVERY == 0 {
+        if out.is_terminal || totals.kills % PROGRESS_EVERY == 0 {
             out.show(totals.so_far(kills))?;
         }
     }

@@ -167,9 +167,9 @@ mod tests {
             ("node back", |report| report.node_back_ms = None),
         ];
         assert_eq!(breaks.len(), report.promises().len());
-        for (what, spoil) in breaks {
+        for (what, break_it) in breaks {
             let mut report = good();
-            spoil(&mut report);
+            break_it(&mut report);
             let broken: Vec<&str> =
                 report.promises().into_iter().filter(|(.., holds)| !holds).map(|(what, ..)| what).collect();
             assert!(!report.holds() && broken == [what], "{report}");

@@ -30,13 +30,13 @@ const LONG: Duration = Duration::from_secs(3_600);
 pub struct Terminal {
     users: Vec<(String, RccUser)>,
     /// Typed lines, and lines to print.
-    news: mpsc::Receiver<News>,
-    writes: mpsc::Sender<News>,
+    news: mpsc::Receiver<Input>,
+    writes: mpsc::Sender<Input>,
     /// Keeps the users' connection open.
     _front_end: FrontEnd,
 }
 
-enum News {
+enum Input {
     Typed(String),
     Happened(String),
 }
@@ -77,7 +77,7 @@ impl Terminal {
         let typed = writes.clone();
         std::thread::spawn(move || {
             for line in io::stdin().lock().lines().map_while(Result::ok) {
-                if typed.blocking_send(News::Typed(line)).is_err() {
+                if typed.blocking_send(Input::Typed(line)).is_err() {
                     return;
                 }
             }
@@ -90,8 +90,8 @@ impl Terminal {
     /// Handles the next line or event. Returns false if the user quits.
     pub async fn next(&mut self, out: &mut Screen<'_>) -> io::Result<bool> {
         let typed = match self.news.recv().await {
-            Some(News::Typed(line)) => line,
-            Some(News::Happened(line)) => {
+            Some(Input::Typed(line)) => line,
+            Some(Input::Happened(line)) => {
                 writeln!(out, "{line}")?;
                 out.flush()?;
                 return Ok(true);
@@ -103,13 +103,13 @@ impl Terminal {
             "quit" | "exit" => return Ok(false),
             "help" | "?" => writeln!(out, "{HELP}")?,
             line => match self.read(line) {
-                Ok((number, user, wish)) => {
+                Ok((number, user, request)) => {
                     let writes = self.writes.clone();
                     // In a task, so that other phones can be used meanwhile.
                     tokio::spawn(async move {
-                        if let Err(why) = carry_out(&user, &wish).await {
+                        if let Err(why) = carry_out(&user, &request).await {
                             // Fails if the terminal has ended.
-                            let _ = writes.send(News::Happened(format!("{number}  not done: {why}"))).await;
+                            let _ = writes.send(Input::Happened(format!("{number}  not done: {why}"))).await;
                         }
                     });
                 }
@@ -126,12 +126,13 @@ impl Terminal {
             let numbers: Vec<&str> = self.users.iter().map(|(number, _)| number.as_str()).collect();
             return Err(format!("begin with a phone: {}; or type help", numbers.join(", ")));
         };
-        let wish = wish(rest).ok_or("after the phone: call NUMBER, answer, hold, resume, transfer NUMBER or end")?;
-        Ok((number.clone(), user.clone(), wish))
+        let request =
+            parse_request(rest).ok_or("after the phone: call NUMBER, answer, hold, resume, transfer NUMBER or end")?;
+        Ok((number.clone(), user.clone(), request))
     }
 }
 
-fn wish(text: &str) -> Option<Request> {
+fn parse_request(text: &str) -> Option<Request> {
     let (word, rest) = text.trim().split_once(char::is_whitespace).unwrap_or((text.trim(), ""));
     let number = rest.trim().to_owned();
     Some(match word {
@@ -145,12 +146,12 @@ fn wish(text: &str) -> Option<Request> {
     })
 }
 
-async fn carry_out(user: &RccUser, wish: &Request) -> Result<(), String> {
+async fn carry_out(user: &RccUser, request: &Request) -> Result<(), String> {
     let first = |phases: &[Phase]| {
         let found = phases.iter().find_map(|phase| user.with_view(|view| view.in_phase(*phase)));
         found.ok_or_else(|| "there is no such call at this phone".to_owned())
     };
-    let done: Result<Reply, Unanswered> = match wish {
+    let done: Result<Reply, Unanswered> = match request {
         Request::Call(number) => user.make_call(&format!("tel:{number}")).await,
         Request::Answer => user.answer(&first(&[Phase::Alerting])?).await,
         Request::Hold => user.hold(&first(&[Phase::Talking])?).await,
@@ -178,22 +179,22 @@ async fn carry_out(user: &RccUser, wish: &Request) -> Result<(), String> {
 }
 
 /// Writes a line whenever the calls of a phone have changed.
-async fn watch(number: String, user: RccUser, writes: mpsc::Sender<News>) {
+async fn watch(number: String, user: RccUser, writes: mpsc::Sender<Input>) {
     let mut shown = "free".to_owned();
-    if writes.send(News::Happened(format!("{number}  is signed in"))).await.is_err() {
+    if writes.send(Input::Happened(format!("{number}  is signed in"))).await.is_err() {
         return;
     }
     loop {
-        let now = user.until(LONG, |view| Some(told(view)).filter(|now| *now != shown)).await;
+        let now = user.until(LONG, |view| Some(describe(view)).filter(|now| *now != shown)).await;
         let Some(now) = now else { continue };
-        if writes.send(News::Happened(format!("{number}  {now}"))).await.is_err() {
+        if writes.send(Input::Happened(format!("{number}  {now}"))).await.is_err() {
             return;
         }
         shown = now;
     }
 }
 
-fn told(view: &CallView) -> String {
+fn describe(view: &CallView) -> String {
     let calls: Vec<String> = view.calls().iter().map(call).collect();
     if calls.is_empty() { "free".to_owned() } else { calls.join("; ") }
 }
@@ -236,9 +237,9 @@ mod tests {
 
     #[test]
     fn a_typed_line_becomes_a_command_for_the_phone() {
-        assert_eq!(wish(" call +49 89 123 "), Some(Request::Call("+49 89 123".into())));
-        assert_eq!(wish("transfer 5103"), Some(Request::Transfer("5103".into())));
-        assert_eq!([wish("answer"), wish("end")], [Some(Request::Answer), Some(Request::End)]);
-        assert_eq!([wish("call"), wish("sing"), wish("")], [None, None, None]);
+        assert_eq!(parse_request(" call +49 89 123 "), Some(Request::Call("+49 89 123".into())));
+        assert_eq!(parse_request("transfer 5103"), Some(Request::Transfer("5103".into())));
+        assert_eq!([parse_request("answer"), parse_request("end")], [Some(Request::Answer), Some(Request::End)]);
+        assert_eq!([parse_request("call"), parse_request("sing"), parse_request("")], [None, None, None]);
     }
 }
