@@ -42,7 +42,8 @@ pub enum Command {
     Sim(sim::cli::SimArgs),
     /// Print the log of one simulated seed.
     #[cfg(feature = "sim")]
-    Story(sim::cli::ReplayArgs),
+    #[command(name = "story")]
+    RunLog(sim::cli::ReplayArgs),
     /// Find the fewest faults with which a simulated seed still breaks the same invariant.
     #[cfg(feature = "sim")]
     Shrink(sim::cli::ReplayArgs),
@@ -101,7 +102,7 @@ pub fn run(cli: Cli) -> ExitCode {
         #[cfg(feature = "sim")]
         Command::Sim(args) => or_one(sim::cli::sim(&args)),
         #[cfg(feature = "sim")]
-        Command::Story(args) => or_one(sim::cli::replay(&args)),
+        Command::RunLog(args) => or_one(sim::cli::replay(&args)),
         #[cfg(feature = "sim")]
         Command::Shrink(args) => or_one(sim::cli::shrink(&args)),
         #[cfg(feature = "mutants")]
@@ -111,7 +112,7 @@ pub fn run(cli: Cli) -> ExitCode {
         Command::Phones(phones) => phones.run(),
         Command::Soak(soak) => or_two("night", soak.run()),
         Command::Tally { folders, json } => {
-            or_two("tally", Tally::of(&folders).and_then(|tally| tally.tell(json)).map(ExitCode::from))
+            or_two("tally", Tally::of(&folders).and_then(|tally| tally.print(json)).map(ExitCode::from))
         }
         Command::PartBalancer(part) => or_two("balancer", part.run().map(|()| ExitCode::SUCCESS)),
         Command::PartObserver(part) => or_two("observer", part.run().map(|()| ExitCode::SUCCESS)),

@@ -98,10 +98,11 @@ pub enum What {
     Phase {
         phase: Phase,
     },
-    /// A node's process. `life` counts its starts, from 1.
+    /// A node's process. `incarnation` counts its starts, from 1.
     Process {
         node: u32,
-        life: u32,
+        #[serde(rename = "life")]
+        incarnation: u32,
         turn: ProcessTurn,
     },
     /// A node has started or stopped answering OPTIONS with 200.
@@ -154,7 +155,8 @@ pub enum What {
     /// PBX: received a service from this process of this node.
     Asked(Asked),
     /// PBX: sent an event to the monitors of this device.
-    Told {
+    #[serde(rename = "told")]
+    PbxEvent {
         user: String,
         event: String,
         call: String,
@@ -279,7 +281,8 @@ pub enum Done {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Asked {
     pub node: u32,
-    pub life: u32,
+    #[serde(rename = "life")]
+    pub incarnation: u32,
     /// `None`: the service concerns no device.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub user: Option<String>,
@@ -420,7 +423,7 @@ mod tests {
 
     #[test]
     fn a_history_comes_back_as_it_was_saved_and_a_touched_one_does_not() {
-        let golden = Golden::default().signed_in("10001", "a", "t").kill(1).told("10001", "HeldEvent", "c");
+        let golden = Golden::default().signed_in("10001", "a", "t").kill(1).pbx_event("10001", "HeldEvent", "c");
         let golden = golden.dialled("10001", "+1", Done::Unknown("late".to_owned())).compared(&["10001"]);
         let history = golden.invite("a", "c", "g").intruder(3, false).healed(1).history();
         let mut saved = Vec::new();

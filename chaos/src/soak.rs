@@ -113,13 +113,13 @@ impl Soak {
                 rows += 1;
             }
         }
-        Ok(ExitCode::from(watch.tally()?.tell(self.json)?))
+        Ok(ExitCode::from(watch.tally()?.print(self.json)?))
     }
 
     fn live(&self, folder: &Path) -> Result<Live, clap::Error> {
         let processors = thread::available_parallelism().map_or(1, usize::from);
         let share = (self.labs as usize * PROCESSORS_A_LAB).div_ceil(processors.max(PROCESSORS_A_LAB));
-        let words = [
+        let arguments = [
             format!("--dir={}", folder.display()),
             format!("--faults-s={}", self.faults_s),
             format!("--ease={}", self.ease),
@@ -129,7 +129,7 @@ impl Soak {
         ];
         let program = self.program.iter().map(|program| format!("--program={}", program.display()));
         let previous = self.previous.iter().map(|program| format!("--previous={}", program.display()));
-        Live::of(words.into_iter().chain(program).chain(previous))
+        Live::of(arguments.into_iter().chain(program).chain(previous))
     }
 }
 
@@ -162,12 +162,12 @@ impl Watch<'_> {
             {
                 eprintln!("chaos: {}: {why}", folder.display());
             }
-            self.tell(&format!("{name}, seed {seed}: {came_of_it}"));
+            self.print(&format!("{name}, seed {seed}: {came_of_it}"));
         }
     }
 
     /// Prints the last result, and the totals so far.
-    fn tell(&self, last: &str) {
+    fn print(&self, last: &str) {
         let so_far = self.tally().map_or_else(|why| why.to_string(), |tally| tally.brief());
         eprintln!(
             "{} of {}  {last}\n    {so_far}",
@@ -200,7 +200,7 @@ impl Watch<'_> {
         let folder = self.folder.join(format!("simulated-{}-{from}", profile.name()));
         fs::create_dir_all(&folder)?;
         fs::write(folder.join(SIMULATED), serde_json::to_vec_pretty(&simulated)?)?;
-        self.tell(&format!("{seeds} seeds simulated, {}", profile.name()));
+        self.print(&format!("{seeds} seeds simulated, {}", profile.name()));
         Ok(())
     }
 }

@@ -139,7 +139,7 @@ impl Tally {
     }
 
     /// Prints the table or JSON object. Returns the exit status.
-    pub fn tell(&self, is_json: bool) -> io::Result<u8> {
+    pub fn print(&self, is_json: bool) -> io::Result<u8> {
         match is_json {
             true => println!("{}", serde_json::to_string_pretty(self)?),
             false => println!("{self}"),

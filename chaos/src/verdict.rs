@@ -225,9 +225,9 @@ impl Verdict {
         let breaches =
             self.findings.iter().flat_map(|finding| finding.breaches.iter().map(move |breach| (&finding.id, breach)));
         let first = breaches.min_by_key(|(_, breach)| breach.at_us);
-        let says =
+        let reason =
             first.map(|(id, breach)| format!("{id} broken at {:.1} s: {}", breach.at_us as f64 / 1e6, breach.what));
-        says.or_else(|| self.invalid.first().map(|why| format!("proves nothing: {why}")))
+        reason.or_else(|| self.invalid.first().map(|why| format!("proves nothing: {why}")))
     }
 
     /// 0 green, 1 red, 3 invalid.
@@ -242,13 +242,13 @@ impl Verdict {
 
 impl fmt::Display for Verdict {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let word = match self.outcome {
+        let label = match self.outcome {
             Outcome::Green => "GREEN",
             Outcome::Red => "RED",
             Outcome::Invalid => "INVALID",
         };
         let Operations { acknowledged, failed, unknown, per_s, p50_us, p99_us } = self.operations;
-        writeln!(f, "{word}  {}, seed {}", self.scenario, self.seed)?;
+        writeln!(f, "{label}  {}, seed {}", self.scenario, self.seed)?;
         writeln!(
             f,
             "  operations  {acknowledged} acknowledged ({per_s}/s), {failed} refused, {unknown} unknown; p50 {:.1} ms, p99 {:.1} ms",
@@ -347,38 +347,38 @@ mod tests {
 
     #[test]
     fn a_run_that_did_too_little_is_invalid_and_says_why() {
-        let says = |history: History, wanted: &str| {
+        let assert_reason = |history: History, wanted: &str| {
             let verdict = judge(&history);
             assert_eq!(verdict.outcome, Outcome::Invalid, "{verdict}");
             assert!(verdict.invalid.iter().any(|why| why.contains(wanted)), "{wanted}: {:?}", verdict.invalid);
         };
-        says(History::default(), "empty");
-        says(Golden::default().asked_ok("10001").history(), "fewer than 1000");
+        assert_reason(History::default(), "empty");
+        assert_reason(Golden::default().asked_ok("10001").history(), "fewer than 1000");
         let mut slow = enough().history();
         slow.entries
             .iter_mut()
             .filter(|entry| matches!(entry.what, What::Phase { phase: Phase::Calm }))
             .for_each(|entry| entry.at_us = 0);
         slow.entries.iter_mut().skip(1).for_each(|entry| entry.at_us += 60_000_000);
-        says(slow, "operations/s");
+        assert_reason(slow, "operations/s");
         let mut lost = enough().history();
         lost.run.lost = 1;
-        says(lost, "lost");
+        assert_reason(lost, "lost");
         let mut toothless = enough().history();
         toothless.entries.retain(|e| !matches!(&e.what, What::Fault { turn: FaultTurn::Bit(_), .. }));
-        says(toothless, "did anything");
+        assert_reason(toothless, "did anything");
         let mut unmoved = enough().history();
         unmoved.entries.retain(|e| !matches!(&e.what, What::Asked(asked) if asked.node == 2));
-        says(unmoved, "changed its owner");
+        assert_reason(unmoved, "changed its owner");
         let mut elsewhere = enough().history();
         elsewhere.entries.retain(|e| !matches!(&e.what, What::Asked(asked) if asked.node == 1));
-        says(elsewhere, "owned a session");
+        assert_reason(elsewhere, "owned a session");
         let unknown = (0..400).fold(enough(), |golden, n| {
             golden.dialled("10001", &format!("+{n}"), Done::Unknown("no answer".to_owned()))
         });
         let mut unknown = unknown.history();
         unknown.entries.retain(|entry| !matches!(entry.what, What::Phase { phase: Phase::Convergence }));
-        says(unknown, "unknown");
-        says(enough().fault(Kind::Intruders, &[]).intruder(0, false).history(), "fewer than 200");
+        assert_reason(unknown, "unknown");
+        assert_reason(enough().fault(Kind::Intruders, &[]).intruder(0, false).history(), "fewer than 200");
     }
 }

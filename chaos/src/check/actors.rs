@@ -37,7 +37,7 @@ pub fn check(history: &History) -> Checked {
         let Some(user) = asked.user.as_deref() else { continue };
         observed += 1;
         let actors = sessions.entry((user, asked.session.as_deref())).or_default();
-        let actor = (asked.node, asked.life);
+        let actor = (asked.node, asked.incarnation);
         // At a switchover the next owner starts its monitor first. The simulation has no switchovers.
         if asked.service == "MonitorStart" && !history.run.is_simulated && !actors.contains_key(&actor) {
             continue;
@@ -48,12 +48,13 @@ pub fn check(history: &History) -> Checked {
         // Of any two actors, one must have stopped before the other started.
         let is_between =
             |other: &Acts| at_us > other.first_us + on_its_way_us && other.last_us > began_us + on_its_way_us;
-        if let Some(((node, life), _)) = actors.iter().find(|(other, acts)| **other != actor && is_between(acts)) {
+        if let Some(((node, incarnation), _)) = actors.iter().find(|(other, acts)| **other != actor && is_between(acts))
+        {
             breaches.push(Breach::at(
                 at_us,
                 format!(
-                    "{} for user {user} came from node {} (life {}) after node {node} (life {life}) had acted",
-                    asked.service, asked.node, asked.life
+                    "{} for user {user} came from node {} (life {}) after node {node} (life {incarnation}) had acted",
+                    asked.service, asked.node, asked.incarnation
                 ),
             ));
         }

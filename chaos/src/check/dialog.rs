@@ -27,7 +27,7 @@ struct Dialog<'a> {
     /// The gateway's last CSeq on each connection, because requests on different connections may overtake each other.
     /// Then the content sent with each number.
     last: BTreeMap<u64, u32>,
-    said: BTreeMap<u32, (&'a str, u64)>,
+    sent: BTreeMap<u32, (&'a str, u64)>,
 }
 
 pub fn check(history: &History) -> Checked {
@@ -58,7 +58,7 @@ pub fn check(history: &History) -> Checked {
             continue;
         }
         let content = (message.method.as_str(), message.digest);
-        match dialog.said.get(&message.cseq) {
+        match dialog.sent.get(&message.cseq) {
             Some(known) if *known != content => breach(format!("CSeq {} was used for two things", message.cseq)),
             Some(_) => {}
             None => {
@@ -67,7 +67,7 @@ pub fn check(history: &History) -> Checked {
                     breach(format!("CSeq {} after {last}", message.cseq));
                 }
                 *last = message.cseq.max(*last);
-                dialog.said.insert(message.cseq, content);
+                dialog.sent.insert(message.cseq, content);
             }
         }
     }

@@ -13,13 +13,13 @@ const FEATURES: [&str; 3] = ["ForwardingEvent", "DoNotDisturbEvent", "MessageWai
 
 #[derive(Default)]
 struct OneCall<'a> {
-    told: Vec<(u64, &'a str)>,
-    heard: Vec<(u64, &'a str)>,
+    sent: Vec<(u64, &'a str)>,
+    received: Vec<(u64, &'a str)>,
 }
 
 impl OneCall<'_> {
     fn is_over(&self) -> bool {
-        self.heard.iter().any(|(_, event)| *event == "ConnectionClearedEvent")
+        self.received.iter().any(|(_, event)| *event == "ConnectionClearedEvent")
     }
 }
 
@@ -46,13 +46,13 @@ pub fn check(history: &History) -> Checked {
                 });
                 left.insert((user, ""));
             }
-            What::Told { user, call, .. } | What::Event { user, call, .. } if left.contains(&(user, call)) => {}
-            What::Told { user, event, call, .. } if watched.contains(user.as_str()) => {
-                calls.entry((user, call)).or_default().told.push((entry.at_us, event));
+            What::PbxEvent { user, call, .. } | What::Event { user, call, .. } if left.contains(&(user, call)) => {}
+            What::PbxEvent { user, event, call, .. } if watched.contains(user.as_str()) => {
+                calls.entry((user, call)).or_default().sent.push((entry.at_us, event));
             }
             // Events without a call come from the gateway itself, except those about a phone's features.
             What::Event { user, event, call, .. } if !call.is_empty() || FEATURES.contains(&event.as_str()) => {
-                calls.entry((user, call)).or_default().heard.push((entry.at_us, event));
+                calls.entry((user, call)).or_default().received.push((entry.at_us, event));
             }
             What::Compared { differ, .. } if differ.is_empty() => agreed_us = Some(entry.at_us),
             // Reconciliation reports the current state, not the events before it. The calls of a simulation are
@@ -65,7 +65,7 @@ pub fn check(history: &History) -> Checked {
             _ => {}
         }
     }
-    let observed = calls.values().map(|call| call.told.len()).sum();
+    let observed = calls.values().map(|call| call.sent.len()).sum();
     for ((user, id), call) in &calls {
         compare(call, &faults, agreed_us, |at_us, what| {
             let of_call = if id.is_empty() { String::new() } else { format!(", call {id}") };
@@ -80,14 +80,14 @@ fn is_excused(faults: &[FaultSeen], at_us: u64) -> bool {
 }
 
 fn compare(call: &OneCall, faults: &[FaultSeen], agreed_us: Option<u64>, mut breach: impl FnMut(u64, String)) {
-    let mut matched = vec![false; call.told.len()];
+    let mut matched = vec![false; call.sent.len()];
     let mut from = 0;
-    for (heard, (at_us, event)) in call.heard.iter().enumerate() {
-        let mut alike = (from..call.told.len()).filter(|n| call.told[*n].1 == *event).peekable();
+    for (received, (at_us, event)) in call.received.iter().enumerate() {
+        let mut alike = (from..call.sent.len()).filter(|n| call.sent[*n].1 == *event).peekable();
         // If fewer equal events were received than sent, the missing ones are those that a fault explains.
-        let left = call.heard[heard..].iter().filter(|(_, other)| other == event).count();
+        let left = call.received[received..].iter().filter(|(_, other)| other == event).count();
         let mut lost = alike.clone().count().saturating_sub(left);
-        while lost > 0 && alike.next_if(|n| is_excused(faults, call.told[*n].0)).is_some() {
+        while lost > 0 && alike.next_if(|n| is_excused(faults, call.sent[*n].0)).is_some() {
             lost -= 1;
         }
         let next = alike.next();
@@ -100,15 +100,15 @@ fn compare(call: &OneCall, faults: &[FaultSeen], agreed_us: Option<u64>, mut bre
             // state with another event.
             None if is_excused(faults, *at_us) => {}
             None => {
-                let is_known = call.told.iter().any(|(_, told)| told == event);
+                let is_known = call.sent.iter().any(|(_, sent)| sent == event);
                 let what = if is_known { "came twice or late" } else { "was never sent by the PBX" };
                 breach(*at_us, format!("{event} {what}"));
             }
         }
     }
-    for (n, (at_us, event)) in call.told.iter().enumerate().filter(|(n, _)| !matched[*n]) {
+    for (n, (at_us, event)) in call.sent.iter().enumerate().filter(|(n, _)| !matched[*n]) {
         let is_followed =
-            matched[n..].iter().any(|matched| *matched) || call.heard.iter().any(|(heard, _)| heard > at_us);
+            matched[n..].iter().any(|matched| *matched) || call.received.iter().any(|(received, _)| received > at_us);
         let is_covered = is_followed || agreed_us.is_some_and(|agreed| agreed >= *at_us);
         if !is_excused(faults, *at_us) {
             breach(*at_us, format!("{event} never reached the client, and no fault explains it"));
@@ -123,35 +123,41 @@ mod tests {
     use super::check;
     use crate::check::golden::{Golden, broken, holds};
 
-    fn told_and_heard(events: &[&str]) -> Golden {
+    fn sent_and_received(events: &[&str]) -> Golden {
         let begun = Golden::default().signed_in("10001", "a", "t");
-        events.iter().fold(begun, |golden, event| golden.told("10001", event, "c1").heard("10001", event, "c1"))
+        events
+            .iter()
+            .fold(begun, |golden, event| golden.pbx_event("10001", event, "c1").client_event("10001", event, "c1"))
     }
 
     #[test]
     fn each_event_once_and_in_order_is_good() {
-        holds(check, &told_and_heard(&["OriginatedEvent", "DeliveredEvent", "EstablishedEvent"]));
+        holds(check, &sent_and_received(&["OriginatedEvent", "DeliveredEvent", "EstablishedEvent"]));
     }
 
     #[test]
     fn a_phone_s_features_are_events_too() {
-        let told = Golden::default().signed_in("10001", "a", "t").told("10001", "ForwardingEvent", "");
-        holds(check, &told.clone().heard("10001", "ForwardingEvent", "").heard("10001", "OutOfServiceEvent", ""));
-        broken(check, &told.compared(&[]), "no fault explains it");
+        let sent = Golden::default().signed_in("10001", "a", "t").pbx_event("10001", "ForwardingEvent", "");
+        holds(
+            check,
+            &sent.clone().client_event("10001", "ForwardingEvent", "").client_event("10001", "OutOfServiceEvent", ""),
+        );
+        broken(check, &sent.compared(&[]), "no fault explains it");
     }
 
     #[test]
     fn of_events_alike_the_one_is_missing_that_a_fault_explains() {
-        let lost = told_and_heard(&[]).told("10001", "ForwardingEvent", "").kill(1).healed(1).wait_ms(9_000);
-        let later = lost.told("10001", "ForwardingEvent", "");
-        holds(check, &later.clone().heard("10001", "ForwardingEvent", ""));
+        let lost = sent_and_received(&[]).pbx_event("10001", "ForwardingEvent", "").kill(1).healed(1).wait_ms(9_000);
+        let later = lost.pbx_event("10001", "ForwardingEvent", "");
+        holds(check, &later.clone().client_event("10001", "ForwardingEvent", ""));
         broken(check, &later.compared(&[]), "no fault explains it");
     }
 
     #[test]
     fn an_event_missed_at_a_takeover_is_covered_by_a_later_one_or_by_agreement() {
-        let missed = told_and_heard(&["OriginatedEvent"]).kill(1).told("10001", "DeliveredEvent", "c1");
-        let later = missed.clone().told("10001", "EstablishedEvent", "c1").heard("10001", "EstablishedEvent", "c1");
+        let missed = sent_and_received(&["OriginatedEvent"]).kill(1).pbx_event("10001", "DeliveredEvent", "c1");
+        let later =
+            missed.clone().pbx_event("10001", "EstablishedEvent", "c1").client_event("10001", "EstablishedEvent", "c1");
         holds(check, &later);
         holds(check, &missed.clone().compared(&[]));
         broken(check, &missed, "nothing later covers it");
@@ -159,27 +165,35 @@ mod tests {
 
     #[test]
     fn after_a_new_sign_in_a_call_is_reported_again() {
-        let out = told_and_heard(&["OriginatedEvent"]).told("10001", "DeliveredEvent", "c1").signed_out("10001");
-        let back =
-            out.signed_in("10001", "b", "t").heard("10001", "OriginatedEvent", "c1").told("10001", "HeldEvent", "c2");
-        holds(check, &back.clone().heard("10001", "HeldEvent", "c2"));
+        let out =
+            sent_and_received(&["OriginatedEvent"]).pbx_event("10001", "DeliveredEvent", "c1").signed_out("10001");
+        let back = out.signed_in("10001", "b", "t").client_event("10001", "OriginatedEvent", "c1").pbx_event(
+            "10001",
+            "HeldEvent",
+            "c2",
+        );
+        holds(check, &back.clone().client_event("10001", "HeldEvent", "c2"));
         broken(check, &back.compared(&[]), "no fault explains it");
-        let over = told_and_heard(&["OriginatedEvent", "ConnectionClearedEvent"]).signed_out("10001");
-        broken(check, &over.heard("10001", "OriginatedEvent", "c1"), "twice");
+        let over = sent_and_received(&["OriginatedEvent", "ConnectionClearedEvent"]).signed_out("10001");
+        broken(check, &over.client_event("10001", "OriginatedEvent", "c1"), "twice");
     }
 
     #[test]
     fn a_lost_a_doubled_a_late_and_an_invented_event_are_seen() {
-        let lost = told_and_heard(&["OriginatedEvent"]).told("10001", "DeliveredEvent", "c1").compared(&[]);
+        let lost = sent_and_received(&["OriginatedEvent"]).pbx_event("10001", "DeliveredEvent", "c1").compared(&[]);
         broken(check, &lost, "no fault explains it");
-        broken(check, &told_and_heard(&["OriginatedEvent"]).heard("10001", "OriginatedEvent", "c1"), "twice");
-        let late = told_and_heard(&[]).told("10001", "DeliveredEvent", "c1").told("10001", "EstablishedEvent", "c1");
-        let late = late.heard("10001", "EstablishedEvent", "c1").heard("10001", "DeliveredEvent", "c1");
+        broken(check, &sent_and_received(&["OriginatedEvent"]).client_event("10001", "OriginatedEvent", "c1"), "twice");
+        let late = sent_and_received(&[]).pbx_event("10001", "DeliveredEvent", "c1").pbx_event(
+            "10001",
+            "EstablishedEvent",
+            "c1",
+        );
+        let late = late.client_event("10001", "EstablishedEvent", "c1").client_event("10001", "DeliveredEvent", "c1");
         broken(check, &late, "DeliveredEvent came twice or late");
-        broken(check, &told_and_heard(&[]).heard("10001", "HeldEvent", "c9"), "never sent by the PBX");
-        broken(check, &told_and_heard(&[]).broke("10001", "Call: AfterEnd"), "AfterEnd");
-        broken(check, &told_and_heard(&[]).broke("10001", "Call: OutOfOrder"), "OutOfOrder");
-        holds(check, &told_and_heard(&["HeldEvent"]).kill(1).broke("10001", "Call: OutOfOrder"));
-        broken(check, &told_and_heard(&[]).simulated().kill(1).broke("10001", "Call: OutOfOrder"), "OutOfOrder");
+        broken(check, &sent_and_received(&[]).client_event("10001", "HeldEvent", "c9"), "never sent by the PBX");
+        broken(check, &sent_and_received(&[]).broke("10001", "Call: AfterEnd"), "AfterEnd");
+        broken(check, &sent_and_received(&[]).broke("10001", "Call: OutOfOrder"), "OutOfOrder");
+        holds(check, &sent_and_received(&["HeldEvent"]).kill(1).broke("10001", "Call: OutOfOrder"));
+        broken(check, &sent_and_received(&[]).simulated().kill(1).broke("10001", "Call: OutOfOrder"), "OutOfOrder");
     }
 }

@@ -23,9 +23,9 @@ pub fn holds(check: fn(&History) -> Checked, golden: &Golden) {
 }
 
 /// Asserts that a check finds a breach with this text.
-pub fn broken(check: fn(&History) -> Checked, golden: &Golden, says: &str) {
+pub fn broken(check: fn(&History) -> Checked, golden: &Golden, expected: &str) {
     let (_, breaches) = check(&golden.history());
-    assert!(breaches.iter().any(|breach| breach.what.contains(says)), "{says:?} is not among {breaches:?}");
+    assert!(breaches.iter().any(|breach| breach.what.contains(expected)), "{expected:?} is not among {breaches:?}");
 }
 
 impl Golden {
@@ -139,7 +139,7 @@ impl Golden {
     pub fn pbx_dials(self, node: u32, user: &str, number: &str) -> Self {
         self.add(What::Asked(Asked {
             node,
-            life: 1,
+            incarnation: 1,
             user: Some(user.to_owned()),
             session: None,
             service: "MakeCall".to_owned(),
@@ -152,10 +152,10 @@ impl Golden {
         self.pbx_asked_in(actor, user, None)
     }
 
-    pub fn pbx_asked_in(self, (node, life): (u32, u32), user: &str, session: Option<&str>) -> Self {
+    pub fn pbx_asked_in(self, (node, incarnation): (u32, u32), user: &str, session: Option<&str>) -> Self {
         let (user, session) = (Some(user.to_owned()), session.map(str::to_owned));
         let service = "HoldCall".to_owned();
-        self.add(What::Asked(Asked { node, life, user, session, service, number: None, was_done: true }))
+        self.add(What::Asked(Asked { node, incarnation, user, session, service, number: None, was_done: true }))
     }
 
     pub fn looked(self, actor: (u32, u32), user: &str) -> Self {
@@ -166,22 +166,22 @@ impl Golden {
         self.pbx_received("MonitorStart", actor, user)
     }
 
-    fn pbx_received(self, service: &str, (node, life): (u32, u32), user: &str) -> Self {
+    fn pbx_received(self, service: &str, (node, incarnation): (u32, u32), user: &str) -> Self {
         let (user, service) = (Some(user.to_owned()), service.to_owned());
-        self.add(What::Asked(Asked { node, life, user, session: None, service, number: None, was_done: true }))
+        self.add(What::Asked(Asked { node, incarnation, user, session: None, service, number: None, was_done: true }))
     }
 
-    pub fn told(self, user: &str, event: &str, call: &str) -> Self {
-        self.add(What::Told { user: user.to_owned(), event: event.to_owned(), call: call.to_owned(), on: None })
+    pub fn pbx_event(self, user: &str, event: &str, call: &str) -> Self {
+        self.add(What::PbxEvent { user: user.to_owned(), event: event.to_owned(), call: call.to_owned(), on: None })
     }
 
     /// The PBX has switched "do not disturb" on or off.
-    pub fn disturbs(self, user: &str, on: bool) -> Self {
+    pub fn sets_do_not_disturb(self, user: &str, on: bool) -> Self {
         let (user, event, call) = (user.to_owned(), "DoNotDisturbEvent".to_owned(), String::new());
-        self.add(What::Told { user, event, call, on: Some(on) })
+        self.add(What::PbxEvent { user, event, call, on: Some(on) })
     }
 
-    pub fn heard(self, user: &str, event: &str, call: &str) -> Self {
+    pub fn client_event(self, user: &str, event: &str, call: &str) -> Self {
         self.add(What::Event { user: user.to_owned(), cseq: 1, event: event.to_owned(), call: call.to_owned() })
     }
 

@@ -47,14 +47,14 @@ pub fn check(history: &History) -> Checked {
 /// Each version has one content and one successor.
 fn check_contents(calls: &[Call], breach: &mut impl FnMut(&Call, String)) {
     let mut written: BTreeMap<u64, u64> = BTreeMap::new();
-    let mut heirs: BTreeMap<u64, u64> = BTreeMap::new();
+    let mut successors: BTreeMap<u64, u64> = BTreeMap::new();
     let mut outcomes: BTreeMap<u64, StoreResult> = BTreeMap::new();
     for call in calls {
         let StoreOp::Write { expected, value, .. } = call.op else { continue };
         outcomes.insert(value, call.result);
         if let StoreResult::Version(version) = call.result {
             written.insert(version, value);
-            if let Some(other) = heirs.insert(expected, value) {
+            if let Some(other) = successors.insert(expected, value) {
                 breach(call, format!("writes {other} and {value} both replaced version {expected}"));
             }
         }

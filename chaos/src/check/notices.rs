@@ -32,7 +32,7 @@ pub fn check(history: &History) -> Checked {
         }
         for node in fault.shows_at() {
             observed += 1;
-            let said_us = |wanted: bool| {
+            let reported_us = |wanted: bool| {
                 history.entries.iter().find_map(|entry| match &entry.what {
                     What::Notice { fault: of, node: at, shown, by: seen, .. }
                         if *seen == by
@@ -48,7 +48,7 @@ pub fn check(history: &History) -> Checked {
                 })
             };
             let may_pass_unseen = fault.is_brief() || (by == By::Service && fault.kind.may_harm_nothing());
-            if may_pass_unseen && said_us(true).is_none() {
+            if may_pass_unseen && reported_us(true).is_none() {
                 continue;
             }
             let name = match by {
@@ -56,7 +56,7 @@ pub fn check(history: &History) -> Checked {
                 By::Metrics => format!("in /metrics {}", fault.kind.text()),
                 By::Api => format!("in the API {}", fault.kind.text()),
             };
-            let mut must = |wanted, since_us: u64, what: &str| match said_us(wanted) {
+            let mut must = |wanted, since_us: u64, what: &str| match reported_us(wanted) {
                 Some(at) if at <= since_us + WITHIN_US + stalled_us(history, since_us, at) => {}
                 Some(at) => {
                     let late_ms = (at - since_us) / 1000;

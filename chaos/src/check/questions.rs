@@ -17,7 +17,7 @@ pub fn check(history: &History) -> Checked {
     for entry in &history.entries {
         match &entry.what {
             What::SignedIn { user, call_id, .. } => drop(users.insert(call_id, user)),
-            What::Told { user, on: Some(on), .. } => changes.entry(user).or_default().push((entry.at_us, *on)),
+            What::PbxEvent { user, on: Some(on), .. } => changes.entry(user).or_default().push((entry.at_us, *on)),
             What::Message(message) if message.is_question => {
                 asked.entry((message.call_id.as_str(), message.cseq)).or_insert(entry.at_us);
             }
@@ -52,13 +52,14 @@ mod tests {
     use crate::check::golden::{Golden, broken, holds};
 
     fn signed_in() -> Golden {
-        Golden::default().signed_in("10001", "a", "t").disturbs("10001", true).wait_ms(100)
+        Golden::default().signed_in("10001", "a", "t").sets_do_not_disturb("10001", true).wait_ms(100)
     }
 
     #[test]
     fn an_answer_that_was_true_meanwhile_is_good() {
         holds(check, &signed_in().question_out("a", 3, 1).question_answer("a", 3, true));
-        let changed = || signed_in().question_out("a", 3, 1).wait_ms(100).disturbs("10001", false).wait_ms(100);
+        let changed =
+            || signed_in().question_out("a", 3, 1).wait_ms(100).sets_do_not_disturb("10001", false).wait_ms(100);
         holds(check, &changed().question_answer("a", 3, true));
         holds(check, &changed().question_answer("a", 3, false));
     }
@@ -67,7 +68,7 @@ mod tests {
     fn an_answer_from_before_the_question_is_seen() {
         let old = "which was not true";
         broken(check, &signed_in().question_out("a", 3, 1).question_answer("a", 3, false), old);
-        let changed = signed_in().disturbs("10001", false).wait_ms(100).question_out("a", 3, 1);
+        let changed = signed_in().sets_do_not_disturb("10001", false).wait_ms(100).question_out("a", 3, 1);
         broken(check, &changed.question_answer("a", 3, true), old);
     }
 }

@@ -181,6 +181,6 @@ mod tests {
     fn a_pause_beyond_the_goal_and_a_user_never_answered_again_are_seen() {
         broken(check, &asked_after_ms(200), "the limit of this run is 150 ms");
         let never = Golden::default().prober("10001").asked_ok("10001").kill(1).healed(1).wait_ms(400);
-        broken(check, &never.told("1", "X", "c"), "the limit of this run is 150 ms");
+        broken(check, &never.pbx_event("1", "X", "c"), "the limit of this run is 150 ms");
     }
 }

@@ -72,7 +72,7 @@ impl Done {
 }
 
 impl Asked {
-    pub fn of(node: u32, life: u32, service: &Service, was_done: bool) -> Self {
+    pub fn of(node: u32, incarnation: u32, service: &Service, was_done: bool) -> Self {
         let number = match service {
             Service::MakeCall { called, .. } => own_number(called),
             Service::ConsultationCall { consulted, .. } => own_number(consulted),
@@ -80,19 +80,19 @@ impl Asked {
             _ => None,
         };
         let user = device(service).map(device_of).filter(|user| !user.is_empty());
-        Self { node, life, user, session: None, service: service.name().to_owned(), number, was_done }
+        Self { node, incarnation, user, session: None, service: service.name().to_owned(), number, was_done }
     }
 }
 
 impl What {
     /// The PBX sent an event to the monitors of a device.
-    pub fn told(device: &str, event: &EventBody) -> Self {
+    pub fn pbx_event(device: &str, event: &EventBody) -> Self {
         let call = event.connection().map(|connection| connection.call.clone()).unwrap_or_default();
         let on = match event {
             EventBody::DoNotDisturb { on, .. } => Some(*on),
             _ => None,
         };
-        Self::Told { user: device_of(device), event: event.name().to_owned(), call, on }
+        Self::PbxEvent { user: device_of(device), event: event.name().to_owned(), call, on }
     }
 }
 

@@ -235,7 +235,7 @@ impl BranchOffice {
             for _ in 0..times.as_u64().unwrap_or_default() {
                 self.recorder.add(What::Asked(Asked {
                     node: 0,
-                    life: 0,
+                    incarnation: 0,
                     user: None,
                     session: None,
                     service: "INVITE".to_owned(),

@@ -36,7 +36,7 @@ pub struct Conductor {
     faults: u32,
     rng: Rng,
     account_us: u64,
-    told_us: u64,
+    printed_us: u64,
     is_quiet: bool,
     is_upgrade: bool,
 }
@@ -77,7 +77,7 @@ impl Conductor {
             faults: 0,
             rng: Rng::new(seed ^ 0xfa17),
             account_us: 0,
-            told_us: 0,
+            printed_us: 0,
             is_quiet: live.quiet,
             is_upgrade: scenario.needs_previous(),
         };
@@ -199,12 +199,12 @@ impl Conductor {
             self.site.read_pbx_history().await;
         }
         if let Some(begun_us) = faults_begun_us {
-            self.strike(now_us, begun_us).await?;
+            self.inject(now_us, begun_us).await?;
         }
         for injection in &mut self.under_way {
-            injection.tend(&mut self.site).await?;
+            injection.poll_fault(&mut self.site).await?;
         }
-        self.tell(text, now_us);
+        self.print_progress(text, now_us);
         Ok(())
     }
 
@@ -214,7 +214,7 @@ impl Conductor {
         self.under_way.iter().any(Injection::is_replacing) || (self.is_upgrade && !self.steps.is_empty())
     }
 
-    async fn strike(&mut self, now_us: u64, begun_us: u64) -> Result<(), LiveError> {
+    async fn inject(&mut self, now_us: u64, begun_us: u64) -> Result<(), LiveError> {
         let (over, on): (Vec<_>, Vec<_>) =
             std::mem::take(&mut self.under_way).into_iter().partition(|injection| injection.is_over(now_us));
         self.under_way = on;
@@ -258,13 +258,13 @@ impl Conductor {
     /// Compares all views with the PBX once. Returns whether they agree. The operator's view is read
     /// once the clients agree.
     async fn compare(&mut self, population: &Population, and_the_operator: bool) -> bool {
-        let truth = self.site.truth().await;
-        let mut differ = population.differences(&truth);
+        let pbx_calls = self.site.pbx_calls().await;
+        let mut differ = population.differences(&pbx_calls);
         if and_the_operator
             && differ.is_empty()
             && let Some(observers) = &self.site.observers
         {
-            differ = observer::differences(observers.calls().await.as_ref(), &self.site.truth().await);
+            differ = observer::differences(observers.calls().await.as_ref(), &self.site.pbx_calls().await);
         }
         let is_agreed = differ.is_empty();
         self.site.recorder.add(What::Compared { users: population.users.len(), differ });
@@ -292,13 +292,13 @@ impl Conductor {
     }
 
     /// Prints the current step, the time and the findings so far.
-    fn tell(&mut self, text: &str, now_us: u64) {
+    fn print_progress(&mut self, text: &str, now_us: u64) {
         let is_terminal = std::io::stderr().is_terminal();
         let every_us = if is_terminal { 200_000 } else { 2_000_000 };
-        if self.is_quiet || now_us - self.told_us < every_us {
+        if self.is_quiet || now_us - self.printed_us < every_us {
             return;
         }
-        self.told_us = now_us;
+        self.printed_us = now_us;
         let recorder = &self.site.recorder;
         let faults: Vec<&str> = self.under_way.iter().map(|injection| injection.kind.text()).collect();
         let line = format!(

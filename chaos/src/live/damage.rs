@@ -34,7 +34,7 @@ pub fn damage(store: &Path, kind: Kind, rng: &mut Rng) -> Result<String, LiveErr
     }
     let (_, bytes, file) = files.into_iter().max().ok_or(LiveError::Unavailable("damaging a store without files"))?;
     let mut content = fs::read(&file)?;
-    let says = match kind {
+    let description = match kind {
         Kind::Truncate => {
             content.truncate(bytes / 2);
             format!("{} was cut from {bytes} to {} bytes", file.display(), content.len())
@@ -48,7 +48,7 @@ pub fn damage(store: &Path, kind: Kind, rng: &mut Rng) -> Result<String, LiveErr
         }
     };
     fs::write(&file, content)?;
-    Ok(says)
+    Ok(description)
 }
 
 #[cfg(test)]

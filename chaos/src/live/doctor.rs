@@ -38,9 +38,9 @@ struct Tried {
 
 impl Doctor {
     pub fn run(&self) -> ExitCode {
-        if !self.inside && Site::can_have_a_world() {
+        if !self.inside && Site::can_create_namespaces() {
             let arguments: [OsString; 2] = ["doctor".into(), "--inside".into()];
-            return ExitCode::from(shell::in_a_world(&arguments));
+            return ExitCode::from(shell::in_namespaces(&arguments));
         }
         let runtime = match tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build() {
             Ok(runtime) => runtime,
@@ -54,18 +54,18 @@ impl Doctor {
         let tried = self.try_all(&folder);
         // Err: it was never created, or has a mount that is removed with this namespace.
         let _ = std::fs::remove_dir_all(&folder);
-        let mut is_well = true;
+        let mut is_healthy = true;
         for one in &tried {
-            let (word, says) = match &one.result {
+            let (label, detail) = match &one.result {
                 Ok(how) => ("works", how.clone()),
                 Err(why) if one.is_required => ("MISSING", format!("{why}; {}", one.remedy)),
                 Err(why) => ("missing", format!("{why}; {}", one.remedy)),
             };
-            is_well &= one.result.is_ok() || !one.is_required;
-            println!("{word:<9}{:<46}{says}", one.what);
+            is_healthy &= one.result.is_ok() || !one.is_required;
+            println!("{label:<9}{:<46}{detail}", one.what);
         }
-        println!("\n{}", if is_well { "All that is required works." } else { "Something required is MISSING." });
-        if is_well { ExitCode::SUCCESS } else { ExitCode::FAILURE }
+        println!("\n{}", if is_healthy { "All that is required works." } else { "Something required is MISSING." });
+        if is_healthy { ExitCode::SUCCESS } else { ExitCode::FAILURE }
     }
 
     fn try_all(&self, folder: &Path) -> Vec<Tried> {
@@ -149,7 +149,7 @@ fn world(inside: bool) -> Result<String, LiveError> {
     let network = Network::start(1, 1)?;
     let listener = TcpListener::bind((network::CLIENTS, 0))?;
     let port = listener.local_addr()?.port();
-    let say = |seconds: &str| {
+    let run_clock = |seconds: &str| {
         let line = format!("exec 3<>/dev/tcp/{}/{port} && echo hello >&3", network::CLIENTS);
         let mut command = Command::new("nsenter");
         command
@@ -157,15 +157,16 @@ fn world(inside: bool) -> Result<String, LiveError> {
             .args(["timeout", seconds, "bash", "-c", &line]);
         command.stderr(Stdio::null()).spawn()
     };
-    let is_heard = |seconds: &str| say(seconds).and_then(|mut child| child.wait()).is_ok_and(|status| status.success());
-    if !is_heard("5") {
+    let is_accepted =
+        |seconds: &str| run_clock(seconds).and_then(|mut child| child.wait()).is_ok_and(|status| status.success());
+    if !is_accepted("5") {
         return Err(LiveError::Unavailable("a frame through the switch: nothing came through"));
     }
     let mut received = String::new();
     listener.accept()?.0.read_to_string(&mut received)?;
     let with = |action| network.add(Match { from: Some(1), ..Match::default() }, action);
     let (rule, hits) = with(Action::Drop);
-    let is_cut = !is_heard("0.5");
+    let is_cut = !is_accepted("0.5");
     network.remove(rule);
     let dropped = hits.load(Ordering::Relaxed);
     if !is_cut || dropped == 0 {
@@ -173,14 +174,14 @@ fn world(inside: bool) -> Result<String, LiveError> {
     }
     let (rule, _) = with(Action::DelayMs(DELAY_MS, DELAY_MS));
     let began = Instant::now();
-    let is_late = is_heard("5") && began.elapsed() >= Duration::from_millis(DELAY_MS);
+    let is_late = is_accepted("5") && began.elapsed() >= Duration::from_millis(DELAY_MS);
     network.remove(rule);
     if !is_late {
         return Err(LiveError::Unavailable("a delay: frames were not late"));
     }
     listener.accept()?;
     let (rule, _) = with(Action::Hold);
-    let mut held = say("5")?;
+    let mut held = run_clock("5")?;
     std::thread::sleep(Duration::from_millis(DELAY_MS));
     let was_held = held.try_wait()?.is_none();
     network.remove(rule);

@@ -36,7 +36,7 @@ pub async fn slowloris(nodes: Vec<SocketAddr>, recorder: Arc<Recorder>, taken: A
             loop {
                 if let Ok(stream) = TcpStream::connect(node).await {
                     let mut endless = Endless { recorder: recorder.clone(), began_us: recorder.now_us(), bytes: 0 };
-                    endless.say(stream, is_fast, &taken).await;
+                    endless.send(stream, is_fast, &taken).await;
                 }
                 sleep(Duration::from_millis(200)).await;
             }
@@ -60,14 +60,14 @@ impl Drop for Endless {
 }
 
 impl Endless {
-    async fn say(&mut self, stream: TcpStream, is_fast: bool, taken: &AtomicU64) {
+    async fn send(&mut self, stream: TcpStream, is_fast: bool, taken: &AtomicU64) {
         let (mut read, mut write) = stream.into_split();
-        let mut words = format!("INFO sip:rccgw@localhost SIP/2.0\r\n{HEAD}X-Never: ").into_bytes();
+        let mut bytes = format!("INFO sip:rccgw@localhost SIP/2.0\r\n{HEAD}X-Never: ").into_bytes();
         let talks = async {
-            while self.bytes < FAST_BYTES_MAX && write.write_all(&words).await.is_ok() {
-                self.bytes += words.len() as u64;
-                taken.fetch_add(words.len() as u64, Ordering::Relaxed);
-                words = vec![b'a'; if is_fast { 64 * 1024 } else { 1 }];
+            while self.bytes < FAST_BYTES_MAX && write.write_all(&bytes).await.is_ok() {
+                self.bytes += bytes.len() as u64;
+                taken.fetch_add(bytes.len() as u64, Ordering::Relaxed);
+                bytes = vec![b'a'; if is_fast { 64 * 1024 } else { 1 }];
                 if !is_fast {
                     sleep(Duration::from_millis(25)).await;
                 }

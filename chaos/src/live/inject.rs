@@ -81,7 +81,7 @@ impl Injection {
         let (undo, proof, has_bitten, storm) = (Undo::Nothing, Proof::NotNeeded, false, Storm::default());
         let mut injection =
             Self { fault, kind, nodes, ends_us, undo, proof, has_bitten, next_kill_us, storm, replacement: None };
-        let proof = injection.strike(site, owner, rng).await?;
+        let proof = injection.inject(site, owner, rng).await?;
         if let Some(proof) = proof {
             injection.bit(site, proof);
         }
@@ -97,7 +97,7 @@ impl Injection {
 
     /// Applies the fault. Returns the proof of its effect if there is one at once; otherwise
     /// `self.proof` finds it later.
-    async fn strike(&mut self, site: &mut Site, owner: u32, rng: &mut Rng) -> Result<Option<String>, LiveError> {
+    async fn inject(&mut self, site: &mut Site, owner: u32, rng: &mut Rng) -> Result<Option<String>, LiveError> {
         let node = self.nodes.first().copied().unwrap_or(owner);
         let port = node as usize;
         let other = if node == 1 { 2 } else { 1 };
@@ -126,7 +126,7 @@ impl Injection {
                     true => Ok(Some(text(&output.stdout))),
                     false => Err(LiveError::Command {
                         command: "raise-feature-level".to_owned(),
-                        says: text(&output.stderr),
+                        output_text: text(&output.stderr),
                     }),
                 };
             }
@@ -195,9 +195,9 @@ impl Injection {
             }
             Kind::PowerCutOne | Kind::PowerCutTwo | Kind::PowerCutAll => return self.cut_power(site),
             Kind::DiskSlow | Kind::FsyncLies => {
-                let word = if self.kind == Kind::DiskSlow { "slow" } else { "lie" };
+                let mode = if self.kind == Kind::DiskSlow { "slow" } else { "lie" };
                 for node in &self.nodes {
-                    std::fs::write(control_file(&site.folder, "fsync", *node), word)?;
+                    std::fs::write(control_file(&site.folder, "fsync", *node), mode)?;
                 }
                 self.undo = Undo::Shim(self.nodes.clone());
                 let did = |node: &u32| control_file(&site.folder, "fsync", *node).with_extension("did");
@@ -205,12 +205,12 @@ impl Injection {
                 self.proof = Proof::Tallies(self.nodes.iter().map(did).collect(), what);
             }
             Kind::ClockJump | Kind::ClockRate => {
-                let word = match self.kind {
+                let mode = match self.kind {
                     Kind::ClockRate => format!("+0 x{}", rng.between(2, 5)),
                     _ if rng.percent(50) => format!("+{}s", rng.between(60, 90_000)),
                     _ => format!("-{}s", rng.between(60, 90_000)),
                 };
-                std::fs::write(control_file(&site.folder, "clock", node), &word)?;
+                std::fs::write(control_file(&site.folder, "clock", node), &mode)?;
                 self.undo = Undo::Clock(node);
                 self.proof = Proof::Clock(node);
             }
@@ -229,7 +229,7 @@ impl Injection {
                 self.trouble_the_pbx(site, rng).await?;
             }
             Kind::CentreSwitchover | Kind::PoolRestart | Kind::PoolLoss | Kind::PoolCut => {
-                self.proof = presence_faults::strike(site, self.kind).await?;
+                self.proof = presence_faults::inject(site, self.kind).await?;
             }
             Kind::Intruders => {
                 let (sip, voters) = (site.addresses.pair.sip.to_vec(), site.addresses.pair.voters[0].to_vec());
@@ -313,25 +313,25 @@ impl Injection {
     }
 
     fn cut_power(&mut self, site: &mut Site) -> Result<Option<String>, LiveError> {
-        let mut says = Vec::new();
+        let mut output_text = Vec::new();
         for node in self.nodes.clone() {
-            says.push(site.kill_node(node)?);
+            output_text.push(site.kill_node(node)?);
         }
         let mut kept = Vec::new();
         for node in &self.nodes {
             kept.push((*node, disk(site, *node)?.freeze_platter()?));
         }
         self.undo = Undo::Restore(kept);
-        Ok(Some(format!("killed ({}), and only what was synced is kept", says.join(", "))))
+        Ok(Some(format!("killed ({}), and only what was synced is kept", output_text.join(", "))))
     }
 
     async fn damage(&mut self, site: &mut Site, node: u32, rng: &mut Rng) -> Result<String, LiveError> {
         site.kill_node(node)?;
-        let says = damage::damage(&config::data_dir(&site.folder, node), self.kind, rng)?;
+        let output_text = damage::damage(&config::data_dir(&site.folder, node), self.kind, rng)?;
         // A flipped bit may be in unused data. So that observers notice the fault, the node stays down for a while.
         tokio::time::sleep(AWAY).await;
         site.start_node(node)?;
-        Ok(says)
+        Ok(output_text)
     }
 
     async fn trouble_the_pbx(&mut self, site: &Site, rng: &mut Rng) -> Result<(), LiveError> {
@@ -376,7 +376,7 @@ impl Injection {
     }
 
     /// Called often while the fault is in progress.
-    pub async fn tend(&mut self, site: &mut Site) -> Result<(), LiveError> {
+    pub async fn poll_fault(&mut self, site: &mut Site) -> Result<(), LiveError> {
         self.look(site);
         if let Some(replacement) = &mut self.replacement
             && let Some(proof) = replacement.go_on(site)?
@@ -423,7 +423,7 @@ impl Injection {
         std::mem::take(&mut self.undo).carry_out(site).await?;
         if let Some(replacement) = self.replacement.as_ref().filter(|replacement| !replacement.is_ready()) {
             // Without an end in the history, this breaks I15.
-            eprintln!("chaos: node {} is not ready: {}", self.nodes[0], replacement.says(site));
+            eprintln!("chaos: node {} is not ready: {}", self.nodes[0], replacement.why_not_ready(site));
             return Ok(());
         }
         let (fault, name, nodes) = (self.fault, self.kind, self.nodes.clone());

@@ -34,7 +34,7 @@ const OPTIONS: &str = "OPTIONS sip:rccgw@localhost SIP/2.0\r\nVia: SIP/2.0/TCP 1
 
 /// The kinds of attempts.
 #[derive(Clone, Copy, Debug)]
-enum Manner {
+enum AttemptKind {
     SipInvite,
     SipOptions,
     SipNoise,
@@ -46,20 +46,20 @@ enum Manner {
     VoterUnderAnotherId,
 }
 
-const MANNERS: [Manner; 8] = [
-    Manner::SipInvite,
-    Manner::SipOptions,
-    Manner::SipNoise,
-    Manner::VoterPlain,
-    Manner::VoterNoise,
-    Manner::VoterTlsWithoutCertificate,
-    Manner::VoterTlsOfStrangers,
-    Manner::VoterUnderAnotherId,
+const MANNERS: [AttemptKind; 8] = [
+    AttemptKind::SipInvite,
+    AttemptKind::SipOptions,
+    AttemptKind::SipNoise,
+    AttemptKind::VoterPlain,
+    AttemptKind::VoterNoise,
+    AttemptKind::VoterTlsWithoutCertificate,
+    AttemptKind::VoterTlsOfStrangers,
+    AttemptKind::VoterUnderAnotherId,
 ];
 
 /// The data that an intruder received, and whether it was accepted.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-struct Heard {
+struct Response {
     bytes: u64,
     /// The node accepted it as a client or as a voter.
     got_in: bool,
@@ -113,36 +113,36 @@ impl Intruders {
             tasks.spawn(async move {
                 let manner = MANNERS[attempt % MANNERS.len()];
                 let place = attempt / MANNERS.len();
-                let (name, heard) = intruders.attempt(manner, place, &mut rng).await;
-                recorder.add(What::Intruder { manner: name, bytes_back: heard.bytes, got_in: heard.got_in });
+                let (name, response) = intruders.attempt(manner, place, &mut rng).await;
+                recorder.add(What::Intruder { manner: name, bytes_back: response.bytes, got_in: response.got_in });
                 tried.fetch_add(1, Ordering::Relaxed);
             });
         }
         while tasks.join_next().await.is_some() {}
     }
 
-    async fn attempt(&self, manner: Manner, place: usize, rng: &mut Rng) -> (String, Heard) {
-        let is_sip = matches!(manner, Manner::SipInvite | Manner::SipOptions | Manner::SipNoise);
+    async fn attempt(&self, manner: AttemptKind, place: usize, rng: &mut Rng) -> (String, Response) {
+        let is_sip = matches!(manner, AttemptKind::SipInvite | AttemptKind::SipOptions | AttemptKind::SipNoise);
         let addresses = if is_sip { &self.sip } else { &self.voters };
         let place = place % addresses.len();
         let (address, node) = (addresses[place], place as u32 + 1);
         let name = format!("{manner:?} at {address}");
-        let Some(stream) = self.connect(address).await else { return (name, Heard::default()) };
+        let Some(stream) = self.connect(address).await else { return (name, Response::default()) };
         let noise: Vec<u8> = (0..512).map(|_| rng.draw() as u8).collect();
-        let heard = match manner {
-            Manner::SipInvite => of_sip(&say(stream, INVITE.as_bytes()).await),
-            Manner::SipOptions => of_sip(&say(stream, OPTIONS.as_bytes()).await),
-            Manner::SipNoise => of_sip(&without_alert(say(stream, &noise).await)),
-            Manner::VoterNoise => of_voter(&without_alert(say(stream, &noise).await)).await,
-            Manner::VoterPlain => of_voter(&without_alert(say(stream, &greeting(node)).await)).await,
-            Manner::VoterTlsWithoutCertificate => of_voter(&tls(stream, &self.bare, node).await).await,
-            Manner::VoterTlsOfStrangers => of_voter(&tls(stream, &self.strangers, node).await).await,
+        let response = match manner {
+            AttemptKind::SipInvite => of_sip(&send(stream, INVITE.as_bytes()).await),
+            AttemptKind::SipOptions => of_sip(&send(stream, OPTIONS.as_bytes()).await),
+            AttemptKind::SipNoise => of_sip(&without_alert(send(stream, &noise).await)),
+            AttemptKind::VoterNoise => of_voter(&without_alert(send(stream, &noise).await)).await,
+            AttemptKind::VoterPlain => of_voter(&without_alert(send(stream, &greeting(node)).await)).await,
+            AttemptKind::VoterTlsWithoutCertificate => of_voter(&tls(stream, &self.bare, node).await).await,
+            AttemptKind::VoterTlsOfStrangers => of_voter(&tls(stream, &self.strangers, node).await).await,
             // A voter with a valid certificate receives the reason for its rejection.
-            Manner::VoterUnderAnotherId => {
-                Heard { bytes: 0, ..of_voter(&tls(stream, &self.witness, node).await).await }
+            AttemptKind::VoterUnderAnotherId => {
+                Response { bytes: 0, ..of_voter(&tls(stream, &self.witness, node).await).await }
             }
         };
-        (name, heard)
+        (name, response)
     }
 
     async fn connect(&self, address: SocketAddr) -> Option<TcpStream> {
@@ -153,10 +153,10 @@ impl Intruders {
 }
 
 /// Sends some bytes, and returns the response.
-async fn say<S: AsyncReadExt + AsyncWriteExt + Unpin>(mut stream: S, words: &[u8]) -> Vec<u8> {
+async fn send<S: AsyncReadExt + AsyncWriteExt + Unpin>(mut stream: S, bytes: &[u8]) -> Vec<u8> {
     let mut back = Vec::new();
     let talk = async {
-        stream.write_all(words).await?;
+        stream.write_all(bytes).await?;
         stream.read_to_end(&mut back).await
     };
     // Err: the connection was closed, which is the best result, or there was no response.
@@ -173,7 +173,7 @@ fn without_alert(back: Vec<u8>) -> Vec<u8> {
 async fn tls(stream: TcpStream, config: &Arc<ClientConfig>, node: u32) -> Vec<u8> {
     let Ok(name) = ServerName::try_from(node_name(node.into())) else { return Vec::new() };
     match timeout(LISTENS, TlsConnector::from(config.clone()).connect(name, stream)).await {
-        Ok(Ok(stream)) => say(stream, &greeting(node)).await,
+        Ok(Ok(stream)) => send(stream, &greeting(node)).await,
         _ => Vec::new(),
     }
 }
@@ -200,20 +200,20 @@ fn greeting(node: u32) -> Vec<u8> {
 }
 
 /// Any 2xx means that the intruder got in.
-fn of_sip(back: &[u8]) -> Heard {
-    Heard { bytes: back.len() as u64, got_in: back.starts_with(b"SIP/2.0 2") }
+fn of_sip(back: &[u8]) -> Response {
+    Response { bytes: back.len() as u64, got_in: back.starts_with(b"SIP/2.0 2") }
 }
 
 /// The intruder got in if the voter does not refuse its `Hello`, or answers its request.
-async fn of_voter(mut back: &[u8]) -> Heard {
-    let mut heard = Heard { bytes: back.len() as u64, got_in: false };
+async fn of_voter(mut back: &[u8]) -> Response {
+    let mut response = Response { bytes: back.len() as u64, got_in: false };
     while let Ok(Some(frame)) = wire::read(&mut back, wire::FRAME_BYTES_MAX).await {
-        heard.got_in |= match Kind::of(frame.kind) {
+        response.got_in |= match Kind::of(frame.kind) {
             Some(Kind::Hello) => wire::decode::<Hello>(&frame.body).is_ok_and(|hello| hello.refusal.is_none()),
             kind => kind == Some(Kind::Answer),
         };
     }
-    heard
+    response
 }
 
 #[cfg(test)]
@@ -232,7 +232,7 @@ mod tests {
         assert!(!of_voter(&hello(Some("no"))).await.got_in);
         assert!(of_voter(&hello(None)).await.got_in);
         assert!(of_voter(&wire::frame(Kind::Answer, 1, b"{}")).await.got_in);
-        assert_eq!(of_voter(&[]).await, Heard::default());
+        assert_eq!(of_voter(&[]).await, Response::default());
         assert!(of_sip(b"SIP/2.0 200 OK\r\n").got_in && !of_sip(b"SIP/2.0 403 No\r\n").got_in);
     }
 }

@@ -53,7 +53,7 @@ pub struct Latency {
 impl Load {
     pub fn run(&self) -> ExitCode {
         let seed = self.seed.unwrap_or(1);
-        let words = [
+        let arguments = [
             format!("--seed={seed}"),
             format!("--users={}", self.users),
             format!("--calm-s={}", self.duration_s),
@@ -62,7 +62,7 @@ impl Load {
             "--aside".to_owned(),
         ];
         let program = self.program.iter().map(|program| format!("--program={}", program.display()));
-        let live = match Live::of(words.into_iter().chain(program)) {
+        let live = match Live::of(arguments.into_iter().chain(program)) {
             Ok(live) => live,
             Err(error) => {
                 eprintln!("chaos: {error}");

@@ -61,8 +61,8 @@ use std::io;
 pub enum LiveError {
     #[error(transparent)]
     Io(#[from] io::Error),
-    #[error("{command}: {says}")]
-    Command { command: String, says: String },
+    #[error("{command}: {output_text}")]
+    Command { command: String, output_text: String },
     #[error("this machine cannot: {0}; `chaos doctor` tells more")]
     Unavailable(&'static str),
     #[error("the simulated PBX does not start: {0}")]

@@ -155,13 +155,13 @@ impl Metrics {
 impl Cluster {
     fn of(text: &str) -> Option<Self> {
         let view: ClusterView = serde_json::from_str(text).ok()?;
-        let is_well = |node: &SeenNode| {
+        let is_healthy = |node: &SeenNode| {
             let service = node.says.as_ref().map(|says| says.service.as_ref());
             // A witness serves no clients.
             service.is_some_and(|service| service.is_none_or(|own| own.is_ready && own.links_down.is_empty()))
         };
         let leader = view.nodes.iter().find(|node| Some(node.id) == view.leader).map(|node| node.name.clone());
-        let unwell = view.nodes.iter().filter(|node| !is_well(node)).map(|node| node.name.clone()).collect();
+        let unwell = view.nodes.iter().filter(|node| !is_healthy(node)).map(|node| node.name.clone()).collect();
         Some(Self { unwell, leader, not_ready: view.ready_for_upgrade.reasons })
     }
 }
@@ -262,10 +262,10 @@ fn sorted(mut states: Vec<String>) -> Vec<String> {
 /// Users for whom the admin API shows other calls than the PBX has.
 pub fn differences(
     shown: Option<&BTreeMap<String, Vec<String>>>,
-    truth: &BTreeMap<String, PhoneCalls>,
+    pbx_calls: &BTreeMap<String, PhoneCalls>,
 ) -> Vec<Difference> {
     let differ = |(user, calls): (&String, &Vec<String>)| {
-        let real = truth.get(user).into_iter().flat_map(BTreeMap::values);
+        let real = pbx_calls.get(user).into_iter().flat_map(BTreeMap::values);
         let real = sorted(real.map(|state| state.as_str().to_owned()).collect());
         (*calls != real).then(|| Difference {
             user: user.clone(),

@@ -78,13 +78,13 @@ impl Live {
     pub const SLACK: u64 = if cfg!(debug_assertions) { 8 } else { 2 };
 
     /// Parses these words as arguments of `chaos live`.
-    pub fn of(words: impl IntoIterator<Item = String>) -> Result<Self, clap::Error> {
+    pub fn of(arguments: impl IntoIterator<Item = String>) -> Result<Self, clap::Error> {
         #[derive(clap::Parser)]
         struct Line {
             #[command(flatten)]
             live: Live,
         }
-        let line = std::iter::once("live".to_owned()).chain(words);
+        let line = std::iter::once("live".to_owned()).chain(arguments);
         <Line as clap::Parser>::try_parse_from(line).map(|line| line.live)
     }
 

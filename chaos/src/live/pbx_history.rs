@@ -27,7 +27,7 @@ pub struct PbxHistory {
     pbx_began: Instant,
     after: u64,
     /// The process that opened each connection, by the number of its start.
-    lives: BTreeMap<SocketAddr, u32>,
+    incarnations: BTreeMap<SocketAddr, u32>,
     /// The node that acted last on each device.
     acting: BTreeMap<String, u32>,
     pub seen: Seen,
@@ -36,12 +36,12 @@ pub struct PbxHistory {
 
 impl PbxHistory {
     pub fn new(recorder: Arc<Recorder>, pbx_began: Instant) -> Self {
-        let (lives, acting, seen) = (BTreeMap::new(), BTreeMap::new(), Seen::default());
-        Self { recorder, pbx_began, after: 0, lives, acting, seen, lost: 0 }
+        let (incarnations, acting, seen) = (BTreeMap::new(), BTreeMap::new(), Seen::default());
+        Self { recorder, pbx_began, after: 0, incarnations, acting, seen, lost: 0 }
     }
 
-    /// Reads new entries. `life` returns the number of a node's current process.
-    pub async fn read(&mut self, pbx: &PbxLab, life: impl Fn(u32) -> u32) {
+    /// Reads new entries. `incarnation` returns the number of a node's current process.
+    pub async fn read(&mut self, pbx: &PbxLab, incarnation: impl Fn(u32) -> u32) {
         loop {
             let Reply::History(page) = pbx.control(Request::History { after: self.after, max: PAGE }).await else {
                 return;
@@ -52,7 +52,7 @@ impl PbxHistory {
             let is_last = page.entries.len() < PAGE;
             for entry in page.entries {
                 self.after = entry.seq;
-                self.note(entry, &life);
+                self.note(entry, &incarnation);
             }
             if is_last {
                 return;
@@ -67,28 +67,28 @@ impl PbxHistory {
         users.into_iter().max_by_key(|(_, users)| *users).map_or(1, |(node, _)| node)
     }
 
-    fn note(&mut self, entry: Entry, life: &impl Fn(u32) -> u32) {
+    fn note(&mut self, entry: Entry, incarnation: &impl Fn(u32) -> u32) {
         let at_us = self.recorder.at_us(self.pbx_began) + entry.ms * 1000;
         match entry.what {
             Occurrence::Session {
                 link, peer: Some(peer), turn: SessionTurn::Started | SessionTurn::Resumed, ..
             } => {
                 self.seen.sessions += 1;
-                self.lives.insert(peer, life(node_of(&link)));
+                self.incarnations.insert(peer, incarnation(node_of(&link)));
             }
             Occurrence::Service { link, peer, service, did, is_answered, .. } => {
                 self.seen.services += 1;
                 self.seen.unanswered += u64::from(!is_answered);
                 let node = node_of(&link);
-                let life = self.lives.get(&peer).copied().unwrap_or_else(|| life(node));
-                let asked = Asked::of(node, life, &service, !matches!(did, Did::Refused(_)));
+                let incarnation = self.incarnations.get(&peer).copied().unwrap_or_else(|| incarnation(node));
+                let asked = Asked::of(node, incarnation, &service, !matches!(did, Did::Refused(_)));
                 if let Some(user) = &asked.user {
                     self.acting.insert(user.clone(), node);
                 }
                 self.recorder.add_at(at_us, What::Asked(asked));
             }
             Occurrence::Event { device, event } => {
-                self.recorder.add_at(at_us, What::told(&device, &event));
+                self.recorder.add_at(at_us, What::pbx_event(&device, &event));
             }
             _ => {}
         }

@@ -24,15 +24,15 @@ struct Planted {
     faults_s: u64,
     breaks: &'static str,
     /// Text of the expected breach. Another breach of the same invariant does not count.
-    says: &'static str,
+    expected_text: &'static str,
 }
 
-const fn planted(bug: Mutant, scenario: &'static str, breaks: &'static str, says: &'static str) -> Planted {
-    Planted { bug: Some(bug), scenario, faults_s: 10, breaks, says }
+const fn planted(bug: Mutant, scenario: &'static str, breaks: &'static str, expected_text: &'static str) -> Planted {
+    Planted { bug: Some(bug), scenario, faults_s: 10, breaks, expected_text }
 }
 
 const ALL: &[Planted] = &[
-    Planted { bug: None, scenario: "lying-disk", faults_s: 10, breaks: "I9", says: "did not come back" },
+    Planted { bug: None, scenario: "lying-disk", faults_s: 10, breaks: "I9", expected_text: "did not come back" },
     planted(Mutant::NoFsync, "power-all", "I9", "did not come back"),
     planted(Mutant::DamageIgnored, "truncation", "I10", "did not notice"),
     planted(Mutant::HeadUnbounded, "slowloris", "I11", "bytes; at most"),
@@ -45,7 +45,7 @@ const ALL: &[Planted] = &[
         scenario: "disk-error",
         faults_s: 14,
         breaks: "I15",
-        says: " showed",
+        expected_text: " showed",
     },
     // Enough changes for the count, and time until one counts as lost.
     Planted {
@@ -53,14 +53,14 @@ const ALL: &[Planted] = &[
         scenario: "presence",
         faults_s: 60,
         breaks: "I16",
-        says: "publications were sent for",
+        expected_text: "publications were sent for",
     },
     Planted {
         bug: Some(Mutant::StatusStale),
         scenario: "presence",
         faults_s: 60,
         breaks: "I16",
-        says: "a change of person",
+        expected_text: "a change of person",
     },
 ];
 
@@ -72,16 +72,21 @@ impl Planted {
 
 /// Fails if a bug is not found, or if nodes without it break the same invariant in the same run.
 pub fn prove(names: &[String], is_json: bool) -> anyhow::Result<()> {
-    ensure!(Site::can_have_a_world(), "needs root, /dev/net/tun, unshare and ip; `chaos doctor` tells more");
+    ensure!(Site::can_create_namespaces(), "needs root, /dev/net/tun, unshare and ip; `chaos doctor` tells more");
     let dir = std::env::temp_dir().join(format!("lyncpin-planted-{}", std::process::id()));
     let wanted: Vec<&Planted> = ALL.iter().filter(|one| names.is_empty() || names.contains(&one.name())).collect();
     ensure!(!wanted.is_empty(), "there is no such bug");
     let (mut rows, mut wrong, mut seeds) = (Vec::new(), Vec::new(), Vec::new());
-    let mut report = |name: &str, one: &Planted, is_caught: bool, says: String, began: Instant| {
+    let mut report = |name: &str, one: &Planted, is_caught: bool, result: String, began: Instant| {
         if !is_json {
-            println!("{name:<20}{:<12}{:<5}{says} ({:.0} s)", one.scenario, one.breaks, began.elapsed().as_secs_f64());
+            println!(
+                "{name:<20}{:<12}{:<5}{result} ({:.0} s)",
+                one.scenario,
+                one.breaks,
+                began.elapsed().as_secs_f64()
+            );
         }
-        rows.push(json!({ "bug": name, "scenario": one.scenario, "invariant": one.breaks, "is_broken": is_caught, "says": says }));
+        rows.push(json!({ "bug": name, "scenario": one.scenario, "invariant": one.breaks, "is_broken": is_caught, "says": result }));
     };
     for one in &wanted {
         let (began, name) = (Instant::now(), one.name());
@@ -95,7 +100,7 @@ pub fn prove(names: &[String], is_json: bool) -> anyhow::Result<()> {
             &name,
             one,
             broken.is_some(),
-            broken.clone().map_or("SURVIVED".to_owned(), |says| format!("caught: {says}")),
+            broken.clone().map_or("SURVIVED".to_owned(), |breach| format!("caught: {breach}")),
             began,
         );
         if broken.is_none() {
@@ -104,14 +109,14 @@ pub fn prove(names: &[String], is_json: bool) -> anyhow::Result<()> {
     }
     let mut tried = BTreeSet::new();
     let again = wanted.iter().zip(seeds).filter(|(one, _)| one.bug.is_some());
-    for (one, seed) in again.filter(|(one, seed)| tried.insert((one.scenario, one.says, *seed))) {
+    for (one, seed) in again.filter(|(one, seed)| tried.insert((one.scenario, one.expected_text, *seed))) {
         let began = Instant::now();
         let broken = run(&dir, one, None, seed).with_context(|| one.scenario)?;
         report(
             "no bug",
             one,
             broken.is_some(),
-            broken.clone().map_or("holds".to_owned(), |says| format!("BROKEN: {says}")),
+            broken.clone().map_or("holds".to_owned(), |breach| format!("BROKEN: {breach}")),
             began,
         );
         if broken.is_some() {
@@ -129,7 +134,7 @@ pub fn prove(names: &[String], is_json: bool) -> anyhow::Result<()> {
 
 /// Makes one run. Returns how the invariant was broken, if it was.
 fn run(dir: &Path, one: &Planted, bug: Option<Mutant>, seed: u64) -> anyhow::Result<Option<String>> {
-    let mut words = vec![
+    let mut arguments = vec![
         format!("--dir={}", dir.join(bug.map_or("none".to_owned(), |bug| format!("{bug:?}"))).display()),
         format!("--faults-s={}", one.faults_s),
         "--calm-s=1".to_owned(),
@@ -137,12 +142,12 @@ fn run(dir: &Path, one: &Planted, bug: Option<Mutant>, seed: u64) -> anyhow::Res
         "--quiet".to_owned(),
         "--aside".to_owned(),
     ];
-    words.extend(bug.map(|bug| format!("--bug={bug:?}")));
-    let (code, folder) = Live::of(words)?.make(one.scenario, seed);
+    arguments.extend(bug.map(|bug| format!("--bug={bug:?}")));
+    let (code, folder) = Live::of(arguments)?.make(one.scenario, seed);
     ensure!(code != 2, "the run of {} could not be made", one.scenario);
     let verdict = Verdict::open(&folder).with_context(|| folder.display().to_string())?;
     let finding = verdict.findings.into_iter().find(|finding| finding.id == one.breaks);
     let finding = finding.context("no such invariant")?;
     ensure!(finding.observed > 0, "{} was not looked at in {}", one.breaks, folder.display());
-    Ok(finding.breaches.into_iter().map(|breach| breach.what).find(|what| what.contains(one.says)))
+    Ok(finding.breaches.into_iter().map(|breach| breach.what).find(|what| what.contains(one.expected_text)))
 }

@@ -113,12 +113,12 @@ impl Population {
     }
 
     /// Users whose view differs from the PBX's.
-    pub fn differences(&self, truth: &BTreeMap<String, PhoneCalls>) -> Vec<Difference> {
+    pub fn differences(&self, pbx_calls: &BTreeMap<String, PhoneCalls>) -> Vec<Difference> {
         let nothing = PhoneCalls::new();
         let mut differ = Vec::new();
         for user in &self.users {
             let device = device_of(user.name());
-            let (shown, real) = (seen_by(user), truth.get(&device).unwrap_or(&nothing));
+            let (shown, real) = (seen_by(user), pbx_calls.get(&device).unwrap_or(&nothing));
             if shown != *real {
                 let list =
                     |calls: &PhoneCalls| calls.iter().map(|(id, state)| format!("{id} {}", state.as_str())).collect();

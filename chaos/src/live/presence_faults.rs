@@ -11,7 +11,7 @@ use super::site::Site;
 use crate::fault::Kind;
 
 /// Causes a fault of the contact centre or the pool. Returns what will prove it.
-pub async fn strike(site: &Site, kind: Kind) -> Result<Proof, LiveError> {
+pub async fn inject(site: &Site, kind: Kind) -> Result<Proof, LiveError> {
     let lab =
         site.presence.as_ref().ok_or(LiveError::Unavailable("a fault of a Lync pool: only `presence` has one"))?;
     if kind == Kind::CentreSwitchover {

@@ -82,10 +82,11 @@ impl Voter {
     pub fn launch(&self) -> Launch {
         let Self { product, part, config, log, namespace, environment, .. } = self;
         let entered = namespace.iter().flat_map(|name| ["nsenter".to_owned(), format!("--net=/run/netns/{name}")]);
-        let mut words = entered.chain([product.program.display().to_string()]).chain(product.arguments.iter().cloned());
-        let program = words.next().unwrap_or_default().into();
+        let mut command_line =
+            entered.chain([product.program.display().to_string()]).chain(product.arguments.iter().cloned());
+        let program = command_line.next().unwrap_or_default().into();
         let own = [(*part).to_owned(), "--config".to_owned(), config.display().to_string()];
-        let arguments = words.chain(own).collect();
+        let arguments = command_line.chain(own).collect();
         let environment = environment.iter().chain(&product.environment).cloned().collect();
         Launch { program, arguments, environment, log: log.clone(), restart_after: RESTART_AFTER }
     }

@@ -41,8 +41,8 @@ pub fn run(live: &Live) -> ExitCode {
     if names.len() > 1 {
         println!("\n== {} scenarios, seed {seed}", names.len());
         for (name, code, took) in &codes {
-            let word = ["green", "RED", "not made", "invalid"].get(usize::from(*code)).copied().unwrap_or("not made");
-            println!("{name:<14}{word:<10}{:>4} s", took.as_secs());
+            let label = ["green", "RED", "not made", "invalid"].get(usize::from(*code)).copied().unwrap_or("not made");
+            println!("{name:<14}{label:<10}{:>4} s", took.as_secs());
         }
     }
     // A broken invariant is worse than a run that proves nothing.
@@ -54,15 +54,15 @@ impl Live {
     /// Makes one run. Returns its exit status and its folder.
     pub fn make(&self, name: &str, seed: u64) -> (u8, PathBuf) {
         let folder = self.inside.clone().unwrap_or_else(|| free_folder(&self.dir, &format!("{name}-{seed}")));
-        let code = match Site::can_have_a_world() && self.inside.is_none() && !self.loopback {
-            true => self.in_a_world(name, seed, &folder),
+        let code = match Site::can_create_namespaces() && self.inside.is_none() && !self.loopback {
+            true => self.in_namespaces(name, seed, &folder),
             false => self.here(name, seed, &folder),
         };
         (code, folder)
     }
 
     /// Makes the run in a child process with its own namespaces. They are removed when it ends.
-    fn in_a_world(&self, name: &str, seed: u64, folder: &Path) -> u8 {
+    fn in_namespaces(&self, name: &str, seed: u64, folder: &Path) -> u8 {
         let mut arguments: Vec<OsString> = vec!["live".into(), "--scenario".into(), name.into()];
         let mut option = |key: &str, value: OsString| arguments.extend([key.into(), value]);
         option("--inside", folder.into());
@@ -87,7 +87,7 @@ impl Live {
         }
         let flags = [(self.quiet, "--quiet"), (self.aside, "--aside")];
         arguments.extend(flags.into_iter().filter(|(is_on, _)| *is_on).map(|(_, flag)| flag.into()));
-        shell::in_a_world(&arguments)
+        shell::in_namespaces(&arguments)
     }
 
     fn here(&self, name: &str, seed: u64, folder: &Path) -> u8 {

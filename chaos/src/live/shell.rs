@@ -8,7 +8,7 @@ use super::LiveError;
 /// Runs one command and returns its standard output. `Err` includes its error output.
 pub fn run(line: &str) -> Result<String, LiveError> {
     let mut words = line.split_whitespace();
-    let failed = |says: String| LiveError::Command { command: line.to_owned(), says };
+    let failed = |output_text: String| LiveError::Command { command: line.to_owned(), output_text };
     let program = words.next().unwrap_or_default();
     let output = Command::new(program).args(words).output().map_err(|error| failed(error.to_string()))?;
     match output.status.success() {
@@ -36,7 +36,7 @@ const NICE: &str = "-10";
 
 /// Runs this program again with a higher priority, in namespaces that are removed when it ends.
 /// Returns its exit status.
-pub fn in_a_world(arguments: &[OsString]) -> u8 {
+pub fn in_namespaces(arguments: &[OsString]) -> u8 {
     let child = std::env::current_exe().and_then(|program| {
         let unshare = ["-n", NICE, "unshare", "--net", "--mount", "--propagation", "private", "--"];
         Command::new("nice").args(unshare).arg(program).args(arguments).status()

@@ -211,16 +211,16 @@ impl Site {
     pub fn start_node(&mut self, node: u32) -> Result<(), LiveError> {
         let process = self.node(node)?;
         process.start()?;
-        let life = process.starts;
-        self.recorder.add(What::Process { node, life, turn: ProcessTurn::Started });
+        let incarnation = process.starts;
+        self.recorder.add(What::Process { node, incarnation, turn: ProcessTurn::Started });
         Ok(())
     }
 
     pub fn kill_node(&mut self, node: u32) -> Result<String, LiveError> {
         let process = self.node(node)?;
         let status = process.kill()?;
-        let life = process.starts;
-        self.recorder.add(What::Process { node, life, turn: ProcessTurn::Ended });
+        let incarnation = process.starts;
+        self.recorder.add(What::Process { node, incarnation, turn: ProcessTurn::Ended });
         Ok(ended_how(status))
     }
 
@@ -237,7 +237,7 @@ impl Site {
     /// Restarts processes that ended by themselves, as a service manager does.
     pub fn restart_the_ended(&mut self) -> Result<(), LiveError> {
         for (node, process) in &mut self.nodes {
-            let turned = |life, turn| self.recorder.add(What::Process { node: *node, life, turn });
+            let turned = |incarnation, turn| self.recorder.add(What::Process { node: *node, incarnation, turn });
             if process.pid().is_some() && process.exit_status().is_some() {
                 turned(process.starts, ProcessTurn::Ended);
             }
@@ -250,7 +250,7 @@ impl Site {
 
     pub async fn until_both_serve(&mut self) -> Result<(), LiveError> {
         let deadline = Instant::now() + Duration::from_secs(SERVES_WITHIN_S);
-        while !self.doctor.health().iter().all(|is_well| *is_well) {
+        while !self.doctor.health().iter().all(|is_healthy| *is_healthy) {
             if Instant::now() > deadline {
                 return Err(LiveError::NeverServed(SERVES_WITHIN_S));
             }
@@ -268,12 +268,13 @@ impl Site {
     }
 
     pub async fn read_pbx_history(&mut self) {
-        let lives: BTreeMap<u32, u32> = self.nodes.iter().map(|(node, process)| (*node, process.starts)).collect();
-        self.pbx_history.read(&self.pbx, |node| lives.get(&node).copied().unwrap_or(0)).await;
+        let incarnations: BTreeMap<u32, u32> =
+            self.nodes.iter().map(|(node, process)| (*node, process.starts)).collect();
+        self.pbx_history.read(&self.pbx, |node| incarnations.get(&node).copied().unwrap_or(0)).await;
     }
 
     /// Each phone's calls in the PBX.
-    pub async fn truth(&self) -> BTreeMap<String, PhoneCalls> {
+    pub async fn pbx_calls(&self) -> BTreeMap<String, PhoneCalls> {
         match self.pbx.control(Request::Calls { after: 0, max: 10_000 }).await {
             Reply::Calls { calls } => by_phone(calls),
             _ => BTreeMap::new(),
@@ -295,7 +296,7 @@ impl Site {
     }
 
     /// Whether this machine and this user can create separate networks and disks.
-    pub fn can_have_a_world() -> bool {
+    pub fn can_create_namespaces() -> bool {
         shell::is_root() && Path::new("/dev/net/tun").exists() && shell::has("unshare") && shell::has("ip")
     }
 }

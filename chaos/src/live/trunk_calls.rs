@@ -64,7 +64,7 @@ impl Party<'_> {
     }
 
     /// The direction of the other party's media.
-    fn hears(self) -> Option<&'static str> {
+    fn remote_direction(self) -> Option<&'static str> {
         self.side.seen(self.id)?.remote_media.map(|(_, direction)| direction)
     }
 }
@@ -180,7 +180,7 @@ impl TrunkCaller {
     }
 
     fn used(&self, talk: &Talk<'_>, how: &str, start_us: u64, is_done: bool) {
-        let shows = || format!("{:?}", talk.parties.map(|party| (party.phase(), party.hears())));
+        let shows = || format!("{:?}", talk.parties.map(|party| (party.phase(), party.remote_direction())));
         let (number, how, failed) = (talk.number.clone(), how.to_owned(), (!is_done).then(shows));
         self.recorder.add(What::Trunk(TrunkSeen::Used { number, how, start_us, failed }));
     }
@@ -191,7 +191,7 @@ impl TrunkCaller {
         for (how, offered, answered) in [("hold", "sendonly", "recvonly"), ("resumption", "sendrecv", "sendrecv")] {
             self.shift.pause(self.rng.between(50, 1_000)).await;
             let start_us = self.recorder.now_us();
-            let is_so = || other.hears() == Some(offered) && by.hears() == Some(answered);
+            let is_so = || other.remote_direction() == Some(offered) && by.remote_direction() == Some(answered);
             let is_done = self.does(start_us, (by, Act::Offer(offered)), is_so).await;
             self.used(talk, how, start_us, is_done);
             if !is_done {

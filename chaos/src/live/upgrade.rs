@@ -37,11 +37,11 @@ pub fn next(site: &Site, to: Version) -> Option<u32> {
 }
 
 /// A command of `lyncpin ctl` for one voter, with the program that runs there.
-pub fn ctl(site: &Site, node: u32, words: &[&str]) -> Result<Command, LiveError> {
+pub fn ctl(site: &Site, node: u32, arguments: &[&str]) -> Result<Command, LiveError> {
     let voter = site.voters.get(&node).ok_or(LiveError::Unavailable("a voter that does not exist"))?;
     let mut command = Command::new("nsenter");
     command.arg(format!("--net=/run/netns/{}", network::namespace(node))).arg(&voter.product.program);
-    command.args(&voter.product.arguments).args(["ctl", "--admin", ADMIN_API]).args(words);
+    command.args(&voter.product.arguments).args(["ctl", "--admin", ADMIN_API]).args(arguments);
     command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());
     Ok(command)
 }
@@ -111,11 +111,11 @@ impl Replacement {
                 None => {}
                 Some(status) if status.success() => self.step = Step::Drained(Instant::now()),
                 Some(_) => {
-                    let mut says = String::new();
+                    let mut why = String::new();
                     if let Some(mut stderr) = child.stderr.take() {
-                        std::io::Read::read_to_string(&mut stderr, &mut says)?;
+                        std::io::Read::read_to_string(&mut stderr, &mut why)?;
                     }
-                    self.refused = Some(says.trim().to_owned());
+                    self.refused = Some(why.trim().to_owned());
                     self.step = Step::Refused(Instant::now());
                 }
             },
@@ -144,7 +144,7 @@ impl Replacement {
     }
 
     /// Why the pair is not ready.
-    pub fn says(&self, site: &Site) -> String {
+    pub fn why_not_ready(&self, site: &Site) -> String {
         let looks = site.observers.as_ref().map(Observers::looks).unwrap_or_default();
         let reasons: Vec<String> = looks
             .iter()
@@ -153,7 +153,7 @@ impl Replacement {
                 None => format!("node {node} says nothing that can be read"),
             })
             .collect();
-        let refused = self.refused.iter().map(|says| format!("the drain was refused: {says}"));
+        let refused = self.refused.iter().map(|why| format!("the drain was refused: {why}"));
         refused.chain(reasons).collect::<Vec<_>>().join("; ")
     }
 }

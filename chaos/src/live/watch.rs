@@ -85,7 +85,7 @@ impl Watch {
                 one.is_shown = true;
                 site.recorder.add(What::Notice { fault, node, shown: true, how, by });
             }
-            if one.is_shown && one.is_healed && !one.is_cleared && one.is_well(site, &signs) {
+            if one.is_shown && one.is_healed && !one.is_cleared && one.is_healthy(site, &signs) {
                 one.is_cleared = true;
                 site.recorder.add(What::Notice { fault, node, shown: false, how: "it is well again".to_owned(), by });
             }
@@ -146,7 +146,7 @@ impl Expected {
         }
     }
 
-    fn is_well(&self, site: &Site, watch: &Signs<'_>) -> bool {
+    fn is_healthy(&self, site: &Site, watch: &Signs<'_>) -> bool {
         match self.by {
             By::Metrics => observer::in_metrics(&watch.looks, self.node).is_none(),
             By::Api => observer::in_api(&watch.looks, self.node).is_none(),

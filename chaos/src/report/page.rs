@@ -14,7 +14,7 @@ const BREACHES_SHOWN: usize = 4;
 const STYLE: &str = include_str!("page.css");
 
 pub fn page(history: &History, verdict: &Verdict) -> String {
-    let (class, word, says) = match verdict.outcome {
+    let (class, label, explanation) = match verdict.outcome {
         Outcome::Green => ("good", "Green", "Every promise that this run could test was kept.".to_owned()),
         Outcome::Red => {
             let broken = verdict.findings.iter().filter(|finding| !finding.breaches.is_empty());
@@ -26,12 +26,12 @@ pub fn page(history: &History, verdict: &Verdict) -> String {
     let scenario = escaped(&verdict.scenario);
     let mut page = format!(
         "<!doctype html><html lang=\"en\"><head><meta charset=\"utf-8\"><meta name=\"viewport\" content=\"width=device-width\">\
-         <title>{word}: {scenario}, seed {}</title><style>{STYLE}</style></head><body><main>\
+         <title>{label}: {scenario}, seed {}</title><style>{STYLE}</style></head><body><main>\
          <p class=\"kicker\">Lyncpin · chaos run</p>\
-         <h1><span class=\"badge {class}\">{word}</span> {scenario} <small>seed {}</small></h1><p class=\"lead\">{says}</p><p>{}</p>",
+         <h1><span class=\"badge {class}\">{label}</span> {scenario} <small>seed {}</small></h1><p class=\"lead\">{explanation}</p><p>{}</p>",
         verdict.seed,
         verdict.seed,
-        story(history),
+        summary(history),
     );
     page += "<section><p>A pair of gateways (node 1, node 2) and a witness, which only votes, let users of Lync control desk phones of a \
              PBX. They were broken on purpose while simulated users went on working. Two witnesses that never trust the gateways wrote \
@@ -63,7 +63,7 @@ const LEGEND: &str = "<p class=\"legend\"><i class=\"n1\"></i>node 1 <i class=\"
     <i class=\"breach\"></i>first breach of a promise</p>";
 
 /// The faults of the run, in one sentence.
-fn story(history: &History) -> String {
+fn summary(history: &History) -> String {
     let faults: Vec<String> = history
         .faults()
         .iter()
@@ -97,7 +97,7 @@ fn tiles(verdict: &Verdict) -> String {
 fn promises(findings: &[Finding]) -> String {
     let mut rows = String::new();
     for finding in findings {
-        let (class, word) = match (finding.observed, finding.breaches.len()) {
+        let (class, label) = match (finding.observed, finding.breaches.len()) {
             (_, 1) => ("bad", "broken once".to_owned()),
             (_, 2..) => ("bad", format!("broken {} times", finding.breaches.len())),
             (0, 0) => ("none", "not tested here".to_owned()),
@@ -114,7 +114,7 @@ fn promises(findings: &[Finding]) -> String {
         // Err: writing to a string does not fail.
         let _ = write!(
             rows,
-            "<tr><td>{}</td><td>{}{breaches}</td><td class=\"number\">{}</td><td class=\"{class}\">{word}</td></tr>",
+            "<tr><td>{}</td><td>{}{breaches}</td><td class=\"number\">{}</td><td class=\"{class}\">{label}</td></tr>",
             finding.id,
             escaped(&finding.title),
             finding.observed
@@ -215,7 +215,7 @@ fn around(history: &History, finding: &Finding, breach: &Breach) -> String {
 fn user_of(what: &What) -> Option<&str> {
     match what {
         What::SignedIn { user, .. } | What::SignedOut { user } | What::Event { user, .. } => Some(user),
-        What::Broke { user, .. } | What::Told { user, .. } => Some(user),
+        What::Broke { user, .. } | What::PbxEvent { user, .. } => Some(user),
         What::Operation(operation) => Some(&operation.user),
         What::Asked(asked) => asked.user.as_deref(),
         _ => None,
@@ -226,7 +226,9 @@ fn user_of(what: &What) -> Option<&str> {
 fn sentence(what: &What) -> (&'static str, String) {
     match what {
         What::Phase { phase } => ("conductor", format!("phase: {phase:?}")),
-        What::Process { node, life, turn } => ("conductor", format!("process of node {node}, life {life}: {turn:?}")),
+        What::Process { node, incarnation, turn } => {
+            ("conductor", format!("process of node {node}, life {incarnation}: {turn:?}"))
+        }
         What::Health { node, serves } => {
             ("watcher", format!("node {node} {}", if *serves { "serves" } else { "does not serve" }))
         }
@@ -261,9 +263,9 @@ fn sentence(what: &What) -> (&'static str, String) {
         What::Broke { user, detail, .. } => ("client", format!("{user}: the gateway broke a rule: {detail}")),
         What::Asked(asked) => {
             let done = if asked.was_done { "done" } else { "refused" };
-            ("PBX", format!("node {} (life {}) asked {}: {done}", asked.node, asked.life, asked.service))
+            ("PBX", format!("node {} (life {}) asked {}: {done}", asked.node, asked.incarnation, asked.service))
         }
-        What::Told { user, event, call, .. } => ("PBX", format!("sent to {user}: {event} of call {call}")),
+        What::PbxEvent { user, event, call, .. } => ("PBX", format!("sent to {user}: {event} of call {call}")),
         other => ("", format!("{other:?}")),
     }
 }

@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 use super::plan::{Plan, Profile};
 use super::run::{Outcome, Violation, run};
 
-const TELL_EVERY: Duration = Duration::from_secs(5);
+const PROGRESS_EVERY: Duration = Duration::from_secs(5);
 
 /// Seeds of one profile, in order.
 #[derive(Clone)]
@@ -26,12 +26,12 @@ pub struct Batch {
 }
 
 /// Runs one seed. A panic of the product counts as a violation.
-pub fn run_seed(seed: u64, profile: Profile, keeps_story: bool) -> Outcome {
-    run_plan(&Plan::of(seed, profile), keeps_story)
+pub fn run_seed(seed: u64, profile: Profile, keeps_log: bool) -> Outcome {
+    run_plan(&Plan::of(seed, profile), keeps_log)
 }
 
-pub fn run_plan(plan: &Plan, keeps_story: bool) -> Outcome {
-    catch_unwind(AssertUnwindSafe(|| run(plan, keeps_story))).unwrap_or_else(|panic| {
+pub fn run_plan(plan: &Plan, keeps_log: bool) -> Outcome {
+    catch_unwind(AssertUnwindSafe(|| run(plan, keeps_log))).unwrap_or_else(|panic| {
         let text = panic.downcast_ref::<String>().cloned();
         let text = text.or_else(|| panic.downcast_ref::<&str>().map(|text| (*text).to_owned())).unwrap_or_default();
         let violations = vec![Violation { invariant: "panic".to_owned(), what: text }];
@@ -57,14 +57,14 @@ impl Batch {
     pub fn run(&self) -> Vec<Outcome> {
         let (next, is_over) = (AtomicUsize::new(0), AtomicBool::new(false));
         let (next, is_over) = (&next, &is_over);
-        let (reply, reported) = mpsc::channel();
+        let (reply, receiver) = mpsc::channel();
         let mut done = std::thread::scope(|scope| {
             for _ in 0..self.threads.max(1) {
                 let reply = reply.clone();
                 scope.spawn(move || self.work(next, is_over, &reply));
             }
             drop(reply);
-            self.collect(reported)
+            self.collect(receiver)
         });
         done.sort_by_key(|(at, _)| *at);
         done.into_iter().map(|(_, outcome)| outcome).collect()
@@ -84,10 +84,10 @@ impl Batch {
         }
     }
 
-    fn collect(&self, reported: mpsc::Receiver<(usize, Outcome)>) -> Vec<(usize, Outcome)> {
+    fn collect(&self, receiver: mpsc::Receiver<(usize, Outcome)>) -> Vec<(usize, Outcome)> {
         let (began, mut last) = (Instant::now(), Instant::now());
         let (mut done, mut found) = (Vec::new(), 0);
-        for (at, outcome) in reported {
+        for (at, outcome) in receiver {
             if let Some(Violation { invariant, what }) = outcome.violations.first() {
                 found += 1;
                 if self.shows_progress {
@@ -95,7 +95,7 @@ impl Batch {
                 }
             }
             done.push((at, outcome));
-            if self.shows_progress && last.elapsed() >= TELL_EVERY {
+            if self.shows_progress && last.elapsed() >= PROGRESS_EVERY {
                 last = Instant::now();
                 let rate = done.len() as f64 / began.elapsed().as_secs_f64() * 60.0;
                 let (profile, count, all) = (self.profile.name(), done.len(), self.seeds.len());

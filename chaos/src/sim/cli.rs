@@ -122,7 +122,7 @@ pub fn replay(args: &ReplayArgs) -> anyhow::Result<()> {
     let plan = args.plan();
     println!("{plan:#?}");
     let outcome = run_plan(&plan, true);
-    for line in &outcome.story {
+    for line in &outcome.run_log {
         println!("{line}");
     }
     if let (Some(path), Some(history)) = (&args.save, &outcome.history) {
@@ -153,7 +153,7 @@ pub fn shrink(args: &ReplayArgs) -> anyhow::Result<()> {
         return Ok(());
     };
     println!("{:#?}", small.plan);
-    for line in run_plan(&small.plan, true).story {
+    for line in run_plan(&small.plan, true).run_log {
         println!("{line}");
     }
     let (faults, left) = (plan.faults.len(), small.plan.faults.len());

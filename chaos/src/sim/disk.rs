@@ -22,37 +22,37 @@ struct Platter {
     unsynced: Vec<Write>,
     lies: bool,
     /// Counts the processes that have used the disk. The handle of an earlier process cannot write.
-    life: u64,
+    boot: u64,
 }
 
 /// One process's access to the disk.
 pub struct Handle {
     disk: SimDisk,
-    life: u64,
+    boot: u64,
 }
 
 impl SimDisk {
     /// Opens the disk for a new process. Handles of earlier processes become invalid.
     pub fn open(&self) -> Handle {
         let mut platter = self.lock();
-        platter.life += 1;
-        Handle { disk: self.clone(), life: platter.life }
+        platter.boot += 1;
+        Handle { disk: self.clone(), boot: platter.boot }
     }
 
     /// Opens the disk only to read it.
     pub fn peek(&self) -> Handle {
-        Handle { disk: self.clone(), life: self.lock().life }
+        Handle { disk: self.clone(), boot: self.lock().boot }
     }
 
     /// The process has ended, but the machine runs: all its writes stay.
     pub fn close(&self) {
-        self.lock().life += 1;
+        self.lock().boot += 1;
     }
 
     /// The power fails. Returns how many writes that were reported as durable are lost.
     pub fn cut_power(&self, kept_of_unsynced: usize) -> usize {
         let mut platter = self.lock();
-        platter.life += 1;
+        platter.boot += 1;
         let mut unsynced = std::mem::take(&mut platter.unsynced);
         let lost = unsynced.split_off(kept_of_unsynced.min(unsynced.len()));
         lost.iter().rev().for_each(|undo| apply(&mut platter.pairs, undo));
@@ -76,8 +76,8 @@ impl SimDisk {
     /// Replaces the disk by a new, empty one.
     pub fn lose_all(&self) {
         let mut platter = self.lock();
-        let life = platter.life + 1;
-        *platter = Platter { life, ..Platter::default() };
+        let boot = platter.boot + 1;
+        *platter = Platter { boot, ..Platter::default() };
     }
 
     fn lock(&self) -> MutexGuard<'_, Platter> {
@@ -100,7 +100,7 @@ fn undo(pairs: &Pairs, write: &Write) -> Write {
 impl Disk for Handle {
     fn commit(&self, writes: &[Write]) -> io::Result<()> {
         let mut platter = self.disk.lock();
-        if platter.life != self.life {
+        if platter.boot != self.boot {
             return Err(io::Error::other("the process that wrote this is gone"));
         }
         for write in writes {

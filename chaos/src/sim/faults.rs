@@ -11,7 +11,7 @@ use tokio::time::sleep;
 use super::plan::{ALL, DATA, Fault, Planned};
 use super::random;
 use super::run::World;
-use super::story::tell;
+use super::run_log::log_line;
 use crate::fault::Kind;
 use crate::history::{FaultTurn, What};
 
@@ -45,14 +45,14 @@ const SILENT_PERMILLE: u64 = 250;
 
 impl World {
     /// Runs one fault from start to end. `number`: its number in the history.
-    pub(super) async fn suffer(self: Rc<Self>, number: u32, planned: Planned) {
+    pub(super) async fn run_fault(self: Rc<Self>, number: u32, planned: Planned) {
         sleep(Duration::from_millis(planned.at_ms)).await;
         let lasts = Duration::from_millis(planned.lasts_ms.min(self.plan.faults_until_ms - planned.at_ms));
         let fault = planned.fault;
         if let Some(node) = fault.stops().filter(|node| !self.machine(*node).borrow().is_up()) {
-            return tell!(self.story, "skipped, node {node} is down: {fault}");
+            return log_line!(self.run_log, "skipped, node {node} is down: {fault}");
         }
-        tell!(self.story, "FAULT {fault} for {} ms", lasts.as_millis());
+        log_line!(self.run_log, "FAULT {fault} for {} ms", lasts.as_millis());
         let note = |turn| {
             if let Some((name, nodes)) = fault.kind() {
                 self.notes.add(What::Fault { fault: number, name, nodes, turn });
@@ -100,7 +100,7 @@ impl World {
             }
         }
         sleep(lasts).await;
-        tell!(self.story, "over: {fault}");
+        log_line!(self.run_log, "over: {fault}");
         match fault {
             Fault::Pause { node } => self.machine(node).borrow().pause(false),
             Fault::CutOneWay { from, to } => self.net.repair(from, to),
@@ -126,7 +126,7 @@ impl World {
         let incarnation = self.machine(node).borrow().running().and_then(|running| running.incarnation.get());
         self.stop(node);
         if random::happens(SILENT_PERMILLE) {
-            return tell!(self.story, "node {node} ends without a farewell");
+            return log_line!(self.run_log, "node {node} ends without a farewell");
         }
         for other in ALL.into_iter().filter(|other| *other != node) {
             if self.net.is_cut(node, other) || self.net.is_cut(other, node) {
@@ -150,8 +150,8 @@ impl World {
         let lost = machine.disk.cut_power(random::within(0..unsynced as u64 + 1) as usize);
         machine.disk.lie(false);
         if lost > 0 && !mutant(Mutant::NoFsync) {
-            tell!(
-                self.story,
+            log_line!(
+                self.run_log,
                 "node {node} lost {lost} writes that were said to be durable; it does not vote with that store"
             );
             machine.replace_store();
@@ -170,16 +170,16 @@ impl World {
     }
 
     pub(super) fn heal(&self) {
-        tell!(self.story, "everything is healed");
+        log_line!(self.run_log, "everything is healed");
         for from in ALL {
             for to in ALL {
                 self.net.repair(from, to);
                 self.net.release(from, to);
             }
         }
-        self.net.calm();
-        self.pbx.calm();
-        self.gateways.hub.calm();
+        self.net.stop_faults();
+        self.pbx.stop_faults();
+        self.gateways.hub.stop_faults();
         for machine in &self.machines {
             let mut machine = machine.borrow_mut();
             machine.disk.lie(false);

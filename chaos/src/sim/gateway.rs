@@ -30,7 +30,7 @@ use tokio::time::Instant;
 use super::host::{Running, voter};
 use super::link::{self, Link};
 use super::net::{Answer, Net, Question, machine_of};
-use super::pbx::{Asker, Pbx};
+use super::pbx::{Origin, Pbx};
 use super::plan::DATA;
 use super::users::Hub;
 
@@ -65,12 +65,12 @@ impl Gateways {
     /// Serves on the machine's task set, from the node's join until its process must exit.
     pub async fn run(&self, running: &Running, records: Records, notices: Watch) -> Stopped {
         let machine = running.machine;
-        let asker = Asker { machine, life: records.incarnation().0 };
-        let peers = Arc::new(SimulatedPeers { local: running.life.clone(), net: self.net.clone() });
+        let origin = Origin { machine, incarnation: records.incarnation().0 };
+        let peers = Arc::new(SimulatedPeers { local: running.local.clone(), net: self.net.clone() });
         let links = Links::new([(link::NAME.to_owned(), None)]).expect("one link is allowed");
         let alone = Node::new(self.rules.clone(), self.clock, records, links, self.connect(machine));
         let node = Arc::new(Node { peers: Some(peers.clone()), ..alone });
-        Link::start_at(node.clone(), self.pbx.clone(), asker);
+        Link::start_at(node.clone(), self.pbx.clone(), origin);
         let (_until_exit, stop) = StopSignal::new();
         spawn_local(session::supervisor::install(&node, vec![Executor::Local]).run(stop));
         self.nodes.borrow_mut().insert(machine, node.clone());

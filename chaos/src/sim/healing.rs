@@ -13,7 +13,7 @@ use super::host::{Machine, voter};
 use super::net::machine_of;
 use super::plan::DATA;
 use super::run::{CONVERGENCE_MS, World};
-use super::story::tell;
+use super::run_log::log_line;
 use super::users::{Person, device};
 use crate::history::{Difference, What};
 
@@ -32,7 +32,7 @@ impl World {
         loop {
             sleep(Duration::from_millis(20)).await;
             self.replace_voters().await;
-            if self.is_calm() && self.takes_commands().await && self.is_calm() {
+            if self.has_converged() && self.takes_commands().await && self.has_converged() {
                 return;
             }
         }
@@ -42,7 +42,7 @@ impl World {
     async fn replace_voters(&self) {
         let Some(leader) = self.leader() else { return };
         let Some(running) = self.machine(leader).borrow().running() else { return };
-        let known = running.life.voters();
+        let known = running.local.voters();
         for machine in &self.machines {
             let (number, id) = (machine.borrow().number, machine.borrow().id);
             let old = known.keys().copied().find(|known| machine_of(*known) == number && *known != id);
@@ -60,12 +60,12 @@ impl World {
             });
             // Err: retried.
             if matches!(timeout(Duration::from_millis(2_000), asked).await, Ok(Some(Some(())))) {
-                tell!(self.story, "voter {id} took the place of {old:?}");
+                log_line!(self.run_log, "voter {id} took the place of {old:?}");
             }
         }
     }
 
-    fn is_calm(&self) -> bool {
+    fn has_converged(&self) -> bool {
         let Some(leader) = self.leader() else { return false };
         let all: Option<Vec<_>> = self.machines.iter().map(|machine| machine.borrow().running()).collect();
         let Some(all) = all else { return false };

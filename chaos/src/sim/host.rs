@@ -33,8 +33,8 @@ use super::gateway::Gateways;
 use super::net::Net;
 use super::node_log;
 use super::random;
+use super::run_log::{RunLog, log_line};
 use super::serve;
-use super::story::{Story, tell};
 
 const STOP_NOTICES_MAX: usize = 64;
 /// Pause before a process that has ended is restarted.
@@ -47,7 +47,7 @@ type Job = Box<dyn FnOnce(Rc<Running>)>;
 pub struct Running {
     pub machine: u64,
     pub replica: Replica,
-    pub life: Arc<LocalNode>,
+    pub local: Arc<LocalNode>,
     pub incarnation: Cell<Option<Incarnation>>,
     /// Typed access to the records, once joined.
     pub records: RefCell<Option<Records>>,
@@ -102,7 +102,7 @@ impl Future for Turn {
 #[derive(Clone)]
 pub struct Setting {
     pub net: Net,
-    pub story: Story,
+    pub run_log: RunLog,
     pub timers: Timers,
     /// Of the new cluster.
     pub feature_level: u32,
@@ -174,7 +174,7 @@ impl Machine {
         if self.is_up() {
             return;
         }
-        tell!(self.setting.story, "node {} starts as voter {}", self.number, self.id);
+        log_line!(self.setting.run_log, "node {} starts as voter {}", self.number, self.id);
         let power = Rc::new(Power::default());
         let tasks = LocalSet::new();
         let (jobs, mut waiting) = mpsc::unbounded_channel::<Job>();
@@ -252,19 +252,19 @@ impl Machine {
         &self,
         work: impl FnOnce(Rc<Running>) -> F + 'static,
     ) -> LocalBoxFuture<'static, Option<T>> {
-        let (tell, reported) = oneshot::channel();
+        let (sender, receiver) = oneshot::channel();
         if let Some(jobs) = &self.jobs {
             let job: Job = Box::new(move |running| {
                 let work = work(running);
                 tokio::task::spawn_local(async move {
                     // Err: the caller no longer waits.
-                    let _ = tell.send(work.await);
+                    let _ = sender.send(work.await);
                 });
             });
             // Err: the node was stopped a moment ago.
             let _ = jobs.send(job);
         }
-        Box::pin(async move { reported.await.ok() })
+        Box::pin(async move { receiver.await.ok() })
     }
 }
 
@@ -297,11 +297,11 @@ struct Begin {
 impl Begin {
     async fn run(self) {
         let Self { machine, id, disk, setting, initializes, running } = self;
-        let Setting { net, story, timers, feature_level, disk_us, ended, gateways } = setting;
+        let Setting { net, run_log, timers, feature_level, disk_us, ended, gateways } = setting;
         let mode = if disk_us == 0 { Mode::Inline } else { Mode::Turns };
         let log = match Log::open(Arc::new(disk), None, mode) {
             Ok(log) => log,
-            Err(why) => return tell!(story, "node {machine} does not start: {why}"),
+            Err(why) => return log_line!(run_log, "node {machine} does not start: {why}"),
         };
         if disk_us > 0 {
             tokio::task::spawn_local(turns(log.clone(), disk_us));
@@ -319,7 +319,7 @@ impl Begin {
         };
         let replica = match Replica::build(parts).await {
             Ok(replica) => replica,
-            Err(why) => return tell!(story, "node {machine} does not start: {why}"),
+            Err(why) => return log_line!(run_log, "node {machine} does not start: {why}"),
         };
         tokio::task::spawn_local(serve::serve(replica.clone(), net.open(id), gateways.clone()));
         replica.run();
@@ -328,14 +328,14 @@ impl Begin {
             let _ = replica.raft().initialize(voters()).await;
             drop(replica.propose(Command::Raise { level: feature_level }));
         }
-        let life = Arc::new(LocalNode::new(replica.clone(), voter(machine).name));
+        let local = Arc::new(LocalNode::new(replica.clone(), voter(machine).name));
         let (stop_notices, left) = mpsc::channel(STOP_NOTICES_MAX);
-        tokio::task::spawn_local(failure_detector::watch(life.clone(), left));
-        tokio::task::spawn_local(watchdog::watch(life.clone()));
+        tokio::task::spawn_local(failure_detector::watch(local.clone(), left));
+        tokio::task::spawn_local(watchdog::watch(local.clone()));
         let own = Rc::new(Running {
             machine,
             replica,
-            life,
+            local,
             incarnation: Cell::new(None),
             records: RefCell::default(),
             stop_notices,
@@ -349,19 +349,19 @@ impl Begin {
         let notices = own.replica.watch();
         let store: Arc<dyn FencedStore> = Arc::new(own.replica.clone());
         let records = loop {
-            match Records::join(store.clone(), own.life.name()).await {
+            match Records::join(store.clone(), own.local.name()).await {
                 Ok(records) => break records,
                 Err(CommitRefused::Failed(CommitError::Closed)) => return,
                 Err(_) => sleep(Duration::from_millis(20)).await,
             }
         };
         let incarnation = records.incarnation();
-        own.life.set_incarnation(incarnation);
+        own.local.set_incarnation(incarnation);
         own.incarnation.set(Some(incarnation));
         *own.records.borrow_mut() = Some(records.clone());
-        tell!(story, "node {machine} has joined as {incarnation}");
+        log_line!(run_log, "node {machine} has joined as {incarnation}");
         if gateways.run(&own, records, notices).await == Stopped::Fenced {
-            tell!(story, "node {machine} exits: {incarnation} was fenced");
+            log_line!(run_log, "node {machine} exits: {incarnation} was fenced");
             // Err: the run is over.
             let _ = ended.send(machine);
         }

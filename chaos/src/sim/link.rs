@@ -17,7 +17,7 @@ use lyncpin::machine::session::Session;
 use tokio::task::spawn_local;
 use tokio::time::sleep;
 
-use super::pbx::{Asker, FromPbx, LinkSender, Pbx};
+use super::pbx::{FromPbx, LinkSender, Origin, Pbx};
 use super::random;
 
 pub const NAME: &str = "cm1";
@@ -54,7 +54,7 @@ impl Message for Connection {
 
 impl Link {
     /// Starts the link on the node's task set, and registers it.
-    pub fn start_at(node: Arc<Node>, pbx: Pbx, asker: Asker) {
+    pub fn start_at(node: Arc<Node>, pbx: Pbx, origin: Origin) {
         let entry = node.links.by_name(NAME).expect("the node has this link").clone();
         let (bound, pending, monitors) = Default::default();
         let link =
@@ -71,7 +71,7 @@ impl Link {
             lease: address.clone().recipient(),
             centre: address.clone().recipient(),
         }));
-        spawn_local(stay_connected(address, pbx, asker));
+        spawn_local(stay_connected(address, pbx, origin));
     }
 
     fn state(&self) -> FromLink {
@@ -99,10 +99,10 @@ impl Link {
     }
 }
 
-async fn stay_connected(link: Addr<Link>, pbx: Pbx, asker: Asker) {
+async fn stay_connected(link: Addr<Link>, pbx: Pbx, origin: Origin) {
     loop {
-        let (sender, mut received) = pbx.open(asker);
-        let probe = format!("features@{}", asker.life);
+        let (sender, mut received) = pbx.open(origin);
+        let probe = format!("features@{}", origin.incarnation);
         sender.ask(0, &probe, &probe, Service::GetCstaFeatures { line: None });
         link.do_send(Connection::Opened(sender));
         while let Some(message) = received.recv().await {

@@ -21,9 +21,9 @@ mod pbx;
 pub mod plan;
 mod random;
 mod run;
+pub mod run_log;
 mod serve;
 mod shrink;
-pub mod story;
 mod users;
 mod work_done;
 

@@ -89,12 +89,12 @@ pub struct Arrived {
 }
 
 /// The task that waits for the response. It gets only the first one.
-type Tell = Arc<Mutex<Option<oneshot::Sender<Result<Answer, NoAnswer>>>>>;
+type ReplySlot = Arc<Mutex<Option<oneshot::Sender<Result<Answer, NoAnswer>>>>>;
 
-fn settle(tell: &Tell, answer: Result<Answer, NoAnswer>) {
-    if let Some(tell) = tell.lock().unwrap_or_else(PoisonError::into_inner).take() {
+fn settle(reply_slot: &ReplySlot, answer: Result<Answer, NoAnswer>) {
+    if let Some(reply_slot) = reply_slot.lock().unwrap_or_else(PoisonError::into_inner).take() {
         // Err: the task no longer waits.
-        let _ = tell.send(answer);
+        let _ = reply_slot.send(answer);
     }
 }
 
@@ -104,13 +104,13 @@ pub struct Reply {
     from: u64,
     to: u64,
     is_sent_again: bool,
-    tell: Tell,
+    reply_slot: ReplySlot,
 }
 
 impl Reply {
     pub fn send(self, answer: Answer) {
-        let Self { net, from, to, is_sent_again, tell } = self;
-        net.carry(machine_of(from), machine_of(to), is_sent_again, move || settle(&tell, Ok(answer)));
+        let Self { net, from, to, is_sent_again, reply_slot } = self;
+        net.carry(machine_of(from), machine_of(to), is_sent_again, move || settle(&reply_slot, Ok(answer)));
     }
 }
 
@@ -145,7 +145,7 @@ struct State {
     /// Routes on which packets are held back.
     held: BTreeMap<(u64, u64), Vec<Packet>>,
     /// Pending requests over streams: from, to, and the waiting task.
-    asked: Vec<(u64, u64, Tell)>,
+    asked: Vec<(u64, u64, ReplySlot)>,
     packets: u64,
 }
 
@@ -177,8 +177,8 @@ impl Net {
             state.inboxes.remove(&machine);
             state.asked.extract_if(.., |(_, to, _)| *to == machine).collect::<Vec<_>>()
         };
-        for (from, _, tell) in asked {
-            self.after(RESET_US, machine, from, Box::new(move || settle(&tell, Err(NoAnswer::Gone))));
+        for (from, _, reply_slot) in asked {
+            self.after(RESET_US, machine, from, Box::new(move || settle(&reply_slot, Err(NoAnswer::Gone))));
         }
     }
 
@@ -206,7 +206,7 @@ impl Net {
         }
     }
 
-    pub fn calm(&self) {
+    pub fn stop_faults(&self) {
         let mut state = self.lock();
         state.conditions =
             Conditions { delay_us: 200..1_500, late_permille: 0, late_us: 1..2, lost_permille: 0, twice_permille: 0 };
@@ -247,36 +247,38 @@ impl Net {
     }
 
     pub async fn ask(&self, from: u64, to: u64, question: Question, within: Duration) -> Result<Answer, NoAnswer> {
-        let (tell, reported) = oneshot::channel();
-        let tell = Arc::new(Mutex::new(Some(tell)));
+        let (reply_slot, receiver) = oneshot::channel();
+        let reply_slot = Arc::new(Mutex::new(Some(reply_slot)));
         let twice = random::happens(self.lock().conditions.twice_permille);
         if twice && !question.is_streamed() {
-            self.put(from, to, question.clone(), tell.clone());
+            self.put(from, to, question.clone(), reply_slot.clone());
         }
         if question.is_streamed() {
             let mut state = self.lock();
-            let waits = |tell: &Tell| tell.lock().unwrap_or_else(PoisonError::into_inner).is_some();
-            state.asked.retain(|(_, _, tell)| waits(tell));
-            state.asked.push((machine_of(from), machine_of(to), tell.clone()));
+            let waits = |reply_slot: &ReplySlot| reply_slot.lock().unwrap_or_else(PoisonError::into_inner).is_some();
+            state.asked.retain(|(_, _, reply_slot)| waits(reply_slot));
+            state.asked.push((machine_of(from), machine_of(to), reply_slot.clone()));
         }
         // A clone stays here: a lost packet must cause a time-out, not an immediate error.
-        self.put(from, to, question, tell.clone());
-        match timeout(within, reported).await {
+        self.put(from, to, question, reply_slot.clone());
+        match timeout(within, receiver).await {
             Ok(answer) => answer.unwrap_or(Err(NoAnswer::Gone)),
             Err(_) => Err(NoAnswer::TimedOut),
         }
     }
 
-    fn put(&self, from: u64, to: u64, question: Question, tell: Tell) {
+    fn put(&self, from: u64, to: u64, question: Question, reply_slot: ReplySlot) {
         let (net, is_sent_again) = (self.clone(), question.is_sent_again());
         self.carry(machine_of(from), machine_of(to), is_sent_again, move || {
             // A request to a replaced voter must not reach the voter in its place.
             let inbox =
                 net.lock().inboxes.get(&machine_of(to)).filter(|(id, _)| *id == to).map(|(_, inbox)| inbox.clone());
-            let reply = Reply { net: net.clone(), from: to, to: from, is_sent_again, tell: tell.clone() };
+            let reply = Reply { net: net.clone(), from: to, to: from, is_sent_again, reply_slot: reply_slot.clone() };
             let is_taken = inbox.is_some_and(|inbox| inbox.send(Arrived { from, question, reply }).is_ok());
             if !is_taken {
-                net.carry(machine_of(to), machine_of(from), is_sent_again, move || settle(&tell, Err(NoAnswer::Gone)));
+                net.carry(machine_of(to), machine_of(from), is_sent_again, move || {
+                    settle(&reply_slot, Err(NoAnswer::Gone))
+                });
             }
         });
     }

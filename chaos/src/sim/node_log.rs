@@ -9,18 +9,18 @@ use tracing::span::{Attributes, Id, Record};
 use tracing::subscriber::Interest;
 use tracing::{Event, Metadata, Subscriber};
 
-use super::story::Story;
+use super::run_log::RunLog;
 
 thread_local! {
-    static STORY: RefCell<Option<Story>> = const { RefCell::new(None) };
+    static RUN_LOG: RefCell<Option<RunLog>> = const { RefCell::new(None) };
     static MACHINE: Cell<u64> = const { Cell::new(0) };
 }
 
 /// A run begins on this thread. Its lines are copied if its story is kept.
-pub fn copy_to(story: &Story) {
-    STORY.set(story.is_kept().then(|| story.clone()));
+pub fn copy_to(run_log: &RunLog) {
+    RUN_LOG.set(run_log.is_kept().then(|| run_log.clone()));
     // For the whole process, because `tracing` caches which lines are wanted across threads. Err: it is set already.
-    let _ = tracing::subscriber::set_global_default(ToStory);
+    let _ = tracing::subscriber::set_global_default(ToRunLog);
 }
 
 /// The next lines are those of this machine.
@@ -28,9 +28,9 @@ pub fn is_from(machine: u64) {
     MACHINE.set(machine);
 }
 
-struct ToStory;
+struct ToRunLog;
 
-impl Subscriber for ToStory {
+impl Subscriber for ToRunLog {
     fn register_callsite(&self, metadata: &'static Metadata<'static>) -> Interest {
         match metadata.is_event() && metadata.target().starts_with("lyncpin::actor") {
             true => Interest::sometimes(),
@@ -39,7 +39,7 @@ impl Subscriber for ToStory {
     }
 
     fn enabled(&self, _: &Metadata<'_>) -> bool {
-        STORY.with_borrow(Option::is_some)
+        RUN_LOG.with_borrow(Option::is_some)
     }
 
     fn max_level_hint(&self) -> Option<LevelFilter> {
@@ -55,8 +55,8 @@ impl Subscriber for ToStory {
                 name => write!(line, " {name}={value:?}"),
             };
         });
-        if let Some(story) = STORY.with_borrow(Clone::clone) {
-            story.annotate(format_args!("node {} logs:{line}", MACHINE.get()));
+        if let Some(run_log) = RUN_LOG.with_borrow(Clone::clone) {
+            run_log.annotate(format_args!("node {} logs:{line}", MACHINE.get()));
         }
     }
 

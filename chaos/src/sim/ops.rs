@@ -16,7 +16,7 @@ use super::host::{Machine, Running};
 use super::notes::Notes;
 use super::plan::Plan;
 use super::random;
-use super::story::{Story, tell};
+use super::run_log::{RunLog, log_line};
 use crate::history::{StoreOp, StoreResult, What};
 
 /// After this time the outcome is unknown.
@@ -49,13 +49,13 @@ pub struct Client {
     pub machine: Rc<RefCell<Machine>>,
     pub writers: Rc<Writers>,
     pub notes: Arc<Notes>,
-    pub story: Story,
+    pub run_log: RunLog,
 }
 
 impl Client {
     /// Runs operations one after the other until `until_ms`.
     pub async fn write_and_read(self, plan: Rc<Plan>, until_ms: u64) {
-        while self.story.now_ms() < until_ms {
+        while self.run_log.now_ms() < until_ms {
             sleep(Duration::from_millis(random::within(1..plan.pace_ms))).await;
             let key = key(random::within(0..plan.keys));
             if random::happens(350) {
@@ -82,7 +82,7 @@ impl Client {
             Some(seen_at(&running, &own))
         });
         if let Ok(Some(Some(result))) = timeout(Duration::from_millis(PATIENCE_MS), asked).await {
-            tell!(self.story, "read  {key} {result:?}");
+            log_line!(self.run_log, "read  {key} {result:?}");
             self.notes.add(What::Store { node: self.node, key, start_us, op: StoreOp::Read, result });
         }
     }
@@ -94,13 +94,13 @@ impl Client {
         let own: Arc<str> = key.as_str().into();
         // The version that the writer read. It is reported at once, because the outcome may never arrive.
         let seen = Rc::new(Cell::new((0, 0)));
-        let tells = seen.clone();
+        let observed = seen.clone();
         let late = random::happens(80).then(|| self.writers.once.borrow().get(&key).copied()).flatten();
         let asked = self.machine.borrow().ask(move |running: Rc<Running>| async move {
             let Some(writer) = running.incarnation.get() else { return StoreResult::Refused };
             let held = running.replica.read(&own).map_or(0, |record| record.version);
             let expected = late.unwrap_or(held);
-            tells.set((writer.0, expected));
+            observed.set((writer.0, expected));
             let body = value.to_be_bytes().to_vec().into();
             let change = Change::Put { writer, key: own, expected, claims: Claims::default(), body };
             match running.replica.propose(Command::Batch { changes: vec![change] }).await {
@@ -118,7 +118,7 @@ impl Client {
         if expected > 0 && random::happens(300) {
             self.writers.once.borrow_mut().insert(key.clone(), expected);
         }
-        tell!(self.story, "write {key} {value} over {expected} as {writer}: {result:?}");
+        log_line!(self.run_log, "write {key} {value} over {expected} as {writer}: {result:?}");
         let op = StoreOp::Write { writer, expected, value };
         self.notes.add(What::Store { node: self.node, key, start_us, op, result });
         result

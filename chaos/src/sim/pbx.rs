@@ -14,15 +14,15 @@ use tokio::time::{Instant, sleep_until};
 
 use super::notes::Notes;
 use super::random;
-use super::story::{Story, tell};
+use super::run_log::{RunLog, log_line};
 use crate::history::{Asked, What};
 
 /// The sender of a service. A PBX knows the machine from its address; only the simulation knows the incarnation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Asker {
+pub struct Origin {
     pub machine: u64,
     /// The incarnation that sends.
-    pub life: u64,
+    pub incarnation: u64,
 }
 
 /// A message from the PBX on a link.
@@ -32,13 +32,13 @@ pub enum FromPbx {
 }
 
 enum Post {
-    Open { link: u64, asker: Asker, back: mpsc::UnboundedSender<FromPbx> },
-    Ask { link: u64, asker: Asker, ticket: u64, session: String, device: String, service: Service, sent: Instant },
+    Open { link: u64, origin: Origin, back: mpsc::UnboundedSender<FromPbx> },
+    Ask { link: u64, origin: Origin, ticket: u64, session: String, device: String, service: Service, sent: Instant },
     Cut { machine: u64 },
 }
 
-enum Happens {
-    Arrives { asker: Asker, link: u64, ticket: u64, session: String, device: String, service: Service, sent: Instant },
+enum Scheduled {
+    Arrives { origin: Origin, link: u64, ticket: u64, session: String, device: String, service: Service, sent: Instant },
     Returns { link: u64, what: FromPbx },
     Due(Due),
 }
@@ -59,7 +59,7 @@ struct State {
     next_xref: u64,
     next_link: u64,
     takes_ms: Range<u64>,
-    story: Story,
+    run_log: RunLog,
 }
 
 struct Monitor {
@@ -80,13 +80,13 @@ struct Link {
 pub struct LinkSender {
     post: mpsc::UnboundedSender<Post>,
     id: u64,
-    asker: Asker,
+    origin: Origin,
 }
 
 impl LinkSender {
     pub fn ask(&self, ticket: u64, session: &str, device: &str, service: Service) {
-        let (link, asker, sent) = (self.id, self.asker, Instant::now());
-        let post = Post::Ask { link, asker, ticket, session: session.into(), device: device.into(), service, sent };
+        let (link, origin, sent) = (self.id, self.origin, Instant::now());
+        let post = Post::Ask { link, origin, ticket, session: session.into(), device: device.into(), service, sent };
         // Err: the run is over.
         let _ = self.post.send(post);
     }
@@ -98,7 +98,7 @@ impl Pbx {
         first: &str,
         count: usize,
         takes_ms: Range<u64>,
-        story: Story,
+        run_log: RunLog,
         notes: Arc<Notes>,
     ) -> (Self, impl Future<Output = ()> + use<>) {
         let options =
@@ -114,21 +114,21 @@ impl Pbx {
             next_xref: 1,
             next_link: 1,
             takes_ms,
-            story,
+            run_log,
         }));
         (Self { post, state: state.clone() }, work(state, posted))
     }
 
     /// Opens a link. Its receiver is closed when the link is lost.
-    pub fn open(&self, asker: Asker) -> (LinkSender, mpsc::UnboundedReceiver<FromPbx>) {
+    pub fn open(&self, origin: Origin) -> (LinkSender, mpsc::UnboundedReceiver<FromPbx>) {
         let id = {
             let mut state = self.state.borrow_mut();
             state.next_link += 1;
             state.next_link
         };
-        let (tell, back) = mpsc::unbounded_channel();
-        let _ = self.post.send(Post::Open { link: id, asker, back: tell });
-        (LinkSender { post: self.post.clone(), id, asker }, back)
+        let (sender, back) = mpsc::unbounded_channel();
+        let _ = self.post.send(Post::Open { link: id, origin, back: sender });
+        (LinkSender { post: self.post.clone(), id, origin }, back)
     }
 
     /// The links of this machine are lost. Messages on their way may arrive or not.
@@ -136,7 +136,7 @@ impl Pbx {
         let _ = self.post.send(Post::Cut { machine });
     }
 
-    pub fn calm(&self) {
+    pub fn stop_faults(&self) {
         self.state.borrow_mut().takes_ms = 1..5;
     }
 
@@ -149,7 +149,7 @@ impl Pbx {
 }
 
 /// In order of time, then of arrival.
-type Agenda = BTreeMap<(Instant, u64), Happens>;
+type Agenda = BTreeMap<(Instant, u64), Scheduled>;
 
 async fn work(state: Rc<RefCell<State>>, mut posted: mpsc::UnboundedReceiver<Post>) {
     let mut agenda = Agenda::new();
@@ -164,7 +164,7 @@ async fn work(state: Rc<RefCell<State>>, mut posted: mpsc::UnboundedReceiver<Pos
             },
             () = async { sleep_until(next.unwrap_or_else(Instant::now)).await }, if next.is_some() => {
                 if let Some((_, happens)) = agenda.pop_first() {
-                    state.borrow_mut().happen(happens, &mut agenda, &mut turn);
+                    state.borrow_mut().run_scheduled(happens, &mut agenda, &mut turn);
                 }
             }
         }
@@ -172,7 +172,7 @@ async fn work(state: Rc<RefCell<State>>, mut posted: mpsc::UnboundedReceiver<Pos
 }
 
 impl State {
-    fn plan(agenda: &mut Agenda, turn: &mut u64, at: Instant, what: Happens) {
+    fn plan(agenda: &mut Agenda, turn: &mut u64, at: Instant, what: Scheduled) {
         *turn += 1;
         agenda.insert((at, *turn), what);
     }
@@ -183,59 +183,64 @@ impl State {
 
     fn take(&mut self, post: Post, agenda: &mut Agenda, turn: &mut u64) {
         match post {
-            Post::Open { link, asker, back } => {
+            Post::Open { link, origin, back } => {
                 let now = Instant::now();
-                self.links.insert(link, Link { machine: asker.machine, back, last_in: now, last_out: now });
+                self.links.insert(link, Link { machine: origin.machine, back, last_in: now, last_out: now });
             }
-            Post::Ask { link, asker, ticket, session, device, service, sent } => {
+            Post::Ask { link, origin, ticket, session, device, service, sent } => {
                 let at = Instant::now() + self.delay();
                 let Some(end) = self.links.get_mut(&link) else { return };
                 end.last_in = end.last_in.max(at);
                 let at = end.last_in;
-                Self::plan(agenda, turn, at, Happens::Arrives { asker, link, ticket, session, device, service, sent });
+                Self::plan(
+                    agenda,
+                    turn,
+                    at,
+                    Scheduled::Arrives { origin, link, ticket, session, device, service, sent },
+                );
             }
             Post::Cut { machine } => {
                 let cut: Vec<u64> =
                     self.links.iter().filter(|(_, link)| link.machine == machine).map(|(id, _)| *id).collect();
                 self.links.retain(|id, _| !cut.contains(id));
                 agenda.retain(|_, happens| match happens {
-                    Happens::Arrives { link, .. } => !cut.contains(link) || random::happens(500),
-                    Happens::Returns { link, .. } => !cut.contains(link),
-                    Happens::Due(_) => true,
+                    Scheduled::Arrives { link, .. } => !cut.contains(link) || random::happens(500),
+                    Scheduled::Returns { link, .. } => !cut.contains(link),
+                    Scheduled::Due(_) => true,
                 });
             }
         }
     }
 
-    fn happen(&mut self, happens: Happens, agenda: &mut Agenda, turn: &mut u64) {
+    fn run_scheduled(&mut self, happens: Scheduled, agenda: &mut Agenda, turn: &mut u64) {
         match happens {
-            Happens::Arrives { asker, link, ticket, session, device, service, sent } => {
+            Scheduled::Arrives { origin, link, ticket, session, device, service, sent } => {
                 let outcome = self.serve(link, &device, &service, agenda, turn);
                 let is_done = !matches!(outcome.0, Outcome::Failed(_));
-                let (machine, life) = (asker.machine, asker.life);
-                tell!(
-                    self.story,
-                    "PBX   {} of {session} by node {machine} life {life}: done {is_done}",
-                    words(&service)
+                let (machine, incarnation) = (origin.machine, origin.incarnation);
+                log_line!(
+                    self.run_log,
+                    "PBX   {} of {session} by node {machine} life {incarnation}: done {is_done}",
+                    describe(&service)
                 );
                 // Recorded with the time at which the node sent it: that is the order of acts,
                 // whatever the links' delays.
-                let asked = Asked::of(asker.machine as u32, asker.life as u32, &service, is_done);
+                let asked = Asked::of(origin.machine as u32, origin.incarnation as u32, &service, is_done);
                 self.notes.add_at(sent, What::Asked(Asked { session: Some(session), ..asked }));
                 self.back(link, FromPbx::Outcome { ticket, outcome: outcome.0 }, agenda, turn);
                 self.report(outcome.1, agenda, turn);
             }
-            Happens::Returns { link, what } => {
+            Scheduled::Returns { link, what } => {
                 let is_gone = self.links.get(&link).is_some_and(|link| link.back.send(what).is_err());
                 if is_gone {
                     self.links.remove(&link);
                 }
             }
-            Happens::Due(due) => {
+            Scheduled::Due(due) => {
                 let applied = self.model.due(&due);
                 for later in applied.later {
                     let at = Instant::now() + Duration::from_millis(later.after_ms);
-                    Self::plan(agenda, turn, at, Happens::Due(later.what));
+                    Self::plan(agenda, turn, at, Scheduled::Due(later.what));
                 }
                 self.report(applied.events, agenda, turn);
             }
@@ -265,7 +270,7 @@ impl State {
                 let applied = self.model.apply(service, Some(device));
                 for later in applied.later {
                     let at = Instant::now() + Duration::from_millis(later.after_ms);
-                    Self::plan(agenda, turn, at, Happens::Due(later.what));
+                    Self::plan(agenda, turn, at, Scheduled::Due(later.what));
                 }
                 (applied.outcome, applied.events)
             }
@@ -276,14 +281,14 @@ impl State {
         let links = &self.links;
         self.monitors.retain(|_, monitor| links.contains_key(&monitor.link));
         for (device, body) in events {
-            self.notes.add(What::told(&device, &body));
-            let told: Vec<(String, u64)> = self
+            self.notes.add(What::pbx_event(&device, &body));
+            let receivers: Vec<(String, u64)> = self
                 .monitors
                 .iter()
                 .filter(|(_, monitor)| monitor.device == device)
                 .map(|(xref, monitor)| (xref.clone(), monitor.link))
                 .collect();
-            for (xref, link) in told {
+            for (xref, link) in receivers {
                 self.back(link, FromPbx::Event(Event { xref, body: body.clone() }), agenda, turn);
             }
         }
@@ -293,11 +298,11 @@ impl State {
         let at = Instant::now() + self.delay() / 4;
         let Some(end) = self.links.get_mut(&link) else { return };
         end.last_out = end.last_out.max(at);
-        Self::plan(agenda, turn, end.last_out, Happens::Returns { link, what });
+        Self::plan(agenda, turn, end.last_out, Scheduled::Returns { link, what });
     }
 }
 
-fn words(service: &Service) -> String {
+fn describe(service: &Service) -> String {
     match service {
         Service::MakeCall { called, .. } => format!("MakeCall {called}"),
         other => other.name().to_owned(),

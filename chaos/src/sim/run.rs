@@ -27,7 +27,7 @@ use super::ops::{self, Client, Writers};
 use super::pbx::Pbx;
 use super::plan::{ALL, DATA, Plan, Profile};
 use super::random;
-use super::story::{Story, tell};
+use super::run_log::{RunLog, log_line};
 use super::users::{self, Hub, Machines, Numbers, Person};
 use super::work_done::Did;
 use crate::check::{self, Breach};
@@ -54,7 +54,8 @@ pub struct Outcome {
     /// A hash that is equal for equal runs.
     pub print: u64,
     #[serde(skip)]
-    pub story: Vec<String>,
+    #[serde(rename = "story")]
+    pub run_log: Vec<String>,
     /// Kept only together with the story.
     #[serde(skip)]
     pub history: Option<History>,
@@ -68,19 +69,19 @@ pub struct Violation {
 }
 
 /// Runs a plan from beginning to end, on this thread.
-pub fn run(plan: &Plan, keeps_story: bool) -> Outcome {
+pub fn run(plan: &Plan, keeps_log: bool) -> Outcome {
     runtime::seed(plan.seed.wrapping_mul(0x2545_f491_4f6c_dd1d).wrapping_add(1));
     let tokio = tokio::runtime::Builder::new_current_thread().enable_time().start_paused(true).build();
     let tokio = tokio.expect("a runtime without I/O needs nothing of the system");
     let tasks = LocalSet::new();
     let plan = Rc::new(plan.clone());
-    tasks.block_on(&tokio, World::run(plan, keeps_story))
+    tasks.block_on(&tokio, World::run(plan, keeps_log))
 }
 
 /// Everything in a run.
 pub(super) struct World {
     pub plan: Rc<Plan>,
-    pub story: Story,
+    pub run_log: RunLog,
     pub net: Net,
     pub pbx: Pbx,
     pub machines: Vec<Rc<RefCell<Machine>>>,
@@ -92,7 +93,7 @@ pub(super) struct World {
 }
 
 impl Machines for World {
-    fn is_well(&self, machine: u64) -> bool {
+    fn is_healthy(&self, machine: u64) -> bool {
         let host = self.machine(machine).borrow();
         let may_act = host.running().is_some_and(|running| running.replica.may_act());
         may_act && !host.is_paused() && self.gateways.node(machine).is_some()
@@ -109,21 +110,21 @@ impl Machines for World {
 }
 
 impl World {
-    async fn run(plan: Rc<Plan>, keeps_story: bool) -> Outcome {
-        let (story, notes) = (Story::new(keeps_story), Notes::new());
-        node_log::copy_to(&story);
+    async fn run(plan: Rc<Plan>, keeps_log: bool) -> Outcome {
+        let (run_log, notes) = (RunLog::new(keeps_log), Notes::new());
+        node_log::copy_to(&run_log);
         let net = Net::new(plan.conditions.clone());
         let (ended, restarts) = mpsc::unbounded_channel();
         let timers = if plan.lan_timers { Timers::LAN } else { Timers::DEFAULT };
         let phones = (users::device(1), plan.users as usize);
-        let (pbx, work) = Pbx::new(&phones.0, phones.1, plan.pbx_ms.clone(), story.clone(), notes.clone());
+        let (pbx, work) = Pbx::new(&phones.0, phones.1, plan.pbx_ms.clone(), run_log.clone(), notes.clone());
         spawn_local(work);
         let spread = if random::happens(300) { Spread::ByMessage } else { Spread::ByUser };
         let (hub, start_hub) = Hub::new(spread, plan.front_us, notes.clone());
         let gateways = Rc::new(Gateways::new(rules(plan.users), net.clone(), pbx.clone(), hub.clone()));
         let setting = Setting {
             net: net.clone(),
-            story: story.clone(),
+            run_log: run_log.clone(),
             timers,
             feature_level: if plan.raises_at_ms.is_some() { FIRST_RELEASED_LEVEL } else { FEATURE_LEVEL },
             disk_us: plan.disk_us,
@@ -134,12 +135,12 @@ impl World {
         let numbers = Rc::new(Numbers::default());
         let people = (1..=plan.users).map(|number| {
             let (client, numbers) = (hub.user(number), numbers.clone());
-            let (notes, story) = (notes.clone(), story.clone());
-            Rc::new(Person { number, client, numbers, leaves_permille: plan.leaves_permille, notes, story })
+            let (notes, run_log) = (notes.clone(), run_log.clone());
+            Rc::new(Person { number, client, numbers, leaves_permille: plan.leaves_permille, notes, run_log })
         });
         let people: Vec<_> = people.collect();
         let found = RefCell::default();
-        let world = Rc::new(Self { plan, story, net, pbx, machines, notes, people, gateways, found });
+        let world = Rc::new(Self { plan, run_log, net, pbx, machines, notes, people, gateways, found });
         world.clone().go(restarts, start_hub).await
     }
 
@@ -158,44 +159,44 @@ impl World {
         if let Some(at_ms) = plan.raises_at_ms {
             spawn_local(self.clone().raise_feature_level(at_ms));
         }
-        let (mut lives, writers) = (Vec::new(), Rc::new(Writers::default()));
+        let (mut workloads, writers) = (Vec::new(), Rc::new(Writers::default()));
         for (machine, node) in self.machines[..DATA.len()].iter().cloned().zip(1..) {
-            let (writers, notes, story) = (writers.clone(), self.notes.clone(), self.story.clone());
-            let client = Client { node, machine, writers, notes, story };
-            lives.push(spawn_local(client.write_and_read(plan.clone(), until_ms + 500)));
+            let (writers, notes, run_log) = (writers.clone(), self.notes.clone(), self.run_log.clone());
+            let client = Client { node, machine, writers, notes, run_log };
+            workloads.push(spawn_local(client.write_and_read(plan.clone(), until_ms + 500)));
         }
-        lives.extend(self.people.iter().map(|person| spawn_local(person.clone().live(until_ms, plan.pace_ms))));
+        workloads.extend(self.people.iter().map(|person| spawn_local(person.clone().live(until_ms, plan.pace_ms))));
         for (number, planned) in (1..).zip(&plan.faults) {
-            spawn_local(self.clone().suffer(number, *planned));
+            spawn_local(self.clone().run_fault(number, *planned));
         }
         sleep(Duration::from_millis(until_ms)).await;
         self.heal();
         self.notes.phase(Phase::Healing);
         let within = Duration::from_millis(CONVERGENCE_MS);
         let agreeing = spawn_local(self.clone().compare(within));
-        let mut is_well = timeout(within, self.converge()).await.is_ok();
-        let converged_ms = is_well.then(|| self.story.now_ms() - until_ms);
-        for life in lives.into_iter().chain([agreeing]) {
+        let mut is_healthy = timeout(within, self.converge()).await.is_ok();
+        let converged_ms = is_healthy.then(|| self.run_log.now_ms() - until_ms);
+        for workload in workloads.into_iter().chain([agreeing]) {
             // Err: it panicked, and has reported that.
-            let _ = life.await;
+            let _ = workload.await;
         }
         self.notes.phase(Phase::Convergence);
-        if is_well {
+        if is_healthy {
             let proofs = self.people.iter().cloned().map(|person| spawn_local(async move { person.prove().await }));
             for proof in proofs.collect::<Vec<_>>() {
                 let _ = proof.await;
             }
             sleep(Duration::from_millis(LAST_EVENTS_MS)).await;
             // The other nodes learn of the last acknowledged command with the next heartbeat.
-            is_well = timeout(within, self.converge()).await.is_ok();
+            is_healthy = timeout(within, self.converge()).await.is_ok();
             self.clone().compare(within).await;
         }
-        if is_well {
+        if is_healthy {
             self.read_everywhere();
         } else {
-            tell!(self.story, "{}", self.what_is_wrong());
+            log_line!(self.run_log, "{}", self.what_is_wrong());
         }
-        DATA.iter().for_each(|node| self.notes.add(What::Health { node: *node as u32, serves: is_well }));
+        DATA.iter().for_each(|node| self.notes.add(What::Health { node: *node as u32, serves: is_healthy }));
         let history = self.history();
         let mut violations = self.found.take();
         for finding in check::all(&history) {
@@ -208,17 +209,17 @@ impl World {
             );
         }
         for violation in &violations {
-            tell!(self.story, "VIOLATION {} {}", violation.invariant, violation.what);
+            log_line!(self.run_log, "VIOLATION {} {}", violation.invariant, violation.what);
         }
         Outcome {
             seed: plan.seed,
             did: Did::of(&history),
             packets: self.net.packets(),
             converged_ms,
-            simulated_ms: self.story.now_ms(),
-            print: self.story.print(),
-            story: self.story.lines(),
-            history: self.story.is_kept().then_some(history),
+            simulated_ms: self.run_log.now_ms(),
+            print: self.run_log.fingerprint(),
+            run_log: self.run_log.lines(),
+            history: self.run_log.is_kept().then_some(history),
             violations,
         }
     }
@@ -244,7 +245,7 @@ impl World {
                     running.replica.propose(Command::Raise { level: FEATURE_LEVEL }).await.is_ok()
                 });
                 if asked.await == Some(true) {
-                    return tell!(self.story, "the feature level is {FEATURE_LEVEL}");
+                    return log_line!(self.run_log, "the feature level is {FEATURE_LEVEL}");
                 }
             }
             sleep(Duration::from_millis(LOOK_MS)).await;

@@ -14,7 +14,7 @@ use tokio::time::sleep;
 
 use super::notes::Notes;
 use super::random;
-use super::story::{Story, tell};
+use super::run_log::{RunLog, log_line};
 use crate::history::What;
 
 /// Flows that the balancer keeps open. The front end lets a node open the others.
@@ -62,7 +62,7 @@ struct Pipe {
 
 /// How the balancer checks a machine and connects to it.
 pub trait Machines {
-    fn is_well(&self, machine: u64) -> bool;
+    fn is_healthy(&self, machine: u64) -> bool;
     fn is_up(&self, machine: u64) -> bool;
     fn accept(&self, machine: u64, stream: DuplexStream);
 }
@@ -107,7 +107,7 @@ impl Hub {
         loop {
             next += 1;
             let machine = 1 + (next + random::within(0..2)) % 2;
-            let Some(machine) = [machine, 3 - machine].into_iter().find(|machine| machines.is_well(*machine)) else {
+            let Some(machine) = [machine, 3 - machine].into_iter().find(|machine| machines.is_healthy(*machine)) else {
                 sleep(Duration::from_millis(HEALTH_MS)).await;
                 continue;
             };
@@ -122,13 +122,18 @@ impl Hub {
     }
 
     /// Reduces the delay on connections to its minimum.
-    pub fn calm(&self) {
+    pub fn stop_faults(&self) {
         self.0.takes_us.set(1);
     }
 
     /// Forwards data from one side to the other, with a delay. If the machine stops, half of the data on its way is
     /// lost, because its kernel resets the connection.
-    async fn pour(&self, mut from: impl AsyncRead + Unpin, mut to: impl AsyncWrite + Unpin, is_up: impl Fn() -> bool) {
+    async fn forward(
+        &self,
+        mut from: impl AsyncRead + Unpin,
+        mut to: impl AsyncWrite + Unpin,
+        is_up: impl Fn() -> bool,
+    ) {
         let mut piece = vec![0; PIPE_BYTES];
         while let Ok(length @ 1..) = from.read(&mut piece).await {
             sleep(Duration::from_micros(random::within(0..self.0.takes_us.get()))).await;
@@ -148,14 +153,14 @@ impl Hub {
             let mut ill = 0;
             while ill < ILL_MAX {
                 sleep(Duration::from_millis(HEALTH_MS)).await;
-                ill = if machines.is_well(machine) { 0 } else { ill + 1 };
+                ill = if machines.is_healthy(machine) { 0 } else { ill + 1 };
             }
         };
         tokio::select! {
             biased;
             // The node's last message is delivered before the end of its connection.
-            () = self.pour(from_far, to_near, is_up) => {}
-            () = async { self.pour(from_near, to_far, is_up).await; sleep(GONE_AFTER).await } => {}
+            () = self.forward(from_far, to_near, is_up) => {}
+            () = async { self.forward(from_near, to_far, is_up).await; sleep(GONE_AFTER).await } => {}
             () = watching => {}
         }
         self.0.flows.set(self.0.flows.get() - 1);
@@ -194,13 +199,13 @@ pub struct Person {
     /// As in the plan.
     pub leaves_permille: u64,
     pub notes: Arc<Notes>,
-    pub story: Story,
+    pub run_log: RunLog,
 }
 
 impl Person {
     /// Signs in and makes calls until `until_ms`.
     pub async fn live(self: Rc<Self>, until_ms: u64, pace_ms: u64) {
-        while self.story.now_ms() < until_ms {
+        while self.run_log.now_ms() < until_ms {
             sleep(Duration::from_millis(random::within(5..pace_ms * 4))).await;
             if !self.client.is_signed_in() {
                 self.sign_in().await;
@@ -226,8 +231,8 @@ impl Person {
 
     async fn sign_in(&self) -> bool {
         let signed_in = self.client.sign_in().await;
-        let reported = signed_in.as_ref().map(|_| ()).map_err(ToString::to_string);
-        tell!(self.story, "user {} signs in: {reported:?}", self.number);
+        let result = signed_in.as_ref().map(|_| ()).map_err(ToString::to_string);
+        log_line!(self.run_log, "user {} signs in: {result:?}", self.number);
         if signed_in.is_err() {
             sleep(Duration::from_millis(random::within(50..200))).await;
             return false;
@@ -240,8 +245,8 @@ impl Person {
     /// Signs in again after the sign-out: at the end every user's view is compared.
     async fn sign_out_and_in(&self) {
         self.notes.add(What::SignedOut { user: device(self.number) });
-        let reported = self.client.sign_out().await.map(|_| ()).map_err(|why| why.to_string());
-        tell!(self.story, "user {} signs out: {reported:?}", self.number);
+        let result = self.client.sign_out().await.map(|_| ()).map_err(|why| why.to_string());
+        log_line!(self.run_log, "user {} signs out: {result:?}", self.number);
         sleep(Duration::from_millis(random::within(5..200))).await;
         while !self.sign_in().await {}
     }
@@ -266,8 +271,8 @@ impl Person {
     /// Sends a service. The history records its outcome.
     async fn ask(&self, service: Service, about: &str) {
         let name = service.name();
-        let reported = self.client.invoke(service).await.map(|reply| reply.is_done()).map_err(|why| why.to_string());
-        tell!(self.story, "user {} asks {name} {about}: {reported:?}", self.number);
+        let result = self.client.invoke(service).await.map(|reply| reply.is_done()).map_err(|why| why.to_string());
+        log_line!(self.run_log, "user {} asks {name} {about}: {result:?}", self.number);
     }
 
     /// Sends one more request after all repairs. It must succeed.

@@ -46,8 +46,8 @@ impl Did {
                     did.calls += usize::from(operation.number.is_some());
                 }
                 What::Asked(asked) => {
-                    let before = asked.session.as_deref().and_then(|session| owners.insert(session, asked.life));
-                    did.takeovers += usize::from(before.is_some_and(|before| before != asked.life));
+                    let before = asked.session.as_deref().and_then(|session| owners.insert(session, asked.incarnation));
+                    did.takeovers += usize::from(before.is_some_and(|before| before != asked.incarnation));
                 }
                 _ => {}
             }

@@ -12,7 +12,7 @@ const LINES_MAX: usize = 20_000;
 
 /// Clones share the story.
 #[derive(Clone)]
-pub struct Story(Rc<RefCell<Inner>>);
+pub struct RunLog(Rc<RefCell<Inner>>);
 
 struct Inner {
     began: Instant,
@@ -21,7 +21,7 @@ struct Inner {
     hash: DefaultHasher,
 }
 
-impl Story {
+impl RunLog {
     /// Starts at the clock's current time. `keeps`: store the lines, too, not only their hash.
     pub fn new(keeps: bool) -> Self {
         let hash = DefaultHasher::new();
@@ -32,7 +32,7 @@ impl Story {
         u64::try_from(self.0.borrow().began.elapsed().as_millis()).unwrap_or(u64::MAX)
     }
 
-    pub fn tell(&self, what: fmt::Arguments<'_>) {
+    pub fn add(&self, what: fmt::Arguments<'_>) {
         let line = self.line(what);
         self.0.borrow_mut().hash.write(line.as_bytes());
         self.keep(line);
@@ -63,13 +63,13 @@ impl Story {
     }
 
     /// A hash that is equal for equal stories.
-    pub fn print(&self) -> u64 {
+    pub fn fingerprint(&self) -> u64 {
         self.0.borrow().hash.finish()
     }
 }
 
 /// Adds a formatted line.
-macro_rules! tell {
-    ($story:expr, $($words:tt)*) => { $story.tell(format_args!($($words)*)) };
+macro_rules! log_line {
+    ($run_log:expr, $($format:tt)*) => { $run_log.add(format_args!($($format)*)) };
 }
-pub(super) use tell;
+pub(super) use log_line;
