@@ -345,7 +345,7 @@ tests:
             exp_annotations:
               summary: "n1 has no quorum and does not act"
               runbook: "RUNBOOK.md#lyncpinnoquorum"
-    promql_expr_test: &nobody_is_woken
+    promql_expr_test: &no_critical_alert
       - expr: count(ALERTS{alertstate="firing", severity="critical"})
         eval_time: 10m
         exp_samples: []
@@ -362,7 +362,7 @@ tests:
         values: '0x100'
       - series: 'lyncpin_cluster_leader{job="lyncpin", instance="w"}'
         values: '0x100'
-    promql_expr_test: *nobody_is_woken
+    promql_expr_test: *no_critical_alert
   - name: a drained node has no link, and needs none
     interval: 15s
     input_series:
@@ -374,7 +374,7 @@ tests:
         values: '1x100'
       - series: 'lyncpin_link_up{job="lyncpin", instance="n1", link="cm1"}'
         values: '0x100'
-    promql_expr_test: *nobody_is_woken
+    promql_expr_test: *no_critical_alert
   - name: sessions break off
     interval: 15s
     input_series:
@@ -405,7 +405,7 @@ tests:
         values: '3x40 403x100'
       - series: 'lyncpin_session_ends_total{job="lyncpin", instance="n1", reason="gone"}'
         values: '0x40 90x100'
-    promql_expr_test: &nobody_is_woken_at_14m
+    promql_expr_test: &no_critical_alert_at_14m
       - expr: count(ALERTS{alertstate="firing", severity="critical"})
         eval_time: 14m
         exp_samples: []
@@ -418,7 +418,7 @@ tests:
         values: '500x40 0x100'
       - series: 'lyncpin_sessions{job="lyncpin", instance="n2"}'
         values: '500x40 1000x100'
-    promql_expr_test: *nobody_is_woken_at_14m
+    promql_expr_test: *no_critical_alert_at_14m
   - name: services fail
     interval: 15s
     input_series:

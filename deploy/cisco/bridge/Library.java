@@ -50,8 +50,8 @@ final class Library {
                 throw new Unusable(path + " is the JTAPI library of another maker; " + DOWNLOAD);
             }
             Manifest manifest = jar.getManifest();
-            Attributes said = manifest == null ? new Attributes() : manifest.getMainAttributes();
-            return said.getValue("Implementation-Title") + " " + said.getValue("Implementation-Version");
+            Attributes attributes = manifest == null ? new Attributes() : manifest.getMainAttributes();
+            return attributes.getValue("Implementation-Title") + " " + attributes.getValue("Implementation-Version");
         } catch (IOException why) {
             throw new Unusable(path + " is damaged (" + why.getMessage() + "); " + DOWNLOAD);
         }

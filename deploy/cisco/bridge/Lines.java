@@ -90,7 +90,7 @@ final class Lines {
             line.monitors.add(monitor);
             if (!isInService(line)) {
                 line.isOut = true;
-                tell(line, "OutOfServiceEvent", device(line));
+                emit(line, "OutOfServiceEvent", device(line));
             }
         }
     }
@@ -297,27 +297,27 @@ final class Lines {
             inService.remove(key);
         }
         notifyAll();
-        with(List.of(Line.key(address))).stream().filter(line -> line.phoneKey().equals(key)).forEach(line -> told(line, isIn));
+        with(List.of(Line.key(address))).stream().filter(line -> line.phoneKey().equals(key)).forEach(line -> reportService(line, isIn));
     }
 
     /** As {@link #serviceChanged}, for all lines of a phone. It comes back line by line. */
     synchronized void phoneLost(Terminal terminal) {
         inService.removeIf(key -> key.endsWith("@" + terminal.getName()));
-        at(terminal).forEach(line -> told(line, false));
+        at(terminal).forEach(line -> reportService(line, false));
     }
 
     private List<Line> at(Terminal terminal) {
         return byText.values().stream().filter(line -> line.phoneKey().endsWith("@" + terminal.getName())).toList();
     }
 
-    private void told(Line line, boolean isIn) {
+    private void reportService(Line line, boolean isIn) {
         line.isSettled = false;
         line.newsAt = System.nanoTime();
         if (line.isOut != isIn) {
             return;
         }
         line.isOut = !isIn;
-        tell(line, isIn ? "BackInServiceEvent" : "OutOfServiceEvent", device(line));
+        emit(line, isIn ? "BackInServiceEvent" : "OutOfServiceEvent", device(line));
         if (isIn) {
             // What happened meanwhile was not reported. The gateway monitors the line again and takes a snapshot.
             for (String monitor : line.monitors) {
@@ -353,7 +353,7 @@ final class Lines {
             synchronized (this) {
                 line.isObserved = true;
                 if (isInService(line)) {
-                    told(line, true);
+                    reportService(line, true);
                 }
             }
         }
@@ -364,7 +364,7 @@ final class Lines {
     }
 
     /** One event for each monitor of the line. */
-    synchronized void tell(Line line, String name, String... children) {
+    synchronized void emit(Line line, String name, String... children) {
         for (String monitor : line.monitors) {
             wire.send(Wire.EVENT, event(name, monitor, children));
         }
@@ -372,12 +372,12 @@ final class Lines {
 
     /** For a setting of a number, wherever it is. */
     synchronized void tellNumber(Address address, String name, Function<Line, String> children) {
-        with(List.of(Line.key(address))).forEach(line -> tell(line, name, children.apply(line)));
+        with(List.of(Line.key(address))).forEach(line -> emit(line, name, children.apply(line)));
     }
 
     /** For a setting of a phone, which all of its lines share. */
     synchronized void tellPhone(Terminal terminal, String name, Function<Line, String> children) {
-        at(terminal).forEach(line -> tell(line, name, children.apply(line)));
+        at(terminal).forEach(line -> emit(line, name, children.apply(line)));
     }
 
     private static String event(String name, String monitor, String... children) {

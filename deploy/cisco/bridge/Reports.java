@@ -43,26 +43,26 @@ final class Reports {
             return;
         }
         if (isNew && now != State.ALERTING && known.isCaller(own)) {
-            lines.tell(line, "ServiceInitiatedEvent", connection("initiatedConnection", known, line, own), party("initiatingDevice", known, line, own),
+            lines.emit(line, "ServiceInitiatedEvent", connection("initiatedConnection", known, line, own), party("initiatingDevice", known, line, own),
                 ending(State.INITIATED, known.begunBy == null ? "newCall" : known.begunBy));
         } else if (isNew) {
-            lines.tell(line, "DeliveredEvent", connection("connection", known, line, own), party("alertingDevice", known, line, own),
+            lines.emit(line, "DeliveredEvent", connection("connection", known, line, own), party("alertingDevice", known, line, own),
                 parties(known, line), ending(State.ALERTING, Causes.word(event, "newCall")));
         }
         if (now == State.CONNECTED || now == State.HOLD) {
             if (known.isCaller(own) && (isNew || before == State.INITIATED)) {
-                lines.tell(line, "OriginatedEvent", connection("originatedConnection", known, line, own), calling(known, line), called(known, line),
+                lines.emit(line, "OriginatedEvent", connection("originatedConnection", known, line, own), calling(known, line), called(known, line),
                     ending(State.CONNECTED, known.begunBy == null ? "newCall" : known.begunBy));
             } else if (isNew || before == State.ALERTING || before == State.INITIATED) {
                 established(known, line, own, State.CONNECTED, event);
             }
         }
         if (now == State.HOLD) {
-            lines.tell(line, "HeldEvent", connection("heldConnection", known, line, own), party("holdingDevice", known, line, own),
+            lines.emit(line, "HeldEvent", connection("heldConnection", known, line, own), party("holdingDevice", known, line, own),
                 ending(now, known.isConsulting ? "consultation" : "normal"));
             known.isConsulting = false;
         } else if (before == State.HOLD && now == State.CONNECTED) {
-            lines.tell(line, "RetrievedEvent", connection("retrievedConnection", known, line, own), party("retrievingDevice", known, line, own),
+            lines.emit(line, "RetrievedEvent", connection("retrievedConnection", known, line, own), party("retrievingDevice", known, line, own),
                 ending(now, "normal"));
         }
     }
@@ -83,7 +83,7 @@ final class Reports {
                 case NULL -> left(known, line, party, now.own(), event);
                 case ALERTING -> {
                     if (!known.isCaller(party)) {
-                        lines.tell(line, "DeliveredEvent", connection("connection", known, line, party), party("alertingDevice", known, line, party),
+                        lines.emit(line, "DeliveredEvent", connection("connection", known, line, party), party("alertingDevice", known, line, party),
                             parties(known, line), ending(now.own(), Causes.word(event, "newCall")));
                     }
                 }
@@ -94,7 +94,7 @@ final class Reports {
                     }
                 }
                 case FAIL -> failed(known, line, party, event);
-                case QUEUED -> lines.tell(line, "QueuedEvent", connection("queuedConnection", known, line, party), party("queue", known, line, party),
+                case QUEUED -> lines.emit(line, "QueuedEvent", connection("queuedConnection", known, line, party), party("queue", known, line, party),
                     parties(known, line), ending(now.own(), Causes.word(event, "normal")));
                 case INITIATED -> {
                     if (event instanceof CallCtlConnNetworkReachedEv) {
@@ -107,18 +107,18 @@ final class Reports {
     }
 
     private void networkReached(Known known, Line line, String party, State own) {
-        lines.tell(line, "NetworkReachedEvent", connection("outboundConnection", known, line, party), party("networkInterfaceUsed", known, line, party),
+        lines.emit(line, "NetworkReachedEvent", connection("outboundConnection", known, line, party), party("networkInterfaceUsed", known, line, party),
             parties(known, line), ending(own, "normal"));
     }
 
     private void established(Known known, Line line, String party, State own, CallEv event) {
-        lines.tell(line, "EstablishedEvent", connection("establishedConnection", known, line, party), party("answeringDevice", known, line, party),
+        lines.emit(line, "EstablishedEvent", connection("establishedConnection", known, line, party), party("answeringDevice", known, line, party),
             parties(known, line), ending(own, Causes.word(event, "normal")));
     }
 
     private void failed(Known known, Line line, String party, CallEv event) {
         boolean isOwn = party.equals(line.numberKey());
-        lines.tell(line, "FailedEvent", connection("failedConnection", known, line, party), party("failingDevice", known, line, party),
+        lines.emit(line, "FailedEvent", connection("failedConnection", known, line, party), party("failingDevice", known, line, party),
             parties(known, line), ending(isOwn ? State.FAIL : known.view(line).own(), Causes.word(event, "destNotObtainable")));
     }
 
@@ -126,7 +126,7 @@ final class Reports {
         if (own != State.NULL && Causes.isDiversion(Causes.reason(event))) {
             diverted(known, line, party, own, Causes.word(event, "redirected"));
         } else {
-            lines.tell(line, "ConnectionClearedEvent", connection("droppedConnection", known, line, party), party("releasingDevice", known, line, party),
+            lines.emit(line, "ConnectionClearedEvent", connection("droppedConnection", known, line, party), party("releasingDevice", known, line, party),
                 ending(own, Causes.word(event, "normalClearing")));
         }
     }
@@ -139,7 +139,7 @@ final class Reports {
             // Another phone of this number has the call.
             diverted(known, line, own, State.NULL, "callPickup");
         } else if (reason == Causes.BLIND_TRANSFER) {
-            lines.tell(line, "TransferedEvent", connection("primaryOldCall", known, line, own), party("transferringDevice", known, line, own),
+            lines.emit(line, "TransferedEvent", connection("primaryOldCall", known, line, own), party("transferringDevice", known, line, own),
                 number("transferredToDevice", known.divertedTo), Xml.element("transferredConnections"), ending(State.NULL, "singleStepTransfer"));
         } else if (Causes.isDiversion(reason)) {
             diverted(known, line, own, State.NULL, Causes.word(event, "redirected"));
@@ -149,7 +149,7 @@ final class Reports {
     }
 
     private void diverted(Known known, Line line, String party, State own, String cause) {
-        lines.tell(line, "DivertedEvent", connection("connection", known, line, party), party("divertingDevice", known, line, party),
+        lines.emit(line, "DivertedEvent", connection("connection", known, line, party), party("divertingDevice", known, line, party),
             number("newDestination", known.divertedTo), parties(known, line), ending(own, cause));
     }
 
@@ -174,7 +174,7 @@ final class Reports {
             }
         });
         boolean isTransfer = feature.equals("Transfer");
-        lines.tell(line, isTransfer ? "TransferedEvent" : "ConferencedEvent",
+        lines.emit(line, isTransfer ? "TransferedEvent" : "ConferencedEvent",
             connection("primaryOldCall", wasInLast ? last : other, line, own),
             wasInLast && wasInOther ? connection("secondaryOldCall", other, line, own) : null,
             party(isTransfer ? "transferringDevice" : "conferencingDevice", last, line, by),

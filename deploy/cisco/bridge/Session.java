@@ -66,10 +66,10 @@ final class Session {
                 case "StartApplicationSession" -> start(invoke, request);
                 case "ResetApplicationSessionTimer" -> {
                     long seconds = prolong(request);
-                    say(invoke, Xml.element(name + "PosResponse", Xml.text("actualSessionDuration", seconds)));
+                    sendFrame(invoke, Xml.element(name + "PosResponse", Xml.text("actualSessionDuration", seconds)));
                 }
                 case "StopApplicationSession" -> {
-                    say(invoke, Xml.element(name + "PosResponse"));
+                    sendFrame(invoke, Xml.element(name + "PosResponse"));
                     end.run();
                 }
                 case "RequestSystemStatus" -> answer(invoke, Xml.element(name + "Response", Xml.text("systemStatus", status())));
@@ -93,12 +93,12 @@ final class Session {
         } catch (TimeoutException later) {
             Log.info("CUCM has not answered the log-in yet");
         } catch (ExecutionException refused) {
-            say(invoke, Xml.element("StartApplicationSessionNegResponse",
+            sendFrame(invoke, Xml.element("StartApplicationSessionNegResponse",
                 Xml.element("errorCode", Xml.text("applError", refused.getCause().getMessage()))));
             return;
         }
         long seconds = prolong(request);
-        say(invoke, Xml.element("StartApplicationSessionPosResponse", Xml.text("sessionID", "1"), Xml.text("actualProtocolVersion", ED3),
+        sendFrame(invoke, Xml.element("StartApplicationSessionPosResponse", Xml.text("sessionID", "1"), Xml.text("actualProtocolVersion", ED3),
             Xml.text("actualSessionDuration", seconds)));
     }
 
@@ -111,7 +111,7 @@ final class Session {
         }
         expiry = timer.schedule(() -> {
             Log.warn("the gateway has not renewed its session for " + seconds + " s");
-            say(Wire.EVENT, Xml.element("ApplicationSessionTerminated", Xml.text("sessionID", "1"),
+            sendFrame(Wire.EVENT, Xml.element("ApplicationSessionTerminated", Xml.text("sessionID", "1"),
                 Xml.element("sessionTermReason", Xml.text("definedTermReason", "sessionTimerExpired"))));
             end.run();
         }, seconds, TimeUnit.SECONDS);
@@ -141,7 +141,7 @@ final class Session {
         wire.send(invoke, Xml.document(ED3, document));
     }
 
-    private void say(int invoke, String document) {
+    private void sendFrame(int invoke, String document) {
         wire.send(invoke, Xml.document(APPLICATION, document));
     }
 }

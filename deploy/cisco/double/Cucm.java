@@ -124,8 +124,8 @@ public final class Cucm {
                 }
                 clients.add(client);
                 calls.forEach((id, call) -> call.parties.forEach((line, party) -> {
-                    client.println(said(party.state, id, line, "", 0, 0));
-                    party.phones.forEach((phone, state) -> client.println(said(state, id, line, phone, 0, 0)));
+                    client.println(eventLine(party.state, id, line, "", 0, 0));
+                    party.phones.forEach((phone, state) -> client.println(eventLine(state, id, line, phone, 0, 0)));
                 }));
                 StringBuilder lists = new StringBuilder();
                 phones.forEach((phone, lines) -> lists.append(phone).append('=').append(String.join(",", lines)).append('\t'));
@@ -134,7 +134,7 @@ public final class Cucm {
                 refusal = a[0].isEmpty() ? null : a[0] + "\t" + a[1];
                 return "";
             case "stop-ctimanager":
-                clients.forEach(other -> tell(other, "!\tstopped"));
+                clients.forEach(other -> emit(other, "!\tstopped"));
                 clients.clear();
                 return "";
             case "create":
@@ -196,7 +196,7 @@ public final class Cucm {
                     throw new No("InvalidStateException", BASE + 0x73, "it is set so already");
                 }
                 forwards.put(a[0], a[1]);
-                tellAll("!\tforward\t" + a[0] + "\t" + a[1]);
+                broadcast("!\tforward\t" + a[0] + "\t" + a[1]);
                 return "";
             case "forwarding":
                 return forwards.getOrDefault(a[0], "");
@@ -204,32 +204,32 @@ public final class Cucm {
                 if (a[1].equals("true") ? !doNotDisturb.add(a[0]) : !doNotDisturb.remove(a[0])) {
                     throw new No("InvalidStateException", BASE + 0x45, "it is set so already");
                 }
-                tellAll("!\tdnd\t" + a[0] + "\t" + a[1]);
+                broadcast("!\tdnd\t" + a[0] + "\t" + a[1]);
                 return "";
             case "is-dnd":
                 return String.valueOf(doNotDisturb.contains(a[0]));
             case "message-waiting":
                 if (a[1].equals("true") ? waiting.add(a[0]) : waiting.remove(a[0])) {
-                    tellAll("!\tmessage-waiting\t" + a[0] + "\t" + a[1]);
+                    broadcast("!\tmessage-waiting\t" + a[0] + "\t" + a[1]);
                 }
                 return "";
             case "is-message-waiting":
                 return String.valueOf(waiting.contains(a[0]));
             case "unplug":
                 offline.add(a[0]);
-                tellAll("!\tphone\t" + a[0] + "\tout");
+                broadcast("!\tphone\t" + a[0] + "\tout");
                 return "";
             case "plug":
                 offline.remove(a[0]);
-                tellAll("!\tphone\t" + a[0] + "\tin");
+                broadcast("!\tphone\t" + a[0] + "\tin");
                 return "";
             case "log-in-at":
                 phones.computeIfAbsent(a[0], fresh -> new LinkedHashSet<>()).add(a[1]);
-                tellAll("!\tadded\t" + a[0] + "\t" + a[1]);
+                broadcast("!\tadded\t" + a[0] + "\t" + a[1]);
                 return "";
             case "log-out-at":
                 phones.get(a[0]).remove(a[1]);
-                tellAll("!\tremoved\t" + a[0] + "\t" + a[1]);
+                broadcast("!\tremoved\t" + a[0] + "\t" + a[1]);
                 return "";
             case "far-answers":
                 call(number(a[0])).parties.forEach((line, party) -> {
@@ -359,12 +359,12 @@ public final class Cucm {
         Call call = calls.get(id);
         Party party = call.parties.get(line);
         new ArrayList<>(party.phones.keySet()).forEach(phone -> phone("TermConnDropped", id, line, phone, reason));
-        tellAll(said("ConnDisconnected", id, line, "", cause, reason));
+        broadcast(eventLine("ConnDisconnected", id, line, "", cause, reason));
         call.parties.remove(line);
         // The last party leaves as well, unless the call is being transferred.
         if (call.parties.size() < 2 && reason == 0) {
             if (call.parties.isEmpty()) {
-                tellAll(said("CallInvalid", id, line, "", 0, 0));
+                broadcast(eventLine("CallInvalid", id, line, "", 0, 0));
                 calls.remove(id);
             } else {
                 leave(id, call.parties.keySet().iterator().next(), cause, reason);
@@ -381,10 +381,10 @@ public final class Cucm {
         }
         String phone = party(second, by).phones.entrySet().stream().filter(at -> !at.getValue().equals("TermConnBridged")).findFirst().orElseThrow().getKey();
         String both = "\t" + first + "\t" + second + "\t" + by;
-        tellAll("!\t" + feature + "Start" + both);
+        broadcast("!\t" + feature + "Start" + both);
         if (feature.equals("Transfer")) {
-            party(first, by).phones.keySet().forEach(at -> tellAll(said("TermConnDropped", first, by, at, 0, 2)));
-            tellAll(said("ConnDisconnected", first, by, "", 0, 2));
+            party(first, by).phones.keySet().forEach(at -> broadcast(eventLine("TermConnDropped", first, by, at, 0, 2)));
+            broadcast(eventLine("ConnDisconnected", first, by, "", 0, 2));
             call(first).parties.remove(by);
         } else {
             talk(first, by, phone, 9);
@@ -394,17 +394,17 @@ public final class Cucm {
             party.phones.forEach((at, state) -> phone(state, first, line, at, 0));
         });
         for (String line : new ArrayList<>(call(second).parties.keySet())) {
-            party(second, line).phones.keySet().forEach(at -> tellAll(said("TermConnDropped", second, line, at, 0, 2)));
-            tellAll(said("ConnDisconnected", second, line, "", 0, 2));
+            party(second, line).phones.keySet().forEach(at -> broadcast(eventLine("TermConnDropped", second, line, at, 0, 2)));
+            broadcast(eventLine("ConnDisconnected", second, line, "", 0, 2));
         }
-        tellAll(said("CallInvalid", second, by, "", 0, 0));
+        broadcast(eventLine("CallInvalid", second, by, "", 0, 0));
         calls.remove(second);
-        tellAll("!\t" + feature + "End" + both);
+        broadcast("!\t" + feature + "End" + both);
     }
 
     private void connection(String state, int id, String line, int cause, int reason) {
         calls.get(id).parties.computeIfAbsent(line, fresh -> new Party()).state = state;
-        tellAll(said(state, id, line, "", cause, reason));
+        broadcast(eventLine(state, id, line, "", cause, reason));
     }
 
     private void phone(String state, int id, String line, String phone, int reason) {
@@ -413,20 +413,20 @@ public final class Cucm {
         } else {
             calls.get(id).parties.get(line).phones.put(phone, state);
         }
-        tellAll(said(state, id, line, phone, 0, reason));
+        broadcast(eventLine(state, id, line, phone, 0, reason));
     }
 
-    private String said(String event, int id, String line, String phone, int cause, int reason) {
+    private String eventLine(String event, int id, String line, String phone, int cause, int reason) {
         Call call = calls.get(id);
         return String.join("\t", "!", event, String.valueOf(id), line, phone, String.valueOf(cause), String.valueOf(reason), call.calling, call.called,
             call.redirected);
     }
 
-    private void tellAll(String event) {
-        clients.forEach(client -> tell(client, event));
+    private void broadcast(String event) {
+        clients.forEach(client -> emit(client, event));
     }
 
-    private static void tell(PrintWriter client, String event) {
+    private static void emit(PrintWriter client, String event) {
         client.println(event);
         client.flush();
     }

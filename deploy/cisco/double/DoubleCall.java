@@ -41,65 +41,65 @@ final class DoubleCall implements CiscoCall, CallControlCall {
     }
 
     /** Fields: event, call, line, phone, cause, reason, calling, called, redirected. Called with the provider locked. */
-    void happened(String[] said, boolean isSnapshot) {
-        if (said[1].equals("CallInvalid")) {
+    void happened(String[] fields, boolean isSnapshot) {
+        if (fields[1].equals("CallInvalid")) {
             if (isSeen) {
-                tell(DoubleProvider.invalid(this));
+                emit(DoubleProvider.invalid(this));
             }
             provider.forget(id);
             return;
         }
-        DoubleAddress address = provider.address(said[3]);
+        DoubleAddress address = provider.address(fields[3]);
         if (!isSeen && !address.callObservers.isEmpty()) {
             isSeen = true;
-            parties.computeIfAbsent(said[3], fresh -> new Party(address));
-            tell(DoubleProvider.active(this, NORMAL));
+            parties.computeIfAbsent(fields[3], fresh -> new Party(address));
+            emit(DoubleProvider.active(this, NORMAL));
             // The earlier part of the call.
             present.values().forEach(earlier -> report(earlier, NORMAL));
         }
-        if (said[1].endsWith("Disconnected") || said[1].endsWith("Dropped")) {
-            present.remove(said[3] + "@" + said[4]);
+        if (fields[1].endsWith("Disconnected") || fields[1].endsWith("Dropped")) {
+            present.remove(fields[3] + "@" + fields[4]);
         } else {
-            present.put(said[3] + "@" + said[4], said);
+            present.put(fields[3] + "@" + fields[4], fields);
         }
         if (isSeen) {
-            report(said, NORMAL);
+            report(fields, NORMAL);
         }
     }
 
     /** A new observer learns of the call, if the line is in it. */
     void isObserved(CallObserver observer, DoubleAddress address) {
-        if (present.values().stream().anyMatch(said -> said[3].equals(address.line))) {
+        if (present.values().stream().anyMatch(fields -> fields[3].equals(address.line))) {
             isSeen = true;
-            tell(DoubleProvider.active(this, Ev.CAUSE_SNAPSHOT));
-            present.values().forEach(said -> report(said, Ev.CAUSE_SNAPSHOT));
+            emit(DoubleProvider.active(this, Ev.CAUSE_SNAPSHOT));
+            present.values().forEach(fields -> report(fields, Ev.CAUSE_SNAPSHOT));
         }
     }
 
-    private void report(String[] said, int cause) {
-        DoubleAddress address = provider.address(said[3]);
-        Party party = parties.computeIfAbsent(said[3], fresh -> new Party(address));
+    private void report(String[] fields, int cause) {
+        DoubleAddress address = provider.address(fields[3]);
+        Party party = parties.computeIfAbsent(fields[3], fresh -> new Party(address));
         Map<String, Object> answers = new HashMap<>(Map.of("getCall", this, "getConnection", party, "getCause", cause,
-            "getCiscoCause", Integer.parseInt(said[5]), "getCiscoFeatureReason", Integer.parseInt(said[6])));
-        answers.put("getCallingAddress", said[7].isEmpty() ? null : provider.address(said[7]));
-        answers.put("getCalledAddress", said[8].isEmpty() ? null : provider.address(said[8]));
-        answers.put("getLastRedirectedAddress", said[9].isEmpty() ? null : provider.address(said[9]));
-        if (!said[4].isEmpty()) {
+            "getCiscoCause", Integer.parseInt(fields[5]), "getCiscoFeatureReason", Integer.parseInt(fields[6])));
+        answers.put("getCallingAddress", fields[7].isEmpty() ? null : provider.address(fields[7]));
+        answers.put("getCalledAddress", fields[8].isEmpty() ? null : provider.address(fields[8]));
+        answers.put("getLastRedirectedAddress", fields[9].isEmpty() ? null : provider.address(fields[9]));
+        if (!fields[4].isEmpty()) {
             if (address.callObservers.isEmpty()) {
                 // Of the other party only the connection is seen.
                 return;
             }
-            answers.put("getTerminalConnection", party.phones.computeIfAbsent(said[4], phone -> new Phone(party, provider.terminal(phone))));
+            answers.put("getTerminalConnection", party.phones.computeIfAbsent(fields[4], phone -> new Phone(party, provider.terminal(phone))));
         }
-        tell(DoubleProvider.callEvent("javax.telephony.callcontrol.events.CallCtl" + said[1] + "Ev", answers));
+        emit(DoubleProvider.callEvent("javax.telephony.callcontrol.events.CallCtl" + fields[1] + "Ev", answers));
     }
 
-    void tell(CallEv event) {
+    void emit(CallEv event) {
         Set<CallObserver> all = new LinkedHashSet<>();
         for (String line : new ArrayList<>(parties.keySet())) {
             all.addAll(provider.address(line).callObservers);
         }
-        present.values().forEach(said -> all.addAll(provider.address(said[3]).callObservers));
+        present.values().forEach(fields -> all.addAll(provider.address(fields[3]).callObservers));
         all.forEach(observer -> provider.later(observer, () -> observer.callChangedEvent(DoubleProvider.array(CallEv.class, event))));
     }
 

@@ -161,53 +161,53 @@ public final class DoubleProvider implements CiscoProvider {
     private void stopped() {
         if (state != OUT_OF_SERVICE) {
             state = OUT_OF_SERVICE;
-            tellProvider(event(ProvOutOfServiceEv.class, Map.of()));
+            emitToProvider(event(ProvOutOfServiceEv.class, Map.of()));
         }
     }
 
-    private void happened(String[] said) {
-        switch (said[1]) {
+    private void happened(String[] fields) {
+        switch (fields[1]) {
             case "stopped" -> stopped();
             case "phone" -> {
-                DoubleTerminal terminal = terminal(said[2]);
-                boolean isIn = said[3].equals("in");
-                if (isIn ? offline.remove(said[2]) : offline.add(said[2])) {
-                    tell(terminal, event(isIn ? CiscoTermInServiceEv.class : CiscoTermOutOfServiceEv.class, Map.of("getTerminal", terminal)));
+                DoubleTerminal terminal = terminal(fields[2]);
+                boolean isIn = fields[3].equals("in");
+                if (isIn ? offline.remove(fields[2]) : offline.add(fields[2])) {
+                    emit(terminal, event(isIn ? CiscoTermInServiceEv.class : CiscoTermOutOfServiceEv.class, Map.of("getTerminal", terminal)));
                     terminal.lines.forEach(address -> service(address, terminal, isIn));
                 }
             }
             case "added" -> {
-                terminal(said[2]).lines.add(address(said[3]));
-                tellProvider(event(CiscoAddrAddedToTerminalEv.class, Map.of("getAddress", address(said[3]), "getTerminal", terminal(said[2]))));
-                service(address(said[3]), terminal(said[2]), true);
+                terminal(fields[2]).lines.add(address(fields[3]));
+                emitToProvider(event(CiscoAddrAddedToTerminalEv.class, Map.of("getAddress", address(fields[3]), "getTerminal", terminal(fields[2]))));
+                service(address(fields[3]), terminal(fields[2]), true);
             }
             case "removed" -> {
-                terminal(said[2]).lines.remove(address(said[3]));
-                service(address(said[3]), terminal(said[2]), false);
-                tellProvider(event(CiscoAddrRemovedFromTerminalEv.class, Map.of("getAddress", address(said[3]), "getTerminal", terminal(said[2]))));
+                terminal(fields[2]).lines.remove(address(fields[3]));
+                service(address(fields[3]), terminal(fields[2]), false);
+                emitToProvider(event(CiscoAddrRemovedFromTerminalEv.class, Map.of("getAddress", address(fields[3]), "getTerminal", terminal(fields[2]))));
             }
-            case "forward" -> tell(address(said[2]), event(CallCtlAddrForwardEv.class, Map.of("getAddress", address(said[2]), "getForwarding",
-                said[3].isEmpty() ? new CallControlForwarding[0] : new CallControlForwarding[] {new CallControlForwarding(said[3])})));
-            case "message-waiting" -> tell(address(said[2]), event(CallCtlAddrMessageWaitingEv.class, Map.of("getAddress", address(said[2]),
-                "getMessageWaitingState", said[3].equals("true"))));
+            case "forward" -> emit(address(fields[2]), event(CallCtlAddrForwardEv.class, Map.of("getAddress", address(fields[2]), "getForwarding",
+                fields[3].isEmpty() ? new CallControlForwarding[0] : new CallControlForwarding[] {new CallControlForwarding(fields[3])})));
+            case "message-waiting" -> emit(address(fields[2]), event(CallCtlAddrMessageWaitingEv.class, Map.of("getAddress", address(fields[2]),
+                "getMessageWaitingState", fields[3].equals("true"))));
             case "dnd" -> {
-                if (terminal(said[2]).reportsDoNotDisturb) {
-                    tell(terminal(said[2]), event(CiscoTermDNDStatusChangedEv.class, Map.of("getTerminal", terminal(said[2]))));
+                if (terminal(fields[2]).reportsDoNotDisturb) {
+                    emit(terminal(fields[2]), event(CiscoTermDNDStatusChangedEv.class, Map.of("getTerminal", terminal(fields[2]))));
                 }
             }
-            case "TransferStart", "TransferEnd", "ConferenceStart", "ConferenceEnd" -> joined(said);
-            default -> call(Integer.parseInt(said[2])).happened(said, false);
+            case "TransferStart", "TransferEnd", "ConferenceStart", "ConferenceEnd" -> joined(fields);
+            default -> call(Integer.parseInt(fields[2])).happened(fields, false);
         }
     }
 
-    private void joined(String[] said) {
-        DoubleCall last = call(Integer.parseInt(said[2]));
-        DoubleCall other = call(Integer.parseInt(said[3]));
+    private void joined(String[] fields) {
+        DoubleCall last = call(Integer.parseInt(fields[2]));
+        DoubleCall other = call(Integer.parseInt(fields[3]));
         if (last.isSeen || other.isSeen) {
             last.isSeen = true;
-            String feature = said[1].replaceFirst("Start|End", "");
-            last.tell(callEvent("com.cisco.jtapi.extensions.Cisco" + said[1] + "Ev", Map.of("getCall", last, "getFinalCall", last,
-                feature.equals("Transfer") ? "getTransferredCall" : "getConferencedCall", other, "get" + feature + "ControllerAddress", address(said[4]),
+            String feature = fields[1].replaceFirst("Start|End", "");
+            last.emit(callEvent("com.cisco.jtapi.extensions.Cisco" + fields[1] + "Ev", Map.of("getCall", last, "getFinalCall", last,
+                feature.equals("Transfer") ? "getTransferredCall" : "getConferencedCall", other, "get" + feature + "ControllerAddress", address(fields[4]),
                 "isSuccess", true, "getCause", 100)));
         }
     }
@@ -219,19 +219,19 @@ public final class DoubleProvider implements CiscoProvider {
     /** Called with this object locked. */
     void service(DoubleAddress address, DoubleTerminal terminal, boolean isIn) {
         if (!address.observers.isEmpty() && (!isIn || !offline.contains(terminal.getName()))) {
-            tell(address, event(isIn ? CiscoAddrInServiceEv.class : CiscoAddrOutOfServiceEv.class, Map.of("getAddress", address, "getTerminal", terminal)));
+            emit(address, event(isIn ? CiscoAddrInServiceEv.class : CiscoAddrOutOfServiceEv.class, Map.of("getAddress", address, "getTerminal", terminal)));
         }
     }
 
-    private void tellProvider(Ev event) {
+    private void emitToProvider(Ev event) {
         observers.forEach(observer -> later(observer, () -> observer.providerChangedEvent(array(ProvEv.class, event))));
     }
 
-    void tell(DoubleAddress address, Ev event) {
+    void emit(DoubleAddress address, Ev event) {
         address.observers.forEach(observer -> later(observer, () -> observer.addressChangedEvent(array(AddrEv.class, event))));
     }
 
-    private void tell(DoubleTerminal terminal, Ev event) {
+    private void emit(DoubleTerminal terminal, Ev event) {
         terminal.observers.forEach(observer -> later(observer, () -> observer.terminalChangedEvent(array(TermEv.class, event))));
     }
 
