@@ -11,7 +11,7 @@ users=40
 booted='n1 n2 w lb1 lb2'
 groups=$(for group in /sys/fs/cgroup{,/unified,/systemd}; do if [ -e "$group/cgroup.procs" ]; then echo "$group"; fi; done)
 
-say() { echo "   $((SECONDS)) s  $*"; }
+progress() { echo "   $((SECONDS)) s  $*"; }
 stay() {
     if [ -z "${LYNCPIN_STAY:-}" ]; then return; fi
     echo "It is up; 'nsenter -a -r -w -t \$(cat $work/n1.pid) bash' goes to a machine. It ends when $work/go is there."
@@ -76,7 +76,7 @@ ethernet() {
 # And some with a service manager of their own, which starts nothing by itself.
 boot() {
     local at=$work/$1 supervisor
-    say "$1 boots"
+    progress "$1 boots"
     mkdir -p "$at"/{new,work,root}
     mount -t overlay overlay -o "lowerdir=${2:-}/,upperdir=$at/new,workdir=$at/work" "$at/root"
     # A container may be told to unpack no documentation.
@@ -128,7 +128,7 @@ sessions() {
 unchanged() {
     sessions "$1" >"$work/now"
     cmp -s "$work/before" "$work/now" || fail "$2: $(diff "$work/before" "$work/now" | grep -c '^<') of $users sessions are gone"
-    say "$2: all $users sessions are there"
+    progress "$2: all $users sessions are there"
 }
 # The n-th block of a guide that begins with this line.
 block() {
@@ -171,7 +171,7 @@ on n1 apt-get install --yes /root/lyncpin.deb >"$work/apt.log" 2>&1 || fail "the
 cp -a "$work/n1/new" "$work/installed"
 for machine in n2 w; do boot $machine "$work/installed:"; done
 for machine in lb1 lb2; do boot $machine; done
-say "installed"
+progress "installed"
 program=$work/n1/root/usr/bin/lyncpin
 guides=$work/n1/root/usr/share/doc/lyncpin
 examples=$guides/examples
@@ -205,7 +205,7 @@ done
 on pbx "$program" lab pbx --listen 192.0.2.21:8800 --listen 192.0.2.22:8800 --phones $users >"$work/pbx.log" 2>&1 &
 for machine in n1 n2 w; do on $machine systemctl enable --quiet --now --no-block "$(unit_of $machine)"; done
 ready n1
-say "started: three voters, ready"
+progress "started: three voters, ready"
 
 # INSTALL.md, 5: HAProxy on both balancers, and the address on one of them.
 for id in 1 2; do
@@ -248,7 +248,7 @@ on fe "$program" lab users "${front_end[@]}" --users-csv "$certs/users.csv" --li
 callers=$!
 until_so 30 n1 "it['total'] == $users" sessions
 sessions n1 >"$work/before"
-say "$users users are signed in"
+progress "$users users are signed in"
 
 # LYNC.md, "When a user shows the error icon".
 on fe "$program" lab users "${front_end[@]}" --users 1 --user-pattern sip:stranger@contoso.com --duration-s 0 --quiet >/dev/null 2>&1 && fail "a stranger was signed in"
@@ -256,7 +256,7 @@ on fe "$program" lab users "${front_end[@]}" --users 1 --user-pattern sip:strang
 grep -q 'stranger@contoso.com.*user_unknown' "$work/refusals.txt" || fail "the refusal is not told: $(cat "$work/refusals.txt")"
 ctl n1 trace user5101 --for 6s --pcap /root/trace.pcap >"$work/trace.txt" || fail "the trace failed"
 grep -q 'Following.*user5101' "$work/trace.txt" || fail "the trace does not say whom it follows"
-say "a refused user's reason is told, a user was followed"
+progress "a refused user's reason is told, a user was followed"
 
 # UPGRADE.md: a backup, the witness, the node that does not lead, the other one.
 ctl n1 backup /root/before.bak >/dev/null
@@ -311,7 +311,7 @@ until [ "$(measured 'count(up{job="lyncpin"} == 1)')" = 3 ]; do
     sleep 1
 done
 [ "$(measured 'count(count_over_time(ALERTS{alertstate="firing", severity="critical"}[1h]))')" = 0 ] || fail "a critical alert was sent without need"
-say "Prometheus sees all three voters, and sent no critical alert"
+progress "Prometheus sees all three voters, and sent no critical alert"
 
 stay
 
@@ -329,7 +329,7 @@ is_so "$refused and $present and not it['ghosts'] and not it['unknown']" <"$work
 is_so "it['signed_in'] == $users and it['calls_ok'] > 30 and it['connections_lost'] > 0" <"$work/users.json" ||
     fail "too little was tried: $(cat "$work/users.json")"
 until_so 10 n1 "it['total'] == 0" sessions
-say "all $users users signed out in their first dialogs"
+progress "all $users users signed out in their first dialogs"
 
 # UPGRADE.md, "Backup and restore". Sessions are served before their users ask.
 for machine in n1 n2 w; do on $machine sh -c "systemctl stop $(unit_of $machine) && rm -rf /var/lib/lyncpin/*"; done
@@ -337,7 +337,7 @@ for machine in n1 n2 w; do on $machine systemctl start --no-block "$(unit_of $ma
 ready n1
 ctl n1 restore /root/before.bak >/dev/null || fail "the backup is not restored"
 until_so 10 n1 "it['node']['service']['sessions'] == $users" status
-say "restored: $users sessions of the backup"
+progress "restored: $users sessions of the backup"
 
 # UPGRADE.md, "A lost quorum". Root recovers, and the service, which is not root, goes on with what that wrote.
 for machine in n1 w; do on $machine sh -c "systemctl kill --signal KILL $(unit_of $machine); systemctl stop $(unit_of $machine); rm -rf /var/lib/lyncpin/*"; done
@@ -346,7 +346,7 @@ on n2 lyncpin ctl recover /etc/lyncpin/lyncpin.toml --accept-data-loss >"$work/r
 for machine in n2 w n1; do on $machine systemctl start --no-block "$(unit_of $machine)"; done
 ready n2
 until_so 10 n2 "it['total'] == $users" sessions
-say "two of three were lost: the last one has all $users sessions, and is a pair again"
+progress "two of three were lost: the last one has all $users sessions, and is a pair again"
 
 # INSTALL.md, 5: Kamailio instead of HAProxy, as a service; the nodes as the head of its file says, and one balancer. The restored
 # sessions still stand, and their clients are gone: the same users sign in again.
@@ -380,4 +380,4 @@ connections | cmp -s "$work/connections" - || fail "the users lost a connection 
 wait $callers || true
 is_so "it['signed_in'] == $users and $refused and set(it['violations']) <= {'RecordRouteNotCopied', 'CSeqGap'} and it['calls_ok'] > 30" <"$work/users.json" ||
     fail "behind Kamailio: $(cat "$work/users.json")"
-say "behind Kamailio as a service: a node killed, the other one drained and restarted, no connection lost, every call went well"
+progress "behind Kamailio as a service: a node killed, the other one drained and restarted, no connection lost, every call went well"

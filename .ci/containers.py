@@ -332,8 +332,8 @@ def demonstration(site: Site) -> None:
     port = demo["ports"][0].rpartition(":")[2]
 
     def users() -> int:
-        said = site.ask("browser", "curl", "--silent", "--max-time", "2", f"http://{address}:{port}/api/v1/sessions")
-        return int(json.loads(said)["total"]) if said.startswith("{") else 0
+        output = site.ask("browser", "curl", "--silent", "--max-time", "2", f"http://{address}:{port}/api/v1/sessions")
+        return int(json.loads(output)["total"]) if output.startswith("{") else 0
 
     until("the page shows the users", lambda: users() == USERS)
     [node] = [pid for pid in site.programs("demo") if b"node1.toml" in Path(f"/proc/{pid}/cmdline").read_bytes()]

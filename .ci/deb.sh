@@ -41,7 +41,7 @@ cp "$work/lyncpin.deb" target/lyncpin.deb
 # If a machine cannot build for another architecture, it says how to get what is missing.
 arm=aarch64-unknown-linux-gnu
 if ! [ -d "$(rustc --print target-libdir --target $arm)" ]; then
-    said=$(deploy/package.py --build --target $arm 2>&1) && exit 1
-    [[ $said == *"rustup target add $arm"* ]] || { echo "no remedy: $said"; exit 1; }
+    output=$(deploy/package.py --build --target $arm 2>&1) && exit 1
+    [[ $output == *"rustup target add $arm"* ]] || { echo "no remedy: $output"; exit 1; }
 fi
 dpkg-deb --field "$work/lyncpin.deb" Package Version Architecture Depends Installed-Size

@@ -16,8 +16,8 @@ if command -v keepalived >/dev/null; then
     # In a network of its own, which has the interface of the example. Whatever it says is a fault; its status says nothing (2.2.7 ends itself
     # by a signal, and it is 0 for a file that is skipped).
     # shellcheck disable=SC2016 # The inner shell expands it.
-    said=$(unshare --net sh -c 'ip link add eth0 type veth peer name eth1 && ip link set eth0 up
+    output=$(unshare --net sh -c 'ip link add eth0 type veth peer name eth1 && ip link set eth0 up
         keepalived --config-test --use-file="$PWD/deploy/keepalived/keepalived.conf"; :' 2>&1 | grep -v '^Terminated$' || true)
-    [ -z "$said" ] || { echo "$said"; exit 1; }
+    [ -z "$output" ] || { echo "$output"; exit 1; }
     echo "deploy/keepalived/keepalived.conf: good"
 fi
