@@ -1,9 +1,9 @@
 //! Lyncpin: a gateway for Remote Call Control, with which people control their desk phone from Microsoft Lync.
 //!
-//! The folders form layers, numbered as floors. An import may only point to a lower floor or stay inside its
+//! The folders form layers, numbered as layers. An import may only point to a lower layer or stay inside its
 //! folder; `tests/tidy/` checks it.
 //!
-//! | floor | folders | contents |
+//! | layer | folders | contents |
 //! |---|---|---|
 //! | 0 | [`sip`], [`csta`], [`config`], [`id`] | messages, settings and identifiers as data; no decisions |
 //! | 1 | [`machine`] | decisions, `step(state, input, now) -> effects`: no clock, no I/O, no randomness |
@@ -21,15 +21,15 @@
 //! `store` (commit) → `Effect::Invoke` → link actor → `cti` → PBX. An event takes the same path back and leaves
 //! as an INFO on the dialog.
 
-// floor 0: words
+// layer 0: words
 pub mod config;
 pub mod csta;
 pub mod id;
 pub mod mutant;
 pub mod sip;
-// floor 1: decisions
+// layer 1: decisions
 pub mod machine;
-// floor 2: edges
+// layer 2: edges
 pub mod client;
 pub mod clock;
 pub mod cti;
@@ -42,14 +42,14 @@ pub mod supervision;
 pub mod telemetry;
 pub mod trace;
 pub mod transport;
-// floor 3: carriers
+// layer 3: carriers
 pub mod actor;
 pub mod admin;
 pub mod presence;
 pub mod trunk;
 pub mod users;
-// floor 4: the node
+// layer 4: the node
 pub mod gateway;
 pub mod lab;
-// floor 5: commands
+// layer 5: commands
 pub mod cli;

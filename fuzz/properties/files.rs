@@ -21,7 +21,7 @@ static FOLDER: LazyLock<PathBuf> = LazyLock::new(|| {
 });
 
 /// Each problem has a valid line number and a text.
-fn are_told(problems: &[Problem], text: &[u8]) {
+fn are_reported(problems: &[Problem], text: &[u8]) {
     let lines = text.iter().filter(|byte| matches!(byte, b'\n' | b'\r')).count() + 1;
     assert!(problems.len() <= PROBLEMS_MAX);
     for problem in problems {
@@ -38,7 +38,7 @@ fn users(data: &[u8], name: &str) {
     config.users.file = Some(path);
     match directory::load(&config, &Lines::default()) {
         Ok(loaded) => {
-            are_told(&loaded.warnings, data);
+            are_reported(&loaded.warnings, data);
             for one in loaded.users.directory.iter().filter(|one| one.licensed) {
                 let found = loaded.users.directory.appearance(one.sip, Some(one.line));
                 assert!(matches!(found, Ok(_) | Err(Refusal::UserAmbiguous)), "{one:?} is in the directory: {found:?}");
@@ -46,7 +46,7 @@ fn users(data: &[u8], name: &str) {
         }
         Err(problems) => {
             assert!(!problems.is_empty(), "refused without a reason");
-            are_told(&problems, data);
+            are_reported(&problems, data);
         }
     }
 }
@@ -71,7 +71,7 @@ pub fn presence_rules(data: &[u8]) {
     let Ok(text) = std::str::from_utf8(data) else { return };
     match rules::read(text) {
         Ok((rules, warnings)) => {
-            are_told(&warnings, data);
+            are_reported(&warnings, data);
             let (person, status) = (Person::default(), CentreStatus { is_in_queue: true, ..CentreStatus::default() });
             for name in rules.statuses() {
                 let status = CentreStatus { id: name.to_owned(), ..status.clone() };
@@ -88,7 +88,7 @@ pub fn presence_rules(data: &[u8]) {
         }
         Err(problems) => {
             assert!(problems.iter().any(Problem::is_fault), "refused without a fault");
-            are_told(&problems, data);
+            are_reported(&problems, data);
         }
     }
 }
@@ -111,7 +111,7 @@ pub fn dial_rules(data: &[u8]) {
                 assert!(translated.iter().flatten().all(|translated| translated.number.len() <= longest));
             }
         }
-        Err(problems) => are_told(&problems, data),
+        Err(problems) => are_reported(&problems, data),
     }
 }
 

@@ -50,11 +50,11 @@ pub const ALL: &[(&str, Property)] = &[
 /// The same bytes as a network may deliver them: whole, byte by byte, and in two uneven ways
 /// that depend on the bytes.
 fn deliveries(data: &[u8]) -> [Vec<&[u8]>; 4] {
-    let uneven = |mut dice: u64, most: u64| {
+    let uneven = |mut random: u64, most: u64| {
         let (mut rest, mut pieces) = (data, Vec::new());
         while !rest.is_empty() {
-            dice = dice.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
-            let (piece, after) = rest.split_at(rest.len().min(1 + ((dice >> 33) % most) as usize));
+            random = random.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
+            let (piece, after) = rest.split_at(rest.len().min(1 + ((random >> 33) % most) as usize));
             pieces.push(piece);
             rest = after;
         }

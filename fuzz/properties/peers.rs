@@ -51,8 +51,8 @@ pub fn frames(data: &[u8]) {
 
 /// A message between nodes, and the SIP message in it.
 pub fn relay(data: &[u8]) {
-    let Ok((word, text)) = PeerMessage::read(data) else { return };
-    let written = word.with(&text).expect("what was read can be written");
+    let Ok((message, text)) = PeerMessage::read(data) else { return };
+    let written = message.with(&text).expect("what was read can be written");
     let (again, text_again) = PeerMessage::read(&written).expect("what is written can be read");
     assert_eq!((again.with(&text_again), text_again), (Some(written), text));
 }

@@ -5,24 +5,24 @@
 //! answer, [`link`] sends services to the phone system. [`failover`] moves sessions to another node, and
 //! [`peers`] handles that node's messages.
 //!
-//! An import may only point to a lower floor; `tests/tidy/` checks it.
+//! An import may only point to a lower layer; `tests/tidy/` checks it.
 
-// floor 0
+// layer 0
 pub mod messages;
 pub mod tasks;
-// floor 1
+// layer 1
 pub mod node;
-// floor 2
+// layer 2
 pub mod history_entries;
 pub mod link;
 pub mod personal_phone;
 pub mod record;
-// floor 3
+// layer 3
 pub mod router;
-// floor 4
+// layer 4
 pub mod flow;
-// floor 5
+// layer 5
 pub mod failover;
 pub mod session;
-// floor 6
+// layer 6
 pub mod peers;

@@ -141,12 +141,12 @@ def main() -> None:
     top = domain.container("People", domain.base)
     sites = [domain.container(name, top) for name in ("Berlin", "München", "Zürich")]
     branch = domain.container("Branch", domain.base)
-    everybody = [person(n, sites[n % 3] if n <= IN_PEOPLE else branch) for n in range(1, people + 1)]
-    for found in everybody:
+    accounts = [person(n, sites[n % 3] if n <= IN_PEOPLE else branch) for n in range(1, people + 1)]
+    for found in accounts:
         domain.db.add(found)
     groups = domain.container("Groups", domain.base)
     # `Phones` contains `Berlin Phones`, whose members are every second person in `People`.
-    inner = [one["dn"] for one in everybody[:IN_PEOPLE:2]]
+    inner = [one["dn"] for one in accounts[:IN_PEOPLE:2]]
     for name, members in [("Berlin Phones", inner), ("Phones", [f"CN=Berlin Phones,{groups}"])]:
         domain.db.add({"dn": f"CN={name},{groups}", "objectClass": "group", "sAMAccountName": name, "member": members})
     domain.db.transaction_commit()

@@ -12,7 +12,7 @@ fn certs(dir: &Path, arguments: &[&str]) -> Output {
     Command::new(env!("CARGO_BIN_EXE_lyncpin")).arg("certs").arg("--dir").arg(dir).args(arguments).output().unwrap()
 }
 
-fn told(output: &Output) -> String {
+fn printed(output: &Output) -> String {
     String::from_utf8_lossy(&output.stdout).into_owned() + &String::from_utf8_lossy(&output.stderr)
 }
 
@@ -31,7 +31,7 @@ fn facts(pem: &Path) -> (Vec<String>, bool, bool) {
 fn each_voter_gets_the_name_that_voters_ask_for() {
     let dir = tempfile::tempdir().unwrap();
     let made = certs(dir.path(), &["--voters", "1,2,9,2"]);
-    assert!(made.status.success(), "{}", told(&made));
+    assert!(made.status.success(), "{}", printed(&made));
     for id in [1, 2, 9] {
         let file = |end: &str| dir.path().join(format!("node-{id}.{end}"));
         assert_eq!(facts(&file("pem")), (vec![node_name(id)], true, true));
@@ -60,7 +60,7 @@ fn nothing_that_is_there_is_overwritten_and_nothing_is_made_beside_it() {
     fs::write(dir.path().join("node-3.key"), "dear to somebody").unwrap();
     let made = certs(dir.path(), &[]);
     assert_eq!(made.status.code(), Some(1));
-    assert!(told(&made).contains("node-3.key is there already"), "{}", told(&made));
+    assert!(printed(&made).contains("node-3.key is there already"), "{}", printed(&made));
     assert_eq!(fs::read_to_string(dir.path().join("node-3.key")).unwrap(), "dear to somebody");
     assert_eq!(fs::read_dir(dir.path()).unwrap().count(), 1);
 }
@@ -72,7 +72,7 @@ fn a_voter_that_comes_later_gets_its_certificate_of_the_same_authority() {
     assert!(certs(dir.path(), &[]).status.success());
     let before = fs::read(dir.path().join("voters-ca.pem")).unwrap();
     let made = certs(dir.path(), &["--use-ca", "--voters", "4"]);
-    assert!(made.status.success(), "{}", told(&made));
+    assert!(made.status.success(), "{}", printed(&made));
     assert_eq!(fs::read(dir.path().join("voters-ca.pem")).unwrap(), before);
     assert_eq!(facts(&dir.path().join("node-4.pem")), (vec![node_name(4)], true, true));
     let verified = Command::new("openssl")
@@ -81,7 +81,7 @@ fn a_voter_that_comes_later_gets_its_certificate_of_the_same_authority() {
         .output();
     // Without openssl, the voters in the tests of `layouts` check the same with another authority.
     if let Ok(verified) = verified {
-        assert!(verified.status.success(), "{}", told(&verified));
+        assert!(verified.status.success(), "{}", printed(&verified));
     }
 }
 
@@ -92,7 +92,7 @@ fn the_sip_side_gets_the_pairs_name_and_front_ends_that_are_client_and_server() 
         dir.path(),
         &["--fqdn", "rccgw.contoso.com", "--client", "haproxy.contoso.com", "--json", "--days", "30"],
     );
-    assert!(made.status.success(), "{}", told(&made));
+    assert!(made.status.success(), "{}", printed(&made));
     assert_eq!(facts(&dir.path().join("sip.pem")), (vec!["rccgw.contoso.com".to_owned()], true, true));
     let client = facts(&dir.path().join("client-haproxy.contoso.com.pem"));
     assert_eq!(
@@ -105,5 +105,5 @@ fn the_sip_side_gets_the_pairs_name_and_front_ends_that_are_client_and_server() 
     assert_eq!((files.len(), &report["days"]), (14, &serde_json::json!(30)));
     assert!(files.iter().all(|file| Path::new(file["file"].as_str().unwrap()).exists()));
     assert_eq!(files.iter().filter(|file| file["is_secret"] == true).count(), 7);
-    assert!(!told(&made).contains("PRIVATE KEY"), "no secret is printed");
+    assert!(!printed(&made).contains("PRIVATE KEY"), "no secret is printed");
 }

@@ -115,8 +115,8 @@ fn problems_of(folder: &Path) -> (Vec<String>, String) {
     let output = check_config(&[folder.join("lyncpin.toml").to_str().expect("a plain path"), "--json"]);
     let report: serde_json::Value = serde_json::from_slice(&output.stdout).expect("JSON");
     let problems = report["problems"].as_array().expect("a list").iter();
-    let told = problems.map(|one| format!("{} {}", one["key"].as_str().unwrap(), one["rule"].as_str().unwrap()));
-    (told.collect(), report.to_string())
+    let reported = problems.map(|one| format!("{} {}", one["key"].as_str().unwrap(), one["rule"].as_str().unwrap()));
+    (reported.collect(), report.to_string())
 }
 
 #[test]

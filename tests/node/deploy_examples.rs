@@ -15,7 +15,7 @@ fn deploy(file: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("deploy").join(file)
 }
 
-fn said(output: &Output) -> String {
+fn printed(output: &Output) -> String {
     String::from_utf8_lossy(&output.stdout).into_owned() + &String::from_utf8_lossy(&output.stderr)
 }
 
@@ -24,7 +24,7 @@ fn etc() -> tempfile::TempDir {
     let folder = tempfile::tempdir().unwrap();
     let made =
         Command::new(PROGRAM).args(["certs", "--fqdn", "rccgw.contoso.com", "--dir"]).arg(folder.path()).output();
-    assert!(made.as_ref().unwrap().status.success(), "{}", said(&made.unwrap()));
+    assert!(made.as_ref().unwrap().status.success(), "{}", printed(&made.unwrap()));
     for (from, to) in [("sip.pem", "rccgw.pem"), ("sip.key", "rccgw.key"), ("sip-ca.pem", "contoso-ca.pem")] {
         fs::copy(folder.path().join(from), folder.path().join(to)).unwrap();
     }
@@ -36,7 +36,7 @@ fn etc() -> tempfile::TempDir {
 fn check(file: &Path) -> serde_json::Value {
     let checked = Command::new(PROGRAM).arg("check-config").arg("--json").arg(file).output().unwrap();
     let report: serde_json::Value =
-        serde_json::from_slice(&checked.stdout).unwrap_or_else(|_| panic!("{}", said(&checked)));
+        serde_json::from_slice(&checked.stdout).unwrap_or_else(|_| panic!("{}", printed(&checked)));
     assert!(checked.status.success(), "{report:#}");
     report
 }
@@ -125,7 +125,7 @@ fn each_pod_makes_itself_a_configuration_that_is_good() {
     ] {
         assert!(manifest.contains(&format!("[sh, /config/start.sh, {role}]")));
         let started = Command::new("sh").arg(at("config/start.sh")).arg(role).env("HOSTNAME", pod).output().unwrap();
-        assert!(started.status.success() && said(&started).starts_with(command), "{pod}: {}", said(&started));
+        assert!(started.status.success() && printed(&started).starts_with(command), "{pod}: {}", printed(&started));
         assert!(fs::read_to_string(at("lyncpin.toml")).unwrap().contains(id), "{pod}");
         assert_eq!(check(&at("lyncpin.toml"))["links"], links, "{pod}");
     }
@@ -148,7 +148,7 @@ fn the_units_are_shut_in_and_start_what_there_is() {
             continue;
         };
         // systemd's exposure level goes up to 10; the threshold is in tenths.
-        assert!(scored.status.success(), "{unit} is more exposed than 1.5: {}", said(&scored));
+        assert!(scored.status.success(), "{unit} is more exposed than 1.5: {}", printed(&scored));
     }
 }
 
@@ -184,7 +184,7 @@ fn the_guide_explains_every_reason_for_a_refused_sign_in_or_connection() {
 
 #[test]
 fn the_guides_name_commands_and_files_that_there_are() {
-    let help = said(&Command::new(PROGRAM).args(["ctl", "--help"]).output().unwrap());
+    let help = printed(&Command::new(PROGRAM).args(["ctl", "--help"]).output().unwrap());
     let mut commands = 0;
     let guides = [
         "INSTALL.md",

@@ -79,21 +79,21 @@ impl Pair {
 
 /// The outcome of a service, as the client knows it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-enum Told {
+enum ClientOutcome {
     Done,
     Refused,
     Unknown,
 }
 
 /// Key: the service, and what identifies it at the PBX.
-type Ops = Arc<Mutex<Vec<(String, Told)>>>;
+type Ops = Arc<Mutex<Vec<(String, ClientOutcome)>>>;
 
-fn told(answer: &Result<Answer, Unanswered>) -> Told {
+fn outcome_of(answer: &Result<Answer, Unanswered>) -> ClientOutcome {
     match answer {
-        Ok(answer) if answer.is_done() => Told::Done,
-        Ok(_) => Told::Refused,
-        Err(why) if why.is_definite() => Told::Refused,
-        Err(_) => Told::Unknown,
+        Ok(answer) if answer.is_done() => ClientOutcome::Done,
+        Ok(_) => ClientOutcome::Refused,
+        Err(why) if why.is_definite() => ClientOutcome::Refused,
+        Err(_) => ClientOutcome::Unknown,
     }
 }
 
@@ -199,7 +199,7 @@ impl Storm {
                     }
                 };
                 expected(&answer);
-                ops.lock().expect("ops").push((key, told(&answer)));
+                ops.lock().expect("ops").push((key, outcome_of(&answer)));
             });
         }
         commands
@@ -258,23 +258,23 @@ impl Storm {
         let settled = healed.elapsed();
         answered(self.command(Role::Later, done)).await;
         self.lab.agree(WITHIN).await;
-        self.nobody_noticed();
+        self.assert_no_user_noticed();
         let (services, monitors) = self.nothing_was_done_twice().await;
         let events: u64 = self.lab.users.iter().map(RccUser::events).sum();
-        let tally = |told| self.ops.lock().expect("ops").iter().filter(|(_, t)| *t == told).count();
+        let tally = |outcome| self.ops.lock().expect("ops").iter().filter(|(_, t)| *t == outcome).count();
         println!(
             "{name}: {} calls, {events} events, {services} services ({} done, {} refused, {} unknown), {monitors} \
              monitors, views right after {} ms, last answer after {} ms",
             self.lab.calls().await.len(),
-            tally(Told::Done),
-            tally(Told::Refused),
-            tally(Told::Unknown),
+            tally(ClientOutcome::Done),
+            tally(ClientOutcome::Refused),
+            tally(ClientOutcome::Unknown),
             recovery.as_millis(),
             settled.as_millis(),
         );
     }
 
-    fn nobody_noticed(&self) {
+    fn assert_no_user_noticed(&self) {
         let mut wrong = Vec::new();
         for (user, before) in self.lab.users.iter().zip(&self.before) {
             let now = (user.call_id(), user.remote_tag(), user.xref());
@@ -301,19 +301,19 @@ impl Storm {
             }
         }
         let ops = self.ops.lock().expect("ops");
-        let mut by_key: HashMap<&str, Vec<Told>> = HashMap::new();
-        ops.iter().for_each(|(key, told)| by_key.entry(key).or_default().push(*told));
+        let mut by_key: HashMap<&str, Vec<ClientOutcome>> = HashMap::new();
+        ops.iter().for_each(|(key, outcome)| by_key.entry(key).or_default().push(*outcome));
         let mut wrong = Vec::new();
-        for (key, told) in by_key {
-            assert_eq!(told.len(), 1, "{key}: the test asks each thing once");
+        for (key, outcome) in by_key {
+            assert_eq!(outcome.len(), 1, "{key}: the test asks each thing once");
             let (asked, done) = at_pbx.remove(key).unwrap_or_default();
-            let is_right = match told[0] {
-                Told::Done => (asked, done) == (1, 1),
-                Told::Refused => asked <= 1 && done == 0,
-                Told::Unknown => asked <= 1,
+            let is_right = match outcome[0] {
+                ClientOutcome::Done => (asked, done) == (1, 1),
+                ClientOutcome::Refused => asked <= 1 && done == 0,
+                ClientOutcome::Unknown => asked <= 1,
             };
             if !is_right {
-                wrong.push(format!("{key}: {told:?}, at the PBX asked {asked} times, done {done} times"));
+                wrong.push(format!("{key}: {outcome:?}, at the PBX asked {asked} times, done {done} times"));
             }
         }
         wrong.extend(at_pbx.iter().filter(|(_, (asked, _))| *asked > 1).map(|twice| format!("{twice:?}")));

@@ -93,11 +93,11 @@ fn a_scrape_of_a_real_node_shows_every_metric_and_none_beyond() {
         assert!(!alice.hold(&call).await.unwrap().is_done(), "it is held already");
         let stranger = FrontEnd::new(FrontEndOptions::front_end("fe02.contoso.com"));
         stranger.connect(lab.gateway.addresses()[0]).await.unwrap();
-        let nobody = UserOptions::new("sip:nobody@contoso.com", line(99_999), "sip:rccgw@rccgw.contoso.com");
-        stranger.user(nobody).sign_in().await.expect_err("nobody knows them");
+        let unknown = UserOptions::new("sip:nobody@contoso.com", line(99_999), "sip:rccgw@rccgw.contoso.com");
+        stranger.user(unknown).sign_in().await.expect_err("nobody knows them");
         lab.order(Request::Drop { link: "pbx2".into() }).await;
-        let seat = lab.gateway.node().links.by_name("cm1").unwrap().clone();
-        settled(WITHIN, || seat.reconnects() == 1).await;
+        let entry = lab.gateway.node().links.by_name("cm1").unwrap().clone();
+        settled(WITHIN, || entry.reconnects() == 1).await;
 
         let mut text = scrape().await;
         for _ in 0..200 {
@@ -152,6 +152,6 @@ fn approved(text: &str) {
     };
     promtool.stdin.take().unwrap().write_all(text.as_bytes()).unwrap();
     let checked = promtool.wait_with_output().unwrap();
-    let said = String::from_utf8_lossy(&checked.stderr);
-    assert!(checked.status.success() && said.is_empty(), "{said}");
+    let output = String::from_utf8_lossy(&checked.stderr);
+    assert!(checked.status.success() && output.is_empty(), "{output}");
 }

@@ -68,8 +68,8 @@ fn every_alert_is_played_through_by_promtool() {
         assert!(fires, "no test has {alert} firing");
     }
     for arguments in [["check", "rules", "rules.yml"], ["test", "rules", "tests.yml"]] {
-        let Some(said) = ask("promtool", "prometheus", &arguments) else { return };
-        assert!(said.contains("SUCCESS"), "{said}");
+        let Some(output) = ask("promtool", "prometheus", &arguments) else { return };
+        assert!(output.contains("SUCCESS"), "{output}");
     }
 }
 
@@ -82,8 +82,8 @@ fn each_scrape_job_brings_the_token_and_the_pods_promise_no_scrape_without() {
         assert_eq!(jobs.len(), 2, "{file}");
         assert!(jobs.iter().all(|job| job.contains("credentials_file: ") && job.contains("scheme: https")), "{file}");
         let name = file.rsplit('/').next().unwrap();
-        let Some(said) = ask("promtool", "prometheus", &["check", "config", "--syntax-only", name]) else { return };
-        assert!(said.contains("SUCCESS"), "{said}");
+        let Some(output) = ask("promtool", "prometheus", &["check", "config", "--syntax-only", name]) else { return };
+        assert!(output.contains("SUCCESS"), "{output}");
     }
     assert!(!read("kubernetes/lyncpin.yaml").contains("prometheus.io/"));
 }
@@ -93,8 +93,8 @@ fn critical_alerts_go_to_the_pager_and_warnings_wait() {
     for (severity, receiver) in [("critical", "pager"), ("warning", "mail"), ("info", "none")] {
         let label = format!("severity={severity}");
         let arguments = ["config", "routes", "test", "--config.file=alertmanager.yml", &label];
-        let Some(said) = ask("amtool", "prometheus-alertmanager", &arguments) else { return };
-        assert_eq!(said.trim(), receiver, "{severity}");
+        let Some(output) = ask("amtool", "prometheus-alertmanager", &arguments) else { return };
+        assert_eq!(output.trim(), receiver, "{severity}");
     }
 }
 

@@ -168,7 +168,7 @@ fn one_user_s_sip_and_csta_are_followed_and_no_others() {
             assert_eq!(messages.len(), in_lines, "each message is decoded as SIP: {messages:#?}");
             assert!(messages.iter().any(|[method, _, _]| method == "BYE"), "{messages:#?}");
             let dialogs = tool("sngrep", &["-N", "-I", file.to_str().unwrap()]);
-            assert!(dialogs.is_none_or(|said| said.contains("Dialog count: 1")), "sngrep finds her one dialog");
+            assert!(dialogs.is_none_or(|output| output.contains("Dialog count: 1")), "sngrep finds her one dialog");
             assert!(messages.iter().all(|[.., call_id]| **call_id == *alice.call_id()), "{messages:#?}");
         }
         drop(api);
@@ -228,14 +228,14 @@ fn traces_are_bounded_and_an_unknown_name_is_reported() {
             assert!(!run.status.success());
             String::from_utf8(run.stderr).unwrap()
         };
-        let said = refused(&["mallory"]).await;
-        assert!(said.contains("no user is known as mallory") && said.contains("SIP address"), "{said}");
-        let said = refused(&["user10001", "--for", "5h"]).await;
-        assert!(said.contains("at most 4 hours"), "{said}");
+        let output = refused(&["mallory"]).await;
+        assert!(output.contains("no user is known as mallory") && output.contains("SIP address"), "{output}");
+        let output = refused(&["user10001", "--for", "5h"]).await;
+        assert!(output.contains("at most 4 hours"), "{output}");
         let mut follower = Follower::start(address, &["nobody@contoso.com", "--for", "1h"]);
         follower.until(|line| line.contains("PBX")).await;
-        let said = refused(&["user10001"]).await;
-        assert!(said.contains("1 traces run already") && said.contains("traces_max"), "{said}");
+        let output = refused(&["user10001"]).await;
+        assert!(output.contains("1 traces run already") && output.contains("traces_max"), "{output}");
         // A trace that has ended makes room for another one.
         drop(follower);
         let node = lab.gateway.node().clone();

@@ -18,7 +18,7 @@ struct Up {
     child: Child,
     temp: TempDir,
     /// Its output, with the table of parts.
-    told: Box<dyn BufRead>,
+    output: Box<dyn BufRead>,
     /// The output so far.
     text: String,
 }
@@ -47,11 +47,11 @@ impl Up {
             .stderr(Stdio::piped())
             .spawn()
             .unwrap();
-        let told: Box<dyn BufRead> = match arguments.contains("--json") {
+        let output: Box<dyn BufRead> = match arguments.contains("--json") {
             true => Box::new(BufReader::new(child.stderr.take().unwrap())),
             false => Box::new(BufReader::new(child.stdout.take().unwrap())),
         };
-        Self { child, temp, told, text: String::new() }
+        Self { child, temp, output, text: String::new() }
     }
 
     fn type_line(&mut self, line: &str) {
@@ -70,7 +70,7 @@ impl Up {
     fn until(&mut self, words: &str) -> String {
         loop {
             let mut line = String::new();
-            assert_ne!(self.told.read_line(&mut line).unwrap(), 0, "it ended before it said {words:?}");
+            assert_ne!(self.output.read_line(&mut line).unwrap(), 0, "it ended before it said {words:?}");
             self.text += &line;
             if line.contains(words) {
                 return line;
@@ -106,7 +106,7 @@ impl Up {
             status.is_some()
         });
         // Err: invalid UTF-8, which `lyncpin up` never writes.
-        let _ = self.told.read_to_string(&mut self.text);
+        let _ = self.output.read_to_string(&mut self.text);
         status.unwrap()
     }
 
@@ -262,7 +262,7 @@ fn a_persons_own_phones_are_controlled_from_the_terminal() {
 #[test]
 fn phones_of_a_real_asterisk_are_controlled_from_the_terminal() {
     let Some(asterisk) = asterisk::lab(&[]) else { return };
-    asterisk::tell(&asterisk, "phones 5101 2");
+    asterisk::lab_command(&asterisk, "phones 5101 2");
     let secret = tempfile::NamedTempFile::new().unwrap();
     std::fs::write(secret.path(), "lab\n").unwrap();
     let (host, secret) = (&asterisk.hosts[0], secret.path().display());

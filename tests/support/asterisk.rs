@@ -44,7 +44,7 @@ pub fn numbers(count: usize) -> std::ops::Range<usize> {
     first..first + count
 }
 
-pub fn tell(lab: &Lab, command: &str) -> serde_json::Value {
+pub fn lab_command(lab: &Lab, command: &str) -> serde_json::Value {
     lab.ask(command).unwrap()
 }
 

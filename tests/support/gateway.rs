@@ -116,10 +116,10 @@ impl Lab {
 
     /// Differences between the views of these clients and the PBX, party by party, one line for each user.
     pub async fn differences(&self, is_meant: impl Fn(usize) -> bool) -> Vec<String> {
-        let mut truth = truth(&self.calls().await);
+        let mut actual = actual(&self.calls().await);
         let mut differ = Vec::new();
         for (n, user) in self.users.iter().enumerate().filter(|(n, _)| is_meant(*n)) {
-            let real = truth.remove(&(FIRST + n).to_string()).unwrap_or_default();
+            let real = actual.remove(&(FIRST + n).to_string()).unwrap_or_default();
             let shown = shown(user);
             if shown != real {
                 differ.push(format!("{}: shown {shown:?}, real {real:?}", user.name()));
@@ -161,16 +161,16 @@ impl Lab {
 pub type Seen = BTreeMap<String, (LocalState, BTreeMap<String, LocalState>)>;
 
 /// Each phone's calls in the PBX.
-pub fn truth(calls: &[CallSeen]) -> BTreeMap<String, Seen> {
-    let mut truth: BTreeMap<String, Seen> = BTreeMap::new();
+pub fn actual(calls: &[CallSeen]) -> BTreeMap<String, Seen> {
+    let mut actual: BTreeMap<String, Seen> = BTreeMap::new();
     for call in calls {
         for own in call.parties.iter().filter(|party| party.is_device) {
             let others = call.parties.iter().filter(|party| party.party != own.party);
             let others = others.map(|party| (party.party.clone(), party.state)).collect();
-            truth.entry(own.party.clone()).or_default().insert(call.call.clone(), (own.state, others));
+            actual.entry(own.party.clone()).or_default().insert(call.call.clone(), (own.state, others));
         }
     }
-    truth
+    actual
 }
 
 /// A client's view of its calls. Lines are named by their extension.

@@ -138,11 +138,11 @@ impl Line {
                     node.set_nodelay(true).unwrap();
                     let (ours, theirs) = tokio::io::duplex(1 << 20);
                     line.front_end.attach(theirs).expect("it has one connection");
-                    let (node_says, node_hears) = node.into_split();
-                    let (user_says, user_hears) = tokio::io::split(ours);
+                    let (from_node, into_node) = node.into_split();
+                    let (from_user, into_user) = tokio::io::split(ours);
                     tokio::select! {
-                        () = line.to_node.pump(user_says, node_hears) => {}
-                        () = line.to_user.pump(node_says, user_hears) => {}
+                        () = line.to_node.pump(from_user, into_node) => {}
+                        () = line.to_user.pump(from_node, into_user) => {}
                         // This cannot fail: the line is borrowed.
                         _ = moved.changed() => {}
                     }
@@ -207,7 +207,7 @@ impl Line {
 
 /// Sends a message to a node over a new connection, and returns the response. Responses to other
 /// requests may arrive before it.
-pub async fn say(address: SocketAddr, message: &Message) -> Message {
+pub async fn exchange(address: SocketAddr, message: &Message) -> Message {
     let asked = message.headers.cseq().unwrap();
     let mut stream = TcpStream::connect(address).await.unwrap();
     stream.write_all(&message.to_bytes()).await.unwrap();
@@ -273,10 +273,10 @@ async fn carry(listener: TcpListener, to: SocketAddr, gate: Arc<Gate>) {
             let _ = open.wait_for(|is_open| *is_open).await;
             let Ok(far) = TcpStream::connect(to).await else { return };
             let _ = (near.set_nodelay(true), far.set_nodelay(true));
-            let ((near_says, near_hears), (far_says, far_hears)) = (near.into_split(), far.into_split());
+            let ((from_near, into_near), (from_far, into_far)) = (near.into_split(), far.into_split());
             tokio::select! {
-                () = pass(near_says, far_hears, open.clone()) => {}
-                () = pass(far_says, near_hears, open.clone()) => {}
+                () = pass(from_near, into_far, open.clone()) => {}
+                () = pass(from_far, into_near, open.clone()) => {}
             }
         });
     }

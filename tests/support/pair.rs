@@ -182,8 +182,8 @@ impl Pair {
         let mut command = self.ctl_command(id);
         command.arg("--json").args(what);
         let run = tokio::task::spawn_blocking(move || command.output().unwrap()).await.unwrap();
-        let said = serde_json::from_slice(&run.stdout).unwrap_or_else(|why| panic!("{why}: {run:?}"));
-        (run.status.success(), said)
+        let output = serde_json::from_slice(&run.stdout).unwrap_or_else(|why| panic!("{why}: {run:?}"));
+        (run.status.success(), output)
     }
 
     /// Starts a trace of a user at one node for this number of seconds, and collects its lines.
@@ -211,8 +211,8 @@ impl Pair {
     /// Runs `lyncpin` with this node's configuration. Returns whether it succeeded, and its output and errors.
     pub fn command(&self, id: u32, before: &[&str], after: &[&str]) -> (bool, String) {
         let run = Command::new(PROGRAM).args(before).arg(config_of(self.folder(), id)).args(after).output().unwrap();
-        let said = [run.stdout, run.stderr].map(|bytes| String::from_utf8(bytes).unwrap()).concat();
-        (run.status.success(), said)
+        let output = [run.stdout, run.stderr].map(|bytes| String::from_utf8(bytes).unwrap()).concat();
+        (run.status.success(), output)
     }
 
     /// Deletes the node's data, as if its disk were lost.

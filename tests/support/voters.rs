@@ -40,7 +40,7 @@ pub async fn until(what: &str, is_so: impl AsyncFn() -> bool) {
 }
 
 /// Prints the end of a log, because a test has failed.
-pub fn tell_tail(log: &Path) {
+pub fn print_tail(log: &Path) {
     let text = std::fs::read_to_string(log).unwrap_or_default();
     let is_news = |line: &&str| !CHATTER.iter().any(|words| line.contains(words));
     let tail: Vec<&str> = text.lines().filter(is_news).rev().take(50).collect();
@@ -128,7 +128,7 @@ impl Drop for Voters {
                 let cluster = self.page(id, "/api/v1/cluster").unwrap_or_else(|why| why.to_string());
                 let state = self.pair.voter(id, |voter| voter.state());
                 eprintln!("--- {}, {state:?}: {cluster}", name_of(id));
-                tell_tail(&self.log(id));
+                print_tail(&self.log(id));
             }
         }
     }
@@ -163,7 +163,7 @@ impl Voters {
     }
 
     /// How often the voter's log contains this text.
-    pub fn said(&self, id: u32, words: &str) -> usize {
+    pub fn count_logged(&self, id: u32, words: &str) -> usize {
         std::fs::read_to_string(self.log(id)).unwrap_or_default().matches(words).count()
     }
 

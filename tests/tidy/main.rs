@@ -1,6 +1,6 @@
 //! Checks the project's own rules for source code: the layers in `src/lib.rs`, file sizes, and others.
 
-mod floors;
+mod layers;
 mod source;
 
 use std::collections::BTreeSet;
@@ -81,20 +81,20 @@ fn product() -> Vec<&'static Source> {
 #[test]
 fn an_import_points_down_or_sideways_inside_one_folder() {
     let lib = std::fs::read_to_string(source::root().join("src/lib.rs")).unwrap();
-    let floors = floors::listed_in(&lib);
-    assert!(floors.len() > 10, "{floors:?}");
-    let wrong: Vec<String> = product().iter().flat_map(|source| floors::breaches(source, &[], &floors)).collect();
+    let layers = layers::listed_in(&lib);
+    assert!(layers.len() > 10, "{layers:?}");
+    let wrong: Vec<String> = product().iter().flat_map(|source| layers::breaches(source, &[], &layers)).collect();
     fail_if_any("imports that point up, or sideways into another folder", &wrong);
 }
 
 #[test]
 fn the_folders_of_the_actors_form_no_cycle() {
     let list = std::fs::read_to_string(source::root().join("src/actor/mod.rs")).unwrap();
-    let floors = floors::listed_in(&list);
+    let layers = layers::listed_in(&list);
     let modules = list.lines().filter(|line| line.starts_with("pub mod ")).count();
-    assert!(modules >= 8 && floors.len() == modules, "each module has a floor: {floors:?}");
+    assert!(modules >= 8 && layers.len() == modules, "each module has a layer: {layers:?}");
     let wrong: Vec<String> =
-        product().iter().flat_map(|source| floors::breaches(source, &["actor"], &floors)).collect();
+        product().iter().flat_map(|source| layers::breaches(source, &["actor"], &layers)).collect();
     fail_if_any("imports that point up, or sideways into another folder", &wrong);
 }
 
@@ -103,7 +103,7 @@ fn modules_of_these_folders_do_not_import_each_other_in_a_circle() {
     for (path, folder) in [("src/csta", "csta"), ("cluster/src/log", "log"), ("chaos/src/live", "live")] {
         let sources: Vec<&Source> = read_all(&[path]).into_iter().filter(|source| !source.is_test).collect();
         assert!(sources.len() > 5, "{path} is where this test looks");
-        fail_if_any(&format!("an import circle in {path}"), &floors::cycle(&sources, &[folder]));
+        fail_if_any(&format!("an import circle in {path}"), &layers::cycle(&sources, &[folder]));
     }
     let [one, two, three, four] = [
         ("src/csta/one.rs", "use super::{Name, two::Two};"),
@@ -112,16 +112,16 @@ fn modules_of_these_folders_do_not_import_each_other_in_a_circle() {
         ("src/csta/four.rs", "use super::Name;"),
     ]
     .map(|(path, text)| Source::of(path, text));
-    assert_eq!(floors::cycle(&[&one, &two, &three, &four], &["csta"]), ["one", "three", "two"]);
-    assert!(floors::cycle(&[&one, &two, &four], &["csta"]).is_empty());
+    assert_eq!(layers::cycle(&[&one, &two, &three, &four], &["csta"]), ["one", "three", "two"]);
+    assert!(layers::cycle(&[&one, &two, &four], &["csta"]).is_empty());
 }
 
 #[test]
-fn the_floor_check_sees_every_spelling_of_an_import() {
+fn the_layer_check_sees_every_spelling_of_an_import() {
     let lib =
-        "// floor 0: words\npub mod sip;\n// floor 1\npub mod machine;\n// floor 2\npub mod cti;\npub mod store;\n";
-    let floors = floors::listed_in(lib);
-    let breaches = |path: &str, text: &str| floors::breaches(&Source::of(path, text), &[], &floors).len();
+        "// layer 0: words\npub mod sip;\n// layer 1\npub mod machine;\n// layer 2\npub mod cti;\npub mod store;\n";
+    let layers = layers::listed_in(lib);
+    let breaches = |path: &str, text: &str| layers::breaches(&Source::of(path, text), &[], &layers).len();
     for up in [
         "use crate::cti::AskId;",
         "use crate::{sip::Message, cti::AskId};",
@@ -143,9 +143,9 @@ fn the_floor_check_sees_every_spelling_of_an_import() {
     ] {
         assert_eq!(breaches("src/machine/session.rs", fine), 0, "{fine}");
     }
-    let inner = floors::listed_in("// floor 0\npub mod node;\n// floor 1\npub mod link;\npub mod flow;\n");
+    let inner = layers::listed_in("// layer 0\npub mod node;\n// layer 1\npub mod link;\npub mod flow;\n");
     let breaches =
-        |text: &str| floors::breaches(&Source::of("src/actor/link/timers.rs", text), &["actor"], &inner).len();
+        |text: &str| layers::breaches(&Source::of("src/actor/link/timers.rs", text), &["actor"], &inner).len();
     assert_eq!(breaches("use crate::actor::flow;"), 1);
     assert_eq!(breaches("use crate::actor::{node::Node, flow::Flow};"), 1);
     assert_eq!(breaches("use super::super::flow;"), 1);

@@ -173,8 +173,8 @@ async fn main() -> Result<(), Failure> {
         return if places.iter().all(Option::is_some) { Ok(()) } else { Err("not ready".into()) };
     }
     for (place, address) in [("leader", places[0]), ("follower", places[1])] {
-        let told = write(address.ok_or("no leader or no follower")?, writers, seconds).await?;
-        println!("| {writers:>7} | {place:<8} | {told} |");
+        let result = write(address.ok_or("no leader or no follower")?, writers, seconds).await?;
+        println!("| {writers:>7} | {place:<8} | {result} |");
     }
     Ok(())
 }

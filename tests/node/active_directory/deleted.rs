@@ -3,14 +3,14 @@
 use lyncpin::directory::active_directory::ActiveDirectory;
 
 use super::administrator::Administrator;
-use super::lab::{EVERYBODY, Lab, until};
+use super::lab::{ACCOUNTS, Lab, until};
 use super::reading::{is_user, user};
 
 /// Reads everybody.
 async fn read(lab: &Lab, account: &str) -> ActiveDirectory {
     let mut directory = lab.directory(&format!("base = \"DC=contoso,DC=test\"\n{account}"));
     assert_eq!(directory.read().await, Ok(true));
-    assert_eq!(directory.users().count(), (1..=EVERYBODY).filter(|number| is_user(*number)).count());
+    assert_eq!(directory.users().count(), (1..=ACCOUNTS).filter(|number| is_user(*number)).count());
     directory
 }
 

@@ -56,16 +56,16 @@ fn users_of_active_directory_sign_in_and_stay_while_it_is_down() {
         let mut administrator = Administrator::of(&lab).await;
         let gateway = start(folder.path(), &lab.settings("poll_s = 1")).await;
         until("a user of the domain", || entry(&gateway, 1).is_some()).await;
-        let is_told = |reason: &LeftOutAccounts| {
+        let is_reported = |reason: &LeftOutAccounts| {
             reason.why == "there is no Line URI" && reason.named.iter().any(|user| user == "sip:user3@contoso.test")
         };
-        until("why an account is no user", || source(&gateway).left_out.iter().any(is_told)).await;
+        until("why an account is no user", || source(&gateway).left_out.iter().any(is_reported)).await;
         administrator.set(1, "msRTCSIP-Line", "tel:+493023125777;ext=777").await;
         until("the new line", || entry(&gateway, 1).is_some_and(|user| user.device == "777")).await;
-        lab.tell("stop");
+        lab.run_command("stop");
         until("the trouble", || source(&gateway).problem.is_some()).await;
         assert!(source(&gateway).users > 800 && source(&gateway).remedy.is_some() && entry(&gateway, 1).is_some());
-        lab.tell("start");
+        lab.run_command("start");
         until("the end of the trouble", || source(&gateway).problem.is_none()).await;
         gateway.stop().await;
 

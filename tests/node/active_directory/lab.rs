@@ -12,7 +12,7 @@ use lyncpin::directory::active_directory::ActiveDirectory;
 /// People in the container that is read, if a test names no other `base`.
 pub const PEOPLE: usize = 1300;
 /// People in the domain.
-pub const EVERYBODY: usize = 5000;
+pub const ACCOUNTS: usize = 5000;
 const PASSWORD_FILE: &str = "reader-password";
 /// A busy domain controller is not asked for all ids with each read, without which deletions are not seen.
 const PATIENCE: Duration = Duration::from_secs(180);
@@ -61,7 +61,7 @@ impl Lab {
     }
 
     /// Sends a command of the script: `stop`, `start`, ...
-    pub fn tell(&mut self, command: &str) {
+    pub fn run_command(&mut self, command: &str) {
         writeln!(self.input.as_ref().unwrap(), "{command}").unwrap();
         let mut answer = String::new();
         self.output.read_line(&mut answer).unwrap();

@@ -33,20 +33,20 @@ async fn no_change_is_missed_while_one_of_two_controllers_restarts() {
         user(directory, 1).unwrap().person.name == "before the restart"
     })
     .await;
-    lab.tell("stop 1");
+    lab.run_command("stop 1");
     at_second.set(2, "msRTCSIP-Line", "tel:+493023125777;ext=777").await;
     at_second.set(5, "msRTCSIP-OptionFlags", "257").await;
     directory.read().await.unwrap();
     assert_eq!(directory.server().map(|server| server.host.clone()), Some(second.clone()));
     assert_eq!((user(&directory, 2).unwrap().appearance.device.as_str(), user(&directory, 5)), ("777", None));
 
-    lab.tell("start 1");
+    lab.run_command("start 1");
     at_second.set(7, "displayName", "after the restart").await;
     let mut at_first = Administrator::of(&lab).await;
     has_copied(&mut at_first, 7, "after the restart").await;
     at_first.set(8, "displayName", "at the first again").await;
     at_first.delete(11).await;
-    lab.tell("stop 2");
+    lab.run_command("stop 2");
     until("the first controller's list", &mut directory, |directory| user(directory, 11).is_none()).await;
     assert_eq!(directory.server().map(|server| server.host.clone()), Some(lab.address.clone()));
     let names = [7, 8].map(|number| user(&directory, number).unwrap().person.name.clone());

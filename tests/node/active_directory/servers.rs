@@ -12,18 +12,18 @@ async fn users_stay_while_the_only_controller_restarts_or_hangs() {
     let mut directory = lab.directory("");
     directory.read().await.unwrap();
     let before = directory.users().count();
-    lab.tell("stop");
+    lab.run_command("stop");
     let not_read = directory.read().await.unwrap_err();
     assert!(matches!(not_read.0[0].1, Cause::Unreachable { .. }), "{not_read}");
     assert_eq!(directory.users().count(), before);
-    lab.tell("start");
+    lab.run_command("start");
     Administrator::of(&lab).await.set(1, "displayName", "after the restart").await;
     directory.read().await.unwrap();
     assert_eq!(user(&directory, 1).unwrap().person.name, "after the restart");
-    lab.tell("freeze");
+    lab.run_command("freeze");
     let not_read = directory.read().await.unwrap_err();
     assert_eq!((&not_read.0[0].1, directory.users().count()), (&Cause::TimedOut, before));
-    lab.tell("continue");
+    lab.run_command("continue");
     directory.read().await.unwrap();
     assert_eq!(directory.users().count(), before);
 }
@@ -40,7 +40,7 @@ async fn another_controller_is_read_if_the_first_one_is_lost() {
     directory.read().await.unwrap();
     let before = directory.users().count();
     Administrator::of(&second).await.delete(1).await;
-    first.tell("stop");
+    first.run_command("stop");
     until("the second controller's list", &mut directory, |directory| user(directory, 1).is_none()).await;
     assert_eq!(directory.server().map(|server| server.host.clone()), Some(second.address.clone()));
     assert_eq!(directory.users().count(), before - 1);

@@ -70,7 +70,7 @@ async fn each_refusal_has_its_reason_for_the_log() {
     }
     let ids = [person.id.clone(), "no id".to_owned()];
     assert_eq!(accounts.usable(&ids, &groups).await, Ok(vec![person]));
-    lab.tell("stop");
+    lab.run_command("stop");
     assert!(matches!(check("user7", PASSWORD).await, Err(NotSignedIn::Down(_))));
 }
 
@@ -94,11 +94,11 @@ fn people_sign_in_through_their_groups_and_local_accounts_also_while_the_domain_
         let server = AdminServer::start(&config, backend).await.unwrap();
         let at = server.addresses()[0];
 
-        let (status, told) = sign_in(at, "user7", PASSWORD).await;
-        assert_eq!((status, &told["name"], &told["role"]), (200, &json!("user7@contoso.test"), &json!("operator")));
+        let (status, reply) = sign_in(at, "user7", PASSWORD).await;
+        assert_eq!((status, &reply["name"], &reply["role"]), (200, &json!("user7@contoso.test"), &json!("operator")));
         let other = sign_in(at, r"CONTOSO\user5", PASSWORD).await.1;
         let proof = json!({ "name": "user7@contoso.test", "role": "operator", "proof": "domain" });
-        assert_eq!(me(at, &told["token"]).await, (200, proof));
+        assert_eq!(me(at, &reply["token"]).await, (200, proof));
         let wrong = sign_in(at, "user7", "wrong").await;
         assert_eq!(wrong.0, 401);
         for (name, password) in [("user7", ""), ("user8", PASSWORD), ("nobody", PASSWORD), ("grace", "wrong")] {
@@ -122,16 +122,16 @@ fn people_sign_in_through_their_groups_and_local_accounts_also_while_the_domain_
 
         administrator.leave_group(7, INNER_GROUP).await;
         let leaving = async {
-            while me(at, &told["token"]).await.0 == 200 {
+            while me(at, &reply["token"]).await.0 == 200 {
                 tokio::time::sleep(Duration::from_millis(100)).await;
             }
         };
         tokio::time::timeout(Duration::from_secs(60), leaving).await.expect("who has left the group is signed out");
         assert_eq!(me(at, &other["token"]).await.0, 200);
 
-        lab.tell("stop");
-        let (status, told) = sign_in(at, "user5", PASSWORD).await;
-        assert!(status == 401 && told["error"].as_str().is_some_and(|why| why.contains("does not answer")), "{told}");
+        lab.run_command("stop");
+        let (status, reply) = sign_in(at, "user5", PASSWORD).await;
+        assert!(status == 401 && reply["error"].as_str().is_some_and(|why| why.contains("does not answer")), "{reply}");
         assert_eq!(sign_in(at, "grace", PASSWORD).await.0, 200);
         assert_eq!(me(at, &other["token"]).await.0, 200, "who is signed in stays so");
         drop(server);

@@ -3,7 +3,7 @@
 use std::process::Command;
 
 use super::rig::{Wanted, block_on, link, until, user};
-use crate::support::asterisk::{numbers, shared, tell};
+use crate::support::asterisk::{lab_command, numbers, shared};
 use crate::support::asterisk_lab::Lab;
 
 /// Returns whether everything needed works, and the report.
@@ -23,7 +23,7 @@ fn check(lab: &Lab, wanted: Wanted<'_>, phone: usize, arguments: &str) -> (bool,
 fn a_call_proves_what_users_can_do_with_a_phone() {
     let Some(lab) = shared() else { return };
     let phones = numbers(2);
-    tell(lab, &format!("phones {} {}", phones.start, phones.len()));
+    lab_command(lab, &format!("phones {} {}", phones.start, phones.len()));
     let (works, report) = check(lab, Wanted::default(), phones.start, &format!("--ring-from {}", phones.start + 1));
     let proven = "see calls, make calls, answer calls, end calls, hold calls, resume calls";
     assert!(works && report.lines().any(|line| line.contains("works") && line.contains(proven)), "{report}");

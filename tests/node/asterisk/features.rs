@@ -4,7 +4,7 @@ use lyncpin::client::Phase::{Alerting, Ringing, Talking};
 use lyncpin::csta::Outcome;
 
 use super::rig::{done, until, with};
-use crate::support::asterisk::{PATIENCE, tell};
+use crate::support::asterisk::{PATIENCE, lab_command};
 
 #[test]
 fn a_forwarded_phone_does_not_ring_and_its_target_does() {
@@ -35,7 +35,7 @@ fn a_phone_that_is_not_to_be_disturbed_does_not_ring() {
         until("the caller is refused", || bob.phone_calls().is_empty()).await;
         ann.phone_has(&[]).await;
         // Switched off in the dial plan: Asterisk sends no event, but the next query shows it.
-        tell(site.lab, &format!("cli database del DND {}", ann.phone));
+        lab_command(site.lab, &format!("cli database del DND {}", ann.phone));
         assert!(matches!(ann.do_not_disturb().await.unwrap().outcome, Outcome::GetDoNotDisturb { on: false }));
         bob.at_phone(&format!("dial {}", ann.phone));
         done(ann.hang_up(&ann.shows_one(Alerting).await).await);

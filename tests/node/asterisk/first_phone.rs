@@ -11,7 +11,7 @@ use super::gateway::Gateway;
 use super::rig::{Person, Wanted, block_on, done, link, talk, until};
 use crate::active_directory::administrator::Administrator;
 use crate::active_directory::lab;
-use crate::support::asterisk::{numbers, shared, tell};
+use crate::support::asterisk::{lab_command, numbers, shared};
 
 const PATIENCE: Duration = Duration::from_secs(60);
 
@@ -42,7 +42,7 @@ fn with_an_active_directory_and_an_asterisk_people_control_their_phones_without_
     let Some(domain) = lab::Lab::start() else { return };
     block_on(async {
         let phones = numbers(2);
-        tell(asterisk, &format!("phones {} {}", phones.start, phones.len()));
+        lab_command(asterisk, &format!("phones {} {}", phones.start, phones.len()));
         let mut administrator = Administrator::of(&domain).await;
         for (user, phone) in (1..).zip(phones.clone()) {
             let address = format!("sip:user{phone}@contoso.com");

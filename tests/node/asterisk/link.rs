@@ -5,13 +5,13 @@ use std::path::Path;
 use lyncpin::client::Phase::Talking;
 
 use super::rig::{Site, Wanted, done, talk, until, with, with_wanted};
-use crate::support::asterisk::{PATIENCE, lab, shared, tell, until_so};
+use crate::support::asterisk::{PATIENCE, lab, lab_command, shared, until_so};
 use crate::support::asterisk_lab::Lab;
 
 async fn until_trouble(site: &Site<'_>, words: &[&str]) {
-    let says = || site.gateway.trouble();
-    let what = || format!("the link's trouble has {words:?}: {:?}", says());
-    until_so(what, || words.iter().all(|word| says().contains(word))).await;
+    let trouble = || site.gateway.trouble();
+    let what = || format!("the link's trouble has {words:?}: {:?}", trouble());
+    until_so(what, || words.iter().all(|word| trouble().contains(word))).await;
 }
 
 /// A separate Asterisk, which the test may break.
@@ -68,7 +68,7 @@ fn calls_live_through_a_reload() {
         site.sign_in().await;
         let [ann, bob] = site.people.as_slice() else { panic!("two") };
         let (call, _) = talk(ann, bob).await;
-        tell(&lab, "cli core reload");
+        lab_command(&lab, "cli core reload");
         done(ann.hold(&call).await);
         ann.phone_has(&["held"]).await;
         done(ann.retrieve(&call).await);
@@ -85,13 +85,13 @@ fn after_a_restart_old_calls_are_gone_and_new_ones_work() {
             site.sign_in().await;
             let [ann, bob] = site.people.as_slice() else { panic!("two") };
             talk(ann, bob).await;
-            tell(&lab, how);
+            lab_command(&lab, how);
             until("the link is down", || !site.gateway.is_up()).await;
             until_trouble(site, &["cannot connect"]).await;
             // Phones end such calls by themselves.
             ann.at_phone("forget");
             bob.at_phone("forget");
-            tell(&lab, "start");
+            lab_command(&lab, "start");
             until("the link is up", || site.gateway.is_up()).await;
             // A phone whose registration was not stored yet registers again by itself, but later.
             ann.at_phone("register");

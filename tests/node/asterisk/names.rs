@@ -2,14 +2,14 @@
 
 use super::gateway::Gateway;
 use super::rig::{Wanted, block_on, link, user};
-use crate::support::asterisk::{numbers, shared, tell, until_so};
+use crate::support::asterisk::{lab_command, numbers, shared, until_so};
 
 #[test]
 fn phones_without_a_user_are_found_by_the_caller_id_in_asterisk() {
     let Some(lab) = shared() else { return };
     block_on(async {
         let phones = numbers(2);
-        tell(lab, &format!("phones {} {}", phones.start, phones.len()));
+        lab_command(lab, &format!("phones {} {}", phones.start, phones.len()));
         // Only the first phone has a user.
         let tables = link("pbx", lab, Wanted { cti: "heartbeat_s = 1", ..Wanted::default() }) + &user(phones.start, "");
         let gateway = Gateway::start(&tables, "lab");

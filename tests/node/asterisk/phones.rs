@@ -1,6 +1,6 @@
 //! Tests the lab itself, without a gateway: its phones and its dial plan must work as the other tests expect.
 
-use crate::support::asterisk::{numbers, shared, tell, until_so};
+use crate::support::asterisk::{lab_command, numbers, shared, until_so};
 use crate::support::asterisk_lab::Lab;
 
 /// Waits until a phone has calls in these states, oldest first.
@@ -12,7 +12,7 @@ async fn has(lab: &Lab, phone: &str, states: &[&str]) {
 fn on_phones(mode: &str, test: impl AsyncFnOnce(&Lab, [String; 2])) {
     let Some(lab) = shared() else { return };
     let phones = numbers(2);
-    tell(lab, &format!("phones {} 2 {mode}", phones.start));
+    lab_command(lab, &format!("phones {} 2 {mode}", phones.start));
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
     runtime.block_on(test(lab, [phones.start.to_string(), (phones.start + 1).to_string()]));
 }
@@ -20,20 +20,20 @@ fn on_phones(mode: &str, test: impl AsyncFnOnce(&Lab, [String; 2])) {
 #[test]
 fn phones_call_hold_and_hang_up() {
     on_phones("", async |lab, [ann, bob]| {
-        tell(lab, &format!("{ann} dial {bob}"));
+        lab_command(lab, &format!("{ann} dial {bob}"));
         has(lab, &bob, &["ringing"]).await;
-        tell(lab, &format!("{bob} answer"));
+        lab_command(lab, &format!("{bob} answer"));
         has(lab, &ann, &["up"]).await;
-        tell(lab, &format!("{bob} hold"));
+        lab_command(lab, &format!("{bob} hold"));
         has(lab, &bob, &["held"]).await;
         // Asterisk must show the same.
         let held = || {
-            let channels = tell(lab, "channels");
+            let channels = lab_command(lab, "channels");
             let own = channels.as_array().unwrap().iter().find(|one| one["channel"].as_str().unwrap().contains(&bob));
             own.is_some_and(|one| one["state"] == "Held")
         };
-        until_so(|| format!("Asterisk knows of the hold: {}", tell(lab, "channels")), held).await;
-        tell(lab, &format!("{ann} hangup"));
+        until_so(|| format!("Asterisk knows of the hold: {}", lab_command(lab, "channels")), held).await;
+        lab_command(lab, &format!("{ann} hangup"));
         has(lab, &bob, &[]).await;
     });
 }
@@ -42,19 +42,19 @@ fn phones_call_hold_and_hang_up() {
 fn the_outside_answers_refuses_and_counts() {
     on_phones("", async |lab, [ann, bob]| {
         let [answers, is_busy] = [0, 1].map(|end| format!("0{ann}{end}"));
-        tell(lab, &format!("{ann} dial {is_busy}"));
+        lab_command(lab, &format!("{ann} dial {is_busy}"));
         has(lab, &ann, &[]).await;
-        tell(lab, &format!("{ann} dial {answers}"));
+        lab_command(lab, &format!("{ann} dial {answers}"));
         has(lab, &ann, &["up"]).await;
         assert_eq!(
-            (tell(lab, "dialled")[&answers].clone(), tell(lab, "dialled")[&is_busy].clone()),
+            (lab_command(lab, "dialled")[&answers].clone(), lab_command(lab, "dialled")[&is_busy].clone()),
             (1.into(), 1.into())
         );
-        tell(lab, &format!("{ann} hangup"));
-        tell(lab, &format!("outside dial {bob} 0301234"));
+        lab_command(lab, &format!("{ann} hangup"));
+        lab_command(lab, &format!("outside dial {bob} 0301234"));
         has(lab, &bob, &["ringing"]).await;
         assert_eq!(lab.calls_of(&bob).unwrap()[0].party, "0301234");
-        tell(lab, &format!("{bob} hangup"));
+        lab_command(lab, &format!("{bob} hangup"));
         has(lab, &bob, &[]).await;
     });
 }

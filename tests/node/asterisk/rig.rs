@@ -8,7 +8,7 @@ use lyncpin::lab::accounts::{account, line_of};
 use lyncpin::lab::workload;
 
 use super::gateway::Gateway;
-use crate::support::asterisk::{PATIENCE, numbers, shared, tell, until_so};
+use crate::support::asterisk::{PATIENCE, lab_command, numbers, shared, until_so};
 use crate::support::asterisk_lab::{Lab, PhoneCall};
 
 /// The set-up of a test.
@@ -69,7 +69,7 @@ pub fn with<const N: usize>(mode: &str, test: impl AsyncFnOnce(&Site<'_>, &[Pers
 pub fn with_wanted(lab: &Lab, wanted: Wanted<'_>, test: impl AsyncFnOnce(&Site<'_>)) {
     block_on(async {
         let phones = numbers(wanted.phones);
-        tell(lab, &format!("phones {} {} {}", phones.start, phones.len(), wanted.mode));
+        lab_command(lab, &format!("phones {} {} {}", phones.start, phones.len(), wanted.mode));
         let tables = link("pbx", lab, wanted) + &phones.clone().map(|phone| user(phone, "")).collect::<String>();
         let gateway = Gateway::start(&tables, wanted.secret);
         let front_end = gateway.front_end().await;
@@ -92,12 +92,12 @@ impl Site<'_> {
 
     /// Sends a command to the simulated outside line.
     pub fn outside(&self, command: &str) {
-        tell(self.lab, &format!("outside {command}"));
+        lab_command(self.lab, &format!("outside {command}"));
     }
 
     /// How often Asterisk has called an outside number.
     pub fn dialled(&self, number: &str) -> u64 {
-        tell(self.lab, "dialled")[number].as_u64().unwrap_or_default()
+        lab_command(self.lab, "dialled")[number].as_u64().unwrap_or_default()
     }
 
     /// Waits until no client and no phone has a call, and checks that the clients have seen no violation.
@@ -132,7 +132,7 @@ impl<'a> Person<'a> {
 
     /// Acts at the phone itself.
     pub fn at_phone(&self, command: &str) {
-        tell(self.lab, &format!("{} {command}", self.phone));
+        lab_command(self.lab, &format!("{} {command}", self.phone));
     }
 
     pub fn phone_calls(&self) -> Vec<PhoneCall> {
@@ -152,7 +152,7 @@ impl<'a> Person<'a> {
     pub async fn is_joined(&self) {
         let name = format!("PJSIP/{}-", self.phone);
         let joined = || {
-            let channels = tell(self.lab, "channels");
+            let channels = lab_command(self.lab, "channels");
             let mut own = channels
                 .as_array()
                 .into_iter()
@@ -161,8 +161,11 @@ impl<'a> Person<'a> {
                 .peekable();
             own.peek().is_some() && own.all(|one| one["bridge"] != "")
         };
-        until_so(|| format!("the calls of phone {} are joined: {}", self.phone, tell(self.lab, "channels")), joined)
-            .await;
+        until_so(
+            || format!("the calls of phone {} are joined: {}", self.phone, lab_command(self.lab, "channels")),
+            joined,
+        )
+        .await;
     }
 
     /// Waits until the client shows calls in exactly these phases. Returns their ids in this order.

@@ -12,7 +12,7 @@ use lyncpin::lab::pbx::{DeviceRange, OutsideDoes, OutsideRule, PbxLab, PbxOption
 
 use super::gateway::Gateway;
 use super::rig::{Person, Wanted, block_on, done, link, until, user};
-use crate::support::asterisk::{PATIENCE, lab, numbers, tell};
+use crate::support::asterisk::{PATIENCE, lab, lab_command, numbers};
 use crate::support::asterisk_lab::Lab;
 use crate::support::voters::{self, Voters};
 
@@ -60,11 +60,11 @@ impl Trunk<'_> {
                     is_joined = true;
                 }
                 (None, Some(_)) if !is_joined => {
-                    tell(self.asterisk, &format!("outside dial {} +1425555{FAR}", self.near));
+                    lab_command(self.asterisk, &format!("outside dial {} +1425555{FAR}", self.near));
                     is_joined = true;
                 }
                 (Some(near), Some((_, Some(LocalState::Connected), _))) if near.state == "ringing" => {
-                    tell(self.asterisk, "outside answer");
+                    lab_command(self.asterisk, "outside answer");
                 }
                 (Some(near), Some((call, _, Some(LocalState::Alerting)))) if near.state == "up" => {
                     self.order(Request::Answer { device: None, call: Some(call) }).await;
@@ -85,7 +85,7 @@ impl Trunk<'_> {
 fn users_of_an_asterisk_and_of_a_csta_system_call_each_other() {
     let Some(lab) = lab(&[]) else { return };
     let near = numbers(1).start;
-    tell(&lab, &format!("phones {near} 1"));
+    lab_command(&lab, &format!("phones {near} 1"));
     voters::run(async {
         let mut options = PbxOptions::with_links(1);
         options.devices = vec![DeviceRange { first: FAR.to_string(), count: 1 }];
@@ -117,7 +117,7 @@ fn users_of_an_asterisk_and_of_a_csta_system_call_each_other() {
         }
         let (ann, bob) = (Person::new(&lab, near, &front_end), Person::new(&lab, FAR, &front_end));
         let serve = async {
-            while [1, 2].iter().any(|node| voters.said(*node, "link up") < 2) {
+            while [1, 2].iter().any(|node| voters.count_logged(*node, "link up") < 2) {
                 tokio::time::sleep(Duration::from_millis(50)).await;
             }
             for person in [&ann, &bob] {
@@ -161,8 +161,8 @@ fn each_asterisk_has_its_own_phones_and_the_other_one_may_fail() {
     let Some(lab) = lab(&["--nodes", "2"]) else { return };
     let phone = numbers(1).start;
     // Both have a phone with this number.
-    tell(&lab, &format!("phones {phone} 1"));
-    tell(&lab, &format!("@2 phones {phone} 1"));
+    lab_command(&lab, &format!("phones {phone} 1"));
+    lab_command(&lab, &format!("@2 phones {phone} 1"));
     block_on(async {
         let other = phone + 1_000;
         let [first, second] = ["first", "second"].map(|name| {
@@ -188,7 +188,7 @@ fn each_asterisk_has_its_own_phones_and_the_other_one_may_fail() {
             calls.push(person.shows_one(Talking).await);
             person.phone_has(&["up"]).await;
         }
-        tell(&lab, "kill");
+        lab_command(&lab, "kill");
         ann.until(PATIENCE, |view| (!view.is_in_service).then_some(())).await.expect("ann's phone is out of service");
         done(bob.hold(&calls[1]).await);
         bob.phone_has(&["held"]).await;

@@ -5,15 +5,15 @@ use lyncpin::lab::trunk::{Answering, PeerOptions, Phase, TrunkPeer};
 
 use super::gateway::Gateway;
 use super::rig::{Wanted, block_on, link, until};
-use crate::support::asterisk::{numbers, shared, tell};
+use crate::support::asterisk::{lab_command, numbers, shared};
 
 #[test]
 fn lync_users_and_phones_call_each_other() {
     let Some(lab) = shared() else { return };
     block_on(async {
         let (phone, gateway) = (numbers(1).start, free_address().unwrap());
-        tell(lab, &format!("phones {phone} 1"));
-        tell(lab, &format!("cli dialplan set global LYNC {gateway}"));
+        lab_command(lab, &format!("phones {phone} 1"));
+        lab_command(lab, &format!("cli dialplan set global LYNC {gateway}"));
         let options = PeerOptions {
             listen: ([127, 0, 0, 2], 0).into(),
             gateways: vec![gateway],
@@ -33,11 +33,11 @@ fn lync_users_and_phones_call_each_other() {
         );
         let _gateway = Gateway::start(&tables, "lab");
         let states = || {
-            let state = tell(lab, &format!("{phone} state"));
+            let state = lab_command(lab, &format!("{phone} state"));
             let calls = state["calls"].as_array().cloned().unwrap_or_default();
             calls.iter().map(|call| call["state"].as_str().unwrap_or_default().to_owned()).collect::<Vec<_>>()
         };
-        let at_phone = |what: &str| tell(lab, &format!("{phone} {what}"));
+        let at_phone = |what: &str| lab_command(lab, &format!("{phone} {what}"));
         let is = |id: usize, phase: Phase| lync.seen(id).is_some_and(|call| call.phase == phase);
         let answers = |id: usize| lync.seen(id).unwrap().answers.len();
 

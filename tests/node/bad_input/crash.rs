@@ -21,9 +21,9 @@ async fn kill(rig: &Rig, user: &RccUser) {
 
 async fn kill_tag(rig: &Rig, tag: &str) {
     let sessions = rig.gateway.node().sessions.get().unwrap();
-    let died = rig.counted("session", "died");
+    let exits = rig.counted("session", "died");
     assert!(sessions.kill(&SessionId::new(tag)));
-    until("it is noticed", || rig.counted("session", "died") > died).await;
+    until("it is noticed", || rig.counted("session", "died") > exits).await;
 }
 
 async fn calls(rig: &Rig) -> Vec<CallSeen> {
@@ -129,7 +129,7 @@ fn a_session_that_crashes_with_an_open_question_asks_again() {
 fn messages_in_the_mailbox_of_a_crashed_session_are_answered() {
     run("", "", async |rig| {
         let mut made = HandMade::sign_in(rig.address(), 2, "mail").await;
-        let mut unheard = 0;
+        let mut unprocessed = 0;
         for _ in 0..3 {
             let flood: String = (0..200).map(|_| made.info(&service("GetCSTAFeatures", ""))).collect();
             let tag = SessionId::new(made.to_tag.as_str());
@@ -139,12 +139,12 @@ fn messages_in_the_mailbox_of_a_crashed_session_are_answered() {
             let refused = answers.iter().filter(|answer| answer.status() == Some(500)).count();
             let done = answers.iter().filter(|answer| answer.status() == Some(200)).count();
             assert_eq!(refused + done, 200, "no 481 for a dialog that lives, and no silence");
-            unheard += refused;
+            unprocessed += refused;
             while made.ask(&service("GetCSTAFeatures", "")).await.status() != Some(200) {
                 tokio::time::sleep(Duration::from_millis(5)).await;
             }
         }
-        assert!(unheard > 0);
+        assert!(unprocessed > 0);
         made.bye().await;
     });
 }
@@ -174,7 +174,7 @@ fn messages_queued_at_a_crash_are_handled_in_order_after_the_restart() {
                 }
                 was_queued.store(true, Ordering::Relaxed);
             });
-            made.raw.say(infos).await;
+            made.raw.send(infos).await;
             for cseq in first..first + 40 {
                 let answer = made.raw.answer().await.expect("the flow stands");
                 assert_eq!(
@@ -193,9 +193,9 @@ fn messages_queued_at_a_crash_are_handled_in_order_after_the_restart() {
 }
 
 /// Panics in the session's actor when it logs a request with an old CSeq.
-struct Grudge;
+struct PanicOnOldCSeq;
 
-impl tracing::Subscriber for Grudge {
+impl tracing::Subscriber for PanicOnOldCSeq {
     fn enabled(&self, metadata: &tracing::Metadata<'_>) -> bool {
         metadata.target().starts_with("lyncpin::actor::session")
     }
@@ -231,7 +231,7 @@ fn a_request_that_crashes_its_session_three_times_is_answered_500() {
         dave.sign_in().await.unwrap();
         let mut made = HandMade::sign_in(rig.address(), 2, "grudge").await;
         assert_eq!(made.ask(&service("GetCSTAFeatures", "")).await.status(), Some(200));
-        let _grudge = tracing::subscriber::set_default(Grudge);
+        let _grudge = tracing::subscriber::set_default(PanicOnOldCSeq);
         // pidgin-sipe's refresh: CSeq 1 again, in a new transaction.
         let poison = |made: &HandMade, nth: u32| {
             let invite = made.request("INVITE", 1, "INVITE", CSTA, &status_request(&made.line));
@@ -240,7 +240,7 @@ fn a_request_that_crashes_its_session_three_times_is_answered_500() {
         let sessions = rig.gateway.node().sessions.get().unwrap();
         for nth in 1..=3 {
             assert_eq!(sessions.parked(), []);
-            made.raw.say(poison(&made, nth)).await;
+            made.raw.send(poison(&made, nth)).await;
             until("it dies of it", || rig.counted("session", "died") == u64::from(nth)).await;
             // Each restarted actor works.
             assert_eq!(made.ask(&service("GetCSTAFeatures", "")).await.status(), Some(200), "life {nth}");
@@ -264,9 +264,9 @@ fn a_request_that_crashes_its_session_three_times_is_answered_500() {
 
 /// Panics in the link's actor on request.
 #[derive(Default)]
-struct Treacherous(AtomicU32);
+struct PanicOnRequest(AtomicU32);
 
-impl Connector for Treacherous {
+impl Connector for PanicOnRequest {
     fn connect(&self, address: &CtiAddress) -> Connecting {
         if self.0.fetch_sub(1, Ordering::Relaxed) == 1 {
             panic!("planted: the link's actor dies");
@@ -278,7 +278,7 @@ impl Connector for Treacherous {
 
 #[test]
 fn sessions_bind_to_the_link_actor_that_takes_the_place_of_a_dead_one() {
-    let connector = Arc::new(Treacherous::default());
+    let connector = Arc::new(PanicOnRequest::default());
     let options = Options { cti_connector: Some(connector.clone()), ..super::rig::two_threads() };
     run_with(&config_text("", ""), options, async |rig| {
         let ((_one, carol), (_two, dave)) = (rig.user(2).await, rig.user(3).await);

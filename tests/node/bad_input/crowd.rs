@@ -135,17 +135,17 @@ fn unfinished_handshakes_keep_no_client_out() {
             // Plain SIP to a TLS listener.
             let mut plain = TcpStream::connect(tls).await.unwrap();
             tokio::io::AsyncWriteExt::write_all(&mut plain, options("clear", "").as_bytes()).await.unwrap();
-            let mut said = Vec::new();
-            let _ = plain.read_to_end(&mut said).await;
-            assert!(!said.windows(3).any(|bytes| bytes == b"SIP"), "{said:?}");
+            let mut received = Vec::new();
+            let _ = plain.read_to_end(&mut received).await;
+            assert!(!received.windows(3).any(|bytes| bytes == b"SIP"), "{received:?}");
             let mut silent = Vec::new();
             for _ in 0..40 {
                 silent.push(TcpStream::connect(tls).await.unwrap());
             }
             for mut socket in silent {
-                let mut said = Vec::new();
-                let read = tokio::time::timeout(super::rig::PATIENCE, socket.read_to_end(&mut said)).await;
-                assert!(read.is_ok() && said.is_empty(), "closed by its deadline, without a word");
+                let mut received = Vec::new();
+                let read = tokio::time::timeout(super::rig::PATIENCE, socket.read_to_end(&mut received)).await;
+                assert!(read.is_ok() && received.is_empty(), "closed by its deadline, without a word");
             }
             tokio::time::sleep(Duration::from_millis(1)).await;
         })

@@ -33,7 +33,7 @@ fn a_cseq_that_cannot_be_is_refused_and_the_dialog_goes_on() {
                 let text = made.request("INFO", cseq, "INFO", CSTA, &features());
                 assert_eq!(made.raw.ask(text).await, Some(400), "{cseq:?}");
             }
-            made.raw.say(options("marker", "")).await;
+            made.raw.send(options("marker", "")).await;
             assert_eq!(made.raw.status().await, Some(200));
             // A lower number than before, and the same number for another request.
             for (cseq, body) in [(1, features()), (2, service("GetDoNotDisturb", "<device>5103</device>"))] {
@@ -106,7 +106,7 @@ fn thousands_of_open_services_of_one_dialog_are_bounded() {
             rig.pbx().control(Request::Heal { link: None }).await;
             made.cseq += 1;
             let bye = made.request("BYE", made.cseq, "BYE", "", "");
-            made.raw.say(bye).await;
+            made.raw.send(bye).await;
             while made.raw.answer().await.unwrap().headers.cseq().unwrap().method != "BYE" {}
         })
         .await;
@@ -121,7 +121,7 @@ fn a_request_after_the_bye_is_refused() {
                 let mut made = HandMade::sign_in(rig.address(), 2, &format!("late{nth}")).await;
                 let bye = made.request("BYE", 2, "BYE", "", "");
                 let late: String = (3..8).map(|cseq| made.request("INFO", cseq, "INFO", CSTA, &features())).collect();
-                made.raw.say(bye + &late).await;
+                made.raw.send(bye + &late).await;
                 let mut statuses = Vec::new();
                 for _ in 0..6 {
                     statuses.push(made.raw.status().await.unwrap());

@@ -14,10 +14,10 @@ const DAMAGED: u64 = 40;
 /// Changes, repeats or removes a few bytes. Equal turns give equal damage.
 fn damaged(seed: &[u8], turn: u64) -> Vec<u8> {
     let mut bytes = seed.to_vec();
-    let mut dice = (turn + 1).wrapping_mul(0x9e37_79b9_7f4a_7c15);
+    let mut random = (turn + 1).wrapping_mul(0x9e37_79b9_7f4a_7c15);
     let mut roll = |below: usize| {
-        dice = dice.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
-        ((dice >> 33) % below.max(1) as u64) as usize
+        random = random.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
+        ((random >> 33) % below.max(1) as u64) as usize
     };
     for _ in 0..=roll(3) {
         let at = roll(bytes.len());

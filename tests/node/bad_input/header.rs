@@ -13,7 +13,7 @@ fn any_via_is_answered_and_our_own_is_a_loop() {
             let mut raw = Raw::connect(rig.address()).await;
             let vias: String =
                 (0..69).map(|at| format!("Via: SIP/2.0/TCP 127.1.0.{at}:5060;branch=z9hG4bK{at}\r\n")).collect();
-            raw.say(options("seventy", &vias)).await;
+            raw.send(options("seventy", &vias)).await;
             let answer = raw.answer().await.unwrap();
             assert_eq!((answer.status(), answer.headers.fields("Via").count()), (Some(200), 70));
             // Microsoft clients omit the branch.
@@ -28,7 +28,7 @@ fn any_via_is_answered_and_our_own_is_a_loop() {
                 let text = options("bad", "").replace("Max-Forwards: 70", bad);
                 assert_eq!(raw.ask(text).await, Some(400), "{bad}");
             }
-            raw.say(options("none", "").replace("Via: ", "X-Via: ")).await;
+            raw.send(options("none", "").replace("Via: ", "X-Via: ")).await;
             assert!(raw.is_open().await, "without a Via there is nobody to answer");
         })
         .await;
@@ -107,7 +107,7 @@ fn a_field_of_any_length_gets_an_answer_or_ends_its_flow() {
                         long("CONTENT-TYPE", "application/csta+xml"),
                     );
                     let mut raw = Raw::connect(rig.address()).await;
-                    raw.say(whole(head, &status_request(&long("LINE", &carol.line)))).await;
+                    raw.send(whole(head, &status_request(&long("LINE", &carol.line)))).await;
                     let answer = raw.answer().await;
                     let status = answer.as_ref().and_then(|answer| answer.status());
                     assert!(status.is_none_or(|status| status == 200 || (400..600).contains(&status)), "{call_id}: {status:?}");

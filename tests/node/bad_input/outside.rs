@@ -35,7 +35,7 @@ fn a_cancel_right_behind_its_invite_ends_the_sign_in() {
     run_with(&config_text("", ""), Options::default(), async |rig| {
         let mut raw = Raw::connect(rig.address()).await;
         let carol = account(2);
-        raw.say(invite(&carol.user, &carol.line, "gone", "") + &cancel("gone", "z9hG4bKigone")).await;
+        raw.send(invite(&carol.user, &carol.line, "gone", "") + &cancel("gone", "z9hG4bKigone")).await;
         let mut answers = [raw.answer().await.unwrap(), raw.answer().await.unwrap()].map(|one| status_and_tag(&one));
         answers.sort();
         assert_eq!([&answers[0].0, &answers[1].0], ["200 CANCEL", "487 INVITE"]);
@@ -51,11 +51,11 @@ fn a_cancel_that_comes_late_changes_nothing_and_one_of_nothing_is_denied() {
     // RFC 3261 §8.2.6.2, §9.2.
     run("", "", async |rig| {
         let mut made = HandMade::sign_in(rig.address(), 2, "stays").await;
-        made.raw.say(cancel("stays", "z9hG4bKistays")).await;
+        made.raw.send(cancel("stays", "z9hG4bKistays")).await;
         let answer = status_and_tag(&made.raw.answer().await.unwrap());
         assert_eq!(answer, ("200 CANCEL".into(), Some(made.to_tag.clone())));
         for (call_id, branch) in [("stays", "z9hG4bKother"), ("nobody", "z9hG4bKinobody")] {
-            made.raw.say(cancel(call_id, branch)).await;
+            made.raw.send(cancel(call_id, branch)).await;
             let (status, tag) = status_and_tag(&made.raw.answer().await.unwrap());
             assert!(status == "481 CANCEL" && tag.is_some(), "{call_id} {branch}: {status} {tag:?}");
         }
@@ -71,14 +71,14 @@ fn a_clients_next_attempt_is_another_sign_in_and_only_a_second_way_of_one_is_mer
         let mut made = HandMade::sign_in(rig.address(), 2, "again").await;
         let first = invite(&made.user, &made.line, "again", "");
         assert_eq!(made.raw.ask(next_invite(&first, 1, "z9hG4bKfork")).await, Some(482));
-        made.raw.say(next_invite(&first, 2, "z9hG4bKnext")).await;
+        made.raw.send(next_invite(&first, 2, "z9hG4bKnext")).await;
         let (status, tag) = status_and_tag(&made.raw.answer().await.unwrap());
         assert_eq!(status, "200 INVITE");
         let old = std::mem::replace(&mut made.to_tag, tag.expect("our tag"));
         assert_ne!(made.to_tag, old, "another dialog");
         made.cseq = 2;
         let ack = made.request("ACK", 2, "ACK", "", "");
-        made.raw.say(ack).await;
+        made.raw.send(ack).await;
         assert_eq!(made.ask(&service("GetCSTAFeatures", "")).await.status(), Some(200));
         let left = made.request("INFO", 9, "INFO", CSTA, &service("GetCSTAFeatures", "")).replace(&made.to_tag, &old);
         assert_eq!(made.raw.ask(left).await, Some(481), "the dialog that was given up");

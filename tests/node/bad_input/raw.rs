@@ -26,7 +26,7 @@ impl Raw {
     }
 
     /// Sends bytes. An error means that the gateway has closed the connection, which the next read shows.
-    pub async fn say(&mut self, bytes: impl AsRef<[u8]>) {
+    pub async fn send(&mut self, bytes: impl AsRef<[u8]>) {
         let _ = timeout(PATIENCE, self.writer.write_all(bytes.as_ref())).await.expect("somebody reads");
     }
 
@@ -48,8 +48,8 @@ impl Raw {
             }
             all
         };
-        let (all, said) = tokio::join!(reading, writer.write_all(bytes.as_ref()));
-        said.expect("the flow stands");
+        let (all, received) = tokio::join!(reading, writer.write_all(bytes.as_ref()));
+        received.expect("the flow stands");
         all
     }
 
@@ -69,7 +69,7 @@ impl Raw {
 
     /// Sends bytes, and waits for the final response.
     pub async fn ask(&mut self, bytes: impl AsRef<[u8]>) -> Option<u16> {
-        self.say(bytes).await;
+        self.send(bytes).await;
         self.status().await
     }
 
@@ -116,7 +116,7 @@ async fn next(reader: &mut OwnedReadHalf, unread: &mut Vec<u8>) -> Option<Messag
 /// its own direction first.
 pub async fn one_shot(address: SocketAddr, bytes: impl AsRef<[u8]>, hangs_up: bool) -> Vec<Message> {
     let mut raw = Raw::connect(address).await;
-    raw.say(bytes).await;
+    raw.send(bytes).await;
     if hangs_up {
         let _ = raw.writer.shutdown().await;
     }
@@ -178,12 +178,12 @@ impl HandMade {
         let options = account(at);
         let (user, line) = (options.user, options.line);
         let mut made = Self { raw, user, line, call_id: call_id.to_owned(), to_tag: String::new(), cseq: 1 };
-        made.raw.say(invite(&made.user, &made.line, call_id, "")).await;
+        made.raw.send(invite(&made.user, &made.line, call_id, "")).await;
         let answer = made.raw.answer().await.expect("an answer");
         assert_eq!(answer.status(), Some(200), "{answer:?}");
         made.to_tag = answer.headers.to().unwrap().tag().unwrap().to_owned();
         let ack = made.request("ACK", 1, "ACK", "", "");
-        made.raw.say(ack).await;
+        made.raw.send(ack).await;
         made
     }
 
@@ -213,7 +213,7 @@ impl HandMade {
 
     pub async fn ask(&mut self, body: &str) -> Message {
         let info = self.info(body);
-        self.raw.say(info).await;
+        self.raw.send(info).await;
         self.raw.answer().await.expect("an answer")
     }
 

@@ -39,7 +39,7 @@ pub struct Rig {
 
 /// The resources that must be the same after an attack.
 #[derive(Debug, PartialEq, Eq)]
-struct Holdings {
+struct Resources {
     flows: usize,
     sessions: usize,
     records: usize,
@@ -107,8 +107,8 @@ fn run_in_own_process() {
     let program = std::env::current_exe().unwrap();
     let run = Command::new(program).args([test, "--exact"]).env(ALONE, "1").output().unwrap();
     // Quoted, so that its totals are not taken for those of this program.
-    let said = String::from_utf8_lossy(&[run.stdout, run.stderr].concat()).replace('\n', "\n> ");
-    assert!(run.status.success() && said.contains(" 1 passed;"), "{said}");
+    let output = String::from_utf8_lossy(&[run.stdout, run.stderr].concat()).replace('\n', "\n> ");
+    assert!(run.status.success() && output.contains(" 1 passed;"), "{output}");
 }
 
 impl Rig {
@@ -179,9 +179,9 @@ impl Rig {
         (front_end, user)
     }
 
-    fn holdings(&self) -> Holdings {
+    fn holdings(&self) -> Resources {
         let node = self.gateway.node();
-        Holdings {
+        Resources {
             flows: node.flows.count(),
             sessions: node.sessions.get().unwrap().children_count(),
             records: node.records.store().scan("session/").len(),
@@ -197,7 +197,7 @@ impl Rig {
         let calls = Calls::begin(self.alice.clone(), self.bob.clone());
         calls.another(1).await;
         let (before, resident) = (self.holdings(), resident_bytes());
-        let said = attack.await;
+        let output = attack.await;
         let grown = resident_bytes().saturating_sub(resident);
         assert!(grown < GROWTH_BYTES_MAX, "the attack cost {} KiB of memory", grown / 1024);
         calls.another(2).await;
@@ -206,11 +206,11 @@ impl Rig {
             assert_eq!(user.violations(), [], "{}", user.name());
             user.sign_out().await.unwrap();
         }
-        let after = Holdings { flows: before.flows, sessions: before.sessions - 2, records: before.records - 2 };
+        let after = Resources { flows: before.flows, sessions: before.sessions - 2, records: before.records - 2 };
         until("the gateway holds what it held before", || self.holdings() == after).await;
         assert_eq!(self.counted("session", "died"), 0, "no session died");
         self._front_end.flows().into_iter().for_each(|flow| self._front_end.close(flow));
-        said
+        output
     }
 }
 

@@ -85,7 +85,7 @@ fn a_message_that_is_never_finished_loses_its_connection() {
             for at in 0..100 {
                 let mut raw = Raw::connect(rig.address()).await;
                 let text = options("half", "Content-Length: 10\r\n");
-                raw.say(&text[..(text.len() * at / 100).max(1)]).await;
+                raw.send(&text[..(text.len() * at / 100).max(1)]).await;
                 waiting.push(raw);
             }
             for mut raw in waiting {
@@ -121,7 +121,7 @@ fn a_flood_of_line_ends_is_answered_and_costs_no_memory() {
             }
             drop(deaf);
             let mut raw = Raw::connect(rig.address()).await;
-            raw.say("\r\n\r\n".repeat(1000)).await;
+            raw.send("\r\n\r\n".repeat(1000)).await;
             assert!(raw.is_open().await);
         })
         .await;

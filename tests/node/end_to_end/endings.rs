@@ -91,10 +91,10 @@ fn what_was_said_before_the_stop_is_still_written() {
                 // The gateway is stopped first.
                 tokio::time::sleep(Duration::from_millis(100)).await;
                 assert_eq!(node.flows.count(), 1, "something waits");
-                let mut said = Vec::new();
-                let read = tokio::time::timeout(PATIENCE, peer.read_to_end(&mut said)).await.expect("it ends");
+                let mut received = Vec::new();
+                let read = tokio::time::timeout(PATIENCE, peer.read_to_end(&mut received)).await.expect("it ends");
                 read.unwrap();
-                said.windows(12).filter(|bytes| bytes == b"SIP/2.0 200 ").count()
+                received.windows(12).filter(|bytes| bytes == b"SIP/2.0 200 ").count()
             };
             let (answers, ()) = tokio::join!(reading, rig.gateway.stop());
             assert!(answers >= ASKED, "{answers} of {ASKED}");

@@ -100,13 +100,13 @@ impl Site {
     async fn views_are_true(&self) {
         let mut differ = Vec::new();
         for _ in 0..500 {
-            let mut truth: BTreeMap<String, Vec<LocalState>> = BTreeMap::new();
+            let mut actual: BTreeMap<String, Vec<LocalState>> = BTreeMap::new();
             for party in self.calls().await.into_iter().flat_map(|call| call.parties).filter(|party| party.is_device) {
-                truth.entry(party.party).or_default().push(party.state);
+                actual.entry(party.party).or_default().push(party.state);
             }
             differ.clear();
             for (n, user) in self.users.iter().enumerate() {
-                let mut real = truth.remove(&(5101 + n).to_string()).unwrap_or_default();
+                let mut real = actual.remove(&(5101 + n).to_string()).unwrap_or_default();
                 let mut shown: Vec<LocalState> =
                     user.with_view(|view| view.calls().iter().map(|call| call.local).collect());
                 real.sort();

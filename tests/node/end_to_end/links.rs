@@ -179,9 +179,9 @@ fn features_are_those_of_the_pbx() {
 
 /// The PBX behind every link but the first does not offer DeflectCall: its name is replaced by an unknown one.
 #[derive(Default)]
-struct Lesser(OnceLock<u16>);
+struct WithoutDeflect(OnceLock<u16>);
 
-impl Connector for Lesser {
+impl Connector for WithoutDeflect {
     fn connect(&self, address: &CtiAddress) -> Connecting {
         let is_first = *self.0.get_or_init(|| address.port) == address.port;
         let target = (address.host.clone(), address.port);
@@ -213,7 +213,8 @@ impl Connector for Lesser {
 
 #[test]
 fn each_user_is_offered_what_the_pbx_of_its_own_link_offers() {
-    let options = Options { arbiters: 2, cti_connector: Some(Arc::new(Lesser::default())), ..Options::default() };
+    let options =
+        Options { arbiters: 2, cti_connector: Some(Arc::new(WithoutDeflect::default())), ..Options::default() };
     run(
         Wanted { links: 2, options, ..Wanted::default() },
         |_| {},

@@ -92,8 +92,8 @@ impl Reachable {
             until("the gateway has seen it", || rig.gateway.node().flows.count() == 0).await;
             rig.ask_pbx(Request::Freeze { link: rig.pbx_link(0), on: false }).await;
         };
-        let (told, ()) = join!(alice.make_call("tel:+14165550199"), cut);
-        assert!(told.is_err(), "her front end knows only that the connection is lost");
+        let (reply, ()) = join!(alice.make_call("tel:+14165550199"), cut);
+        assert!(reply.is_err(), "her front end knows only that the connection is lost");
     }
 
     /// An outside call rings at Alice's phone. Returns the event that reported it.

@@ -18,8 +18,8 @@ fn the_log_level_changes_while_a_node_runs_and_comes_back_by_itself() {
     assert_eq!(node.ctl(&["log-level"]), (true, "info\n".to_owned()));
     assert_eq!(node.tries(), 0, "tries are told at debug alone");
 
-    let (is_done, said) = node.ctl(&["log-level", "debug", "--for", "2s"]);
-    assert!(is_done && said.starts_with("debug\n  info again in "), "{said}");
+    let (is_done, output) = node.ctl(&["log-level", "debug", "--for", "2s"]);
+    assert!(is_done && output.starts_with("debug\n  info again in "), "{output}");
     node.until("tries are told", || node.tries() >= 3);
     node.until("it comes back", || node.ctl(&["log-level"]) == (true, "info\n".to_owned()));
     node.until("that is told", || node.lines().iter().any(|line| line.contains("as configured again")));
@@ -28,12 +28,12 @@ fn the_log_level_changes_while_a_node_runs_and_comes_back_by_itself() {
     std::thread::sleep(Duration::from_secs(1));
     assert_eq!(node.tries(), tries, "no more is told than before");
 
-    let (is_done, said) = node.ctl(&["log-level", "inof"]);
-    assert!(!is_done && said.contains("expected a level (off, error, warn, info, debug, trace)"), "{said}");
-    let (is_done, said) = node.ctl(&["log-level", "error"]);
-    assert!(is_done && said.contains("configured: info"), "{said}");
-    let (is_done, said) = node.ctl(&["trace", "alice", "--for", "1s"]);
-    assert!(is_done && said.contains("the trace has ended"), "{said}");
+    let (is_done, output) = node.ctl(&["log-level", "inof"]);
+    assert!(!is_done && output.contains("expected a level (off, error, warn, info, debug, trace)"), "{output}");
+    let (is_done, output) = node.ctl(&["log-level", "error"]);
+    assert!(is_done && output.contains("configured: info"), "{output}");
+    let (is_done, output) = node.ctl(&["trace", "alice", "--for", "1s"]);
+    assert!(is_done && output.contains("the trace has ended"), "{output}");
     assert_eq!(node.ctl(&["log-level", "--reset"]), (true, "info\n".to_owned()));
 
     // These are logged even if only errors are enabled.

@@ -71,15 +71,15 @@ fn a_node_that_has_served_starts_with_all_its_files_broken() {
         node.restart();
         until_it_serves(&node);
         for what in ["users_file", "contacts_file", "address_book_rules", "sip_certificate", "voter_certificate"] {
-            node.until(what, || troubles(&node).iter().any(|told| told == what));
+            node.until(what, || troubles(&node).iter().any(|reported| reported == what));
         }
     }
     for (name, bytes) in FILES.iter().zip(good) {
         fs::write(node.path(name), bytes).unwrap();
     }
     let token = node.path("token").display().to_string();
-    let (is_done, said) = node.ctl(&["--token-file", &token, "reload"]);
-    assert!(is_done, "{said}");
+    let (is_done, output) = node.ctl(&["--token-file", &token, "reload"]);
+    assert!(is_done, "{output}");
     node.until("all but the rules are taken", || troubles(&node) == ["address_book_rules"]);
     // A token that looks like a hash and is none.
     fs::write(node.path("token"), "$argon2id$nonsense\n").unwrap();

@@ -9,7 +9,7 @@ use lyncpin::admin::Role;
 use serde_json::{Value, json};
 use ureq::http::Request;
 
-use super::told::{AdminRig, PASSWORD};
+use super::fake_node::{AdminRig, PASSWORD};
 use crate::support::pair::{Pair, run, until};
 
 /// Sends one request. Returns status and body.
@@ -31,9 +31,9 @@ fn sign_in(at: SocketAddr, name: &str, password: &str) -> (u16, Value) {
 }
 
 fn token_of(at: SocketAddr, name: &str) -> String {
-    let (status, told) = sign_in(at, name, PASSWORD);
-    assert_eq!(status, 200, "{told}");
-    told["token"].as_str().unwrap().to_owned()
+    let (status, reply) = sign_in(at, name, PASSWORD);
+    assert_eq!(status, 200, "{reply}");
+    reply["token"].as_str().unwrap().to_owned()
 }
 
 #[tokio::test]
@@ -71,9 +71,9 @@ async fn a_sign_in_lasts_until_it_is_ended_and_names_its_account() {
     let rig = AdminRig::open("", Some("a long enough token")).await;
     let at = rig.address();
     rig.add_account("grace", Role::Operator).await;
-    let (status, told) = sign_in(at, " Grace ", PASSWORD);
-    assert_eq!((status, &told["name"], &told["role"]), (200, &json!("grace"), &json!("operator")));
-    let token = told["token"].as_str().unwrap();
+    let (status, reply) = sign_in(at, " Grace ", PASSWORD);
+    assert_eq!((status, &reply["name"], &reply["role"]), (200, &json!("grace"), &json!("operator")));
+    let token = reply["token"].as_str().unwrap();
     let me = |token: &str| ask(at, token, "GET", "/api/v1/me", Value::Null);
     // Not the name in the header.
     assert_eq!(me(token), (200, json!({ "name": "grace", "role": "operator", "proof": "password" })));
@@ -111,8 +111,8 @@ async fn accounts_are_changed_through_the_api_and_the_last_administrator_stays()
     let accounts =
         |method: &str, name: &str, body: Value| ask(at, "", method, &format!("/api/v1/accounts{name}"), body);
     let new = |name: &str, password: &str| json!({ "name": name, "role": "administrator", "password": password });
-    let (status, told) = accounts("POST", "", new("ada", "short"));
-    assert!(status == 409 && told["error"].as_str().is_some_and(|why| why.contains("12 characters")), "{told}");
+    let (status, reply) = accounts("POST", "", new("ada", "short"));
+    assert!(status == 409 && reply["error"].as_str().is_some_and(|why| why.contains("12 characters")), "{reply}");
     assert_eq!(accounts("POST", "", new("ada", PASSWORD)).0, 200);
     assert_eq!(accounts("POST", "", new("Ada", PASSWORD)).0, 409, "one account, two spellings");
     assert_eq!(accounts("POST", "", json!({ "name": "x", "role": "king", "password": PASSWORD })).0, 400);
@@ -120,10 +120,10 @@ async fn accounts_are_changed_through_the_api_and_the_last_administrator_stays()
     let listed = json!([{ "name": "ada", "role": "administrator", "sign_ins": 1, "user": null }]);
     assert_eq!(accounts("GET", "", Value::Null), (200, listed));
     for (method, body) in [("DELETE", Value::Null), ("PUT", json!({ "role": "viewer" }))] {
-        let (status, told) = accounts(method, "/ada", body);
+        let (status, reply) = accounts(method, "/ada", body);
         assert!(
-            status == 409 && told["error"].as_str().is_some_and(|why| why.contains("last administrator")),
-            "{told}"
+            status == 409 && reply["error"].as_str().is_some_and(|why| why.contains("last administrator")),
+            "{reply}"
         );
     }
     assert_eq!(accounts("PUT", "/ada", json!({ "password": "another long password" })).0, 200);
@@ -142,8 +142,8 @@ async fn people_change_their_own_password_and_stay_signed_in_there() {
     };
     assert_eq!(change("a long enough token", PASSWORD, "another long password").0, 409, "a token is no account");
     for (old, new, why) in [("wrong", "another long password", "old password"), (PASSWORD, "short", "12 characters")] {
-        let (status, told) = change(&here, old, new);
-        assert!(status == 409 && told["error"].as_str().is_some_and(|told| told.contains(why)), "{told}");
+        let (status, reply) = change(&here, old, new);
+        assert!(status == 409 && reply["error"].as_str().is_some_and(|reply| reply.contains(why)), "{reply}");
     }
     assert_eq!(change(&here, PASSWORD, "another long password").0, 200);
     let me = |token: &str| ask(at, token, "GET", "/api/v1/me", Value::Null).0;
@@ -158,11 +158,11 @@ async fn a_viewer_sees_numbers_masked_also_in_events_which_end_with_the_account(
     rig.add_account("help.desk", Role::Viewer).await;
     let number = "14255550101";
     let line = format!("tel:+{number};ext=10101");
-    rig.backend.change(|told| {
-        for session in told["sessions"].as_array_mut().unwrap() {
+    rig.backend.change(|reply| {
+        for session in reply["sessions"].as_array_mut().unwrap() {
             (session["line"], session["device"]) = (json!(line), json!("10101"));
         }
-        told["refusals"][0]["remedy"] = json!(format!("give {line} to a user"));
+        reply["refusals"][0]["remedy"] = json!(format!("give {line} to a user"));
     });
     let token = token_of(at, "help.desk");
     let mut numbers = 0;
@@ -208,8 +208,8 @@ fn a_sign_in_outlives_the_node_where_it_began() {
         let pair = Pair::start(1).await;
         let [one, other] = [1, 2].map(|id| pair.admin_address(id));
         let add = ["account", "add", "grace", "--role", "administrator"];
-        let (is_done, told) = ctl(one, &add, &format!("{PASSWORD}\n"));
-        assert!(is_done && told == "grace may sign in as administrator\n", "{told}");
+        let (is_done, reply) = ctl(one, &add, &format!("{PASSWORD}\n"));
+        assert!(is_done && reply == "grace may sign in as administrator\n", "{reply}");
         let token = token_of(one, "grace");
         let me = |at: SocketAddr| ask(at, &token, "GET", "/api/v1/me", Value::Null).0;
         until("node 2 knows the sign-in", || me(other) == 200).await;
@@ -217,10 +217,10 @@ fn a_sign_in_outlives_the_node_where_it_began() {
         assert_eq!(me(other), 200);
         // The record of the accounts belonged to the node that was killed.
         until("accounts can be changed again", || sign_in(other, "grace", PASSWORD).0 == 200).await;
-        let (is_done, told) = ctl(other, &["--sign-in", "grace", "account", "list"], &format!("{PASSWORD}\n"));
-        assert!(is_done && told == "grace                     administrator  signed in\n", "{told}");
-        let (is_done, told) = ctl(other, &["account", "password", "grace"], "another long password\n");
-        assert!(is_done && told.contains("must sign in again"), "{told}");
+        let (is_done, reply) = ctl(other, &["--sign-in", "grace", "account", "list"], &format!("{PASSWORD}\n"));
+        assert!(is_done && reply == "grace                     administrator  signed in\n", "{reply}");
+        let (is_done, reply) = ctl(other, &["account", "password", "grace"], "another long password\n");
+        assert!(is_done && reply.contains("must sign in again"), "{reply}");
         assert_eq!((me(other), sign_in(other, "grace", "another long password").0), (401, 200));
         pair.stop();
     });

@@ -111,14 +111,13 @@ fn refusal(at_ms: u64, user: &str) -> RefusalView {
 struct Rig {
     backend: Arc<Set>,
     server: AdminServer,
-    life: Incarnation,
+    incarnation: Incarnation,
 }
 
 impl Rig {
     async fn start() -> Self {
         let store = MemoryStore::new();
-        let Ok(Reply::Joined { incarnation: life, .. }) = store.propose(Command::Join { node: "node1".into() }).await
-        else {
+        let Ok(Reply::Joined { incarnation, .. }) = store.propose(Command::Join { node: "node1".into() }).await else {
             panic!("it joins")
         };
         let service = Some(service());
@@ -142,14 +141,15 @@ impl Rig {
         let backend = Arc::new(Set { store, state });
         let config = Admin { listen: vec!["tcp://127.0.0.1:0".parse().unwrap()], ..Admin::default() };
         let server = AdminServer::start(&config, backend.clone()).await.unwrap();
-        Self { backend, server, life }
+        Self { backend, server, incarnation }
     }
 
     /// Writes the record of a session. Its content does not matter.
     async fn touch(&self, id: &str) {
         let key: Arc<str> = format!("session/{id}").into();
         let expected = self.backend.store.read(&key).map_or(0, |record| record.version);
-        let change = Change::Put { writer: self.life, key, expected, claims: Claims::default(), body: vec![1].into() };
+        let change =
+            Change::Put { writer: self.incarnation, key, expected, claims: Claims::default(), body: vec![1].into() };
         let reply = self.backend.store.propose(Command::Batch { changes: vec![change] }).await.unwrap();
         assert!(matches!(reply, Reply::Applied { .. }), "{reply:?}");
     }
@@ -187,8 +187,8 @@ impl Follower {
         loop {
             let mut line = String::new();
             assert!(self.lines.read_line(&mut line).expect("an event in time") > 0, "the stream is over");
-            if let Some(told) = line.strip_prefix("id: ") {
-                id = told.trim().to_owned();
+            if let Some(value) = line.strip_prefix("id: ") {
+                id = value.trim().to_owned();
             } else if let Some(kind) = line.strip_prefix("event: ") {
                 event = kind.trim().to_owned();
             } else if let Some(data) = line.strip_prefix("data: ") {
@@ -223,10 +223,10 @@ async fn each_change_is_told_once_in_its_own_words() {
     let (_, hello) = follower.next();
     assert_eq!((hello["kind"].as_str(), hello["node"].as_str()), (Some("hello"), Some("node1")));
     looked().await;
-    let told = |follower: &mut Follower| follower.next().1;
+    let next_event = |follower: &mut Follower| follower.next().1;
 
     rig.backend.change(|state| (state.link.state, state.link.last_error) = ("down".into(), Some("no answer".into())));
-    let event = told(&mut follower);
+    let event = next_event(&mut follower);
     let words = ["kind", "node"].map(|key| event[key].as_str().unwrap_or_default().to_owned());
     assert_eq!((words, event["link"]["last_error"].as_str()), (["link", "node1"].map(String::from), Some("no answer")));
 
@@ -234,7 +234,7 @@ async fn each_change_is_told_once_in_its_own_words() {
         let service = state.node.service.as_mut().unwrap();
         (service.is_ready, service.not_ready, service.is_draining) = (false, vec!["it is draining".into()], true);
     });
-    let event = told(&mut follower);
+    let event = next_event(&mut follower);
     assert_eq!(
         (&event["kind"], &event["is_draining"], &event["is_ready"]),
         (&"node".into(), &true.into(), &false.into())
@@ -242,7 +242,7 @@ async fn each_change_is_told_once_in_its_own_words() {
 
     rig.backend
         .change(|state| state.refusals.splice(0..0, [refusal(6, "later"), refusal(5, "same moment")]).for_each(drop));
-    let users = [told(&mut follower), told(&mut follower)].map(|event| event["refusal"]["user"].clone());
+    let users = [next_event(&mut follower), next_event(&mut follower)].map(|event| event["refusal"]["user"].clone());
     assert_eq!(users, ["same moment", "later"], "the older one first, and none that was there");
 
     let takeover = TakeoverView {
@@ -255,24 +255,24 @@ async fn each_change_is_told_once_in_its_own_words() {
         gap_ms: 41,
     };
     rig.backend.change(|state| state.node.service.as_mut().unwrap().last_takeover = Some(takeover.clone()));
-    let event = told(&mut follower);
+    let event = next_event(&mut follower);
     assert_eq!((&event["kind"], &event["takeover"]["gap_ms"]), (&"takeover".into(), &41.into()));
 
     rig.backend.change(|state| state.node.service.as_mut().unwrap().sessions = 2);
-    assert_eq!(told(&mut follower)["kind"], "load");
+    assert_eq!(next_event(&mut follower)["kind"], "load");
     // Values that change all the time cause no event: the next event is about the session.
     rig.backend.change(|state| (state.node.uptime_s, state.link.heartbeat_rtt_ms) = (99, Some(7)));
     tokio::time::sleep(Duration::from_millis(700)).await;
 
     rig.backend.change(|state| state.sessions = vec![session("alice", &[])]);
     rig.touch("alice").await;
-    let event = told(&mut follower);
+    let event = next_event(&mut follower);
     assert_eq!((&event["kind"], &event["session"]["user"]), (&"session".into(), &"sip:alice@contoso.com".into()));
     rig.touch("alice").await;
     tokio::time::sleep(Duration::from_millis(500)).await;
     rig.backend.change(|state| state.sessions = vec![session("alice", &["alerting"])]);
     rig.touch("alice").await;
-    let event = told(&mut follower);
+    let event = next_event(&mut follower);
     assert_eq!(
         (&event["kind"], &event["calls"][0]["state"]),
         (&"calls".into(), &"alerting".into()),
@@ -280,7 +280,7 @@ async fn each_change_is_told_once_in_its_own_words() {
     );
     rig.backend.change(|state| state.sessions.clear());
     rig.touch("alice").await;
-    let event = told(&mut follower);
+    let event = next_event(&mut follower);
     assert_eq!((&event["kind"], &event["id"]), (&"session_ended".into(), &"alice".into()));
 }
 
@@ -313,14 +313,14 @@ async fn many_sessions_at_once_are_one_event() {
     for n in 0..2_000 {
         rig.touch(&n.to_string()).await;
     }
-    let mut told = 0;
+    let mut together = 0;
     let mut ended = 0;
-    while told + ended < 2_000 {
+    while together + ended < 2_000 {
         let (_, event) = follower.next();
-        told += event["changed"].as_u64().unwrap_or_default();
+        together += event["changed"].as_u64().unwrap_or_default();
         ended += u64::from(event["kind"] == "session_ended");
     }
-    assert!(told > 1_000 && ended <= 1_000, "{told} together, {ended} alone");
+    assert!(together > 1_000 && ended <= 1_000, "{together} together, {ended} alone");
 }
 
 #[tokio::test(flavor = "multi_thread")]

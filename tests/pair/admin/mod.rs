@@ -13,7 +13,7 @@ use std::sync::mpsc::{Receiver, channel};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use crate::dashboard::{stranger, told};
+use crate::dashboard::{fake_node, stranger};
 use futures_util::future::BoxFuture;
 use lyncpin::admin::{
     AdminCommand, AdminServer, Backend, ClusterView, Done, LinkView, NodeView, NotDone, RefusalView, SessionColumn,
@@ -284,8 +284,8 @@ async fn beyond_this_machine_the_api_uses_tls() {
     let (certificate, key) = certificate();
     let rig = AdminRig::with_tls(&certificate, &key).await;
     assert_eq!(rig.ask("GET /livez HTTP/1.1\r\nHost: x").0, 0, "plain HTTP gets no byte of HTTP back");
-    let (is_done, said) = rig.status(&certificate).await;
-    assert_eq!((is_done, &said["node"]["version"]), (true, &"9.9.9".into()), "{said:#}");
+    let (is_done, output) = rig.status(&certificate).await;
+    assert_eq!((is_done, &output["node"]["version"]), (true, &"9.9.9".into()), "{output:#}");
 }
 
 #[tokio::test]
@@ -296,15 +296,15 @@ async fn a_certificate_that_was_renewed_is_shown_without_a_restart() {
     for (name, text) in [("cert.pem", &new), ("key.pem", &new_key)] {
         std::fs::write(rig._folder.path().join(name), text).unwrap();
     }
-    let mut said = (false, serde_json::Value::Null);
+    let mut output = (false, serde_json::Value::Null);
     for _ in 0..100 {
-        said = rig.status(&new).await;
-        if said.0 {
+        output = rig.status(&new).await;
+        if output.0 {
             break;
         }
         tokio::time::sleep(Duration::from_millis(100)).await;
     }
-    assert!(said.0, "{:#}", said.1);
+    assert!(output.0, "{:#}", output.1);
     assert!(!rig.status(&old).await.0, "the old one is gone");
 }
 

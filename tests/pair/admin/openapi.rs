@@ -11,7 +11,7 @@ use lyncpin::admin::{
 };
 use serde_json::{Value, json};
 
-use super::told::{AdminRig, PASSWORD, well};
+use super::fake_node::{AdminRig, PASSWORD, well};
 
 /// The part of JSON Schema that the document uses, but stricter: an object has every named property, and no other.
 struct Document(Value);
@@ -58,10 +58,10 @@ impl Document {
             }
             Value::Object(fields) => match schema["properties"].as_object() {
                 Some(named) => {
-                    let (there, told): (BTreeSet<&String>, BTreeSet<&String>) =
+                    let (there, reply): (BTreeSet<&String>, BTreeSet<&String>) =
                         (fields.keys().collect(), named.keys().collect());
                     let odd =
-                        there.symmetric_difference(&told).map(|name| format!("{at}.{name} stands on one side alone"));
+                        there.symmetric_difference(&reply).map(|name| format!("{at}.{name} stands on one side alone"));
                     let inner = fields.iter().filter_map(|(name, value)| Some((name, value, named.get(name)?)));
                     let inner =
                         inner.flat_map(|(name, value, schema)| self.faults(value, schema, &format!("{at}.{name}")));
@@ -83,9 +83,9 @@ impl Document {
 
     /// Compares an answer with those of its operation. Returns whether it has a schema.
     fn has(&self, what: &str, operation: &Value, answer: &Answer) -> bool {
-        let told = self.resolved(&operation["responses"][answer.status.to_string()]);
-        assert!(told.is_object(), "{what}: {} is not in the document", answer.status);
-        let Some(content) = told["content"][&answer.kind].as_object() else {
+        let reply = self.resolved(&operation["responses"][answer.status.to_string()]);
+        assert!(reply.is_object(), "{what}: {} is not in the document", answer.status);
+        let Some(content) = reply["content"][&answer.kind].as_object() else {
             panic!("{what}: {} as {:?} is not in the document", answer.status, answer.kind)
         };
         let has_schema = answer.kind == "application/json" && !what.ends_with("/api/openapi.json");
@@ -173,7 +173,7 @@ async fn every_answer_is_as_the_document_says() {
             let real = path.replace("{part}", "main.js").replace("{id}", "2").replace("{name}", "grace");
             let example = example(path, &methods[method]);
             let (real, body) = example.clone().unwrap_or((real, String::new()));
-            rig.backend.change(|told| *told = well(""));
+            rig.backend.change(|views| *views = well(""));
             let answer = send(&rig, &method.to_uppercase(), &real, &body);
             // The phone page's routes first ask who it is.
             let is_of_phone = path.starts_with("/api/v1/phone");
@@ -240,11 +240,11 @@ async fn what_is_done_is_told_as_the_document_says() {
 }
 
 /// The next kind of event after this one, so that none is left out.
-fn after(event: &Event, told: &Value) -> Option<Event> {
+fn after(event: &Event, reply: &Value) -> Option<Event> {
     let call =
         || CallView { state: "hold".into(), with: vec!["5102".into()], names: vec!["Bob".into()], since_ms: None };
     let judgement = || Readiness::of(vec!["node2 does not answer".into()]);
-    let one = |name: &str| told[name][0].clone();
+    let one = |name: &str| reply[name][0].clone();
     let takeover =
         TakeoverView { at_ms: 1, is_planned: true, from: None, to: "node1".into(), moved: 1, stayed: 0, gap_ms: 1 };
     Some(match event {
@@ -289,13 +289,13 @@ async fn every_event_is_as_the_document_says() {
     let rig = AdminRig::open("", None).await;
     let document = document(&rig).await;
     let schema = &document.0["components"]["schemas"]["Event"];
-    let told = well("");
+    let reply = well("");
     let mut kinds = BTreeSet::new();
     let mut next = Some(Event::Hello { node: "node1".into(), version: "1".into() });
     while let Some(event) = next {
         document.fits(&serde_json::to_value(&event).unwrap(), schema, event.kind());
         kinds.insert(event.kind().to_owned());
-        next = after(&event, &told);
+        next = after(&event, &reply);
     }
     let mapped = schema["discriminator"]["mapping"].as_object().expect("kinds");
     assert_eq!(kinds, mapped.keys().cloned().collect());

@@ -26,16 +26,16 @@ async fn signed_in(pair: &mut Pair, count: usize) -> Vec<RccUser> {
 }
 
 /// Repeats a request until its response is as expected.
-async fn told(pair: &Pair, id: u32, what: &[&str], is_so: impl Fn(&Value) -> bool) -> Value {
-    let mut told = Value::Null;
+async fn status_when(pair: &Pair, id: u32, what: &[&str], is_so: impl Fn(&Value) -> bool) -> Value {
+    let mut reply = Value::Null;
     for _ in 0..500 {
-        told = pair.ctl(id, what).await.1;
-        if is_so(&told) {
-            return told;
+        reply = pair.ctl(id, what).await.1;
+        if is_so(&reply) {
+            return reply;
         }
         tokio::time::sleep(Duration::from_millis(20)).await;
     }
-    panic!("{what:?}: {told:#}");
+    panic!("{what:?}: {reply:#}");
 }
 
 /// Regression: hyper drops a handler when its client disconnects. The switchover stopped half-way, and no node
@@ -45,7 +45,7 @@ fn a_switchover_whose_operator_goes_away_goes_on_to_its_end() {
     run(async {
         let mut pair = Pair::start(16).await;
         let users = signed_in(&mut pair, 16).await;
-        told(&pair, 1, &["status"], |status| status["cluster"]["ready_for_switchover"]["is_so"] == true).await;
+        status_when(&pair, 1, &["status"], |status| status["cluster"]["ready_for_switchover"]["is_so"] == true).await;
         // Sessions with open services cannot move yet. The operator disconnects meanwhile.
         pair.delay(1_000).await;
         let numbers: Vec<String> = (0..4).map(|n| format!("tel:+1206555000{n}")).collect();
@@ -55,15 +55,15 @@ fn a_switchover_whose_operator_goes_away_goes_on_to_its_end() {
             let mut operator = TcpStream::connect(pair.admin_address(1)).unwrap();
             let head = "POST /api/v1/switchover HTTP/1.1\r\nHost: localhost\r\nlyncpin-operator: grace\r\nContent-Length: 0\r\n\r\n";
             operator.write_all(head.as_bytes()).unwrap();
-            until("it has begun", || pair.said(1, "an operator begins to change something") == 1).await;
-            assert_eq!(pair.said(1, "an operator changed something"), 0, "it is under way");
+            until("it has begun", || pair.count_logged(1, "an operator begins to change something") == 1).await;
+            assert_eq!(pair.count_logged(1, "an operator changed something"), 0, "it is under way");
             drop(operator);
         };
         let (placed, ()) = tokio::join!(placing, going_away);
         assert!(placed.into_iter().all(|placed| placed.expect("an answer").is_done()), "each call is placed");
         pair.delay(0).await;
-        until("its end is audited", || pair.said(1, "an operator changed something") == 1).await;
-        let found = told(&pair, 2, &["sessions"], |found| found["total"] == 16).await;
+        until("its end is audited", || pair.count_logged(1, "an operator changed something") == 1).await;
+        let found = status_when(&pair, 2, &["sessions"], |found| found["total"] == 16).await;
         let elsewhere: Vec<&Value> =
             found["sessions"].as_array().unwrap().iter().filter(|session| session["node"] != "node2").collect();
         assert!(elsewhere.is_empty(), "{elsewhere:#?}");
@@ -83,14 +83,14 @@ fn calls_refusals_a_broken_users_file_and_a_start_without_a_quorum_are_told() {
         assert!(users[0].make_call("tel:+12065550100").await.unwrap().is_done());
         // The caller's side may already be connected while the called phone still rings.
         let is_talking = |found: &Value| found["sessions"][0]["calls"][0]["with"][0].is_string();
-        let found = told(&pair, 2, &["sessions", "user10001"], is_talking).await;
+        let found = status_when(&pair, 2, &["sessions", "user10001"], is_talking).await;
         let call = &found["sessions"][0]["calls"][0];
         assert!(call["with"][0].as_str().is_some_and(|with| with.ends_with("xx00")), "{call:#}");
         assert!(call["since_ms"].as_u64() > Some(1_700_000_000_000), "{call:#}");
 
         intrude(pair.sip_address(1)).await;
         for asked in [1, 2, 3] {
-            let refusals = told(&pair, asked, &["refusals"], |refusals| refusals[0].is_object()).await;
+            let refusals = status_when(&pair, asked, &["refusals"], |refusals| refusals[0].is_object()).await;
             let refused = &refusals[0];
             assert_eq!((&refused["node"], &refused["line"]), (&json!("node1"), &json!("tel:+14255559999;ext=9999")));
             assert_eq!(refusals.as_array().map(Vec::len), Some(1), "{refusals:#}");
@@ -100,12 +100,12 @@ fn calls_refusals_a_broken_users_file_and_a_start_without_a_quorum_are_told() {
         let file = pair.folder().join("users.csv");
         let good = std::fs::read_to_string(&file).unwrap();
         std::fs::write(&file, format!("{good}sip:new@contoso.com,tel:+1,,,true\n")).unwrap();
-        let (is_done, said) = pair.ctl(1, &["reload"]).await;
-        let why = said["error"].as_str().unwrap_or_default();
-        assert!(!is_done && why.contains("the old one stays in use") && why.contains("line 6"), "{said:#}");
+        let (is_done, output) = pair.ctl(1, &["reload"]).await;
+        let why = output["error"].as_str().unwrap_or_default();
+        assert!(!is_done && why.contains("the old one stays in use") && why.contains("line 6"), "{output:#}");
         std::fs::write(&file, &good).unwrap();
-        let (is_done, said) = pair.ctl(1, &["reload"]).await;
-        assert!(is_done && said["done"].as_str().is_some_and(|done| done.starts_with("4 users")), "{said:#}");
+        let (is_done, output) = pair.ctl(1, &["reload"]).await;
+        assert!(is_done && output["done"].as_str().is_some_and(|done| done.starts_with("4 users")), "{output:#}");
 
         // A row without a user. Both nodes are restarted with this file, as happens by design after fencing.
         std::fs::write(&file, format!("{good}x\n")).unwrap();
@@ -113,7 +113,7 @@ fn calls_refusals_a_broken_users_file_and_a_start_without_a_quorum_are_told() {
             pair.kill(id);
             pair.restart(id).await;
         }
-        let status = told(&pair, 1, &["status"], |status| {
+        let status = status_when(&pair, 1, &["status"], |status| {
             let nodes = status["cluster"]["nodes"].as_array();
             nodes.is_some_and(|nodes| nodes.iter().filter(|node| node["says"]["troubles"][0].is_object()).count() == 2)
         });
@@ -125,7 +125,9 @@ fn calls_refusals_a_broken_users_file_and_a_start_without_a_quorum_are_told() {
         let upgrade = &status["cluster"]["ready_for_upgrade"];
         assert!(upgrade["is_so"] == false && upgrade["reasons"].to_string().contains("users file"), "{upgrade:#}");
         assert_eq!(pair.metric(1, "lyncpin_input_broken{input=\"users_file\"}"), 1.0);
-        assert!(pair.said(1, "starting with what was good last") > 0 && pair.said(1, "csv_fields") == 0);
+        assert!(
+            pair.count_logged(1, "starting with what was good last") > 0 && pair.count_logged(1, "csv_fields") == 0
+        );
         for user in &users {
             user.refresh().await.expect("its users are served");
         }
@@ -141,7 +143,7 @@ fn calls_refusals_a_broken_users_file_and_a_start_without_a_quorum_are_told() {
         pair.restart(2).await;
         assert!(pair.ctl(1, &["reload"]).await.0);
         let differ = |status: &Value| status["cluster"]["troubles"][0]["what"] == "users_differ";
-        let status = told(&pair, 1, &["status"], differ).await;
+        let status = status_when(&pair, 1, &["status"], differ).await;
         let says = status["cluster"]["troubles"][0]["says"].as_str().unwrap();
         assert!(says.contains("node1 has 4 users, node2 has 5 users"), "{says}");
         assert_eq!(
@@ -150,7 +152,7 @@ fn calls_refusals_a_broken_users_file_and_a_start_without_a_quorum_are_told() {
         );
         intrude(pair.sip_address(1)).await;
         for asked in [1, 2, 3] {
-            let refusals = told(&pair, asked, &["refusals"], |refusals| refusals[0].is_object()).await;
+            let refusals = status_when(&pair, asked, &["refusals"], |refusals| refusals[0].is_object()).await;
             let remedy = refusals[0]["remedy"].as_str().unwrap();
             assert!(remedy.contains("node1 has 4 users, node2 has 5 users"), "{remedy}");
         }
@@ -165,11 +167,11 @@ fn calls_refusals_a_broken_users_file_and_a_start_without_a_quorum_are_told() {
         assert!(readiness.starts_with("HTTP/1.1 503 "), "{readiness}");
         let (_, status) = pair.ctl(1, &["status"]).await;
         assert_eq!(status["node"]["service"]["not_ready"], json!([waits]), "{status:#}");
-        let (is_done, said) = pair.ctl(1, &["drain"]).await;
-        assert!(!is_done && said["error"].as_str().is_some_and(|why| why.contains(waits)), "{said:#}");
+        let (is_done, output) = pair.ctl(1, &["drain"]).await;
+        assert!(!is_done && output["error"].as_str().is_some_and(|why| why.contains(waits)), "{output:#}");
         pair.spawn(2);
         pair.until_it_serves(1).await;
-        told(&pair, 1, &["status"], |status| status["cluster"]["leader"].is_u64()).await;
+        status_when(&pair, 1, &["status"], |status| status["cluster"]["leader"].is_u64()).await;
         pair.stop();
     });
 }
@@ -198,7 +200,7 @@ fn the_history_of_both_nodes_is_shown_by_either_and_commands_reach_the_other_one
             })
         };
         for asked in [1, 2, 3] {
-            told(&pair, asked, &["history"], |found| {
+            status_when(&pair, asked, &["history"], |found| {
                 let kinds = [("refusal", "refused"), ("node", "started, version")];
                 kinds.iter().all(|(kind, says)| has(found, kind, "node1", says))
                     && has(found, "node", "node2", "started")
@@ -209,17 +211,17 @@ fn the_history_of_both_nodes_is_shown_by_either_and_commands_reach_the_other_one
 
         let answer = order(&pair, 1, "/api/v1/nodes/node2/reload");
         assert!(answer.starts_with("HTTP/1.1 200 ") && answer.contains("certificates are as their files"), "{answer}");
-        until("node 2 writes the audit line", || pair.said(2, "an operator changed something") == 1).await;
+        until("node 2 writes the audit line", || pair.count_logged(2, "an operator changed something") == 1).await;
         let reloaded = |found: &Value| has(found, "change", "node2", "reloaded users and certificates");
-        let found = told(&pair, 1, &["history", "grace"], reloaded).await;
+        let found = status_when(&pair, 1, &["history", "grace"], reloaded).await;
         assert_eq!((found["entries"].as_array().unwrap().len(), &found["entries"][0]["by"]), (1, &json!("grace")));
         let answer = order(&pair, 1, "/api/v1/nodes/node9/drain");
         assert!(answer.starts_with("HTTP/1.1 409 ") && answer.contains("no node node9"), "{answer}");
 
-        told(&pair, 1, &["status"], |status| status["cluster"]["ready_for_switchover"]["is_so"] == true).await;
+        status_when(&pair, 1, &["status"], |status| status["cluster"]["ready_for_switchover"]["is_so"] == true).await;
         let answer = order(&pair, 1, "/api/v1/nodes/node2/drain");
         assert!(answer.contains("node2 can be stopped now"), "{answer}");
-        told(&pair, 1, &["status"], |status| status["cluster"]["drained"]["can_be_stopped"] == "node2").await;
+        status_when(&pair, 1, &["status"], |status| status["cluster"]["drained"]["can_be_stopped"] == "node2").await;
 
         // Entries are written within a second. A process that is killed earlier loses them.
         let files = || std::fs::read_dir(pair.folder().join("data2/history")).into_iter().flatten().flatten();
@@ -232,10 +234,10 @@ fn the_history_of_both_nodes_is_shown_by_either_and_commands_reach_the_other_one
         let is_missing = |found: &Value| {
             found["missing"][0]["node"] == "node2" && has(found, "node", "node1", "node2 does not answer")
         };
-        told(&pair, 1, &["history"], is_missing).await;
+        status_when(&pair, 1, &["history"], is_missing).await;
         pair.restart(2).await;
         // Its entries from before are still there.
-        told(&pair, 1, &["history"], |found| found["missing"] == json!([]) && reloaded(found)).await;
+        status_when(&pair, 1, &["history"], |found| found["missing"] == json!([]) && reloaded(found)).await;
         let (_, table) = pair.command(1, &["ctl", "--config"], &["history", "--csv"]);
         assert!(table.contains("\"grace\"") && table.contains("\"refusal\""), "{table}");
         pair.stop();
@@ -247,11 +249,11 @@ fn a_broken_users_file_forbids_an_upgrade() {
     run(async {
         let pair = Pair::start(2).await;
         let is_ready = |status: &Value| status["cluster"]["ready_for_upgrade"]["is_so"] == true;
-        told(&pair, 1, &["status"], is_ready).await;
+        status_when(&pair, 1, &["status"], is_ready).await;
         let file = pair.folder().join("users.csv");
         std::fs::write(&file, std::fs::read_to_string(&file).unwrap() + "x\n").unwrap();
         assert!(!pair.ctl(1, &["reload"]).await.0);
-        let status = told(&pair, 1, &["status"], |status| !is_ready(status)).await;
+        let status = status_when(&pair, 1, &["status"], |status| !is_ready(status)).await;
         assert!(status["cluster"]["ready_for_upgrade"]["reasons"].to_string().contains("users file"), "{status:#}");
         pair.stop();
     });
@@ -270,22 +272,22 @@ fn a_node_without_file_descriptors_says_so_and_still_answers_its_operator() {
         };
         let open = std::fs::read_dir(format!("/proc/{pid}/fd")).unwrap().count();
         limit(open + 1);
-        let is_told = |page: &str, words: &str| pair.page(1, page).is_ok_and(|page| page.contains(words));
-        until("it is not ready", || is_told("/readyz", "no file descriptor")).await;
+        let is_reported = |page: &str, words: &str| pair.page(1, page).is_ok_and(|page| page.contains(words));
+        until("it is not ready", || is_reported("/readyz", "no file descriptor")).await;
         // Operators with open connections do not lock others out.
         let held: Vec<TcpStream> = (0..5).map(|_| TcpStream::connect(pair.admin_address(1)).unwrap()).collect();
         assert_eq!(pair.metric(1, "lyncpin_ready"), 0.0);
         assert_eq!(pair.metric(1, "lyncpin_open_files_max"), (open + 1) as f64);
         for asked in [1, 2] {
             let why = |status: &Value| status["cluster"]["nodes"][0]["says"]["service"]["not_ready"].to_string();
-            told(&pair, asked, &["status"], |status| why(status).contains("LimitNOFILE")).await;
+            status_when(&pair, asked, &["status"], |status| why(status).contains("LimitNOFILE")).await;
         }
         drop(held);
         for user in &users {
             user.refresh().await.expect("who is connected is served");
         }
         limit(4_096);
-        until("it is ready again", || is_told("/readyz", "200 OK")).await;
+        until("it is ready again", || is_reported("/readyz", "200 OK")).await;
         pair.stop();
     });
 }

@@ -4,8 +4,8 @@ use std::process::Command;
 
 use serde_json::{Value, json};
 
+use super::fake_node::AdminRig;
 use super::openapi::{Answer, send};
-use super::told::AdminRig;
 
 const BOB: &str = "/api/v1/users/5f0c27d1a3b94e66";
 
@@ -148,8 +148,8 @@ async fn the_command_line_enters_exports_imports_and_removes() {
     );
     let erin = ["add", "erin@contoso.com", "tel:5105", "5105", "--name", "=1+1"];
     assert!(lyncpin(&rig, &erin).0);
-    let (is_done, told) = lyncpin(&rig, &["add", "frank", "tel:5106", "5106"]);
-    assert!(!is_done && told.contains("user: allowed is a SIP address"), "{told}");
+    let (is_done, reply) = lyncpin(&rig, &["add", "frank", "tel:5106", "5106"]);
+    assert!(!is_done && reply.contains("user: allowed is a SIP address"), "{reply}");
 
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("users.csv");
@@ -157,14 +157,14 @@ async fn the_command_line_enters_exports_imports_and_removes() {
     let (_, table) = lyncpin(&rig, &["list", "--csv"]);
     assert!(table.contains("\"'=1+1\""), "no formula: {table}");
     std::fs::write(&file, &table).unwrap();
-    let (is_done, told) = lyncpin(&rig, &["import", path, "--dry-run"]);
-    assert!(is_done && told.contains("5 valid users: 3 new, 0 changed, 2 as before; 0 to remove"), "{told}");
+    let (is_done, reply) = lyncpin(&rig, &["import", path, "--dry-run"]);
+    assert!(is_done && reply.contains("5 valid users: 3 new, 0 changed, 2 as before; 0 to remove"), "{reply}");
     assert!(lyncpin(&rig, &["remove", "ERIN@contoso.com"]).0);
     assert_eq!(names(&rig).len(), 4);
 
     std::fs::write(&file, "sip,line,device\nerin@contoso.com,tel:5105,5105\nfrank,tel:5106,5106\n").unwrap();
-    let (is_done, told) = lyncpin(&rig, &["import", path]);
-    assert!(!is_done && told.contains("line 3, sip") && told.contains("1 row is faulty"), "{told}");
+    let (is_done, reply) = lyncpin(&rig, &["import", path]);
+    assert!(!is_done && reply.contains("line 3, sip") && reply.contains("1 row is faulty"), "{reply}");
     assert_eq!(names(&rig).len(), 5, "the other row was entered");
     assert!(!lyncpin(&rig, &["remove", "alice@contoso.com"]).0, "the user is from Active Directory");
 }

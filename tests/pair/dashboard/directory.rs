@@ -2,9 +2,9 @@
 
 use serde_json::json;
 
+use super::appearance::is_legible_everywhere;
 use super::browser::Browser;
-use super::looks::is_legible_everywhere;
-use super::told::AdminRig;
+use super::fake_node::AdminRig;
 
 async fn open(browser: &Browser, rig: &AdminRig) {
     browser.open("about:blank").await;

@@ -2,9 +2,9 @@
 
 use serde_json::json;
 
+use super::appearance::is_legible_everywhere;
 use super::browser::{Browser, ENTER, TAB};
-use super::looks::is_legible_everywhere;
-use super::told::AdminRig;
+use super::fake_node::AdminRig;
 
 const ARROW_LEFT: &str = "\u{E012}";
 const HOME: &str = "\u{E011}";
@@ -61,7 +61,7 @@ pub async fn the_history_is_searched_and_its_graphs_are_read_with_the_keyboard(b
     write(browser, "history-until", "").await;
     browser.until(&format!("{ROWS} === 7")).await;
     // The whole history of one user, from the card. Usually, the other party of a call is not stored by name.
-    rig.backend.change(|told| told["history"]["entries"][2]["name"] = json!(""));
+    rig.backend.change(|views| views["history"]["entries"][2]["name"] = json!(""));
     browser.run("location.hash = '#history/alice@contoso.com'").await;
     browser.until(&format!("{ROWS} === 4")).await;
     browser.until_text("#entries", "With a number that ends with 02.").await;
@@ -72,7 +72,7 @@ pub async fn a_missing_part_is_named_and_texts_stay_text(browser: &Browser) {
     let word = r#"<img src="https://evil.example/x" onerror="window.hit = 1">"#;
     let rig = AdminRig::open(word, None).await;
     rig.backend
-        .change(|told| told["history"]["missing"] = json!([{ "node": "node2", "why": format!("silent {word}") }]));
+        .change(|views| views["history"]["missing"] = json!([{ "node": "node2", "why": format!("silent {word}") }]));
     open(browser, &rig, "#history").await;
     let missing = browser.until_text("#history-missing", "The part of node2 is missing").await;
     assert!(missing.contains("onerror="), "{missing}");

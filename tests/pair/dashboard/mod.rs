@@ -1,15 +1,15 @@
 //! The admin page in a real browser: with a node whose status the test sets, and with a real pair during failures.
 
-mod asked;
+mod appearance;
 mod browser;
 mod directory;
+pub mod fake_node;
 mod history;
-mod looks;
 mod phone;
 mod real;
 mod sign_in;
 pub mod stranger;
-pub mod told;
+mod token_prompt;
 mod users;
 mod views;
 
@@ -25,14 +25,14 @@ fn the_page_shows_what_it_is_told() {
     }
     pair::run(async {
         let browser = Browser::start().await;
-        looks::whatever_is_told_stays_text(&browser).await;
-        looks::every_word_can_be_read_in_either_light(&browser).await;
-        looks::a_phone_shows_all_without_going_sideways(&browser).await;
-        looks::a_node_that_starts_says_what_it_waits_for(&browser).await;
-        looks::a_pair_without_a_pbx_is_told_as_one_trouble(&browser).await;
-        looks::what_must_be_fixed_is_told_before_anything_else(&browser).await;
-        looks::the_machine_that_may_be_stopped_is_named(&browser).await;
-        looks::a_witness_shows_the_pair_and_nothing_it_does_not_know(&browser).await;
+        appearance::whatever_is_told_stays_text(&browser).await;
+        appearance::every_word_can_be_read_in_either_light(&browser).await;
+        appearance::a_phone_shows_all_without_going_sideways(&browser).await;
+        appearance::a_node_that_starts_says_what_it_waits_for(&browser).await;
+        appearance::a_pair_without_a_pbx_is_told_as_one_trouble(&browser).await;
+        appearance::what_must_be_fixed_is_told_before_anything_else(&browser).await;
+        appearance::the_machine_that_may_be_stopped_is_named(&browser).await;
+        appearance::a_witness_shows_the_pair_and_nothing_it_does_not_know(&browser).await;
         views::the_address_selects_the_view(&browser).await;
         views::settings_show_certificates_before_they_expire(&browser).await;
         users::a_user_is_found_and_the_card_has_the_whole_story(&browser).await;
@@ -49,11 +49,11 @@ fn the_page_shows_what_it_is_told() {
         history::a_missing_part_is_named_and_texts_stay_text(&browser).await;
         history::a_phone_is_tested_and_the_other_node_gets_commands(&browser).await;
         directory::a_refused_sign_in_has_the_entry_that_was_meant(&browser).await;
-        asked::the_token_is_asked_for_and_kept_in_the_tab(&browser).await;
+        token_prompt::the_token_is_asked_for_and_kept_in_the_tab(&browser).await;
         sign_in::a_viewer_is_offered_nothing_that_is_refused(&browser).await;
         sign_in::an_administrator_adds_changes_and_removes_accounts(&browser).await;
-        asked::a_lost_node_is_told_and_found_again(&browser).await;
-        asked::a_node_that_says_nothing_is_told_too(&browser).await;
+        token_prompt::a_lost_node_is_told_and_found_again(&browser).await;
+        token_prompt::a_node_that_says_nothing_is_told_too(&browser).await;
     });
 }
 

@@ -12,9 +12,9 @@ use tokio::io::copy_bidirectional;
 use tokio::net::{TcpListener, TcpStream};
 use ureq::http;
 
+use super::appearance::is_legible_everywhere;
 use super::browser::{Browser, ENTER, TAB};
-use super::looks::is_legible_everywhere;
-use super::told::PASSWORD;
+use super::fake_node::PASSWORD;
 use crate::support::pair::{Beside, PATIENCE, Pair};
 
 /// The first user has a second phone, which no other user needs here.
@@ -60,13 +60,13 @@ async fn one_name(nodes: Vec<SocketAddr>) -> SocketAddr {
     address
 }
 
-struct Office {
+struct Site {
     pair: Pair,
     /// The phone page, at whichever node.
     page: SocketAddr,
 }
 
-impl Office {
+impl Site {
     /// Four phones. Grace has two of them.
     async fn open() -> Self {
         let pages: BTreeMap<u32, SocketAddr> = (1..=2).map(|id| (id, free_address().unwrap())).collect();
@@ -76,7 +76,7 @@ impl Office {
         let links = pages.iter().map(|(id, address)| (*id, section(address))).collect();
         let pair = Pair::start_beside("wan", 4, false, None, Beside { links, ..Beside::default() }).await;
         let page = one_name(pages.into_values().collect()).await;
-        let office = Self { pair, page };
+        let site = Self { pair, page };
         for (user, device, name) in [
             ("10001", "10001", "Grace Hopper"),
             ("10001", SECOND_PHONE, "Grace Hopper"),
@@ -87,14 +87,14 @@ impl Office {
                 "user": format!("sip:user{user}@contoso.com"), "line": line(device), "device": device,
                 "name": name, "department": "Sales",
             });
-            assert_eq!(office.administer("/api/v1/users", entry).await.0, 200, "{name}");
+            assert_eq!(site.administer("/api/v1/users", entry).await.0, 200, "{name}");
         }
         for (account, user) in [("grace", "10001"), ("zoe", "10002")] {
             let user = format!("sip:user{user}@contoso.com");
             let account = json!({ "name": account, "role": "user", "password": PASSWORD, "user": user });
-            assert_eq!(office.administer("/api/v1/accounts", account).await.0, 200);
+            assert_eq!(site.administer("/api/v1/accounts", account).await.0, 200);
         }
-        office
+        site
     }
 
     async fn administer(&self, path: &str, body: Value) -> (u16, Value) {
@@ -103,9 +103,9 @@ impl Office {
 
     async fn token(&self, name: &str) -> String {
         let credentials = json!({ "name": name, "password": PASSWORD });
-        let (status, told) = ask(self.page, "", "POST", "/api/v1/phone/sign-in", credentials).await;
-        assert_eq!(status, 200, "{told}");
-        told["token"].as_str().unwrap().to_owned()
+        let (status, reply) = ask(self.page, "", "POST", "/api/v1/phone/sign-in", credentials).await;
+        assert_eq!(status, 200, "{reply}");
+        reply["token"].as_str().unwrap().to_owned()
     }
 
     /// Waits until the phone's state is as wanted.
@@ -141,14 +141,14 @@ impl Office {
 }
 
 pub async fn a_person_chooses_a_phone_and_uses_it_while_its_node_is_killed() {
-    let mut office = Office::open().await;
-    let lync = office.pair.users(1, 1).await.remove(0);
+    let mut site = Site::open().await;
+    let lync = site.pair.users(1, 1).await.remove(0);
     lync.sign_in().await.unwrap();
 
     // With the keyboard alone, up to the first call.
     let browser = Browser::start().await;
     browser.resize(1280, 1000).await;
-    browser.open(&format!("http://{}/", office.page)).await;
+    browser.open(&format!("http://{}/", site.page)).await;
     browser.until("document.activeElement.id === 'phone-account'").await;
     browser.pictures("phone-sign-in").await;
     browser.type_in("grace").await;
@@ -173,7 +173,7 @@ pub async fn a_person_chooses_a_phone_and_uses_it_while_its_node_is_killed() {
 
     // Lync was signed in before, and shows the calls of the chosen phone without a new sign-in.
     let from = Some("+14165550199".to_owned());
-    office.ask_pbx(Request::Ring { device: SECOND_PHONE.into(), from: from.clone() }).await;
+    site.ask_pbx(Request::Ring { device: SECOND_PHONE.into(), from: from.clone() }).await;
     browser.until_text("#calls", "calls you").await;
     lync.until(PATIENCE, |view| view.in_phase(Phase::Alerting))
         .await
@@ -191,14 +191,14 @@ pub async fn a_person_chooses_a_phone_and_uses_it_while_its_node_is_killed() {
     browser.pictures("phone-search").await;
     browser.press(&[ENTER]).await;
     browser.until_text("#calls", "ringing").await;
-    office.ask_pbx(Request::Answer { device: Some("10002".into()), call: None }).await;
+    site.ask_pbx(Request::Answer { device: Some("10002".into()), call: None }).await;
     browser.until_text("#calls", "on hold").await;
     browser.until_text("#calls", "Zoë Weiß").await;
     browser.until("document.querySelector('[data-do=connect]')").await;
     browser.pictures("phone-two-calls").await;
     is_legible_everywhere(&browser, "two calls").await;
 
-    office.pair.kill(1);
+    site.pair.kill(1);
     // The page goes on at the other node, with both calls and without another sign-in.
     browser.until("document.querySelectorAll('#calls li').length === 2").await;
     browser.run("document.querySelector('[data-state=talking] [data-do=end]').click()").await;
@@ -210,21 +210,21 @@ pub async fn a_person_chooses_a_phone_and_uses_it_while_its_node_is_killed() {
     browser.run("document.querySelector('[data-do=end]').click()").await;
     browser.until("document.querySelectorAll('#calls li').length === 0").await;
 
-    office.ask_pbx(Request::Ring { device: SECOND_PHONE.into(), from }).await;
+    site.ask_pbx(Request::Ring { device: SECOND_PHONE.into(), from }).await;
     browser.until_text("#calls", "calls you").await;
-    office.ask_pbx(Request::Answer { device: Some(SECOND_PHONE.into()), call: None }).await;
+    site.ask_pbx(Request::Answer { device: Some(SECOND_PHONE.into()), call: None }).await;
     browser.until_text("#calls", "talking").await;
-    office.ask_pbx(Request::Hangup { device: SECOND_PHONE.into(), call: None }).await;
-    office.ask_pbx(Request::Dial { device: "10003".into(), to: SECOND_PHONE.into() }).await;
+    site.ask_pbx(Request::Hangup { device: SECOND_PHONE.into(), call: None }).await;
+    site.ask_pbx(Request::Dial { device: "10003".into(), to: SECOND_PHONE.into() }).await;
     browser.until_text("#calls", "Linus <b>Bold</b>").await;
-    office.ask_pbx(Request::Hangup { device: "10003".into(), call: None }).await;
+    site.ask_pbx(Request::Hangup { device: "10003".into(), call: None }).await;
     let missed = browser.until_text("#missed", "Linus <b>Bold</b>").await;
     assert!(!missed.contains("0199"), "an answered call is not missed: {missed}");
     browser.run("document.getElementById('quiet').click()").await;
     browser.until("document.getElementById('quiet').checked").await;
     browser.pictures("phone-missed").await;
     is_legible_everywhere(&browser, "a missed call").await;
-    office.pair.stop();
+    site.pair.stop();
 }
 
 /// The first call in this state; null: there is none.
@@ -234,23 +234,23 @@ fn call_in(phone: &Value, state: &str) -> Value {
 }
 
 pub async fn calls_are_held_transferred_and_forwarded() {
-    let office = Office::open().await;
-    let [grace, zoe] = [office.token("grace").await, office.token("zoe").await];
+    let site = Site::open().await;
+    let [grace, zoe] = [site.token("grace").await, site.token("zoe").await];
     let choice = json!({ "line": line("10001"), "device": "10001" });
-    assert_eq!(ask(office.page, &grace, "PUT", "/api/v1/phone/appearance", choice).await.0, 200);
+    assert_eq!(ask(site.page, &grace, "PUT", "/api/v1/phone/appearance", choice).await.0, 200);
     for token in [&grace, &zoe] {
-        office.until(token, "the phone is ready", |phone| phone["status"] == "ready").await;
+        site.until(token, "the phone is ready", |phone| phone["status"] == "ready").await;
     }
     let command = async |token: &str, command: Value| {
-        let (status, told) = ask(office.page, token, "POST", "/api/v1/phone/command", command.clone()).await;
-        assert_eq!(status, 200, "{command}: {told}");
+        let (status, reply) = ask(site.page, token, "POST", "/api/v1/phone/command", command.clone()).await;
+        assert_eq!(status, 200, "{command}: {reply}");
     };
     let until_call = async |token: &str, state: &str| {
-        let phone = office.until(token, state, |phone| call_in(phone, state).is_string()).await;
+        let phone = site.until(token, state, |phone| call_in(phone, state).is_string()).await;
         call_in(&phone, state)
     };
     let until_free = async |token: &str| {
-        office.until(token, "no call is left", |phone| phone["calls"] == json!([])).await;
+        site.until(token, "no call is left", |phone| phone["calls"] == json!([])).await;
     };
 
     command(&grace, json!({ "do": "call", "number": "+12065550100" })).await;
@@ -263,60 +263,60 @@ pub async fn calls_are_held_transferred_and_forwarded() {
     // She asks Zoë first, and then connects both.
     command(&grace, json!({ "do": "call", "number": line("10002") })).await;
     let question = until_call(&grace, "ringing").await;
-    office.ask_pbx(Request::Answer { device: Some("10002".into()), call: None }).await;
+    site.ask_pbx(Request::Answer { device: Some("10002".into()), call: None }).await;
     assert_eq!(until_call(&grace, "talking").await, question);
     command(&grace, json!({ "do": "connect", "held": outside, "active": question })).await;
     until_free(&grace).await;
     let is_outside = |phone: &Value| phone["calls"][0]["number"].as_str().is_some_and(|to| to.contains("2065550100"));
-    office.until(&zoe, "she talks to the outside", is_outside).await;
+    site.until(&zoe, "she talks to the outside", is_outside).await;
     command(&zoe, json!({ "do": "end", "call": until_call(&zoe, "talking").await })).await;
     until_free(&zoe).await;
 
     // A ringing call goes to Zoë at once, and was not missed.
-    office.ask_pbx(Request::Dial { device: "10003".into(), to: "10001".into() }).await;
+    site.ask_pbx(Request::Dial { device: "10003".into(), to: "10001".into() }).await;
     let incoming = until_call(&grace, "incoming").await;
     command(&grace, json!({ "do": "transfer", "call": incoming, "number": line("10002") })).await;
     until_call(&zoe, "incoming").await;
     until_free(&grace).await;
-    office.ask_pbx(Request::Hangup { device: "10003".into(), call: None }).await;
+    site.ask_pbx(Request::Hangup { device: "10003".into(), call: None }).await;
     until_free(&zoe).await;
 
     command(&grace, json!({ "do": "forward", "number": line("10002") })).await;
     let is_forwarded = |phone: &Value| phone["forwarded_to"].as_str().is_some_and(|to| to.contains("10002"));
-    office.until(&grace, "calls are forwarded", is_forwarded).await;
-    office.ask_pbx(Request::Dial { device: "10003".into(), to: "10001".into() }).await;
+    site.until(&grace, "calls are forwarded", is_forwarded).await;
+    site.ask_pbx(Request::Dial { device: "10003".into(), to: "10001".into() }).await;
     until_call(&zoe, "incoming").await;
-    office.ask_pbx(Request::Hangup { device: "10003".into(), call: None }).await;
+    site.ask_pbx(Request::Hangup { device: "10003".into(), call: None }).await;
     until_free(&zoe).await;
     command(&grace, json!({ "do": "forward", "number": null })).await;
-    let phone = office.until(&grace, "calls ring here again", |phone| phone["forwarded_to"].is_null()).await;
+    let phone = site.until(&grace, "calls ring here again", |phone| phone["forwarded_to"].is_null()).await;
     assert_eq!(phone["missed"], json!([]), "each of them was for Zoë");
-    office.pair.stop();
+    site.pair.stop();
 }
 
 pub async fn nobody_controls_the_phone_of_another_person() {
-    let office = Office::open().await;
-    let [grace, zoe] = [office.token("grace").await, office.token("zoe").await];
+    let site = Site::open().await;
+    let [grace, zoe] = [site.token("grace").await, site.token("zoe").await];
 
     // Her page is not open yet, but she is signed in: her missed calls are recorded.
-    office.until_session("10002", |session| session["client"] == "phone_page" && session["monitors"] == 1).await;
-    office.ask_pbx(Request::Dial { device: "10003".into(), to: "10002".into() }).await;
-    office.until_session("10002", |session| session["calls"][0]["state"] == "alerting").await;
-    office.ask_pbx(Request::Hangup { device: "10003".into(), call: None }).await;
-    let missed = office.until(&zoe, "the missed call", |phone| phone["missed"][0].is_object()).await;
+    site.until_session("10002", |session| session["client"] == "phone_page" && session["monitors"] == 1).await;
+    site.ask_pbx(Request::Dial { device: "10003".into(), to: "10002".into() }).await;
+    site.until_session("10002", |session| session["calls"][0]["state"] == "alerting").await;
+    site.ask_pbx(Request::Hangup { device: "10003".into(), call: None }).await;
+    let missed = site.until(&zoe, "the missed call", |phone| phone["missed"][0].is_object()).await;
     assert_eq!(missed["missed"][0]["number"], line("10003"));
 
     let choice = json!({ "line": line("10001"), "device": "10001" });
-    let choose = async |token: &str| ask(office.page, token, "PUT", "/api/v1/phone/appearance", choice.clone()).await.0;
+    let choose = async |token: &str| ask(site.page, token, "PUT", "/api/v1/phone/appearance", choice.clone()).await.0;
     assert_eq!((choose(&zoe).await, choose(&grace).await), (409, 200), "only one's own phones can be chosen");
     for (token, device) in [(&grace, "10001"), (&zoe, "10002")] {
-        let phone = office.until(token, "the phone is ready", |phone| phone["status"] == "ready").await;
+        let phone = site.until(token, "the phone is ready", |phone| phone["status"] == "ready").await;
         assert_eq!(phone["device"], device);
     }
     let call = json!({ "do": "call", "number": "+12065550100" });
-    assert_eq!(ask(office.page, &grace, "POST", "/api/v1/phone/command", call).await.0, 200);
+    assert_eq!(ask(site.page, &grace, "POST", "/api/v1/phone/command", call).await.0, 200);
     let talks = |phone: &Value| phone["calls"][0]["state"] == "talking";
-    let id = office.until(&grace, "she talks", talks).await["calls"][0]["id"].clone();
+    let id = site.until(&grace, "she talks", talks).await["calls"][0]["id"].clone();
 
     for command in [
         json!({ "do": "answer", "call": id }),
@@ -327,13 +327,13 @@ pub async fn nobody_controls_the_phone_of_another_person() {
         json!({ "do": "digits", "call": id, "digits": "1" }),
         json!({ "do": "end", "call": id }),
     ] {
-        let (status, told) = ask(office.page, &zoe, "POST", "/api/v1/phone/command", command.clone()).await;
-        assert_eq!(status, 409, "{command}: {told}");
+        let (status, reply) = ask(site.page, &zoe, "POST", "/api/v1/phone/command", command.clone()).await;
+        assert_eq!(status, 409, "{command}: {reply}");
     }
-    assert_eq!(office.until(&zoe, "her own phone", |phone| phone["status"] == "ready").await["calls"], json!([]));
-    let (_, phones) = ask(office.page, &zoe, "GET", "/api/v1/phone/appearances", Value::Null).await;
+    assert_eq!(site.until(&zoe, "her own phone", |phone| phone["status"] == "ready").await["calls"], json!([]));
+    let (_, phones) = ask(site.page, &zoe, "GET", "/api/v1/phone/appearances", Value::Null).await;
     assert_eq!(phones.as_array().map(Vec::len), Some(1), "{phones}");
-    assert!(talks(&office.until(&grace, "the call goes on", |_| true).await));
+    assert!(talks(&site.until(&grace, "the call goes on", |_| true).await));
 
     // Without a sign-in to this page, no route answers. A token of one page is worth nothing at the other.
     let stranger = "lyncpin-phone-c2lwOnVzZXIxMDAwMUBjb250b3NvLmNvbQ.x";
@@ -347,15 +347,15 @@ pub async fn nobody_controls_the_phone_of_another_person() {
         ("DELETE", "/api/v1/phone/sign-in"),
     ] {
         for token in ["", stranger] {
-            assert_eq!(ask(office.page, token, method, path, Value::Null).await.0, 401, "{method} {path}");
+            assert_eq!(ask(site.page, token, method, path, Value::Null).await.0, 401, "{method} {path}");
         }
     }
-    assert_eq!(ask(office.page, &grace, "GET", "/api/v1/sessions", Value::Null).await.0, 404);
-    let admin = office.pair.admin_address(1);
+    assert_eq!(ask(site.page, &grace, "GET", "/api/v1/sessions", Value::Null).await.0, 404);
+    let admin = site.pair.admin_address(1);
     assert_eq!(ask(admin, &stranger.replace("phone", "sign-in"), "GET", "/api/v1/sessions", Value::Null).await.0, 401);
 
     // A page of another site cannot send the header without asking first, which is not answered.
-    let url = format!("http://{}/api/v1/phone/sign-in", office.page);
+    let url = format!("http://{}/api/v1/phone/sign-in", site.page);
     let credentials = json!({ "name": "grace", "password": PASSWORD }).to_string();
     let foreign = tokio::task::spawn_blocking(move || {
         let config = ureq::Agent::config_builder().http_status_as_error(false).proxy(None);
@@ -363,7 +363,7 @@ pub async fn nobody_controls_the_phone_of_another_person() {
         agent.post(&url).header("origin", "https://evil.example").send(credentials).unwrap().status().as_u16()
     });
     assert_eq!(foreign.await.unwrap(), 403);
-    assert_eq!(ask(office.page, &grace, "DELETE", "/api/v1/phone/sign-in", Value::Null).await.0, 200);
-    assert_eq!(ask(office.page, &grace, "GET", "/api/v1/phone", Value::Null).await.0, 401);
-    office.pair.stop();
+    assert_eq!(ask(site.page, &grace, "DELETE", "/api/v1/phone/sign-in", Value::Null).await.0, 200);
+    assert_eq!(ask(site.page, &grace, "GET", "/api/v1/phone", Value::Null).await.0, 401);
+    site.pair.stop();
 }

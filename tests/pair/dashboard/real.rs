@@ -225,7 +225,11 @@ pub async fn a_node_is_drained_with_the_keyboard_alone() {
     browser.press(&[ENTER]).await;
     let outcome = browser.until_text("#confirm-outcome", "node1 can be stopped now; node2 serves its users").await;
     assert!(outcome.contains("moved. The longest pause was"), "{outcome}");
-    assert_eq!(pair.said(1, "\"operator\":\"Grace\""), 2, "the audit lines of its beginning and its end have the name");
+    assert_eq!(
+        pair.count_logged(1, "\"operator\":\"Grace\""),
+        2,
+        "the audit lines of its beginning and its end have the name"
+    );
     let (_, node) = pair.ctl(1, &["status"]).await;
     let service = &node["node"]["service"];
     assert_eq!((&service["is_draining"], &service["sessions"]), (&json!(true), &json!(0)));

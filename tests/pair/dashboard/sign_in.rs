@@ -3,9 +3,9 @@
 use lyncpin::admin::{AccountStore, Role};
 use serde_json::json;
 
+use super::appearance::is_legible_everywhere;
 use super::browser::{Browser, ENTER, TAB};
-use super::looks::is_legible_everywhere;
-use super::told::{AdminRig, PASSWORD};
+use super::fake_node::{AdminRig, PASSWORD};
 
 async fn sign_in(browser: &Browser, rig: &AdminRig, name: &str) {
     browser.open(&rig.url()).await;

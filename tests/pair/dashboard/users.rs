@@ -2,9 +2,9 @@
 
 use serde_json::json;
 
+use super::appearance::is_legible_everywhere;
 use super::browser::{Browser, ENTER, ESCAPE, TAB};
-use super::looks::is_legible_everywhere;
-use super::told::{AdminRig, well};
+use super::fake_node::{AdminRig, well};
 
 const BOB: &str = "#users/5f0c27d1a3b94e66";
 
@@ -37,7 +37,7 @@ async fn no_complaints(browser: &Browser) {
 
 pub async fn a_user_is_found_and_the_card_has_the_whole_story(browser: &Browser) {
     let rig = AdminRig::open("", None).await;
-    rig.backend.change(|told| told["refusals"][0]["user"] = json!("sip:Alice@contoso.com"));
+    rig.backend.change(|views| views["refusals"][0]["user"] = json!("sip:Alice@contoso.com"));
     open(browser, &rig, "#users").await;
     browser.until_text("#users-says", "4 users").await;
     browser.until_text("#sources", "users.csv, line 7").await;
@@ -116,9 +116,9 @@ pub async fn a_change_by_another_administrator_is_shown_and_not_overwritten(brow
     open(browser, &rig, BOB).await;
     click(browser, "#change-entry").await;
     write(browser, "edit-device", "SEP5102").await;
-    rig.backend.change(|told| {
-        told["users"][1]["version"] = json!(4);
-        told["users"][1]["department"] = json!("Marketing");
+    rig.backend.change(|views| {
+        views["users"][1]["version"] = json!(4);
+        views["users"][1]["department"] = json!("Marketing");
     });
     click(browser, "#edit-yes").await;
     let conflict = browser.until_text("#edit-conflict", "Another administrator").await;
@@ -165,14 +165,14 @@ pub async fn an_import_shows_its_faulty_rows_before_it_changes_anything(browser:
 
 pub async fn a_long_list_has_a_bounded_number_of_rows(browser: &Browser) {
     let rig = AdminRig::open("", None).await;
-    rig.backend.change(|told| {
-        let one = told["users"][0].clone();
+    rig.backend.change(|views| {
+        let one = views["users"][0].clone();
         let many = (0..2_000).map(|n| {
             let mut user = one.clone();
             (user["id"], user["user"]) = (json!(format!("id{n}")), json!(format!("sip:alice@contoso.com{n}")));
             user
         });
-        told["users"] = many.collect();
+        views["users"] = many.collect();
     });
     open(browser, &rig, "#users").await;
     browser.until_text("#users-says", "First 50 of 2,000 users").await;
@@ -222,7 +222,7 @@ pub async fn texts_of_users_and_sources_stay_text(browser: &Browser) {
         browser.until_text(part, "onerror=").await;
     }
     assert_eq!(browser.is("[window.hit ?? null, document.querySelectorAll('img').length]").await, json!([null, 0]));
-    rig.backend.change(|told| *told = well("-with-a-very-long-name-that-does-not-fit-on-one-narrow-screen"));
+    rig.backend.change(|views| *views = well("-with-a-very-long-name-that-does-not-fit-on-one-narrow-screen"));
     browser.run("location.reload()").await;
     browser.until_text("#card-body", "narrow-screen").await;
     is_legible_everywhere(browser, "long names").await;

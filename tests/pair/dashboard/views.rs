@@ -2,9 +2,9 @@
 
 use serde_json::json;
 
+use super::appearance::is_legible_everywhere;
 use super::browser::{Browser, ENTER, TAB};
-use super::looks::is_legible_everywhere;
-use super::told::AdminRig;
+use super::fake_node::AdminRig;
 
 /// The view that is shown, the link that is marked, and the text that has the focus.
 const WHERE: &str = "[[...document.querySelectorAll('.view')].filter((one) => one.checkVisibility()).map((one) => one.id), \
@@ -41,7 +41,7 @@ pub async fn the_address_selects_the_view(browser: &Browser) {
     }
     // A problem is marked in every view.
     browser.run("location.hash = '#settings'").await;
-    rig.backend.change(|told| told["cluster"]["nodes"][1]["says"] = json!(null));
+    rig.backend.change(|views| views["cluster"]["nodes"][1]["says"] = json!(null));
     browser.until_text("#views", "!").await;
     // The test process has no log filter, which the API answers with 409.
     let others = browser.complaints().await.into_iter().filter(|one| !one.contains("409")).collect::<Vec<_>>();

@@ -19,7 +19,7 @@ struct Placed {
     number: String,
     /// How often the number must have been dialled: minimum and maximum.
     times: (usize, usize),
-    said: String,
+    output: String,
 }
 
 pub struct Calling {
@@ -55,10 +55,10 @@ impl Calling {
         }
         let dialled = pair.phones.dialled().await;
         let placed = self.shared.placed.borrow();
-        for Placed { number, times: (least, most), said } in placed.iter() {
+        for Placed { number, times: (least, most), output } in placed.iter() {
             let digits = number.trim_start_matches("tel:+");
             let times = dialled.iter().filter(|one| one.ends_with(digits)).count();
-            assert!((*least..=*most).contains(&times), "{number} was dialled {times} times, and they said {said}");
+            assert!((*least..=*most).contains(&times), "{number} was dialled {times} times, and they said {output}");
         }
         let count = |times: (usize, usize)| placed.iter().filter(|placed| placed.times == times).count();
         let (done, refused, unknown) = (count((1, 1)), count((0, 0)), count((0, 1)));
@@ -77,11 +77,11 @@ async fn one_call(user: &RccUser, calling: &Shared) {
         // Also with 503: the front end may have repeated the request at a node that does not know the first one.
         Err(_) => (0, 1),
     };
-    let said = match &outcome {
+    let output = match &outcome {
         Ok(reply) => format!("{:?}", reply.refusal()),
         Err(why) => why.to_string(),
     };
-    calling.placed.borrow_mut().push(Placed { number: number.clone(), times, said });
+    calling.placed.borrow_mut().push(Placed { number: number.clone(), times, output });
     if let Ok(placed) = &outcome
         && let Some(call) = placed.call().map(|call| call.call.clone())
     {

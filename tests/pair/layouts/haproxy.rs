@@ -178,9 +178,9 @@ fn behind_haproxy_over_tls_a_node_is_killed_and_nobody_signs_in_again() {
         for (round, victim) in [1, 2].into_iter().enumerate() {
             site.kill(round, victim).await;
         }
-        let stranger = lab.say_hello(address, None).await;
+        let stranger = lab.send_options(address, None).await;
         assert_eq!(stranger, "", "a client without a certificate gets no answer");
-        assert_eq!(lab.say_hello(address, Some(FRONT_END)).await, "SIP/2.0 ");
+        assert_eq!(lab.send_options(address, Some(FRONT_END)).await, "SIP/2.0 ");
     });
 }
 

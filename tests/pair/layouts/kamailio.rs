@@ -101,10 +101,10 @@ impl Proxy for Kamailio {
     /// Whether its OPTIONS checks find a node up: active, and probed.
     fn is_up(&self, id: u32) -> bool {
         let socket = format!("unix:{}", self.part.folder().join("ctl").display());
-        let Ok(told) = Command::new("kamcmd").args(["-s", &socket, "dispatcher.list"]).output() else { return false };
-        let told = String::from_utf8_lossy(&told.stdout).into_owned();
+        let Ok(reply) = Command::new("kamcmd").args(["-s", &socket, "dispatcher.list"]).output() else { return false };
+        let reply = String::from_utf8_lossy(&reply.stdout).into_owned();
         let node = format!("sip:{};", self.nodes[id as usize - 1]);
-        let flags = told.split("URI: ").find(|entry| entry.starts_with(&node));
+        let flags = reply.split("URI: ").find(|entry| entry.starts_with(&node));
         flags.is_some_and(|entry| entry.contains("FLAGS: AP"))
     }
 }
@@ -159,12 +159,12 @@ fn behind_kamailio_a_client_that_does_not_answer_hears_each_event_once() {
     behind::<Kamailio>(async |site| {
         let slow = site.users.at(Kamailio::TALKING);
         slow.answer_events(EventAnswer::Silent);
-        let (heard, wrong) = (slow.events(), slow.violations().len());
+        let (events, wrong) = (slow.events(), slow.violations().len());
         site.pair.ring(Kamailio::TALKING).await;
         slow.until(PATIENCE, |view| (!view.calls().is_empty()).then_some(())).await.expect("it rings");
         // Twice the time-out, and some more.
         tokio::time::sleep(Duration::from_secs(5)).await;
-        assert_eq!((slow.events() - heard, &slow.violations()[wrong..]), (1, &[][..]));
+        assert_eq!((slow.events() - events, &slow.violations()[wrong..]), (1, &[][..]));
     });
 }
 
@@ -173,12 +173,12 @@ fn behind_kamailio_a_client_that_does_not_answer_hears_each_event_once() {
 fn kamailio_is_killed_and_nobody_signs_in_again() {
     behind::<Kamailio>(async |site| {
         for round in 0..2 {
-            let died = site.proxy.part.pid().unwrap();
+            let old_pid = site.proxy.part.pid().unwrap();
             // Killing one of its processes is enough.
-            let killed = Command::new("pkill").args(["-KILL", "-P", &died.to_string(), "-o"]).status().unwrap();
+            let killed = Command::new("pkill").args(["-KILL", "-P", &old_pid.to_string(), "-o"]).status().unwrap();
             assert!(killed.success());
             site.pair.ring(Kamailio::TALKING + round).await;
-            until("it is started again", async || site.proxy.part.pid().is_some_and(|pid| pid != died)).await;
+            until("it is started again", async || site.proxy.part.pid().is_some_and(|pid| pid != old_pid)).await;
             site.users.all_go_on(&site.pair).await;
             site.users.hold_and_retrieve(round).await;
         }
@@ -194,7 +194,7 @@ fn keepalived_learns_from_kamailio_whether_a_node_serves() {
         let lab = Kamailio::lab();
         let pair = Pair::start(2, &Kamailio::nodes(&lab)).await;
         let kamailio = Kamailio::start(&pair, lab).await;
-        let says = async || {
+        let status_code = async || {
             let asked = async {
                 let mut stream = TcpStream::connect(kamailio.alive).await?;
                 stream.write_all(b"GET / HTTP/1.1\r\nHost: localhost\r\n\r\n").await?;
@@ -204,8 +204,8 @@ fn keepalived_learns_from_kamailio_whether_a_node_serves() {
             };
             asked.await.unwrap()
         };
-        until("Kamailio has a node", async || says().await == "200").await;
+        until("Kamailio has a node", async || status_code().await == "200").await;
         (1..=2).for_each(|id| pair.kill(id));
-        until("Kamailio has no node", async || says().await == "503").await;
+        until("Kamailio has no node", async || status_code().await == "503").await;
     });
 }

@@ -109,7 +109,7 @@ impl Laboratory {
 
     /// The first bytes of the response to an OPTIONS. Empty if the client is rejected: with TLS 1.3 a client may see
     /// a successful connection before that.
-    pub async fn say_hello(&self, address: SocketAddr, name: Option<&str>) -> String {
+    pub async fn send_options(&self, address: SocketAddr, name: Option<&str>) -> String {
         let asked = async {
             let name_of_pair = ServerName::try_from(self.fqdn).unwrap();
             let stream = TcpStream::connect(address).await.ok()?;

@@ -2,11 +2,11 @@
 //! restarted one at a time while users make calls, and no session is lost.
 
 mod calling;
+mod checks;
 mod front_end;
 mod haproxy;
 mod kamailio;
 mod laboratory;
-mod ordeal;
 mod pair;
 mod part;
 mod scenario;

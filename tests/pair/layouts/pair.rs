@@ -10,7 +10,7 @@ use lyncpin::lab::pbx::Request;
 use lyncpin::lab::ports;
 
 use crate::support::voters::{FIRST, Phones, Voters, device};
-pub use crate::support::voters::{PATIENCE, run, tell_tail, until};
+pub use crate::support::voters::{PATIENCE, print_tail, run, until};
 
 pub fn free_address() -> SocketAddr {
     ports::free_address().unwrap()

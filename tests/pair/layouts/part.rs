@@ -9,7 +9,7 @@ use std::time::Duration;
 use lyncpin::lab::process::{Launch, Process};
 use tempfile::TempDir;
 
-use super::pair::tell_tail;
+use super::pair::print_tail;
 
 /// Interval of the check whether the program has ended.
 const LOOK: Duration = Duration::from_millis(50);
@@ -60,7 +60,7 @@ impl Drop for Part {
             std::thread::sleep(Duration::from_millis(10));
         }
         if std::thread::panicking() {
-            tell_tail(&self.folder.path().join("log"));
+            print_tail(&self.folder.path().join("log"));
         }
     }
 }

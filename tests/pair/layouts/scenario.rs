@@ -4,7 +4,7 @@
 use lyncpin::client::FrontEnd;
 use tokio::net::TcpStream;
 
-use super::ordeal::Users;
+use super::checks::Users;
 use super::pair::{self, NodeOptions, Pair, until};
 use super::part::is_here;
 

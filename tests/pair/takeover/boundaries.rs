@@ -13,8 +13,8 @@ use lyncpin::lab::pbx::{Did, Entry, Occurrence, Request};
 use lyncpin::sip::Message;
 use tokio::time::Instant;
 
-use super::stages::{ACTS, Act, Fault, Moment, Stage, Told, asks, names, sign_in};
-use crate::support::lines::{Cue, Line, say};
+use super::stages::{ACTS, Act, ClientOutcome, Fault, Moment, Stage, asks, names, sign_in};
+use crate::support::lines::{Cue, Line, exchange};
 use crate::support::pair::{self, PATIENCE, Pair, account, answers, device, until};
 
 /// Delay of the PBX's responses, if they must be late.
@@ -23,7 +23,7 @@ const LATE: Duration = Duration::from_millis(1_800);
 const NO_QUORUM: &str = "no quorum: this node does not act";
 
 /// The addresses that sent services for a device, in order, without repetitions in a row.
-fn askers(history: &[Entry], device: &str) -> Vec<SocketAddr> {
+fn senders(history: &[Entry], device: &str) -> Vec<SocketAddr> {
     let asked = |entry: &Entry| match &entry.what {
         Occurrence::Service { service, peer, .. } if names(service, device) => Some(*peer),
         _ => None,
@@ -40,7 +40,7 @@ async fn is_answered_again(stages: &[Stage], node: SocketAddr) {
         if is_for_now(&answer) {
             continue;
         }
-        let again = say(node, &request).await;
+        let again = exchange(node, &request).await;
         let is_question = matches!(stage.act, Act::Welcome | Act::SystemStatus | Act::Features);
         let body = |message: &Message| (!is_question).then(|| message.body.clone());
         let to_tag = |message: &Message| message.headers.to().unwrap().tag().map(str::to_owned);
@@ -77,7 +77,7 @@ async fn round(
     let began = pair.history(0).await.last().map_or(0, |entry| entry.seq);
     let alarms = |pair: &Pair| {
         let hit = if fault == Fault::Kill { victim } else { 0 };
-        [1, 2].iter().filter(|id| **id != hit).map(|id| pair.said(*id, NO_QUORUM)).sum::<usize>()
+        [1, 2].iter().filter(|id| **id != hit).map(|id| pair.count_logged(*id, NO_QUORUM)).sum::<usize>()
     };
     let alarmed = alarms(pair);
     if moment == Moment::Asked {
@@ -106,15 +106,15 @@ async fn round(
         tokio::time::sleep(Duration::from_millis(25)).await;
     }
     assert_eq!(late, [], "are not at {moment:?}");
-    if moment == Moment::Heard {
+    if moment == Moment::Delivered {
         until("all have heard", || acting.iter().all(tokio::task::JoinHandle::is_finished)).await;
         stages[ACTS.len() - 1].rings().await;
     }
     let welcomed = (moment == Moment::Answered).then(|| stages[0].line.to_user.held());
     // On a busy machine such a fault may also happen by itself. Then more than one response is correct.
-    let mut is_calm = alarms(pair) == alarmed;
-    let fenced = pair.said(survivor, "a node was fenced");
-    let alarmed = pair.said(survivor, NO_QUORUM);
+    let mut is_quiet = alarms(pair) == alarmed;
+    let fenced = pair.count_logged(survivor, "a node was fenced");
+    let alarmed = pair.count_logged(survivor, NO_QUORUM);
     match fault {
         Fault::Kill => {
             target.set(survivor);
@@ -124,7 +124,7 @@ async fn round(
             pair.freeze(victim);
             // Data on its way stays in the frozen node's sockets. The node reads it when it continues.
             stages.iter().for_each(|stage| stage.line.to_node.open());
-            until("it is fenced", || pair.said(survivor, "a node was fenced") > fenced).await;
+            until("it is fenced", || pair.count_logged(survivor, "a node was fenced") > fenced).await;
         }
         Fault::CutOff => {
             pair.cut_off(victim);
@@ -138,12 +138,12 @@ async fn round(
             // The node waits for a quorum for a moment, for all requests at the same time.
             join_all(stages.iter().map(async |stage| {
                 if let Some((request, _)) = stage.line.asked_since(stage.seen, "INFO") {
-                    let refused = say(pair.sip[&victim], &request).await;
+                    let refused = exchange(pair.sip[&victim], &request).await;
                     assert_eq!(refused.status(), Some(503), "{:?} at a node that is cut off", stage.act);
                 }
             }))
             .await;
-            until("it is fenced", || pair.said(survivor, "a node was fenced") > fenced).await;
+            until("it is fenced", || pair.count_logged(survivor, "a node was fenced") > fenced).await;
             if moment == Moment::Asked {
                 // The PBX responds to the node that cannot commit the outcome.
                 tokio::time::sleep_until(asked + 2 * LATE).await;
@@ -166,19 +166,21 @@ async fn round(
     if moment == Moment::Sent {
         assert!(pair.ask_pbx(ring).await.is_ok());
     }
-    let told: Vec<Told> =
-        join_all(acting).await.into_iter().map(|told| told.expect("no test of its own fails")).collect();
-    is_calm &= pair.said(survivor, NO_QUORUM) == alarmed;
+    let outcome: Vec<ClientOutcome> =
+        join_all(acting).await.into_iter().map(|outcome| outcome.expect("no test of its own fails")).collect();
+    is_quiet &= pair.count_logged(survivor, NO_QUORUM) == alarmed;
     is_answered_again(&stages, pair.sip[&survivor]).await;
-    for (stage, told) in stages.iter().zip(&told) {
+    for (stage, outcome) in stages.iter().zip(&outcome) {
         let is_refused = fault == Fault::CutOff && moment == Moment::Sent && stage.act != Act::Incoming;
         let what = format!("{fault:?} at {moment:?}: {:?} of {}", stage.act, stage.user().name());
-        match told {
-            Told::Refused(why) if is_refused => assert!(why.contains("503"), "{what}: {why}"),
+        match outcome {
+            ClientOutcome::Refused(why) if is_refused => assert!(why.contains("503"), "{what}: {why}"),
             // A snapshot of one line does not show whether calls were joined.
-            Told::Unknown(_) if moment == Moment::Asked && stage.act == Act::Conference => {}
-            Told::Refused(why) if !is_calm => assert!(why.contains("503") || why.contains("500"), "{what}: {why}"),
-            told => assert_eq!((told, is_refused && is_calm), (&Told::Done, false), "{what}"),
+            ClientOutcome::Unknown(_) if moment == Moment::Asked && stage.act == Act::Conference => {}
+            ClientOutcome::Refused(why) if !is_quiet => {
+                assert!(why.contains("503") || why.contains("500"), "{what}: {why}")
+            }
+            outcome => assert_eq!((outcome, is_refused && is_quiet), (&ClientOutcome::Done, false), "{what}"),
         }
         if stage.was.0.is_some() {
             assert_eq!((stage.user().remote_tag(), stage.user().xref()), stage.was, "{what}");
@@ -187,7 +189,7 @@ async fn round(
             sign_in(stage.user()).await;
         }
     }
-    if let Some(welcomed) = welcomed.filter(|_| is_calm) {
+    if let Some(welcomed) = welcomed.filter(|_| is_quiet) {
         let tag = stages[0].user().remote_tag().expect("it is signed in");
         assert!(welcomed.contains(&tag), "the repeated INVITE got another dialog");
     }
@@ -205,17 +207,19 @@ async fn round(
     is_answered_again(&stages, pair.sip[&victim]).await;
     all_is_well(pair, lines).await;
     let history = pair.history(began).await;
-    for (stage, told) in stages.iter().zip(&told) {
+    for (stage, outcome) in stages.iter().zip(&outcome) {
         let what = format!("{fault:?} at {moment:?}: {:?} of {}", stage.act, stage.user().name());
-        let owners = askers(&history, &device(stage.n));
+        let owners = senders(&history, &device(stage.n));
         let different: BTreeSet<&SocketAddr> = owners.iter().collect();
         assert_eq!(different.len(), owners.len(), "{what}: two owners acted in turn: {owners:?}");
         let Some(service) = stage.act.service() else { continue };
         let did = asks(&history, service, &device(stage.n));
-        match told {
-            Told::Done => assert!(matches!(did[..], [Did::Ok | Did::Call(_)]), "{what}: done, and the PBX did {did:?}"),
-            Told::Refused(why) => assert!(did.is_empty(), "{what}: {why}, and the PBX did {did:?}"),
-            Told::Unknown(why) => assert!(did.len() <= 1, "{what}: {why}, and the PBX did {did:?}"),
+        match outcome {
+            ClientOutcome::Done => {
+                assert!(matches!(did[..], [Did::Ok | Did::Call(_)]), "{what}: done, and the PBX did {did:?}")
+            }
+            ClientOutcome::Refused(why) => assert!(did.is_empty(), "{what}: {why}, and the PBX did {did:?}"),
+            ClientOutcome::Unknown(why) => assert!(did.len() <= 1, "{what}: {why}, and the PBX did {did:?}"),
         }
     }
     // The client's last response has no effect on the phone: it rings until a user acts.
@@ -246,7 +250,7 @@ async fn all_is_well(pair: &Pair, lines: &[Rc<Line>]) {
 
 fn at_every_boundary(fault: Fault) {
     pair::run(async move {
-        let moments = [Moment::Sent, Moment::Asked, Moment::Answered, Moment::Heard];
+        let moments = [Moment::Sent, Moment::Asked, Moment::Answered, Moment::Delivered];
         let pair = Pair::start_at("wan", moments.len() * ACTS.len(), fault == Fault::CutOff).await;
         let target = Rc::new(Cell::new(1));
         let mut lines = Vec::new();

@@ -153,7 +153,7 @@ fn a_cisco_call_outlives_the_bridge_and_the_node() {
         };
         let mut pair = Pair::start_with("wan", 4, false, Some((&cti, &device))).await;
         for id in 1..=2 {
-            until("the link is up", || pair.said(id, "link up") > 0).await;
+            until("the link is up", || pair.count_logged(id, "link up") > 0).await;
         }
         let users = pair.users(4, 2).await;
         all_sign_in(&users).await;
@@ -180,8 +180,8 @@ fn a_cisco_call_outlives_the_bridge_and_the_node() {
         // Both links are lost, but not the call.
         cisco.kill_bridges();
         for id in 1..=2 {
-            until("the gateway says so", || pair.said(id, "link down") > 0).await;
-            until("the link is up again", || pair.said(id, "link up") > 1).await;
+            until("the gateway says so", || pair.count_logged(id, "link down") > 0).await;
+            until("the link is up again", || pair.count_logged(id, "link up") > 1).await;
         }
         sees(alice, &call, Some(Phase::Held)).await;
         does(alice, Service::RetrieveCall { call: at(&call, alice) }).await;
@@ -212,7 +212,7 @@ fn a_cisco_call_outlives_the_bridge_and_the_node() {
             assert_eq!(grave, [], "{}", user.name());
         }
         for id in 1..=2 {
-            assert_eq!(pair.said(id, "cannot be read"), 0, "node {id} could not read an event");
+            assert_eq!(pair.count_logged(id, "cannot be read"), 0, "node {id} could not read an event");
         }
         pair.stop();
     });

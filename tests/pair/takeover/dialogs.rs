@@ -6,7 +6,7 @@ use std::rc::Rc;
 use lyncpin::sip::Message;
 
 use super::stages::sign_in;
-use crate::support::lines::{Line, say};
+use crate::support::lines::{Line, exchange};
 use crate::support::pair::{self, Pair, account};
 
 /// The request with another To and another CSeq number.
@@ -32,7 +32,7 @@ fn a_request_with_the_tag_of_no_dialog_is_denied_at_both_nodes() {
         for id in [1, 2] {
             let mut ask = async |to: String| {
                 cseq += 1;
-                say(pair.sip[&id], &altered(&info, &to, cseq)).await.status()
+                exchange(pair.sip[&id], &altered(&info, &to, cseq)).await.status()
             };
             assert_eq!(ask(format!("{server};tag=0123456789abcdef")).await, Some(481), "node {id}");
             assert_eq!(ask(format!("{server};tag=x")).await, Some(481), "node {id}");
@@ -46,9 +46,9 @@ fn a_request_with_the_tag_of_no_dialog_is_denied_at_both_nodes() {
             cancel.headers.set("Via", &via);
             cancel.headers.remove("Content-Type");
             cancel.body = Default::default();
-            assert_eq!(say(pair.sip[&id], &cancel).await.status(), Some(200), "node {id}");
+            assert_eq!(exchange(pair.sip[&id], &cancel).await.status(), Some(200), "node {id}");
             cancel.headers.set("Via", via.replace("branch=", "branch=z9hG4bKother"));
-            assert_eq!(say(pair.sip[&id], &cancel).await.status(), Some(481), "node {id}");
+            assert_eq!(exchange(pair.sip[&id], &cancel).await.status(), Some(481), "node {id}");
         }
         line.user.refresh().await.expect("the dialog stands");
         pair.stop();

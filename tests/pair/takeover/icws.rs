@@ -71,7 +71,7 @@ fn calls_at_a_contact_centre_outlive_the_node_and_its_server() {
         let mut pair =
             Pair::start_with("wan", USERS, false, Some((&|_| link.clone(), &|extension| extension.to_string()))).await;
         for id in 1..=2 {
-            until("the link is up", || pair.said(id, "link up") > 0).await;
+            until("the link is up", || pair.count_logged(id, "link up") > 0).await;
         }
         let users = pair.users(USERS, 2).await;
         all_sign_in(&users).await;
@@ -91,10 +91,10 @@ fn calls_at_a_contact_centre_outlive_the_node_and_its_server() {
         let consulted = carol.until(PATIENCE, |view| view.in_phase(Phase::Alerting)).await.expect("it rings");
         assert!(carol.answer(&consulted).await.unwrap().is_done());
         sees(alice, &second, Some(Phase::Talking)).await;
-        let ups = pair.said(1, "link up");
+        let ups = pair.count_logged(1, "link up");
         pair.restart(1).await;
         // Without its link, the node would rightly refuse the transfer.
-        until("the link is up again", || pair.said(1, "link up") > ups).await;
+        until("the link is up again", || pair.count_logged(1, "link up") > ups).await;
         pair.kill(2);
         let both = (ConnectionId::new(call.as_str(), alice.line()), ConnectionId::new(second.as_str(), alice.line()));
         let done = alice.invoke(Service::TransferCall { held: both.0, active: both.1 }).await.unwrap();
@@ -107,10 +107,10 @@ fn calls_at_a_contact_centre_outlive_the_node_and_its_server() {
         for user in &users {
             user.refresh().await.expect("the dialog answers");
         }
-        let ups = pair.said(1, "link up");
+        let ups = pair.count_logged(1, "link up");
         assert!(centre.control(Request::Refuse { link: "ic1".into(), on: true }).await.is_ok());
         assert!(centre.control(Request::Hangup { device: device(4), call: None }).await.is_ok());
-        until("the link is up again", || pair.said(1, "link up") > ups).await;
+        until("the link is up again", || pair.count_logged(1, "link up") > ups).await;
         sees(&users[4], &other, None).await;
         assert!(bob.hang_up(&theirs).await.unwrap().is_done());
         sees(bob, &theirs, None).await;

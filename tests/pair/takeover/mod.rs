@@ -5,13 +5,13 @@
 mod boundaries;
 mod cisco;
 mod dialogs;
-mod handover;
 mod icws;
 mod operator;
 mod presence;
 mod questions;
 mod released;
 mod stages;
+mod switchover;
 mod systems;
 mod trunk;
 mod users;
@@ -197,8 +197,8 @@ fn a_request_relayed_to_a_killed_node_is_answered_on_the_remaining_connection() 
                 pair.delay(0).await;
             };
             let (placed, ()) = tokio::join!(placing, killing);
-            for (number, told) in &placed {
-                assert!(!matches!(told, Err(Unanswered::TimedOut | Unanswered::FlowLost)), "{number}: {told:?}");
+            for (number, reply) in &placed {
+                assert!(!matches!(reply, Err(Unanswered::TimedOut | Unanswered::FlowLost)), "{number}: {reply:?}");
             }
             all_go_on(&pair, &users, &were).await;
             for user in &users {
@@ -225,7 +225,7 @@ fn a_frozen_node_is_fenced_and_does_nothing_when_it_thaws() {
         pair.freeze(1);
         pair.leave(1);
         let frozen = Instant::now();
-        until("its records move", || pair.said(2, "a node was fenced") > 0).await;
+        until("its records move", || pair.count_logged(2, "a node was fenced") > 0).await;
         println!("a node frozen until its records belong to the other: {:?}", frozen.elapsed());
         all_go_on(&pair, &users, &were).await;
         assert!(users[0].hang_up(&call).await.unwrap().is_done());

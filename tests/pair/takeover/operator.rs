@@ -25,8 +25,8 @@ async fn when_one_may_be_lost(pair: &Pair, id: u32) -> Value {
     tokio::time::timeout(PATIENCE, asking).await.expect("all three vote")
 }
 
-fn is_refused((is_done, told): (bool, Value), why: &str) {
-    assert!(!is_done && told["error"].as_str().is_some_and(|told| told.contains(why)), "{why}: {told:#}");
+fn is_refused((is_done, reply): (bool, Value), why: &str) {
+    assert!(!is_done && reply["error"].as_str().is_some_and(|reply| reply.contains(why)), "{why}: {reply:#}");
 }
 
 /// A backup with only the first records, as after an interrupted restore.
@@ -50,8 +50,8 @@ fn a_backup_put_into_an_empty_cluster_brings_every_dialog_back() {
         let (old, file, half, broken) = (path("old"), path("backup"), path("half"), path("broken"));
         assert!(pair.ctl(1, &["backup", &old]).await.0);
         talk(&users[0], &users[1]).await;
-        let (is_done, told) = pair.ctl(1, &["backup", &file]).await;
-        assert!(is_done, "{told:#}");
+        let (is_done, reply) = pair.ctl(1, &["backup", &file]).await;
+        assert!(is_done, "{reply:#}");
         is_refused(pair.ctl(2, &["restore", &old]).await, "2 records already that are not the backup's");
         for id in 1..=3 {
             pair.kill(id);
@@ -64,8 +64,8 @@ fn a_backup_put_into_an_empty_cluster_brings_every_dialog_back() {
         // An interrupted restore, and then a second attempt.
         fs::write(&half, first_of(&bytes, 5)).unwrap();
         for (file, count) in [(half, 5), (file, 8)] {
-            let (is_done, told) = pair.ctl(2, &["restore", &file]).await;
-            assert!(is_done && told["done"] == format!("{count} records restored"), "{told:#}");
+            let (is_done, reply) = pair.ctl(2, &["restore", &file]).await;
+            assert!(is_done && reply["done"] == format!("{count} records restored"), "{reply:#}");
         }
         // Regression: sessions were served only after a request of their client, so idle users received no calls.
         let serving = async {
@@ -92,31 +92,31 @@ fn the_survivor_of_two_lost_voters_continues_on_command() {
         let (_, status) = pair.ctl(1, &["status"]).await;
         let applied = status["node"]["voter"]["applied"].as_u64().unwrap();
         let recover = |pair: &Pair, more: &[&str]| pair.command(1, &["ctl", "recover"], more);
-        let (is_done, told) = recover(&pair, &["--accept-data-loss"]);
-        assert!(!is_done && told.contains("stop this node first"), "{told}");
+        let (is_done, reply) = recover(&pair, &["--accept-data-loss"]);
+        assert!(!is_done && reply.contains("stop this node first"), "{reply}");
         pair.kill(1);
-        let (is_done, told) = recover(&pair, &["--accept-data-loss"]);
-        assert!(!is_done && told.contains("node3") && told.contains("answers"), "{told}");
+        let (is_done, reply) = recover(&pair, &["--accept-data-loss"]);
+        assert!(!is_done && reply.contains("node3") && reply.contains("answers"), "{reply}");
         pair.kill(3);
         pair.wipe(3);
-        let (is_done, told) = recover(&pair, &["--json"]);
-        let facts: Value = serde_json::from_str(&told).unwrap();
-        assert!(!is_done && facts["error"].as_str().unwrap().contains("nothing was changed"), "{told}");
+        let (is_done, reply) = recover(&pair, &["--json"]);
+        let facts: Value = serde_json::from_str(&reply).unwrap();
+        assert!(!is_done && facts["error"].as_str().unwrap().contains("nothing was changed"), "{reply}");
         let index = |name: &str| facts[name].as_u64().unwrap();
         // That an entry is committed is stored with the next one.
-        assert!(index("committed") <= applied && applied <= index("last"), "{applied}: {told}");
+        assert!(index("committed") <= applied && applied <= index("last"), "{applied}: {reply}");
         assert_eq!((facts["users"].as_array().unwrap().len(), index("sessions"), index("epoch")), (8, 8, 0));
-        assert!(facts["given_up"]["node2"].is_string() && facts["given_up"]["node3"].is_string(), "{told}");
-        let (is_done, told) = recover(&pair, &[]);
-        assert!(!is_done && told.contains("nothing was changed"), "{told}");
-        assert!(told.contains(&format!("last entry known to be committed  {}\n", index("committed"))), "{told}");
-        assert!(told.contains(&format!("last entry in the log             {} ", index("last"))), "{told}");
+        assert!(facts["given_up"]["node2"].is_string() && facts["given_up"]["node3"].is_string(), "{reply}");
+        let (is_done, reply) = recover(&pair, &[]);
+        assert!(!is_done && reply.contains("nothing was changed"), "{reply}");
+        assert!(reply.contains(&format!("last entry known to be committed  {}\n", index("committed"))), "{reply}");
+        assert!(reply.contains(&format!("last entry in the log             {} ", index("last"))), "{reply}");
         assert!(
-            told.contains("users concerned                   8") && told.contains("user10001@contoso.com"),
-            "{told}"
+            reply.contains("users concerned                   8") && reply.contains("user10001@contoso.com"),
+            "{reply}"
         );
-        let (is_done, told) = recover(&pair, &["--accept-data-loss"]);
-        assert!(is_done && told.contains("in epoch 1"), "{told}");
+        let (is_done, reply) = recover(&pair, &["--accept-data-loss"]);
+        assert!(is_done && reply.contains("in epoch 1"), "{reply}");
         pair.start_again(&[1]).await;
         all_go_on(&pair, &users, &were).await;
         // The lost machines are set up again, with empty disks and their old configuration.
@@ -164,14 +164,14 @@ fn a_node_older_than_the_feature_level_of_the_cluster_does_not_start() {
         // A new cluster has no older version to return to.
         let kept = pair.folder().join("data2/feature-level");
         until("it is written beside the store", || fs::read_to_string(&kept).is_ok_and(|level| level == "4")).await;
-        let (is_done, told) = pair.ctl(1, &["raise-feature-level"]).await;
-        assert!(is_done && told["done"] == "the cluster is at feature level 4 already", "{told:#}");
+        let (is_done, reply) = pair.ctl(1, &["raise-feature-level"]).await;
+        assert!(is_done && reply["done"] == "the cluster is at feature level 4 already", "{reply:#}");
         pair.kill(2);
         // As a later release would leave it.
         fs::write(&kept, "5").unwrap();
-        let (is_done, told) = pair.command(2, &["serve", "--config"], &[]);
-        assert!(!is_done && told.contains("the cluster is at feature level 5"), "{told}");
-        assert!(told.contains("install the version that the other nodes run"), "{told}");
+        let (is_done, reply) = pair.command(2, &["serve", "--config"], &[]);
+        assert!(!is_done && reply.contains("the cluster is at feature level 5"), "{reply}");
+        assert!(reply.contains("install the version that the other nodes run"), "{reply}");
         pair.stop();
     });
 }

@@ -148,8 +148,8 @@ fn statuses_and_presences_agree_after_every_failure() {
         site.pair.restart(working).await;
 
         let working = site.working_node().expect("a node does the work");
-        let (is_done, said) = site.pair.ctl(working, &["drain"]).await;
-        assert!(is_done, "{said}");
+        let (is_done, output) = site.pair.ctl(working, &["drain"]).await;
+        assert!(is_done, "{output}");
         site.at_centre(3, "Available", 3_500).await;
         site.agrees("a drain").await;
         assert_eq!(site.working_node(), Some(3 - working));
@@ -180,11 +180,11 @@ fn lync_shows_who_is_in_a_call_also_after_the_node_is_lost() {
         let is_in_call = |n: usize| home(n).seen(&address(n)).token == "on-the-phone";
         let (call, _) = talk(&users[0], &users[1]).await;
         until("Lync shows both in a call", || is_in_call(0) && is_in_call(1)).await;
-        let is_told = |id: u32| {
+        let is_reported = |id: u32| {
             let people = pair.page(id, "/api/v1/directory");
             people.is_ok_and(|people| people.matches("\"availability\":\"busy\"").count() == 2)
         };
-        until("the company directory shows it at either node", || is_told(1) && is_told(2)).await;
+        until("the company directory shows it at either node", || is_reported(1) && is_reported(2)).await;
         assert!(!is_in_call(2));
         pair.kill(1);
         talk(&users[2], &users[3]).await;

@@ -112,15 +112,15 @@ async fn the_logs_of_0_1_0_move_into_files_whole_once_the_feature_level_is_raise
 
 #[test]
 fn a_node_of_0_1_0_and_one_of_this_version_understand_each_others_status() {
-    let said: Value = serde_json::from_slice(&fs::read(released("status.json")).expect("there")).expect("JSON");
-    let cluster: ClusterView = serde_json::from_value(said["cluster"].clone()).expect("the pair's status is read");
-    nothing_is_lost(&said["cluster"], &serde_json::to_value(&cluster).expect("JSON"), "cluster");
-    let node: NodeView = serde_json::from_value(said["node"].clone()).expect("a node's status is read");
-    nothing_is_lost(&said["node"], &serde_json::to_value(&node).expect("JSON"), "node");
+    let output: Value = serde_json::from_slice(&fs::read(released("status.json")).expect("there")).expect("JSON");
+    let cluster: ClusterView = serde_json::from_value(output["cluster"].clone()).expect("the pair's status is read");
+    nothing_is_lost(&output["cluster"], &serde_json::to_value(&cluster).expect("JSON"), "cluster");
+    let node: NodeView = serde_json::from_value(output["node"].clone()).expect("a node's status is read");
+    nothing_is_lost(&output["node"], &serde_json::to_value(&node).expect("JSON"), "node");
 }
 
 /// Messages between nodes, as 0.1.0 writes them.
-const WORDS: [&str; 6] = [
+const PEER_MESSAGES: [&str; 6] = [
     r#"{"Message":{"flow":7,"peer":"192.0.2.10:5061","secure":true}}"#,
     r#"{"Outgoing":{"flow":7}}"#,
     r#"{"ToHop":{"host":"fe01.contoso.com","port":5061,"secure":true}}"#,
@@ -131,11 +131,11 @@ const WORDS: [&str; 6] = [
 
 #[test]
 fn a_node_of_0_1_0_and_one_of_this_version_understand_each_others_relayed_words() {
-    for line in WORDS {
-        let (word, text) =
+    for line in PEER_MESSAGES {
+        let (message, text) =
             PeerMessage::read(format!("{line}\nOPTIONS").as_bytes()).unwrap_or_else(|why| panic!("{line}: {why}"));
         assert_eq!(text, "OPTIONS");
-        let written = word.with(&text).expect("JSON");
+        let written = message.with(&text).expect("JSON");
         let end = written.iter().position(|byte| *byte == b'\n').expect("a line");
         let json = |text: &[u8]| serde_json::from_slice::<Value>(text).expect("JSON");
         nothing_is_lost(&json(line.as_bytes()), &json(&written[..end]), line);

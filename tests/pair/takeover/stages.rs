@@ -77,7 +77,7 @@ pub enum Moment {
     /// The node has sent the response, and the client has not received it.
     Answered,
     /// The client has received the response.
-    Heard,
+    Delivered,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -89,16 +89,16 @@ pub enum Fault {
 
 /// The outcome, as the client knows it.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Told {
+pub enum ClientOutcome {
     Done,
     /// Definite: not done.
     Refused(String),
     Unknown(String),
 }
 
-impl From<Result<Reply, Unanswered>> for Told {
-    fn from(told: Result<Reply, Unanswered>) -> Self {
-        match told {
+impl From<Result<Reply, Unanswered>> for ClientOutcome {
+    fn from(outcome: Result<Reply, Unanswered>) -> Self {
+        match outcome {
             Ok(reply) if reply.is_done() => Self::Done,
             Ok(reply) => Self::Refused(format!("{:?}", reply.refusal())),
             Err(why) if why.is_definite() => Self::Refused(why.to_string()),
@@ -182,22 +182,22 @@ impl Stage {
             (Act::Welcome, Moment::Answered) => line.cue(Cue::Acknowledged),
             (Act::Incoming, Moment::Asked) => line.to_user.shut(),
             (Act::Incoming, Moment::Answered) => line.to_node.shut(),
-            (Act::Incoming, _) | (_, Moment::Asked | Moment::Heard) => {}
+            (Act::Incoming, _) | (_, Moment::Asked | Moment::Delivered) => {}
             (_, Moment::Sent) => line.to_node.shut(),
             (_, Moment::Answered) => line.to_user.shut(),
         }
     }
 
     /// Starts the exchange.
-    pub fn act(&self) -> LocalBoxFuture<'static, Told> {
+    pub fn act(&self) -> LocalBoxFuture<'static, ClientOutcome> {
         let (user, calls, n) = (self.line.user.clone(), self.calls.clone(), self.n);
         let line = Some(user.line());
         match self.act {
             Act::Invite | Act::Welcome => async move {
                 match user.sign_in().await {
-                    Ok(_) => Told::Done,
-                    Err(SignInError::Invite(why) | SignInError::Service { why, .. }) => Told::from(Err(why)),
-                    Err(other) => Told::Refused(other.to_string()),
+                    Ok(_) => ClientOutcome::Done,
+                    Err(SignInError::Invite(why) | SignInError::Service { why, .. }) => ClientOutcome::from(Err(why)),
+                    Err(other) => ClientOutcome::Refused(other.to_string()),
                 }
             }
             .boxed_local(),
@@ -214,19 +214,20 @@ impl Stage {
             Act::Conference => async move { user.conference(&calls[0], &calls[1]).await.into() }.boxed_local(),
             Act::Clear => async move { user.hang_up(&calls[0]).await.into() }.boxed_local(),
             Act::SignOut => {
-                async move { user.sign_out().await.map_or_else(|why| Err(why).into(), |_| Told::Done) }.boxed_local()
+                async move { user.sign_out().await.map_or_else(|why| Err(why).into(), |_| ClientOutcome::Done) }
+                    .boxed_local()
             }
-            Act::Incoming => async { Told::Done }.boxed_local(),
+            Act::Incoming => async { ClientOutcome::Done }.boxed_local(),
         }
     }
 
-    /// Whether the exchange has reached the boundary. For `Heard` the test waits for its end instead.
+    /// Whether the exchange has reached the boundary. For `Delivered` the test waits for its end instead.
     pub fn is_at(&self, moment: Moment, history: &[Entry]) -> bool {
         let (to_node, to_user) = (self.line.to_node.held(), self.line.to_user.held());
         match (self.act, moment) {
             (Act::Incoming, Moment::Asked) => to_user.contains("INFO sip"),
             (Act::Incoming, Moment::Answered) => to_node.contains("SIP/2.0 200"),
-            (Act::Incoming, _) | (_, Moment::Heard) => true,
+            (Act::Incoming, _) | (_, Moment::Delivered) => true,
             (_, Moment::Sent) => !to_node.is_empty(),
             (Act::Welcome, Moment::Answered) => to_user.matches("SIP/2.0 200").count() == 2,
             (_, Moment::Answered) => to_user.contains("SIP/2.0 200"),

@@ -117,8 +117,8 @@ fn calls_outlive_the_node_that_handles_them() {
         site.pair.start_again(&[1]).await;
 
         let is_planned = async || {
-            let (is_done, said) = site.pair.ctl(2, &["drain"]).await;
-            assert!(is_done, "{said}");
+            let (is_done, output) = site.pair.ctl(2, &["drain"]).await;
+            assert!(is_done, "{output}");
         };
         site.outlives(is_planned).await;
         site.no_call_is_left(&[1, 2]).await;

@@ -41,9 +41,9 @@ const PIECES: &[&str] = &[
 ];
 
 /// xorshift64: the cases are the same on every machine.
-struct Dice(u64);
+struct Rng(u64);
 
-impl Dice {
+impl Rng {
     fn roll(&mut self, below: usize) -> usize {
         self.0 ^= self.0 << 13;
         self.0 ^= self.0 >> 7;
@@ -52,25 +52,25 @@ impl Dice {
     }
 }
 
-fn damage(body: &mut Vec<u8>, other: &[u8], dice: &mut Dice) {
-    let at = dice.roll(body.len());
-    let until = (at + dice.roll(40)).min(body.len());
-    match dice.roll(7) {
-        0 if !body.is_empty() => body[at] ^= 1 << dice.roll(8),
+fn damage(body: &mut Vec<u8>, other: &[u8], rng: &mut Rng) {
+    let at = rng.roll(body.len());
+    let until = (at + rng.roll(40)).min(body.len());
+    match rng.roll(7) {
+        0 if !body.is_empty() => body[at] ^= 1 << rng.roll(8),
         1 => drop(body.drain(at..until)),
         2 => {
             let copy = body[at..until].to_vec();
             body.splice(at..at, copy);
         }
-        3 => drop(body.splice(at..at, PIECES[dice.roll(PIECES.len())].bytes())),
+        3 => drop(body.splice(at..at, PIECES[rng.roll(PIECES.len())].bytes())),
         4 => body.truncate(at),
         5 => {
-            let from = dice.roll(other.len());
+            let from = rng.roll(other.len());
             body.truncate(at);
             body.extend_from_slice(&other[from..]);
         }
         _ => {
-            let (from, to) = (dice.roll(body.len()), dice.roll(body.len()));
+            let (from, to) = (rng.roll(body.len()), rng.roll(body.len()));
             if from < body.len() && to < body.len() {
                 body.swap(from, to);
             }
@@ -81,13 +81,13 @@ fn damage(body: &mut Vec<u8>, other: &[u8], dice: &mut Dice) {
 #[test]
 fn damaged_samples_never_panic_and_what_is_read_is_written_stably() {
     let bodies = bodies();
-    let mut dice = Dice(0x9e37_79b9_7f4a_7c15);
+    let mut rng = Rng(0x9e37_79b9_7f4a_7c15);
     let mut read = 0;
     for case in 0..CASES {
-        let mut body = bodies[dice.roll(bodies.len())].1.clone();
-        let other = &bodies[dice.roll(bodies.len())].1;
-        for _ in 0..=dice.roll(4) {
-            damage(&mut body, other, &mut dice);
+        let mut body = bodies[rng.roll(bodies.len())].1.clone();
+        let other = &bodies[rng.roll(bodies.len())].1;
+        for _ in 0..=rng.roll(4) {
+            damage(&mut body, other, &mut rng);
         }
         let Ok(document) = decode(&body) else { continue };
         read += 1;

@@ -57,7 +57,7 @@ fn play(script: &str) -> String {
             Some("new") => rig = Rig::new(),
             Some(input) => {
                 rig.run(input);
-                out.push_str(&std::mem::take(&mut rig.told));
+                out.push_str(&std::mem::take(&mut rig.transcript));
             }
             None => {}
         }
@@ -114,6 +114,6 @@ fn every_product_has_its_transcript() {
     let script = std::fs::read_to_string(file).expect("readable");
     for profile in Profile::ALL {
         let line = format!("< profile {}", profile.name());
-        assert!(script.lines().any(|told| told == line), "no transcript of {}", profile.name());
+        assert!(script.lines().any(|transcript| transcript == line), "no transcript of {}", profile.name());
     }
 }

@@ -62,7 +62,7 @@ struct World {
     last_sent: Option<Message>,
     sent: BTreeMap<u32, Bytes>,
     /// Restarts since our last request. Each may skip some CSeq numbers.
-    lives: u32,
+    starts: u32,
     /// CSeq of our requests that no connection has accepted.
     undelivered: BTreeSet<u32>,
     open: Vec<(ServiceId, Service)>,
@@ -102,7 +102,7 @@ impl World {
             last_info: None,
             last_sent: None,
             sent: BTreeMap::new(),
-            lives: 0,
+            starts: 0,
             undelivered: BTreeSet::new(),
             open: Vec::new(),
             generation: 0,
@@ -375,7 +375,7 @@ impl World {
         }
         self.session = serde_json::from_str(&self.record).expect("a session");
         self.open.clear();
-        self.lives += 1;
+        self.starts += 1;
         self.doubt();
         let effects = self.session.resume(Context { rules: &self.rules, now: self.now });
         self.state = serde_json::to_string(&self.session).expect("JSON");
@@ -451,8 +451,8 @@ impl World {
                         }
                         None => {
                             let left_out = cseq.checked_sub(last + 1).expect("our CSeq rises");
-                            assert!(left_out <= self.lives * UNRECORDED_MAX, "{left_out} numbers were left out");
-                            self.lives = 0;
+                            assert!(left_out <= self.starts * UNRECORDED_MAX, "{left_out} numbers were left out");
+                            self.starts = 0;
                         }
                     }
                     if message.method() != Some("BYE") {
@@ -504,7 +504,7 @@ impl World {
     }
 
     /// The link comes up, and every request gets a response. The client's view must then match the PBX.
-    fn heal(&mut self, truth: &BTreeMap<&'static str, LocalState>) {
+    fn heal(&mut self, actual: &BTreeMap<&'static str, LocalState>) {
         if self.is_over {
             return;
         }
@@ -513,9 +513,9 @@ impl World {
         for _ in 0..2_000 {
             if let Some((ask, service)) = (!self.open.is_empty()).then(|| self.open.remove(0)) {
                 let outcome = match &service {
-                    Service::SnapshotDevice { .. } => snapshot(truth),
+                    Service::SnapshotDevice { .. } => snapshot(actual),
                     Service::SnapshotCall { call } => {
-                        let state = truth.get(call.call.as_str()).copied().unwrap_or(LocalState::Null);
+                        let state = actual.get(call.call.as_str()).copied().unwrap_or(LocalState::Null);
                         party("5101", state, 0)
                     }
                     service => self.outcome(service, 0, 0),
@@ -533,9 +533,9 @@ impl World {
         for _ in 0..2_000 {
             if let Some((ask, service)) = (!self.open.is_empty()).then(|| self.open.remove(0)) {
                 let outcome = match &service {
-                    Service::SnapshotDevice { .. } => snapshot(truth),
+                    Service::SnapshotDevice { .. } => snapshot(actual),
                     Service::SnapshotCall { call } => {
-                        party("5101", truth.get(call.call.as_str()).copied().unwrap_or(LocalState::Null), 0)
+                        party("5101", actual.get(call.call.as_str()).copied().unwrap_or(LocalState::Null), 0)
                     }
                     service => self.outcome(service, 0, 0),
                 };
@@ -557,7 +557,7 @@ impl World {
             .iter()
             .map(|(id, call)| (self.session.pbx_call_ids.get(id).cloned().unwrap_or_else(|| id.clone()), call.local))
             .collect();
-        let wanted: BTreeMap<String, LocalState> = truth
+        let wanted: BTreeMap<String, LocalState> = actual
             .iter()
             .filter(|(_, state)| **state != LocalState::Null)
             .map(|(id, state)| ((*id).to_owned(), *state))
@@ -639,8 +639,8 @@ proptest! {
         for act in acts.0 {
             world.act(act);
         }
-        let truth = CALLS.iter().enumerate().filter(|(n, _)| bits >> n & 1 == 1);
-        world.heal(&truth.map(|(n, call)| (*call, pick(&STATES[..3], n as u8))).collect());
+        let actual = CALLS.iter().enumerate().filter(|(n, _)| bits >> n & 1 == 1);
+        world.heal(&actual.map(|(n, call)| (*call, pick(&STATES[..3], n as u8))).collect());
         // No request stays open after its time limit.
         world.wait(60_000);
     }

@@ -103,7 +103,7 @@ pub struct Rig {
     generation: u32,
     /// The link is up, but the session has not been notified yet.
     is_link_ahead: bool,
-    pub told: String,
+    pub transcript: String,
 }
 
 impl Rig {
@@ -127,7 +127,7 @@ impl Rig {
             failed: None,
             generation: 0,
             is_link_ahead: false,
-            told: String::new(),
+            transcript: String::new(),
         }
     }
 
@@ -150,7 +150,7 @@ impl Rig {
                 }
                 self.run("pbx monitor");
                 self.run("pbx calls");
-                self.told = "< signed in\n".into();
+                self.transcript = "< signed in\n".into();
             }
             "cseq" => self.cseq = rest.parse::<u32>().expect("a number") - 1,
             "invite" => self.invite(flow, rest),
@@ -236,11 +236,11 @@ impl Rig {
             "views" => self.views(),
             "recorded" => {
                 let is_recorded = self.session.as_ref().expect("signed in").is_to_be_recorded();
-                self.say(if is_recorded { "yes" } else { "no" });
+                self.add_line(if is_recorded { "yes" } else { "no" });
             }
             "profile" => {
                 let profile = self.session.as_ref().expect("signed in").profile;
-                self.say(&format!("profile {}", profile.name()));
+                self.add_line(&format!("profile {}", profile.name()));
             }
             other => panic!("unknown input `{other}`"),
         }
@@ -346,12 +346,12 @@ impl Rig {
             SignIn::Welcome { session, effects } => {
                 self.record = serde_json::to_vec(&session).expect("a record is JSON");
                 self.session = Some(*session);
-                self.tell(effects);
+                self.add_effects(effects);
             }
             SignIn::Refused { response, refusal, .. } => {
-                self.tell(vec![Effect::Respond { flow, message: response, others: Vec::new() }]);
+                self.add_effects(vec![Effect::Respond { flow, message: response, others: Vec::new() }]);
                 if let Some(refusal) = refusal {
-                    self.say(&format!("refused {refusal}"));
+                    self.add_line(&format!("refused {refusal}"));
                 }
             }
         }
@@ -442,7 +442,7 @@ impl Rig {
             true => self.record = serde_json::to_vec(&*session).expect("JSON"),
             false => assert!(is_keepalive || record == before, "a change that is not recorded"),
         }
-        self.tell(effects);
+        self.add_effects(effects);
     }
 
     fn wait(&mut self, ms: u64) {
@@ -456,7 +456,7 @@ impl Rig {
                     continue;
                 }
             }
-            self.say(&format!("at {} ms", self.now.0 - 1_000_000));
+            self.add_line(&format!("at {} ms", self.now.0 - 1_000_000));
             self.step(Input::Tick);
         }
         self.now = end;
@@ -468,7 +468,7 @@ impl Rig {
         self.open_questions = OpenQuestions::default();
         let effects = session.resume(Context { rules: &self.rules, now: self.now });
         self.session = Some(session);
-        self.tell(effects);
+        self.add_effects(effects);
     }
 
     fn views(&mut self) {
@@ -476,14 +476,17 @@ impl Rig {
         let calls: Vec<String> =
             session.calls.0.iter().map(|(id, call)| format!("{id}={}", call.local.as_str())).collect();
         let agree = if session.calls == session.reported_calls { "agree" } else { "differ" };
-        self.say(&format!("views {agree}: {}", if calls.is_empty() { "no call".to_owned() } else { calls.join(" ") }));
+        self.add_line(&format!(
+            "views {agree}: {}",
+            if calls.is_empty() { "no call".to_owned() } else { calls.join(" ") }
+        ));
     }
 
-    fn say(&mut self, line: &str) {
-        writeln!(self.told, "< {line}").expect("a string takes it");
+    fn add_line(&mut self, line: &str) {
+        writeln!(self.transcript, "< {line}").expect("a string takes it");
     }
 
-    fn tell(&mut self, effects: Vec<Effect>) {
+    fn add_effects(&mut self, effects: Vec<Effect>) {
         for effect in effects {
             let line = match effect {
                 Effect::Respond { flow, message, others } => {
@@ -528,7 +531,7 @@ impl Rig {
                     format!("end {}", reason.name())
                 }
             };
-            self.say(&line);
+            self.add_line(&line);
         }
     }
 

@@ -46,7 +46,7 @@ fn play(script: &str) -> String {
             Some(new) if new.starts_with("new") => rig = Rig::new(&new[3..]),
             Some(input) => {
                 run(&mut rig, input);
-                out.push_str(&std::mem::take(&mut rig.told));
+                out.push_str(&std::mem::take(&mut rig.transcript));
             }
             None => {}
         }

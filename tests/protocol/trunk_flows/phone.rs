@@ -264,15 +264,15 @@ impl Phone {
     }
 
     /// Receives a message of the gateway. Returns what it answers by itself.
-    pub fn hears(&mut self, text: &str) -> Vec<String> {
+    pub fn receive(&mut self, text: &str) -> Vec<String> {
         let raw = Raw::read(text);
         match raw.status() {
-            Some(status) => self.hears_response(raw, status),
-            None => self.hears_request(raw),
+            Some(status) => self.receive_response(raw, status),
+            None => self.receive_request(raw),
         }
     }
 
-    fn hears_response(&mut self, raw: Raw, status: u16) -> Vec<String> {
+    fn receive_response(&mut self, raw: Raw, status: u16) -> Vec<String> {
         if raw.method() != "INVITE" || status == 100 {
             return Vec::new();
         }
@@ -318,7 +318,7 @@ impl Phone {
         self.follows_on(&invite, Some(&raw), "ACK", "").into_iter().collect()
     }
 
-    fn hears_request(&mut self, raw: Raw) -> Vec<String> {
+    fn receive_request(&mut self, raw: Raw) -> Vec<String> {
         let method = raw.method().to_owned();
         // RFC 3261 §17.2.2: a repeated request gets the same response.
         let is_it = |(branch, of, _): &&(String, String, String)| branch == raw.branch() && *of == method;
@@ -341,7 +341,7 @@ impl Phone {
         }
         match (method.as_str(), dialog) {
             _ if self.is_silent => self.open.push(raw),
-            ("CANCEL", _) => return self.hears_cancel(&raw),
+            ("CANCEL", _) => return self.receive_cancel(&raw),
             ("BYE", Some(at)) => {
                 self.dialogs[at].state = State::Over;
                 return vec![self.response_to(&raw, 200, "", "")];
@@ -356,7 +356,7 @@ impl Phone {
         Vec::new()
     }
 
-    fn hears_cancel(&mut self, cancel: &Raw) -> Vec<String> {
+    fn receive_cancel(&mut self, cancel: &Raw) -> Vec<String> {
         let at = self.open.iter().position(|open| open.method() == "INVITE" && open.branch() == cancel.branch());
         let Some(at) = at else { return vec![self.response_to(cancel, 481, "none", "")] };
         let invite = self.open.remove(at);

@@ -82,7 +82,7 @@ fn deliver(rig: &mut Rig, peer: &str) {
 
 fn arrives(rig: &mut Rig, at: usize) {
     let packet = rig.wire.remove(at).expect("it is there");
-    for reply in rig.phone(&packet.peer).hears(&packet.text) {
+    for reply in rig.phone(&packet.peer).receive(&packet.text) {
         rig.receive(&packet.peer, &reply);
     }
 }
@@ -114,7 +114,7 @@ fn undeliverable(rig: &mut Rig, by: usize) {
 }
 
 /// From now on every side does what the standard demands: it answers, confirms, and repeats what was not confirmed.
-fn calm_down(rig: &mut Rig) {
+fn settle(rig: &mut Rig) {
     for _ in 0..8 {
         rig.settle();
         for peer in ["lync", "pbx1", "pbx2"] {
@@ -152,7 +152,7 @@ fn calm_down(rig: &mut Rig) {
 fn both_sides_agree(rig: &Rig) {
     let live: usize = rig.phones.iter().map(|phone| phone.live()).sum();
     let up = rig.calls.values().filter(|call| call.view().is_answered).count();
-    assert_eq!(live, 2 * up, "dialogs of the sides, and twice the calls of the gateway\n{}", rig.told);
+    assert_eq!(live, 2 * up, "dialogs of the sides, and twice the calls of the gateway\n{}", rig.transcript);
 }
 
 proptest! {
@@ -164,7 +164,7 @@ proptest! {
         for one in acts {
             act(&mut rig, one);
         }
-        calm_down(&mut rig);
+        settle(&mut rig);
         both_sides_agree(&rig);
         // One side hangs up each call that is left.
         for peer in ["lync", "pbx1", "pbx2"] {
@@ -180,6 +180,6 @@ proptest! {
         // Both sides vanish without a word.
         rig.phones.iter_mut().for_each(|phone| phone.is_silent = true);
         rig.wait(3 * 3_600_000);
-        assert!(rig.calls.is_empty(), "every call ends\n{}", rig.told);
+        assert!(rig.calls.is_empty(), "every call ends\n{}", rig.transcript);
     }
 }

@@ -131,7 +131,7 @@ pub struct Rig {
     pub wire: VecDeque<Packet>,
     /// Reasons of ended calls.
     pub ended: Vec<&'static str>,
-    pub told: String,
+    pub transcript: String,
     /// The connection over which messages arrive.
     pub flow: FlowId,
     began: u32,
@@ -155,7 +155,7 @@ impl Rig {
             ],
             wire: VecDeque::new(),
             ended: Vec::new(),
-            told: String::new(),
+            transcript: String::new(),
             flow: FlowId(7),
             began: 0,
             from: String::new(),
@@ -230,14 +230,14 @@ impl Rig {
                 }
                 Effect::Tried { peer, is_good } => self.peers.tried(&peer, is_good, self.now),
                 Effect::AnsweredInLync(AnsweredInLync { called, caller, .. }) => {
-                    writeln!(self.told, "< answered in Lync: {caller} has called {called}").expect("written");
+                    writeln!(self.transcript, "< answered in Lync: {caller} has called {called}").expect("written");
                 }
-                Effect::Note(note) => writeln!(self.told, "< note {}", note.name()).expect("written"),
+                Effect::Note(note) => writeln!(self.transcript, "< note {}", note.name()).expect("written"),
                 Effect::Ended(reason) => {
                     assert_eq!(n + 1, count, "nothing follows the end");
                     self.calls.remove(id);
                     self.ended.push(reason.name());
-                    writeln!(self.told, "< ended: {}", reason.name()).expect("written");
+                    writeln!(self.transcript, "< ended: {}", reason.name()).expect("written");
                 }
             }
         }
@@ -281,7 +281,7 @@ impl Rig {
         if !raw.body.is_empty() {
             write!(line, " || {}", raw.body.trim_end()).expect("written");
         }
-        writeln!(self.told, "{line}").expect("written");
+        writeln!(self.transcript, "{line}").expect("written");
         let (peer, is_request) = (peer.to_owned(), raw.status().is_none());
         self.wire.push_back(Packet { peer, text, is_request, sent_at: self.now });
     }
@@ -301,7 +301,7 @@ impl Rig {
     /// Delivers everything, and what is answered to it.
     pub fn settle(&mut self) {
         while let Some(packet) = self.wire.pop_front() {
-            for reply in self.phone(&packet.peer).hears(&packet.text) {
+            for reply in self.phone(&packet.peer).receive(&packet.text) {
                 self.receive(&packet.peer, &reply);
             }
         }

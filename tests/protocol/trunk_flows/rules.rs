@@ -10,10 +10,10 @@ use super::standard::{Raw, faults};
 
 /// The peers that a call to this number is offered to, and the answer to the caller if there is none.
 fn place(rig: &mut Rig, number: &str) -> String {
-    rig.told.clear();
+    rig.transcript.clear();
     let invite = rig.phone("lync").calls(number, "|| offer");
     rig.receive("lync", &invite);
-    let lines = rig.told.lines().filter(|line| !line.contains("100 Trying"));
+    let lines = rig.transcript.lines().filter(|line| !line.contains("100 Trying"));
     lines.map(|line| line[2..].split(' ').take(2).collect::<Vec<_>>().join(" ")).collect()
 }
 
@@ -79,10 +79,11 @@ fn a_code_of_the_configuration_replaces_the_answer() {
     let mut refuse = |status: u16, reason: &str| {
         assert_eq!(place(&mut rig, "5303"), "pbx1: INVITE");
         rig.settle();
-        rig.told.clear();
+        rig.transcript.clear();
         let answer = rig.phone("pbx1").answers("INVITE", status, "t", reason).expect("an INVITE");
         rig.receive("pbx1", &answer);
-        let last = rig.told.lines().last().expect("an answer").split('|').next().expect("a start").trim().to_owned();
+        let last =
+            rig.transcript.lines().last().expect("an answer").split('|').next().expect("a start").trim().to_owned();
         rig.settle();
         rig.now = rig.now.after_ms(60_000);
         last
@@ -136,16 +137,16 @@ fn a_caller_that_has_lost_its_connection_calls_once() {
     rig.receive("pbx1", &ringing);
     rig.settle();
     let again = |rig: &mut Rig, flow: u64, branch_now: &str| {
-        rig.told.clear();
+        rig.transcript.clear();
         rig.flow = FlowId(flow);
         rig.receive("lync", &invite.replace(&branch, branch_now));
         let answer = rig.wire.drain(..).next_back().expect("an answer");
         assert_eq!(Raw::read(&answer.text).branch(), branch_now);
-        rig.told.clone()
+        rig.transcript.clone()
     };
     assert!(again(&mut rig, 7, "z9hG4bKsecond").starts_with("< lync: SIP/2.0 482"));
-    let told = "< lync: SIP/2.0 100 Trying | 1 INVITE\n< lync: SIP/2.0 180 Ringing | 1 INVITE | tag 1\n";
-    assert_eq!(again(&mut rig, 8, "z9hG4bKthird"), told);
+    let transcript = "< lync: SIP/2.0 100 Trying | 1 INVITE\n< lync: SIP/2.0 180 Ringing | 1 INVITE | tag 1\n";
+    assert_eq!(again(&mut rig, 8, "z9hG4bKthird"), transcript);
 
     let answer = rig.phone("pbx1").answers("INVITE", 200, "t", "|| answer").expect("an INVITE");
     rig.receive("pbx1", &answer);
@@ -168,10 +169,10 @@ fn after_a_takeover_both_sides_get_the_name_of_the_other_node() {
     rig.settings.tcp = "gw2.contoso.com:5066".into();
     rig.resume();
     let contact = |text: &str| Raw::read(text).get("Contact").to_owned();
-    let told: BTreeMap<&str, String> =
+    let transcript: BTreeMap<&str, String> =
         rig.wire.iter().map(|packet| (packet.peer.as_str(), contact(&packet.text))).collect();
     let name = "<sip:gw2.contoso.com:5066;transport=tcp>".to_owned();
-    assert_eq!(told, BTreeMap::from([("lync", name.clone()), ("pbx1", name)]));
+    assert_eq!(transcript, BTreeMap::from([("lync", name.clone()), ("pbx1", name)]));
 }
 
 /// RFC 5373, RFC 3261 §20.4: whether Lync's client answers by itself is its own decision.

@@ -31,9 +31,9 @@ use self::phone_backend::OnePhone;
 pub const PASSWORD: &str = "correct horse battery";
 
 /// Every text in its views can be set.
-pub struct Told(Mutex<Value>, pub SiteAccounts, OnePhone);
+pub struct FakeBackend(Mutex<Value>, pub SiteAccounts, OnePhone);
 
-impl Told {
+impl FakeBackend {
     fn part<T: DeserializeOwned>(&self, name: &str) -> T {
         serde_json::from_value(self.0.lock().unwrap()[name].clone()).unwrap_or_else(|why| panic!("{name}: {why}"))
     }
@@ -73,7 +73,7 @@ impl Told {
                 return Err(NotDone::Refused(format!("{}: {why}", command.name())));
             }
         };
-        self.change(|told| told["users"] = json!(users));
+        self.change(|views| views["users"] = json!(users));
         Ok(Done::new(done))
     }
 }
@@ -98,7 +98,7 @@ fn entry(ListedUser { id, appearance, person }: ListedUser, version: u64) -> Lis
     }
 }
 
-impl Backend for Told {
+impl Backend for FakeBackend {
     fn node(&self) -> NodeView {
         self.part::<ClusterView>("cluster").nodes.remove(0).says.expect("its own words")
     }
@@ -380,7 +380,7 @@ pub fn well(word: &str) -> Value {
 }
 
 pub struct AdminRig {
-    pub backend: Arc<Told>,
+    pub backend: Arc<FakeBackend>,
     server: Option<AdminServer>,
     config: Admin,
     _folder: TempDir,
@@ -396,7 +396,7 @@ impl AdminRig {
             config.secret_file = Some(file);
         }
         let records = Records::join(Arc::new(MemoryStore::new()), "node1").await.unwrap();
-        let backend = Arc::new(Told(Mutex::new(well(word)), SiteAccounts::new(records), OnePhone::default()));
+        let backend = Arc::new(FakeBackend(Mutex::new(well(word)), SiteAccounts::new(records), OnePhone::default()));
         let server = AdminServer::start(&config, backend.clone()).await.unwrap();
         config.listen = vec![format!("tcp://{}", server.addresses()[0]).parse().unwrap()];
         Self { backend, server: Some(server), config, _folder: folder }

@@ -79,8 +79,8 @@ fn a_switchover_prepares_the_monitors_and_takes_many_records_with_one_entry() {
         is_ready_for_switchover(&pair).await;
         let entries = || pair.metric(2, "lyncpin_cluster_applied_index");
         let (entries_before, seen) = (entries(), pair.history(0).await.len());
-        let (is_done, told) = pair.ctl(1, &["switchover"]).await;
-        assert!(is_done && told["moved"] == USERS, "{told:#}");
+        let (is_done, reply) = pair.ctl(1, &["switchover"]).await;
+        assert!(is_done && reply["moved"] == USERS, "{reply:#}");
         assert!(entries() - entries_before < USERS as f64 / 2.0, "{} entries", entries() - entries_before);
         for user in &users {
             assert!(user.do_not_disturb().await.unwrap().is_done());
@@ -122,10 +122,10 @@ fn a_switchover_moves_every_session_and_no_request_fails() {
                 pair.delay(0).await;
                 moved
             };
-            let (placed, (is_done, told)) = tokio::join!(placing, all_ask(&users[..16], moving));
+            let (placed, (is_done, reply)) = tokio::join!(placing, all_ask(&users[..16], moving));
             assert!(placed.expect("an answer").is_done(), "the call is placed");
-            assert!(is_done, "{told:#}");
-            assert_eq!(told["stayed"], 0, "{told:#}");
+            assert!(is_done, "{reply:#}");
+            assert_eq!(reply["stayed"], 0, "{reply:#}");
             let to = if from == 1 { "node2" } else { "node1" };
             assert!(served_by(&pair, 1).await.iter().all(|node| node == to), "all are served by {to}");
             all_go_on(&pair, &users, &were).await;
@@ -190,7 +190,10 @@ fn a_node_that_is_stopped_waits_for_the_other_one_that_has_just_been_started() {
         pair.end(2).await;
         pair.spawn(2);
         pair.end(1).await;
-        assert_eq!((pair.said(1, "users handed over"), pair.said(1, "users are not handed over")), (1, 0));
+        assert_eq!(
+            (pair.count_logged(1, "users handed over"), pair.count_logged(1, "users are not handed over")),
+            (1, 0)
+        );
         all_go_on(&pair, &users, &were).await;
         pair.stop();
     });
@@ -202,15 +205,15 @@ fn a_drained_node_accepts_no_sign_in_until_it_is_undrained() {
         let mut pair = Pair::start(8).await;
         let users = pair.users(8, 2).await;
         is_ready_for_switchover(&pair).await;
-        let (is_done, told) = pair.ctl(1, &["drain"]).await;
-        assert!(is_done, "{told:#}");
+        let (is_done, reply) = pair.ctl(1, &["drain"]).await;
+        assert!(is_done, "{reply:#}");
         all_sign_in(&users).await;
         assert_eq!(served_by(&pair, 1).await, vec!["node2"; 8]);
-        let (is_done, told) = pair.ctl(2, &["drain"]).await;
-        assert!(!is_done && told["error"].as_str().is_some_and(|why| why.contains("draining")), "{told:#}");
+        let (is_done, reply) = pair.ctl(2, &["drain"]).await;
+        assert!(!is_done && reply["error"].as_str().is_some_and(|why| why.contains("draining")), "{reply:#}");
         assert!(pair.ctl(1, &["undrain"]).await.0);
-        let (is_done, told) = pair.ctl(2, &["drain"]).await;
-        assert!(is_done && told["moved"] == 8, "{told:#}");
+        let (is_done, reply) = pair.ctl(2, &["drain"]).await;
+        assert!(is_done && reply["moved"] == 8, "{reply:#}");
         assert_eq!(served_by(&pair, 2).await, vec!["node1"; 8]);
         all_go_on(&pair, &users, &identities(&users)).await;
         pair.stop();
@@ -229,19 +232,19 @@ fn a_drain_ends_by_itself_when_the_wrong_machine_is_stopped_or_lost() {
         let were = identities(users);
         for (drained, other, round) in [(2, 1, 0), (1, 2, 1)] {
             is_ready_for_switchover(&pair).await;
-            let (is_done, told) = pair.ctl(drained, &["drain"]).await;
-            assert!(is_done, "{told:#}");
-            assert_eq!(told["done"], format!("node{drained} can be stopped now; node{other} serves its users"));
+            let (is_done, reply) = pair.ctl(drained, &["drain"]).await;
+            assert!(is_done, "{reply:#}");
+            assert_eq!(reply["done"], format!("node{drained} can be stopped now; node{other} serves its users"));
             let named =
                 serde_json::json!({ "can_be_stopped": format!("node{drained}"), "served_by": format!("node{other}") });
-            assert_eq!(told["drained"], named);
+            assert_eq!(reply["drained"], named);
             assert_eq!(pair.ctl(other, &["status"]).await.1["cluster"]["drained"], named);
             match round {
                 // If the other node is stopped in order, its users move before it ends.
                 0 => pair.end(other).await,
                 _ => pair.kill(other),
             }
-            until("it takes users again", || pair.said(drained, "takes users again") == 1).await;
+            until("it takes users again", || pair.count_logged(drained, "takes users again") == 1).await;
             late[round].sign_in().await.expect("somebody takes new users");
             all_go_on(&pair, users, &were).await;
             let (_, status) = pair.ctl(drained, &["status"]).await;
@@ -251,7 +254,7 @@ fn a_drain_ends_by_itself_when_the_wrong_machine_is_stopped_or_lost() {
             assert!(why.starts_with(&format!("node{other} ")), "{status:#}");
             pair.restart(other).await;
         }
-        assert_eq!(pair.said(1, "users are not handed over"), 0, "node2 took them when node1 was stopped");
+        assert_eq!(pair.count_logged(1, "users are not handed over"), 0, "node2 took them when node1 was stopped");
         pair.stop();
     });
 }
@@ -283,14 +286,14 @@ fn a_drain_that_is_taken_back_ends_and_the_node_keeps_its_users() {
                 tokio::time::sleep(Duration::from_millis(100)).await;
                 tokio::join!(pair.ctl(1, &["drain"]), undraining)
             };
-            let (_, ((is_drained, told), (is_undrained, _))) = tokio::join!(asking, draining);
+            let (_, ((is_drained, reply), (is_undrained, _))) = tokio::join!(asking, draining);
             pair.delay(0).await;
             assert!(is_undrained);
             if is_drained {
                 // All sessions had moved before the undrain, as may happen on a busy machine.
                 continue;
             }
-            assert!(told["error"].as_str().is_some_and(|why| why.contains("taken back")), "{told:#}");
+            assert!(reply["error"].as_str().is_some_and(|why| why.contains("taken back")), "{reply:#}");
             assert!(served_by(&pair, 1).await.iter().any(|node| node == "node1"));
             is_ready_for_switchover(&pair).await;
             return all_go_on(&pair, &users, &were).await;
@@ -315,8 +318,8 @@ fn a_question_that_is_open_at_a_switchover_is_asked_again_by_the_other_node() {
         for request in [Request::Dnd { device: device(0), on: true }, Request::Heal { link: None }] {
             assert!(pair.ask_pbx(request).await.is_ok());
         }
-        let (is_done, told) = pair.ctl(from, &["switchover"]).await;
-        assert!(is_done, "{told:#}");
+        let (is_done, reply) = pair.ctl(from, &["switchover"]).await;
+        assert!(is_done, "{reply:#}");
         is_answered_truly(asking).await;
         all_go_on(&pair, &users, &identities(&users)).await;
         pair.stop();

@@ -4,35 +4,35 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::source::Source;
 
-/// The layer of each folder or file beside a `lib.rs` or `mod.rs`, which lists them below `// floor N` lines.
+/// The layer of each folder or file beside a `lib.rs` or `mod.rs`, which lists them below `// layer N` lines.
 pub fn listed_in(lib: &str) -> BTreeMap<String, usize> {
-    let mut floors = BTreeMap::new();
-    let mut floor = None;
+    let mut layers = BTreeMap::new();
+    let mut layer = None;
     for line in lib.lines() {
-        if let Some(rest) = line.strip_prefix("// floor ") {
-            floor = rest.split(|c: char| !c.is_ascii_digit()).next().and_then(|digits| digits.parse().ok());
+        if let Some(rest) = line.strip_prefix("// layer ") {
+            layer = rest.split(|c: char| !c.is_ascii_digit()).next().and_then(|digits| digits.parse().ok());
         } else if let Some(name) = line.strip_prefix("pub mod ").and_then(|line| line.strip_suffix(';'))
-            && let Some(floor) = floor
+            && let Some(layer) = layer
         {
-            floors.insert(name.to_owned(), floor);
+            layers.insert(name.to_owned(), layer);
         }
     }
-    floors
+    layers
 }
 
-/// Imports of one file that point up or sideways. `folder`: the module with these floors, `&[]` for the whole crate.
-pub fn breaches(source: &Source, folder: &[&str], floors: &BTreeMap<String, usize>) -> Vec<String> {
+/// Imports of one file that point up or sideways. `folder`: the module with these layers, `&[]` for the whole crate.
+pub fn breaches(source: &Source, folder: &[&str], layers: &BTreeMap<String, usize>) -> Vec<String> {
     let module = module_of(&source.path);
     let Some(own) = module.get(folder.len()).filter(|_| module.starts_with(&owned(folder))).cloned() else {
         return Vec::new();
     };
-    let Some(own_floor) = floors.get(&own) else { return Vec::new() };
+    let Some(own_layer) = layers.get(&own) else { return Vec::new() };
     let mut found = Vec::new();
     for (line, target) in targets(&source.code, &module, folder) {
-        match floors.get(&target) {
-            Some(floor) if target == own || floor < own_floor => {}
-            Some(floor) => {
-                found.push(format!("{}:{line}: {own} (floor {own_floor}) names {target} (floor {floor})", source.path));
+        match layers.get(&target) {
+            Some(layer) if target == own || layer < own_layer => {}
+            Some(layer) => {
+                found.push(format!("{}:{line}: {own} (layer {own_layer}) names {target} (layer {layer})", source.path));
             }
             None => {}
         }

@@ -9,7 +9,7 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::watch;
 
 use super::browser::{Browser, ENTER};
-use super::told::AdminRig;
+use super::fake_node::AdminRig;
 
 pub async fn the_token_is_asked_for_and_kept_in_the_tab(browser: &Browser) {
     let rig = AdminRig::open("", Some("a long enough token")).await;
@@ -50,7 +50,7 @@ pub async fn a_lost_node_is_told_and_found_again(browser: &Browser) {
     browser.until_text("#connection", "live").await;
     // The page follows events again: it reports that some were missed, and shows the next one.
     browser.until_text("#happened", "missed").await;
-    rig.backend.change(|told| told["cluster"]["leader"] = json!(2));
+    rig.backend.change(|views| views["cluster"]["leader"] = json!(2));
     browser.until_text("#happened", "node2 leads").await;
     browser.complaints().await;
 }

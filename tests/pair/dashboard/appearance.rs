@@ -6,7 +6,7 @@ use lyncpin::gateway::StartingBackend;
 use serde_json::json;
 
 use super::browser::Browser;
-use super::told::AdminRig;
+use super::fake_node::AdminRig;
 
 /// Texts with less contrast than WCAG 2.2, 1.4.3 requires, and the number of texts checked.
 const FAINT: &str = r#"
@@ -56,9 +56,9 @@ pub async fn is_legible_everywhere(browser: &Browser, what: &str) {
     browser.resize(1280, 1000).await;
     for scheme in ["light", "dark"] {
         browser.prefer("prefers-color-scheme", scheme).await;
-        let told = browser.run(FAINT).await;
-        assert_eq!(told[1], json!([]), "{what}, {scheme}");
-        assert!(told[0].as_u64() > Some(10), "{what}, {scheme}: {told}");
+        let views = browser.run(FAINT).await;
+        assert_eq!(views[1], json!([]), "{what}, {scheme}");
+        assert!(views[0].as_u64() > Some(10), "{what}, {scheme}: {views}");
     }
 }
 
@@ -70,17 +70,17 @@ pub async fn whatever_is_told_stays_text(browser: &Browser) {
     browser.requests().await;
     browser.open(&rig.url()).await;
     browser.until_text("#sessions", "onerror").await;
-    rig.backend.change(|told| {
-        told["links"][0]["state"] = json!("down");
-        told["links"][0]["last_error"] = json!(format!("refused {word}"));
-        let service = &mut told["cluster"]["nodes"][0]["says"]["service"];
+    rig.backend.change(|views| {
+        views["links"][0]["state"] = json!("down");
+        views["links"][0]["last_error"] = json!(format!("refused {word}"));
+        let service = &mut views["cluster"]["nodes"][0]["says"]["service"];
         (service["links_up"], service["links_down"]) = (json!(1), json!([format!("cm1{word}")]));
         (service["is_ready"], service["not_ready"]) = (json!(false), json!([format!("because {word}")]));
         let trouble = json!({ "what": "users_file", "says": format!("not taken {word}"), "remedy": word });
-        told["cluster"]["nodes"][1]["says"]["troubles"] = json!([trouble]);
-        let again = told["refusals"][0].clone();
-        told["refusals"] = json!([again, told["refusals"][0]]);
-        told["refusals"][0]["at_ms"] = json!(1_700_000_001_000_u64);
+        views["cluster"]["nodes"][1]["says"]["troubles"] = json!([trouble]);
+        let again = views["refusals"][0].clone();
+        views["refusals"] = json!([again, views["refusals"][0]]);
+        views["refusals"][0]["at_ms"] = json!(1_700_000_001_000_u64);
     });
     for part in
         ["#verdict", "#nodes", "#links", "#sessions", "#takeover", "#refusals", "#happened", "#place", "#pair-says"]
@@ -112,21 +112,21 @@ pub async fn every_word_can_be_read_in_either_light(browser: &Browser) {
     let mut papers = Vec::new();
     for state in ["well", "down"] {
         if state == "down" {
-            rig.backend.change(|told| {
-                told["cluster"]["nodes"][1]["says"] = json!(null);
-                told["cluster"]["spare_failures"] = json!(0);
-                told["links"][1]["state"] = json!("down");
-                told["links"][1]["last_error"] = json!("cannot connect: connection refused");
-                let service = &mut told["cluster"]["nodes"][0]["says"]["service"];
+            rig.backend.change(|views| {
+                views["cluster"]["nodes"][1]["says"] = json!(null);
+                views["cluster"]["spare_failures"] = json!(0);
+                views["links"][1]["state"] = json!("down");
+                views["links"][1]["last_error"] = json!("cannot connect: connection refused");
+                let service = &mut views["cluster"]["nodes"][0]["says"]["service"];
                 (service["links_up"], service["links_down"]) = (json!(1), json!(["cm2"]));
             });
             browser.until_text("#verdict", "cm2 is down").await;
         }
         for scheme in ["light", "dark"] {
             browser.prefer("prefers-color-scheme", scheme).await;
-            let told = browser.run(FAINT).await;
-            assert_eq!(told[1], json!([]), "{state} and {scheme}");
-            assert!(told[0].as_u64() > Some(60), "{state} and {scheme}: {told}");
+            let views = browser.run(FAINT).await;
+            assert_eq!(views[1], json!([]), "{state} and {scheme}");
+            assert!(views[0].as_u64() > Some(60), "{state} and {scheme}: {views}");
             papers.push(browser.is("getComputedStyle(document.body).backgroundColor").await);
         }
     }
@@ -170,19 +170,19 @@ pub async fn a_node_that_starts_says_what_it_waits_for(browser: &Browser) {
 /// switchover without a warning.
 pub async fn a_pair_without_a_pbx_is_told_as_one_trouble(browser: &Browser) {
     let rig = AdminRig::open("", None).await;
-    rig.backend.change(|told| {
+    rig.backend.change(|views| {
         for node in 0..2 {
-            told["cluster"]["nodes"][node]["says"]["service"]["links_up"] = json!(0);
+            views["cluster"]["nodes"][node]["says"]["service"]["links_up"] = json!(0);
         }
-        told["cluster"]["nodes"][1]["says"]["service"]["sessions"] = json!(0);
-        told["cluster"]["ready_for_switchover"] = json!({ "is_so": false, "reasons": ["node2 reaches no PBX"] });
+        views["cluster"]["nodes"][1]["says"]["service"]["sessions"] = json!(0);
+        views["cluster"]["ready_for_switchover"] = json!({ "is_so": false, "reasons": ["node2 reaches no PBX"] });
     });
     browser.open(&rig.url()).await;
     browser.until_text("#verdict-title", "node1 and node2 reach no PBX").await;
     browser.until_text("#verdict-says", "node1 serves 1 session.").await;
     browser.until_text("#actions", "Switch over to node2 anyway").await;
     browser.pictures("no-pbx").await;
-    rig.backend.change(|told| told["cluster"]["ready_for_switchover"] = json!({ "is_so": true, "reasons": [] }));
+    rig.backend.change(|views| views["cluster"]["ready_for_switchover"] = json!({ "is_so": true, "reasons": [] }));
     browser.until("!document.getElementById('actions').textContent.includes('anyway')").await;
     assert_eq!(browser.complaints().await, Vec::<String>::new());
 }
@@ -191,21 +191,21 @@ pub async fn a_pair_without_a_pbx_is_told_as_one_trouble(browser: &Browser) {
 pub async fn what_must_be_fixed_is_told_before_anything_else(browser: &Browser) {
     let rig = AdminRig::open("", None).await;
     let trouble = |what: &str, says: &str, remedy: &str| json!({ "what": what, "says": says, "remedy": remedy });
-    rig.backend.change(|told| {
+    rig.backend.change(|views| {
         let says = "the users file is not taken, the last good one with 41 users stays in use: users.csv, line 7, entry: the header names 5 columns";
         let remedy = "give each line as many; `lyncpin check-config` lists every fault, a good file is taken within seconds";
-        told["cluster"]["nodes"][1]["says"]["troubles"] = json!([trouble("users_file", says, remedy)]);
-        told["cluster"]["ready_for_upgrade"] = json!({ "is_so": false, "reasons": [format!("node2: {says}")] });
+        views["cluster"]["nodes"][1]["says"]["troubles"] = json!([trouble("users_file", says, remedy)]);
+        views["cluster"]["ready_for_upgrade"] = json!({ "is_so": false, "reasons": [format!("node2: {says}")] });
     });
     browser.open(&rig.url()).await;
     browser.until_text("#verdict-title", "node2: the users file is not taken").await;
     browser.until_text("#verdict-problems", "Give each line as many").await;
     browser.until_text("#pair-says", "not for an upgrade: node2: the users file").await;
     browser.pictures("users-file").await;
-    rig.backend.change(|told| {
-        told["cluster"]["nodes"][1]["says"]["troubles"] = json!([]);
+    rig.backend.change(|views| {
+        views["cluster"]["nodes"][1]["says"]["troubles"] = json!([]);
         let says = "the nodes have different users: node1 has 41 users, node2 has 40 users";
-        told["cluster"]["troubles"] =
+        views["cluster"]["troubles"] =
             json!([trouble("users_differ", says, "copy the users file that is right to the other node")]);
     });
     browser.until_text("#verdict-title", "The nodes have different users").await;
@@ -214,11 +214,11 @@ pub async fn what_must_be_fixed_is_told_before_anything_else(browser: &Browser) 
 
 pub async fn the_machine_that_may_be_stopped_is_named(browser: &Browser) {
     let rig = AdminRig::open("", None).await;
-    rig.backend.change(|told| {
-        let service = &mut told["cluster"]["nodes"][1]["says"]["service"];
+    rig.backend.change(|views| {
+        let service = &mut views["cluster"]["nodes"][1]["says"]["service"];
         (service["is_draining"], service["is_ready"], service["sessions"]) = (json!(true), json!(false), json!(0));
         service["not_ready"] = json!(["it is draining"]);
-        told["cluster"]["drained"] = json!({ "can_be_stopped": "node2", "served_by": "node1" });
+        views["cluster"]["drained"] = json!({ "can_be_stopped": "node2", "served_by": "node1" });
     });
     browser.open(&rig.url()).await;
     browser.until_text("#verdict-title", "node2 can be stopped now; node1 serves its users").await;
@@ -226,9 +226,9 @@ pub async fn the_machine_that_may_be_stopped_is_named(browser: &Browser) {
     browser.until_text("[data-node=node1]", "Must go on").await;
     browser.until_text("[data-node=node2]", "Can be stopped now").await;
     browser.pictures("drained").await;
-    rig.backend.change(|told| {
-        told["cluster"]["drained"] = json!(null);
-        let service = &mut told["cluster"]["nodes"][1]["says"]["service"];
+    rig.backend.change(|views| {
+        views["cluster"]["drained"] = json!(null);
+        let service = &mut views["cluster"]["nodes"][1]["says"]["service"];
         (service["is_draining"], service["is_ready"], service["not_ready"]) = (json!(false), json!(true), json!([]));
         service["drain_ended"] = json!({ "at_ms": 1, "why": "node1 is being stopped" });
     });
@@ -240,10 +240,10 @@ pub async fn the_machine_that_may_be_stopped_is_named(browser: &Browser) {
 /// A witness has no sessions to show. This does not mean that no users are signed in.
 pub async fn a_witness_shows_the_pair_and_nothing_it_does_not_know(browser: &Browser) {
     let rig = AdminRig::open("", None).await;
-    rig.backend.change(|told| {
-        let nodes = told["cluster"]["nodes"].as_array_mut().expect("nodes");
+    rig.backend.change(|views| {
+        let nodes = views["cluster"]["nodes"].as_array_mut().expect("nodes");
         nodes.rotate_right(1);
-        (told["sessions"], told["links"], told["refusals"]) = (json!([]), json!([]), json!([]));
+        (views["sessions"], views["links"], views["refusals"]) = (json!([]), json!([]), json!([]));
     });
     browser.open(&rig.url()).await;
     browser.until_text("#verdict-title", "All is well").await;
@@ -259,8 +259,8 @@ pub async fn a_phone_shows_all_without_going_sideways(browser: &Browser) {
     let long = "-with-a-very-long-name-that-does-not-fit-on-one-narrow-screen";
     let rig = AdminRig::open(long, None).await;
     for word in ["", long] {
-        let told = super::told::well(word);
-        rig.backend.change(|all| *all = told);
+        let views = super::fake_node::well(word);
+        rig.backend.change(|all| *all = views);
         for width in [320, 360, 768, 1280] {
             browser.resize(width, 740).await;
             browser.open(&rig.url()).await;
@@ -271,8 +271,8 @@ pub async fn a_phone_shows_all_without_going_sideways(browser: &Browser) {
                 if open {
                     browser.run("document.getElementById('drain').click()").await;
                 }
-                let told = browser.run(TOO_WIDE).await;
-                assert_eq!(told, json!([0, []]), "{width} pixels, {word:?}, dialog {open}");
+                let views = browser.run(TOO_WIDE).await;
+                assert_eq!(views, json!([0, []]), "{width} pixels, {word:?}, dialog {open}");
             }
         }
     }
