@@ -422,7 +422,7 @@ mod tests {
     use crate::check::golden::Golden;
 
     #[test]
-    fn a_history_comes_back_as_it_was_saved_and_a_touched_one_does_not() {
+    fn a_saved_history_is_read_back_and_an_altered_one_is_rejected() {
         let golden = Golden::default().signed_in("10001", "a", "t").kill(1).pbx_event("10001", "HeldEvent", "c");
         let golden = golden.dialled("10001", "+1", Done::Unknown("late".to_owned())).compared(&["10001"]);
         let history = golden.invite("a", "c", "g").intruder(3, false).healed(1).history();

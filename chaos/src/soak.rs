@@ -231,7 +231,7 @@ mod tests {
     }
 
     #[test]
-    fn of_a_green_run_verdict_and_page_are_left() {
+    fn a_green_run_keeps_only_its_verdict_and_page() {
         let folder = std::env::temp_dir().join(format!("chaos-thin-{}", std::process::id()));
         fs::create_dir_all(folder.join("data1/store")).expect("a folder");
         for name in ["verdict.json", "report.html", "history.jsonl", "data1/store/db"] {

@@ -212,7 +212,7 @@ mod tests {
     }
 
     #[test]
-    fn runs_are_added_up_once_each_and_what_was_not_green_is_named() {
+    fn runs_are_counted_once_and_failed_ones_are_named() {
         let dir = std::env::temp_dir().join(format!("chaos-tally-{}", std::process::id()));
         let run = |ms| {
             let begun = Golden::default().phase(Phase::Calm).signed_in("10001", "a", "t").wait_ms(ms);

@@ -336,7 +336,7 @@ mod tests {
     }
 
     #[test]
-    fn only_a_run_that_proves_nothing_on_a_machine_that_stood_still_is_worth_another_try() {
+    fn only_an_invalid_run_on_a_stalled_machine_is_retried() {
         let few =
             |stalled_ms| Golden::default().phase(Phase::Calm).asked_ok("10001").wait_ms(1_000).stalled_ms(stalled_ms);
         assert!(judge(&few(300).history()).is_worth_another_try());
@@ -346,7 +346,7 @@ mod tests {
     }
 
     #[test]
-    fn a_run_that_did_too_little_is_invalid_and_says_why() {
+    fn a_run_that_did_too_little_is_invalid_with_a_reason() {
         let assert_reason = |history: History, wanted: &str| {
             let verdict = judge(&history);
             assert_eq!(verdict.outcome, Outcome::Invalid, "{verdict}");

@@ -71,7 +71,7 @@ mod tests {
     }
 
     #[test]
-    fn a_backup_comes_back_whole_and_a_damaged_one_does_not() {
+    fn a_backup_is_read_back_and_a_damaged_one_is_rejected() {
         let machine = machine();
         let file = write(machine.snapshot());
         assert_eq!(Machine::restore(read(&file).unwrap()), machine);

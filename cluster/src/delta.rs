@@ -53,7 +53,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_body_comes_back_from_the_one_before_it_and_from_no_other() {
+    fn a_delta_applies_only_to_its_base() {
         let text = |word: &str| {
             (0..200).map(|n| format!("{{\"cseq\":{n},\"is\":\"{word}\"}}")).collect::<String>().into_bytes()
         };
@@ -76,7 +76,7 @@ mod tests {
     }
 
     #[test]
-    fn what_saves_little_goes_whole() {
+    fn a_delta_that_saves_little_is_not_used() {
         assert_eq!(Delta::between(&[7; 100], &[7; 100]), None, "it is short");
         let unlike: Vec<u8> = (0..250_u32).flat_map(|n| n.wrapping_mul(2_654_435_761).to_be_bytes()).collect();
         assert_eq!(Delta::between(&[7; 1000], &unlike), None);

@@ -233,14 +233,14 @@ mod tests {
     }
 
     #[test]
-    fn a_known_body_comes_back_equal_and_nothing_is_unknown() {
+    fn a_body_with_known_fields_round_trips() {
         let bytes = encode(7, &new_value(), &Unknown::default()).unwrap();
         assert_eq!(&bytes[..2], &[VERSION, 7]);
         assert_eq!(decode::<New>(7, KEYS, &bytes).unwrap(), (new_value(), Unknown::default()));
     }
 
     #[test]
-    fn an_older_reader_writes_back_what_it_does_not_know() {
+    fn an_older_reader_keeps_unknown_fields() {
         let bytes = encode(7, &new_value(), &Unknown::default()).unwrap();
         let (mut old, unknown) = decode::<Old>(7, KEYS, &bytes).unwrap();
         old.name = "bob".into();
@@ -253,7 +253,7 @@ mod tests {
     }
 
     #[test]
-    fn what_an_older_reader_removes_stays_removed() {
+    fn elements_removed_by_an_older_reader_stay_removed() {
         let bytes = encode(7, &new_value(), &Unknown::default()).unwrap();
         let (mut old, unknown) = decode::<Old>(7, KEYS, &bytes).unwrap();
         old.note = None;
@@ -266,7 +266,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_not_known_of_an_element_stays_with_it_wherever_it_goes_in_its_list() {
+    fn unknown_fields_move_with_their_list_element() {
         let bytes = encode(7, &new_value(), &Unknown::default()).unwrap();
         let (mut old, unknown) = decode::<Old>(7, KEYS, &bytes).unwrap();
         old.asked.remove(0);

@@ -169,7 +169,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn whoever_led_does_not_take_its_own_reign_for_silence() {
+    async fn a_former_leader_does_not_count_its_own_term_as_silence() {
         let lease = Lease::new(Duration::from_millis(300));
         assert_eq!(lease.silence(), None);
         lease.renew_from_leader();

@@ -258,7 +258,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_fresh_id_keeps_its_seat_and_is_another_one_each_time() {
+    fn a_fresh_id_keeps_its_node_number_and_differs_each_time() {
         let ids: BTreeSet<u64> = (0..100).map(|_| fresh_id(255).unwrap()).collect();
         assert_eq!(ids.len(), 100);
         assert!(ids.iter().all(|id| node_number(*id) == 255 && *id > 65_535 && *id < 1 << 53));

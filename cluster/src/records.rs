@@ -200,7 +200,7 @@ mod tests {
     }
 
     #[test]
-    fn bodies_are_told_as_differences_only_where_every_node_understands_that() {
+    fn deltas_are_used_only_if_every_node_supports_them() {
         let records = Records::new(Machine::default());
         let put = |expected, body: Vec<u8>| {
             let (writer, key) = (Incarnation(1), "k".into());

@@ -95,7 +95,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_panic_of_a_part_that_is_needed_ends_the_node_and_its_end_does_not() {
+    async fn a_panic_of_an_essential_task_ends_the_node_and_a_return_does_not() {
         let over = Sender::new(None);
         ends_node_by_panic("test", over.clone(), async {}).await;
         assert_eq!(*over.borrow(), None);

@@ -155,7 +155,7 @@ mod tests {
     }
 
     #[test]
-    fn an_image_comes_back_from_its_chunks() {
+    fn a_snapshot_is_read_back_from_its_chunks() {
         for image in [image(0, 0), image(1, CHUNK_BYTES * 3), image(700, 1_000)] {
             let chunks: Vec<_> = image.chunks().collect();
             assert_eq!(assembled(chunks).expect("assembled"), image);

@@ -211,7 +211,7 @@ mod tests {
     /// last. Then that incarnation is the active one, and the node must notice that its own has ended. Found
     /// by `chaos sim`, seed 3.
     #[test]
-    fn a_life_ends_when_it_is_fenced_or_when_its_node_joins_again() {
+    fn an_incarnation_ends_when_it_is_fenced_or_its_node_joins_again() {
         let joined =
             |node: &str, other| Notice::Joined { node: node.into(), incarnation: Incarnation(other), inherited: 0 };
         let fenced = |other| Notice::Fenced { incarnation: Incarnation(other), successor: Incarnation(9), moved: 0 };

@@ -27,7 +27,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn a_panic_ends_the_task_and_its_caller_goes_on() {
+    async fn a_panic_ends_the_task_and_its_caller_continues() {
         assert!(!has_panicked("test", async {}).await);
         assert!(has_panicked("test", async { panic!("planted") }).await);
     }

@@ -356,7 +356,7 @@ mod tests {
     }
 
     #[test]
-    fn who_changes_the_own_password_stays_signed_in_there_and_nowhere_else() {
+    fn a_password_change_keeps_only_the_current_sign_in() {
         let mut book = book(&[("grace", Role::Viewer)]);
         for id in ["here", "there"] {
             begin(&mut book, id, "grace", 0);

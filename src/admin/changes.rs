@@ -69,7 +69,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_route_that_changes_something_has_its_words() {
+    fn every_route_that_changes_something_has_a_description() {
         let there: BTreeSet<String> = ROUTE_SOURCES.iter().flat_map(|source| routes_of(source)).collect();
         let there: BTreeSet<String> = there.into_iter().filter(|route| !route.starts_with("GET ")).collect();
         let listed: BTreeSet<String> = CHANGES.iter().map(|(method, path, _)| format!("{method} {path}")).collect();

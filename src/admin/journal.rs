@@ -225,7 +225,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_gap_is_told_and_may_be_gone_on_from() {
+    async fn a_gap_is_reported_and_the_stream_continues() {
         let journal = Journal::new(1);
         let last_of = |last: &str| {
             let (frames, _) = take(journal.read(Some(last), &hello()).unwrap());
@@ -251,7 +251,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn who_does_not_read_is_dropped_and_nobody_waits_for_it() {
+    async fn a_reader_that_stalls_is_dropped_without_blocking_others() {
         let journal = Journal::new(1);
         let slow = journal.read(None, &hello()).unwrap();
         let mut good = Box::pin(journal.read(None, &hello()).unwrap());
@@ -269,7 +269,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn readers_and_what_is_kept_for_them_are_bounded() {
+    async fn readers_and_their_queues_are_bounded() {
         let journal = Journal::new(1);
         let long = Event::Gap { why: "x".repeat(KEPT_BYTES_MAX / 8) };
         (0..100).for_each(|_| journal.publish(&long));
@@ -284,7 +284,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_stream_with_nothing_to_say_says_so() {
+    async fn an_idle_stream_sends_keep_alives() {
         let journal = Journal::new(1);
         let mut stream = Box::pin(journal.read(None, &hello()).unwrap());
         for _ in 0..2 {

@@ -173,7 +173,7 @@ mod tests {
     }
 
     #[test]
-    fn a_command_without_its_first_word_is_suggested_in_full() {
+    fn a_subcommand_without_its_parent_is_suggested_in_full() {
         for (line, whole) in [("lyncpin status", "'ctl status'"), ("lyncpin directory", "'lab directory'")] {
             let reported = with_whole_command(Cli::try_parse_from(line.split(' ')).unwrap_err()).to_string();
             assert!(reported.contains(whole), "{reported}");

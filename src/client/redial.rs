@@ -42,7 +42,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_connection_that_does_not_stay_is_dialled_again_after_a_pause_and_one_that_stayed_at_once() {
+    fn a_short_connection_is_retried_after_a_pause_and_a_long_one_at_once() {
         let mut redial = Redial::FIRST;
         let mut ended = |lasted_ms| redial.ended(Duration::from_millis(lasted_ms)).as_millis();
         let short: Vec<u128> = (0..9).map(|_| ended(3)).collect();

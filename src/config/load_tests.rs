@@ -201,7 +201,7 @@ fn a_line_that_is_no_toml_is_reported_and_the_rest_is_still_checked() {
 }
 
 #[test]
-fn what_programs_do_to_a_file_changes_nothing_or_is_named() {
+fn encodings_and_line_ends_are_accepted_or_reported() {
     let folder = tempfile::tempdir().expect("folder");
     let path = folder.path().join("lyncpin.toml");
     let load_bytes = |bytes: &[u8]| {

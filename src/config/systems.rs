@@ -42,7 +42,7 @@ mod tests {
     }
 
     #[test]
-    fn who_names_no_system_belongs_to_the_links_without_one_else_to_the_first_links() {
+    fn a_user_without_a_system_gets_the_unnamed_links_or_the_first_ones() {
         let (office, plant) = (Some("office".to_owned()), Some("plant".to_owned()));
         let written = [None, Some(" "), Some("Office"), Some("plant ")];
         assert_eq!(systems(&[None], &written), [None, None, office.clone(), plant.clone()]);

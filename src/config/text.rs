@@ -179,7 +179,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_text_is_named() {
+    fn binary_files_are_reported() {
         assert_eq!(Text::of(b"PK\x03\x04\x14\0"), Err(NotText::Workbook));
         assert_eq!(Text::of(b"\xff\xfe\0\0a\0\0\0"), Err(NotText::Utf32));
         assert_eq!(Text::of(b"a\0\0\0b\0\0\0"), Err(NotText::Binary));

@@ -120,7 +120,7 @@ mod tests {
     }
 
     #[test]
-    fn the_digest_tells_entries_apart_and_not_their_order() {
+    fn the_digest_depends_on_the_entries_and_not_their_order() {
         let (a, b) = (entry("sip:a@contoso.com", "5101"), entry("sip:b@contoso.com", "5102"));
         let of = |entries: &[Appearance]| digest(directory(entries).iter());
         assert_eq!(of(&[a.clone(), b.clone()]), of(&[b.clone(), a.clone()]));

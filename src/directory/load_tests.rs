@@ -163,7 +163,7 @@ fn an_export_of_lync_has_the_users_with_remote_call_control() {
 }
 
 #[test]
-fn what_a_spreadsheet_did_to_a_phone_is_told_and_keeps_nobody_else_out() {
+fn a_number_damaged_by_a_spreadsheet_rejects_only_its_row() {
     let rows = ["4.93012E+11", "5102.0", "\"5,103\"", "#N/A", "\"=\"\"5105\"\"\"", "512"];
     let row = |(n, device): (usize, &&str)| format!("sip:u{n}@contoso.com,tel:+1425555010{n};ext=0512,{device}\r\n");
     let text = format!("sip,line,device\r\n\r\n{}", rows.iter().enumerate().map(row).collect::<String>());

@@ -83,7 +83,7 @@ fn a_broken_or_missing_file_keeps_the_directory_and_is_reported_once() {
 }
 
 #[test]
-fn the_operators_order_reads_at_once() {
+fn a_reload_command_reads_at_once() {
     let mut rig = Rig::new();
     rig.write(TWO);
     assert_eq!(rig.watch.reload(), Reload::Loaded { users: 2, warnings: Vec::new() });
@@ -91,7 +91,7 @@ fn the_operators_order_reads_at_once() {
 }
 
 #[tokio::test]
-async fn the_watch_looks_by_itself() {
+async fn the_watch_polls_the_file() {
     let mut rig = Rig::new();
     rig.watch.config.users.reload_s = 1;
     rig.write(TWO);
@@ -114,7 +114,7 @@ async fn without_a_file_there_is_nothing_to_watch() {
 
 /// A file with a fault must not stop a node from starting if it has served before.
 #[test]
-fn a_start_with_a_broken_file_takes_the_last_good_users_and_tells_why() {
+fn a_start_with_a_broken_file_uses_the_last_good_users_and_reports_the_fault() {
     let folder = tempfile::tempdir().expect("folder");
     let mut config = Config::default();
     config.node.data_dir = folder.path().join("data");

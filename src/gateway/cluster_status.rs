@@ -287,7 +287,7 @@ mod tests {
     }
 
     #[test]
-    fn with_all_there_one_may_be_lost_and_both_journeys_may_begin() {
+    fn a_healthy_cluster_is_redundant_and_ready_for_switchover_and_upgrade() {
         let nodes = [node(1, "data", Some(0), &[]), node(2, "data", Some(3), &[]), node(3, "witness", Some(9), &[])];
         assert_eq!(spare_failures(&nodes, &BTreeSet::from([1, 2, 3])), 1);
         let voting = BTreeSet::from([1, 2]);
@@ -352,7 +352,7 @@ mod tests {
     }
 
     #[test]
-    fn what_a_node_works_around_and_lists_that_differ_forbid_an_upgrade() {
+    fn troubles_and_differing_user_lists_forbid_an_upgrade() {
         let mut nodes = [node(1, "data", Some(0), &[]), node(2, "data", Some(0), &[])];
         let trouble = |says: &str| TroubleView { what: String::new(), says: says.into(), remedy: String::new() };
         nodes[1].says.as_mut().unwrap().troubles = vec![trouble("the users file is not taken")];

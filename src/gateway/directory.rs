@@ -160,7 +160,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_presence_has_its_meaning_and_its_words() {
+    fn a_presence_has_an_availability_and_a_text() {
         let shown = |availability: u32, text: &str| {
             let shown = LyncPresence { availability, text: text.to_owned(), ..LyncPresence::default() };
             presence_view(&shown).map(|view| (view.availability, view.text))

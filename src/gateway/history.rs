@@ -203,7 +203,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_node_is_lost_after_two_silent_looks_and_back_with_its_first_answer() {
+    fn a_node_is_lost_after_two_failed_polls_and_back_with_its_first_answer() {
         let mut others = Others::default();
         let looks = [false, false, true, false, true, false, false, false, true, true];
         let says = looks.map(|is_answering| others.update(3, "node3", is_answering).map(|entry| entry.says));

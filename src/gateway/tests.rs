@@ -63,7 +63,7 @@ fn a_node_whose_takeover_task_has_panicked_still_takes_over() {
 }
 
 #[test]
-fn a_node_whose_takeover_task_panics_again_and_again_ends() {
+fn a_node_whose_takeover_task_panics_repeatedly_ends() {
     PANICS.set(u32::MAX);
     block_on(async {
         let (mut gateway, _folder) = start().await;

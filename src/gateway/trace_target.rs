@@ -103,7 +103,7 @@ mod tests {
     }
 
     #[test]
-    fn a_stranger_is_followed_by_address_and_not_by_a_word() {
+    fn an_unknown_user_is_traced_only_by_a_full_address() {
         let whom = found(&directory(), "sip:nobody@contoso.com").unwrap();
         assert_eq!((whom.users, whom.devices), (vec!["nobody@contoso.com".into()], vec![]));
         assert!(found(&directory(), "nobody").is_none() && found(&directory(), "5999").is_none());

@@ -259,7 +259,7 @@ mod tests {
     }
 
     #[test]
-    fn two_lists_are_compared_and_a_change_on_its_way_is_none() {
+    fn two_lists_are_compared_and_a_pending_change_is_no_difference() {
         let reported = |one: ServiceView, other: ServiceView| {
             users_differ(&[seen(1, Some(one)), seen(2, Some(other)), seen(3, None)]).map(|trouble| trouble.says)
         };
@@ -296,7 +296,7 @@ mod tests {
     }
 
     #[test]
-    fn a_user_of_one_list_is_not_simply_to_be_added() {
+    fn a_user_missing_from_one_list_gets_its_own_remedy() {
         let refusal = |reason: &str| RefusalView {
             at_ms: 1,
             node: "node2".into(),

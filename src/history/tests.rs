@@ -148,7 +148,7 @@ fn a_refusal_that_repeats_is_recorded_once_and_another_one_is_too() {
 }
 
 #[test]
-fn an_entry_of_a_newer_version_is_shown_with_its_words() {
+fn an_entry_of_a_newer_version_is_shown_with_its_text() {
     let entry: Entry = serde_json::from_str(r#"{"at_ms":7,"kind":"parade","says":"it rained","colour":3}"#).unwrap();
     assert_eq!(entry, Entry { at_ms: 7, ..Entry::new(Kind::Other, "it rained") });
     for kind in Kind::ALL {

@@ -176,7 +176,7 @@ mod tests {
     }
 
     #[test]
-    fn a_frozen_process_goes_on_and_ends_with_its_input() {
+    fn a_frozen_process_continues_and_ends_with_its_input() {
         let folder = tempfile::tempdir().unwrap();
         let mut process = shell(folder.path(), "echo ready; read line; echo gone");
         process.start().unwrap();

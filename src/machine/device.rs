@@ -114,7 +114,7 @@ mod tests {
     }
 
     #[test]
-    fn what_both_choose_parts_devices_of_one_number() {
+    fn partition_and_name_distinguish_devices_of_one_number() {
         assert!(!same("5101;device=SEP1", "5101;device=SEP2"));
         assert!(!same("5101;partition=north", "N<5101>;partition=south"));
         assert!(!same("5101@site-a", "5101@site-b"));

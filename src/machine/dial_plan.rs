@@ -364,7 +364,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_dialled_comes_back_as_it_was() {
+    fn a_dialled_number_is_shown_as_it_was_entered() {
         let settings =
             "outside_line = \"0\"\ncallers_have_outside_line = true\ncompany_number = \"+49897000\"\ncountry_code = ";
         for country in ["49", "1", "34", "36", "44", "81", "420"] {

@@ -30,7 +30,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_415_names_what_would_have_been_read() {
+    fn a_415_lists_the_accepted_types() {
         // RFC 3261 §8.2.3, §20.2, §20.12: by type or by encoding; an optional body is ignored.
         let accept = Some(("Accept", CSTA_TYPE));
         let accept_encoding = Some(("Accept-Encoding", "identity"));

@@ -213,7 +213,7 @@ mod tests {
         #![proptest_config(ProptestConfig { cases: 1_000, ..ProptestConfig::default() })]
 
         #[test]
-        fn reconciling_moves_any_view_to_any_truth(view in calls(), actual in calls()) {
+        fn reconciling_moves_any_view_to_any_snapshot(view in calls(), actual in calls()) {
             let mut client = view.clone();
             for event in reconcile(OWN, &view, &actual) {
                 client.apply(OWN, &event);
@@ -243,7 +243,7 @@ mod tests {
 
     /// A client that ignores OfferedEvent has received no other event of the call.
     #[test]
-    fn a_call_that_was_offered_and_rings_now_is_told_as_delivered() {
+    fn an_offered_call_that_rings_now_is_reported_as_delivered() {
         let ringing = |is_offered| {
             let caller = "tel:+14255550202";
             let (calling, parties) = (DeviceRef::device(caller), [(caller.to_owned(), LocalState::Connected)].into());
@@ -257,7 +257,7 @@ mod tests {
     }
 
     #[test]
-    fn a_call_told_as_answered_is_not_originated_when_its_parties_become_known() {
+    fn an_established_call_is_not_originated_when_its_parties_become_known() {
         // A snapshot of the call had no answer, so only its state was known (chaos sim, seed 1020).
         let reported = |local| Calls(BTreeMap::from([("4711".to_owned(), Call::new(local))]));
         let known = |local| {

@@ -166,7 +166,7 @@ mod tests {
     }
 
     #[test]
-    fn what_troubles_one_dialog_holds_back_nobody_else() {
+    fn the_refusal_of_one_dialog_delays_no_other() {
         // RFC 3261 §21.5.4: 503 with Retry-After applies to the whole server.
         let of_the_node = [TryLater::NoQuorum, TryLater::NotCommitted, TryLater::Overloaded, TryLater::NoConnections];
         for why in TryLater::ALL {

@@ -286,7 +286,7 @@ mod tests {
     }
 
     #[test]
-    fn parameters_that_tell_lines_apart_are_kept() {
+    fn parameters_that_distinguish_lines_are_kept() {
         let line = tel("tel:73124;Phone-Context=DialString;DEVICE=SEP001122334455;partition=BE_BRS_INT");
         assert_eq!(line.phone_context.as_deref(), Some("dialstring"));
         assert_eq!(line.device.as_deref(), Some("SEP001122334455"));
@@ -296,7 +296,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_number_is_refused_with_its_place() {
+    fn an_invalid_number_is_refused_with_its_position() {
         assert_eq!(Tel::parse("tel:1-800-FLOWERS"), Err(NumberError::Letter { letter: 'F', at: 11 }));
         assert_eq!(Tel::parse("1+2"), Err(NumberError::NotADigit { found: '+', at: 2 }));
         assert_eq!(Tel::parse("tel:+1425*"), Err(NumberError::NotADigit { found: '*', at: 10 }));

@@ -153,7 +153,7 @@ mod tests {
     }
 
     #[test]
-    fn lines_that_a_user_no_longer_has_are_told_from_users_who_are_not_in_the_file() {
+    fn removed_lines_are_distinguished_from_users_missing_in_the_file() {
         let entered =
             [entry("1", "alice", "tel:1", "1"), entry("2", "alice", "tel:2", "2"), entry("3", "bob", "tel:3", "3")];
         let import = UserImport::compare(&entered, vec![row("alice", "tel:2", "2")]);

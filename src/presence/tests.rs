@@ -320,7 +320,7 @@ fn a_node_that_is_drained_hands_the_work_over() {
 }
 
 #[test]
-fn a_person_is_followed_in_the_pool_that_they_are_at_home_in() {
+fn a_person_is_followed_in_their_home_pool() {
     play(async |site| {
         site.lync.home.set("pool02");
         site.centre.choose("5101", "Available");

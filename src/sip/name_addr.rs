@@ -114,7 +114,7 @@ mod tests {
     }
 
     #[test]
-    fn what_could_be_read_two_ways_is_refused() {
+    fn ambiguous_addresses_are_refused() {
         for bad in [
             "",
             "*",

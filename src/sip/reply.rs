@@ -97,7 +97,7 @@ mod tests {
     }
 
     #[test]
-    fn a_refusal_is_made_from_what_can_be_read() {
+    fn a_refusal_uses_the_readable_headers() {
         let reply = refusal(HEAD.as_bytes(), 400, "Bad Request".to_owned()).expect("all five are there");
         let copied: Vec<_> = reply.headers.iter().filter(|(name, _)| *name != "To").collect();
         let vias = [("Via", "SIP/2.0/TCP a ;branch=1"), ("Via", "SIP/2.0/TCP b")];
@@ -107,7 +107,7 @@ mod tests {
     }
 
     #[test]
-    fn what_cannot_be_answered_is_not() {
+    fn a_message_that_cannot_be_answered_gets_no_reply() {
         let refused = |head: &str| refusal(head.as_bytes(), 400, String::new()).is_none();
         assert!(refused(&HEAD.replace("INFO sip", "ACK sip")));
         assert!(refused(&HEAD.replace("INFO sip:a SIP/2.0", "SIP/2.0 200 OK")));

@@ -213,7 +213,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_uri_is_refused() {
+    fn invalid_uris_are_refused() {
         for bad in [
             "",
             "sip:",

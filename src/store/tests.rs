@@ -93,7 +93,7 @@ async fn the_successor_continues_and_the_fenced_node_stays_refused() {
 }
 
 #[tokio::test]
-async fn an_older_node_that_takes_a_record_over_keeps_what_a_newer_one_wrote() {
+async fn an_older_node_keeps_newer_fields_when_it_takes_a_record_over() {
     let (newer, older) = pair().await;
     let value = New { state: "x".into(), colour: Some("red".into()) };
     newer.commit("session/1", 0, Claims::default(), &value).await.unwrap();

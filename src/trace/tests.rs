@@ -64,7 +64,7 @@ fn numbers_are_masked_up_to_the_last_two_digits() {
 }
 
 #[test]
-fn a_masked_message_hides_numbers_and_nothing_that_is_none() {
+fn masking_hides_numbers_and_nothing_else() {
     let head = masked_head(INFO);
     for kept in [
         "192.0.2.31:5061",
@@ -119,7 +119,7 @@ async fn without_a_listener_no_message_is_read() {
 }
 
 #[tokio::test]
-async fn a_trace_shows_the_user_s_messages_and_their_sessions_links_alone() {
+async fn a_trace_shows_the_users_messages_and_their_sessions_links_alone() {
     let tap = Arc::new(Tap::new(2, None));
     let mut masked = tap.begin(alice(), begun(), false, Duration::from_secs(60)).unwrap();
     let mut whole = tap.begin(alice(), begun(), true, Duration::from_secs(60)).unwrap();

@@ -166,7 +166,7 @@ mod tests {
     }
 
     #[test]
-    fn a_purpose_must_be_said_when_clients_must_be_clients() {
+    fn the_client_purpose_is_required_if_so_configured() {
         use ClientPurpose::{ClientAuth, ClientOrServerAuth};
         let cases = [
             (vec![], false, true),
@@ -183,7 +183,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_certificate_has_no_facts() {
+    fn an_invalid_certificate_has_no_facts() {
         assert_eq!(CertificateFacts::parse(b""), None);
         assert_eq!(CertificateFacts::parse(b"0\x82\x01\x00garbage"), None);
     }

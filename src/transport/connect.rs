@@ -215,7 +215,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn what_was_not_delivered_is_lost_with_the_connection() {
+    async fn undelivered_data_is_lost_with_the_connection() {
         let server = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let options = ConnectOptions { discards_unsent: true, ..ConnectOptions::default() };
         let connector = Connector::new(options, None);

@@ -122,7 +122,7 @@ mod tests {
     }
 
     #[test]
-    fn files_are_known_by_what_they_hold() {
+    fn files_are_recognised_by_their_content() {
         let cases: [(Vec<u8>, Option<FileForm>); 10] = [
             (pem("CERTIFICATE"), Some(FileForm::CertificateOnly)),
             (pem("PRIVATE KEY"), Some(FileForm::KeyOnly)),

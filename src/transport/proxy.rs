@@ -200,7 +200,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn speech_without_a_header_is_refused_at_the_first_wrong_byte() {
+    async fn data_without_a_header_is_refused_at_the_first_wrong_byte() {
         assert_eq!(read(b"\x16\x03\x01").await.0, Err(Refused::ProxyHeaderMissing));
         assert_eq!(read(b"I").await.0, Err(Refused::ProxyHeaderMissing));
         assert_eq!(read(b"\r\n\r\n\r\n\r\n").await.0, Err(Refused::ProxyHeaderMissing));
@@ -208,7 +208,7 @@ mod tests {
     }
 
     #[test]
-    fn first_bytes_tell_a_header_from_a_keep_alive_however_they_are_cut() {
+    fn first_bytes_distinguish_a_header_from_a_keep_alive_however_they_are_cut() {
         use FirstVerdict::{Harmless, ProxyHeader, Undecided};
         let last = |chunks: &[&[u8]]| {
             let mut first = FirstBytes::default();

@@ -68,7 +68,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_place_comes_back_when_it_is_dropped_and_no_address_is_kept() {
+    fn a_dropped_slot_is_freed_and_no_address_is_kept() {
         let slots = Slots::new(3, 2);
         let (a, b): (IpAddr, IpAddr) = ("192.0.2.1".parse().unwrap(), "192.0.2.2".parse().unwrap());
         let first = slots.take(a).unwrap();

@@ -57,7 +57,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_word_is_one_line_before_its_message() {
+    fn a_peer_message_is_one_line_before_its_sip_message() {
         let peer_message = PeerMessage::Received { call: Some("5f".to_owned()), flow: 7, peer: "med\n01".to_owned() };
         let bytes = peer_message.clone().with(b"BYE sip:a SIP/2.0\r\n\r\n");
         assert!(bytes.starts_with(BEGIN));

@@ -72,7 +72,7 @@ async fn a_user_entered_at_one_node_is_served_by_both_and_survives_either() {
 }
 
 #[tokio::test]
-async fn an_administrator_learns_what_another_one_has_changed() {
+async fn a_concurrent_change_is_shown_to_the_administrator() {
     let store = MemoryStore::new();
     let (a, b) = (node(&store, "node1", &[], 1).await, node(&store, "node2", &[], 1).await);
     a.save(user("alice", "5101"), 0).await.unwrap();

@@ -55,7 +55,7 @@ fn keys_are_for_their_owner_alone() {
 }
 
 #[test]
-fn nothing_that_is_there_is_overwritten_and_nothing_is_made_beside_it() {
+fn existing_files_stop_the_command_before_it_writes() {
     let dir = tempfile::tempdir().unwrap();
     fs::write(dir.path().join("node-3.key"), "dear to somebody").unwrap();
     let made = certs(dir.path(), &[]);

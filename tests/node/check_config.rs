@@ -120,7 +120,7 @@ fn problems_of(folder: &Path) -> (Vec<String>, String) {
 }
 
 #[test]
-fn what_a_start_could_not_load_is_a_fault_with_the_command_that_helps() {
+fn files_that_cannot_be_loaded_are_reported_with_a_remedy() {
     let folder = pair();
     let at = |name: &str| folder.path().join(name);
     assert_eq!(problems_of(folder.path()).0, [""; 0]);
@@ -158,7 +158,7 @@ fn what_a_start_could_not_load_is_a_fault_with_the_command_that_helps() {
 
 /// Two statuses wait for "Away", and one of them publishes what stands for another status.
 #[test]
-fn rules_of_presence_that_contradict_each_other_are_told_with_their_lines() {
+fn rules_of_presence_that_contradict_each_other_are_reported_with_their_lines() {
     let folder = tempfile::tempdir().expect("folder");
     let at = |name: &str| folder.path().join(name);
     let mapping = |status: &str, shown: u32| {
@@ -189,7 +189,7 @@ fn rules_of_presence_that_contradict_each_other_are_told_with_their_lines() {
 }
 
 #[test]
-fn a_certificate_for_another_name_and_a_folder_that_is_none_are_told() {
+fn a_certificate_for_another_name_and_an_invalid_folder_are_reported() {
     let folder = pair();
     let at = |name: &str| folder.path().join(name);
     let good = std::fs::read_to_string(at("lyncpin.toml")).expect("read");

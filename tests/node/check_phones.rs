@@ -99,7 +99,7 @@ fn each_phone_is_tried_at_its_own_system_and_does_not_ring() {
 }
 
 #[test]
-fn a_call_proves_what_the_phone_system_only_offers() {
+fn a_test_call_confirms_the_offered_functions() {
     let site = Site::start(options());
     let (is_good, offered) = site.json("--phone 5101");
     assert!(is_good, "{offered:#}");

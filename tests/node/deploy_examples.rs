@@ -132,7 +132,7 @@ fn each_pod_makes_itself_a_configuration_that_is_good() {
 }
 
 #[test]
-fn the_units_are_shut_in_and_start_what_there_is() {
+fn the_units_are_sandboxed_and_start_existing_commands() {
     for (unit, command) in [("lyncpin", "serve"), ("lyncpin-witness", "witness")] {
         let path = deploy(&format!("systemd/{unit}.service"));
         let text = fs::read_to_string(&path).unwrap();
@@ -183,7 +183,7 @@ fn the_guide_explains_every_reason_for_a_refused_sign_in_or_connection() {
 }
 
 #[test]
-fn the_guides_name_commands_and_files_that_there_are() {
+fn the_guides_name_only_existing_commands_and_files() {
     let help = printed(&Command::new(PROGRAM).args(["ctl", "--help"]).output().unwrap());
     let mut commands = 0;
     let guides = [

@@ -40,7 +40,7 @@ fn every_alert_has_an_entry_in_the_runbook_and_every_entry_an_alert() {
 }
 
 #[test]
-fn rules_and_dashboard_ask_for_figures_that_there_are() {
+fn rules_and_dashboard_use_only_existing_metrics() {
     let known: BTreeSet<&str> = metric_names().collect();
     let rules = read("prometheus/rules.yml");
     let unknown: Vec<_> = metrics_named(&rules).difference(&known).copied().collect();

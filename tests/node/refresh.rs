@@ -70,7 +70,7 @@ fn every_product_stays_signed_in_for_hours_by_its_own_refresh() {
 }
 
 #[test]
-fn a_client_that_stops_refreshing_is_let_go_after_its_interval_and_grace() {
+fn a_client_that_stops_refreshing_is_signed_out_after_its_interval_and_grace() {
     paused(async {
         let lab = Lab::start(Plan { users: 2, links: 1, arbiters: 0, sip: "session_grace_s = 60", cti: "" }).await;
         let node = lab.gateway.node().clone();

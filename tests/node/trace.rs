@@ -89,7 +89,7 @@ fn decoded(file: &Path) -> Option<(Vec<[String; 3]>, Vec<String>)> {
 }
 
 #[test]
-fn one_user_s_sip_and_csta_are_followed_and_no_others() {
+fn one_users_sip_and_csta_are_followed_and_no_others() {
     lyncpin::gateway::block_on(async {
         let lab = Lab::start(Plan { users: 3, links: 1, arbiters: 1, sip: "keepalive_s = 0", cti: "" }).await;
         let admin = Admin { listen: vec!["tcp://127.0.0.1:0".parse().unwrap()], ..Admin::default() };

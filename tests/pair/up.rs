@@ -221,7 +221,7 @@ fn a_killed_process_is_started_again() {
 }
 
 #[test]
-fn whatever_ends_it_ends_all_that_it_started() {
+fn every_way_of_ending_it_stops_all_its_processes() {
     // While it serves, in the middle of its start, and killed without a chance to clean up.
     for (name, when, leaves) in [("INT", "Ctrl-C stops", 0), ("TERM", "pbx ", 0), ("KILL", "pbx ", 1)] {
         let mut up = Up::start("--users 4 --calls 1");

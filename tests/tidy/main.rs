@@ -153,7 +153,7 @@ fn the_layer_check_sees_every_spelling_of_an_import() {
 }
 
 #[test]
-fn decisions_have_no_clock_no_chance_no_input_and_no_voice() {
+fn decisions_use_no_clock_randomness_io_or_log() {
     let mut found = Vec::new();
     for source in product().iter().filter(|source| source.is_under(PURE)) {
         for (line, word) in words(&source.code) {
@@ -181,7 +181,7 @@ fn a_walk_over_an_unordered_map_is_seen() {
 }
 
 #[test]
-fn some_words_stand_in_their_own_place_alone() {
+fn some_libraries_are_used_only_in_their_folder() {
     let mut found = Vec::new();
     for source in read_all(&["src"]) {
         for (line, word) in words(&source.code) {
@@ -230,7 +230,7 @@ fn nothing_is_left_to_do_and_no_product_code_unwraps() {
 }
 
 #[test]
-fn files_are_of_a_size_to_be_read() {
+fn files_are_within_the_size_limit() {
     let mut found = Vec::new();
     for source in read_all(&["src", "tests", "cluster/src", "chaos/src"]) {
         let is_excused = LONG_FILES.iter().any(|(path, _)| *path == source.path);
@@ -275,7 +275,7 @@ fn every_limit_of_the_configuration_is_carried_out_and_has_a_test() {
 }
 
 #[test]
-fn nothing_waits_in_a_queue_without_a_bound() {
+fn every_queue_is_bounded() {
     let mut found = Vec::new();
     for source in product() {
         for (line, word) in words(&source.code).filter(|(_, word)| word.starts_with("unbounded")) {

@@ -210,7 +210,7 @@ fn without_tests(code: &str) -> String {
 }
 
 #[test]
-fn what_the_compiler_does_not_see_as_code_is_not_read_as_code() {
+fn comments_and_strings_are_not_read_as_code() {
     let text = "let a = \"todo!\"; // dbg!\nlet b = '\"'; let c = r#\"x \" y\"#; /* z\n */ let d = '\\'' ; f(b'\\\\', \"\\\"q\")";
     let code = blanked(text);
     assert_eq!(code.lines().count(), text.lines().count());

@@ -91,7 +91,7 @@ mod tests {
     use crate::history::{StoreOp, StoreResult};
 
     #[test]
-    fn a_takeover_and_a_way_back_to_a_new_life_are_good() {
+    fn a_takeover_and_a_return_as_a_new_incarnation_are_good() {
         let good = Golden::default().pbx_asked((1, 1), "10001").pbx_asked((2, 1), "10001").pbx_asked((1, 2), "10001");
         holds(check, &good.pbx_asked((2, 1), "10002"));
         let again = Golden::default().pbx_asked((1, 1), "10001").pbx_asked((2, 1), "10001").signed_out("10001");
@@ -105,7 +105,7 @@ mod tests {
     }
 
     #[test]
-    fn an_owner_that_was_succeeded_may_not_even_look() {
+    fn a_former_owner_may_not_even_query_the_pbx() {
         let bad = Golden::default().pbx_asked((1, 1), "10001").pbx_asked((2, 1), "10001").looked((1, 1), "10001");
         broken(check, &bad, "SnapshotDevice for user 10001 came from node 1");
     }
@@ -119,7 +119,7 @@ mod tests {
     }
 
     #[test]
-    fn where_it_is_known_each_session_of_a_user_has_its_own_owner() {
+    fn each_session_of_a_user_has_its_own_owner_if_sessions_are_identified() {
         let begun = || Golden::default().pbx_asked_in((1, 1), "10001", Some("a"));
         let two = begun().pbx_asked_in((2, 1), "10001", Some("b"));
         holds(check, &two.pbx_asked_in((1, 1), "10001", Some("a")));
@@ -128,14 +128,14 @@ mod tests {
     }
 
     #[test]
-    fn on_a_simulated_network_an_act_may_have_been_on_its_way() {
+    fn an_action_may_be_delayed_on_a_simulated_network() {
         let taken = || Golden::default().simulated().pbx_asked((1, 1), "10001").wait_ms(200).pbx_asked((2, 1), "10001");
         holds(check, &taken().wait_ms(90).pbx_asked((1, 1), "10001"));
         broken(check, &taken().wait_ms(110).pbx_asked((1, 1), "10001"), "came from node 1");
     }
 
     #[test]
-    fn what_was_on_its_way_may_be_the_first_that_is_seen_of_an_owner() {
+    fn a_delayed_action_may_be_the_first_one_seen_of_an_owner() {
         let successor = || Golden::default().simulated().pbx_asked((2, 1), "10001");
         let late = || successor().wait_ms(90).pbx_asked((1, 1), "10001").wait_ms(500).pbx_asked((2, 1), "10001");
         holds(check, &late());
@@ -143,7 +143,7 @@ mod tests {
     }
 
     #[test]
-    fn a_life_that_writes_a_record_after_its_successor_is_seen() {
+    fn an_incarnation_that_writes_after_its_successor_is_seen() {
         let wrote = |golden: Golden, writer, version| {
             let op = StoreOp::Write { writer, expected: version - 1, value: version };
             golden.store((version, version + 1), op, StoreResult::Version(version))

@@ -99,7 +99,7 @@ mod tests {
     }
 
     #[test]
-    fn ask_later_said_to_a_second_copy_leaves_the_first_open() {
+    fn a_retry_later_answer_to_a_retransmission_leaves_the_request_open() {
         let sent = |flows: &[u64]| {
             let begun = Golden::default().signed_in("10001", "a", "t").pbx_dials(1, "10001", "+1900");
             let sent = flows.iter().fold(begun, |golden, flow| golden.info_out("a", 1, *flow));

@@ -67,7 +67,7 @@ mod tests {
     }
 
     #[test]
-    fn a_damage_unnoticed_unhealed_or_answered_from_is_seen() {
+    fn damage_that_is_unnoticed_unrepaired_or_served_is_seen() {
         broken(check, &damaged(Kind::Truncate).asked_ok("10001").notice(1, 2, false), "did not notice");
         broken(check, &flipped().notice(1, 2, true), "did not come back");
         let healed = || flipped().notice(1, 2, true).notice(1, 2, false);

@@ -136,7 +136,7 @@ mod tests {
     }
 
     #[test]
-    fn a_phone_s_features_are_events_too() {
+    fn a_phones_features_are_events_too() {
         let sent = Golden::default().signed_in("10001", "a", "t").pbx_event("10001", "ForwardingEvent", "");
         holds(
             check,
@@ -146,7 +146,7 @@ mod tests {
     }
 
     #[test]
-    fn of_events_alike_the_one_is_missing_that_a_fault_explains() {
+    fn among_equal_events_a_fault_explains_the_missing_one() {
         let lost = sent_and_received(&[]).pbx_event("10001", "ForwardingEvent", "").kill(1).healed(1).wait_ms(9_000);
         let later = lost.pbx_event("10001", "ForwardingEvent", "");
         holds(check, &later.clone().client_event("10001", "ForwardingEvent", ""));

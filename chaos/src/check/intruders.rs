@@ -26,7 +26,7 @@ mod tests {
     use crate::check::golden::{Golden, broken, holds};
 
     #[test]
-    fn silence_is_good_and_a_byte_is_not() {
+    fn an_intruder_may_receive_no_byte() {
         holds(check, &Golden::default().intruder(0, false));
         broken(check, &Golden::default().intruder(12, false), "received 12 bytes");
         broken(check, &Golden::default().intruder(0, true), "got in");

@@ -103,7 +103,7 @@ mod tests {
     }
 
     #[test]
-    fn a_history_of_one_copy_is_fine_whatever_became_of_unknown_writes() {
+    fn a_sequential_history_is_good_with_any_outcome_of_unknown_writes() {
         let good = Golden::default().store((10, 40), write(0, 10), Version(1)).store((20, 30), Read, Found(None));
         let good = good.store((50, 90), write(1, 11), Unknown).store((60, 80), Read, Found(Some((2, 11))));
         holds(check, &good.store((100, 120), write(1, 12), Refused));
@@ -116,7 +116,7 @@ mod tests {
     }
 
     #[test]
-    fn a_stale_read_a_lost_write_two_heirs_of_one_version_and_a_ghost_are_seen() {
+    fn stale_reads_lost_writes_forked_versions_and_phantom_records_are_seen() {
         let one = || Golden::default().store((0, 1), write(0, 10), Version(1));
         broken(check, &one().store((2, 3), Read, Found(None)), "does not know version 1");
         broken(check, &one().store((2, 3), write(1, 11), Version(1)), "does not know version 1");

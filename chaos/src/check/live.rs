@@ -45,7 +45,7 @@ mod tests {
     }
 
     #[test]
-    fn refusals_before_the_healing_are_no_matter() {
+    fn refusals_before_the_faults_end_are_allowed() {
         holds(check, &converging().health(1, true).asked_ok("10001"));
     }
 

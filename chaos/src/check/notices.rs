@@ -91,7 +91,7 @@ mod tests {
     use crate::history::By;
 
     #[test]
-    fn where_an_operator_looks_a_fault_shows_in_metrics_and_in_the_api() {
+    fn a_fault_must_show_in_the_metrics_and_the_api() {
         let seen = |shown: &[By], cleared: &[By]| {
             let killed = Golden::default().with_operator().kill(1);
             let killed = shown.iter().fold(killed, |golden, by| golden.notice_by(*by, 1, 1, true)).healed(1);

@@ -101,7 +101,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_seen_comes_back_from_the_file() {
+    fn observations_are_read_back_from_the_file() {
         let history = counted(Golden::default(), 1, 2).history();
         let mut saved = Vec::new();
         history.save(&mut saved).expect("memory takes it");

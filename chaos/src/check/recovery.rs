@@ -136,7 +136,7 @@ mod tests {
     use crate::history::Phase;
 
     #[test]
-    fn what_users_wait_when_nothing_is_broken_is_not_held_against_a_fault() {
+    fn normal_latency_does_not_count_against_a_fault() {
         let calm = |ms| {
             let begun =
                 Golden::default().prober("10001").phase(Phase::Calm).asked_ok("10001").wait_ms(ms).asked_ok("10001");
@@ -148,7 +148,7 @@ mod tests {
     }
 
     #[test]
-    fn what_the_machine_stood_still_is_not_held_against_a_fault() {
+    fn a_stall_of_the_machine_does_not_count_against_a_fault() {
         let after = |stalled_ms| {
             let begun = Golden::default().prober("10001").asked_ok("10001").kill(1).healed(1).wait_ms(200);
             begun.stalled_ms(stalled_ms).asked_ok("10001").wait_ms(5).asked_ok("10001")

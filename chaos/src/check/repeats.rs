@@ -119,7 +119,7 @@ mod tests {
     }
 
     #[test]
-    fn an_answer_that_the_other_node_does_not_know_is_seen() {
+    fn an_answer_that_the_other_node_cannot_repeat_is_seen() {
         let repeated = || Golden::default().info_out("a", 3, 1).info_out("a", 3, 2);
         broken(check, &repeated().answer("a", 3, (500, 0)), "its answer is forgotten");
         // The response to the first copy was still on its way.

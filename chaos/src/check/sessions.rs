@@ -47,7 +47,7 @@ mod tests {
     use crate::check::golden::{Golden, broken, holds};
 
     #[test]
-    fn a_session_that_goes_on_over_a_takeover_is_good() {
+    fn a_session_that_continues_over_a_takeover_is_good() {
         let good = Golden::default().signed_in("10001", "a", "t1").asked_ok("10001").kill(1).asked_ok("10001");
         holds(check, &good.signed_out("10001").refused("10001", 481));
     }

@@ -132,7 +132,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_seen_comes_back_from_the_file() {
+    fn observations_are_read_back_from_the_file() {
         let history = set_up(used(counted(&["a"], &["b"]), 1, None), 2, Some("why")).history();
         let mut saved = Vec::new();
         history.save(&mut saved).expect("memory takes it");

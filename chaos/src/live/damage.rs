@@ -56,7 +56,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn one_bit_turns_or_half_is_gone() {
+    fn damage_flips_one_bit_or_cuts_half_of_the_file() {
         let folder = std::env::temp_dir().join(format!("chaos-damage-{}", std::process::id()));
         fs::create_dir_all(folder.join("below")).expect("a folder");
         let file = folder.join("below").join("records");

@@ -221,7 +221,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn a_refused_client_is_not_in_and_an_answered_one_is() {
+    async fn only_an_answered_client_counts_as_admitted() {
         let first =
             wire::read(&mut greeting(2).as_slice(), wire::FRAME_BYTES_MAX).await.expect("whole").expect("there");
         let own: Hello = wire::decode(&first.body).expect("ours");

@@ -159,7 +159,7 @@ mod tests {
     use crate::check::golden::Golden;
 
     #[test]
-    fn only_what_was_answered_in_the_calm_counts() {
+    fn only_answers_before_the_faults_count() {
         let golden = Golden::default().signed_in("10001", "a", "t").asked_ok("10001").phase(Phase::Calm);
         let golden = golden.asked_slowly("10001", 100).asked_ok("10001").refused("10001", 503).wait_ms(890);
         let golden = golden.phase(Phase::Faults).asked_slowly("10001", 900).sample(1, 1 << 20, 9);

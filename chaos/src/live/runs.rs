@@ -122,7 +122,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_run_leaves_the_papers_of_an_earlier_one_alone() {
+    fn a_run_keeps_the_files_of_an_earlier_one() {
         let dir = std::env::temp_dir().join(format!("chaos-folders-{}", std::process::id()));
         for wanted in ["kill-7", "kill-7.2", "kill-7.3"] {
             let folder = free_folder(&dir, "kill-7");

@@ -95,7 +95,7 @@ mod tests {
     use crate::check::golden::Golden;
 
     #[test]
-    fn a_batch_that_did_too_little_says_what() {
+    fn a_batch_that_did_too_little_names_the_missing_work() {
         let begun = Golden::default().pbx_asked_in((1, 1), "1", Some("a")).pbx_asked_in((2, 2), "1", Some("a"));
         let asked = (0..12).fold(begun, |golden, _| golden.asked_ok("1"));
         let mut did = Did::of(&asked.clone().dialled("1", "19001", Done::Unknown("late".to_owned())).history());

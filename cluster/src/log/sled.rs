@@ -130,7 +130,7 @@ mod tests {
     /// The power-cut tests in `tests/records/log.rs` use their own sync function; this test covers the one in production. A
     /// pipe cannot be synced, which only a real call detects (fsync(2): EINVAL; sled's own call gives ESPIPE).
     #[test]
-    fn a_store_is_synced_by_the_kernel_s_own_call() {
+    fn a_store_is_synced_by_the_kernels_own_call() {
         let folder = tempfile::tempdir().unwrap();
         let disk = SledDisk::open(folder.path()).unwrap();
         let (pipe, _other_end) = io::pipe().unwrap();

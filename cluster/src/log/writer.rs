@@ -283,7 +283,7 @@ mod tests {
     }
 
     #[test]
-    fn what_may_wait_is_done_as_fast_as_more_of_it_comes() {
+    fn deferred_writes_keep_up_with_new_ones() {
         let mut waiting = Waiting::default();
         waiting.later.extend((0..10).map(|_| job(64)));
         let mut taken = |writes: &[usize]| {
@@ -298,7 +298,7 @@ mod tests {
     }
 
     #[test]
-    fn what_needs_no_sync_waits_for_the_next_batch_or_the_end() {
+    fn unsynced_writes_wait_for_the_next_batch_or_the_close() {
         let mut waiting = Waiting { with_next: Some(job(1)), ..Waiting::default() };
         assert!(waiting.batch().is_empty());
         waiting.jobs.extend([job(BATCH_WRITES_MAX), job(2)]);

@@ -81,7 +81,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_cut_waits_for_its_snapshot_spares_some_and_then_none() {
+    fn a_purge_waits_for_its_snapshot_and_keeps_a_margin_at_first() {
         let mut cut = Cut::default();
         assert_eq!(cut.next(Some(5_000), Some(100)), None, "the snapshot does not reach so far");
         assert_eq!(cut.next(Some(5_200), Some(5_100)), Some(4_000));

@@ -62,7 +62,7 @@ async fn the_log_in_memory_conforms() {
 }
 
 #[tokio::test]
-async fn what_was_acknowledged_is_there_when_it_is_opened_again() {
+async fn acknowledged_entries_survive_a_reopen() {
     let folder = tempfile::tempdir().unwrap();
     let (identity, mut log) = fresh(folder.path());
     let vote = Vote::new_committed(3, 2);
@@ -134,13 +134,13 @@ async fn losses(syncs: bool, is_log_in_files: bool) -> usize {
 }
 
 #[tokio::test]
-async fn a_power_cut_takes_nothing_that_was_acknowledged() {
+async fn a_power_cut_loses_no_acknowledged_entry() {
     assert_eq!(losses(true, true).await, 0);
     assert_eq!(losses(true, false).await, 0);
 }
 
 #[tokio::test]
-async fn without_the_sync_of_our_own_a_power_cut_takes_everything() {
+async fn without_our_own_sync_a_power_cut_loses_everything() {
     // Proves that the test above works. Also sled's own flush does not reach the disk.
     assert_eq!(losses(false, true).await, 8);
     assert_eq!(losses(false, false).await, 8);

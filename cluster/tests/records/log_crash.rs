@@ -163,7 +163,7 @@ async fn live(
 }
 
 #[tokio::test]
-async fn a_death_between_any_two_writes_leaves_a_store_that_opens_and_keeps_no_remains() {
+async fn a_crash_between_any_two_writes_leaves_a_clean_store() {
     let snapshots: Vec<_> = [300, 450, 700].map(image).into();
     let mut deaths = 0;
     for commits in 0.. {
@@ -213,7 +213,7 @@ async fn a_death_between_any_two_writes_leaves_a_store_that_opens_and_keeps_no_r
 }
 
 #[tokio::test]
-async fn a_store_whose_making_was_cut_short_is_made_again() {
+async fn an_interrupted_creation_of_a_store_is_repeated() {
     // A node killed during its first start has acknowledged nothing: no operator is needed.
     for what in [&["mark"][..], &["mark", "records"][..]] {
         let folder = tempfile::tempdir().unwrap();

@@ -82,7 +82,7 @@ async fn day(records: u64, commits: u64, log_bytes_min: u64) -> Vec<u64> {
 }
 
 #[tokio::test]
-async fn what_the_log_takes_of_its_disk_does_not_grow_with_what_was_written() {
+async fn disk_use_does_not_grow_with_the_amount_written() {
     let used = day(1_000, 60_000, 1 << 20).await;
     assert!(used.len() > 40, "cut often enough to show growth: {used:?}");
     let most = |some: &[u64]| some.iter().copied().max().unwrap();

@@ -112,7 +112,7 @@ fn numbers() -> impl Iterator<Item = usize> {
 }
 
 #[test]
-fn files_hold_what_memory_holds_and_go_when_nothing_in_them_is_needed() {
+fn files_match_memory_and_are_deleted_when_obsolete() {
     let (folder, model) = (tempfile::tempdir().unwrap(), MemoryDisk::default());
     let mut disk = opened(folder.path()).unwrap();
     let mut numbers = numbers();

@@ -179,7 +179,7 @@ async fn an_older_version_does_not_vote_with_a_store_whose_log_was_moved() {
 }
 
 #[tokio::test]
-async fn what_an_older_version_writes_to_an_unused_store_is_kept() {
+async fn writes_of_an_older_version_to_an_unused_store_are_kept() {
     let folder = tempfile::tempdir().unwrap();
     let (identity, log) = fresh(folder.path());
     log.close().await;

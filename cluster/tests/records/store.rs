@@ -19,7 +19,7 @@ async fn joined(store: &dyn FencedStore, node: &str) -> Incarnation {
 }
 
 #[tokio::test]
-async fn a_node_that_joins_again_inherits_its_records_and_fences_its_former_life() {
+async fn a_rejoining_node_inherits_its_records_and_fences_its_former_incarnation() {
     let store: Arc<dyn FencedStore> = Arc::new(MemoryStore::new());
     let first = joined(&*store, "a").await;
     store.propose(Command::Batch { changes: vec![put(first, "k", 0)] }).await.unwrap();
@@ -33,7 +33,7 @@ async fn a_node_that_joins_again_inherits_its_records_and_fences_its_former_life
 }
 
 #[tokio::test]
-async fn the_answer_is_there_at_once() {
+async fn the_memory_store_replies_at_once() {
     let store = MemoryStore::new();
     let reply = store.propose(Command::Join { node: "a".into() }).now();
     assert!(matches!(reply, Ok(Ok(Reply::Joined { .. }))));
@@ -41,7 +41,7 @@ async fn the_answer_is_there_at_once() {
 }
 
 #[tokio::test]
-async fn a_watch_sees_what_is_applied_in_order_and_nothing_of_what_is_refused() {
+async fn a_watch_sees_applied_changes_in_order_and_no_refused_ones() {
     let store = MemoryStore::new();
     let a = joined(&store, "a").await;
     let mut watch = store.watch();
@@ -72,7 +72,7 @@ async fn a_watch_sees_what_is_applied_in_order_and_nothing_of_what_is_refused() 
 }
 
 #[tokio::test]
-async fn a_slow_watcher_is_told_how_much_it_missed() {
+async fn a_slow_watcher_gets_the_number_of_missed_changes() {
     let store = MemoryStore::new();
     let mut watch = store.watch();
     for _ in 0..Watch::NOTICES_MAX + 10 {
@@ -84,7 +84,7 @@ async fn a_slow_watcher_is_told_how_much_it_missed() {
 }
 
 #[tokio::test]
-async fn what_passes_a_limit_is_refused_and_what_reaches_it_is_not() {
+async fn limits_are_inclusive() {
     let store = MemoryStore::new();
     let writer = joined(&store, "a").await;
     let claims = |count: usize, bytes: usize| Claims::new((0..count).map(|nr| (format!("{nr:0>bytes$}"), "h")));
@@ -124,7 +124,7 @@ async fn a_prefix_is_scanned_in_order_of_keys() {
 }
 
 #[test]
-fn every_commit_error_says_whether_it_is_definite() {
+fn every_commit_error_is_definite_or_unsettled() {
     use CommitError::{Closed, Full, Lost, NoQuorum, TimedOut};
     let definite = [NoQuorum, Full, Closed, Lost, TimedOut].map(CommitError::is_definite);
     assert_eq!(definite, [true, true, true, false, false]);

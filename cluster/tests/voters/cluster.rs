@@ -36,7 +36,7 @@ async fn a_command_put_to_any_voter_is_applied_on_all() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn when_the_leader_s_process_dies_the_other_owns_its_records() {
+async fn a_killed_leaders_records_move_to_the_other_node() {
     let mut lab = Lab::start().await;
     let mut gaps = Vec::new();
     for _ in 0..5 {
@@ -70,7 +70,7 @@ async fn when_the_leader_s_process_dies_the_other_owns_its_records() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn when_a_follower_s_process_dies_the_leader_owns_its_records() {
+async fn a_killed_followers_records_move_to_the_leader() {
     let mut lab = Lab::start().await;
     lab.lead(2).await;
     let a = lab.node(1).join().await.unwrap();
@@ -84,7 +84,7 @@ async fn when_a_follower_s_process_dies_the_leader_owns_its_records() {
 
 /// The lease is longer than the test's time limit.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_node_that_stops_in_order_says_so_and_nobody_waits_for_its_lease() {
+async fn a_stop_notice_avoids_the_wait_for_the_lease() {
     let mut lab = Lab::prepared();
     lab.timers.election_max_ms = 2 * PATIENCE.as_millis() as u64;
     let mut lab = lab.started().await;
@@ -168,7 +168,7 @@ async fn a_silent_node_that_owns_nothing_is_waited_for_and_one_that_owns_is_not(
 /// The change was committed, but the writer may have been fenced before the reply arrived. A caller that acted on
 /// the reply would act at the same time as the successor.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_late_answer_counts_only_if_its_writer_still_lives() {
+async fn a_late_reply_counts_only_if_its_writer_is_not_fenced() {
     let lab = Lab::prepared().wired().await.started().await;
     lab.lead(2).await;
     let a = lab.node(1).join().await.unwrap();
@@ -233,7 +233,7 @@ async fn the_witness_leads_for_a_moment_when_it_alone_has_the_newest_log() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn all_of_them_come_back_with_what_was_acknowledged() {
+async fn a_restart_of_all_voters_keeps_acknowledged_records() {
     let mut lab = Lab::start().await;
     let a = lab.node(1).join().await.unwrap();
     for n in 0..20 {
@@ -272,7 +272,7 @@ async fn a_cluster_begins_although_a_first_start_failed_or_was_cut_short() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_planned_handover_loses_no_command() {
+async fn a_leadership_transfer_loses_no_command() {
     let lab = Lab::start().await;
     lab.lead(1).await;
     let a = lab.node(1).join().await.unwrap();
@@ -298,7 +298,7 @@ async fn a_planned_handover_loses_no_command() {
 /// A leader receives no messages from a leader. Regression: after a hand-over it took that for silence and
 /// campaigned. Found by `chaos live --scenario switchover`.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn who_handed_over_does_not_ask_for_another_election() {
+async fn a_former_leader_starts_no_election_after_a_transfer() {
     let lab = Lab::prepared().wired().await.started().await;
     // So that node 1 has received messages from a leader once.
     lab.lead(2).await;
@@ -328,7 +328,7 @@ async fn who_handed_over_does_not_ask_for_another_election() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_survivor_of_a_lost_quorum_goes_on_in_a_new_epoch_and_the_old_side_is_turned_away() {
+async fn a_recovered_node_starts_a_new_epoch_and_rejects_the_old_voters() {
     let mut lab = Lab::start().await;
     let a = lab.node(1).join().await.unwrap();
     for n in 0..20 {
@@ -396,7 +396,7 @@ async fn a_log_of_few_large_entries_is_cut() {
 /// A cut waits for entries on their way to a voter that does not answer. Regression: the next cut was at an earlier
 /// entry, and an assertion in openraft ended consensus.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_log_is_cut_again_and_again_while_a_voter_does_not_answer() {
+async fn a_log_is_cut_repeatedly_while_a_voter_does_not_answer() {
     let lab = Lab::prepared().wired().await.started().await;
     lab.lead(1).await;
     let a = lab.node(1).join().await.unwrap();
@@ -421,7 +421,7 @@ async fn a_log_is_cut_again_and_again_while_a_voter_does_not_answer() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_node_whose_consensus_has_ended_says_that_it_must_end() {
+async fn a_node_whose_raft_task_has_ended_reports_a_fatal_error() {
     let lab = Lab::start().await;
     let mut failed = lab.node(2).failed();
     assert!(failed.borrow().is_none());

@@ -68,7 +68,7 @@ fn explained(history: &History) -> Result<(), String> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn each_record_is_linearizable_while_voters_die_and_links_are_cut() {
+async fn each_record_is_linearizable_while_voters_fail_and_links_are_cut() {
     let seed = seed();
     println!("SEED={seed}");
     let mut chance = Rng::new(seed);

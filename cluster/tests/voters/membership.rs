@@ -85,7 +85,7 @@ async fn a_voter_without_others_may_act_permanently() {
 
 /// A second process with a seat's certificate must not replace the running voter.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_seat_whose_voter_lives_is_not_given_away() {
+async fn the_node_number_of_a_running_voter_is_not_reassigned() {
     let lab = Lab::start().await;
     let leader = lab.leader().await;
     let intruder = voter(2);
@@ -101,7 +101,7 @@ async fn a_seat_whose_voter_lives_is_not_given_away() {
 /// Regression: a voter that had replaced another kept its seat's first id after it lost its store. With an empty
 /// store it voted for a leader that lacked entries which it had helped to commit.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_voter_of_a_new_seat_may_lose_its_store_again_and_again() {
+async fn an_added_voter_may_lose_its_store_repeatedly() {
     let mut lab = Lab::start().await;
     lab.crash(2).await;
     lab.voters.remove(&2);
@@ -175,7 +175,7 @@ async fn a_node_that_is_started_again_before_it_votes_comes_to_vote() {
 
 /// Regression: with one voter lost, removing a mistyped id took the majority away permanently.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_voter_that_lives_or_is_needed_is_not_let_go() {
+async fn a_running_or_needed_voter_is_not_removed() {
     let mut lab = Lab::start().await;
     lab.lead(1).await;
     let refused = |lab: &Lab, id: u64| {
@@ -201,7 +201,7 @@ async fn a_voter_that_lives_or_is_needed_is_not_let_go() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_node_that_is_too_old_for_the_cluster_is_turned_back_before_it_reads_a_record() {
+async fn an_outdated_node_is_rejected_before_it_reads_a_record() {
     let mut lab = Lab::prepared();
     lab.feature_level = FEATURE_LEVEL - 1;
     let mut lab = lab.started().await;
@@ -241,7 +241,7 @@ async fn a_change_that_was_left_half_way_is_finished() {
 
 /// The second change must not be based on the membership that the first one read.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn two_voters_that_are_taken_in_at_the_same_time_both_vote() {
+async fn two_voters_added_at_the_same_time_both_vote() {
     let mut lab = Lab::prepared().wired().await.started().await;
     // Regression: after these hand-overs and a recovery, the survivor's term was behind that of its log, and an
     // assertion in openraft ended consensus.

@@ -138,7 +138,7 @@ async fn request(link: &Link, payload: &[u8]) -> Result<Vec<u8>, AskError> {
 }
 
 #[tokio::test]
-async fn voters_of_one_authority_speak_and_answers_find_their_questions() {
+async fn voters_of_one_authority_connect_and_replies_match_their_requests() {
     let authority = Authority::new();
     let (_a, one) = authority.voter(&node_name(1), &authority, (2020, 2090));
     let (_b, two) = authority.voter(&node_name(2), &authority, (2020, 2090));
@@ -159,7 +159,7 @@ async fn voters_of_one_authority_speak_and_answers_find_their_questions() {
 }
 
 #[tokio::test]
-async fn two_hundred_intruders_say_nothing_that_is_heard() {
+async fn no_request_of_two_hundred_intruders_is_handled() {
     let (authority, stranger) = (Authority::new(), Authority::new());
     let (_a, one) = authority.voter(&node_name(1), &authority, (2020, 2090));
     let listening = Shared::open(one).await;
@@ -200,7 +200,7 @@ async fn two_hundred_intruders_say_nothing_that_is_heard() {
 }
 
 #[tokio::test]
-async fn frames_that_are_none_end_their_connection_and_nothing_else() {
+async fn invalid_frames_close_only_their_connection() {
     let listening = Shared::open(Security::Loopback).await;
     let good = listening.link(Security::Loopback, hello(2, 1));
     request(&good, b"before").await.unwrap();
@@ -236,7 +236,7 @@ async fn frames_that_are_none_end_their_connection_and_nothing_else() {
 }
 
 #[tokio::test]
-async fn a_crowd_of_strangers_is_bounded_and_passes() {
+async fn unauthenticated_connections_are_bounded_and_time_out() {
     let listening = Shared::open(Security::Loopback).await;
     // These connections send nothing: 64 may wait, the others are closed at once.
     let mut crowd = Vec::new();
@@ -254,7 +254,7 @@ async fn a_crowd_of_strangers_is_bounded_and_passes() {
 }
 
 #[tokio::test]
-async fn a_farewell_names_the_life_that_is_over_and_comes_from_whom_the_connection_is() {
+async fn a_stop_notice_names_its_incarnation_and_is_attributed_to_its_connection() {
     let mut listening = Shared::open(Security::Loopback).await;
     let stop_notice = StopNotice { incarnation: Some(Incarnation(7)) };
     listening
@@ -298,7 +298,7 @@ async fn start(folder: &Path, security: &Security, more: &[(u64, &str)]) -> Resu
 
 /// As in Kubernetes, where the name of a pod that is down does not resolve.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_node_starts_while_the_name_of_another_leads_nowhere() {
+async fn a_node_starts_while_a_peers_name_does_not_resolve() {
     let authority = Authority::new();
     let (_files, security) = authority.voter("node-1", &authority, (2020, 2100));
     let folder = tempfile::tempdir().unwrap();

@@ -41,7 +41,7 @@ final class JoiningTest {
         return new String[] {first, second};
     }
 
-    void a_consultation_becomes_a_transfer_of_which_each_party_hears_once() throws Exception {
+    void a_consultation_becomes_a_transfer_that_is_reported_to_each_party_once() throws Exception {
         try (Office office = office(); Gateway gateway = office.gateway()) {
             String[] calls = consult(gateway);
             gateway.does("TransferCall", "heldCall", calls[0] + "@" + ALICE, "activeCall", calls[1] + "@" + ALICE);

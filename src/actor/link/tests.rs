@@ -339,7 +339,7 @@ fn without_a_quorum_a_silent_link_is_cut() {
 }
 
 #[test]
-fn what_reaches_the_link_of_a_node_that_may_not_act_any_more_is_not_sent() {
+fn a_node_without_a_lease_sends_no_queued_service() {
     in_stopped_time(async {
         let is_fenced = Arc::new(std::sync::atomic::AtomicBool::new(false));
         let asked = is_fenced.clone();
@@ -485,7 +485,7 @@ fn a_resumed_dmcc_session_keeps_its_monitors() {
 }
 
 #[test]
-fn lost_events_make_every_session_look_again() {
+fn lost_events_make_every_session_take_a_snapshot() {
     in_stopped_time(async {
         let (mut rig, mut pbx) = Rig::up(fast()).await;
         let mut alice = rig.bind_up("alice").await;

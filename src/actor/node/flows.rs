@@ -249,7 +249,7 @@ mod tests {
     /// A planned stop waits for these connections only. Regression: it also waited for the others, and always
     /// until its time-out.
     #[test]
-    fn connections_of_others_are_those_that_they_opened_here() {
+    fn only_inbound_connections_count_as_clients() {
         let (flows, local, peer) =
             (Flows::default(), SocketAddr::from(([10, 0, 0, 1], 5060)), ([10, 0, 0, 9], 9).into());
         flows.open(None, peer, false);
@@ -262,7 +262,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_taken_makes_room_again() {
+    fn sent_messages_free_their_queue_space() {
         let outgoing = Outgoing::default();
         let mut cx = Context::from_waker(std::task::Waker::noop());
         for _ in 0..10 {

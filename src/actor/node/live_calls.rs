@@ -70,7 +70,7 @@ mod tests {
     }
 
     #[test]
-    fn two_words_of_a_client_for_one_call_are_one_call() {
+    fn two_reports_of_one_call_count_once() {
         let calls = LiveCalls::default();
         let mut alice = CallsOfOne::default();
         calls.replace(&mut alice, ["7", "7"].into_iter());

@@ -305,7 +305,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_query_survives_what_an_operator_types() {
+    fn queries_are_escaped() {
         assert_eq!(escaped("tel:+1 425&max=0#ä"), "tel%3A%2B1%20425%26max%3D0%23%C3%A4");
     }
 

@@ -68,7 +68,7 @@ async fn one_dialog_spreads_over_four_connections() {
 }
 
 #[tokio::test]
-async fn a_dialog_goes_on_over_another_connection() {
+async fn a_dialog_continues_over_another_connection() {
     let rig = Rig::signed_in().await;
     let call_id = rig.user.call_id();
     let first = rig.front_end.flows()[0];

@@ -160,7 +160,7 @@ async fn a_refused_invite_is_acknowledged_on_its_own_hop() {
 }
 
 #[tokio::test]
-async fn signing_out_stops_the_monitor_then_says_bye() {
+async fn signing_out_stops_the_monitor_then_sends_bye() {
     let rig = Rig::signed_in().await;
     rig.user.sign_out().await.expect("signs out");
     assert_eq!(rig.gateway.received_names()[4..], ["INFO MonitorStop", "BYE"]);
@@ -188,7 +188,7 @@ async fn negotiate_comes_first_and_everything_waits_for_its_answer() {
 }
 
 #[tokio::test]
-async fn a_gateway_that_agrees_to_compress_is_not_talked_to() {
+async fn a_gateway_that_agrees_to_compress_is_rejected() {
     let rig = Rig::new(
         UserOptions { answer_timeout: std::time::Duration::from_millis(50), ..alice() },
         FrontEndOptions { negotiates: true, ..FrontEndOptions::front_end("fe01.contoso.com") },

@@ -181,7 +181,7 @@ fn consultation_then_transfer_leaves_us_without_calls() {
 }
 
 #[test]
-fn who_is_transferred_goes_on_under_the_new_call_id() {
+fn a_transferred_party_continues_under_the_new_call_id() {
     let mut event = sample_event("F10");
     if let EventBody::Transferred { local, .. } = &mut event.body {
         *local = Some(LocalState::Connected);
@@ -270,7 +270,7 @@ fn a_queued_call_and_call_information_are_followed() {
 }
 
 #[test]
-fn a_stopped_monitor_leaves_nothing_to_believe_in() {
+fn a_stopped_monitor_clears_the_view() {
     let mut view = view();
     talking(&mut view, "1");
     assert_eq!(view.apply(&Event { xref: "x".into(), body: EventBody::MonitorStopped }), []);
@@ -278,7 +278,7 @@ fn a_stopped_monitor_leaves_nothing_to_believe_in() {
 }
 
 #[test]
-fn events_in_the_middle_of_nothing_surprise() {
+fn events_of_an_unknown_call_are_unexpected() {
     let unknown = |sample: &str, call: &str, event| {
         let surprise = Surprise::UnknownCall { call: call.to_owned(), event };
         assert_eq!(view().apply(&sample_event(sample)), [surprise]);
@@ -312,7 +312,7 @@ fn a_call_forwarded_at_once_passes_by_and_one_diverted_later_must_have_rung() {
 }
 
 #[test]
-fn a_hold_of_what_is_held_surprises() {
+fn a_hold_of_a_held_call_is_unexpected() {
     let mut view = view();
     talking(&mut view, "4730");
     assert_eq!(view.apply(&sample_event("E06")).len(), 1, "retrieved, though not held");

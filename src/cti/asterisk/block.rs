@@ -157,7 +157,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn whatever_is_written_is_one_block_with_one_line_a_value(values in proptest::collection::vec("\\PC*|[\r\n: a]{0,9}", 1..5)) {
+        fn any_action_is_one_block_with_one_line_per_value(values in proptest::collection::vec("\\PC*|[\r\n: a]{0,9}", 1..5)) {
             let action = values.iter().fold(Action::new("Test"), |action, value| action.with("Value", value));
             let mut reader = BlockReader::default();
             reader.received(b"Asterisk Call Manager/1\r\n").unwrap();

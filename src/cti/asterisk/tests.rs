@@ -83,7 +83,7 @@ fn a_wrong_secret_is_a_refused_login() {
 }
 
 #[test]
-fn an_asterisk_that_does_not_say_that_it_has_started_serves_after_a_warning() {
+fn an_asterisk_without_fully_booted_is_used_after_a_warning() {
     let mut driver = driver();
     driver.send_own(LinkRequest::Login, NOW).unwrap();
     driver.received(BANNER.as_bytes(), NOW).unwrap();
@@ -280,7 +280,7 @@ fn each_monitor_of_a_phone_stops_by_itself() {
 }
 
 #[test]
-fn a_service_that_joins_two_channels_goes_on_with_an_event_of_either() {
+fn a_service_that_joins_two_channels_continues_with_an_event_of_either() {
     let goal = Goal::Together("1".into(), "2".into());
     assert_eq!(["1", "2", "3"].map(|channel| goal.concerns(channel)), [true, true, false]);
 }

@@ -330,7 +330,7 @@ mod tests {
     }
 
     #[test]
-    fn a_server_that_talks_too_much_is_cut() {
+    fn long_texts_of_a_server_are_cut() {
         let text = "ä".repeat(1000);
         let document = AppSession::StartRefused(LoginRefusal::Application(text.into()));
         let Ok(Some(AppSession::StartRefused(LoginRefusal::Application(read)))) = read(&write(&document)) else {

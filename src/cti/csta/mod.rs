@@ -322,7 +322,7 @@ mod tests {
     }
 
     #[test]
-    fn a_refused_login_is_told_in_the_phone_systems_words() {
+    fn a_refused_login_is_reported_with_the_phone_systems_text() {
         let cases = [
             (
                 "<StartApplicationSessionNegResponse><errorCode><applError>licence used up</applError></errorCode>\

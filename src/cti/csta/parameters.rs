@@ -126,7 +126,7 @@ mod tests {
     }
 
     #[test]
-    fn a_system_that_took_a_parameter_is_believed_when_it_refuses() {
+    fn a_parameter_that_was_accepted_once_is_not_left_out() {
         let mut parameters = Parameters::default();
         let whole = make_call(Some("33"), None);
         parameters.first(Ticket(1), whole.clone());

@@ -236,7 +236,7 @@ mod tests {
     }
 
     #[test]
-    fn a_peer_that_makes_no_sense_at_all_is_given_up() {
+    fn a_peer_that_sends_only_invalid_documents_is_dropped() {
         let mut wire = Wire::default();
         for _ in 1..UNREADABLE_IN_A_ROW_MAX {
             assert!(matches!(

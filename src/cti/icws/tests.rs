@@ -390,7 +390,7 @@ fn a_phone_without_a_monitor_is_logged_out_after_a_while() {
 }
 
 #[test]
-fn everybody_with_an_account_is_followed_and_their_status_can_be_set() {
+fn all_accounts_are_followed_and_their_status_can_be_set() {
     let (mut talk, stream) = Talk::up();
     let ask = |talk: &mut Talk, ask: CentreAsk| {
         let outputs = talk.driver.ask_centre(ask, talk.now);

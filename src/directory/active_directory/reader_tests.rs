@@ -305,7 +305,7 @@ async fn a_group_for_licenses_is_read_again_soon_because_new_members_are_no_chan
 }
 
 #[tokio::test(start_paused = true)]
-async fn everybody_with_a_number_is_read_for_the_company_directory_if_that_is_wanted() {
+async fn all_people_with_a_number_are_read_if_configured() {
     let mut rig = Rig::new(3, "");
     rig.reader.read().await.unwrap();
     assert_eq!(rig.reader.read_contacts().await, None);
@@ -362,7 +362,7 @@ async fn a_failed_read_removes_no_user() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn half_of_the_users_disappear_only_after_a_second_look() {
+async fn half_of_the_users_disappear_only_after_a_second_read() {
     let mut rig = Rig::new(30, "");
     rig.reader.read().await.unwrap();
     (1..=20).for_each(|id| rig.domain().put(id, "old", false));

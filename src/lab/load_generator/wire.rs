@@ -49,7 +49,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn invites_and_denials_are_told_apart() {
+    fn invites_and_denials_are_distinguished() {
         let wire = Wire::default();
         let request = |method: &str, to: &str| {
             let mut message = Message::request(method, "sip:rccgw@localhost");

@@ -189,7 +189,7 @@ mod tests {
     }
 
     #[test]
-    fn what_others_see_needs_a_device_and_is_the_least_available() {
+    fn aggregated_presence_needs_a_device_and_is_the_least_available() {
         for (device, user, phone, seen) in [
             (None, Some(3_500), None, OFFLINE),
             (Some(3_500), None, None, 3_500),

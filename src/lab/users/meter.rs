@@ -86,7 +86,7 @@ mod tests {
     }
 
     #[test]
-    fn an_empty_meter_says_zero() {
+    fn an_empty_meter_returns_zero() {
         assert_eq!(Meter::default().quantile_us(990), 0);
     }
 

@@ -66,7 +66,7 @@ async fn every_call_outside_dials_a_number_of_its_own() {
 }
 
 #[tokio::test]
-async fn what_goes_wrong_is_counted_and_named() {
+async fn failures_are_counted_and_named() {
     let gateway = FakeGateway::with_switch();
     // Every event under a wrong cross-reference id: real clients see nothing at all.
     gateway.tamper(|m| {

@@ -81,7 +81,7 @@ mod tests {
     }
 
     #[test]
-    fn a_node_that_slept_asks_before_it_judges() {
+    fn a_resumed_node_sends_a_heartbeat_before_it_fails_the_link() {
         let mut heartbeat = Heartbeat::new(100, 1, Moment(0));
         assert_eq!(heartbeat.beat(Moment(100)), Beat::Ask);
         let mut heartbeat = Heartbeat::new(100, 1, Moment(0));

@@ -90,7 +90,7 @@ fn a_link_comes_up_in_four_steps() {
 }
 
 #[test]
-fn a_refused_login_rests_and_is_shown() {
+fn a_refused_login_backs_off_and_is_shown() {
     let mut rig = Rig::new();
     rig.step(Input::Start);
     rig.step(Input::Connected { generation: 1 });
@@ -122,7 +122,7 @@ fn a_connect_without_an_end_is_given_up() {
 }
 
 #[test]
-fn a_system_out_of_service_is_asked_again_and_again_on_the_same_connection() {
+fn a_system_out_of_service_is_asked_repeatedly_on_the_same_connection() {
     let mut rig = Rig::new();
     rig.step(Input::Start);
     rig.step(Input::Connected { generation: 1 });
@@ -305,7 +305,7 @@ fn jitter_takes_up_to_half_of_the_back_off_away() {
 }
 
 #[test]
-fn only_a_good_while_of_service_forgives_earlier_tries() {
+fn the_back_off_is_reset_only_after_a_stable_period() {
     let come_up = |rig: &mut Rig| {
         let generation = rig.link.generation();
         rig.step(Input::Connected { generation });

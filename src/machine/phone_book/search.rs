@@ -142,7 +142,7 @@ mod tests {
     }
 
     #[test]
-    fn the_beginning_of_a_word_is_told_from_its_middle() {
+    fn the_beginning_of_a_word_is_distinguished_from_its_middle() {
         let search = Search::new("an b");
         assert!(search.finds_beginnings(" anna beck") && !search.finds_beginnings(" johanna beck"));
         assert!(search.finds(" johanna beck"));

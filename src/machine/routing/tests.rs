@@ -211,7 +211,7 @@ fn one_session_does_not_fill_the_queue_of_all() {
 }
 
 #[test]
-fn a_dialog_that_no_node_knows_is_refused_once_the_records_are_current() {
+fn an_unknown_dialog_is_refused_once_the_records_are_current() {
     let (mut router, mut known) = (Router::default(), Known::default());
     receive(&mut router, &known, 1);
     receive(&mut router, &known, 2);
@@ -273,7 +273,7 @@ fn the_next_message_is_relayed_when_the_owner_has_the_one_before() {
 }
 
 #[test]
-fn a_frozen_owner_does_not_hold_up_what_has_moved() {
+fn a_frozen_owner_does_not_delay_sessions_that_have_moved() {
     let (mut router, mut known) = (Router::default(), Known::owned_by(Owner::Node(OWNER)));
     assert_eq!(receive(&mut router, &known, 1), [relay(1, OWNER)]);
     known.owner = Owner::Node(SUCCESSOR);
@@ -287,7 +287,7 @@ fn a_frozen_owner_does_not_hold_up_what_has_moved() {
 }
 
 #[test]
-fn what_an_owner_took_with_it_is_routed_again_and_what_it_answered_is_not() {
+fn only_unanswered_requests_of_a_lost_owner_are_routed_again() {
     let (mut router, mut known) = (Router::default(), Known::owned_by(Owner::Node(OWNER)));
     for cseq in 1..=3 {
         assert_eq!(receive(&mut router, &known, cseq), [relay(cseq, OWNER)]);
@@ -364,7 +364,7 @@ fn a_task_that_reports_nothing_does_not_block_its_session() {
 }
 
 #[test]
-fn a_session_that_rests_finds_its_connection_again() {
+fn a_restarted_session_finds_its_connection_again() {
     let mut router = running();
     router.stopped(&session(), ("c1", "theirs"));
     router.keep_flow(&session(), FLOW);

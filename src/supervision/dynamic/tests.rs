@@ -254,7 +254,7 @@ async fn a_thousand_children_that_crash_at_once_all_come_back() {
 }
 
 #[tokio::test]
-async fn a_child_in_a_crash_loop_is_given_up_and_the_others_go_on() {
+async fn a_child_in_a_crash_loop_is_given_up_and_the_others_continue() {
     local(async {
         let fixture = Fixture::new();
         let mut plan = fixture.plan();
@@ -279,7 +279,7 @@ async fn a_child_in_a_crash_loop_is_given_up_and_the_others_go_on() {
 }
 
 #[tokio::test]
-async fn an_input_that_crashes_its_child_three_times_is_parked_and_the_others_go_on() {
+async fn an_input_that_crashes_its_child_three_times_is_parked_and_the_others_continue() {
     local(async {
         let fixture = Fixture::new();
         let running = Running::new(fixture.plan());
@@ -342,7 +342,7 @@ async fn an_input_that_hangs_its_child_three_times_is_parked_too() {
 }
 
 #[tokio::test]
-async fn who_does_not_stop_in_time_is_killed_and_not_restarted() {
+async fn a_child_that_does_not_stop_in_time_is_killed_and_not_restarted() {
     local(async {
         let fixture = Fixture::new();
         let running = Running::new(fixture.plan());

@@ -338,7 +338,7 @@ async fn a_hung_child_is_found_by_the_probe_and_replaced() {
 }
 
 #[tokio::test]
-async fn a_death_of_an_older_generation_is_not_counted() {
+async fn an_exit_of_an_older_generation_is_not_counted() {
     local(async {
         let fixture = Fixture::default();
         let supervisor =

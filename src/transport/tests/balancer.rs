@@ -46,7 +46,7 @@ async fn the_announced_address_is_the_peer_and_the_socket_is_the_way() {
 }
 
 #[tokio::test]
-async fn tls_goes_on_behind_the_header() {
+async fn tls_continues_behind_the_header() {
     let authority = Authority::new("contoso");
     let (_files, options) = gateway(&authority);
     let mut echo = echo(behind_a_balancer(), Some(rustls(options))).await;

@@ -78,7 +78,7 @@ async fn a_server_that_signs_for_itself_is_known_by_its_certificate() {
 }
 
 #[tokio::test]
-async fn what_is_wrong_with_a_server_is_named() {
+async fn faults_of_a_servers_certificate_are_named() {
     let (authority, other) = (Authority::new("contoso"), Authority::new("fabrikam"));
     let localhost = Wanted::named("localhost");
     let (echo, _files) = server(authority.issue(&localhost), &authority).await;
@@ -102,7 +102,7 @@ async fn a_server_that_asks_is_shown_our_certificate() {
 }
 
 #[tokio::test]
-async fn a_new_authority_is_believed_after_a_reload_and_a_broken_file_changes_nothing() {
+async fn a_new_authority_is_trusted_after_a_reload_and_a_broken_file_changes_nothing() {
     let (old, new) = (Authority::new("old"), Authority::new("new"));
     let (echo, _files) = server(new.issue(&Wanted::named("localhost")), &new).await;
     let trusting = trusting(old.pem());

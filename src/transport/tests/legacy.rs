@@ -99,7 +99,7 @@ async fn each_suite_of_2012_r2_will_do_alone() {
 }
 
 #[tokio::test]
-async fn tls_1_0_is_spoken_only_where_it_is_switched_on() {
+async fn tls_1_0_is_used_only_where_it_is_switched_on() {
     if !is_installed() {
         return;
     }

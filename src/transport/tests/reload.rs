@@ -9,7 +9,7 @@ async fn greeted(address: SocketAddr, connector: &Connector) -> Option<Stream> {
 }
 
 #[tokio::test]
-async fn a_new_certificate_serves_new_connections_while_old_ones_live() {
+async fn a_new_certificate_serves_new_connections_and_old_ones_stay_open() {
     let (old, new) = (Authority::new("old"), Authority::new("new"));
     let (files, options) = gateway(&old);
     let engine = rustls(options);
@@ -33,7 +33,7 @@ async fn a_new_certificate_serves_new_connections_while_old_ones_live() {
 }
 
 #[tokio::test]
-async fn bad_new_files_leave_the_old_ones_in_use_and_say_why() {
+async fn bad_new_files_are_reported_and_the_old_ones_stay_in_use() {
     let authority = Authority::new("contoso");
     let (files, options) = gateway(&authority);
     let engine = rustls(options);

@@ -64,7 +64,7 @@ async fn a_weak_certificate_is_refused_by_its_weakness() {
 }
 
 #[tokio::test]
-async fn a_front_end_that_is_called_back_is_refused_in_words() {
+async fn a_weak_front_end_that_is_called_back_is_refused_with_the_reason() {
     let Some(pool) = old_pool() else { return };
     let (_files, options) = options(&pool);
     let read = |name: &str| std::fs::read_to_string(pool.path().join(name)).unwrap();

@@ -122,7 +122,7 @@ fn a_node_that_handles_no_calls_does_not_keep_them() {
 }
 
 #[test]
-fn a_call_in_set_up_ends_at_both_sides_or_goes_on_when_its_node_is_lost() {
+fn a_call_in_set_up_ends_at_both_sides_or_continues_when_its_node_is_lost() {
     test(async {
         let mut site = Site::start("").await;
         site.lync.call("+14255550101", "+14255550199").await;

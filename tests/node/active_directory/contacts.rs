@@ -6,7 +6,7 @@ use super::administrator::Administrator;
 use super::lab::Lab;
 
 #[tokio::test]
-async fn everybody_with_a_number_is_read_with_the_attributes_that_a_file_names() {
+async fn all_people_with_a_number_are_read_with_the_configured_attributes() {
     let Some(lab) = Lab::start() else { return };
     let mut administrator = Administrator::of(&lab).await;
     // 10 has no remote call control, 25 is disabled, and 4 is disabled in Lync.

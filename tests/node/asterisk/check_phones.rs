@@ -20,7 +20,7 @@ fn check(lab: &Lab, wanted: Wanted<'_>, phone: usize, arguments: &str) -> (bool,
 }
 
 #[test]
-fn a_call_proves_what_users_can_do_with_a_phone() {
+fn a_test_call_checks_each_function_of_a_phone() {
     let Some(lab) = shared() else { return };
     let phones = numbers(2);
     lab_command(lab, &format!("phones {} {}", phones.start, phones.len()));

@@ -43,7 +43,7 @@ fn a_phone_that_is_not_to_be_disturbed_does_not_ring() {
 }
 
 #[test]
-fn a_busy_an_unknown_and_an_unavailable_number_are_told_apart() {
+fn a_busy_an_unknown_and_an_unavailable_number_are_distinguished() {
     with("", async |_, [ann]| {
         let mut causes = Vec::new();
         for end in ["1", "3", "4"] {

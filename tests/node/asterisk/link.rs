@@ -62,7 +62,7 @@ fn over_tls_only_the_certificate_of_asterisk_is_accepted() {
 }
 
 #[test]
-fn calls_live_through_a_reload() {
+fn calls_survive_a_reload() {
     let Some(lab) = own_lab() else { return };
     with_wanted(&lab, Wanted::default(), async |site| {
         site.sign_in().await;

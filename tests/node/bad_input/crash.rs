@@ -277,7 +277,7 @@ impl Connector for PanicOnRequest {
 }
 
 #[test]
-fn sessions_bind_to_the_link_actor_that_takes_the_place_of_a_dead_one() {
+fn sessions_bind_to_a_restarted_link_actor() {
     let connector = Arc::new(PanicOnRequest::default());
     let options = Options { cti_connector: Some(connector.clone()), ..super::rig::two_threads() };
     run_with(&config_text("", ""), options, async |rig| {

@@ -13,7 +13,7 @@ fn features() -> String {
 }
 
 #[test]
-fn a_cseq_that_cannot_be_is_refused_and_the_dialog_goes_on() {
+fn a_cseq_that_cannot_be_is_refused_and_the_dialog_continues() {
     // RFC 3261 §8.1.1.5, §12.2.2; RFC 4475 §3.1.2.4, §3.1.2.17
     run("", "", async |rig| {
         rig.under(async {

@@ -129,7 +129,7 @@ fn a_field_of_any_length_gets_an_answer_or_ends_its_flow() {
 }
 
 #[test]
-fn what_is_spelled_wrong_is_refused_and_never_read_otherwise() {
+fn malformed_headers_are_refused_and_never_reinterpreted() {
     run("", "", async |rig| {
         rig.under(async {
             let good = invite(&account(2).user, &account(2).line, "c1", "");

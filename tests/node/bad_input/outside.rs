@@ -47,7 +47,7 @@ fn a_cancel_right_behind_its_invite_ends_the_sign_in() {
 }
 
 #[test]
-fn a_cancel_that_comes_late_changes_nothing_and_one_of_nothing_is_denied() {
+fn a_late_cancel_changes_nothing_and_an_unmatched_one_is_denied() {
     // RFC 3261 §8.2.6.2, §9.2.
     run("", "", async |rig| {
         let mut made = HandMade::sign_in(rig.address(), 2, "stays").await;
@@ -65,7 +65,7 @@ fn a_cancel_that_comes_late_changes_nothing_and_one_of_nothing_is_denied() {
 }
 
 #[test]
-fn a_clients_next_attempt_is_another_sign_in_and_only_a_second_way_of_one_is_merged() {
+fn a_new_attempt_is_another_sign_in_and_a_forked_copy_is_merged() {
     // RFC 3261 §8.2.2.2: 482 is for the same From tag, Call-ID and CSeq.
     run("", "", async |rig| {
         let mut made = HandMade::sign_in(rig.address(), 2, "again").await;

@@ -53,7 +53,7 @@ fn a_content_length_that_can_be_read_in_two_ways_ends_the_flow_and_hides_no_requ
 }
 
 #[test]
-fn what_is_declared_too_long_is_refused_before_a_byte_of_it_is_kept() {
+fn an_oversized_body_is_refused_before_it_is_buffered() {
     run("", "head_bytes_max = 4096\nheaders_max = 64\nbody_bytes_max = 8192", async |rig| {
         rig.under(async {
             for declared in ["8193", "1000000", "2147483647"] {
@@ -129,7 +129,7 @@ fn a_flood_of_line_ends_is_answered_and_costs_no_memory() {
 }
 
 #[test]
-fn what_is_no_sip_is_not_answered_as_sip() {
+fn other_protocols_get_no_sip_response() {
     run("", "", async |rig| {
         rig.under(async {
             let http = "GET / HTTP/1.1\r\nHost: localhost\r\n\r\n";

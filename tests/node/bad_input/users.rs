@@ -14,7 +14,7 @@ fn status_of(result: Result<lyncpin::client::SignedIn, SignInError>) -> (u16, Op
 }
 
 #[test]
-fn a_station_is_one_users_on_as_many_computers_as_that_user_likes() {
+fn a_station_has_one_user_on_any_number_of_computers() {
     let shared = format!("\n[[user]]\nsip = \"sip:zoe@contoso.com\"\nline = \"{}\"\ndevice = \"5103\"\n", line(5103));
     run_with(&(config_text("", "") + &shared), super::rig::two_threads(), async |rig| {
         rig.under(async {
@@ -68,7 +68,7 @@ fn a_sign_in_on_the_same_endpoint_takes_the_older_ones_place() {
 }
 
 #[test]
-fn who_comes_when_the_gateway_is_full_or_draining_is_sent_elsewhere_and_who_is_in_goes_on() {
+fn a_full_or_draining_gateway_refuses_new_users_and_serves_the_others() {
     run("sessions_max = 3", "", async |rig| {
         rig.under(async {
             let (_one, carol) = rig.user(2).await;
@@ -91,7 +91,7 @@ fn who_comes_when_the_gateway_is_full_or_draining_is_sent_elsewhere_and_who_is_i
 }
 
 #[test]
-fn users_come_and_go_with_their_file_while_sessions_live() {
+fn users_file_changes_apply_while_sessions_continue() {
     let file = "[users]\nfile = \"FOLDER/users.csv\"\nreload_s = 0\n";
     let config = format!("{file}{}", config_text("", ""));
     let users = |names: &[(&str, u16)]| {

@@ -96,7 +96,7 @@ fn an_update_with_a_new_record_route_moves_the_events() {
 }
 
 #[test]
-fn an_event_whose_route_is_gone_is_told_when_the_client_has_repaired_it() {
+fn an_event_whose_route_is_gone_is_sent_when_the_client_has_repaired_it() {
     // MS-SIPRE 3.7.4.1, 3.7.5.1: after a client has changed its network, its front end cannot use the old route set.
     // If the client does not support the repair, it gets 481, and the dialog is over.
     run(
@@ -125,7 +125,7 @@ fn an_event_whose_route_is_gone_is_told_when_the_client_has_repaired_it() {
 }
 
 #[test]
-fn a_front_end_that_negotiates_first_is_refused_and_goes_on() {
+fn a_front_end_that_negotiates_first_is_refused_and_continues() {
     run(
         Wanted::default(),
         |_| {},

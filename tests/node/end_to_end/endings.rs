@@ -71,7 +71,7 @@ fn a_stopped_node_ends_its_connections_and_listens_no_more() {
 }
 
 #[test]
-fn what_was_said_before_the_stop_is_still_written() {
+fn messages_queued_before_the_stop_are_written() {
     const ASKED: usize = 1_500;
     run_to_the_end(
         Wanted::default(),

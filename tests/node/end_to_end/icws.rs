@@ -400,7 +400,7 @@ fn a_number_is_dialled_at_most_once_when_the_connection_breaks() {
 }
 
 #[test]
-fn a_refusal_is_a_failure_with_the_name_that_administrators_know() {
+fn a_refusal_has_the_contact_centres_error_name() {
     let failure = lyncpin::cti::icws::Refusal::NoClientLicense.failure();
     assert_eq!(failure, Failure::PrivateErrorCode("Cs_NoClientLicense".into()));
     for refusal in lyncpin::cti::icws::Refusal::ALL {

@@ -100,7 +100,7 @@ fn a_dmcc_session_outlives_its_connection_and_nothing_is_monitored_twice() {
 }
 
 #[test]
-fn what_a_dmcc_session_missed_while_it_had_no_connection_is_shown_afterwards() {
+fn changes_during_a_dmcc_disconnection_are_reported_afterwards() {
     run(dmcc(), credentials, with_password(), async |rig| {
         let front_end = rig.front_end(FrontEndOptions::front_end("fe01.contoso.com")).await;
         let (alice, bob) = (front_end.user(account(0)), front_end.user(account(1)));

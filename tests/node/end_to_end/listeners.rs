@@ -85,7 +85,7 @@ fn mutual_tls_refuses_all_other_clients() {
 }
 
 #[test]
-fn a_renewed_certificate_is_shown_while_sessions_live_on() {
+fn a_renewed_certificate_is_shown_while_sessions_continue() {
     let listen = "[\"tls://127.0.0.1:0\"]";
     let sip = format!("{TLS}reload_s = 1\n");
     run(
@@ -132,7 +132,7 @@ fn proxy_header(source: SocketAddr, destination: SocketAddr) -> Vec<u8> {
 }
 
 #[test]
-fn behind_a_balancer_the_announced_address_is_who_counts() {
+fn behind_a_balancer_the_announced_address_counts() {
     let sip = "balancers = [\"127.0.0.1\"]\ntrusted_peers = [\"10.1.2.0/24\"]";
     run(
         Wanted { sip, ..Wanted::default() },

@@ -108,7 +108,7 @@ async fn a_choice_that_was_taken_back_during_an_interruption_does_not_return() {
 }
 
 #[tokio::test]
-async fn after_a_takeover_the_same_endpoint_goes_on() {
+async fn after_a_takeover_the_same_endpoint_continues() {
     let pool = pool().await;
     let mut first = Client::start(&pool);
     first.follow(ALICE).await;
@@ -124,7 +124,7 @@ async fn after_a_takeover_the_same_endpoint_goes_on() {
 }
 
 #[tokio::test]
-async fn an_application_that_the_topology_does_not_know_is_told_why() {
+async fn an_application_outside_the_topology_gets_the_reason() {
     let pool = pool().await;
     pool.ask_for_passwords(true);
     let mut client = Client::start(&pool);

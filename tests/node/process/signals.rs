@@ -42,7 +42,7 @@ fn a_hangup_reloads_the_users_and_a_quit_stops_in_order() {
 }
 
 #[test]
-fn a_node_whose_log_nobody_reads_any_more_goes_on() {
+fn a_node_continues_when_its_log_pipe_is_closed() {
     let (folder, admin) = Node::files("");
     let (reader, log) = std::io::pipe().unwrap();
     drop(reader);

@@ -37,7 +37,7 @@ fn token_of(at: SocketAddr, name: &str) -> String {
 }
 
 #[tokio::test]
-async fn each_role_may_do_what_it_is_for() {
+async fn each_role_has_its_permissions() {
     let rig = AdminRig::open("", Some("a long enough token")).await;
     let at = rig.address();
     let roles = [Role::Viewer, Role::Operator, Role::Administrator];

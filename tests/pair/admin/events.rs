@@ -216,7 +216,7 @@ async fn looked() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn each_change_is_told_once_in_its_own_words() {
+async fn each_change_is_one_event_of_its_own_kind() {
     let rig = Rig::start().await;
     let mut follower = rig.follow(None);
     assert!(follower.head.contains("content-type: text/event-stream"), "{}", follower.head);
@@ -285,7 +285,7 @@ async fn each_change_is_told_once_in_its_own_words() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn who_comes_back_goes_on_and_who_cannot_is_told() {
+async fn a_reconnecting_reader_resumes_or_gets_a_gap_event() {
     let rig = Rig::start().await;
     let mut follower = rig.follow(None);
     follower.of_kind("hello");
@@ -324,7 +324,7 @@ async fn many_sessions_at_once_are_one_event() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn readers_learn_of_a_full_server_and_of_its_end() {
+async fn a_full_server_and_its_stop_are_reported_to_readers() {
     let Rig { backend, server, .. } = Rig::start().await;
     let address = server.addresses()[0];
     let mut followers: Vec<Follower> = (0..32).map(|_| Follower::of(address, None)).collect();

@@ -138,7 +138,7 @@ impl AdminRig {
 }
 
 #[tokio::test]
-async fn health_is_for_everybody_and_the_rest_for_who_has_the_token() {
+async fn health_is_public_and_the_rest_needs_the_token() {
     let hash = hash_of("a long enough token").unwrap();
     for secret in ["a long enough token", &hash] {
         let rig = AdminRig::with_token(secret).await;
@@ -165,7 +165,7 @@ async fn health_is_for_everybody_and_the_rest_for_who_has_the_token() {
 }
 
 #[tokio::test]
-async fn a_guesser_is_locked_out() {
+async fn wrong_tokens_lock_the_client_out() {
     let rig = AdminRig::with_token("a long enough token").await;
     let guess =
         |token: &str| rig.ask(&format!("GET /api/v1/node HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer {token}")).0;
@@ -176,7 +176,7 @@ async fn a_guesser_is_locked_out() {
 }
 
 #[tokio::test]
-async fn a_foreign_page_in_the_operator_s_browser_can_do_nothing() {
+async fn a_foreign_page_in_the_operators_browser_can_do_nothing() {
     let rig = AdminRig::open(|_, _| {}).await;
     // A foreign host name that resolves to this address (DNS rebinding).
     let (status, body) = rig.ask("GET /api/v1/node HTTP/1.1\r\nHost: evil.example:8480");
@@ -193,7 +193,7 @@ async fn a_foreign_page_in_the_operator_s_browser_can_do_nothing() {
 }
 
 #[tokio::test]
-async fn what_is_not_understood_is_told_and_too_much_is_not_read() {
+async fn invalid_requests_are_explained_and_oversized_ones_are_not_read() {
     let rig = AdminRig::open(|_, _| {}).await;
     let voters = |body: &str| {
         let length = body.len();
@@ -309,7 +309,7 @@ async fn a_certificate_that_was_renewed_is_shown_without_a_restart() {
 }
 
 #[tokio::test]
-async fn the_page_is_for_everybody_and_nothing_of_the_node_is_in_it() {
+async fn the_page_is_public_and_contains_no_data() {
     let rig = AdminRig::with_token("a long enough token").await;
     let mut stream = TcpStream::connect(rig.address()).unwrap();
     stream.write_all(b"GET / HTTP/1.1\r\nHost: rccgw.contoso.com\r\nConnection: close\r\n\r\n").unwrap();
@@ -330,7 +330,7 @@ async fn the_page_is_for_everybody_and_nothing_of_the_node_is_in_it() {
 }
 
 #[tokio::test]
-async fn an_operator_who_looks_at_all_sessions_keeps_no_health_check_waiting() {
+async fn listing_all_sessions_delays_no_health_check() {
     let rig = AdminRig::open(|_, _| {}).await;
     let (let_go, waits) = channel();
     *rig.backend.sessions.let_go.lock().unwrap() = Some(waits);

@@ -160,7 +160,7 @@ async fn document(rig: &AdminRig) -> Document {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn every_answer_is_as_the_document_says() {
+async fn every_response_matches_the_document() {
     let rig = AdminRig::open("", None).await;
     let document = document(&rig).await;
     let paths = document.0["paths"].as_object().expect("paths").clone();
@@ -195,7 +195,7 @@ async fn every_answer_is_as_the_document_says() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn every_answer_of_the_phone_page_is_as_the_document_says() {
+async fn every_response_of_the_phone_page_matches_the_document() {
     let rig = AdminRig::open("", None).await;
     let document = document(&rig).await;
     let user = Some("sip:zoe@contoso.com".to_owned());
@@ -222,7 +222,7 @@ async fn every_answer_of_the_phone_page_is_as_the_document_says() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn what_is_done_is_told_as_the_document_says() {
+async fn every_command_result_matches_the_document() {
     let rig = AdminRig::open("", None).await;
     let document = document(&rig).await;
     let drained = DrainedView { can_be_stopped: "node1".into(), served_by: "node2".into() };
@@ -285,7 +285,7 @@ fn after(event: &Event, reply: &Value) -> Option<Event> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn every_event_is_as_the_document_says() {
+async fn every_event_matches_the_document() {
     let rig = AdminRig::open("", None).await;
     let document = document(&rig).await;
     let schema = &document.0["components"]["schemas"]["Event"];

@@ -41,7 +41,7 @@ async fn status_when(pair: &Pair, id: u32, what: &[&str], is_so: impl Fn(&Value)
 /// Regression: hyper drops a handler when its client disconnects. The switchover stopped half-way, and no node
 /// served the sessions that had already left theirs.
 #[test]
-fn a_switchover_whose_operator_goes_away_goes_on_to_its_end() {
+fn a_switchover_whose_operator_goes_away_continues_to_its_end() {
     run(async {
         let mut pair = Pair::start(16).await;
         let users = signed_in(&mut pair, 16).await;
@@ -76,7 +76,7 @@ fn a_switchover_whose_operator_goes_away_goes_on_to_its_end() {
 }
 
 #[test]
-fn calls_refusals_a_broken_users_file_and_a_start_without_a_quorum_are_told() {
+fn calls_refusals_a_broken_users_file_and_a_start_without_a_quorum_are_reported() {
     run(async {
         let mut pair = Pair::start(4).await;
         let users = signed_in(&mut pair, 4).await;
@@ -261,7 +261,7 @@ fn a_broken_users_file_forbids_an_upgrade() {
 
 /// Regression: in two of four runs the node's API could not report this, because it accepted no connections.
 #[test]
-fn a_node_without_file_descriptors_says_so_and_still_answers_its_operator() {
+fn a_node_without_file_descriptors_reports_it_and_still_answers_its_operator() {
     run(async {
         let mut pair = Pair::start(2).await;
         let users = signed_in(&mut pair, 2).await;

@@ -90,7 +90,7 @@ async fn an_import_is_previewed_then_entered_without_its_faulty_rows() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn an_import_that_replaces_removes_nobody_because_of_a_faulty_row() {
+async fn a_replacing_import_removes_no_user_because_of_a_faulty_row() {
     let rig = AdminRig::open("", None).await;
     let refused = import(&rig, "replace=true", "sip:erin@contoso.com,tel:5105,5105\nbob,tel:5102,5102\n");
     assert!(

@@ -62,7 +62,7 @@ pub async fn is_legible_everywhere(browser: &Browser, what: &str) {
     }
 }
 
-pub async fn whatever_is_told_stays_text(browser: &Browser) {
+pub async fn texts_of_the_node_stay_text(browser: &Browser) {
     // Each of these would have an effect in a page that builds markup from text.
     let word =
         r#"<img src="https://evil.example/x" onerror="window.hit = 1"><script>window.hit = 2</script>'"&lt;b&gt;"#;
@@ -105,7 +105,7 @@ pub async fn whatever_is_told_stays_text(browser: &Browser) {
     browser.complaints().await;
 }
 
-pub async fn every_word_can_be_read_in_either_light(browser: &Browser) {
+pub async fn all_text_has_enough_contrast_in_light_and_dark_mode(browser: &Browser) {
     let rig = AdminRig::open("", None).await;
     browser.open(&rig.url()).await;
     browser.until_text("#verdict-title", "All is well").await;
@@ -139,7 +139,7 @@ pub async fn every_word_can_be_read_in_either_light(browser: &Browser) {
     assert_eq!(browser.complaints().await, Vec::<String>::new());
 }
 
-pub async fn a_node_that_starts_says_what_it_waits_for(browser: &Browser) {
+pub async fn a_starting_node_shows_the_missing_voters(browser: &Browser) {
     let mut config = Config::default();
     config.node.id = 1;
     for (id, role) in [(1, VoterRole::Data), (2, VoterRole::Data), (3, VoterRole::Witness)] {
@@ -168,7 +168,7 @@ pub async fn a_node_that_starts_says_what_it_waits_for(browser: &Browser) {
 
 /// Regression: the page named only one of the two nodes, said that both serve, and offered a
 /// switchover without a warning.
-pub async fn a_pair_without_a_pbx_is_told_as_one_trouble(browser: &Browser) {
+pub async fn a_pair_without_a_pbx_is_shown_as_one_problem(browser: &Browser) {
     let rig = AdminRig::open("", None).await;
     rig.backend.change(|views| {
         for node in 0..2 {
@@ -188,7 +188,7 @@ pub async fn a_pair_without_a_pbx_is_told_as_one_trouble(browser: &Browser) {
 }
 
 /// Regression: the page said "All is well" and "Ready for an upgrade" although the users file could not be read.
-pub async fn what_must_be_fixed_is_told_before_anything_else(browser: &Browser) {
+pub async fn problems_are_shown_first(browser: &Browser) {
     let rig = AdminRig::open("", None).await;
     let trouble = |what: &str, says: &str, remedy: &str| json!({ "what": what, "says": says, "remedy": remedy });
     rig.backend.change(|views| {
@@ -238,7 +238,7 @@ pub async fn the_machine_that_may_be_stopped_is_named(browser: &Browser) {
 }
 
 /// A witness has no sessions to show. This does not mean that no users are signed in.
-pub async fn a_witness_shows_the_pair_and_nothing_it_does_not_know(browser: &Browser) {
+pub async fn a_witness_shows_the_pair_and_no_users(browser: &Browser) {
     let rig = AdminRig::open("", None).await;
     rig.backend.change(|views| {
         let nodes = views["cluster"]["nodes"].as_array_mut().expect("nodes");

@@ -19,23 +19,23 @@ use crate::support::pair;
 
 /// One browser for all tests of a kind, because its start takes longer than the tests.
 #[test]
-fn the_page_shows_what_it_is_told() {
+fn the_page_shows_the_state_of_a_fake_node() {
     if !browser::is_here() {
         return;
     }
     pair::run(async {
         let browser = Browser::start().await;
-        appearance::whatever_is_told_stays_text(&browser).await;
-        appearance::every_word_can_be_read_in_either_light(&browser).await;
+        appearance::texts_of_the_node_stay_text(&browser).await;
+        appearance::all_text_has_enough_contrast_in_light_and_dark_mode(&browser).await;
         appearance::a_phone_shows_all_without_going_sideways(&browser).await;
-        appearance::a_node_that_starts_says_what_it_waits_for(&browser).await;
-        appearance::a_pair_without_a_pbx_is_told_as_one_trouble(&browser).await;
-        appearance::what_must_be_fixed_is_told_before_anything_else(&browser).await;
+        appearance::a_starting_node_shows_the_missing_voters(&browser).await;
+        appearance::a_pair_without_a_pbx_is_shown_as_one_problem(&browser).await;
+        appearance::problems_are_shown_first(&browser).await;
         appearance::the_machine_that_may_be_stopped_is_named(&browser).await;
-        appearance::a_witness_shows_the_pair_and_nothing_it_does_not_know(&browser).await;
+        appearance::a_witness_shows_the_pair_and_no_users(&browser).await;
         views::the_address_selects_the_view(&browser).await;
         views::settings_show_certificates_before_they_expire(&browser).await;
-        users::a_user_is_found_and_the_card_has_the_whole_story(&browser).await;
+        users::a_user_is_found_and_the_card_has_all_details(&browser).await;
         users::an_account_of_active_directory_that_is_no_user_is_found_with_the_reason(&browser).await;
         users::a_user_is_added_with_the_keyboard_alone(&browser).await;
         users::a_change_by_another_administrator_is_shown_and_not_overwritten(&browser).await;
@@ -52,15 +52,15 @@ fn the_page_shows_what_it_is_told() {
         token_prompt::the_token_is_asked_for_and_kept_in_the_tab(&browser).await;
         sign_in::a_viewer_is_offered_nothing_that_is_refused(&browser).await;
         sign_in::an_administrator_adds_changes_and_removes_accounts(&browser).await;
-        token_prompt::a_lost_node_is_told_and_found_again(&browser).await;
-        token_prompt::a_node_that_says_nothing_is_told_too(&browser).await;
+        token_prompt::a_lost_node_is_shown_and_found_again(&browser).await;
+        token_prompt::a_silent_node_is_shown_as_lost(&browser).await;
     });
 }
 
 #[test]
 fn the_page_follows_a_real_pair() {
     if browser::is_here() {
-        pair::run(real::the_page_follows_a_pair_that_is_hit());
+        pair::run(real::the_page_follows_a_pair_through_faults());
     }
 }
 
@@ -84,6 +84,6 @@ fn calls_are_held_transferred_and_forwarded() {
 }
 
 #[test]
-fn nobody_controls_the_phone_of_another_person() {
-    pair::run(phone::nobody_controls_the_phone_of_another_person());
+fn no_user_controls_the_phone_of_another_person() {
+    pair::run(phone::no_user_controls_the_phone_of_another_person());
 }

@@ -294,7 +294,7 @@ pub async fn calls_are_held_transferred_and_forwarded() {
     site.pair.stop();
 }
 
-pub async fn nobody_controls_the_phone_of_another_person() {
+pub async fn no_user_controls_the_phone_of_another_person() {
     let site = Site::open().await;
     let [grace, zoe] = [site.token("grace").await, site.token("zoe").await];
 

@@ -95,7 +95,7 @@ async fn refuse(pair: &Pair, link: &str, on: bool) {
     }
 }
 
-pub async fn the_page_follows_a_pair_that_is_hit() {
+pub async fn the_page_follows_a_pair_through_faults() {
     let mut pair = Pair::start(8).await;
     let users = signed_in(&mut pair, 8).await;
     let browser = page(&pair).await;

@@ -35,7 +35,7 @@ pub async fn the_token_is_asked_for_and_kept_in_the_tab(browser: &Browser) {
     browser.run("sessionStorage.clear()").await;
 }
 
-pub async fn a_lost_node_is_told_and_found_again(browser: &Browser) {
+pub async fn a_lost_node_is_shown_and_found_again(browser: &Browser) {
     let mut rig = AdminRig::open("", None).await;
     browser.open(&rig.url()).await;
     browser.until_text("#verdict-title", "All is well").await;
@@ -81,7 +81,7 @@ async fn way_to(node: SocketAddr) -> (SocketAddr, watch::Sender<bool>) {
     (address, hold)
 }
 
-pub async fn a_node_that_says_nothing_is_told_too(browser: &Browser) {
+pub async fn a_silent_node_is_shown_as_lost(browser: &Browser) {
     let rig = AdminRig::open("", None).await;
     let (way, hold) = way_to(rig.address()).await;
     browser.open(&format!("http://{way}/")).await;

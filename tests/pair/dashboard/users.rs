@@ -35,7 +35,7 @@ async fn no_complaints(browser: &Browser) {
     assert_eq!(others, Vec::<String>::new());
 }
 
-pub async fn a_user_is_found_and_the_card_has_the_whole_story(browser: &Browser) {
+pub async fn a_user_is_found_and_the_card_has_all_details(browser: &Browser) {
     let rig = AdminRig::open("", None).await;
     rig.backend.change(|views| views["refusals"][0]["user"] = json!("sip:Alice@contoso.com"));
     open(browser, &rig, "#users").await;

@@ -101,7 +101,7 @@ fn socket(folder: &Path) -> String {
 }
 
 #[test]
-fn behind_haproxy_a_node_is_killed_and_nobody_signs_in_again() {
+fn behind_haproxy_a_node_is_killed_and_no_user_signs_in_again() {
     behind::<Haproxy>(async |site| {
         for (round, victim) in [1, 2, 1].into_iter().enumerate() {
             site.kill(round, victim).await;
@@ -110,7 +110,7 @@ fn behind_haproxy_a_node_is_killed_and_nobody_signs_in_again() {
 }
 
 #[test]
-fn behind_haproxy_a_frozen_nodes_users_go_on_at_the_other_one() {
+fn behind_haproxy_a_frozen_nodes_users_continue_at_the_other_one() {
     behind::<Haproxy>(async |site| {
         site.freeze(1).await;
         assert!(!site.proxy.is_up(1), "HAProxy has found it out and ended the connections");
@@ -119,7 +119,7 @@ fn behind_haproxy_a_frozen_nodes_users_go_on_at_the_other_one() {
 }
 
 #[test]
-fn behind_haproxy_each_node_is_restarted_and_nobody_signs_in_again() {
+fn behind_haproxy_each_node_is_restarted_and_no_user_signs_in_again() {
     behind::<Haproxy>(async |site| {
         for (round, id) in [1, 2, 1, 2].into_iter().enumerate() {
             site.restart(round, id).await;
@@ -128,12 +128,12 @@ fn behind_haproxy_each_node_is_restarted_and_nobody_signs_in_again() {
 }
 
 #[test]
-fn behind_haproxy_nodes_die_and_are_restarted_while_users_call() {
+fn behind_haproxy_nodes_are_killed_and_restarted_while_users_call() {
     behind::<Haproxy>(async |site| site.lose_nodes_while_users_call().await);
 }
 
 #[test]
-fn behind_haproxy_each_node_is_drained_and_nobody_signs_in_again() {
+fn behind_haproxy_each_node_is_drained_and_no_user_signs_in_again() {
     behind::<Haproxy>(async |site| {
         for (round, id) in [1, 2].into_iter().enumerate() {
             site.drain(round, id).await;
@@ -158,7 +158,7 @@ fn behind_haproxy_the_address_that_counts_is_the_one_behind_it() {
 }
 
 #[test]
-fn behind_haproxy_over_tls_a_node_is_killed_and_nobody_signs_in_again() {
+fn behind_haproxy_over_tls_a_node_is_killed_and_no_user_signs_in_again() {
     if !is_here("haproxy", "haproxy") {
         return;
     }

@@ -110,7 +110,7 @@ impl Proxy for Kamailio {
 }
 
 #[test]
-fn behind_kamailio_a_node_is_killed_and_nobody_signs_in_again() {
+fn behind_kamailio_a_node_is_killed_and_no_user_signs_in_again() {
     behind::<Kamailio>(async |site| {
         for (round, victim) in [1, 2, 1].into_iter().enumerate() {
             site.kill(round, victim).await;
@@ -122,7 +122,7 @@ fn behind_kamailio_a_node_is_killed_and_nobody_signs_in_again() {
 }
 
 #[test]
-fn behind_kamailio_a_frozen_nodes_users_go_on_at_the_other_one() {
+fn behind_kamailio_a_frozen_nodes_users_continue_at_the_other_one() {
     behind::<Kamailio>(async |site| {
         site.freeze(1).await;
         site.thaw(1).await;
@@ -130,7 +130,7 @@ fn behind_kamailio_a_frozen_nodes_users_go_on_at_the_other_one() {
 }
 
 #[test]
-fn behind_kamailio_each_node_is_restarted_and_nobody_signs_in_again() {
+fn behind_kamailio_each_node_is_restarted_and_no_user_signs_in_again() {
     behind::<Kamailio>(async |site| {
         for (round, id) in [1, 2, 1, 2].into_iter().enumerate() {
             site.restart(round, id).await;
@@ -139,7 +139,7 @@ fn behind_kamailio_each_node_is_restarted_and_nobody_signs_in_again() {
 }
 
 #[test]
-fn behind_kamailio_each_node_is_drained_and_nobody_signs_in_again() {
+fn behind_kamailio_each_node_is_drained_and_no_user_signs_in_again() {
     behind::<Kamailio>(async |site| {
         for (round, id) in [1, 2].into_iter().enumerate() {
             site.drain(round, id).await;
@@ -148,14 +148,14 @@ fn behind_kamailio_each_node_is_drained_and_nobody_signs_in_again() {
 }
 
 #[test]
-fn behind_kamailio_nodes_die_and_are_restarted_while_users_call() {
+fn behind_kamailio_nodes_are_killed_and_restarted_while_users_call() {
     behind::<Kamailio>(async |site| site.lose_nodes_while_users_call().await);
 }
 
 /// The time-out after which Kamailio sends a request to the other node must not apply to a client's response.
 /// Regression: Kamailio answered 408 for the client after 2 s, and the node repeated the event endlessly.
 #[test]
-fn behind_kamailio_a_client_that_does_not_answer_hears_each_event_once() {
+fn behind_kamailio_a_client_that_does_not_answer_receives_each_event_once() {
     behind::<Kamailio>(async |site| {
         let slow = site.users.at(Kamailio::TALKING);
         slow.answer_events(EventAnswer::Silent);
@@ -170,7 +170,7 @@ fn behind_kamailio_a_client_that_does_not_answer_hears_each_event_once() {
 
 /// Its service manager restarts it. The version in Debian 12 can crash: see `tcp_children` in its file.
 #[test]
-fn kamailio_is_killed_and_nobody_signs_in_again() {
+fn kamailio_is_killed_and_no_user_signs_in_again() {
     behind::<Kamailio>(async |site| {
         for round in 0..2 {
             let old_pid = site.proxy.part.pid().unwrap();

@@ -53,7 +53,7 @@ fn identities(users: &[RccUser]) -> Vec<(Option<String>, Option<String>)> {
 }
 
 #[test]
-fn a_node_is_killed_and_nobody_signs_in_again() {
+fn a_node_is_killed_and_no_user_signs_in_again() {
     pair::run(async {
         let mut pair = Pair::start(24).await;
         let users = pair.users(24, 4).await;

@@ -130,7 +130,7 @@ const PEER_MESSAGES: [&str; 6] = [
 ];
 
 #[test]
-fn a_node_of_0_1_0_and_one_of_this_version_understand_each_others_relayed_words() {
+fn a_node_of_0_1_0_and_one_of_this_version_understand_each_others_relay_messages() {
     for line in PEER_MESSAGES {
         let (message, text) =
             PeerMessage::read(format!("{line}\nOPTIONS").as_bytes()).unwrap_or_else(|why| panic!("{line}: {why}"));

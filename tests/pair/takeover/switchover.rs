@@ -364,7 +364,7 @@ fn a_sign_in_at_the_other_node_ends_the_older_session_of_its_endpoint() {
 /// Regression: the response was sent on the closed connection of the other copy. Found by `chaos live
 /// --scenario switchover`.
 #[test]
-fn a_copy_that_comes_last_over_a_connection_that_is_gone_does_not_take_the_answer_with_it() {
+fn a_late_retransmission_over_a_closed_connection_does_not_lose_the_answer() {
     run(async {
         let pair = Pair::start(1).await;
         let line = Line::new("fe01.contoso.com", account(0), Rc::new(Cell::new(2)));

@@ -37,7 +37,7 @@ fn every_named_failure_is_spelled_as_the_schema_spells_it() {
 }
 
 #[test]
-fn both_spellings_of_availability_are_read_and_the_schema_s_is_written() {
+fn both_spellings_of_availability_are_read_and_the_schemas_is_written() {
     for spelling in ["systemResourceAvailibility", "systemResourceAvailability"] {
         let body = format!(r#"<CSTAErrorCode xmlns="{ED3}"><{spelling}>resourceBusy</{spelling}></CSTAErrorCode>"#);
         let read = decode(body.as_bytes()).map(|document| document.payload);

@@ -43,7 +43,7 @@ fn capabilities_are_written_in_schema_order_and_only_as_xml_names() {
 
 /// A phone system may list very few features, although it sends its events. The gateway's own services are added.
 #[test]
-fn a_client_is_offered_what_is_answered_and_all_that_is_sent() {
+fn a_client_is_offered_the_answered_services_and_all_events() {
     let own = |list: &str, leaves: &[&str]| (list.to_owned(), leaves.iter().map(|leaf| (*leaf).to_owned()).collect());
     let switch = Features {
         services: vec![

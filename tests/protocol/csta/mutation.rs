@@ -79,7 +79,7 @@ fn damage(body: &mut Vec<u8>, other: &[u8], rng: &mut Rng) {
 }
 
 #[test]
-fn damaged_samples_never_panic_and_what_is_read_is_written_stably() {
+fn damaged_samples_never_panic_and_are_written_stably() {
     let bodies = bodies();
     let mut rng = Rng(0x9e37_79b9_7f4a_7c15);
     let mut read = 0;

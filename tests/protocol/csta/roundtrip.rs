@@ -352,7 +352,7 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(1_000))]
 
     #[test]
-    fn what_is_written_is_read_back_the_same(payload in payload(), namespace in prop_oneof![Just(ED3.to_owned()), text()]) {
+    fn every_document_round_trips(payload in payload(), namespace in prop_oneof![Just(ED3.to_owned()), text()]) {
         let document = decode(&encode(&payload, &namespace)).expect("our own XML is well-formed");
         prop_assert_eq!(&*document.namespace, &*namespace);
         // MonitorStop is the only root with two meanings. The sender decides which applies.

@@ -146,7 +146,7 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(1_000))]
 
     #[test]
-    fn whatever_is_written_has_the_schemas_types(
+    fn every_document_has_the_schemas_types(
         payload in payload().prop_filter("a message of the schema", |payload| !matches!(payload, Payload::Unknown { .. })),
     ) {
         let written = encode(&payload, ED3);
@@ -155,7 +155,7 @@ proptest! {
 }
 
 #[test]
-fn the_schema_finds_what_it_is_there_for() {
+fn the_schema_check_finds_violations() {
     let schema = Schema::new();
     let call = |inside: &str| {
         let document = format!(

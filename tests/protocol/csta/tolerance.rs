@@ -166,7 +166,7 @@ fn simple_call_states_are_read_into_their_compound_equivalents() {
 }
 
 #[test]
-fn an_event_that_leaves_devices_out_does_not_know_them() {
+fn devices_missing_in_an_event_are_unknown() {
     let body = "<DeliveredEvent><monitorCrossRefID>m</monitorCrossRefID><connection><callID>1</callID></connection>
         <alertingDevice>tel:5</alertingDevice><localConnectionInfo>dozing</localConnectionInfo></DeliveredEvent>";
     let body = payload(body);
@@ -208,7 +208,7 @@ fn a_monitor_may_watch_one_call() {
 }
 
 #[test]
-fn what_xml_cannot_carry_is_replaced_and_everything_else_survives() {
+fn invalid_xml_characters_are_replaced_and_all_others_kept() {
     let xref = "a\u{0}\u{b}\u{ffff}<&>\"']]>\r\n\t b";
     let written = encode(&Payload::Service(Service::MonitorStop { xref: xref.to_owned() }), "urn:\"<&>");
     let document = decode(&written).expect("well-formed");

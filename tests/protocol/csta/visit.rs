@@ -153,7 +153,7 @@ fn the_number_dialled_before_a_redirection_is_a_device_text() {
 }
 
 #[test]
-fn what_changes_the_world_is_known_and_asking_does_not() {
+fn commands_are_distinguished_from_questions() {
     let changing: Vec<&str> = expected()
         .iter()
         .filter_map(|(_, payload)| match payload {

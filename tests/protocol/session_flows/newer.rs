@@ -72,7 +72,7 @@ fn colours(record: &Value, list: &str) -> Vec<Value> {
 }
 
 #[tokio::test]
-async fn what_a_newer_release_wrote_into_an_element_of_a_list_is_given_back_to_the_same_one() {
+async fn newer_fields_of_a_list_element_stay_with_that_element() {
     let rules = rules();
     let cx = Context { rules: &rules, now: Moment(1_000_000) };
     let session = busy(cx);

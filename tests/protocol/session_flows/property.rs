@@ -625,7 +625,7 @@ proptest! {
     #![proptest_config(ProptestConfig { max_shrink_iters: 600, ..ProptestConfig::default() })]
 
     #[test]
-    fn whatever_comes_each_info_is_answered_once_and_nothing_is_done_twice(
+    fn each_info_is_answered_once_and_executed_at_most_once_in_any_order(
         acts in acts(),
         bits in any::<u8>(),
         monitored in proptest::bool::weighted(0.9),

@@ -221,12 +221,12 @@ fn pieces(seed: usize, max: u64) -> impl FnMut() -> usize {
 }
 
 #[test]
-fn an_anomaly_in_start_line_via_or_from_never_panics_never_multiplies_and_never_deafens() {
+fn an_anomaly_in_start_line_via_or_from_never_panics_multiplies_or_blocks_the_stream() {
     judge(0..11);
 }
 
 #[test]
-fn an_anomaly_in_other_headers_or_body_never_panics_never_multiplies_and_never_deafens() {
+fn an_anomaly_in_other_headers_or_body_never_panics_multiplies_or_blocks_the_stream() {
     judge(11..PLACES.len());
 }
 

@@ -33,7 +33,7 @@ fn fault_of(more: &str) -> Option<StreamFault> {
 }
 
 #[test]
-fn messages_pings_and_single_line_ends_are_told_apart() {
+fn messages_pings_and_single_line_ends_are_distinguished() {
     // RFC 3261 §7.5, RFC 5626 §3.5.1
     let one = format!("{HEAD}l: 3\r\n\r\nabc");
     let (frames, error) = framed(format!("\r\n\r\n\r\n{one}\r\n{one}\r\n\r\n").as_bytes());

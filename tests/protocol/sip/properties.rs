@@ -77,7 +77,7 @@ fn frames(stream: &[u8], cuts: &[usize]) -> Vec<Frame> {
 
 proptest! {
     #[test]
-    fn what_is_printed_is_read_back(message in message()) {
+    fn every_message_round_trips(message in message()) {
         let printed = message.to_bytes();
         let read = Message::parse(&printed);
         prop_assert_eq!(read.as_ref(), Ok(&message));

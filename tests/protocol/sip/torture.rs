@@ -294,7 +294,7 @@ fn on_a_stream_trailing_octets_are_the_next_message() {
 }
 
 #[test]
-fn faults_outside_what_every_answer_needs_show_in_their_own_view() {
+fn faults_in_optional_headers_show_in_their_own_view() {
     // RFC 4475 §3.1.2.13, §3.2.1, §3.3.2 to §3.3.14, §3.4.1
     assert_eq!(parsed(&rfc_4475("regbadct")).headers.contact(), Err(value("Contact")));
     assert_eq!(parsed(&rfc_4475("badbranch")).headers.top_via().expect("Via").transaction_branch(), None);
@@ -313,7 +313,7 @@ fn faults_outside_what_every_answer_needs_show_in_their_own_view() {
 }
 
 #[test]
-fn ipv6_hosts_and_ports_are_told_apart() {
+fn ipv6_hosts_and_ports_are_distinguished() {
     // RFC 5118 §4.3 to §4.5, §4.7, §4.9, §4.10
     let uri = |name| {
         let message = parsed(&rfc_5118(name));

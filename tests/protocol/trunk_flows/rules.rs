@@ -177,7 +177,7 @@ fn after_a_takeover_both_sides_get_the_name_of_the_other_node() {
 
 /// RFC 5373, RFC 3261 §20.4: whether Lync's client answers by itself is its own decision.
 #[test]
-fn a_wish_for_an_automatic_answer_reaches_lync() {
+fn an_auto_answer_request_reaches_lync() {
     let mut rig = Rig::new("");
     let wish = "Answer-Mode: Auto | Alert-Info: <http://pbx1.example>;info=alert-autoanswer || offer";
     let invite = rig.phone("pbx1").calls("5101", wish);

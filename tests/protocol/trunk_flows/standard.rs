@@ -165,7 +165,7 @@ pub fn faults(text: &str) -> Vec<String> {
 }
 
 #[test]
-fn the_table_finds_what_is_wrong() {
+fn the_table_finds_violations() {
     let good = "BYE sip:a@b SIP/2.0\r\nVia: SIP/2.0/TCP a:1;branch=z9hG4bK1\r\nMax-Forwards: 70\r\nFrom: <sip:a@b>;tag=1\r\n\
                 To: <sip:c@d>;tag=2\r\nCall-ID: 1\r\nCSeq: 2 BYE\r\nContent-Length: 0\r\n\r\n";
     assert_eq!(faults(good), [""; 0]);

@@ -126,7 +126,7 @@ fn a_record_moves_to_a_successor_by_itself_and_never_back() {
 /// After a put with an unknown outcome, the first response that shows a version or an owner may
 /// describe a later state.
 #[test]
-fn a_record_may_have_moved_before_anybody_told_what_it_was() {
+fn a_record_may_move_before_its_first_read() {
     let before = [at(1, 2, put(1, 0, 10), Outcome::Unknown), at(3, 4, put(2, 9, 11), Outcome::NotOwner(1))];
     let then = |more: &[Operation]| [&before[..], more].concat();
     good(then(&[at(5, 6, take(2, 9), Outcome::Stale(33)), at(7, 8, Action::Read, found(2, 33, 10))]));
@@ -135,7 +135,7 @@ fn a_record_may_have_moved_before_anybody_told_what_it_was() {
 }
 
 #[test]
-fn a_deletion_is_seen_and_the_next_life_has_higher_versions() {
+fn a_deletion_is_seen_and_a_recreated_record_has_higher_versions() {
     let before = [at(1, 2, put(1, 0, 10), Outcome::Done(4)), at(3, 4, delete(1, 4), Outcome::Done(5))];
     let then = |more: &[Operation]| [&before[..], more].concat();
     good(then(&[at(5, 6, put(2, 0, 11), Outcome::Done(6)), at(7, 8, Action::Read, found(2, 6, 11))]));
@@ -145,7 +145,7 @@ fn a_deletion_is_seen_and_the_next_life_has_higher_versions() {
 }
 
 #[test]
-fn a_take_by_one_ends_the_other_s_right_to_write() {
+fn a_take_by_one_ends_the_others_right_to_write() {
     let before = [at(1, 2, put(1, 0, 10), Outcome::Done(1)), at(3, 4, take(2, 1), Outcome::Done(2))];
     let then = |more: &[Operation]| [&before[..], more].concat();
     good(then(&[at(5, 6, put(1, 2, 11), Outcome::NotOwner(2)), at(7, 8, take(1, 2), Outcome::Done(3))]));

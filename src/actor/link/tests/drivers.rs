@@ -91,7 +91,7 @@ fn a_service_may_take_several_exchanges_and_end_by_a_timer() {
 }
 
 #[test]
-fn a_node_that_may_no_longer_act_does_not_finish_what_it_began() {
+fn a_node_without_a_lease_does_not_finish_an_open_service() {
     in_stopped_time(async {
         let may_act = Arc::new(AtomicBool::new(true));
         let asked = may_act.clone();

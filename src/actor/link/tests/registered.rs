@@ -12,7 +12,7 @@ use crate::csta::{DeviceRef, Event, EventBody, Failure, Outcome};
 use crate::id::SessionId;
 
 #[test]
-fn a_phone_is_registered_or_not_or_the_phone_system_does_not_tell() {
+fn a_phone_is_registered_unregistered_or_unknown() {
     in_stopped_time(async {
         let (rig, mut pbx) = Rig::up(fast()).await;
         let devices = ["5101", "5102", "5103", "5104"];

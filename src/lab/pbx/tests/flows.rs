@@ -144,12 +144,12 @@ flows! {
     a_caller_who_gives_up_cancels_the_ringing
     a_caller_who_withholds_the_number_stays_unnamed
     a_call_to_outside_reaches_the_network_rings_and_is_answered_by_itself
-    a_call_dialled_at_the_phone_tells_the_same_events
+    a_call_dialled_at_the_phone_causes_the_same_events
     a_prompted_call_waits_for_the_handset
     a_busy_party_fails_the_call_which_then_waits_to_be_cleared
-    a_device_with_two_calls_is_busy_and_one_that_does_not_want_to_be_disturbed_says_so
+    two_calls_make_a_device_busy_and_do_not_disturb_has_its_own_cause
     what_cannot_be_dialled_makes_no_call
-    nobody_answers
+    an_unanswered_call
     hold_and_retrieve_are_seen_on_both_sides
     a_second_call_is_answered_and_the_first_is_held
     consultation_and_transfer
@@ -161,6 +161,6 @@ flows! {
     a_conference_and_a_party_that_leaves_it
     single_step_conference_rings_one_more_party_in
     immediate_forwarding_is_honoured
-    settings_are_told_and_kept
-    snapshots_tell_states_and_parties
+    settings_are_reported_and_kept
+    snapshots_have_states_and_parties
 }

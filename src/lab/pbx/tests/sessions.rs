@@ -127,7 +127,7 @@ async fn a_dmcc_session_is_resumed_with_its_monitors_and_has_lost_what_happened_
 }
 
 #[tokio::test]
-async fn what_the_pbx_does_not_know_is_refused_or_met_with_silence() {
+async fn unknown_services_are_refused_or_ignored() {
     let refused = |value: &str| Outcome::Failed(Failure::Operation(value.into()));
     let pbx = PbxLab::start(PbxOptions::default()).await.unwrap();
     let mut client = Client::logged_in(pbx.addresses()[0], "app").await;
@@ -173,7 +173,7 @@ async fn a_client_that_reads_nothing_is_dropped_when_its_queue_is_full() {
 }
 
 #[tokio::test]
-async fn the_history_names_who_asked_for_what_and_what_came_of_it() {
+async fn the_history_has_the_sender_service_and_result() {
     let pbx = PbxLab::start(PbxOptions::default()).await.unwrap();
     let mut client = Client::logged_in(pbx.addresses()[0], "node-a").await;
     let service = Service::MakeCall {

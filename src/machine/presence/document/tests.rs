@@ -153,7 +153,7 @@ fn a_broken_part_costs_only_its_own_person() {
 }
 
 #[test]
-fn parts_are_separated_as_rfc_2046_says() {
+fn parts_are_separated_as_in_rfc_2046() {
     let body = Bytes::from_static(
         b"a preamble\r\n--b 1  \r\ncontent-type: text/a;x=1\r\nContent-ID: one\r\n\r\nfirst\r\n--not\r\n--b 1\r\n\r\nno headers\r\n--b 1--\r\nrest",
     );

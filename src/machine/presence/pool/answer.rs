@@ -139,7 +139,7 @@ mod tests {
     }
 
     #[test]
-    fn an_administrator_reads_what_to_do() {
+    fn a_refusal_names_its_remedy() {
         for (status, header, hint) in [
             (401, None, "Get-CsTrustedApplicationPool"),
             (407, None, "Enable-CsTopology"),

@@ -82,7 +82,7 @@ fn set<'r>(rules: &'r Rules, person: &Person, availability: u32) -> Option<&'r s
 }
 
 #[test]
-fn the_built_in_rules_are_without_doubt_and_know_every_type() {
+fn the_built_in_rules_have_no_warnings_and_cover_every_type() {
     assert_eq!(problems(BUILT_IN), (vec![], false));
     let rules = Rules::built_in();
     for kind in [UserType::EnterpriseVoice, UserType::Rcc, UserType::ImOnly] {
@@ -223,7 +223,7 @@ fn values_may_be_child_elements() {
 }
 
 #[test]
-fn ranges_that_overlap_are_doubted_and_the_first_one_counts() {
+fn overlapping_ranges_get_a_warning_and_the_first_one_counts() {
     let map = [
         mapping("Away from desk", 15_500, (15_000, 17_999), "TwoWay"),
         mapping("At Lunch", 15_500, (15_000, 17_999), "TwoWay"),
@@ -235,7 +235,7 @@ fn ranges_that_overlap_are_doubted_and_the_first_one_counts() {
 }
 
 #[test]
-fn a_presence_that_stands_for_another_status_is_doubted() {
+fn a_presence_that_maps_to_another_status_gets_a_warning() {
     let map = [mapping("Busy", 3_500, (6_000, 8_999), "TwoWay"), mapping("busy", 6_500, (0, 0), "OneWayToLync")];
     let text = file(&profile(RCC, &configuration(1, "", &map.join("\n"))));
     assert_eq!(problems(&text), (vec![(8, "ping_pong"), (9, "status_twice")], false));

@@ -72,7 +72,7 @@ fn a_status_without_a_rule_changes_nothing_on_either_side() {
 }
 
 #[test]
-fn at_the_beginning_the_contact_centre_counts_if_a_rule_says_so() {
+fn the_contact_centre_wins_at_the_start_if_a_rule_is_set() {
     play("lync 9500\n centre Available\n -> publish 3500 Available");
     play("centre Gone Home\n lync 9500\n -> set Do Not disturb");
     play("lync 9500\n centre Gone Home\n -> set Do Not disturb");
@@ -209,7 +209,7 @@ fn a_status_is_set_until_the_contact_centre_shows_it() {
 }
 
 #[test]
-fn another_node_publishes_what_was_not_published() {
+fn another_node_sends_a_pending_publication() {
     play(
         "centre Available
          -> publish 3500 Available
@@ -228,7 +228,7 @@ fn another_node_publishes_what_was_not_published() {
 
 /// The connection gives a pool back what it has lost, see `pool/tests/lost.rs`. A new owner then sees it for the first time.
 #[test]
-fn a_choice_that_lync_has_again_after_a_takeover_is_no_news() {
+fn a_choice_restored_after_a_takeover_is_not_a_change() {
     play(
         "centre Available
          -> publish 3500 Available

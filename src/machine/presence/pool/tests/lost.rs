@@ -43,7 +43,7 @@ fn reconnect(rig: &mut Rig, table: &[Category]) -> Vec<String> {
 }
 
 #[test]
-fn a_lost_choice_is_published_again_and_is_no_news() {
+fn a_lost_choice_is_published_again_and_is_not_a_change() {
     let mut rig = Rig::signed_in(&do_not_disturb(7));
     assert_eq!(reconnect(&mut rig, &nothing()), [RESTORED]);
     assert_eq!(rig.notify("BENOTIFY", &categories(&nothing())), NOTHING, "it is being published");
@@ -55,7 +55,7 @@ fn a_lost_choice_is_published_again_and_is_no_news() {
 
 /// "Available" is what the gateway had published before she chose something. It must not count as shown.
 #[test]
-fn the_new_owner_knows_the_choice_that_was_lost_during_a_takeover() {
+fn the_new_owner_restores_a_choice_lost_during_a_takeover() {
     let mut before = Rig::signed_in(&[device(3_500)]);
     before.publish(3_500, "");
     before.answer(200);
@@ -137,7 +137,7 @@ fn a_choice_that_she_has_taken_back_does_not_return() {
 }
 
 #[test]
-fn what_the_pool_refuses_is_not_sent_again_and_again() {
+fn a_refused_publication_is_not_repeated_endlessly() {
     let refused = "refused alice: the pool answers 403 Forbidden";
     let mut rig = Rig::signed_in(&do_not_disturb(7));
     assert_eq!(reconnect(&mut rig, &nothing()), [RESTORED]);

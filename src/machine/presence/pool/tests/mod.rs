@@ -185,7 +185,7 @@ fn an_ended_subscription_or_registration_is_made_again() {
 }
 
 #[test]
-fn an_extension_that_a_proxy_does_not_know_is_left_out() {
+fn an_extension_that_a_proxy_rejects_is_left_out() {
     let mut rig = Rig::connected();
     rig.follow(ALICE);
     rig.answer(200);

@@ -38,7 +38,7 @@ fn the_answer_names_the_new_versions() {
 }
 
 #[test]
-fn what_lync_already_has_is_not_sent() {
+fn an_unchanged_presence_is_not_sent() {
     let mut rig = Rig::signed_in(&[chosen(2, 7, 6_500, ""), chosen(3, 7, 6_500, ""), device(3_500)]);
     assert_eq!(rig.publish(6_500, ""), ["published alice 6500"]);
 }
@@ -103,7 +103,7 @@ fn another_fault_is_for_an_administrator_and_is_not_repeated() {
 }
 
 #[test]
-fn what_was_not_confirmed_is_sent_again_after_a_lost_connection() {
+fn an_unconfirmed_publication_is_sent_again_after_a_lost_connection() {
     let mut rig = Rig::signed_in(&[device(3_500)]);
     rig.publish(6_500, "On Phone");
     assert_eq!(rig.step(Input::Lost { why: "closed".to_owned() }), ["down: closed"]);
@@ -150,7 +150,7 @@ fn the_former_presence_is_not_taken_for_a_choice_of_the_person() {
 }
 
 #[test]
-fn after_a_takeover_the_new_owner_knows_what_is_ours() {
+fn the_new_owner_recognises_our_publications_after_a_takeover() {
     let mut rig = Rig::connected();
     rig.memory.published = Some(presence(6_500, "On Phone"));
     rig.follow(ALICE);

@@ -51,7 +51,7 @@ fn a_choice_in_lync_stays_and_sets_the_status_of_the_new_rules() {
 }
 
 #[test]
-fn after_a_takeover_the_new_rules_wait_for_the_first_look_at_lync() {
+fn after_a_takeover_new_rules_wait_for_the_first_notification() {
     let before = "centre At Lunch
          -> publish 15500 At Lunch
          done
