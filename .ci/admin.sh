@@ -79,7 +79,7 @@ boot() {
     progress "$1 boots"
     mkdir -p "$at"/{new,work,root}
     mount -t overlay overlay -o "lowerdir=${2:-}/,upperdir=$at/new,workdir=$at/work" "$at/root"
-    # A container may be told to unpack no documentation.
+    # A container may be configured to unpack no documentation.
     rm -rf "$at"/root/etc/systemd/system/*.wants "$at"/root/etc/dpkg/dpkg.cfg.d "$at"/root/etc/{lyncpin,haproxy,keepalived}
     mkdir "$at"/root/etc/{haproxy,keepalived}
     : >"$at/root/etc/machine-id"
@@ -115,12 +115,12 @@ until_so() {
     done
 }
 ready() { until_so 60 "$1" 'it["cluster"]["ready_for_upgrade"]["is_so"]' status; }
-# The ids of all sessions. A node that has just begun its life may have no answer yet.
+# The ids of all sessions. A node that has just started may have no answer yet.
 sessions() {
     local end=$((SECONDS + 20))
     until ctl "$1" --json sessions --max 10000 2>/dev/null |
         python3 -c 'import json,sys; print(*sorted(s["id"] for s in json.load(sys.stdin)["sessions"]), sep="\n")' 2>/dev/null; do
-        [ $SECONDS -lt $end ] || fail "$1 does not tell its sessions"
+        [ $SECONDS -lt $end ] || fail "$1 does not list its sessions"
         sleep 0.3
     done
 }
@@ -135,11 +135,11 @@ block() {
     awk -v first="$2" -v wanted="$3" '/^```/ { inside = !inside; begins = inside; if (!inside && shown) exit; next }
         begins { begins = 0; if ($0 == first && ++found == wanted) shown = 1 } shown' "$1"
 }
-# What INSTALL.md says to do on a machine, in root's own folder, but for the first line of it, which installs what is there.
+# The steps of INSTALL.md on one machine, in root's folder, without the first line, which installs the package.
 guided() {
     on "$1" bash -ec "cd /root; $(block "$guides/INSTALL.md" "$2" 1 | sed 1d)" >"$work/guided.txt" 2>&1 || fail "$2 ...: $(cat "$work/guided.txt")"
 }
-# What Prometheus finds by this expression, as a number.
+# The result of this Prometheus expression, as a number.
 measured() {
     on mon curl --silent --get --data-urlencode "query=$1" http://127.0.0.1:9090/api/v1/query |
         python3 -c 'import json,sys; found=json.load(sys.stdin)["data"]["result"]; print(found[0]["value"][1] if found else 0)'
@@ -253,16 +253,16 @@ progress "$users users are signed in"
 # LYNC.md, "When a user shows the error icon".
 on fe "$program" lab users "${front_end[@]}" --users 1 --user-pattern sip:stranger@contoso.com --duration-s 0 --quiet >/dev/null 2>&1 && fail "a stranger was signed in"
 { ctl n1 refusals || true; ctl n2 refusals || true; } >"$work/refusals.txt" 2>&1
-grep -q 'stranger@contoso.com.*user_unknown' "$work/refusals.txt" || fail "the refusal is not told: $(cat "$work/refusals.txt")"
+grep -q 'stranger@contoso.com.*user_unknown' "$work/refusals.txt" || fail "the refusal is not listed: $(cat "$work/refusals.txt")"
 ctl n1 trace user5101 --for 6s --pcap /root/trace.pcap >"$work/trace.txt" || fail "the trace failed"
-grep -q 'Following.*user5101' "$work/trace.txt" || fail "the trace does not say whom it follows"
-progress "a refused user's reason is told, a user was followed"
+grep -q 'Following.*user5101' "$work/trace.txt" || fail "the trace does not name the user"
+progress "a refused user's reason is shown, a user was followed"
 
 # UPGRADE.md: a backup, the witness, the node that does not lead, the other one.
 ctl n1 backup /root/before.bak >/dev/null
 upgrade() {
     on "$1" dpkg -i /root/lyncpin.deb >"$work/dpkg.log" 2>&1 || fail "the package cannot be installed again"
-    grep -q "restart one node at a time" "$work/dpkg.log" || fail "the package does not say that the old version still runs"
+    grep -q "restart one node at a time" "$work/dpkg.log" || fail "the package does not report that the old version still runs"
     on "$1" systemctl restart "$(unit_of "$1")"
     ready "$1"
 }
@@ -295,7 +295,7 @@ on lb1 systemctl start haproxy
 ip -n "$lab-lb2" link set eth0 down
 for pid in $(ip netns pids "$lab-lb2"); do kill -9 "$pid" 2>/dev/null || true; done
 until_held lb1
-unchanged n1 "that one's machine died, the first one has the address again"
+unchanged n1 "that one's machine failed, the first one has the address again"
 
 # UPGRADE.md, "Replacing a voter".
 on n2 systemctl stop lyncpin
@@ -315,14 +315,14 @@ progress "Prometheus sees all three voters, and sent no critical alert"
 
 stay
 
-# The users sign out in the dialogs they began with, which a lost one would refuse, and say what they saw.
+# The users sign out in the dialogs they began with, which a lost one would refuse, and report what they saw.
 for pid in $(ip netns pids "$lab-fe"); do
     if [ "$(cat "/proc/$pid/comm")" = lyncpin ]; then kill -INT "$pid"; fi
 done
 # Exit status 1: a command whose node was killed before the phone system had it is refused, and never repeated.
 wait $callers || true
 refused="all('resourceOutOfService' in why for why in it['failures']) and sum(it['failures'].values()) <= 4"
-# After a takeover a user is told the present state of a call, not each step to it: the simulation checks the order of events.
+# After a takeover a user gets the present state of a call, not each step to it: the simulation checks the order of events.
 present="set(it['violations']) <= {'Call: OutOfOrder'} and sum(it['violations'].values()) <= 4"
 is_so "$refused and $present and not it['ghosts'] and not it['unknown']" <"$work/users.json" ||
     fail "the users saw what they must not: $(cat "$work/users.json")"
@@ -348,7 +348,7 @@ ready n2
 until_so 10 n2 "it['total'] == $users" sessions
 progress "two of three were lost: the last one has all $users sessions, and is a pair again"
 
-# INSTALL.md, 5: Kamailio instead of HAProxy, as a service; the nodes as the head of its file says, and one balancer. The restored
+# INSTALL.md, 5: Kamailio instead of HAProxy, as a service; the nodes as in the head of its file, and one balancer. The restored
 # sessions still stand, and their clients are gone: the same users sign in again.
 on lb1 systemctl stop keepalived haproxy
 for machine in n1 n2 w; do on $machine systemctl stop "$(unit_of $machine)"; done
@@ -376,7 +376,7 @@ ctl n2 drain >/dev/null
 on n2 systemctl restart lyncpin
 connections | cmp -s "$work/connections" - || fail "the users lost a connection to Kamailio: $(connections | diff "$work/connections" -)"
 # Exit status 1: these users are strict about a Record-Route that is not theirs alone, as it is behind any proxy, and about CSeq
-# numbers that were left out: they keep their connections, so nothing tells them of the takeover that did it.
+# numbers that were left out: they keep their connections, so they do not notice the takeover that caused it.
 wait $callers || true
 is_so "it['signed_in'] == $users and $refused and set(it['violations']) <= {'RecordRouteNotCopied', 'CSeqGap'} and it['calls_ok'] > 30" <"$work/users.json" ||
     fail "behind Kamailio: $(cat "$work/users.json")"

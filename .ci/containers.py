@@ -83,7 +83,7 @@ class Site:
         return process
 
     def ask(self, name: str, *command: str) -> str:
-        """What it prints, also if it fails."""
+        """Its output, also if it fails."""
         return subprocess.run(["ip", "netns", "exec", f"{LAB}-{name}", *command], check=False, capture_output=True, text=True).stdout
 
     def programs(self, name: str) -> dict[int, str]:
@@ -180,7 +180,7 @@ def owned(path: Path, identity: int) -> Path:
 
 
 def signed_in(site: Site, certs: Path, gateways: list[str]) -> subprocess.Popen[bytes]:
-    """Users of a front end, who call each other until they are told to stop."""
+    """Users of a front end, who call each other until they are stopped."""
     tls = ["--cert", certs / "client-pool01.contoso.com.pem", "--key", certs / "client-pool01.contoso.com.key", "--ca", certs / "sip-ca.pem"]
     where = [part for gateway in gateways for part in ["--gateway", f"{gateway}:5065"]]
     habits = ["--listen", f"{FRONT_END}:5061", "--repeat", "--calls-per-s", 2, "--talk-ms", 1000, "--duration-s", 600, "--json", "--quiet"]
@@ -247,7 +247,7 @@ def kubernetes(site: Site) -> None:
 
 
 def compose(site: Site) -> None:
-    """The head of the file says what its reader makes; the addresses are the file's own."""
+    """The head of the file lists what its reader creates; the addresses are the file's own."""
     file = yaml.safe_load((DEPLOY / "docker/compose.yml").read_text())
     image = dict(re.findall(r"^(USER|ENTRYPOINT|CMD) (.*)$", (DEPLOY / "docker/Dockerfile").read_text(), re.MULTILINE))
     identity = int(image["USER"].split(":")[0])
@@ -326,7 +326,7 @@ def demonstration(site: Site) -> None:
     container.start()
     settings = site.work / "page.cfg"
     settings.write_text(file["configs"][page["configs"][0]["source"]]["content"])
-    # In the network of the demonstration, as `network_mode` says.
+    # In the network of the demonstration, as set by `network_mode`.
     site.start("demo", *page["command"][:-1], settings)
     site.machine("browser", "172.30.66.1")
     port = demo["ports"][0].rpartition(":")[2]

@@ -38,7 +38,7 @@ grep -q '^lyncpin:' "$work/tree/etc/passwd" || { echo "the user is not made"; ex
 sed -i "s#/usr/bin/lyncpin#$work/tree/usr/bin/lyncpin#" "$work"/tree/usr/lib/systemd/system/*.service
 systemd-analyze verify --man=no "$work"/tree/usr/lib/systemd/system/*.service
 cp "$work/lyncpin.deb" target/lyncpin.deb
-# If a machine cannot build for another architecture, it says how to get what is missing.
+# If a machine cannot build for another architecture, it prints how to get what is missing.
 arm=aarch64-unknown-linux-gnu
 if ! [ -d "$(rustc --print target-libdir --target $arm)" ]; then
     output=$(deploy/package.py --build --target $arm 2>&1) && exit 1

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # The container manifests are what docker compose and Kubernetes take them for: every key and type against their own schemas,
-# unknown keys refused; and what they say is carried out (containers.py). keepalived reads its example. As root.
+# unknown keys refused; and they are run (containers.py). keepalived reads its example. As root.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -13,7 +13,7 @@ fi
 "$tools/bin/kubernetes-validate" --strict deploy/kubernetes/lyncpin.yaml
 if [ "$(id -u)" = 0 ]; then "$tools/bin/python" .ci/containers.py "target/${LYNCPIN_PROFILE:-release}/lyncpin"; fi
 if command -v keepalived >/dev/null; then
-    # In a network of its own, which has the interface of the example. Whatever it says is a fault; its status says nothing (2.2.7 ends itself
+    # In a network of its own, which has the interface of the example. Any output is a fault; its status means nothing (2.2.7 ends itself
     # by a signal, and it is 0 for a file that is skipped).
     # shellcheck disable=SC2016 # The inner shell expands it.
     output=$(unshare --net sh -c 'ip link add eth0 type veth peer name eth1 && ip link set eth0 up

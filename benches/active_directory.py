@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""How long a node needs until everybody in a large Active Directory can sign in, its memory then, and what a deletion costs.
+"""How long a node needs until all users of a large Active Directory can sign in, its memory then, and what a deletion costs.
 
-`benches/active_directory.py 200000` answers as a domain controller with so many accounts would. `--samba` reads a real one
+`benches/active_directory.py 200000` answers as a domain controller with this number of accounts would. `--samba` reads a real one
 instead, as root: filling a domain with 20,000 people takes some minutes the first time. The gateway must be built already.
 """
 
@@ -23,7 +23,7 @@ DOMAIN = "DC=contoso,DC=test"
 SERVICE = f"CN=NTDS Settings,CN=DC1,{DOMAIN}"
 PAGED_RESULTS = b"1.2.840.113556.1.4.319"
 GIVES_UP_AFTER_S = 900
-# What tests/active_directory/lab accepts.
+# The values that tests/active_directory/lab accepts.
 SAMBA_MAX = 99_999
 
 
@@ -237,7 +237,7 @@ def main() -> None:
         if not started:
             raise SystemExit("there is no domain controller; its messages are above")
         address, folder = started
-        # fill.py says who has remote call control and a line, and is not disabled.
+        # fill.py defines who has remote call control and a line, and is not disabled.
         people = range(1, wanted.accounts + 1)
         users = sum(n % 10 not in (0, 3, 9) and n % 25 != 0 and n % 40 != 4 for n in people)
         measure(f'servers = ["ldaps://{address}"]\nauthorities = "{folder}/ca.pem"\n{common}', users)

@@ -26,7 +26,7 @@ pids=
 stop_all() {
     for pid in $pids; do kill -9 "$pid" 2>/dev/null || true; done
     for node in 1 2; do
-        # Its children die with it, or by their process group.
+        # Its children exit with it, or by their process group.
         [ ! -f "$folder/$node.pid" ] || kill -9 -- "-$(cat "$folder/$node.pid")" 2>/dev/null || true
     done
     pids=
@@ -174,13 +174,13 @@ one_round() {
         sleep 0.1
     done
     kill -9 -- "-$(cat "$folder/1.pid")"
-    # What is on its way arrives.
+    # Let messages in flight arrive.
     sleep 3
     sort -u "$folder/answered" >"$folder/answered.ids"
     # One by one: all of them are more than an answer holds.
     sed 's/^/dlg.dlg_list s:/' "$folder/answered.ids" | kamcmd -s "unix:$folder/2.sock" >"$folder/peer.list" 2>"$folder/peer.err"
     if ! grep -q 'call-id:' "$folder/peer.list"; then
-        echo "the peer shows no dialog at all: the comparison says nothing" >&2
+        echo "the peer shows no dialog at all: the comparison is invalid" >&2
         exit 1
     fi
     awk '$1 == "call-id:" { id = $2 } $1 == "state:" && !(id in state) { state[id] = $2; print id, $2 }' \

@@ -68,7 +68,7 @@ fn open(address: &str, name: &str) -> (mpsc::Sender<PoolRequest>, mpsc::Receiver
     (requests, events)
 }
 
-/// Watches everybody, and measures each change.
+/// Watches all people, and measures each change.
 async fn colleague(address: &str, agents: usize, changes: &Open, delays: &Mutex<Vec<Duration>>) {
     let (requests, mut events) = open(address, "colleague");
     tokio::spawn(async move {

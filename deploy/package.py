@@ -23,7 +23,7 @@ def output_of(*command: str | Path, cwd: Path | None = None) -> str:
 
 
 def build(target: str | None, machine: str, profile: str) -> None:
-    """Compiles the program. If another architecture needs more than is installed, says all of it first."""
+    """Compiles the program. If another architecture needs more than is installed, lists all of it first."""
     command = ["cargo", "build", "--locked", "--profile", profile, "--bin", "lyncpin"]
     environment = dict(os.environ)
     if target:

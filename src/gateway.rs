@@ -124,7 +124,7 @@ pub enum StartError {
     DialPlan(Vec<Problem>),
     #[error(transparent)]
     ClusterNode(#[from] ClusterNodeError),
-    #[error("the record store does not take this node")]
+    #[error("the record store does not accept this node")]
     Store(#[from] CommitRefused),
     #[error("the thread that copies SIP for [trace] hep cannot be started")]
     Collector(#[source] std::io::Error),

@@ -1,6 +1,6 @@
 //! Lyncpin: a gateway for Remote Call Control, with which people control their desk phone from Microsoft Lync.
 //!
-//! The folders form layers, numbered as layers. An import may only point to a lower layer or stay inside its
+//! The folders form numbered layers. An import may only point to a lower layer or stay inside its
 //! folder; `tests/tidy/` checks it.
 //!
 //! | layer | folders | contents |
@@ -21,7 +21,7 @@
 //! `store` (commit) → `Effect::Invoke` → link actor → `cti` → PBX. An event takes the same path back and leaves
 //! as an INFO on the dialog.
 
-// layer 0: words
+// layer 0: messages and settings
 pub mod config;
 pub mod csta;
 pub mod id;
@@ -29,7 +29,7 @@ pub mod mutant;
 pub mod sip;
 // layer 1: decisions
 pub mod machine;
-// layer 2: edges
+// layer 2: I/O
 pub mod client;
 pub mod clock;
 pub mod cti;
@@ -42,7 +42,7 @@ pub mod supervision;
 pub mod telemetry;
 pub mod trace;
 pub mod transport;
-// layer 3: carriers
+// layer 3: actors and services
 pub mod actor;
 pub mod admin;
 pub mod presence;

@@ -42,7 +42,7 @@ struct Now {
 /// The text is not a filter.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error(
-    "this is no filter: expected a level (off, error, warn, info, debug, trace), or levels for parts, such as info,lyncpin::actor=debug"
+    "this is not a valid filter: expected a level (off, error, warn, info, debug, trace), or levels for parts, such as info,lyncpin::actor=debug"
 )]
 pub struct BadFilter;
 
@@ -240,7 +240,7 @@ mod tests {
         let first = filter.take("debug", Some(Duration::from_secs(60))).unwrap();
         assert!(filter.now().1.is_some_and(|left| left > Duration::from_secs(50)));
         let second = filter.take("lyncpin=trace", Some(Duration::from_secs(600))).unwrap();
-        assert!(!filter.come_back(first), "somebody has changed it since");
+        assert!(!filter.come_back(first), "it was changed again since");
         assert_eq!(filter.now().0, "lyncpin=trace");
         assert_eq!(filter.take("loud", None), Err(BadFilter));
         assert!(filter.come_back(second));

@@ -116,7 +116,7 @@ impl Records {
     }
 
     /// As [`Records::commit`], before an effect that does not change the record. If nothing is written, the
-    /// store confirms that this node still owns the record. Otherwise a node that does not know that it was
+    /// store confirms that this node still owns the record. Otherwise a node that has not noticed that it was
     /// fenced would continue.
     pub fn commit_to_act<T: RecordBody>(&self, key: &str, expected: u64, claims: Claims, value: &T) -> Commit {
         self.commit_unless_known(key, expected, claims, value).unwrap_or_else(|| self.confirm(key, expected))
@@ -227,7 +227,7 @@ impl Records {
         })
     }
 
-    /// The owner of a record, as far as this node knows.
+    /// The owner of a record, in this node's copy.
     pub fn owner_of(&self, key: &str) -> Option<Incarnation> {
         self.0.store.read(key).map(|record| record.owner)
     }

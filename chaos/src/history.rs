@@ -268,7 +268,7 @@ pub struct Operation {
     pub result: Done,
 }
 
-/// The outcome, as far as a client can know it.
+/// The outcome, as far as a client can determine it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Done {
@@ -286,7 +286,7 @@ pub struct Asked {
     /// `None`: the service concerns no device.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub user: Option<String>,
-    /// The session that sent it, if the simulation knows it. A user who signs in again has two for a moment.
+    /// The session that sent it, if the simulation has identified it. A user who signs in again has two for a moment.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub session: Option<String>,
     pub service: String,
@@ -343,7 +343,7 @@ pub enum OpenError {
     Io(#[from] io::Error),
     #[error("line {line} cannot be read: {why}")]
     Line { line: usize, why: serde_json::Error },
-    #[error("the seal is missing or broken: the file is not as the run left it")]
+    #[error("the checksum is missing or wrong: the file was changed after the run")]
     Unsealed,
 }
 

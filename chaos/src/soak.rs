@@ -106,7 +106,7 @@ impl Soak {
                     scope.spawn(|| watch.break_pairs());
                 }
             });
-            ensure!(!watch.tally()?.scenarios.is_empty(), "no run can be made here; `chaos doctor` tells more");
+            ensure!(!watch.tally()?.scenarios.is_empty(), "no run can be made here; see `chaos doctor`");
             #[cfg(feature = "sim")]
             if !self.live_only && watch.has_time() {
                 watch.simulate(rows)?;

@@ -289,7 +289,7 @@ impl fmt::Display for Verdict {
         }
         let silent: Vec<&str> = self.findings.iter().filter(|f| f.observed == 0).map(|f| f.id.as_str()).collect();
         if !silent.is_empty() {
-            writeln!(f, "  not looked at in this run: {}", silent.join(", "))?;
+            writeln!(f, "  not checked in this run: {}", silent.join(", "))?;
         }
         self.invalid.iter().try_for_each(|why| writeln!(f, "  proves nothing: {why}"))?;
         write!(f, "  again: {}", self.replay)

@@ -38,7 +38,7 @@ pub fn read(file: &[u8]) -> io::Result<Snapshot> {
         }
         let (chunk, after) = body.split_at_checked(length).ok_or_else(|| invalid("it is cut"))?;
         if crc32fast::hash(chunk) != checksum {
-            return Err(invalid("a checksum does not fit"));
+            return Err(invalid("a checksum does not match"));
         }
         assembly.push(chunk)?;
         rest = after;

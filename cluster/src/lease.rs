@@ -136,8 +136,8 @@ mod tests {
     async fn a_node_may_act_for_one_lease_after_the_last_contact_and_no_longer() {
         let length = Duration::from_millis(300);
         let lease = Lease::new(length);
-        assert!(!lease.is_valid(None), "never heard");
-        assert_eq!(lease.renew_from_leader(), Some(1), "the first word of all");
+        assert!(!lease.is_valid(None), "no contact yet");
+        assert_eq!(lease.renew_from_leader(), Some(1), "the first contact");
         assert!(!lease.is_valid(None), "it has not caught up");
         lease.close_gap(1);
         tokio::time::advance(Duration::from_millis(299)).await;
@@ -147,7 +147,7 @@ mod tests {
         assert!(!lease.is_valid(Some(length)), "as a leader");
         assert!(lease.is_valid(Some(length - Duration::from_micros(1))));
         lease.release();
-        assert!(!lease.is_valid(Some(Duration::ZERO)), "it has said farewell");
+        assert!(!lease.is_valid(Some(Duration::ZERO)), "it has sent its stop notice");
     }
 
     #[tokio::test(start_paused = true)]
@@ -187,8 +187,8 @@ mod tests {
         tokio::time::advance(Duration::from_millis(1_000)).await;
         assert!(lease.is_valid(Some(Duration::from_millis(20))));
         tokio::time::advance(Duration::from_millis(200)).await;
-        assert!(lease.is_valid(None), "before the next leader's first word");
-        assert_eq!(lease.renew_from_leader(), None, "no longer than a lease after a quorum's word");
+        assert!(lease.is_valid(None), "before the next leader's first message");
+        assert_eq!(lease.renew_from_leader(), None, "no longer than a lease after a quorum's reply");
         assert!(lease.is_valid(None));
     }
 }

@@ -1,4 +1,4 @@
-//! The record store: each node's records, replicated, and the rules for changing them. It knows nothing of telephony.
+//! The record store: each node's records, replicated, and the rules for changing them. It is independent of telephony.
 //!
 //! [`record`] is the contract, [`machine`] the deterministic state machine that keeps it. The gateway uses
 //! [`store`]; [`envelope`] is the format of a record's body.

@@ -75,7 +75,7 @@ impl Drop for Shared {
 }
 
 impl Log {
-    /// Reads the store. `mark`: the file beside the store that says what it must contain; simulations have none.
+    /// Reads the store. `mark`: the file beside the store with the state that it must contain; simulations have none.
     pub fn open(
         disk: Arc<dyn Disk>,
         mark: Option<high_water_mark::HighWaterMark>,

@@ -1,6 +1,6 @@
 //! Membership changes: adding and removing voters, and new ids for them.
 //!
-//! A node's position in the configuration is its seat. It votes under the id `n * 65,536 + seat`, with `n`
+//! A node's position in the configuration is its node number. Its voter id is `n * 65,536 + number`, with `n`
 //! 0 at first. A node that lost its store rejoins under a new `n`, because it no longer has what it
 //! promised under its former id.
 
@@ -28,12 +28,12 @@ const UNDER_WAY_MS: u64 = 5_000;
 /// A running voter has answered by then.
 const ALIVE_MS: u64 = 1_000;
 
-/// The seat of the node that votes under this id.
+/// The number of the node that votes under this id.
 pub fn node_number(id: u64) -> u64 {
     id & ((1 << NODE_NUMBER_BITS) - 1)
 }
 
-/// A new random id for this seat. Below 2^48, so that every JSON reader accepts it.
+/// A new random id for this node number. Below 2^48, so that every JSON reader accepts it.
 pub fn fresh_id(node_number: u64) -> io::Result<u64> {
     let bits = getrandom::u32().map_err(|error| io::Error::other(error.to_string()))?;
     Ok(u64::from(bits.max(1)) << NODE_NUMBER_BITS | node_number)
@@ -48,7 +48,7 @@ enum Step {
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Change {
-    /// Adds a voter. Another voter of the same seat is removed in the same entry. Refused while that one is running.
+    /// Adds a voter. The same entry removes a former voter of its node number. Refused while that one is running.
     Admit { id: u64, voter: Voter },
     /// Removes a voter permanently. Refused while it is running, and while too few of the others are.
     Remove { id: u64 },
@@ -68,7 +68,8 @@ pub async fn change(replica: &Replica, links: &Links, change: Change) -> io::Res
 }
 
 async fn ask(links: &Links, leader: u64, change: Change) -> io::Result<()> {
-    let link = links.to(leader).ok_or_else(|| io::Error::other(format!("the leader, {leader}, is not known here")))?;
+    let link =
+        links.to(leader).ok_or_else(|| io::Error::other(format!("the leader, {leader}, has no known address")))?;
     let asked = link.ask(Kind::Membership, &wire::encode(&change), Duration::from_millis(CHANGE_MS)).await;
     asked.map(drop).map_err(io::Error::other)
 }
@@ -85,7 +86,7 @@ pub(crate) async fn lead(replica: &Replica, links: &Links, change: Change) -> io
             links.add_peer(id, &voter.address);
             commit(raft, Step::Learn(id, voter)).await?;
             has_caught_up(raft, id).await?;
-            // Catching up took time: check the voters and the seat again. The lock excludes
+            // Catching up took time: check the voters and the node number again. The lock excludes
             // other changes until the end.
             let _alone = replica.one_change().await;
             let former = refuse_if_taken(replica, links, id).await?;
@@ -144,7 +145,7 @@ async fn refuse_if_needed(replica: &Replica, links: &Links, id: u64) -> io::Resu
     let alive = join_all(others.iter().map(|other| is_alive(replica, links, *other))).await;
     if alive.iter().filter(|is_up| **is_up).count() <= others.len() / 2 {
         return refused(format!(
-            "without voter {id} too few would be left that live: start the others again, or replace them, first"
+            "without voter {id} too few voters would be running: first start or replace the others"
         ));
     }
     if is_alive(replica, links, id).await {
@@ -153,13 +154,13 @@ async fn refuse_if_needed(replica: &Replica, links: &Links, id: u64) -> io::Resu
     Ok(())
 }
 
-/// The former members with this seat. Refused while one of them is running.
+/// The former members with this node number. Refused while one of them is running.
 async fn refuse_if_taken(replica: &Replica, links: &Links, id: u64) -> io::Result<BTreeSet<u64>> {
     let is_former = |other: &u64| *other != id && node_number(*other) == node_number(id);
     let former: BTreeSet<u64> = nodes_of(replica).into_keys().filter(is_former).collect();
     for former in &former {
         if is_alive(replica, links, *former).await {
-            let why = format!("node {former} has this seat and is running");
+            let why = format!("voter {former} has the same node number and is running");
             return Err(io::Error::new(io::ErrorKind::AddrInUse, why));
         }
     }
@@ -176,7 +177,7 @@ async fn has_caught_up(raft: &Raft, id: u64) -> io::Result<()> {
             let metrics = raft.metrics();
             let metrics = metrics.borrow_watched();
             let Some(matched) = &metrics.replication else {
-                return Err(io::Error::new(io::ErrorKind::NotConnected, "this node leads no longer"));
+                return Err(io::Error::new(io::ErrorKind::NotConnected, "this node is no longer the leader"));
             };
             let goal = *goal.get_or_insert(metrics.last_log_index);
             let matched = matched.get(&id).and_then(|matched| Some(matched.as_ref()?.index));

@@ -59,7 +59,7 @@ pub struct NodeOptions {
     pub role: Role,
     /// Address of this node's listener for the other voters.
     pub listen: SocketAddr,
-    /// Every voter in the configuration, by seat, including this one.
+    /// Every voter in the configuration, by node number, including this one.
     pub voters: BTreeMap<u64, Voter>,
     pub folder: PathBuf,
     pub security: Security,
@@ -76,7 +76,7 @@ pub enum StartError {
     #[error("{}", damaged_text(.reason, .aside))]
     Damaged { reason: String, aside: PathBuf },
     #[error(
-        "the store in {} is of cluster {}, node {}; the configuration says cluster {cluster_id}, node {id}",
+        "the store in {} is of cluster {}, node {}; the configuration has cluster {cluster_id}, node {id}",
         .folder.display(), .found.cluster_id, .found.node_id
     )]
     Foreign { folder: PathBuf, found: Identity, cluster_id: String, id: u64 },
@@ -128,7 +128,7 @@ struct Fixed {
 
 impl Node {
     /// Opens or creates the store, listens, and takes part in consensus. If the store is empty, this waits until the
-    /// other voters have reported whether the cluster exists: only they know whether this seat has voted before.
+    /// other voters have reported whether the cluster exists: only they record whether this node has voted before.
     pub fn start(options: NodeOptions) -> BoxFuture<'static, Result<Self, StartError>> {
         // An `async fn` is compiled in each crate that awaits it. This one would take all of openraft there.
         Box::pin(Self::open_or_join(options))
@@ -180,7 +180,7 @@ impl Node {
             }
             Discovered::Exists { epoch, feature_level } => {
                 refuse_if_too_old(feature_level)?;
-                // Messages for the seat's first id must not reach the node that now starts under a new one.
+                // Messages for the node's first id must not reach the node that now starts under a new one.
                 listener.acceptor.stop().await;
                 let id = membership::fresh_id(options.id)?;
                 tracing::warn!(seat = options.id, id, "this node has no records and asks to join under a new id");
@@ -255,7 +255,7 @@ impl Node {
         node.start_background_tasks(stop_notices, service_sender);
         let asking = match (mode, own) {
             (StartMode::Join { discovery }, Some(own)) => {
-                node.begin_task("being taken in", join::ask_to_be_added(node.clone(), discovery, own))
+                node.begin_task("joining the cluster", join::ask_to_be_added(node.clone(), discovery, own))
             }
             _ => node.begin_task("asking to vote", join::ask_to_vote(node.clone())),
         };
@@ -355,7 +355,7 @@ impl Node {
         asked.unwrap_or_else(|_| Err(io::Error::new(io::ErrorKind::TimedOut, format!("node {to} did not take over"))))
     }
 
-    /// Adds a new voter, after it has caught up. It replaces another one of the same seat.
+    /// Adds a new voter, after it has caught up. It replaces another one of the same node number.
     pub async fn add(&self, id: u64, voter: Voter) -> io::Result<()> {
         membership::change(self.0.local.replica(), &self.0.links, membership::Change::Admit { id, voter }).await
     }

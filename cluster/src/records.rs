@@ -176,7 +176,7 @@ mod tests {
         let take = vec![Change::Take { writer: successor, key: "given".into(), expected: 1 }];
         let end = |expected| vec![Change::Delete { writer, key: "ended".into(), expected }];
         let mut watch = records.watch();
-        // The writer does not know yet that another node has taken one of its records.
+        // The writer has not seen yet that another node has taken one of its records.
         let batches = vec![take, put("given", 1), end(1), put("new", 0), end(2)];
         let refused = |refusal| Reply::Refused { change: 0, refusal };
         let applied = |version| Reply::Applied { versions: vec![version] };

@@ -59,7 +59,7 @@ pub enum Proposed {
         reply: Reply,
         index: u64,
     },
-    /// Definite: that node does not lead. `leader`: the leader it knows of.
+    /// Definite: that node does not lead. `leader`: the leader that it follows.
     Elsewhere {
         leader: Option<u64>,
     },

@@ -17,7 +17,7 @@ pub const CHUNK_BYTES: usize = 128 * 1024;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SnapshotImage(Arc<Snapshot>);
 
-/// One chunk. The head comes first and says how many records follow.
+/// One chunk. The head comes first and has the number of records that follow.
 #[derive(Serialize, Deserialize)]
 enum Chunk {
     Head(Head),
@@ -93,7 +93,7 @@ impl SnapshotDecoder {
             (Chunk::Records(mut records), Some(head)) => {
                 self.records.append(&mut records);
                 if self.records.len() as u64 > head.records {
-                    return Err(invalid("more records than the head says"));
+                    return Err(invalid("more records than the head announces"));
                 }
             }
             _ => return Err(invalid("the head comes first, and once")),

@@ -14,7 +14,7 @@ use crate::wire::{self, Hello, Kind, StopNotice};
 /// Time limit for the others to accept it.
 const TAKEN_WITHIN: Duration = Duration::from_millis(200);
 
-/// Everything that another process needs to send a voter's farewell.
+/// Everything that another process needs to send a voter's stop notice.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ExitMessage {
     pub(crate) hello: Hello,
@@ -26,7 +26,7 @@ pub struct ExitMessage {
 
 impl ExitMessage {
     /// Keeps connections to the other voters open until `ended` resolves. `true`: the voter has certainly stopped.
-    /// Only then is the farewell sent.
+    /// Only then is the stop notice sent.
     pub async fn send_after(&self, security: Security, ended: impl Future<Output = bool>) {
         let links = Links::new(security, self.hello.clone(), mpsc::channel(1).0);
         self.others.iter().for_each(|(id, address)| links.add_peer(*id, address));
@@ -37,7 +37,7 @@ impl ExitMessage {
     }
 }
 
-/// Returns when each of the others has accepted the farewell or failed to.
+/// Returns when each of the others has accepted the stop notice or failed to.
 pub(crate) async fn send(links: &Links, others: impl Iterator<Item = u64>, stop_notice: StopNotice) {
     let stop_notice = wire::encode(&stop_notice);
     let sending = others.filter_map(|id| links.to(id)).map(|link| {

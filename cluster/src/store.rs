@@ -59,7 +59,7 @@ pub struct Member {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 pub enum CommitError {
     /// Definite: there is no quorum, or it has no leader yet. The node answers 503 until there is one.
-    #[error("no quorum takes the command")]
+    #[error("no quorum accepts the command")]
     NoQuorum,
     /// Definite: too many commands are waiting. The caller answers 503 and keeps its state.
     #[error("too many commands are waiting")]

@@ -48,7 +48,7 @@ pub enum Kind {
     Answer = 64,
     /// The response to an unknown kind.
     NotKnown = 65,
-    /// The response if the request failed. The body says why.
+    /// The response if the request failed. The body is the reason.
     Failed = 66,
 }
 
@@ -115,13 +115,13 @@ pub struct Hello {
     /// The software's version, for display.
     #[serde(default)]
     pub version: String,
-    /// The feature level that every node of the cluster must support, as far as the sender knows.
+    /// The feature level that every node of the cluster must support, as last seen by the sender.
     #[serde(default)]
     pub feature_level: u32,
     /// The highest feature level that the sender supports; 0: its version does not report this.
     #[serde(default)]
     pub understands: u32,
-    /// `to` is a seat: any voter with that seat is meant, whatever its id. Sent by a node with an empty store, which
+    /// `to` is a node number: its voter is meant, whatever its id. Sent by a node with an empty store, which
     /// receives no requests and may send few.
     #[serde(default)]
     pub any: bool,
@@ -131,7 +131,7 @@ pub struct Hello {
     #[serde(rename = "birth")]
     pub boot_nonce: u64,
     /// The sender already takes part, and did not found the cluster together with the receiver. The receiver may have
-    /// voted under its seat's id.
+    /// voted under its node number as id.
     #[serde(default)]
     pub has_state: bool,
     /// The sender answers requests over the connection that it opens with this.

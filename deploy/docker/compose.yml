@@ -9,7 +9,7 @@ name: lyncpin
 x-voter: &voter
   image: lyncpin
   build: { context: ../.., dockerfile: deploy/docker/Dockerfile }
-  # A fenced node ends its life and must begin a new one.
+  # A fenced node exits and must be restarted.
   restart: always
   stop_grace_period: 60s
   read_only: true

@@ -55,7 +55,7 @@ metadata:
   namespace: lyncpin
   labels: { app: lyncpin }
 data:
-  # What is common to all; the start script puts [node] before it, and leaves a witness what a witness needs.
+  # Settings of all voters. The start script puts [node] before them, and keeps only the needed ones for a witness.
   cluster.toml: |
     [cluster]
     name = "contoso"

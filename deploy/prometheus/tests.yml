@@ -149,7 +149,7 @@ tests:
       - eval_time: 2h
         alertname: LyncpinVersionsDiffer
         exp_alerts: []
-  - name: a node dies, the other goes on
+  - name: a node fails, the other continues
     interval: 15s
     input_series:
       - series: 'up{job="lyncpin", instance="n1"}'
@@ -394,7 +394,7 @@ tests:
             exp_annotations:
               summary: "Half of the sessions ended unexpectedly within ten minutes"
               runbook: "RUNBOOK.md#lyncpinsessionslost"
-  - name: everybody goes home
+  - name: all users sign out
     interval: 15s
     input_series:
       - series: 'lyncpin_ready{job="lyncpin", instance="n1"}'

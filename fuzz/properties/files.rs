@@ -66,7 +66,7 @@ pub fn config(data: &[u8]) {
     assert!(checked.problems.iter().all(|problem| problem.line.is_none_or(|line| (1..=lines).contains(&line))));
 }
 
-/// The rules of presence: they are refused with a reason, or give an answer for everybody.
+/// The rules of presence: they are refused with a reason, or give an answer for each person.
 pub fn presence_rules(data: &[u8]) {
     let Ok(text) = std::str::from_utf8(data) else { return };
     match rules::read(text) {

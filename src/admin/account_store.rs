@@ -11,9 +11,9 @@ use super::backend::NotDone;
 pub type AccountsChange = Box<dyn Fn(&mut AccountBook) -> Result<(), NotDone> + Send + Sync>;
 
 pub trait AccountStore: Send + Sync {
-    /// The accounts as this node knows them. It needs no quorum.
+    /// The accounts as stored on this node. It needs no quorum.
     fn load(&self) -> Result<Arc<AccountBook>, NotDone>;
 
-    /// Err: nothing has changed, unless the reason says that it is uncertain.
+    /// Err: nothing has changed, unless the reason calls the outcome uncertain.
     fn change(&self, change: AccountsChange) -> BoxFuture<'_, Result<(), NotDone>>;
 }

@@ -66,7 +66,7 @@ fn phone_user(text: &str) -> Result<Option<String>, NotDone> {
     if text.trim().is_empty() {
         return Ok(None);
     }
-    let why = || NotDone::Refused(format!("{text:?} is no SIP address; write e.g. sip:alice@contoso.com"));
+    let why = || NotDone::Refused(format!("{text:?} is not a SIP address; write e.g. sip:alice@contoso.com"));
     let (user, host) = address_of_record(text).ok_or_else(why)?;
     Ok(Some(format!("sip:{user}@{host}")))
 }

@@ -116,7 +116,7 @@ async fn cluster(State(state): Shared) -> Response {
     match state.backend().cluster().await {
         Some(cluster) => Json(cluster).into_response(),
         None => {
-            problem(StatusCode::NOT_FOUND, "this node knows of no other: it starts, or [[cluster.voter]] names none")
+            problem(StatusCode::NOT_FOUND, "this node has no peer: it is starting, or [[cluster.voter]] names none")
         }
     }
 }

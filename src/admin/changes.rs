@@ -52,7 +52,7 @@ pub(super) async fn change_of(request: Request) -> (Request, Option<Entry>) {
     let Some(text) = description(request.method(), path).filter(|_| !is_preview) else { return (request, None) };
     let (mut parts, body) = request.into_parts();
     let parameters = RawPathParams::from_request_parts(&mut parts, &()).await;
-    // The id of a user says nothing to people.
+    // The id of a user means nothing to people.
     let named = parameters.ok().and_then(|parameters| {
         let mut named = parameters.iter().filter(|_| !parts.uri.path().starts_with("/api/v1/users/"));
         named.next().map(|(_, value)| format!("{text} {value}"))

@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use super::view::{CallView, LinkView, Readiness, RefusalView, SessionView, TakeoverView};
 
-/// One change. A reader ignores a kind that it does not know.
+/// One change. A reader ignores unknown kinds.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "kind", rename_all = "snake_case")]
 pub enum Event {
@@ -19,7 +19,7 @@ pub enum Event {
     },
     /// A node has started or stopped answering, being ready, draining, or having a quorum.
     Node(NodeEvent),
-    /// The leader. `None`: this node knows of none.
+    /// The leader. `None`: this node follows none.
     Leader {
         leader: Option<String>,
         term: u64,

@@ -88,7 +88,7 @@ pub async fn guard(
         response
     });
     let answer = change.await.unwrap_or_else(|_| {
-        problem(StatusCode::INTERNAL_SERVER_ERROR, "it broke off; please report the panic in the node's log")
+        problem(StatusCode::INTERNAL_SERVER_ERROR, "the request failed; please report the panic in the node's log")
     });
     while_signed_in(&state, &identity, answer)
 }

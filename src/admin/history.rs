@@ -79,7 +79,7 @@ async fn table(State(state): Shared, Query(wanted): Query<Parameters>) -> Respon
     let history = state.backend().history(query).await;
     // A long table must not delay health checks.
     let Ok(table) = tokio::task::spawn_blocking(move || csv_of(&history)).await else {
-        return problem(StatusCode::INTERNAL_SERVER_ERROR, "the table broke off; please report the panic in the log");
+        return problem(StatusCode::INTERNAL_SERVER_ERROR, "the export failed; please report the panic in the log");
     };
     let attachment = "attachment; filename=\"lyncpin-history.csv\"";
     ([(header::CONTENT_TYPE, "text/csv; charset=utf-8"), (header::CONTENT_DISPOSITION, attachment)], table)

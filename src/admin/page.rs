@@ -119,7 +119,7 @@ mod tests {
         let all: String = script().map(|(_, text)| text).chain(PAGES).collect();
         for (name, _, _) in PARTS {
             let is_named = all.contains(&format!("/page/{name}\"")) || all.contains(&format!("\"./{name}\""));
-            assert!(is_named, "nobody asks for {name}");
+            assert!(is_named, "no file refers to {name}");
         }
         for (_, rest) in
             all.split("from \"./").skip(1).filter_map(|rest| rest.split_once('"').map(|(name, _)| ((), name)))

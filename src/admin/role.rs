@@ -37,7 +37,7 @@ impl fmt::Display for Role {
     }
 }
 
-/// The least role for each route that is not open to everybody. `None`: no sign-in is needed.
+/// The least role for each route that is not public. `None`: no sign-in is needed.
 ///
 /// For a viewer, numbers are masked in JSON and events only (`masking.rs`). A route that returns numbers in
 /// another format requires an operator.

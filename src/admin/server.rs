@@ -44,7 +44,7 @@ pub enum StartError {
     Tls(#[from] TlsError),
     #[error("the token of the admin API cannot be read")]
     Secret(#[from] SecretError),
-    #[error("what stands in [admin] secret_file looks like an Argon2 hash and is none: {0}")]
+    #[error("[admin] secret_file holds an invalid Argon2 hash: {0}")]
     Hash(String),
     #[error("the thread of the admin API cannot be started")]
     Thread(#[source] io::Error),

@@ -61,13 +61,13 @@ impl AdminState {
     pub fn troubles(&self) -> Vec<TroubleView> {
         let secret = self.authenticator.trouble().map(|why| TroubleView {
             what: "admin_secret".to_owned(),
-            says: format!("the token of [admin] cannot be read, so no operator is let in: {why}"),
-            remedy: "see that the service's user can read the file; it is tried again by itself".to_owned(),
+            says: format!("the token of [admin] cannot be read, so all operators are rejected: {why}"),
+            remedy: "check that the service's user can read the file; the node retries automatically".to_owned(),
         });
         let certificate = self.certificate.as_ref().and_then(|engine| engine.trouble()).map(|why| TroubleView {
             what: "admin_certificate".to_owned(),
-            says: format!("the certificate files of [admin] cannot be used as they stand: {why}"),
-            remedy: "put a good certificate and its key in place; they are taken within seconds".to_owned(),
+            says: format!("the certificate files of [admin] cannot be used: {why}"),
+            remedy: "put a good certificate and its key in place; they are loaded within seconds".to_owned(),
         });
         secret.into_iter().chain(certificate).collect()
     }

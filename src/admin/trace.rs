@@ -35,7 +35,7 @@ pub(super) async fn begin(
     JsonBody(wish): JsonBody<TraceRequest>,
 ) -> Response {
     if wish.who.trim().is_empty() || !(1..=TRACE_S_MAX).contains(&wish.for_s) {
-        let expected = format!("expected whom to follow in \"who\", and \"for_s\" from 1 to {TRACE_S_MAX}");
+        let expected = format!("expected the user to follow in \"who\", and \"for_s\" from 1 to {TRACE_S_MAX}");
         return problem(StatusCode::BAD_REQUEST, expected);
     }
     let TraceRequest { who, shows_numbers, for_s } = wish.clone();

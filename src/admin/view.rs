@@ -93,7 +93,7 @@ pub struct UsersView {
     pub digest: String,
     /// The list has just changed. The other node may not have read it yet.
     pub is_new: bool,
-    /// `None`: the node's version knows no list that all nodes share, and uses its own file.
+    /// `None`: the node's version has no shared list, and uses its own file.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub file: Option<UsersFileView>,
 }

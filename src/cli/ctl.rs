@@ -41,11 +41,11 @@ pub struct Ctl {
 
 const EXAMPLES: &str = "\
 Examples:
-  lyncpin ctl status                       who leads, who serves, what may be done now
+  lyncpin ctl status                       roles of the nodes, and readiness for an upgrade
   lyncpin ctl refusals                     who could not sign in, why, and what to do
   lyncpin ctl sessions alice               where alice is served, and her calls
   lyncpin ctl history alice --since 24h    what happened to her since yesterday
-  lyncpin ctl trace alice --pcap FILE      what her client and the PBX say, and a file for Wireshark
+  lyncpin ctl trace alice --pcap FILE      her SIP and CSTA messages, and a file for Wireshark
   lyncpin ctl log-level debug --for 10m    log more for a while
   lyncpin ctl drain                        before this node is stopped: moves its users
   lyncpin ctl backup pair.bak              all records to a file
@@ -221,7 +221,7 @@ impl Ctl {
         match done.stayed {
             0 => Ok(()),
             _ => {
-                Err(Failed::Reason("some sessions were not taken; see the log of this node, then try again".to_owned()))
+                Err(Failed::Reason("some sessions were not moved; see the log of this node, then try again".to_owned()))
             }
         }
     }

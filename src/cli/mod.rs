@@ -45,9 +45,9 @@ Examples:
   lyncpin serve --config lyncpin.toml              one node for Lync
   lyncpin up --drill                               a whole pair on this machine, and a node killed
   lyncpin witness --config witness.toml            the third vote of a pair
-  lyncpin ctl status                               who leads, who serves, what may be done now
+  lyncpin ctl status                               roles of the nodes, and readiness for an upgrade
   lyncpin users import users.csv --dry-run         what a spreadsheet or an export of Get-CsUser would change
-  lyncpin check-config lyncpin.toml                tell everything that is wrong with a file
+  lyncpin check-config lyncpin.toml                list every fault of a file
   lyncpin check-config --reference > lyncpin.toml  every key, its meaning and its default
   lyncpin check-directory lyncpin.toml             which users Active Directory adds, and who is left out
   lyncpin check-phones lyncpin.toml --phone 5101   log in to the phone system, and what will work with a phone

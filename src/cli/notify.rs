@@ -27,7 +27,7 @@ impl Notify {
     /// Sends `READY=1`, `STOPPING=1`, `STATUS=...`. An error is only logged, because systemd may not be listening.
     pub fn send(&self, state: &str) {
         if let Err(error) = self.socket.send_to_addr(state.as_bytes(), &self.to) {
-            tracing::debug!(%error, word = state, "systemd does not listen");
+            tracing::debug!(%error, word = state, "systemd is not listening");
         }
     }
 

@@ -25,7 +25,7 @@ use crate::transport::{RESERVE_MAX, raise_limit};
 #[derive(Debug, Default, Args)]
 #[command(after_help = "\
 A file to start from: /usr/share/doc/lyncpin/examples/pair.toml; every key: `lyncpin check-config
---reference`. SIGTERM hands the users to the other node, then ends this one; SIGHUP takes changed users and
+--reference`. SIGTERM hands the users to the other node, then ends this one; SIGHUP reloads changed users and
 certificates.")]
 pub struct Serve {
     /// The configuration file.
@@ -271,7 +271,7 @@ mod tests {
         prepared.directory.copies().expect("they are kept").serves().expect("written");
         std::fs::write(file("users.csv"), "sip,line,device\nx\n").expect("write");
         let prepared = prepare().expect("it has served");
-        assert_eq!(rules(&prepared.problems), ["unreadable", "csv_fields"], "both are told");
+        assert_eq!(rules(&prepared.problems), ["unreadable", "csv_fields"], "both are reported");
         assert!(prepared.directory.current().appearance("sip:bob@contoso.com", None).is_ok());
         std::fs::write(file("lyncpin.toml"), format!("{text}reload = 1\n")).expect("write");
         assert!(rules(&prepare().expect_err("the configuration itself").problems).contains(&"unknown_key"));

@@ -81,7 +81,7 @@ pub struct Up {
 
 const MORE: &str = "\
 Two nodes, a witness, a PBX, a balancer and the users run as processes of their own: kill or freeze any of them, it is started \
-again. Whatever ends this one ends all of them.
+again. If this process ends, all of them end.
 
 Your own phones: `lyncpin up --cti ami://lyncpin@pbx.contoso.com --phone 5101 --phone 5102` signs a simulated Lync user in for each \
 phone. You then make, answer, hold and end calls from this terminal.

@@ -40,7 +40,7 @@ impl Witness {
             let id = config.node.id;
             writeln!(
                 err,
-                "lyncpin: node {id} is no witness: give its [[cluster.voter]] role = \"witness\", or start it with `lyncpin serve`"
+                "lyncpin: node {id} is not a witness: give its [[cluster.voter]] role = \"witness\", or start it with `lyncpin serve`"
             )?;
             return Ok(ExitCode::FAILURE);
         }

@@ -9,7 +9,7 @@ use super::phone_system::{Facts, PhoneSystem};
 
 /// The text does not have the form that its key requires. The report names that form.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("the text has not the form asked for")]
+#[error("the text does not have the required form")]
 pub struct Invalid;
 
 /// How a listener's flows are protected.

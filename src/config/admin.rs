@@ -43,7 +43,7 @@ pub(super) fn check(config: &Config, found: &mut Vec<Problem>) {
             found.push(
                 Problem::fault("form", format!("admin.listen[{n}]"))
                     .value(format!("{:?}", address.to_string()))
-                    .allowed("the operator shows a token and no certificate")
+                    .allowed("operators authenticate with a token, not a certificate")
                     .remedy("write tls:// and name secret_file"),
             );
         }
@@ -64,7 +64,7 @@ pub(super) fn check(config: &Config, found: &mut Vec<Problem>) {
             found.push(
                 Problem::fault("admin_without_tls", "admin.listen")
                     .value(format!("{:?}", address.to_string()))
-                    .allowed("beyond this machine the admin API speaks TLS")
+                    .allowed("beyond this machine the admin API requires TLS")
                     .remedy("write tls:// and name cert and key, or listen on 127.0.0.1"),
             );
         }

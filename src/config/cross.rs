@@ -42,7 +42,8 @@ fn is_within(reported: &str, key: &str) -> bool {
 fn listeners(config: &Config, found: &mut Vec<Problem>) {
     let listen = &config.sip.listen;
     if listen.is_empty() {
-        let problem = Problem::fault("no_listener", "sip.listen").value("[]").allowed("a node listens somewhere");
+        let problem =
+            Problem::fault("no_listener", "sip.listen").value("[]").allowed("a node needs at least one listener");
         found.push(problem.remedy("add an address, e.g. \"tcp://127.0.0.1:5060\""));
     }
     for (n, address) in listen.iter().enumerate().skip(LISTENERS_MAX) {
@@ -86,7 +87,7 @@ fn peers(config: &Config, found: &mut Vec<Problem>) {
         found.push(
             Problem::warning("everybody_trusted", format!("sip.trusted_peers[{n}]"))
                 .value(format!("{:?}", network.to_string()))
-                .allowed("this lets everybody connect")
+                .allowed("this lets any address connect")
                 .remedy("name the front ends' addresses or networks"),
         );
     }
@@ -139,7 +140,7 @@ fn tls(config: &Config, found: &mut Vec<Problem>) {
         found.push(
             Problem::fault("old_tls", "sip.tls.min_version")
                 .value(format!("{:?}", tls.min_version.keyword()))
-                .allowed("versions below \"1.2\" are spoken by OpenSSL only")
+                .allowed("versions below \"1.2\" need OpenSSL")
                 .remedy("set legacy = true beside it, or ask for \"1.2\""),
         );
     }
@@ -177,7 +178,10 @@ fn bounds(config: &Config, found: &mut Vec<Problem>) {
         found.push(
             Problem::fault("session_times", "sip.min_se_s")
                 .value(sip.min_se_s.to_string())
-                .allowed(format!("the shortest time taken cannot exceed session_expires_s = {}", sip.session_expires_s))
+                .allowed(format!(
+                    "the shortest accepted interval cannot exceed session_expires_s = {}",
+                    sip.session_expires_s
+                ))
                 .remedy("lower it, or raise session_expires_s"),
         );
     }
@@ -200,7 +204,7 @@ fn bounds(config: &Config, found: &mut Vec<Problem>) {
         found.push(
             Problem::fault("form", key)
                 .value(format!("{text:?}"))
-                .allowed(format!("it stands in a URI: letters, digits and {more}"))
+                .allowed(format!("it is part of a URI: letters, digits and {more}"))
                 .remedy("leave the other characters out"),
         );
     }

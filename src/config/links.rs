@@ -44,7 +44,7 @@ pub(super) fn check(config: &Config, lines: &Lines, found: &mut Vec<Problem>) {
             found.push(
                 Problem::fault("link_name_twice", key("name"))
                     .value(format!("{:?}", link.name))
-                    .allowed(format!("cti[{first}] is called so already"))
+                    .allowed(format!("cti[{first}] has this name already"))
                     .remedy("give each link a name of its own"),
             );
         }
@@ -54,7 +54,7 @@ pub(super) fn check(config: &Config, lines: &Lines, found: &mut Vec<Problem>) {
                 Problem::warning("link_address_twice", key("address"))
                     .value(format!("{:?}", link.address.to_string()))
                     .allowed(format!("cti[{first}] goes there already"))
-                    .remedy("a second link to one address helps nothing; name another call-manager node"),
+                    .remedy("a second link to one address adds no redundancy; name another call-manager node"),
             );
         }
         credentials(link, key, lines, found);
@@ -146,7 +146,7 @@ fn tls(link: &Cti, key: impl Fn(&str) -> String, lines: &Lines, found: &mut Vec<
         if is_alone {
             found.push(
                 Problem::fault("no_certificate", key(name))
-                    .allowed(format!("{other} is of no use alone"))
+                    .allowed(format!("{other} cannot be used alone"))
                     .remedy(format!("name the PEM file: {name} = \"...\", or remove {other}")),
             );
         }

@@ -77,12 +77,12 @@ fn read<T: Setting + Default>(file: &Text) -> (T, Vec<Problem>, Lines) {
         let line = text.lines().nth(input.line(&span) - 1).unwrap_or_default();
         let is_guess = file.is_guess && !line.is_ascii();
         let encoding =
-            is_guess.then_some(("the file does not tell its encoding, so this line may be misread", SAVE_AS_UTF8));
+            is_guess.then_some(("the file's encoding is unknown, so this line may be misread", SAVE_AS_UTF8));
         input.report(match encoding.or_else(|| probable_mistake(line)) {
             Some((allowed, remedy)) => problem.allowed(allowed).remedy(remedy),
-            None => {
-                problem.allowed(format!("this is no TOML: {}", error.message())).remedy("correct the line; see toml.io")
-            }
+            None => problem
+                .allowed(format!("this is not valid TOML: {}", error.message()))
+                .remedy("correct the line; see toml.io"),
         });
     }
     let span = document.span();

@@ -136,7 +136,7 @@ fn links_have_names_of_their_own_and_credentials_where_asked() {
     let credentials = "user = \"svc\"\nswitch_name = \"cm\"\npassword_env = \"PW\"";
     assert_eq!(with(&link(credentials).replace("csta:", "dmcc:")), "cti[1].address password_in_clear\n");
     let here = link(credentials).replace("csta://10.0.0.2", "dmcc://127.0.0.2");
-    assert_eq!(with(&here), "", "on this machine nobody listens in");
+    assert_eq!(with(&here), "", "loopback needs no encryption");
     let two = format!("{credentials}\npassword_file = \"b\"");
     let here = link(&two).replace("csta://10.0.0.2", "dmcc://127.0.0.2");
     assert_eq!(with(&here), "cti[1].password_env two_passwords\n");
@@ -303,7 +303,7 @@ fn the_voters_of_a_pair_are_checked_together() {
     assert_eq!(
         with(&format!("[cluster]\naccept_manual_failover = true\n{two}")),
         "cluster.accept_manual_failover manual_failover\n",
-        "a warning that says what it means"
+        "a warning with its explanation"
     );
     let far = three.replace("127.0.0.1:7402", "10.0.0.2:7402");
     let no_tls = ["ca", "cert", "key"].map(|name| format!("cluster.tls.{name} voters_without_tls\n")).concat();

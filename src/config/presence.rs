@@ -25,14 +25,14 @@ settings! {
 }
 
 settings! {
-    /// A Lync pool that knows this gateway as a trusted application.
+    /// A Lync pool that has this gateway as a trusted application.
     pub struct PresencePool {
         /// Name of the pool in logs, metrics and commands.
         name: String;
         /// The pool's front ends: "tls://pool01.contoso.com:5061".
         address: PoolAddress;
-        /// The SIP domain of its users: "contoso.com". Several pools can have the same one: the first of them tells in
-        /// which pool a person is at home.
+        /// The SIP domain of its users: "contoso.com". Several pools can have the same one: the first of them reports a
+        /// person's home pool.
         domain: Host;
         /// SIP address of the application itself, from New-CsTrustedApplicationEndpoint: "sip:lyncpin@contoso.com". It
         /// subscribes to the presence of people for whom the rules never publish one. Default: they are registered like

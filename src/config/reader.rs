@@ -131,7 +131,7 @@ impl<'i> Input<'i> {
         let is_certain = !self.is_guess || text.is_ascii();
         if !is_certain {
             let problem = Problem::fault("encoding", key).at(Some(self.line(&value.span()))).value(format!("{text:?}"));
-            let problem = problem.allowed("the file does not tell its encoding, so these letters may be others");
+            let problem = problem.allowed("the file's encoding is unknown, so these letters may be others");
             self.report(problem.remedy(super::SAVE_AS_UTF8));
         }
         is_certain
@@ -161,7 +161,7 @@ impl<'i> Input<'i> {
         };
         if is_secret && siblings.contains(&"password_file") {
             self.report(
-                Problem { rule: "secret_in_file", ..problem }.allowed("secrets never stand in this file").remedy(
+                Problem { rule: "secret_in_file", ..problem }.allowed("secrets are not allowed in this file").remedy(
                     "write it to a file only the gateway reads and name that in password_file, or use password_env",
                 ),
             );

@@ -44,11 +44,11 @@ pub enum SecretSource {
 pub enum SecretError {
     #[error("the file {path} cannot be read: {source}")]
     File { path: PathBuf, source: std::io::Error },
-    #[error("the environment variable {name} is not set, or is no UTF-8")]
+    #[error("the environment variable {name} is not set, or is not UTF-8")]
     Environment { name: String },
     #[error("the file {path} cannot be used: {source}")]
     NotText { path: PathBuf, source: NotText },
-    #[error("the secret has letters beyond ASCII, and the file does not tell its encoding: save it as UTF-8")]
+    #[error("the secret has letters beyond ASCII, and the file's encoding is unknown: save it as UTF-8")]
     Encoding,
     #[error("the secret is empty")]
     Empty,

@@ -1,7 +1,7 @@
 //! The text of files that people save: Excel, PowerShell, Notepad and editors differ in encoding and line ends.
 //!
 //! A byte-order mark names the encoding. Without one, UTF-16 is recognised by its zero bytes, and UTF-8 because
-//! it is valid. Any other file is in a Windows code page, and does not say which one. Its characters beyond
+//! it is valid. Any other file is in a Windows code page, and does not declare which one. Its characters beyond
 //! ASCII are a guess, which must not be used.
 
 use encoding_rs::{
@@ -24,11 +24,11 @@ pub struct Text {
 /// The file is not a text. Each message names the format and the remedy.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum NotText {
-    #[error("this is an Excel workbook and no text file: save it as \"CSV UTF-8\" instead")]
+    #[error("this is an Excel workbook, not a text file: save it as \"CSV UTF-8\" instead")]
     Workbook,
     #[error("this is text in UTF-32, which no other program expects: save it as UTF-8")]
     Utf32,
-    #[error("this is no text: it holds zero bytes")]
+    #[error("this is not a text file: it contains zero bytes")]
     Binary,
 }
 

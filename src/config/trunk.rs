@@ -265,7 +265,7 @@ fn peers(config: &Config, found: &mut Vec<Problem>) {
             found.push(
                 Problem::fault("everybody_trusted", format!("trunk.peers[{n}].networks[{network}]"))
                     .value(format!("{:?}", peer.networks[network].to_string()))
-                    .allowed("this would let everybody place calls at your expense")
+                    .allowed("this would let any address place calls at your expense")
                     .remedy("name the peer's addresses or network"),
             );
         }

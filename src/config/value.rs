@@ -194,7 +194,7 @@ impl<T: Setting> Setting for Vec<T> {
     }
 }
 
-/// An enum that is written as one of a few words.
+/// An enum that is written as one of a few keywords.
 macro_rules! choice {
     ($(#[$meta:meta])* pub enum $name:ident { $( $(#[doc = $doc:literal])* $variant:ident = $word:literal ),* $(,)? }) => {
         $(#[$meta])*
@@ -202,7 +202,7 @@ macro_rules! choice {
         pub enum $name { $( $(#[doc = $doc])* $variant ),* }
 
         impl $name {
-            /// The word in the file.
+            /// The keyword in the file.
             pub fn keyword(self) -> &'static str {
                 match self { $( Self::$variant => $word ),* }
             }

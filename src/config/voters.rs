@@ -73,7 +73,7 @@ pub(super) fn check(config: &Config, found: &mut Vec<Problem>) {
                     .value("true")
                     .allowed(says)
                     .remedy(
-                        "a witness spares you that; without one start the failed node again, or see \"A lost quorum\" in \
+                        "a witness avoids this; without one start the failed node again, or see \"A lost quorum\" in \
                          UPGRADE.md",
                     ),
             ),
@@ -85,9 +85,7 @@ pub(super) fn check(config: &Config, found: &mut Vec<Problem>) {
         for (name, _) in files.iter().filter(|(_, file)| file.is_none()) {
             found.push(
                 Problem::fault("voters_without_tls", format!("cluster.tls.{name}"))
-                    .allowed(
-                        "between machines voters speak mutual TLS, with certificates of the cluster's own authority",
-                    )
+                    .allowed("between machines voters use mutual TLS, with certificates of the cluster's own authority")
                     .remedy("name the file under [cluster.tls]"),
             );
         }

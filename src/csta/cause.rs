@@ -119,7 +119,7 @@ pub const CAUSES: &[&str] = &[
     "unknownOverflow",
 ];
 
-/// The word as the schema spells it; `None` when it is no EventCause.
+/// The value as the schema spells it; `None` when it is no EventCause.
 pub(super) fn known_cause(cause: &str) -> Option<&'static str> {
     CAUSES.iter().copied().find(|known| known.eq_ignore_ascii_case(cause))
 }

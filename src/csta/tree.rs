@@ -155,7 +155,7 @@ impl<'t, 'a> Element<'t, 'a> {
         Cow::Owned(joined)
     }
 
-    /// A text that is a word of the standard (enumeration, boolean, number): surrounding blanks do not count.
+    /// A token of the standard (enumeration, boolean, number): surrounding blanks do not count.
     pub fn token(self) -> Cow<'t, str> {
         match self.text() {
             Cow::Borrowed(text) => Cow::Borrowed(text.trim_ascii()),

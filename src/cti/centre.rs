@@ -11,7 +11,7 @@ use crate::machine::presence::rules::UserType;
 /// A request to the contact centre. Other phone systems ignore it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum CentreAsk {
-    /// Report the status of everybody with an account, now and after each change. Also on later connections.
+    /// Report the status of all people with an account, now and after each change. Also on later connections.
     Follow,
     /// Set the status of the person with this phone. [`CentreReport::Shown`] confirms it.
     SetStatus { device: Arc<str>, status: String },

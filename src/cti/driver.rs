@@ -61,7 +61,7 @@ pub enum EncodeError {
     NoInvokeId(#[from] NoInvokeId),
     #[error("the dialect holds as many device ids as it may")]
     DevicesFull,
-    #[error("no application session stands")]
+    #[error("there is no application session")]
     NoSession,
 }
 

@@ -124,7 +124,7 @@ fn person(record: &Record, table: &Table<'_>, plan: &DialPlan, warnings: &mut Ve
             Some(uri) if Damage::of_text(number).is_none() => numbers.push(uri),
             _ => {
                 let damage = Damage::of_text(number);
-                let allowed = damage.map_or("this is no number that can be dialled".to_owned(), |why| why.to_string());
+                let allowed = damage.map_or("this number cannot be dialled".to_owned(), |why| why.to_string());
                 let problem = Problem::warning("contact_number", "phone").value(format!("{number:?}"));
                 let problem =
                     problem.allowed(allowed).remedy(damage.map_or("write e.g. +49 89 1234-5130", Damage::remedy));

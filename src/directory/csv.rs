@@ -140,7 +140,7 @@ fn user(record: &Record, table: &Table<'_>, text: &Text) -> Result<Option<Appear
         let value = table.value(record, n);
         if !text.is_certain(value) {
             let problem = Problem::fault("csv_text", column.name).value(format!("{value:?}"));
-            let problem = problem.allowed("the file does not tell its encoding, so these letters may be others");
+            let problem = problem.allowed("the file's encoding is unknown, so these letters may be others");
             faults.push(at(problem.remedy(SAVE_AS_UTF8), n));
         }
     }
@@ -151,7 +151,7 @@ fn user(record: &Record, table: &Table<'_>, text: &Text) -> Result<Option<Appear
         Some(_) => table.value(record, DEVICE).to_owned(),
         None => Tel::parse(line).ok().and_then(|line| line.ext).ok_or_else(|| {
             let problem = Problem::fault("no_device", "line").value(format!("{line:?}"));
-            let problem = problem.allowed("without `;ext=` the Line URI does not tell what the phone is called");
+            let problem = problem.allowed("without `;ext=` the Line URI does not name the phone");
             vec![at(problem.remedy("add a column `device` with the call manager's names for the phones"), LINE)]
         })?,
     };

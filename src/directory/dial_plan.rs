@@ -55,7 +55,7 @@ pub fn dial_plan(config: &Config) -> Result<DialPlan, Vec<Problem>> {
             Err(why) => faults.push(
                 Problem::fault("dial_pattern", format!("dial_plan.rule[{at}].pattern"))
                     .value(format!("{:?}", rule.pattern))
-                    .allowed(format!("this is no regular expression: {why}"))
+                    .allowed(format!("this is not a valid regular expression: {why}"))
                     .remedy("correct it; single quotes keep TOML from reading the backslashes"),
             ),
         }
@@ -168,7 +168,9 @@ fn address_book(path: &Path) -> Result<Vec<Rule>, Vec<Problem>> {
         };
         match Rule::of(at, pattern, translation) {
             Ok(rule) => rules.push(rule),
-            Err(why) => faults.push(fault(at, pattern, format!("this is no regular expression: {why}"), "correct it")),
+            Err(why) => {
+                faults.push(fault(at, pattern, format!("this is not a valid regular expression: {why}"), "correct it"))
+            }
         }
     }
     if faults.is_empty() { Ok(rules) } else { Err(faults) }

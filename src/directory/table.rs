@@ -85,7 +85,7 @@ impl<'t> Table<'t> {
             let distance = |column: &&&Column| strsim::damerau_levenshtein(&folded, column.name);
             let near = missing.iter().filter(|_| !is_known).min_by_key(distance);
             if let Some(near) = near.filter(|near| distance(near) <= if near.name.len() > 3 { 2 } else { 1 }) {
-                let problem = problem("csv_column").allowed("no column is called so");
+                let problem = problem("csv_column").allowed("there is no such column");
                 faults.push(at(problem.remedy(format!("did you mean `{}`?", near.name)), n));
             }
         }

@@ -91,7 +91,7 @@ impl NodeBackend {
             reasons.push("it is draining".to_owned());
         }
         if node.is_full() {
-            reasons.push(format!("it serves all the {} sessions it may", node.sessions_max));
+            reasons.push(format!("it has reached its limit of {} sessions", node.sessions_max));
         }
         if are_short() {
             reasons

@@ -335,7 +335,7 @@ mod tests {
         let text = drained(&nodes).map(|drained| drained.to_string());
         assert_eq!(text.as_deref(), Some("node2 can be stopped now; node1 serves its users"));
         is(&mut nodes[1], |service| service.sessions = 1);
-        assert_eq!(drained(&nodes), None, "somebody is still there");
+        assert_eq!(drained(&nodes), None, "a user is still there");
         is(&mut nodes[1], |service| service.sessions = 0);
         is(&mut nodes[0], |service| service.is_ready = false);
         assert_eq!(drained(&nodes), None, "no other node serves");
@@ -355,9 +355,9 @@ mod tests {
     fn troubles_and_differing_user_lists_forbid_an_upgrade() {
         let mut nodes = [node(1, "data", Some(0), &[]), node(2, "data", Some(0), &[])];
         let trouble = |says: &str| TroubleView { what: String::new(), says: says.into(), remedy: String::new() };
-        nodes[1].says.as_mut().unwrap().troubles = vec![trouble("the users file is not taken")];
+        nodes[1].says.as_mut().unwrap().troubles = vec![trouble("the users file is rejected")];
         let reasons = against_upgrade(&nodes, &[trouble("they differ")], 1);
-        assert_eq!(reasons, ["node2: the users file is not taken", "they differ"]);
+        assert_eq!(reasons, ["node2: the users file is rejected", "they differ"]);
         assert_eq!(against_switchover(&nodes), [""; 0], "both serve");
     }
 

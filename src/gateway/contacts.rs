@@ -51,7 +51,7 @@ impl Contacts {
                 *own = Some(next);
             }
             Some(Err(problems)) => {
-                let message = "the contacts file is not taken, the last good one stays in use";
+                let message = "the contacts file is rejected, the last good one stays in use";
                 self.troubles.set_file(WHAT, of_file(WHAT, message, &problems));
                 error!(faults = problems.len(), "{message}: run check-config and correct it");
                 return Err(problems);

@@ -187,7 +187,7 @@ impl NotDone {
             Self::Failed(why) => {
                 return Trouble::new(
                     why.to_string(),
-                    "see whether the phone system is overloaded, or raise request_timeout_ms",
+                    "check whether the phone system is overloaded, or raise request_timeout_ms",
                 );
             }
             Self::Refused(failure) => failure,
@@ -203,19 +203,19 @@ impl NotDone {
                 format!("it has no phone {phone}, or not for this user: compare the name with the phone system's list")
             }
             "invalidCalledDeviceID" => {
-                "its dial plan does not know the number; for Asterisk, compare dial_context in [[cti]]".to_owned()
+                "its dial plan has no such number; for Asterisk, compare dial_context in [[cti]]".to_owned()
             }
             _ if value.starts_with("privilegeViolation") || value.starts_with("security") => {
                 "give the link's user the right to control this phone".to_owned()
             }
-            _ if value.contains("OutOfService") => "connect the phone, and look whether it is registered".to_owned(),
+            _ if value.contains("OutOfService") => "connect the phone, and check whether it is registered".to_owned(),
             _ if value.contains("LimitExceeded") => {
                 "its licences or monitors are used up: end other applications, or add licences".to_owned()
             }
             "serviceNotSupported" => {
                 "the phone system does not have this function, or it is switched off there".to_owned()
             }
-            _ => "the phone system's log may say why".to_owned(),
+            _ => "see the phone system's log for the reason".to_owned(),
         };
         Trouble::new(cause, remedy)
     }

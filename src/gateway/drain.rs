@@ -18,7 +18,7 @@ use crate::admin::{
 };
 use crate::store::cluster_node::ClusterNode;
 
-/// Rounds of a handover. Sign-ins that were in progress when a drain began are handed over in the next round.
+/// Rounds of a switchover. Sign-ins that were in progress when a drain began are handed over in the next round.
 const ROUNDS_MAX: usize = 5;
 const ROUND_INTERVAL: Duration = Duration::from_millis(100);
 /// Time-out for finding a successor. A node that has just started, or briefly has no quorum, is ready by then.
@@ -116,7 +116,7 @@ impl NodeBackend {
         }
     }
 
-    /// Returns the node that can take this one's users. Waits if a node may be ready soon: without a handover,
+    /// Returns the node that can take this one's users. Waits if a node may be ready soon: without a switchover,
     /// the users of a stopped node have no service until its failure is detected.
     async fn successor(&self, pair: &ClusterNode) -> Result<String, NotDone> {
         let (began, is_stopping) = (Instant::now(), self.drain_state.is_stopping());
@@ -181,7 +181,7 @@ impl NodeBackend {
     /// `is_wanted`: false if the drain was cancelled meanwhile.
     async fn drain(&self, is_wanted: impl Fn() -> bool) -> Result<Done, NotDone> {
         let taken_back = |moved: usize| {
-            Err(NotDone::Refused(format!("the drain was taken back: {moved} sessions have moved, the others stay")))
+            Err(NotDone::Refused(format!("the drain was cancelled: {moved} sessions have moved, the others stay")))
         };
         let (node, name) = (&self.node, &self.name);
         let Some(pair) = &node.pair else {
@@ -303,7 +303,7 @@ mod tests {
     #[test]
     fn a_drain_lasts_as_long_as_another_node_serves() {
         let full =
-            ServiceView { not_ready: vec!["it serves all the 9 sessions it may".into()], ..ServiceView::default() };
+            ServiceView { not_ready: vec!["it has reached its limit of 9 sessions".into()], ..ServiceView::default() };
         let serving = ServiceView { is_ready: true, ..ServiceView::default() };
         for service in [serving, full] {
             assert_eq!(no_other_node_serves(&cluster(Some(service)), "node2", |_| true), None);

@@ -89,8 +89,9 @@ pub(super) fn trouble(node: &Node) -> Option<TroubleView> {
     node.history.trouble().map(|says| TroubleView {
         what: "history".to_owned(),
         says,
-        remedy: "make room on the disk of [node] data_dir, or let the service write there; it is tried again by itself"
-            .to_owned(),
+        remedy:
+            "make room on the disk of [node] data_dir, or let the service write there; the node retries automatically"
+                .to_owned(),
     })
 }
 

@@ -84,10 +84,10 @@ impl PeerHandler for PeerRequests {
 async fn ask<T: DeserializeOwned>(pair: &ClusterNode, to: &str, request: &PeerRequest) -> Result<T, String> {
     let is_command = matches!(request, PeerRequest::Execute { .. });
     let within = if is_command { COMMAND_TIMEOUT } else { READ_TIMEOUT };
-    // Without the line break, an older version does not say what it does not know.
+    // Without the line break, an older version does not report that the request is unknown.
     let message = format!("{}\n", serde_json::json!({ "admin": request })).into_bytes();
     let answer = pair.send_within(to, message, within).await.map_err(|why| match why.contains("unknown variant") {
-        true => format!("{to} runs an older version that does not know this; upgrade it"),
+        true => format!("{to} runs an older version that does not support this; upgrade it"),
         false => why,
     })?;
     serde_json::from_slice(&answer).map_err(|why| format!("the answer of {to} is not understood: {why}"))

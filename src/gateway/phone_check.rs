@@ -77,8 +77,8 @@ impl LinkTests {
         };
         let begun = std::thread::Builder::new().name("link-test".into()).spawn(test);
         begun.map_err(|why| admin::NotDone::Failed(format!("the test cannot be started: {why}")))?;
-        receiver
-            .await
-            .map_err(|_| admin::NotDone::Failed("the test broke off; please report the panic in the log".into()))
+        receiver.await.map_err(|_| {
+            admin::NotDone::Failed("the test failed internally; please report the panic in the log".into())
+        })
     }
 }

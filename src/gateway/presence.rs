@@ -69,7 +69,7 @@ impl Presence {
                 troubles.push(TroubleView {
                     what: "presence_pool".to_owned(),
                     says: format!("the Lync pool {} gets no presence: {why}", pool.name),
-                    remedy: "see PRESENCE.md, \"If it does not work\"; it is tried again by itself".to_owned(),
+                    remedy: "see PRESENCE.md, \"If it does not work\"; the node retries automatically".to_owned(),
                 });
             }
             if let Some(why) = pool.last_refusal {
@@ -79,7 +79,7 @@ impl Presence {
                     says: format!(
                         "the Lync pool {name} accepts no presence for {refused} people, the last one because {why}"
                     ),
-                    remedy: "see whether these people are enabled for Lync, and at this pool".to_owned(),
+                    remedy: "check whether these people are enabled for Lync, and at this pool".to_owned(),
                 });
             }
         }

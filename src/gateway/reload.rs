@@ -34,7 +34,7 @@ impl NodeBackend {
             NotDone::Failed(format!("the contacts file is rejected, the old one stays in use:\n{}", faults.join("\n")))
         })?;
         if let Err(why) = between_voters {
-            let why = format!("the certificates between voters are not taken, the old ones stay in use: {why}");
+            let why = format!("the certificates between voters are rejected, the old ones stay in use: {why}");
             return Err(NotDone::Failed(why));
         }
         match certificates {
@@ -43,7 +43,7 @@ impl NodeBackend {
                 let newer =
                     newer.map(|node| format!("; all nodes use the users file of {node}, which was changed last"));
                 let contacts = if contacts > 0 { format!(", {contacts} contacts") } else { String::new() };
-                let done = format!("{users} users{contacts} and the certificates are as their files have them");
+                let done = format!("{users} users{contacts} and the certificates are reloaded");
                 Ok(Done::new(done + &newer.unwrap_or_default()))
             }
             Err(why) => Err(NotDone::Failed(format!("the certificates are rejected, the old ones stay in use: {why}"))),

@@ -79,7 +79,7 @@ impl Troubles {
         let link = |(name, why): (String, String)| TroubleView {
             what: "link_password".to_owned(),
             says: format!("CTI link {name} stays down, because its password cannot be read: {why}"),
-            remedy: "see that the service's user can read the file; the link comes up within seconds".to_owned(),
+            remedy: "check that the service's user can read the file; the link comes up within seconds".to_owned(),
         };
         let mut all: Vec<TroubleView> = of_users(directory).into_iter().chain(self.of_sip()).collect();
         all.extend(links.into_iter().map(link));
@@ -97,7 +97,7 @@ impl Troubles {
         Some(TroubleView {
             what: "sip_certificate".to_owned(),
             says: format!("the certificate files of [sip.tls] cannot be used, {state}: {why}"),
-            remedy: "put a good certificate, its key and the authorities in place; they are taken within seconds"
+            remedy: "put a good certificate, its key and the authorities in place; they are loaded within seconds"
                 .to_owned(),
         })
     }
@@ -109,7 +109,7 @@ pub(super) const VOTER_CERTIFICATE: &str = "voter_certificate";
 
 /// Address-book rules that were not used at the start. They are read only then.
 pub(super) fn of_address_book_rules(problems: &[Problem]) -> Option<TroubleView> {
-    let says = "the address-book rules are not taken, the last good ones stay in use";
+    let says = "the address-book rules are rejected, the last good ones stay in use";
     let remedy = format!("{}; then drain this node and restart it", problems.first()?.remedy);
     Some(TroubleView { remedy, ..of_file(ADDRESS_BOOK_RULES, says, problems)? })
 }
@@ -125,7 +125,7 @@ pub(super) fn of_voter_certificate(pair: &ClusterNode) -> Option<TroubleView> {
 
 pub(super) fn of_users(directory: &DirectoryWatch) -> Option<TroubleView> {
     let count = directory.list().count;
-    let says = format!("the users file is not taken, the last good one with {count} users stays in use");
+    let says = format!("the users file is rejected, the last good one with {count} users stays in use");
     of_file("users_file", &says, &directory.problems())
 }
 
@@ -140,7 +140,7 @@ pub(super) fn of_file(what: &str, says: &str, problems: &[Problem]) -> Option<Tr
         what: what.to_owned(),
         says: format!("{says}: {}{more}", place_and_rule(first)),
         remedy: format!(
-            "{}; `lyncpin check-config` lists every fault, a good file is taken within seconds",
+            "{}; `lyncpin check-config` lists every fault, a good file is loaded within seconds",
             first.remedy
         ),
     })

@@ -178,7 +178,7 @@ impl Trunk {
                 peer.name,
                 peer.why.unwrap_or_else(|| "it does not answer OPTIONS".to_owned())
             ),
-            remedy: "see TRUNK.md, \"If it does not work\"; it is tried again by itself".to_owned(),
+            remedy: "see TRUNK.md, \"If it does not work\"; the node retries automatically".to_owned(),
         };
         down.map(trouble).collect()
     }

@@ -49,11 +49,11 @@ impl WitnessBackend {
         let reloading = tokio::task::spawn_blocking(move || pair.reload_certificates());
         let reloaded = reloading.await.map_err(|why| NotDone::Failed(why.to_string()))?;
         reloaded.map_err(|why| {
-            NotDone::Failed(format!("the certificates between voters are not taken, the old ones stay in use: {why}"))
+            NotDone::Failed(format!("the certificates between voters are rejected, the old ones stay in use: {why}"))
         })?;
         self.certificates.cluster_reloaded();
         self.troubles.set_file(VOTER_CERTIFICATE, None);
-        Ok(Done::new("the certificates are as their files have them"))
+        Ok(Done::new("the certificates are reloaded"))
     }
 }
 

@@ -123,11 +123,11 @@ pub struct EntryFault {
 
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Fault {
-    #[error("is no SIP address")]
+    #[error("is not a SIP address")]
     Sip,
     #[error("{0}")]
     Line(#[from] NumberError),
-    #[error("is no tel: or sip: URI")]
+    #[error("is not a tel: or sip: URI")]
     LineScheme,
     #[error("is empty")]
     DeviceEmpty,

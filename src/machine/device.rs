@@ -120,7 +120,7 @@ mod tests {
         assert!(!same("5101@site-a", "5101@site-b"));
         assert!(!same("+14255550100;ext=5101", "+14255550100;ext=5102"));
         assert!(!same("+14255550100;ext=5101", "+14255550900;ext=5101"));
-        assert!(!same("N<+14255550100/5101>", "+14255550100"), "the company's number is nobody's phone");
+        assert!(!same("N<+14255550100/5101>", "+14255550100"), "the company's number belongs to no phone");
         assert!(same("5101;device=SEP1;partition=north", "5101;device=sep1"));
         assert!(same("SEP1;partition=North", "sep1") && !same("SEP1;partition=north", "SEP1;partition=south"));
     }

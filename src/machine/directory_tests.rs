@@ -40,7 +40,7 @@ fn every_refusal_has_its_case() {
     assert_eq!(refusal(ALICE, Some("tel:+14255550102;ext=5102")), Refusal::LineNotAllowed);
     assert_eq!(refusal(ALICE, Some("tel:+14255550101;ext=5101;device=SEP9")), Refusal::LineNotAllowed);
     assert_eq!(refusal(ALICE, Some("tel:+14255550199")), Refusal::LineUnknown);
-    assert_eq!(refusal(ALICE, Some("tel:+14255550101")), Refusal::LineUnknown, "the extension tells lines apart");
+    assert_eq!(refusal(ALICE, Some("tel:+14255550101")), Refusal::LineUnknown, "the extension distinguishes lines");
     assert_eq!(refusal(ALICE, Some("tel:vanity")), Refusal::LineUnknown);
     assert_eq!(refusal("sip:carl@contoso.com", None), Refusal::NoClientLicense);
     assert_eq!(refusal("sip:dora@contoso.com", None), Refusal::UserAmbiguous);

@@ -188,7 +188,7 @@ impl PersonalPhone {
         self.elsewhere = Some(answered);
     }
 
-    /// The other node, which does not know what was done on the page, may report the call as missed before this, or
+    /// The other node, which has not seen the action on the page, may report the call as missed before this, or
     /// after it.
     pub fn dismiss(&mut self, call: DismissedCall) {
         self.missed.retain(|missed| !call.is(missed));

@@ -103,7 +103,7 @@ impl PhoneBook {
         (first.into_iter().chain(later).take(max).map(|row| self.contact(row)).collect(), total)
     }
 
-    /// As [`Self::find`], in the order of what `place` returns, then of names. It is called for everybody who fits.
+    /// As [`Self::find`], in the order of what `place` returns, then of names. It is called for each match.
     pub fn find_in_order<Place: Ord>(
         &self,
         search: &str,

@@ -91,7 +91,7 @@ fn colleagues_who_share_a_phone_stay_two_people() {
         contact("Tom Maier", "", &[shared]),
     ]);
     assert_eq!(names(&book.find("", 10)), ["Anna Beck", "Reception", "Tom Maier"]);
-    assert_eq!(book.name_of(shared), None, "nobody can tell who calls");
+    assert_eq!(book.name_of(shared), None, "the caller is ambiguous");
 }
 
 #[test]

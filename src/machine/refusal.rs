@@ -10,7 +10,7 @@ use crate::sip::{Message, reason_of};
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, serde::Serialize, serde::Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Refusal {
-    /// The user's entry for the line says `licensed = false`.
+    /// The user's entry for the line has `licensed = false`.
     NoClientLicense,
     /// A session of another user has claimed the station. Found when the record is committed, not in the directory.
     StationInUseByAnotherUser,

@@ -366,7 +366,7 @@ impl Queued {
     }
 }
 
-/// Whether a request belongs to no dialog, as far as its sender knows.
+/// Whether a request belongs to no dialog, from its sender's point of view.
 pub fn is_out_of_dialog(request: &Message) -> bool {
     matches!(request.method(), Some("INVITE" | "CANCEL")) && request.headers.to().is_ok_and(|to| to.tag().is_none())
 }

@@ -11,7 +11,7 @@ pub struct ServiceId(pub u64);
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 pub enum LinkFailed {
     /// Definite: the link was down or full, and the PBX never received the service.
-    #[error("the CTI link did not take the service")]
+    #[error("the CTI link did not accept the service")]
     NotSent,
     /// Unsettled: the link was lost after sending; ask for a snapshot.
     #[error("the CTI link was lost before the PBX answered")]

@@ -211,7 +211,7 @@ pub enum Order {
     Next,
     /// Lower than the highest, and new: requests on several flows may overtake each other.
     Late,
-    /// Received before, or too low to know.
+    /// Received before, or too low to check.
     Seen,
 }
 
@@ -347,7 +347,7 @@ mod tests {
         assert_eq!(seen.order(4), Order::Late);
         assert_eq!(seen.order(66), Order::Late);
         seen.see(500);
-        assert_eq!(seen.order(67), Order::Seen, "too far below to know");
+        assert_eq!(seen.order(67), Order::Seen, "too far below to check");
         assert_eq!(seen.order(499), Order::Late);
         assert!(seen.has_seen(500) && !seen.has_seen(499) && !seen.has_seen(501));
         assert!(!seen.has_seen(67), "it was, and that is no longer known");

@@ -64,7 +64,7 @@ pub struct Calls {
 }
 
 impl Calls {
-    /// Reads every session. Returns everybody who has one, or had one before.
+    /// Reads every session. Returns all people who have one, or had one before.
     pub fn read_all(&mut self, records: &Records) -> Vec<Arc<str>> {
         let mut changed: Vec<Arc<str>> = std::mem::take(&mut self.people).into_keys().collect();
         self.sessions.clear();

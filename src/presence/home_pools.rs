@@ -1,5 +1,5 @@
-//! The pool of each person. Several pools can have the same SIP domain: the first one is asked, and names the one that
-//! the person is at home in.
+//! The pool of each person. Several pools can have the same SIP domain: the first one is asked, and names the
+//! person's home pool.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

@@ -1,4 +1,4 @@
-//! One person: what is stored, what the sources say, and what waits.
+//! One person: the stored record, the reports of the sources, and pending changes.
 
 use std::mem::discriminant;
 use std::sync::Arc;
@@ -99,7 +99,7 @@ impl Member {
         self.given.is_none()
     }
 
-    /// Compares the sources. `is_centre`: whether a phone system is a contact centre, which knows its calls itself.
+    /// Compares the sources. `is_centre`: whether a phone system is a contact centre, which tracks its calls itself.
     pub fn look<'s>(
         &mut self,
         sessions: impl Iterator<Item = &'s SignedIn>,

@@ -23,7 +23,7 @@ pub struct PoolEntry {
     requests: Sender<PoolRequest>,
     /// For each person the last request about their registration, then the last publication.
     waiting: BTreeMap<(Arc<str>, bool), PoolRequest>,
-    /// Everybody at this pool, with the reason if it accepts nothing for them.
+    /// All people at this pool, with the reason if it accepts nothing for them.
     people: BTreeMap<Arc<str>, (Known, Option<String>)>,
     pub state: PoolState,
 }

@@ -58,7 +58,7 @@ fn load(path: &Path) -> Result<Good, Vec<Problem>> {
     let bytes = match fs::metadata(path) {
         Ok(found) if found.len() > RULES_BYTES_MAX as u64 => {
             let why = format!("the file has more than {RULES_BYTES_MAX} bytes");
-            return Err(whole("too_long", why, "see that it is the right file"));
+            return Err(whole("too_long", why, "check that it is the right file"));
         }
         _ => fs::read(path),
     };
@@ -67,7 +67,7 @@ fn load(path: &Path) -> Result<Good, Vec<Problem>> {
     })?;
     let text = Text::of_xml(&bytes).map_err(|why| whole("no_text", why.to_string(), SAVE_AS_UTF8))?;
     if let Some(line) = doubtful_line(&text) {
-        let why = "the file does not tell its encoding, so this line may be misread".to_owned();
+        let why = "the file's encoding is unknown, so this line may be misread".to_owned();
         let problems = whole("encoding", why, SAVE_AS_UTF8).into_iter();
         return Err(problems.map(|problem| of_file(problem.at(Some(line)))).collect());
     }
@@ -201,7 +201,7 @@ mod tests {
         let open = || RulesFile::open(&config.presence, Some(LastGood::of(&config)));
         fs::write(&path, "<profiles>").unwrap();
         let first = open();
-        assert_eq!((shown(&first), first.problems().len()), (None, 1), "no rules that nobody wrote");
+        assert_eq!((shown(&first), first.problems().len()), (None, 1), "no invented rules");
         fs::write(&path, rules(6_500)).unwrap();
         first.look();
         assert_eq!(shown(&first), None, "it may still be written");

@@ -87,7 +87,7 @@ impl Lync {
                             self.shown.borrow_mut().remove(&sip);
                         }
                     }
-                    Some(PoolRequest::Watch { .. }) => panic!("nobody watches"),
+                    Some(PoolRequest::Watch { .. }) => panic!("there is no watcher"),
                     None => return,
                 },
                 _ = changes.changed() => {}
@@ -297,7 +297,7 @@ fn a_choice_in_lync_reaches_a_contact_centre_that_was_gone_for_long() {
         sleep(Duration::from_secs(60)).await;
         assert_eq!(site.sent(), (1, 0));
         site.centre.is_down.set(false);
-        // A new connection begins with the status of everybody.
+        // A new connection begins with the status of all people.
         site.centre.report("5101");
         site.both_show("5101", ALICE, "Do Not disturb", "9500").await;
         assert_eq!(site.sent(), (1, 1));

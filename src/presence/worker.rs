@@ -52,7 +52,7 @@ pub struct Setup {
     pub pools: Vec<PresencePool>,
     pub rules: Arc<RulesFile>,
     pub board: Arc<CentreBoard>,
-    /// Phone systems that are contact centres. They know the calls of their phones.
+    /// Phone systems that are contact centres. They track the calls of their phones.
     pub centres: BTreeSet<Option<Arc<str>>>,
     /// The present list of users.
     pub directory: Box<dyn Fn() -> Arc<Directory>>,
@@ -224,7 +224,7 @@ impl<'s> Worker<'s> {
         }
     }
 
-    /// Lets the person's pool know them as the rules require.
+    /// Registers or watches the person at their pool, as the rules require.
     fn register(&mut self, address: &Arc<str>) {
         let Some(at) = self.pool_of(address) else { return };
         let Some(member) = self.people.get_mut(address).filter(|member| member.is_known()) else { return };

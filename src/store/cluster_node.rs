@@ -57,7 +57,7 @@ pub enum ClusterNodeError {
     Certificates(#[source] std::io::Error),
     #[error("[cluster] names no voter with this node's id")]
     NotAVoter,
-    #[error("the cluster does not take this node")]
+    #[error("the cluster does not accept this node")]
     Join(#[from] CommitError),
 }
 
@@ -301,7 +301,7 @@ impl ClusterNode {
         }
     }
 
-    /// Adds a voter. It replaces the former voter of its seat.
+    /// Adds a voter. It replaces the former voter of its node number.
     pub async fn add_voter(&self, id: u64, address: &str, is_witness: bool) -> io::Result<()> {
         let role = if is_witness { Role::Witness } else { Role::Data };
         let number = u32::try_from(membership::node_number(id)).unwrap_or_default();

@@ -200,7 +200,7 @@ fn copies_reach_a_collector_as_hep3_and_are_masked() {
     socket.set_read_timeout(Some(Duration::from_secs(20))).unwrap();
     let target = ("127.0.0.1".to_owned(), socket.local_addr().unwrap().port());
     let tap = Tap::new(1, Some(Collector::start(target, 42, false).unwrap()));
-    assert!(tap.is_open(), "all SIP is copied, whoever is followed");
+    assert!(tap.is_open(), "all SIP is copied, whichever user is followed");
     receive_sample(&tap);
     tap.sent(ends, &info());
     let mut taken = [0; 65_536];

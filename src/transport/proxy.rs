@@ -17,7 +17,7 @@ const FIXED_BYTES: usize = 16;
 /// The content of the header.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Announced {
-    /// The load balancer opened the connection for itself (LOCAL), or does not know the client (UNSPEC). The
+    /// The load balancer opened the connection for itself (LOCAL), or has no client address (UNSPEC). The
     /// socket's address counts, and is checked against the same allow-list.
     Itself,
     Source(SocketAddr),

@@ -101,16 +101,16 @@ pub enum TlsError {
     BadCertificate { path: PathBuf },
     #[error("{} holds no key, or one under a passphrase", path.display())]
     NoKey { path: PathBuf },
-    #[error("the key does not belong to the certificate, which must stand first in its file")]
+    #[error("the key does not belong to the certificate, which must come first in its file")]
     KeyMismatch,
     #[error("the new certificate has already expired; the one in use stays")]
     Expired { not_after_unix_s: i64 },
     #[error("TLS 1.0 and 1.1 need the legacy engine")]
     VersionNeedsLegacy,
-    #[error("rustls does not take the configuration")]
+    #[error("rustls rejects the configuration")]
     Rustls(#[from] rustls::Error),
     #[cfg(feature = "legacy-tls")]
-    #[error("OpenSSL does not take the configuration")]
+    #[error("OpenSSL rejects the configuration")]
     OpenSsl(#[from] super::legacy::ErrorStack),
 }
 
@@ -143,7 +143,7 @@ impl TlsError {
             | Self::NoCertificate { path }
             | Self::BadCertificate { path }
             | Self::NoKey { path } => {
-                format!("PEM begins with -----BEGIN; `file {}` tells what it is", path.display())
+                format!("PEM begins with -----BEGIN; `file {}` shows its format", path.display())
             }
             _ => format!(
                 "look at both: openssl x509 -noout -text -in {certificate}; openssl pkey -noout -text -in {key}"

@@ -97,7 +97,7 @@ impl ClientCertVerifier for ClientVerifier {
     }
 }
 
-/// rustls' own verifier for servers. If a certificate is refused because it is weak, the error says why.
+/// rustls' own verifier for servers. If a certificate is refused because it is weak, the error names the weakness.
 #[derive(Debug)]
 pub(super) struct ServerVerifier {
     inner: Arc<WebPkiServerVerifier>,

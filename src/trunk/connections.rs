@@ -24,7 +24,7 @@ use crate::transport::{Connector, Peer, Stream};
 
 /// Messages that wait while one connection is being opened.
 const WAITING_MAX: usize = 1_024;
-/// A flow's number begins with the incarnation of its node, so every node knows whose it is.
+/// A flow's number begins with the incarnation of its node, so every node can identify its owner.
 const INCARNATION_SHIFT: u32 = 40;
 /// Marks the flows of the trunk; those of users have numbers without this bit.
 const OF_TRUNK: u64 = 1 << 39;

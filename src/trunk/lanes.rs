@@ -110,7 +110,7 @@ enum Place {
     Here,
     At(Arc<str>),
     Nowhere,
-    /// It is changing its node, or this one cannot know.
+    /// It is changing its node, or this one cannot determine its owner.
     Unclear,
 }
 

@@ -3,7 +3,7 @@
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
-/// Begins every message, so that the node knows for whom it is.
+/// Begins every message, so that the node can route it.
 pub const BEGIN: &[u8] = b"{\"trunk\":";
 
 /// The fields have names, so that a later version can add some.
@@ -63,6 +63,6 @@ mod tests {
         assert!(bytes.starts_with(BEGIN));
         assert_eq!(PeerMessage::read(&bytes), Ok((peer_message, Bytes::from_static(b"BYE sip:a SIP/2.0\r\n\r\n"))));
         assert!(PeerMessage::read(b"{\"trunk\":{\"sent\":{\"flow\":1}}}").is_err(), "no message");
-        assert!(PeerMessage::read(b"{\"trunk\":{\"sung\":{}}}\n").is_err(), "a newer version's word");
+        assert!(PeerMessage::read(b"{\"trunk\":{\"sung\":{}}}\n").is_err(), "a newer version's message");
     }
 }

@@ -28,7 +28,7 @@ pub async fn enter(records: Records, name: String) {
     let put = |_: Option<&ServingNode>| Ok::<_, Infallible>(Edit::Put(own.clone()));
     if let Err(why) = records.edit(&format!("{PREFIX}{name}"), put).await {
         // The other nodes may take calls of this one. It then passes their messages on.
-        tracing::warn!(reason = %why, "the other nodes do not know that this one handles calls");
+        tracing::warn!(reason = %why, "the other nodes were not informed that this one handles calls");
     }
 }
 

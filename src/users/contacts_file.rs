@@ -13,7 +13,7 @@ pub struct OwnContacts {
     people: Vec<(String, Contact)>,
     digest: u64,
     modified_ms: u64,
-    /// It was changed while this node ran, so it counts whatever the clocks say.
+    /// It was changed while this node ran, so it counts regardless of the clocks.
     is_changed: bool,
 }
 

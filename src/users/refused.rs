@@ -7,7 +7,7 @@ use crate::machine::user_list::ListedUser;
 use crate::store::site::EditError;
 use crate::store::{CommitRefused, Unreadable};
 
-/// Each text says what to do.
+/// Each text names the remedy.
 #[derive(Debug, thiserror::Error)]
 pub enum UserRefused {
     /// Nothing changed.

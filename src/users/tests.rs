@@ -92,7 +92,7 @@ async fn a_concurrent_change_is_shown_to_the_administrator() {
     let change = b.save(ListedUser { id: id.clone(), ..user("alice", "5103") }, seen).await;
     assert!(matches!(change, Err(UserRefused::Removed)), "{change:?}");
     let faulty = b.save(user("no address", "5103"), 0).await.unwrap_err().to_string();
-    assert!(faulty.contains("its sip is no SIP address"), "{faulty}");
+    assert!(faulty.contains("its sip is not a SIP address"), "{faulty}");
 }
 
 /// Counts up in one entry. Returns how many changes were acknowledged.

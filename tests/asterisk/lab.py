@@ -11,7 +11,7 @@ the Unix socket that the first line of output names; its answer is a line of JSO
   storm 5100 100, calm    hundred phones call each other at the same moment, later they hang up
   dialled                 how often each outside number was called
   states                  what every phone's calls are doing
-  channels                what Asterisk says of every call
+  channels                Asterisk's state of every call
   cli core show uptime    any command of Asterisk's own command line
   kill, stop, start, freeze, continue
   @2 5101 dial 5102       the same at the second node
@@ -124,8 +124,8 @@ async def run(options: argparse.Namespace, version: int, root: Path) -> None:
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--asterisk", type=int, choices=system.SUITES, default=int(os.environ.get("LYNCPIN_ASTERISK", "22")))
-    parser.add_argument("--install", action="store_true", help="only install it, or an older one if need be, and say which")
-    parser.add_argument("--installed", action="store_true", help="only say by the exit status whether a lab can start at once")
+    parser.add_argument("--install", action="store_true", help="only install it, or an older one if need be, and print which")
+    parser.add_argument("--installed", action="store_true", help="only show by the exit status whether a lab can start at once")
     parser.add_argument("--nodes", type=int, choices=range(1, NODES_MAX + 1), default=1)
     parser.add_argument("--first", type=int, default=5000, help="the first number that a phone may have")
     parser.add_argument("--numbers", type=int, default=200, help="how many there are")

@@ -91,7 +91,7 @@ class Node:
             await asyncio.sleep(0.01)
 
     async def channels(self) -> list[dict[str, str]]:
-        """What Asterisk says of every channel."""
+        """Asterisk's state of every channel."""
         found = []
         for block in await self.manager.ask("Status", until="StatusComplete"):
             one = dict(block)
@@ -110,7 +110,7 @@ class Node:
         return [value for name, value in block if name == "Output"]
 
     async def do(self, word: str, arguments: list[str]) -> Any:
-        """One command about Asterisk itself, or to a phone; an `Err` is told as a text."""
+        """One command about Asterisk itself, or to a phone; an `Err` is returned as a text."""
         match word, arguments:
             case "phones", [first, count, *mode]:
                 return await self.plug_in(int(first), int(count), set(mode))

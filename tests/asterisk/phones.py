@@ -1,6 +1,6 @@
 """Desk phones and the outside world for one Asterisk: SIP over UDP without audio, any number of phones behind one socket.
 
-They answer, hold and resume when a NOTIFY inside the call says so (`Event: talk`, `Event: hold`), as desk phones do, and pick up
+They answer, hold and resume when a NOTIFY inside the call requests it (`Event: talk`, `Event: hold`), as desk phones do, and pick up
 by themselves when the INVITE asks for it. `Phone.mode` plays phones that are older, busy or broken.
 """
 
@@ -23,11 +23,11 @@ SO_RCVBUFFORCE = 33
 RECEIVE_BYTES = 8 * 1024 * 1024
 # Answers kept for requests that come again.
 ANSWERS_MAX = 20_000
-# What a phone may be told to be, several at a time: `auto` answers by itself, `busy` and `dnd` refuse, `deaf` sends no SIP answer,
+# The modes of a phone, several at a time: `auto` answers by itself, `busy` and `dnd` refuse, `deaf` sends no SIP answer,
 # `manual` ignores a request to pick up by itself; a NOTIFY gets 489 from `plain` and 481 from `brittle`, which ends the call.
 MODES = {"auto", "busy", "dnd", "deaf", "manual", "plain", "brittle"}
 REFUSALS = {"busy": "486 Busy Here", "dnd": "480 Temporarily Unavailable", "unknown": "404 Not Found", "full": "503 Service Unavailable"}
-# An outside number says by its last digit how it behaves; the others answer.
+# An outside number behaves according to its last digit; the others answer.
 OUTSIDE = {"1": "busy", "2": "ring", "3": "unknown", "4": "full"}
 
 # As phones call themselves that understand `Event: talk`, and as others do.
@@ -254,7 +254,7 @@ class Wire(asyncio.DatagramProtocol):
         self.phones: dict[str, Phone] = {}
         # All callers that are not one of the phones.
         self.outside = Phone("outside", self)
-        # Who has called in a storm.
+        # The callers of a storm.
         self.stormy: list[Phone] = []
         # How often each outside number was called.
         self.dialled: Counter[str] = Counter()

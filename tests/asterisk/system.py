@@ -13,7 +13,7 @@ CACHE = Path(os.environ.get("LYNCPIN_ASTERISK_CACHE", "/var/tmp/asterisk-lab"))
 # The long-term version that sites move to, and the one that old sites have.
 SUITES = {22: "sid", 16: "bullseye"}
 PACKAGES = ["asterisk", "asterisk-core-sounds-en"]
-# So many lines of the log tell why an installation failed.
+# Lines of the log that are shown if an installation fails.
 LOG_TAIL = 5
 
 
@@ -88,7 +88,7 @@ def _install(version: int, root: Path, log: int) -> None:
     run("chroot", new, "asterisk", "-V")
     for folder in ["var/cache/apt", "var/lib/apt/lists", "usr/share/doc", "usr/share/man"]:
         shutil.rmtree(new / folder, ignore_errors=True)
-    # What runs in there asks no name server.
+    # Programs in there use no name server.
     (new / "etc/resolv.conf").write_text("")
     new.rename(root)
 

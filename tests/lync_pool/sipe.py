@@ -188,7 +188,7 @@ def sign_in(server: str, folder: str, user: str) -> int:
 
 
 def shown(account: int, contact: str) -> dict[str, str] | None:
-    """What the client shows of a contact."""
+    """A contact as the client shows it."""
     buddy = purple("purple_find_buddy", ctypes.c_void_p, account, contact.encode())
     if not buddy:
         return None

@@ -57,11 +57,11 @@ fn keys_are_for_their_owner_alone() {
 #[test]
 fn existing_files_stop_the_command_before_it_writes() {
     let dir = tempfile::tempdir().unwrap();
-    fs::write(dir.path().join("node-3.key"), "dear to somebody").unwrap();
+    fs::write(dir.path().join("node-3.key"), "must be kept").unwrap();
     let made = certs(dir.path(), &[]);
     assert_eq!(made.status.code(), Some(1));
     assert!(printed(&made).contains("node-3.key is there already"), "{}", printed(&made));
-    assert_eq!(fs::read_to_string(dir.path().join("node-3.key")).unwrap(), "dear to somebody");
+    assert_eq!(fs::read_to_string(dir.path().join("node-3.key")).unwrap(), "must be kept");
     assert_eq!(fs::read_dir(dir.path()).unwrap().count(), 1);
 }
 

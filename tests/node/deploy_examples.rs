@@ -1,5 +1,5 @@
 //! The example files of `deploy/`: the configurations are valid once the certificates exist, and the units are as
-//! restricted as SECURITY.md says.
+//! restricted as described in SECURITY.md.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -57,7 +57,7 @@ fn admin_sections() -> [String; 2] {
 #[test]
 fn the_example_configurations_are_good() {
     let etc = etc();
-    // The pair's balancer checks the nodes' health itself. The warning says that it may do only that.
+    // The pair's balancer checks the nodes' health itself. The warning explains that it may do only that.
     for (file, links, warnings) in [("lyncpin.toml", 2, 0), ("pair.toml", 2, 1), ("witness.toml", 0, 0)] {
         let text = fs::read_to_string(deploy(file)).unwrap();
         let admin = match file {

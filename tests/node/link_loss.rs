@@ -77,7 +77,7 @@ impl Pair {
     }
 }
 
-/// The outcome of a service, as the client knows it.
+/// The outcome of a service, as the client sees it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum ClientOutcome {
     Done,

@@ -35,7 +35,7 @@ fn every_alert_has_an_entry_in_the_runbook_and_every_entry_an_alert() {
     let anchors: Vec<String> = alerts.iter().map(|alert| format!("RUNBOOK.md#{}", alert.to_lowercase())).collect();
     assert_eq!(after(&rules, "runbook: "), anchors, "each alert leads to its entry");
     for entry in runbook.split("\n## ").skip(1) {
-        assert!(entry.lines().skip(1).any(|line| line.len() > 40), "an entry says what to do: {entry}");
+        assert!(entry.lines().skip(1).any(|line| line.len() > 40), "an entry has a remedy: {entry}");
     }
 }
 

@@ -70,7 +70,7 @@ impl Up {
     fn until(&mut self, words: &str) -> String {
         loop {
             let mut line = String::new();
-            assert_ne!(self.output.read_line(&mut line).unwrap(), 0, "it ended before it said {words:?}");
+            assert_ne!(self.output.read_line(&mut line).unwrap(), 0, "it ended before it printed {words:?}");
             self.text += &line;
             if line.contains(words) {
                 return line;

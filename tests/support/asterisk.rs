@@ -13,7 +13,7 @@ const LOOK_EVERY: Duration = Duration::from_millis(5);
 /// Numbers for phones.
 const NUMBERS: std::ops::Range<usize> = 5_000..5_200;
 
-/// Separate nodes for a test. `None`: Asterisk is not installed, and a message says so.
+/// Separate nodes for a test. `None`: Asterisk is not installed, and a message reports it.
 pub fn lab(arguments: &[&str]) -> Option<Lab> {
     let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/asterisk/lab.py");
     let is_installed = || {

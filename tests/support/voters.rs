@@ -21,7 +21,7 @@ pub const PATIENCE: Duration = Duration::from_secs(30);
 /// Extension of the first user.
 pub const FIRST: usize = 10_001;
 pub const PROGRAM: &str = env!("CARGO_BIN_EXE_lyncpin");
-/// Lines that say nothing about a failed test.
+/// Lines that do not help with a failed test.
 const CHATTER: [&str; 3] = ["RaftCore", "session opened", "cannot reach the front end"];
 
 /// Runs a test on this thread, together with the tasks that it starts.

@@ -118,8 +118,7 @@ fn modules_of_these_folders_do_not_import_each_other_in_a_circle() {
 
 #[test]
 fn the_layer_check_sees_every_spelling_of_an_import() {
-    let lib =
-        "// layer 0: words\npub mod sip;\n// layer 1\npub mod machine;\n// layer 2\npub mod cti;\npub mod store;\n";
+    let lib = "// layer 0: messages and settings\npub mod sip;\n// layer 1\npub mod machine;\n// layer 2\npub mod cti;\npub mod store;\n";
     let layers = layers::listed_in(lib);
     let breaches = |path: &str, text: &str| layers::breaches(&Source::of(path, text), &[], &layers).len();
     for up in [
@@ -192,7 +191,7 @@ fn some_libraries_are_used_only_in_their_folder() {
             }
         }
     }
-    fail_if_any("words out of place", &found);
+    fail_if_any("identifiers outside their folder", &found);
 }
 
 #[test]

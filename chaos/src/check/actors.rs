@@ -53,7 +53,7 @@ pub fn check(history: &History) -> Checked {
             breaches.push(Breach::at(
                 at_us,
                 format!(
-                    "{} for user {user} came from node {} (life {}) after node {node} (life {incarnation}) had acted",
+                    "{} for user {user} came from node {} (incarnation {}) after node {node} (incarnation {incarnation}) had acted",
                     asked.service, asked.node, asked.incarnation
                 ),
             ));
@@ -78,7 +78,7 @@ fn check_writers(history: &History) -> Checked {
         writers.dedup_by_key(|(writer, _)| *writer);
         let mut before = BTreeSet::new();
         if let Some((writer, at_us)) = writers.iter().find(|(writer, _)| !before.insert(*writer)) {
-            breaches.push(Breach::at(*at_us, format!("life {writer} wrote {key} again after another one")));
+            breaches.push(Breach::at(*at_us, format!("incarnation {writer} wrote {key} again after another one")));
         }
     }
     (keys.values().map(BTreeMap::len).sum(), breaches)
@@ -101,7 +101,7 @@ mod tests {
     #[test]
     fn an_owner_that_acts_after_its_successor_is_seen() {
         let bad = Golden::default().pbx_asked((1, 1), "10001").pbx_asked((2, 1), "10001").pbx_asked((1, 1), "10001");
-        broken(check, &bad, "came from node 1 (life 1) after node 2");
+        broken(check, &bad, "came from node 1 (incarnation 1) after node 2");
     }
 
     #[test]
@@ -150,6 +150,6 @@ mod tests {
         };
         let taken = wrote(wrote(wrote(Golden::default(), 1, 1), 1, 2), 2, 3);
         holds(check, &taken);
-        broken(check, &wrote(taken, 1, 4), "life 1 wrote k again");
+        broken(check, &wrote(taken, 1, 4), "incarnation 1 wrote k again");
     }
 }

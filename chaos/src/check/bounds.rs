@@ -14,7 +14,7 @@ pub fn check(history: &History) -> Checked {
                 if is > max {
                     breaches.push(Breach::at(
                         entry.at_us,
-                        format!("a request without an end was taken for {is} {what}; at most {max}"),
+                        format!("an endless request was accepted for {is} {what}; at most {max}"),
                     ));
                 }
             }
@@ -71,7 +71,7 @@ mod tests {
     fn a_request_without_an_end_is_cut_off_in_time_and_before_it_is_large() {
         let endless = |ms, bytes| Golden::default().add(What::Endless { ms, bytes });
         holds(check, &endless(10_100, 200_000));
-        broken(check, &endless(14_000, 200_000), "taken for 14000 ms");
+        broken(check, &endless(14_000, 200_000), "accepted for 14000 ms");
         broken(check, &endless(900, 64 << 20), "bytes; at most");
     }
 

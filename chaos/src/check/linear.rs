@@ -86,7 +86,7 @@ fn check_time(calls: &[Call], breach: &mut impl FnMut(&Call, String)) {
         }
         let is_write = matches!(call.op, StoreOp::Write { .. });
         if own < highest || (is_write && own == highest) {
-            breach(call, format!("{:?} {:?} does not know version {highest}", call.op, call.result));
+            breach(call, format!("{:?} {:?} misses version {highest}", call.op, call.result));
         }
     }
 }
@@ -118,8 +118,8 @@ mod tests {
     #[test]
     fn stale_reads_lost_writes_forked_versions_and_phantom_records_are_seen() {
         let one = || Golden::default().store((0, 1), write(0, 10), Version(1));
-        broken(check, &one().store((2, 3), Read, Found(None)), "does not know version 1");
-        broken(check, &one().store((2, 3), write(1, 11), Version(1)), "does not know version 1");
+        broken(check, &one().store((2, 3), Read, Found(None)), "misses version 1");
+        broken(check, &one().store((2, 3), write(1, 11), Version(1)), "misses version 1");
         broken(check, &one().store((0, 2), write(0, 11), Version(2)), "both replaced version 0");
         broken(check, &one().store((2, 3), Read, Found(Some((1, 12)))), "read as 12");
         let refused = Golden::default().store((0, 1), write(0, 10), Refused);

@@ -68,7 +68,7 @@ pub fn check(history: &History) -> Checked {
                 None => {}
             };
             must(true, fault.began_us, "showed");
-            // A later fault of this node hides the end of this one, and in metrics and API one of any node: they tell
+            // A later fault of this node hides the end of this one, and in metrics and API one of any node: they show
             // whether the pair is complete. The fault itself is in this list, too.
             let hides = |other: &&FaultSeen| {
                 (other.shows_at().contains(node) || (by != By::Service && !other.shows_at().is_empty()))

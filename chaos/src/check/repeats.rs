@@ -60,7 +60,7 @@ pub fn check(history: &History) -> Checked {
             && let Some((at_us, ..)) =
                 answers.first().filter(|_| answers.iter().all(|(_, status, _)| *status == DENIED))
         {
-            let what = format!("the end of dialog {call_id}, said again, was answered {DENIED}: it was forgotten");
+            let what = format!("the repeated BYE of dialog {call_id} was answered {DENIED}: it was forgotten");
             breaches.push(Breach::at(*at_us, what));
         }
         if !request.is_question

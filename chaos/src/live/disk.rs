@@ -71,7 +71,7 @@ impl Disk {
                 Err(error) => return Ok(format!("a write to the full disk: {error}")),
             }
         }
-        Ok("the disk takes no byte more".to_owned())
+        Ok("the disk is full".to_owned())
     }
 
     pub fn free(&self) -> Result<(), LiveError> {

@@ -136,7 +136,7 @@ fn reset() -> Result<String, LiveError> {
         Err(error) if !matches!(error.kind(), ErrorKind::WouldBlock | ErrorKind::TimedOut) => {
             Ok(format!("after ss -K: {error}"))
         }
-        _ => Err(LiveError::Unavailable("ss -K: a connection went on")),
+        _ => Err(LiveError::Unavailable("ss -K: a connection stayed open")),
     }
 }
 
@@ -186,10 +186,11 @@ fn world(inside: bool) -> Result<String, LiveError> {
     let was_held = held.try_wait()?.is_none();
     network.remove(rule);
     match held.wait()?.success() && was_held {
-        true => {
-            Ok(format!("{:?} came through; {dropped} frames did not, others late, others when let go", received.trim()))
-        }
-        false => Err(LiveError::Unavailable("held frames: they were not held, or not let go")),
+        true => Ok(format!(
+            "{:?} came through; {dropped} frames did not, others late, others when released",
+            received.trim()
+        )),
+        false => Err(LiveError::Unavailable("held frames: they were not held, or not released")),
     }
 }
 
@@ -237,7 +238,7 @@ fn shim(folder: &Path) -> Result<String, LiveError> {
         .env("LYNCPIN_CHAOS_FSYNC", &order_file)
         .output()?;
     match output.status.success() {
-        false => Ok("a preloaded fsync failed when it was told to".to_owned()),
+        false => Ok("a preloaded fsync failed on request".to_owned()),
         true => Err(LiveError::Unavailable("a preloaded fsync: it was not used")),
     }
 }

@@ -173,7 +173,7 @@ impl Injection {
             }
             Kind::StarveCpu => {
                 let pid = site.node(node)?.pid().ok_or(LiveError::Unavailable("starving a node that is down"))?;
-                let stood = self.counts("times it was found standing still");
+                let stood = self.counts("times it was found stopped");
                 self.undo = Undo::Starved(tokio::spawn(starve(pid, stood)), node);
             }
             Kind::NoFiles => return self.limit(site, node, "nofile"),
@@ -271,7 +271,7 @@ impl Injection {
                 config::certify(&site.folder, node, Validity::Over)?;
                 site.start_node(node)?;
                 self.undo = Undo::Certify(node);
-                return Ok(Some(format!("node {node} was started with a certificate that is over")));
+                return Ok(Some(format!("node {node} was started with an expired certificate")));
             }
             Kind::EventStorm => {}
         }
@@ -301,7 +301,7 @@ impl Injection {
             return Err(LiveError::Unavailable("limiting a node that is down"));
         };
         shell::run(&format!("prlimit --pid {pid} --{what}={value}:"))?;
-        let turned_away = self.counts("connections were turned away so far");
+        let turned_away = self.counts("connections were rejected so far");
         if what != "nofile" {
             self.proof = Proof::Ends(node, Some(pid));
         }

@@ -56,14 +56,14 @@ pub use runs::{free_folder, run};
 
 use std::io;
 
-/// The run could not be made. This says nothing about the product.
+/// The run could not be made. This is no result for the product.
 #[derive(Debug, thiserror::Error)]
 pub enum LiveError {
     #[error(transparent)]
     Io(#[from] io::Error),
     #[error("{command}: {output_text}")]
     Command { command: String, output_text: String },
-    #[error("this machine cannot: {0}; `chaos doctor` tells more")]
+    #[error("this machine cannot: {0}; see `chaos doctor`")]
     Unavailable(&'static str),
     #[error("the simulated PBX does not start: {0}")]
     Pbx(#[from] lyncpin::lab::pbx::StartError),

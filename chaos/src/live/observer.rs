@@ -317,9 +317,9 @@ pub fn in_metrics(looks: &BTreeMap<u32, Look>, node: u32) -> Option<String> {
 pub fn in_api(looks: &BTreeMap<u32, Look>, node: u32) -> Option<String> {
     let name = format!("node{node}");
     let others = looks.iter().filter(|(other, _)| **other != node);
-    let mut says = others.filter_map(|(other, look)| Some((other, &look.cluster.as_ref()?.unwell)));
-    if let Some((other, _)) = says.find(|(_, unwell)| unwell.contains(&name)) {
-        return Some(format!("at node {other} it says nothing, or that it is unwell"));
+    let mut reports = others.filter_map(|(other, look)| Some((other, &look.cluster.as_ref()?.unwell)));
+    if let Some((other, _)) = reports.find(|(_, unwell)| unwell.contains(&name)) {
+        return Some(format!("node {other} reports it as silent or not ready"));
     }
     if !looks.is_empty() && looks.values().all(|look| look.cluster.is_none()) {
         return Some("no node's API answers".to_owned());
@@ -327,7 +327,7 @@ pub fn in_api(looks: &BTreeMap<u32, Look>, node: u32) -> Option<String> {
     match looks.get(&node).map(|own| &own.cluster) {
         Some(None) => Some("its API does not answer".to_owned()),
         Some(Some(Cluster { unwell, .. })) if !unwell.is_empty() => {
-            Some(format!("there {unwell:?} say nothing, or that they are unwell"))
+            Some(format!("it reports {unwell:?} as silent or not ready"))
         }
         _ => None,
     }
@@ -383,8 +383,8 @@ mod tests {
             "the witness has no admin API here"
         );
         let none = BTreeMap::from([(1, Look::default()), (2, Look::default())]);
-        assert!(in_metrics(&none, 3).is_some() && in_api(&none, 3).is_some(), "nobody is left to say it");
-        assert!(in_api(&one, 1).is_some_and(|why| why.contains("at node 2")));
+        assert!(in_metrics(&none, 3).is_some() && in_api(&none, 3).is_some(), "no node is left to report it");
+        assert!(in_api(&one, 1).is_some_and(|why| why.contains("node 2 reports")));
     }
 
     #[test]

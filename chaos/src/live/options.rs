@@ -77,7 +77,7 @@ impl Live {
     /// Default factor for the recovery goals.
     pub const SLACK: u64 = if cfg!(debug_assertions) { 8 } else { 2 };
 
-    /// Parses these words as arguments of `chaos live`.
+    /// Parses these strings as arguments of `chaos live`.
     pub fn of(arguments: impl IntoIterator<Item = String>) -> Result<Self, clap::Error> {
         #[derive(clap::Parser)]
         struct Line {

@@ -203,7 +203,7 @@ impl Phones {
         let began = Instant::now();
         while !exchange.are_in_calls(first..first + others.len())? {
             if began.elapsed() > PATIENCE {
-                return Err(LiveError::Unavailable("let so many phones call each other"));
+                return Err(LiveError::Unavailable("connect this number of calls"));
             }
             tokio::time::sleep(Duration::from_millis(50)).await;
         }

@@ -69,10 +69,10 @@ scenarios! {
         (Upgrade, Next), (Upgrade, Next), (Upgrade, Next), (RaiseLevel, NoNode), (Kill, Owner)];
     "rollback", "an upgrade is interrupted, the owner of the mixed pair is killed, and all go back to the version before", [
         (Upgrade, Next), (UpgradeCut, Next), (Kill, Owner), (RollBack, Next), (RollBack, Next)];
-    "partitions", "both ways, one node from everybody, the witness", [(CutBoth, Owner), (Isolate, Owner), (CutWitness, Witness)];
+    "partitions", "both ways, one node from all others, the witness", [(CutBoth, Owner), (Isolate, Owner), (CutWitness, Witness)];
     "pbx-cut", "the PBX cannot be reached from the owner", [(CutPbx, Owner)];
     "weather", "packets are delayed, lost, overtaken and doubled", [(Delay, Owner), (Loss, Owner), (Reorder, Owner), (Duplicate, Owner)];
-    "old-packets", "all the owner says is held, and let go when another has taken over", [(HoldOld, Owner), (HoldOld, Owner)];
+    "old-packets", "the owner's packets are held until another node has taken over", [(HoldOld, Owner), (HoldOld, Owner)];
     "resets", "all TCP connections of a node are reset", [(Reset, Owner), (Reset, Standby)];
     "firewall", "the owner's firewall rejects the other voters with a reset", [(Firewall, Owner)];
     "slow-link", "one node has a slow link", [(SlowLink, Any)];

@@ -72,7 +72,7 @@ impl Planted {
 
 /// Fails if a bug is not found, or if nodes without it break the same invariant in the same run.
 pub fn prove(names: &[String], is_json: bool) -> anyhow::Result<()> {
-    ensure!(Site::can_create_namespaces(), "needs root, /dev/net/tun, unshare and ip; `chaos doctor` tells more");
+    ensure!(Site::can_create_namespaces(), "needs root, /dev/net/tun, unshare and ip; see `chaos doctor`");
     let dir = std::env::temp_dir().join(format!("lyncpin-planted-{}", std::process::id()));
     let wanted: Vec<&Planted> = ALL.iter().filter(|one| names.is_empty() || names.contains(&one.name())).collect();
     ensure!(!wanted.is_empty(), "there is no such bug");
@@ -148,6 +148,6 @@ fn run(dir: &Path, one: &Planted, bug: Option<Mutant>, seed: u64) -> anyhow::Res
     let verdict = Verdict::open(&folder).with_context(|| folder.display().to_string())?;
     let finding = verdict.findings.into_iter().find(|finding| finding.id == one.breaks);
     let finding = finding.context("no such invariant")?;
-    ensure!(finding.observed > 0, "{} was not looked at in {}", one.breaks, folder.display());
+    ensure!(finding.observed > 0, "{} was not checked in {}", one.breaks, folder.display());
     Ok(finding.breaches.into_iter().map(|breach| breach.what).find(|what| what.contains(one.expected_text)))
 }

@@ -38,7 +38,7 @@ const SEEN_WITHIN: Duration = Duration::from_secs(5);
 pub const CHOICES: [(&str, u32); 4] =
     [("Available", 3_500), ("In a Meeting", 6_500), ("Do Not disturb", 9_500), ("Away from desk", 15_500)];
 
-/// A running contact centre with two servers, and a Lync pool. At first everybody is available.
+/// A running contact centre with two servers, and a Lync pool. At first all people are available.
 pub struct PresenceLab {
     pub centre: PbxLab,
     pub pool: PoolLab,

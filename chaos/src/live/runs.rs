@@ -33,7 +33,7 @@ pub fn run(live: &Live) -> ExitCode {
         let began = Instant::now();
         let (mut code, folder) = live.make(name, seed);
         if live.once_more && Verdict::open(&folder).is_ok_and(|verdict| verdict.is_worth_another_try()) {
-            println!("{name}: the machine stood still, and the run proves nothing: once more");
+            println!("{name}: the machine stalled, so the run is invalid; retrying");
             code = live.make(name, seed).0;
         }
         codes.push((name, code, began.elapsed()));

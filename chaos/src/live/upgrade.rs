@@ -149,8 +149,8 @@ impl Replacement {
         let reasons: Vec<String> = looks
             .iter()
             .map(|(node, look)| match &look.cluster {
-                Some(cluster) => format!("node {node} says {:?}", cluster.not_ready),
-                None => format!("node {node} says nothing that can be read"),
+                Some(cluster) => format!("node {node} reports {:?}", cluster.not_ready),
+                None => format!("node {node} has no readable status"),
             })
             .collect();
         let refused = self.refused.iter().map(|why| format!("the drain was refused: {why}"));

@@ -12,7 +12,7 @@ use crate::history::{By, What};
 /// Interval for reading what the processes use.
 const SAMPLE_EVERY_US: u64 = 500_000;
 /// Texts in the log by which a node reports a damaged or failed store.
-const BAD_STORE: [&str; 4] = ["damaged", "cannot be written", "set aside", "does not fit"];
+const BAD_STORE: [&str; 5] = ["damaged", "cannot be written", "set aside", "does not fit", "its checksum"];
 
 /// A fault that must become visible. It is watched until its end is visible, too.
 struct Expected {
@@ -87,7 +87,13 @@ impl Watch {
             }
             if one.is_shown && one.is_healed && !one.is_cleared && one.is_healthy(site, &signs) {
                 one.is_cleared = true;
-                site.recorder.add(What::Notice { fault, node, shown: false, how: "it is well again".to_owned(), by });
+                site.recorder.add(What::Notice {
+                    fault,
+                    node,
+                    shown: false,
+                    how: "it is healthy again".to_owned(),
+                    by,
+                });
             }
         }
     }

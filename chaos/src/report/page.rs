@@ -222,12 +222,12 @@ fn user_of(what: &What) -> Option<&str> {
     }
 }
 
-/// The observer, and the observation in words.
+/// The observer, and the observation as text.
 fn sentence(what: &What) -> (&'static str, String) {
     match what {
         What::Phase { phase } => ("conductor", format!("phase: {phase:?}")),
         What::Process { node, incarnation, turn } => {
-            ("conductor", format!("process of node {node}, life {incarnation}: {turn:?}"))
+            ("conductor", format!("process of node {node}, incarnation {incarnation}: {turn:?}"))
         }
         What::Health { node, serves } => {
             ("watcher", format!("node {node} {}", if *serves { "serves" } else { "does not serve" }))
@@ -263,7 +263,7 @@ fn sentence(what: &What) -> (&'static str, String) {
         What::Broke { user, detail, .. } => ("client", format!("{user}: the gateway broke a rule: {detail}")),
         What::Asked(asked) => {
             let done = if asked.was_done { "done" } else { "refused" };
-            ("PBX", format!("node {} (life {}) asked {}: {done}", asked.node, asked.incarnation, asked.service))
+            ("PBX", format!("node {} (incarnation {}) sent {}: {done}", asked.node, asked.incarnation, asked.service))
         }
         What::PbxEvent { user, event, call, .. } => ("PBX", format!("sent to {user}: {event} of call {call}")),
         other => ("", format!("{other:?}")),

@@ -37,9 +37,9 @@ impl Fault {
     }
 }
 
-/// Delay of a farewell.
+/// Delay of a stop notice.
 const STOP_NOTICE_US: std::ops::Range<u64> = 500..4_000;
-/// How many of a thousand killed processes end without a farewell, because the process that
+/// How many of a thousand killed processes exit without a stop notice, because the process that
 /// watched them was killed, too.
 const SILENT_PERMILLE: u64 = 250;
 
@@ -126,7 +126,7 @@ impl World {
         let incarnation = self.machine(node).borrow().running().and_then(|running| running.incarnation.get());
         self.stop(node);
         if random::happens(SILENT_PERMILLE) {
-            return log_line!(self.run_log, "node {node} ends without a farewell");
+            return log_line!(self.run_log, "node {node} exits without a stop notice");
         }
         for other in ALL.into_iter().filter(|other| *other != node) {
             if self.net.is_cut(node, other) || self.net.is_cut(other, node) {
@@ -150,10 +150,7 @@ impl World {
         let lost = machine.disk.cut_power(random::within(0..unsynced as u64 + 1) as usize);
         machine.disk.lie(false);
         if lost > 0 && !mutant(Mutant::NoFsync) {
-            log_line!(
-                self.run_log,
-                "node {node} lost {lost} writes that were said to be durable; it does not vote with that store"
-            );
+            log_line!(self.run_log, "node {node} lost {lost} acknowledged writes; it does not vote with that store");
             machine.replace_store();
         }
     }

@@ -112,7 +112,7 @@ impl World {
                 }
             })
             .collect();
-        format!("not well {CONVERGENCE_MS} ms after the last fault: {}", nodes.join("; "))
+        format!("not healthy {CONVERGENCE_MS} ms after the last fault: {}", nodes.join("; "))
     }
 
     /// Users whose view differs from the PBX's.

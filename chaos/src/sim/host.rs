@@ -235,7 +235,7 @@ impl Machine {
             Err(why) => return Some(format!("node {} could not read its store: {why}", self.number)),
         };
         let known = ends(running.log.clone());
-        (found != known).then(|| format!("node {} knows a log of {known:?}, its store holds {found:?}", self.number))
+        (found != known).then(|| format!("node {} reports a log of {known:?}, its store holds {found:?}", self.number))
     }
 
     pub fn pause(&self, pauses: bool) {

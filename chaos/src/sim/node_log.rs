@@ -1,4 +1,4 @@
-//! Copies the log lines of the product's actors into the story of a run.
+//! Copies the log lines of the product's actors into the log of a run.
 
 use std::cell::{Cell, RefCell};
 use std::fmt::{Debug, Write};
@@ -16,7 +16,7 @@ thread_local! {
     static MACHINE: Cell<u64> = const { Cell::new(0) };
 }
 
-/// A run begins on this thread. Its lines are copied if its story is kept.
+/// A run begins on this thread. Its lines are copied if its log is kept.
 pub fn copy_to(run_log: &RunLog) {
     RUN_LOG.set(run_log.is_kept().then(|| run_log.clone()));
     // For the whole process, because `tracing` caches which lines are wanted across threads. Err: it is set already.

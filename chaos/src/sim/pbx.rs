@@ -17,7 +17,7 @@ use super::random;
 use super::run_log::{RunLog, log_line};
 use crate::history::{Asked, What};
 
-/// The sender of a service. A PBX knows the machine from its address; only the simulation knows the incarnation.
+/// The sender of a service. A PBX sees only the machine's address; the incarnation is for the checks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Origin {
     pub machine: u64,
@@ -220,7 +220,7 @@ impl State {
                 let (machine, incarnation) = (origin.machine, origin.incarnation);
                 log_line!(
                     self.run_log,
-                    "PBX   {} of {session} by node {machine} life {incarnation}: done {is_done}",
+                    "PBX   {} of {session} by node {machine} incarnation {incarnation}: done {is_done}",
                     describe(&service)
                 );
                 // Recorded with the time at which the node sent it: that is the order of acts,

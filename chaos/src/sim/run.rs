@@ -56,7 +56,7 @@ pub struct Outcome {
     #[serde(skip)]
     #[serde(rename = "story")]
     pub run_log: Vec<String>,
-    /// Kept only together with the story.
+    /// Kept only together with the log.
     #[serde(skip)]
     pub history: Option<History>,
 }

@@ -10,7 +10,7 @@ use tokio::time::Instant;
 /// Maximum number of stored lines. The hash covers all of them.
 const LINES_MAX: usize = 20_000;
 
-/// Clones share the story.
+/// Clones share the log.
 #[derive(Clone)]
 pub struct RunLog(Rc<RefCell<Inner>>);
 
@@ -38,7 +38,7 @@ impl RunLog {
         self.keep(line);
     }
 
-    /// Adds a line that exists only in runs whose story is kept. The hash does not cover it.
+    /// Adds a line that exists only in runs whose log is kept. The hash does not cover it.
     pub fn annotate(&self, what: fmt::Arguments<'_>) {
         self.keep(self.line(what));
     }
@@ -62,7 +62,7 @@ impl RunLog {
         self.0.borrow().lines.clone()
     }
 
-    /// A hash that is equal for equal stories.
+    /// A hash that is equal for equal logs.
     pub fn fingerprint(&self) -> u64 {
         self.0.borrow().hash.finish()
     }

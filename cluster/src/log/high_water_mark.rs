@@ -73,7 +73,7 @@ impl HighWaterMark {
     pub fn check(&self, vote: Option<Vote>, last: Option<LogId>) -> Result<(), OpenError> {
         let (promised, held) = (self.now(), Promises::of(vote, last));
         if held.vote < promised.vote {
-            return Err(OpenError::Damaged(format!("it voted {:?} and knows {:?}", promised.vote, held.vote)));
+            return Err(OpenError::Damaged(format!("it voted {:?} and its store has {:?}", promised.vote, held.vote)));
         }
         if held.last < promised.last {
             return Err(OpenError::Damaged(format!(

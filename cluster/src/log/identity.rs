@@ -50,7 +50,7 @@ impl Identity {
                 let kept: IdentityFile = serde_json::from_slice(&bytes)
                     .map_err(|why| OpenError::Damaged(format!("{IDENTITY} cannot be read: {why}")))?;
                 if kept.checksum != kept.identity.checksum() {
-                    return Err(OpenError::Damaged(format!("{IDENTITY} does not fit its checksum")));
+                    return Err(OpenError::Damaged(format!("{IDENTITY} does not match its checksum")));
                 }
                 Ok(Some(kept.identity))
             }

@@ -15,7 +15,7 @@ use super::files::FileDisk;
 use super::fragments::{IN_FILES, Name, delete, put, read_one};
 use super::sled::SledDisk;
 
-/// The feature level from which on the log is in files. No version that knows only lower levels can read them.
+/// The feature level from which on the log is in files. Versions of lower levels cannot read them.
 pub const FILES_SINCE: u32 = 3;
 /// The size of a copied batch, and the number of keys that are removed at once.
 const BATCH_BYTES: usize = 1024 * 1024;

@@ -73,19 +73,19 @@ impl Segments {
 /// The entries of a segment.
 pub fn decode(segment: &[u8]) -> io::Result<Vec<&[u8]>> {
     let invalid = |why: &str| io::Error::new(io::ErrorKind::InvalidData, why.to_owned());
-    let (version, mut rest) = segment.split_first().ok_or_else(|| invalid("a run of nothing"))?;
+    let (version, mut rest) = segment.split_first().ok_or_else(|| invalid("an empty segment"))?;
     if *version != VERSION {
-        return Err(invalid(&format!("runs of form {version}, this version of Lyncpin reads {VERSION}")));
+        return Err(invalid(&format!("segments of format {version}, this version of Lyncpin reads {VERSION}")));
     }
     let mut entries = Vec::new();
     while let Some((length, behind)) = rest.split_first_chunk() {
         let (entry, behind) = behind
             .split_at_checked(u32::from_be_bytes(*length) as usize)
-            .ok_or_else(|| invalid("a run is cut short"))?;
+            .ok_or_else(|| invalid("a segment is truncated"))?;
         entries.push(entry);
         rest = behind;
     }
-    if rest.is_empty() && !entries.is_empty() { Ok(entries) } else { Err(invalid("a run is cut short")) }
+    if rest.is_empty() && !entries.is_empty() { Ok(entries) } else { Err(invalid("a segment is truncated")) }
 }
 
 #[cfg(test)]

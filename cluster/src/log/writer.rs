@@ -236,7 +236,7 @@ impl Writer {
             && !mutant(Mutant::DiskErrorIgnored)
         {
             let why = error.to_string();
-            tracing::error!(%error, "the record store cannot be written; this node stops, so that it promises nothing more");
+            tracing::error!(%error, "the record store cannot be written; this node stops, so that it acknowledges nothing more");
             self.failure_sender.send_replace(Some(why.clone()));
             self.failed = Some(why);
         }

@@ -1,4 +1,4 @@
-//! Stopping a voter: in order with a farewell, at once, or after a failure.
+//! Stopping a voter: in order with a stop notice, at once, or after a failure.
 
 use std::sync::PoisonError;
 
@@ -9,7 +9,7 @@ use crate::stop_notice::{self, ExitMessage};
 use crate::wire::StopNotice;
 
 impl Node {
-    /// Hands over the leadership if this node has it, stops, and sends a farewell: the others need
+    /// Hands over the leadership if this node has it, stops, and sends a stop notice: the others need
     /// not wait for its lease.
     pub async fn stop(&self) {
         let others = self.voters();

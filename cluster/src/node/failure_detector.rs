@@ -1,6 +1,6 @@
 //! Detects failed nodes, and fences them.
 //!
-//! A node has failed when it has sent its farewell or when its lease has expired. Lost or refused connections prove
+//! A node has failed when it has sent its stop notice or its lease has expired. Lost or refused connections prove
 //! nothing: firewalls cause them, too.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -34,7 +34,7 @@ const CAMPAIGN_TURN_MS: u64 = 20;
 
 struct FailureDetector {
     local: Arc<LocalNode>,
-    /// Incarnations that have sent their farewell. A restarted node has another one.
+    /// Incarnations that have sent their stop notice. A restarted node has another one.
     ended: BTreeSet<Incarnation>,
     /// When each incarnation last answered, or was first seen. Counted while this node leads.
     seen: BTreeMap<Incarnation, Instant>,
@@ -70,12 +70,12 @@ pub async fn watch(local: Arc<LocalNode>, mut stop_notices: mpsc::Receiver<(u64,
 }
 
 impl FailureDetector {
-    /// A node has sent its farewell. If it led, an election starts at once, although its lease is still valid: the
+    /// A node has sent its stop notice. If it led, an election starts at once, although its lease is still valid: the
     /// lease protects against a leader that may still act, and this one does not.
     async fn left(&mut self, id: u64, stop_notice: StopNotice) {
         let name = self.local.voters().get(&id).map(|voter| voter.name.clone());
         let members = self.local.replica().members();
-        // A farewell counts only for the sender's own incarnation. A restarted node has a new one.
+        // A stop notice counts only for the sender's own incarnation. A restarted node has a new one.
         match members.iter().find(|member| Some(&*member.node) == name.as_deref()) {
             Some(member) if Some(member.incarnation) == stop_notice.incarnation => {
                 _ = self.ended.insert(member.incarnation)
@@ -193,8 +193,8 @@ impl FailureDetector {
                 self.local.set_lost(incarnation, Instant::now().checked_sub(silence).unwrap_or_else(Instant::now));
                 let command = Command::Fence { incarnation, successor };
                 let why = match (id, has_left) {
-                    (None, _) => "it is no voter any more",
-                    (_, true) => "it has said farewell",
+                    (None, _) => "it is no longer a voter",
+                    (_, true) => "it has sent its stop notice",
                     _ => "it is silent",
                 };
                 // With a time limit: one slow fence must not block the detector.
@@ -203,7 +203,7 @@ impl FailureDetector {
                         tracing::warn!(%node, %incarnation, moved, why, "a node was fenced; its records are ours");
                     }
                     other if self.unfenced.insert(incarnation) => {
-                        tracing::warn!(%node, %incarnation, why, ?other, "a node could not be fenced; it is tried until it can");
+                        tracing::warn!(%node, %incarnation, why, ?other, "a node could not be fenced; retrying");
                     }
                     _ => {}
                 }

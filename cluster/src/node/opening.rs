@@ -35,7 +35,7 @@ pub(super) struct Opened {
     pub damaged: Option<(String, PathBuf)>,
 }
 
-/// Opens the store of this seat, or creates one. A process that is stopping may still hold its lock for a moment.
+/// Opens the store of this node, or creates one. A process that is stopping may still hold its lock for a moment.
 pub(super) async fn open(folder: &Path, cluster_id: &str, own_number: u64) -> Result<Opened, StartError> {
     let mut damaged = None;
     let mut turn = 0;
@@ -115,13 +115,13 @@ pub(super) async fn replace_unused(
     Err(StartError::InUse { folder: folder.to_owned() })
 }
 
-/// Links to the voters with the other seats, for a node that does not know their ids yet.
+/// Links to the voters with the other node numbers, for a node that does not have their ids yet.
 pub(super) struct Discovery(Vec<Link>);
 
 /// The reports of the other voters.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Discovered {
-    /// All of them have empty stores. The nodes with these birth numbers found the cluster; all
+    /// All of them have empty stores. The nodes with these boot nonces found the cluster; all
     /// support this feature level.
     AllBlank { boot_nonces: BTreeSet<u64>, understand: u32 },
     /// The cluster exists.

@@ -111,7 +111,7 @@ impl Shared {
         let (mut stream, names) = self.security.accept(socket).await?;
         let first = wire::read(&mut stream, HELLO_BYTES_MAX).await?.ok_or(io::ErrorKind::UnexpectedEof)?;
         if Kind::of(first.kind) != Some(Kind::Hello) {
-            return Err(io::Error::new(io::ErrorKind::InvalidData, "it did not say who it is"));
+            return Err(io::Error::new(io::ErrorKind::InvalidData, "it did not identify itself"));
         }
         let hello: Hello = wire::decode(&first.body)?;
         let is_named = names.as_ref().is_none_or(|names| names.contains(&node_name(hello.from)));
@@ -138,11 +138,11 @@ impl Shared {
         }
     }
 
-    /// Whether this node already takes part, other than by founding the cluster with the node of this birth number.
+    /// Whether this node already takes part, other than by founding the cluster with the node of this boot nonce.
     fn takes_part_without(&self, boot_nonce: u64) -> bool {
         let service = self.service.borrow();
         let begun = service.as_ref().map(|service| &service.begun_with);
-        // Without a birth number, this node had a store when it started.
+        // Without a boot nonce, this node had a store when it started.
         self.own.boot_nonce == 0
             || begun.is_some_and(|begun| begun.as_ref().is_none_or(|begun| !begun.contains(&boot_nonce)))
     }

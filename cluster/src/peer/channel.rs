@@ -56,7 +56,7 @@ impl Channel {
         };
         if self.outbox.try_send(wire::frame(kind, id, body)).is_err() {
             self.asked.forget(id);
-            return Err(not_sent("too much waits for the connection"));
+            return Err(not_sent("the connection's queue is full"));
         }
         match timeout_at(deadline, receiver).await {
             Ok(Ok(frame)) => Ok(frame),

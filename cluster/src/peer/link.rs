@@ -158,7 +158,7 @@ impl Link {
             Some(Kind::Failed) => {
                 Err(AskError::Refused { to, why: String::from_utf8_lossy(&answer.body).into_owned() })
             }
-            _ => Err(AskError::Refused { to, why: "it does not know the question".to_owned() }),
+            _ => Err(AskError::Refused { to, why: "it does not support this request".to_owned() }),
         }
     }
 }

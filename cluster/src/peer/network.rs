@@ -45,7 +45,7 @@ struct Shared {
     epochs: watch::Sender<u64>,
     open: Mutex<BTreeMap<(u64, Purpose), Link>>,
     addresses: Mutex<BTreeMap<u64, String>>,
-    /// Addresses by seat, from this node's configuration. They take precedence over those in the membership.
+    /// Addresses by node number, from this node's configuration. They take precedence over those in the membership.
     configured: BTreeMap<u64, String>,
     /// Whether these links belong to a running voter, which answers requests over them.
     is_voter: bool,
@@ -64,7 +64,7 @@ impl Links {
         Self::build(security, hello, stop_notices, BTreeMap::new(), false)
     }
 
-    /// The links of a voter. `configured`: addresses by seat, from its configuration.
+    /// The links of a voter. `configured`: addresses by node number, from its configuration.
     pub fn with(
         security: Security,
         hello: Hello,
@@ -115,8 +115,8 @@ impl Links {
         gone.iter().filter_map(|key| open.remove(key)).for_each(|link| link.close());
     }
 
-    /// A link to the voter with this seat, whatever its id. For a node with an empty store, which
-    /// does not know any ids.
+    /// A link to the voter with this node number, whatever its id. For a node with an empty store, which
+    /// has no ids yet.
     pub fn link_to_number(&self, node_number: u64, address: &str) -> Link {
         let link = Link::new(LinkOptions {
             to: node_number,
@@ -170,7 +170,7 @@ impl Links {
         &self.0.inbound
     }
 
-    /// Another voter has sent its farewell.
+    /// Another voter has sent its stop notice.
     pub(super) fn left(&self, id: u64, stop_notice: StopNotice) {
         // Err: the queue is full. The voter is fenced when its lease has expired.
         let _ = self.0.stop_notices.try_send((id, stop_notice));

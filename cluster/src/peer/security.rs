@@ -16,7 +16,7 @@ use x509_parser::prelude::{FromDer, GeneralName, X509Certificate};
 
 use crate::membership::node_number;
 
-/// The DNS name that a voter's certificate must contain. It depends on the seat only.
+/// The DNS name that a voter's certificate must contain. It depends on the node number only.
 pub fn node_name(id: u64) -> String {
     format!("node-{}.lyncpin.internal", node_number(id))
 }

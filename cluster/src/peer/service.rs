@@ -32,7 +32,7 @@ pub struct Service {
     pub replica: Replica,
     pub relay: Arc<dyn Relay>,
     pub links: Links,
-    /// Birth numbers of the nodes with which this one founded the cluster; `None`: it did not found one.
+    /// Boot nonces of the nodes with which this one founded the cluster; `None`: it did not found one.
     pub begun_with: Option<BTreeSet<u64>>,
 }
 
@@ -59,7 +59,7 @@ impl Answering {
     pub(super) async fn take(&mut self, frame: Frame) -> io::Result<()> {
         while self.work.try_join_next().is_some() {}
         if self.is_blank && Kind::of(frame.kind) != Some(Kind::Membership) {
-            return Err(io::Error::other("it has no store and asked more than to be taken in"));
+            return Err(io::Error::other("it has no store and may only ask to join"));
         }
         let outbox = self.outbox.upgrade().ok_or(io::ErrorKind::BrokenPipe)?;
         if let Some(answer) = snapshot(&self.service, &frame, &mut self.arriving).await {
@@ -183,7 +183,7 @@ async fn answer(service: &Service, from: u64, frame: Frame) -> Vec<u8> {
                 if membership::node_number(id) != membership::node_number(from)
                     && !membership::voters_of(&service.replica).contains(&from) =>
             {
-                Err(format!("node {from} asks for another seat"))
+                Err(format!("node {from} asks to join under another node number"))
             }
             Ok(change @ Change::Admit { .. }) => {
                 let changed = membership::change(&service.replica, &service.links, change).await;

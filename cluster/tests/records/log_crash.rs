@@ -173,7 +173,7 @@ async fn a_crash_between_any_two_writes_leaves_a_clean_store() {
         let mut log = Log::open(failing.clone(), None, Mode::Inline).unwrap();
         let end = live(&mut log, &snapshots, &mut acknowledged).await;
         let mut log = Log::open(Arc::new(disk.clone()), None, Mode::Inline)
-            .unwrap_or_else(|why| panic!("death at commit {commits}: {why}"));
+            .unwrap_or_else(|why| panic!("crash at commit {commits}: {why}"));
         let state = log.get_log_state().await.unwrap();
         // The interrupted write may be there or not. A truncation that was not acknowledged may be done.
         let last = state.last_log_id.map(|id| id.index());
@@ -202,8 +202,8 @@ async fn a_crash_between_any_two_writes_leaves_a_clean_store() {
         let kept: BTreeSet<u64> = entries(&log).await.iter().map(|entry| entry.index()).collect();
         // Entries are stored in segments. After a purge, the segment with the first kept entry may still be there.
         let remains = indexes.iter().filter(|index| !kept.contains(index)).count();
-        assert!(remains <= 1 && indexes.last() <= kept.last(), "death at commit {commits}: {indexes:?} of {kept:?}");
-        assert!(numbers.len() <= 1, "death at commit {commits}: remains of snapshots {numbers:?}");
+        assert!(remains <= 1 && indexes.last() <= kept.last(), "crash at commit {commits}: {indexes:?} of {kept:?}");
+        assert!(numbers.len() <= 1, "crash at commit {commits}: remains of snapshots {numbers:?}");
         if end.is_ok() {
             break;
         }

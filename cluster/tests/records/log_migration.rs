@@ -173,7 +173,7 @@ async fn an_older_version_does_not_vote_with_a_store_whose_log_was_moved() {
     fill(&mut log).await;
     log.close().await;
     drop(log);
-    // An older version does not know the key that says where the log is.
+    // An older version ignores the key with the location of the log.
     sled_in(folder.path()).commit(&[Write::Delete(b"f\0\0".to_vec())]).unwrap();
     assert!(matches!(reopened(folder.path(), &identity), Err(OpenError::Damaged(_))));
 }

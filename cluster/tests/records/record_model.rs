@@ -122,7 +122,7 @@ impl Oracle {
                 let (claims, body) = (claims.clone(), body.clone());
                 self.records.push(Record { key, owner: incarnation, version, claims, body });
             }
-            Change::Amend { .. } => unreachable!("the oracle is told whole bodies"),
+            Change::Amend { .. } => unreachable!("the oracle gets whole bodies"),
             Change::Delete { .. } => self.records.retain(|record| record.key != key),
             Change::Take { .. } => {
                 for record in self.records.iter_mut().filter(|record| record.key == key) {
@@ -268,7 +268,7 @@ fn check_invariants(
     match (command, reply) {
         (Command::Join { node }, Reply::Joined { incarnation, .. }) => {
             prop_assert!(incarnation.0 > history.granted, "granted twice");
-            prop_assert!(!history.fenced.contains(incarnation), "fenced before it lived");
+            prop_assert!(!history.fenced.contains(incarnation), "fenced before it joined");
             history.fenced.extend(history.nodes.insert(node.to_string(), *incarnation));
             history.granted = incarnation.0;
         }

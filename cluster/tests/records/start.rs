@@ -42,7 +42,7 @@ struct Untouched;
 
 impl ChunkSource for Untouched {
     fn chunk(&self, number: u32) -> io::Result<Option<Vec<u8>>> {
-        panic!("chunk {number} is read though nobody takes the snapshot");
+        panic!("chunk {number} is read although no voter receives the snapshot");
     }
 }
 

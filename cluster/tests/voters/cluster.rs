@@ -112,7 +112,7 @@ async fn a_leader_that_others_cannot_connect_to_keeps_its_records_and_takes_thei
     let b = lab.node(2).join().await.unwrap();
     let version = put(lab.node(1), a, "session/1", 0).await.unwrap();
     // The process that watches the leader has connections of its own, over which it answers no requests.
-    let watch = lab.node(1).exit_message().expect("it has a life");
+    let watch = lab.node(1).exit_message().expect("it has an incarnation");
     let watching = tokio::spawn(async move { watch.send_after(Security::Loopback, std::future::pending()).await });
     sleep(Timers::DEFAULT.lease()).await;
     lab.wires[&(2, 1)].reject();
@@ -315,7 +315,7 @@ async fn a_former_leader_starts_no_election_after_a_transfer() {
         let _ = lab.node(1).hand_over(2).await;
     };
     let looking = async {
-        lab.until("the leader has voted for its heir", || (term() > before).then_some(())).await;
+        lab.until("the leader has voted for its successor", || (term() > before).then_some(())).await;
         let began = Instant::now();
         sleep(Duration::from_millis(60)).await;
         // If the machine paused meanwhile, another election is justified.
@@ -350,14 +350,14 @@ async fn a_recovered_node_starts_a_new_epoch_and_rejects_the_old_voters() {
     lab.lead(1).await;
     assert_eq!(lab.node(1).replica().scan("session/").len(), 20);
     sleep(Timers::DEFAULT.lease() * 4).await;
-    assert!(lab.node(1).may_act(), "it needs nobody");
+    assert!(lab.node(1).may_act(), "it needs no other voter");
     let next = lab.node(1).join().await.unwrap();
     put(lab.node(1), next, "session/new", 0).await.unwrap();
     // The old side could elect a leader of its own. Each of its nodes learns that the cluster went
     // on without it, and exits.
     let old = tokio::join!(lab.try_node(2), lab.try_node(3));
     for old in [old.0.unwrap(), old.1.unwrap()] {
-        // It knows only its former members, so a node of the new epoch must inform it.
+        // It has only its former members, so a node of the new epoch must inform it.
         let mut failed = old.failed();
         let why = timeout(PATIENCE, failed.wait_for(Option::is_some)).await.unwrap().unwrap().clone();
         assert!(why.as_ref().is_some_and(|why| why.contains("epoch 1")), "{why:?}");
@@ -426,6 +426,7 @@ async fn a_node_whose_raft_task_has_ended_reports_a_fatal_error() {
     let mut failed = lab.node(2).failed();
     assert!(failed.borrow().is_none());
     lab.node(2).replica().stop().await;
-    let why = timeout(PATIENCE, failed.wait_for(Option::is_some)).await.expect("it says so").unwrap().clone();
+    let why =
+        timeout(PATIENCE, failed.wait_for(Option::is_some)).await.expect("it reports the failure").unwrap().clone();
     assert!(why.as_deref().is_some_and(|why| why.starts_with("consensus has ended")), "{why:?}");
 }

@@ -12,7 +12,7 @@ use crate::lab::{Lab, PATIENCE, put};
 const CALLERS: usize = 50;
 
 /// As many callers as [`CALLERS`] change a record each, at the same time. Before that, node 2 has taken one of the
-/// records, and the callers do not know it. Returns the number of entries in the log.
+/// records, unnoticed by the callers. Returns the number of entries in the log.
 async fn change_at_once(lab: &Lab, own: Incarnation, other: Incarnation) -> usize {
     let (leader, taken) = (lab.node(1), CALLERS / 2);
     let keys: Vec<String> = (0..CALLERS).map(|n| format!("session/{own}.{n}")).collect();

@@ -83,7 +83,7 @@ async fn a_voter_without_others_may_act_permanently() {
     put(lab.node(1), a, "session/1", 0).await.unwrap();
 }
 
-/// A second process with a seat's certificate must not replace the running voter.
+/// A second process with a node's certificate must not replace the running voter.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_node_number_of_a_running_voter_is_not_reassigned() {
     let lab = Lab::start().await;
@@ -98,7 +98,7 @@ async fn the_node_number_of_a_running_voter_is_not_reassigned() {
     assert_eq!(lab.node(1).voters().into_keys().collect::<Vec<_>>(), [1, 2, 3]);
 }
 
-/// Regression: a voter that had replaced another kept its seat's first id after it lost its store. With an empty
+/// Regression: a voter that had replaced another kept its first id after it lost its store. With an empty
 /// store it voted for a leader that lacked entries which it had helped to commit.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_added_voter_may_lose_its_store_repeatedly() {
@@ -189,7 +189,7 @@ async fn a_running_or_needed_voter_is_not_removed() {
     for needed in [1, 3] {
         // For a moment the lost one may still answer.
         let is_needed = async {
-            while !refused(&lab, needed).await.contains("too few would be left that live") {
+            while !refused(&lab, needed).await.contains("too few voters would be running") {
                 sleep(Duration::from_millis(20)).await;
             }
         };

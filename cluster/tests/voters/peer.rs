@@ -153,7 +153,7 @@ async fn voters_of_one_authority_connect_and_replies_match_their_requests() {
     }
     assert!(matches!(request(&link, b"fail").await, Err(AskError::Refused { why, .. }) if why == "no"));
     let unknown = link.ask(Kind::Answer, b"", PATIENCE).await;
-    assert!(matches!(unknown, Err(AskError::Refused { .. })), "a kind it does not know is answered so: {unknown:?}");
+    assert!(matches!(unknown, Err(AskError::Refused { .. })), "an unknown kind gets this reply: {unknown:?}");
     assert_eq!(link.peer_hello().unwrap().from, 1);
     listening.acceptor.stop().await;
 }
@@ -195,7 +195,10 @@ async fn no_request_of_two_hundred_intruders_is_handled() {
     }
     assert_eq!(listening.peer_hello(), 0);
     let (_b, two) = authority.voter(&node_name(2), &authority, always);
-    assert!(request(&listening.link(two, hello(2, 1)), b"x").await.is_ok(), "the good one is heard after all of them");
+    assert!(
+        request(&listening.link(two, hello(2, 1)), b"x").await.is_ok(),
+        "the good one is handled after all of them"
+    );
     assert_eq!(listening.peer_hello(), 1);
 }
 
@@ -246,7 +249,7 @@ async fn unauthenticated_connections_are_bounded_and_time_out() {
     let mut turned_away = 0;
     for stream in &mut crowd {
         let mut byte = [0];
-        let read = tokio::time::timeout(PATIENCE, stream.read(&mut byte)).await.expect("nobody waits for ever");
+        let read = tokio::time::timeout(PATIENCE, stream.read(&mut byte)).await.expect("no request waits permanently");
         turned_away += usize::from(matches!(read, Ok(0) | Err(_)));
     }
     assert_eq!(turned_away, 200, "the patient ones after their time");
@@ -306,5 +309,8 @@ async fn a_node_starts_while_a_peers_name_does_not_resolve() {
     let away = [(2, "node2.invalid:6001")];
     start(folder.path(), &security, &away).await.expect("its store is whole").halt().await;
     let plain = start(folder.path(), &Security::Loopback, &away).await.map(|node| node.id());
-    assert!(matches!(plain, Err(StartError::PlainBeyondLoopback { .. })), "who knows where that is: {plain:?}");
+    assert!(
+        matches!(plain, Err(StartError::PlainBeyondLoopback { .. })),
+        "a name may resolve to any machine: {plain:?}"
+    );
 }

@@ -107,7 +107,7 @@ public final class Bridge {
         return 0;
     }
 
-    /** Who connects meanwhile gets the same answer, so that the gateway goes on showing the reason. */
+    /** Later connections get the same answer, so that the gateway keeps showing the reason. */
     private void refuseAgain() {
         while (true) {
             try {
@@ -115,7 +115,7 @@ public final class Bridge {
                 new Session(next, lines, null, pool, timer, login, next::close).run();
                 next.close();
             } catch (IOException why) {
-                Log.warn("the gateway cannot be told the reason again: " + why.getMessage());
+                Log.warn("the gateway cannot be sent the reason again: " + why.getMessage());
                 return;
             }
         }
@@ -140,12 +140,12 @@ public final class Bridge {
             String words = Failures.login(settings, why);
             Log.error(words);
             login.completeExceptionally(new IOException(words));
-            // Time for the refusal to be said.
+            // Time for the refusal to be sent.
             timer.schedule(over::countDown, 5, TimeUnit.SECONDS);
         }
     }
 
-    /** The gateway gives up a service after its request_timeout_ms; the library must know before. Its traces hold numbers. */
+    /** The gateway gives up a service after its request_timeout_ms; the library must time out first. Its traces hold numbers. */
     private static void tune(JtapiPeer peer) {
         try {
             Object properties = Cisco.call(peer, "CiscoJtapiPeer.getJtapiProperties");

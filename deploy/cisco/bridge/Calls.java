@@ -33,7 +33,7 @@ import javax.telephony.callcontrol.events.CallCtlTermConnRingingEv;
 import javax.telephony.callcontrol.events.CallCtlTermConnTalkingEv;
 
 /**
- * The calls of the watched lines. Events change what is known of a call; then each line's monitors are told what is new for them. So they
+ * The calls of the watched lines. Events change what is known of a call; then each line's monitors receive what is new for them. So they
  * learn the same whatever the order in which CUCM reports the parties.
  */
 final class Calls {
@@ -46,7 +46,7 @@ final class Calls {
     private final Map<Call, Begun> begun = new HashMap<>();
     private final Map<Call, Joining> joining = new HashMap<>();
 
-    /** What a service said of the call it places. */
+    /** A service's data about the call it places. */
     record Begun(String by, String dialled, String correlator) {}
 
     Calls(Lines lines) {
@@ -54,7 +54,7 @@ final class Calls {
         this.reports = new Reports(lines);
     }
 
-    /** To be said before the call is placed. */
+    /** Must be called before the call is placed. */
     void begins(Call call, Begun how) {
         synchronized (lines) {
             begun.put(call, how);
@@ -101,7 +101,7 @@ final class Calls {
         }
     }
 
-    /** After a line was opened the library reports its calls one by one; nothing tells when it is done. */
+    /** After a line was opened the library reports its calls one by one; no event marks the end. */
     void settle(Line line) throws InterruptedException {
         synchronized (lines) {
             long quietMs;
@@ -202,7 +202,7 @@ final class Calls {
         for (Line line : lines.with(known.parties.keySet())) {
             line.newsAt = System.nanoTime();
             if (isSnapshot && !line.isSettled) {
-                // SnapshotDevice tells. What comes after its answer is news.
+                // SnapshotDevice reports it. Later changes are events.
                 known.shown.put(line, known.view(line));
             } else if (!known.isJoining) {
                 reports.news(known, line, event);
@@ -213,7 +213,7 @@ final class Calls {
         }
     }
 
-    /** It tells a new observer what is so already. */
+    /** It reports the current state to a new observer. */
     private static boolean isSnapshot(Ev event) {
         return event.getCause() == Ev.CAUSE_SNAPSHOT || event.getMetaCode() == Ev.META_SNAPSHOT;
     }
@@ -270,7 +270,7 @@ final class Calls {
             phone.hasTalked = true;
         } else if (event instanceof CallCtlTermConnHeldEv) {
             phone.state = State.HOLD;
-            // Who held it before this program started cannot be told.
+            // The party that held it before this program started is unknown.
             phone.hasTalked |= isSnapshot(event);
         } else if (phone.looksOn || event instanceof CallCtlTermConnDroppedEv) {
             phone.state = State.NULL;

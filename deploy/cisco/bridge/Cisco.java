@@ -46,7 +46,7 @@ final class Cisco {
 
     private Cisco() {}
 
-    /** What that library lacks. */
+    /** The missing parts of that library. */
     static List<String> missing(ClassLoader loader) {
         return find(loader, new HashMap<>(), new HashMap<>());
     }

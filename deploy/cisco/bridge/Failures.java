@@ -7,7 +7,7 @@ import javax.telephony.MethodNotSupportedException;
 import javax.telephony.PrivilegeViolationException;
 import javax.telephony.ResourceUnavailableException;
 
-/** What the library throws, as CSTA errors for clients and as sentences for operators. */
+/** The library's exceptions, as CSTA errors for clients and as sentences for operators. */
 final class Failures {
     /** Cisco's error codes are this and a number below 0x1000. */
     private static final int BASE = 0x8CCC0000;
@@ -16,7 +16,7 @@ final class Failures {
 
     private Failures() {}
 
-    /** What is asked for was so already: no failure. */
+    /** The requested state exists already: no failure. */
     static boolean isAlreadySo(Exception why) {
         return code(why) == BASE + 0x73;
     }
@@ -78,7 +78,7 @@ final class Failures {
         } else if (why instanceof MethodNotSupportedException) {
             return Refused.operation("serviceNotSupported");
         }
-        // It may have happened all the same: events tell.
+        // It may have happened all the same: events will show it.
         return Refused.operation("generic");
     }
 

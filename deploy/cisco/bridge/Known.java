@@ -9,7 +9,7 @@ import javax.telephony.Connection;
 import javax.telephony.TerminalConnection;
 
 /**
- * One call, as its events have told it. The library's objects may be further on than the event that is read, so their states are not asked
+ * One call, as its events describe it. The library's objects may be further on than the event that is read, so their states are not asked
  * for. Guarded by {@link Lines}.
  */
 final class Known {
@@ -34,7 +34,7 @@ final class Known {
         boolean looksOn;
     }
 
-    /** What the monitors of a line have been told: the line's own state, and the other parties'. */
+    /** The state last reported to a line's monitors: the line's own state, and the other parties'. */
     record View(State own, Map<String, State> parties) {
         static final View NONE = new View(State.NULL, Map.of());
     }
@@ -55,7 +55,7 @@ final class Known {
     boolean isConsulting;
     /** Where a service has sent the call. */
     String divertedTo;
-    /** Until the transfer or conference is done nothing is told. */
+    /** Until the transfer or conference is done nothing is reported. */
     boolean isJoining;
     boolean hasEnded;
     /** The caller's number is not to be shown. */

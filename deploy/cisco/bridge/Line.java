@@ -25,7 +25,7 @@ final class Line {
     /** {@link #key(Address)}, {@link #key(Address, Terminal)}; the latter is empty while there is no phone. */
     private String numberKey = "";
     private String phoneKey = "";
-    /** Monitors of this line have been told that it is out of service. */
+    /** Monitors of this line were informed that it is out of service. */
     boolean isOut;
     final Set<String> monitors = new TreeSet<>();
     /** System.nanoTime() of the last event of its calls, or of its coming into service. */

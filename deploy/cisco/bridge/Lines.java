@@ -81,7 +81,7 @@ final class Lines {
         }
     }
 
-    /** Answers a MonitorStart. The line may be out of service: then its monitor tells, also when that is over. */
+    /** Answers a MonitorStart. The line may be out of service: then its monitor reports that, and its return. */
     void startMonitor(int invoke, String text, String namespace) throws Exception {
         Line line = open(text);
         synchronized (this) {
@@ -319,7 +319,7 @@ final class Lines {
         line.isOut = !isIn;
         emit(line, isIn ? "BackInServiceEvent" : "OutOfServiceEvent", device(line));
         if (isIn) {
-            // What happened meanwhile was not reported. The gateway monitors the line again and takes a snapshot.
+            // Changes in the meantime were not reported. The gateway monitors the line again and takes a snapshot.
             for (String monitor : line.monitors) {
                 wire.send(Wire.EVENT, event("MonitorStop", monitor));
             }

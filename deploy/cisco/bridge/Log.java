@@ -17,7 +17,7 @@ final class Log {
         write(4, " WARN", message);
     }
 
-    /** A person must act; the message says how. */
+    /** A person must act; the message has the remedy. */
     static void error(String message) {
         write(3, "ERROR", message);
     }

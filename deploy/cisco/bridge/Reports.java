@@ -14,7 +14,7 @@ final class Reports {
         this.lines = lines;
     }
 
-    /** Tells a line's monitors what an event of this call has changed for them. */
+    /** Reports to a line's monitors what an event of this call has changed for them. */
     void news(Known known, Line line, CallEv event) {
         Known.View before = known.shown.getOrDefault(line, Known.View.NONE);
         Known.View now = known.view(line);
@@ -153,7 +153,7 @@ final class Reports {
             number("newDestination", known.divertedTo), parties(known, line), ending(own, cause));
     }
 
-    /** Two calls have become one. {@code inLast}, {@code inOther}: what the line's monitors knew of them before; null for nothing. */
+    /** Two calls have become one. {@code inLast}, {@code inOther}: what the line's monitors had of them before; null for nothing. */
     void joined(String feature, Known last, Known other, Address controller, Line line, Known.View inLast, Known.View inOther) {
         boolean wasInLast = inLast != null && inLast.own() != State.NULL;
         boolean wasInOther = inOther != null && inOther.own() != State.NULL;

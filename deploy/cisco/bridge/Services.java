@@ -23,7 +23,7 @@ final class Services {
         this.calls = calls;
     }
 
-    /** What the response holds. */
+    /** The content of the response. */
     String serve(String name, Element request) throws Exception {
         switch (name) {
             case "GetCSTAFeatures":
@@ -221,7 +221,7 @@ final class Services {
         return (CallControlCall) connection.getConnection().getCall();
     }
 
-    /** At a number with several phones in the call the library must know which one hangs up. */
+    /** At a number with several phones in the call the library needs the one that hangs up. */
     private static void clear(TerminalConnection own) throws Exception {
         Connection connection = own.getConnection();
         TerminalConnection[] phones = connection.getTerminalConnections();

@@ -127,7 +127,7 @@ final class Session {
         }
     }
 
-    /** Tells the gateway that CUCM is in service, or not any more. */
+    /** Reports to the gateway that CUCM is in service, or not any more. */
     void reportStatus() {
         int invoke;
         synchronized (this) {

@@ -54,7 +54,7 @@ record Settings(Path file, String ctimanager, String user, String password, Path
         return new Settings(file, ctimanager, user, password, jar, socket);
     }
 
-    /** What is in quotes, or all of the text up to a comment. */
+    /** The part in quotes, or all of the text up to a comment. */
     private static String value(Path file, int number, String text) throws Unusable {
         if (!text.startsWith("\"")) {
             return text.replaceFirst("\\s*#.*$", "");

@@ -1,6 +1,6 @@
 package lyncpin.cisco;
 
-/** What a connection is doing: LocalConnectionState of ECMA-323. */
+/** The state of a connection: LocalConnectionState of ECMA-323. */
 enum State {
     NULL, INITIATED, ALERTING, CONNECTED, HOLD, QUEUED, FAIL;
 

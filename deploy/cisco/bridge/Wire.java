@@ -89,7 +89,7 @@ final class Wire {
 
     /**
      * Whether the gateway is still there, after a moment in which its end would have been read. Bytes written to a Unix socket stay readable
-     * when the writer dies. By then another node may have settled the command in them as not done, so it must not be carried out.
+     * when the writer exits. By then another node may have settled the command in them as not done, so it must not be carried out.
      */
     boolean isHeld() throws InterruptedException {
         Thread.sleep(2);

@@ -32,7 +32,7 @@ final class DoubleCall implements CiscoCall, CallControlCall {
     private final Map<String, Party> parties = new HashMap<>();
     /** The last event of each connection. */
     private final Map<String, String[]> present = new LinkedHashMap<>();
-    /** One of its lines is observed, so that the library knows it. */
+    /** One of its lines is observed, so that the library tracks it. */
     boolean isSeen;
 
     DoubleCall(DoubleProvider provider, int id) {

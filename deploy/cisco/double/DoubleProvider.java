@@ -53,8 +53,8 @@ import javax.telephony.events.ProvOutOfServiceEv;
 import javax.telephony.events.TermEv;
 
 /**
- * What Cisco's library does, towards {@link Cucm}: events come on a thread of each observer, later than the state of the objects; calls exist
- * while one of their lines is observed; a new observer is told the calls that exist.
+ * The behaviour of Cisco's library, towards {@link Cucm}: events come on a thread of each observer, later than the state of the objects; calls exist
+ * while one of their lines is observed; a new observer receives the calls that exist.
  */
 public final class DoubleProvider implements CiscoProvider {
     private final PrintWriter out;

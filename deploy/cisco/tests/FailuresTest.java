@@ -7,7 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.w3c.dom.Element;
 
-/** What the operator reads, and what the gateway is told, when CUCM does not play along. */
+/** The operator's messages and the gateway's errors, when CUCM fails or refuses. */
 final class FailuresTest {
     private static final String LOGIN = "<StartApplicationSession><requestedSessionDuration>180</requestedSessionDuration></StartApplicationSession>";
 

@@ -20,7 +20,7 @@ final class Gateway implements AutoCloseable {
     private static final long PATIENCE_MS = 15_000;
     private final SocketChannel channel;
     private final Map<Integer, Element> answers = new LinkedHashMap<>();
-    /** What each monitor has reported and no test has read, in short. */
+    /** The unread events of each monitor, in short form. */
     private final Map<String, List<String>> events = new LinkedHashMap<>();
     private final List<String> statuses = new ArrayList<>();
     private boolean hasEnded;

@@ -21,7 +21,7 @@ use crate::store::part_of;
 /// The switchover waits this long for a slow phone system. Monitors that it grants later are still used.
 const PREPARED_WITHIN: Duration = Duration::from_millis(500);
 
-/// The part of a session's record that says which monitor it needs.
+/// The part of a session's record that names the monitor it needs.
 #[derive(Deserialize)]
 struct Outline {
     link: String,
@@ -73,7 +73,7 @@ pub async fn take(node: &Arc<Node>, offers: &[Offer]) -> Taking {
             each.into_iter().find(|taking| *taking != Taking::Taken).unwrap_or(Taking::Taken)
         }
         Err(refused) => {
-            info!(sessions = offers.len(), reason = %refused, "sessions that were handed over are not taken");
+            info!(sessions = offers.len(), reason = %refused, "sessions of a switchover were not accepted");
             // If the outcome is unknown, they may belong to this node nevertheless.
             super::takeover::take_over_soon(node);
             Taking::NotMine

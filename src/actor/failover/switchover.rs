@@ -149,7 +149,7 @@ async fn switch_over_all(
             }
             Some(Err(why)) => {
                 all.stayed += 1;
-                warn!(reason = %why, "a session was not taken by the other node and stays");
+                warn!(reason = %why, "the other node did not accept a session; it stays here");
             }
             // It has ended meanwhile, or the switchover was cancelled.
             None => {}

@@ -89,7 +89,9 @@ async fn open(node: Arc<Node>, hop: NextHop, has_next: bool) {
             node.counters.count("connect", "failed");
             let waiting = node.hops.opened(&hop, false);
             match has_next {
-                true => debug!(peer = %hop.host, port = hop.port, reason = %error, "no way to the front end here"),
+                true => {
+                    debug!(peer = %hop.host, port = hop.port, reason = %error, "no connection to the front end on this node")
+                }
                 false => {
                     warn!(peer = %hop.host, port = hop.port, reason = %error, events = waiting.len(), "cannot reach the front end; its events are tried again");
                 }

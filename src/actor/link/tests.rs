@@ -199,7 +199,7 @@ fn sessions_recover_in_a_window_those_with_calls_first() {
             rig.quiet().await;
             let reported: Vec<usize> = waiting.extract_if(.., |number| probes[*number].has_mail()).collect();
             let status = rig.status().await;
-            assert!(reported.len() <= 4 && status.recovering <= 4, "{} told, {status:?}", reported.len());
+            assert!(reported.len() <= 4 && status.recovering <= 4, "{} notified, {status:?}", reported.len());
             assert_eq!(status.waiting, waiting.len());
             let is_live = |number: &usize| number.is_multiple_of(3);
             let idle_were_notified = reported.iter().any(|number| !is_live(number));
@@ -265,7 +265,7 @@ fn a_full_mailbox_loses_events_with_a_notice_but_no_answer() {
         let outcome = Outcome::SnapshotDevice { calls: Vec::new(), service_xref: None };
         pbx.outcome(invoke, outcome.clone()).await;
         pbx.event(rig::back_in_service("1")).await;
-        assert_eq!(bob.next().await, back_in_service("1"), "one full mailbox is nobody else's trouble");
+        assert_eq!(bob.next().await, back_in_service("1"), "one full mailbox delays no other session");
         assert!(rig.status().await.missed_events > 0);
 
         alice.go_on();
@@ -301,7 +301,7 @@ fn no_more_than_outstanding_max_services_reach_the_pbx() {
 }
 
 /// Regression: the network delivered a command to the PBX after the other node had taken over. The PBX executed
-/// it, and no node knew of it.
+/// it, and no node had a record of it.
 #[test]
 fn without_a_quorum_a_silent_link_is_cut() {
     in_stopped_time(async {

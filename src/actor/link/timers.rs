@@ -22,7 +22,7 @@ impl LinkActor {
         self.wake = None;
         let now = self.clock.now();
         for session in self.recovery.expire(now) {
-            tracing::debug!(link = %self.config.name, %session, "session has not recovered in its time");
+            tracing::debug!(link = %self.config.name, %session, "a session has not recovered in time");
         }
         self.admit(now);
         self.to_stop.extend(self.prepared.expire(now));

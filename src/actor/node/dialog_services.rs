@@ -21,7 +21,7 @@ pub struct DialogRequest {
     pub open: OpenRequest,
 }
 
-/// The service of each kind of dialog. Requests of a kind without one are refused as if this gateway did not know
+/// The service of each kind of dialog. Requests of a kind without one are refused as if this gateway did not support
 /// their method.
 #[derive(Debug, Default)]
 pub struct DialogServices(RwLock<HashMap<DialogKind, mpsc::Sender<DialogRequest>>>);

@@ -131,8 +131,8 @@ mod tests {
         call
     }
 
-    /// Runs through the states of one call, each for ten seconds, and returns its words, and the other party's number and
-    /// name.
+    /// Runs through the states of one call, each for ten seconds, and returns its text, and the other party's
+    /// number and name.
     fn recorded(records: CallRecords, states: &[Call]) -> (String, [String; 2]) {
         let (mut calls, mut log, mut now) = (Calls::default(), CallLog::default(), Moment(0));
         let mut update = |calls: &Calls, now: Moment| log.update(calls, &BTreeMap::new(), [ALICE, "5101"], now);

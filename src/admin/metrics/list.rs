@@ -17,13 +17,13 @@ pub(super) const LIST: &[Metric] = &[
     Metric {
         name: "lyncpin_up_seconds",
         kind: Gauge,
-        help: "Since this process began.",
+        help: "Time since this process started.",
         samples: |scrape| vec![Sample::of(scrape.node.uptime_s)],
     },
     Metric {
         name: "lyncpin_ready",
         kind: Gauge,
-        help: "1: users may come here. A witness has none.",
+        help: "1: this node accepts users. Absent on a witness.",
         samples: |scrape| of_service(scrape, |_| u64::from(scrape.is_ready)),
     },
     Metric {
@@ -74,7 +74,7 @@ pub(super) const LIST: &[Metric] = &[
     Metric {
         name: "lyncpin_users_differ",
         kind: Gauge,
-        help: "1: the nodes of the pair know different users.",
+        help: "1: the nodes of the pair have different users.",
         samples: |scrape| {
             let differ = |cluster: &ClusterView| cluster.troubles.iter().any(|trouble| trouble.what == "users_differ");
             scrape.cluster.iter().map(|cluster| Sample::of(differ(cluster).into())).collect()
@@ -83,7 +83,7 @@ pub(super) const LIST: &[Metric] = &[
     Metric {
         name: "lyncpin_input_broken",
         kind: Gauge,
-        help: "Files and directories that cannot be used as they stand, while the node works around them; 0: all are in use.",
+        help: "Faulty files and directories that the node works around; 0: none.",
         samples: |scrape| {
             let broken = |input: &str| scrape.node.troubles.iter().filter(|trouble| trouble.what == input).count();
             INPUTS.iter().map(|input| Sample::labelled("input", input, broken(input) as u64)).collect()
@@ -98,7 +98,7 @@ pub(super) const LIST: &[Metric] = &[
     Metric {
         name: "lyncpin_open_files_max",
         kind: Gauge,
-        help: "File descriptors that there may be.",
+        help: "Limit of file descriptors.",
         samples: |scrape| vec![Sample::of(scrape.figures.files.open_max)],
     },
     Metric {
@@ -120,7 +120,7 @@ pub(super) const LIST: &[Metric] = &[
     Metric {
         name: "lyncpin_services_total",
         kind: Counter,
-        help: "Services that users asked of the PBX, by what became of them; refused_here: the PBX was never asked.",
+        help: "Services that users requested, by outcome; refused_here: not sent to the PBX.",
         samples: |scrape| {
             let services = scrape.figures.services.iter();
             services
@@ -149,7 +149,7 @@ pub(super) const LIST: &[Metric] = &[
     Metric {
         name: "lyncpin_session_happenings_total",
         kind: Counter,
-        help: "What else happened to sessions: taken_over, given_up, not_committed, monitor_failed ...",
+        help: "Other session events: taken_over, given_up, not_committed, monitor_failed ...",
         samples: |scrape| {
             let all = counted(scrape, "session", "kind", &["taken_over", "given_up", "not_committed"]);
             let has_its_own =
@@ -172,7 +172,7 @@ pub(super) const LIST: &[Metric] = &[
     Metric {
         name: "lyncpin_takeovers_total",
         kind: Counter,
-        help: "Times this node took the sessions of a dead one over.",
+        help: "Takeovers of a failed node's sessions by this node.",
         samples: |scrape| of_service(scrape, |_| value(scrape, "takeover", "begun")),
     },
     Metric {
@@ -200,7 +200,7 @@ pub(super) const LIST: &[Metric] = &[
     Metric {
         name: "lyncpin_sip_messages_total",
         kind: Counter,
-        help: "SIP requests and responses taken, and refusals without a quorum.",
+        help: "SIP requests and responses received, and refusals without a quorum.",
         samples: |scrape| counted(scrape, "sip", "kind", &["requests", "responses", "no_quorum"]),
     },
     Metric {
@@ -212,7 +212,7 @@ pub(super) const LIST: &[Metric] = &[
     Metric {
         name: "lyncpin_relayed_messages_total",
         kind: Counter,
-        help: "Messages brought to, or taken for, the node that serves them.",
+        help: "Messages relayed to or from the owner node.",
         samples: |scrape| counted(scrape, "relay", "way", &["sent", "taken", "again", "sign_in"]),
     },
     Metric {
@@ -329,7 +329,7 @@ pub(super) const LIST: &[Metric] = &[
     Metric {
         name: "lyncpin_store_log_bytes",
         kind: Gauge,
-        help: "The log in it that is not cut yet.",
+        help: "Size of the Raft log in the store.",
         samples: |scrape| of_voter(scrape, |voter| voter.log_bytes),
     },
     Metric {
@@ -341,13 +341,13 @@ pub(super) const LIST: &[Metric] = &[
     Metric {
         name: "lyncpin_cluster_voters",
         kind: Gauge,
-        help: "Voters there should be.",
+        help: "Voters in the cluster.",
         samples: |scrape| scrape.cluster.iter().map(|cluster| Sample::of(cluster.nodes.len() as u64)).collect(),
     },
     Metric {
         name: "lyncpin_cluster_voters_connected",
         kind: Gauge,
-        help: "Voters that answer, this one too.",
+        help: "Reachable voters, including this one.",
         samples: |scrape| {
             let answering =
                 |cluster: &ClusterView| cluster.nodes.iter().filter(|node| node.says.is_some()).count() as u64;
@@ -357,7 +357,7 @@ pub(super) const LIST: &[Metric] = &[
     Metric {
         name: "lyncpin_cluster_spare_failures",
         kind: Gauge,
-        help: "Voters that may yet be lost.",
+        help: "Voters that may fail without loss of the quorum.",
         samples: |scrape| scrape.cluster.iter().map(|cluster| Sample::of(cluster.spare_failures as u64)).collect(),
     },
     Metric {
@@ -372,7 +372,7 @@ pub(super) const LIST: &[Metric] = &[
     Metric {
         name: "lyncpin_certificate_expiry_seconds",
         kind: Gauge,
-        help: "Until the certificate in use expires, by what it is for; below 0: since it expired.",
+        help: "Time until the certificate in use expires, by purpose; negative if it has expired.",
         samples: |scrape| {
             let left = |(what_for, seconds): &(&str, i64)| Sample {
                 labels: vec![("use", (*what_for).to_owned())],

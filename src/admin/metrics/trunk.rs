@@ -33,7 +33,7 @@ pub(super) const LIST: &[Metric] = &[
     Metric {
         name: "lyncpin_trunk_events_total",
         kind: Counter,
-        help: "What happened to calls between Lync and the phone systems.",
+        help: "Events of calls between Lync and the phone systems.",
         samples: |scrape| of_trunk(scrape, |_| counted(scrape, "trunk", "event", &["begun", "refused", "taken_over"])),
     },
 ];

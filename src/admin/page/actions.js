@@ -7,10 +7,10 @@ import { count, gap, sentence } from "./labels.js";
 /** @import { Cluster } from "./verdict.js" */
 
 /** @typedef {{ text: string, level?: string }} Paragraph */
-/** @typedef {{ id: string, method: string, path: string, button: string, title: string, yes?: string, says: Paragraph[], body?: Blob | string, done?: string }} Choice `done`: what is said afterwards; without it, the node's answer */
+/** @typedef {{ id: string, method: string, path: string, button: string, title: string, yes?: string, says: Paragraph[], body?: Blob | string, done?: string }} Choice `done`: the text shown afterwards; without it, the node's answer */
 
 /**
- * Who would take the users.
+ * The node that would take the users.
  * @param {Cluster} cluster
  * @param {string} name
  */
@@ -71,7 +71,7 @@ function choices_of(cluster, own) {
       ? [
           { text: `${other} takes over ${sessions}, one by one. Calls continue, and users stay signed in. Each session pauses for some milliseconds.` },
           { text: `${own} then accepts no users, and the balancer avoids it, until you let it accept users again. You may stop ${own} then, but not ${other}.` },
-          { text: `Until then ${other} is alone: its loss would be felt. If it is lost or stopped, the drain ends by itself.` },
+          { text: `Until then ${other} is alone: its loss would stop the service. If it is lost or stopped, the drain ends by itself.` },
           ...against,
         ]
       : [{ text: `${own} accepts no more users, and the balancer avoids it. ${sessions} stay here until it is stopped: there is no other node.` }],
@@ -89,7 +89,7 @@ function choices_of(cluster, own) {
     says: [
       { text: `${other} takes over ${sessions} of ${own}, one by one, and the leadership if ${own} has it.` },
       { text: "Calls continue, and users stay signed in. Each session pauses for some milliseconds." },
-      { text: `${own} goes on and takes users as before.` },
+      { text: `${own} keeps running and accepts users as before.` },
       ...against,
     ],
   };
@@ -100,7 +100,7 @@ function choices_of(cluster, own) {
 let opened = null;
 let after = () => {};
 /**
- * What each button means now; the buttons themselves stay, and with them the focus.
+ * The current action of each button; the buttons themselves stay, and with them the focus.
  * @type {Map<string | undefined, Choice>}
  */
 let current = new Map();

@@ -1,7 +1,7 @@
 // Requests to the node, and its event stream. The token is stored in this browser tab only.
 
 const TOKEN = "lyncpin-token";
-/** The node says something every three seconds, be it that there is nothing to say. */
+/** The node sends an event or a keep-alive every three seconds. */
 const SILENCE_MS = 10000;
 const ANSWER_MS = 8000;
 const RETRY_MAX_MS = 5000;
@@ -125,7 +125,7 @@ export async function order(method, path, body) {
   return response.json();
 }
 
-/** Who does it, for the audit line. */
+/** The operator's name, for the audit line. */
 const author = () => ({ "lyncpin-operator": (operator() || "unnamed").replace(/[^\x20-\x7e]/g, "?") });
 
 /**

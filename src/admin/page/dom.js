@@ -37,7 +37,7 @@ export function save(blob, name) {
 }
 
 /**
- * Writes a text if it is another one: a screen reader is told of a change, and of nothing else.
+ * Writes a text if it is another one: a screen reader then announces only changes.
  * @param {Element} element
  * @param {string} text
  */

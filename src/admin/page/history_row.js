@@ -19,7 +19,7 @@ export const KINDS = {
 export const time = (at_ms) => el("time", { datetime: new Date(at_ms).toISOString() }, moment(at_ms));
 
 /**
- * Of a masked number, only the end says something.
+ * Of a masked number, only the end is shown.
  * @param {string} number
  */
 function number_words(number) {
@@ -28,7 +28,7 @@ function number_words(number) {
 }
 
 /**
- * What happened, with whom, and what to do about it.
+ * The event, the other party, and the remedy.
  * @param {Api.HistoryEntryView} entry
  */
 export function words(entry) {

@@ -63,7 +63,7 @@ const PRESENCES = {
 };
 
 /**
- * What Lync shows of somebody; empty if it is not known.
+ * A person's presence in Lync; empty if it is not known.
  * @param {Api.ShownPresenceView | null} presence
  */
 export const presence_words = (presence) => (presence ? presence.text || PRESENCES[presence.availability] : "");

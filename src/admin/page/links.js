@@ -17,7 +17,7 @@ function mark(state) {
 }
 
 /**
- * What the other nodes say: they tell the names of those that are down.
+ * The other nodes report only the names of links that are down.
  * @param {Api.SeenNode} node
  * @param {string} name
  */

@@ -21,7 +21,7 @@ import { duration, moment, sentence } from "./labels.js";
 
 /** @import { Cluster } from "./verdict.js" */
 
-/** Figures that are no event are read this often, and changes are gathered for so long. */
+/** Figures that are no event are read this often, and changes are gathered for the same time. */
 const READ_MS = 3000;
 const GATHER_MS = 150;
 
@@ -80,7 +80,7 @@ function show_verdict(seen) {
   const title = is_lost ? `No connection to ${node.name}` : judged.title;
   set_text(by("verdict-title"), title);
   const since = moment(lost_at_ms ?? 0);
-  const lost = `Since ${since}. What stands below is from ${moment(seen.at_ms)} and may be over. This page keeps trying; the other node's page, or lyncpin ctl there, may know more.`;
+  const lost = `Since ${since}. The data below is from ${moment(seen.at_ms)} and may be outdated. This page keeps trying; the other node's page, or lyncpin ctl there, may show more.`;
   set_text(by("verdict-says"), is_lost ? lost : judged.says);
   const problems = is_lost ? [] : judged.problems;
   fill(

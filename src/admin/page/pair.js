@@ -9,7 +9,7 @@ import { ago, count, duration, list, sentence } from "./labels.js";
 const LAG_USUAL = 100;
 
 /**
- * What it does, in one word or two, and how good that is.
+ * Its state in one or two words, and the severity.
  * @param {Api.SeenNode} node
  * @returns {[Level, string]}
  */

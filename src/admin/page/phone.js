@@ -11,7 +11,7 @@ const LOST_MS = 1500;
 
 /** @type {Api.PhoneView | null} */
 let phone = null;
-/** What the dialog for a number does with it. @type {(number: string) => Promise<void>} */
+/** The action of the dialog that asks for a number. @type {(number: string) => Promise<void>} */
 let with_number = async () => {};
 /** The call that gets the keys of the keypad. */
 let keyed = "";

@@ -2,7 +2,7 @@
 // signed in.
 
 const TOKEN = "lyncpin-phone";
-/** The node says something every five seconds. */
+/** The node sends an event or a keep-alive every five seconds. */
 const SILENCE_MS = 12000;
 const RETRY_MS = [300, 600, 1000, 2000];
 

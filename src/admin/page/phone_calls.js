@@ -40,7 +40,7 @@ function shape(path) {
 }
 
 /**
- * What can be done with a call, the most likely first.
+ * The actions for a call, the most likely first.
  * @param {Api.PhoneCallView} call
  * @param {Api.PhoneView} phone
  */

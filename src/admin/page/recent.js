@@ -30,7 +30,7 @@ function takeover_words({ is_planned, from, to, moved }) {
 export function takeover(last) {
   if (!last) return [el("p.quiet", {}, "None since the nodes were started.")];
   const stayed = last.stayed > 0 ? el("p.problem", {}, `${count(last.stayed, "session")} did not move.`) : null;
-  const how = last.is_planned ? "the longest pause of a session" : "from the lost node's last word to the last session served again";
+  const how = last.is_planned ? "the longest pause of a session" : "from the lost node's last message to the last session served again";
   return [
     el("p.gap", {}, el("b", {}, gap(last.gap_ms)), el("span", {}, how)),
     el("p", {}, sentence(takeover_words(last))),

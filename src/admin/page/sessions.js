@@ -119,7 +119,7 @@ async function read_now() {
   show_count();
 }
 
-/** Reads the list again, now or as soon as that may be. Err: the node does not answer, which is told elsewhere. */
+/** Reads the list again, now or as soon as that may be. Err: the node does not answer, which is shown elsewhere. */
 export function read(is_urgent = false) {
   is_dirty = true;
   if (is_urgent) read_at = 0;

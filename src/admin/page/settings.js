@@ -133,7 +133,7 @@ export function show(cluster) {
 /** @param {string} name */
 function reload(name) {
   const path = pair?.is_alone ? "/api/v1/reload" : `/api/v1/nodes/${encodeURIComponent(name)}/reload`;
-  const says = [{ text: `${name} reads its users file and its certificates. If one of them is faulty, the last good one stays in use and the fault is shown.` }, { text: "Sessions and calls go on." }];
+  const says = [{ text: `${name} reads its users file and its certificates. If one of them is faulty, the last good one stays in use and the fault is shown.` }, { text: "Sessions and calls continue." }];
   actions.open({ id: "reload", method: "POST", path, button: "Read the files", title: `Read the files of ${name} now?`, says }, () => {});
 }
 
@@ -144,7 +144,7 @@ function restore() {
     { text: `${file.name}, ${(file.size / 1e6).toFixed(1)} MB, saved ${moment(file.lastModified)}.` },
     { text: "The sessions in the backup are served again at once. Their clients notice nothing if they are still there." },
     { text: "Entered users and accounts that are missing here are added. Those that are here stay as they are." },
-    { text: "It is refused while anybody is signed in: no present session is overwritten." },
+    { text: "It is refused while any user is signed in: no present session is overwritten." },
   ];
   actions.open({ id: "restore", method: "POST", path: "/api/v1/restore", button: "Restore", title: "Restore this backup?", yes: "Restore it", says, body: file }, () => {});
   // The same file may be chosen again.

@@ -26,7 +26,7 @@ let messages = 0;
 const clock = (at_us) => new Date(at_us / 1000).toISOString().slice(11, 23);
 
 /**
- * Who sent the message to whom.
+ * The sender and the receiver of the message.
  * @param {Line} line
  */
 function direction({ kind, way, link, peer }) {
@@ -53,7 +53,7 @@ function on_line(line) {
   if (kept.length > KEPT_MAX) kept.shift();
   if (line.kind === "begun") {
     const others = (line.served_by ?? []).filter((node) => node !== line.node);
-    const elsewhere = others.length ? ` ${others.join(" and ")} serves the user: what the phone system says is seen on the page of that node.` : "";
+    const elsewhere = others.length ? ` ${others.join(" and ")} serves the user: the phone system's messages are shown on the page of that node.` : "";
     return set_text(by("trace-says"), `Waiting for messages at ${line.node}, numbers masked.${elsewhere}`);
   }
   if (line.kind === "ended") return set_text(by("trace-says"), `The trace has ended: ${sentence(line.why ?? "")}`);
@@ -83,7 +83,7 @@ async function start() {
       by("trace-save").hidden = false;
     }
   } catch (why) {
-    if (!own.signal.aborted) set_text(by("trace-says"), `The trace broke off: ${sentence(why instanceof Error ? why.message : `${why}`)}`);
+    if (!own.signal.aborted) set_text(by("trace-says"), `The trace was interrupted: ${sentence(why instanceof Error ? why.message : `${why}`)}`);
   }
   if (running === own) running = null;
   show();

@@ -47,7 +47,7 @@ function refused(refusal) {
 }
 
 /**
- * What can be done with the entry, or where it is changed.
+ * The actions for the entry, or where it is changed.
  * @param {Api.ListedUserView} user
  */
 function buttons(user) {
@@ -104,7 +104,7 @@ function event_of(entry) {
 let known = { id: "", read_at: 0, entries: [] };
 
 /**
- * What the history has of the user. It is searched when the card is opened, and again after a while.
+ * The user's history. It is searched when the card is opened, and again after a while.
  * @param {Api.ListedUserView} user
  */
 async function past_of({ id, user }) {
@@ -164,7 +164,7 @@ export function begin(changed) {
     if (button === "change-entry") edit.open(shown, shown);
     if (button === "except-entry") edit.open(null, shown);
     if (button === "remove-entry") {
-      const says = [{ text: `${address(user)} can no longer control ${device} (${line_words(line)}), unless another source has the user too.` }, { text: "A running session goes on until the client signs in the next time." }];
+      const says = [{ text: `${address(user)} can no longer control ${device} (${line_words(line)}), unless another source has the user too.` }, { text: "A running session continues until the client signs in the next time." }];
       const path = `/api/v1/users/${encodeURIComponent(id)}?version=${version}`;
       actions.open({ id: "remove-entry", method: "DELETE", path, button: "Remove", title: `Remove ${shown.name || address(user)}?`, says }, changed);
     }

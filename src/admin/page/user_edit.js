@@ -64,7 +64,7 @@ function outcome(level, text) {
 }
 
 /**
- * What another administrator has changed, next to what this one has written.
+ * Another administrator's changes, next to this one's.
  * @param {Api.ListedUserView | null} current
  */
 function show_conflict(current) {

@@ -67,7 +67,7 @@ function reason({ why, remedy, accounts, named }) {
 }
 
 /**
- * Why an account that somebody looks for is not in the list.
+ * Why an account that is searched for is not in the list.
  * @param {string} like
  * @param {Api.LeftOutAccounts[]} left_out
  */

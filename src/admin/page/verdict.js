@@ -32,7 +32,7 @@ export function sessions_of(cluster) {
 }
 
 /**
- * Links that are down where others are up, each with the nodes that say so.
+ * Links that are down where others are up, each with the nodes that report it.
  * @param {Cluster} cluster
  */
 function links_down(cluster) {
@@ -64,8 +64,8 @@ function problems(cluster, own, links) {
   for (const node of cluster.nodes) {
     if (!node.says) {
       const remedy = is_data(node)
-        ? "The other node has its users. Is its machine up? On it, systemctl status lyncpin says why it ended."
-        : "Users are not affected, but the next loss stops the pair. Is its machine up? On it, systemctl status lyncpin-witness says why it ended.";
+        ? "The other node has its users. Is its machine up? On it, systemctl status lyncpin shows why it ended."
+        : "Users are not affected, but the next loss stops the pair. Is its machine up? On it, systemctl status lyncpin-witness shows why it ended.";
       add("warn", `${node.name} does not answer`, remedy);
     } else if (service(node)?.is_starting) {
       add("warn", `${node.name} is starting`, "Until it serves, the pair cannot lose another machine.");
@@ -88,11 +88,11 @@ function problems(cluster, own, links) {
   const cut_off = cluster.nodes.filter((node) => has_no_link(service(node))).map((node) => node.name);
   if (cut_off.length) {
     const [reach, whose] = cut_off.length > 1 ? ["reach", "Their"] : ["reaches", "Its"];
-    add("bad", `${list(cut_off)} ${reach} no PBX`, `${whose} users see their phones out of service. Look at the PBX and the way to it.`);
+    add("bad", `${list(cut_off)} ${reach} no PBX`, `${whose} users see their phones out of service. Check the PBX and the network to it.`);
   }
   for (const [link, nodes] of links_down(cluster)) {
     const why = links.find(({ name, state, last_error }) => name === link && state !== "up" && last_error)?.last_error;
-    const remedy = "Its users keep their sessions and see their phones out of service. Look at the PBX and the way to it.";
+    const remedy = "Its users keep their sessions and see their phones out of service. Check the PBX and the network to it.";
     add("warn", `${link} is down at ${list(nodes)}`, `${why ? `At ${own}: ${why}. ` : ""}${remedy}`);
   }
   const leader = cluster.nodes.find((node) => node.id === cluster.leader);

@@ -80,7 +80,7 @@ async fn command(
     let done = tokio::spawn(async move { state.phone_backend()?.execute(owner.user.clone(), command).await });
     match done.await {
         Ok(done) => answer(done),
-        Err(_) => answer(Err(NotDone::Failed("it broke off; please tell your administrator".to_owned()))),
+        Err(_) => answer(Err(NotDone::Failed("internal error; please report it to your administrator".to_owned()))),
     }
 }
 

@@ -24,7 +24,7 @@ pub struct DirectoryEntryView {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ShownPresenceView {
     pub availability: Availability,
-    /// Words of the person or the contact centre, such as "At Lunch". Empty: only the availability is shown.
+    /// Text of the person or the contact centre, such as "At Lunch". Empty: only the availability is shown.
     pub text: String,
 }
 

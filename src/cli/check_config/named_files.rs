@@ -147,7 +147,7 @@ fn link_certificates(config: &Config) -> Vec<Problem> {
         Err(error) => {
             let remedy = match &error {
                 TlsError::Form { path, form } => form.remedy(path),
-                _ => "see that tls_ca, tls_cert and tls_key name PEM files that belong together".to_owned(),
+                _ => "check that tls_ca, tls_cert and tls_key name PEM files that belong together".to_owned(),
             };
             let problem = Problem::fault("certificate", format!("cti[{n}].tls_ca")).allowed(error.to_string());
             Some(problem.remedy(remedy))
@@ -175,7 +175,7 @@ fn domain_authorities(config: &Config) -> Option<Problem> {
 fn pool_certificates(config: &Config) -> Vec<Problem> {
     let problem = |(at, why): (usize, gateway::StartError)| {
         let problem = Problem::fault("certificate_unusable", format!("presence.pools[{at}].cert"));
-        problem.allowed(chain(&why)).remedy("see that cert, key and ca name PEM files that belong together")
+        problem.allowed(chain(&why)).remedy("check that cert, key and ca name PEM files that belong together")
     };
     gateway::check_pool_certificates(config).into_iter().map(problem).collect()
 }
@@ -184,7 +184,7 @@ fn pool_certificates(config: &Config) -> Vec<Problem> {
 fn trunk_certificates(config: &Config) -> Option<Problem> {
     let why = gateway::check_trunk_certificates(config).err().filter(|_| config.trunk.cert.is_some())?;
     let problem = Problem::fault("certificate_unusable", "trunk.cert").allowed(chain(&why));
-    Some(problem.remedy("see that cert, key and ca name PEM files that belong together"))
+    Some(problem.remedy("check that cert, key and ca name PEM files that belong together"))
 }
 
 fn secrets(config: &Config) -> Vec<Problem> {
@@ -259,7 +259,7 @@ fn data_dir(config: &Config) -> Option<Problem> {
         let why = std::io::Error::from(error);
         let warning = Problem::warning("data_dir", "node.data_dir");
         let warning = warning.allowed(format!("this user cannot write to {}: {why}", there.display()));
-        problem(warning).remedy("see that the user the gateway runs as can")
+        problem(warning).remedy("give the gateway's user this permission")
     })
 }
 
@@ -298,6 +298,6 @@ fn unreadable(key: String, path: &Path, kind: ErrorKind) -> Problem {
         kind => Problem::warning("unreadable", key)
             .value(value)
             .allowed(format!("this user cannot read the file: {kind}"))
-            .remedy("see that the user the gateway runs as can"),
+            .remedy("give the gateway's user this permission"),
     }
 }

@@ -159,7 +159,7 @@ impl Call {
             self.value(&mut response)?;
         }
         let body = response.body_mut().with_config().limit(ANSWER_BYTES_MAX).read_to_vec();
-        body.map_err(|why| Failed::Reason(format!("the answer broke off: {why}")))
+        body.map_err(|why| Failed::Reason(format!("the response was cut off: {why}")))
     }
 
     pub fn send(&self, method: Method, path: &str, body: &[u8]) -> Result<Value, Failed> {
@@ -229,7 +229,7 @@ impl Call {
     fn value(&self, response: &mut Response<Body>) -> Result<Value, Failed> {
         let status = response.status();
         let text = response.body_mut().with_config().limit(ANSWER_BYTES_MAX).read_to_string();
-        let text = text.map_err(|why| Failed::Reason(format!("the answer broke off: {why}")))?;
+        let text = text.map_err(|why| Failed::Reason(format!("the response was cut off: {why}")))?;
         let value: Option<Value> = serde_json::from_str(&text).ok();
         if status.is_success() {
             return value
@@ -269,7 +269,7 @@ fn token_of(secret: &SecretSource) -> Result<String, String> {
         SecretSource::Environment(name) => name.clone(),
     };
     match token.reveal().starts_with("$argon2") {
-        true => Err(format!("{place} has the hash of the token, which opens nothing")),
+        true => Err(format!("{place} has the hash of the token, not the token")),
         false => Ok(token.reveal().to_owned()),
     }
 }

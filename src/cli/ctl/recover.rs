@@ -57,7 +57,7 @@ impl Recover {
             .collect();
         if !answering.is_empty() {
             return Err(Failed::Reason(format!(
-                "{} answers: while another voter lives nothing is given up. If it cannot serve because too many are lost, stop \
+                "{} answers: recovery is refused while another voter runs. If it has no quorum, stop \
                  it first; the newer of the two stores is the one to recover",
                 answering.join(" and ")
             )));
@@ -76,7 +76,7 @@ impl Recover {
             print(out, &survey, &users)?;
         }
         if !self.accept_data_loss {
-            let why = "nothing was changed; with --accept-data-loss this node goes on alone, and the lost ones can never come back \
+            let why = "nothing was changed; with --accept-data-loss this node continues alone, and the lost voters cannot rejoin \
                        as they were";
             if as_json {
                 facts["error"] = why.into();

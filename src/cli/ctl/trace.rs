@@ -89,7 +89,7 @@ impl Trace {
                 if let Some(other) = served_by.iter().find(|server| *server != node) {
                     writeln!(
                         out,
-                        "             {node} shows the SIP that comes by it. What {other} and the PBX say is seen at {other}: run"
+                        "             {node} shows the SIP that passes through it. The messages between {other} and the PBX are shown at {other}: run"
                     )?;
                     writeln!(
                         out,
@@ -128,7 +128,7 @@ impl Trace {
 }
 
 fn stream_ended(why: &std::io::Error) -> Failed {
-    Failed::Reason(format!("the trace broke off: {why}"))
+    Failed::Reason(format!("the trace was interrupted: {why}"))
 }
 
 /// `|-- INFO MakeCall ------------>`, as wide as a column. Towards the PBX, `Out` points right; towards Lync

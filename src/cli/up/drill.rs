@@ -31,7 +31,7 @@ pub async fn run(site: &mut Site, fault: Fault, out: &mut Screen<'_>) -> io::Res
     let mix = site.users.work(CREW).await?;
     writeln!(
         out,
-        "\nDrill: {} node {node} (pid {}),\nwhich serves everybody, while {} users ask all the time and {} place, answer,\n\
+        "\nDrill: {} node {node} (pid {}),\nwhich serves all users, while {} users ask all the time and {} place, answer,\n\
          hold and end calls ...",
         match fault {
             Fault::Kill => "kill -9 of",

@@ -34,7 +34,7 @@ pub struct Trunk {
 
 impl Trunk {
     pub async fn start() -> io::Result<Self> {
-        // The gateway knows each side by its address.
+        // The gateway identifies each side by its address.
         let hosts = [2, 3].map(|host| IpAddr::from([127, 0, 0, host]));
         let sides = Sides::start(hosts, [free_address()?, free_address()?], Answering::AtOnce).await?;
         Ok(Self { sides: Arc::new(sides), lost: Arc::default(), callers: JoinSet::new() })

@@ -131,7 +131,7 @@ impl AsteriskDriver {
     }
 
     /// A phone without a caller ID of its own sends a name when it calls. The names that outside callers send are not
-    /// used: anybody could be in the company directory with them.
+    /// used: anyone could be in the company directory with them.
     fn name_caller(&mut self, block: &Block) -> Option<Output> {
         let channel = self.channels.get(block.get("Uniqueid")).filter(|channel| channel.is_phone())?;
         let is_own = channel.stage == channel::Stage::Calling && !channel.id.starts_with(channel::OURS);

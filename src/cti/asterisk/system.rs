@@ -9,7 +9,7 @@ register_phone_system! {
         port: 5038,
         tls_port: 5039,
         needs: &[
-            ("user", "asks who logs in"),
+            ("user", "needs a user name"),
             ("password_file", "asks for the secret in manager.conf; password_env will do as well"),
         ],
         uses: &["user", "password_file", "password_env", "dial_context", "talk_events", "astdb"],

@@ -268,7 +268,7 @@ mod tests {
         assert_eq!(
             driver.send_own(LinkRequest::ResetTimer, NOW),
             Err(EncodeError::NoSession),
-            "the session died with its connection"
+            "the session ended with its connection"
         );
     }
 
@@ -327,11 +327,11 @@ mod tests {
             (
                 "<StartApplicationSessionNegResponse><errorCode><applError>licence used up</applError></errorCode>\
                  </StartApplicationSessionNegResponse>",
-                "the server says: licence used up",
+                "the server reports: licence used up",
             ),
             (
                 "<CSTAErrorCode><security>userNotAuthorised</security></CSTAErrorCode>",
-                "the server says: security/userNotAuthorised",
+                "the server reports: security/userNotAuthorised",
             ),
         ];
         for (body, text) in cases {

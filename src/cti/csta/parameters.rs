@@ -146,7 +146,7 @@ mod tests {
         }
         assert_eq!(parameters.first(Ticket(2), whole.clone()), whole, "nothing was learnt");
         parameters.abandon(Ticket(2));
-        assert_eq!(parameters.again(Ticket(2), &refused()), None, "nobody waits for it");
+        assert_eq!(parameters.again(Ticket(2), &refused()), None, "no caller waits for it");
     }
 
     #[test]

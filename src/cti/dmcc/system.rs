@@ -9,7 +9,7 @@ register_phone_system! {
         port: 4721,
         tls_port: 4722,
         needs: &[
-            ("user", "asks who logs in"),
+            ("user", "needs a user name"),
             ("switch_name", "asks which switch is meant"),
             ("password_file", "asks for a password; password_env will do as well"),
         ],

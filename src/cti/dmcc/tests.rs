@@ -258,7 +258,7 @@ fn an_aes_is_asked_for_the_state_of_its_switch() {
     assert!(register.contains("<SystemRegister ") && register.contains("<avaya:switchName>CM1</avaya:switchName>"));
     let granted = "<SystemRegisterResponse><sysStatRegisterID>50001</sysStatRegisterID></SystemRegisterResponse>";
     let outputs = reply(&mut driver, invoke, granted);
-    assert_eq!(outputs.last(), Some(&Output::Received(Received::Noise)), "a sign of life, and not yet a status");
+    assert_eq!(outputs.last(), Some(&Output::Received(Received::Noise)), "a heartbeat, and not yet a status");
     let (invoke, question) = written(&outputs).remove(0);
     let expected = concat!(
         "<sysStatRegisterID>50001</sysStatRegisterID><extensions><privateData><private>",

@@ -80,7 +80,7 @@ pub enum AccountsError {
     Row(u64),
     /// A guessed password could lock the account.
     #[error(
-        "line {0} of the accounts file has letters beyond ASCII, and the file does not tell its encoding: save it as UTF-8"
+        "line {0} of the accounts file has letters beyond ASCII, and the file's encoding is unknown: save it as UTF-8"
     )]
     Encoding(u64),
 }
@@ -110,7 +110,7 @@ impl Accounts {
         Ok(self.table()?.get(device).cloned().flatten())
     }
 
-    /// Everybody whose presence is synchronised, by phone.
+    /// All people whose presence is synchronised, by phone.
     pub fn people(&self) -> Result<BTreeMap<Arc<str>, CentreAccount>, AccountsError> {
         let account = |(device, account): (&String, &Option<Account>)| {
             let account = account.as_ref()?;

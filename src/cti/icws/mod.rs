@@ -237,7 +237,7 @@ fn checked(arrival: &Arrival) -> Option<Output> {
         503 => Received::Status(SystemStatus::Unusable),
         // The page of a proxy proves nothing about the contact centre.
         200 | 502 | 504 => {
-            let why = format!("the answer to the heartbeat is no JSON, and its status is {status}").into();
+            let why = format!("the answer to the heartbeat is not JSON, and its status is {status}").into();
             Received::Unreadable { ticket: None, what: Unreadable { why, is_well_formed: false } }
         }
         _ => Received::Noise,

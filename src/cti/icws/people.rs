@@ -1,4 +1,4 @@
-//! The statuses of everybody in the accounts file, also of people whose phones are not monitored.
+//! The statuses of all people in the accounts file, also of people whose phones are not monitored.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -208,7 +208,7 @@ impl IcwsDriver {
         outputs.extend(next.map(|next| self.set_status(device, next, now)));
     }
 
-    /// Users whose statuses are watched: those with a monitored phone, and everybody with an account.
+    /// Users whose statuses are watched: those with a monitored phone, and all people with an account.
     pub(super) fn watched_users(&self) -> BTreeSet<&str> {
         let of_phones = self.phones.values().map(|phone| phone.user.as_str()).filter(|user| !user.is_empty());
         of_phones.chain(self.people.users()).collect()

@@ -50,7 +50,7 @@ pub struct Phone {
     pub stage: Stage,
     /// The user's name at the contact centre.
     pub user: String,
-    /// The contact centre's own words about the station, until the licence shows the reason.
+    /// The contact centre's own text about the station, until the licence shows the reason.
     pub station_refused: Option<Refusal>,
     /// Monitors that wait for the log-in.
     pub waiting: Vec<Ticket>,

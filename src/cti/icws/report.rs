@@ -1,6 +1,6 @@
 //! The events that lead from the calls last reported for a phone to its present calls.
 //!
-//! This file adds what only this link knows: which calls the user has joined or sent elsewhere. All other events
+//! This file adds the link's own state: which calls the user has joined or sent elsewhere. All other events
 //! come from [`reconcile`](crate::machine::reconcile), so the client always ends with the present calls.
 
 use std::collections::BTreeMap;

@@ -11,7 +11,7 @@ register_phone_system! {
         port: 8018,
         tls_port: 8019,
         needs: &[
-            ("user", "asks who logs in"),
+            ("user", "needs a user name"),
             ("password_file", "asks for a password; password_env will do as well"),
             ("accounts_file", "lets each user control their own calls only, so it asks for their accounts"),
         ],

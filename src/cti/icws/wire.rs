@@ -65,9 +65,9 @@ pub enum Arrival {
     Alive,
     /// The accounts file does not have exactly one account for this phone.
     NoAccount,
-    /// Everybody whose presence is synchronised, by phone.
+    /// All people whose presence is synchronised, by phone.
     Accounts { accounts: BTreeMap<Arc<str>, CentreAccount> },
-    /// Everybody who has a name and an extension.
+    /// All people who have a name and an extension.
     Names { phones: Vec<NamedPhone> },
     /// No answer: the server was not reached, or the connection broke.
     Failed { why: String },

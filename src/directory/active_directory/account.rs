@@ -1,4 +1,4 @@
-//! Turns an account with remote call control into a user, or says why it cannot be one.
+//! Turns an account with remote call control into a user, or returns why it cannot be one.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -249,7 +249,7 @@ mod tests {
             ([(ENABLED, "FALSE")], "the user is disabled in Lync"),
             ([(ENABLED, "")], "the user is disabled in Lync"),
             ([(LINE, "")], "there is no Line URI"),
-            ([(LINE, "5101")], "the Line URI is no tel: or sip: URI"),
+            ([(LINE, "5101")], "the Line URI is not a tel: or sip: URI"),
             (
                 [(LINE, "tel:+1-800-FLOWERS")],
                 "the Line URI holds the letter `F` at character 12; only digits, `*` and `#` can be dialled",

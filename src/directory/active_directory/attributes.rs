@@ -76,7 +76,7 @@ impl Attributes {
             };
             let attributes: Vec<String> = attributes.split(',').map(|one| one.trim().to_owned()).collect();
             if let Some(odd) = attributes.iter().find(|one| !is_attribute(one)) {
-                let allowed = format!("{odd:?} is no attribute of Active Directory");
+                let allowed = format!("{odd:?} is not an attribute of Active Directory");
                 refuse(allowed, "write its name as the attribute editor shows it: telephoneNumber".to_owned());
             } else if attributes.len() > ATTRIBUTES_MAX {
                 refuse(format!("a field has at most {ATTRIBUTES_MAX} attributes"), "remove some".to_owned());
@@ -242,9 +242,9 @@ mod tests {
             [
                 "1 there is no field \"Phone\"",
                 "2 a line has the form FIELD = ATTRIBUTE, or begins with #",
-                "3 \"mail)(cn=*\" is no attribute of Active Directory",
+                "3 \"mail)(cn=*\" is not an attribute of Active Directory",
                 "5 an earlier line sets this field",
-                "6 \"\" is no attribute of Active Directory",
+                "6 \"\" is not an attribute of Active Directory",
             ]
         );
     }

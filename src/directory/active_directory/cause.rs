@@ -1,4 +1,4 @@
-//! Why Active Directory cannot be read, in an administrator's words.
+//! Why Active Directory cannot be read, in an administrator's terms.
 
 use std::fmt;
 
@@ -22,7 +22,7 @@ mod code {
 /// Why a log-on was refused: the number after `data` in the answer of Active Directory.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum LogOn {
-    /// Wrong password, or no such account. Domain controllers do not say which.
+    /// Wrong password, or no such account. Domain controllers do not distinguish them.
     Wrong,
     Hours,
     Machine,
@@ -117,7 +117,7 @@ impl Cause {
             Self::Password { .. } => "correct password_file or password_env in [active_directory]",
             Self::Authorities { .. } => "name a PEM file in authorities in [active_directory]",
             Self::Unreachable { .. } => "check the name in servers, and that the firewall permits the port",
-            Self::TimedOut | Self::Lost | Self::Busy => "check the domain controller; it is tried again by itself",
+            Self::TimedOut | Self::Lost | Self::Busy => "check the domain controller; the node retries automatically",
             Self::UnknownIssuer => "name the PEM file of the domain's certificate authority in authorities",
             Self::OtherName { .. } => "write the name from the certificate in servers",
             Self::CertificateExpired => "renew the domain controller's certificate",
@@ -244,6 +244,6 @@ mod tests {
             not_read.to_string(),
             "ldaps://dc1: no answer in time; ldaps://dc2: no trusted authority vouches for the certificate"
         );
-        assert!(not_read.remedy().contains("tried again"));
+        assert!(not_read.remedy().contains("retries automatically"));
     }
 }

@@ -48,7 +48,7 @@ impl ActiveDirectory {
         self.0.keep_copies(copies);
     }
 
-    /// Reads everybody with a telephone number, if that is wanted and due. `None`: it is not, or it failed and is tried
+    /// Reads all people with a telephone number, if configured and due. `None`: it is not, or it failed and is tried
     /// again. Call it after a successful [`read`](Self::read). Numbers are as written there.
     pub async fn read_contacts(&mut self) -> Option<Vec<(String, Contact)>> {
         // As below.
@@ -70,7 +70,7 @@ impl ActiveDirectory {
     /// Whether deleted accounts can be seen, which needs a right of its own. Then a deletion costs little in a domain of
     /// any size. Call it after a successful [`read`](Self::read).
     pub async fn sees_deleted(&mut self) -> bool {
-        // As above. Err: the next read says why.
+        // As above. Err: the next read reports why.
         matches!(AssertUnwindSafe(self.0.sees_deleted()).catch_unwind().await, Ok(Ok(true)))
     }
 
@@ -97,7 +97,7 @@ pub fn filter_fault(config: &Config) -> Option<Problem> {
     (!is_good).then(|| {
         Problem::fault("ldap_filter", "active_directory.filter")
             .value(format!("{filter:?}"))
-            .allowed("this is no LDAP filter")
+            .allowed("this is not a valid LDAP filter")
             .remedy(
                 "write e.g. filter = \"(company=Contoso)\"; a search in Active Directory Users and Computers shows one",
             )

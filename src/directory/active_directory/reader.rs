@@ -310,7 +310,7 @@ impl<C: Controller> Reader<C> {
         }
     }
 
-    /// Everybody with a telephone number. `None`: it is not wanted or not due, or it failed.
+    /// All people with a telephone number. `None`: it is not wanted or not due, or it failed.
     pub async fn read_contacts(&mut self) -> Option<Vec<(String, Contact)>> {
         let state = self.known.as_ref()?.state.clone();
         let (now, is_known) = (Instant::now(), self.contacts.read);

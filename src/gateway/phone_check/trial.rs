@@ -61,7 +61,7 @@ async fn ring(
     let rung = link.event(RINGS_WITHIN, is_ringing).await.ok_or_else(|| {
         Trouble::new(
             format!("{caller} calls, and the phone system does not report that {phone} rings"),
-            format!("lift {caller} if it rings itself; look whether {phone} is registered, free, and not forwarded"),
+            format!("lift {caller} if it rings itself; check whether {phone} is registered, free, and not forwarded"),
         )
     })?;
     tokio::time::sleep(RINGS_FOR).await;
@@ -91,8 +91,8 @@ async fn control(link: &mut Conversation, step: &str, call: ConnectionId) -> Res
     };
     link.event(EVENT_WITHIN, is_reported).await.ok_or_else(|| {
         Trouble::new(
-            "the phone system has accepted the command, and no event says that the phone has done it",
-            "look whether the phone allows remote control; PHONES.md names the setting for each system",
+            "the phone system has accepted the command, but no event confirms it",
+            "check whether the phone allows remote control; PHONES.md names the setting for each system",
         )
     })
 }

@@ -212,7 +212,7 @@ impl Centre {
             let status = statuses::of(&self.0.pbx, user, state.statuses.get(user));
             return Ok(Answer::new(200, statuses::written(user, &status)));
         }
-        // An application may have the right to set everybody's status.
+        // An application may have the right to set any user's status.
         let is_application = |session: &Session| self.0.pbx.device(&session.user).is_none();
         if state.sessions.get(id).is_none_or(|session| session.user != user && !is_application(session)) {
             return Err(Answer::refused(403, "error.request.forbidden", "the status of another user"));

@@ -59,7 +59,7 @@ impl Inside {
         self.notify(&person, &changed)
     }
 
-    /// The publications of these people are lost. Their own clients sign in again, and do not know what was chosen.
+    /// The publications of these people are lost. Their own clients sign in again, and do not restore the choice.
     pub fn lose(&mut self, is_lost: impl Fn(&str) -> bool) {
         for (_, person) in self.people.iter_mut().filter(|(address, _)| is_lost(address)) {
             let was_signed_in = person.published.version("state", CONTAINERS[0], OWN_DEVICE) > 0;

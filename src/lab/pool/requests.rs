@@ -26,7 +26,7 @@ pub(super) type Outgoing = Vec<(u64, Message)>;
 #[derive(Default)]
 pub(super) struct Inside {
     pub domain: String,
-    /// Everybody's contact list.
+    /// The contact list of each person.
     pub contacts: Vec<String>,
     /// People at home in another pool, in lower case, with that pool's host name.
     pub elsewhere: BTreeMap<String, String>,
@@ -58,7 +58,7 @@ struct Endpoint {
     until: Instant,
 }
 
-/// The caller of a request, as its From says.
+/// The caller of a request, from its From header.
 struct Caller {
     person: String,
     endpoint: String,

@@ -37,7 +37,7 @@ pub enum Answering {
 
 #[derive(Clone, Debug)]
 pub struct PeerOptions {
-    /// Each peer has an address of its own, by which the gateway knows it. Port 0: the system chooses.
+    /// Each peer has an address of its own, by which the gateway identifies it. Port 0: the system chooses.
     pub listen: SocketAddr,
     /// The listeners of the gateway's nodes. A new connection leads to the first one that accepts it, as with a name
     /// that has several addresses.

@@ -69,7 +69,7 @@ impl Shared {
         call.called = invite.request_uri().and_then(|uri| uri.split(['@', ';']).next()).unwrap_or_default().to_owned();
         call.called = call.called.trim_start_matches("sip:").to_owned();
         if self.0.options.is_lync && !call.called.starts_with('+') {
-            inside.faults.push(format!("Lync does not know the number {}", call.called));
+            inside.faults.push(format!("Lync has no user with the number {}", call.called));
         }
         call.local = format!("{};tag={}", headers.get("To").unwrap_or_default(), super::token());
         let from = headers.get("From").unwrap_or_default();

@@ -148,7 +148,7 @@ pub(super) fn hash_of(key: impl Hash) -> u64 {
     hasher.finish()
 }
 
-/// Identifies a user, however the address is written. `None`: this is no SIP address.
+/// Identifies a user, however the address is written. `None`: this is not a SIP address.
 pub fn user_hash(sip: &str) -> Option<u64> {
     address_of_record(sip).map(|(user, host)| hash_of((user.to_lowercase(), host.to_lowercase())))
 }

@@ -169,7 +169,7 @@ pub enum LoginRefusal {
     ProtocolVersionNotSupported,
     #[error("the server's resources are busy")]
     ServerResourcesBusy,
-    #[error("the server has its greatest number of sessions")]
+    #[error("the server has reached its limit of sessions")]
     MaxNumberSessions,
     #[error("the user may log in, but lacks the rights {0}")]
     MissingRights(Box<str>),
@@ -177,7 +177,7 @@ pub enum LoginRefusal {
     #[error("no server accepts the log-in: {0}")]
     NoServerActive(Box<str>),
     /// The server's error text, at most 256 bytes.
-    #[error("the server says: {0}")]
+    #[error("the server reports: {0}")]
     Application(Box<str>),
     #[error("no reason given")]
     Unspecified,
@@ -195,8 +195,8 @@ impl LoginRefusal {
             Self::MaxNumberSessions => "end sessions of other applications, or raise their number at the phone system",
             Self::MissingRights(_) => "add them to the user at the phone system (manager.conf), and reload its manager",
             Self::NoServerActive(_) => "check address and port; one of the phone system's servers must be active",
-            Self::Application(_) => "the phone system's own words say what is wrong",
-            Self::Unspecified => "the phone system's log may say why",
+            Self::Application(_) => "see the phone system's message for the reason",
+            Self::Unspecified => "see the phone system's log for the reason",
             Self::Unreadable(_) => "check that the address is the phone system's CSTA port",
         }
     }
@@ -209,7 +209,7 @@ pub enum Trouble {
     /// With the system's error text: refused, unknown host, or a certificate that is not accepted.
     #[error("cannot connect: {0}")]
     ConnectFailed(Box<str>),
-    #[error("no connection within the time for it")]
+    #[error("connecting timed out")]
     ConnectTimedOut,
     #[error("login refused: {0}")]
     LoginRefused(LoginRefusal),
@@ -221,7 +221,7 @@ pub enum Trouble {
     Broken(std::io::ErrorKind),
     #[error("the PBX sent bytes that are not the link's protocol")]
     ProtocolViolated,
-    #[error("the PBX does not take what is written to it")]
+    #[error("the PBX does not read from the connection")]
     PbxNotReading,
     #[error("the PBX is silent: its heartbeats are missed")]
     HeartbeatMissed,
@@ -260,11 +260,11 @@ impl Trouble {
             }
             Self::ProtocolViolated => "check that port and scheme of the address belong together, with TLS or without",
             Self::SystemNotInService | Self::StatusUnanswered => {
-                "see whether the phone system is still starting; the link comes up by itself"
+                "check whether the phone system is still starting; the link comes up by itself"
             }
             Self::SwitchLost => "restore the connection between that server and its phone system",
             Self::SessionTerminated | Self::SessionNotProlonged => {
-                "see whether the session was ended at the phone system; the link connects again by itself"
+                "check whether the session was ended at the phone system; the link connects again by itself"
             }
             Self::CutOff => "restore the network between the nodes",
             Self::Drained => "restart the gateway: the link was closed on purpose",

@@ -26,7 +26,7 @@ pub struct NamesOfUsers(BTreeMap<u64, OfPhone>);
 #[derive(Debug)]
 struct OfPhone {
     name: String,
-    /// `Phone 5101` only says which phone it is.
+    /// `Phone 5101` only shows which phone it is.
     is_number: bool,
 }
 

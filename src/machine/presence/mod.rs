@@ -27,7 +27,7 @@ pub struct LyncPresence {
 /// A person's status in the contact centre. At other phone systems a person has no status, only calls.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CentreStatus {
-    /// The key that the rules use: `Available`, `At Lunch`. Empty: no contact centre knows the person.
+    /// The key that the rules use: `Available`, `At Lunch`. Empty: no contact centre has the person.
     pub id: String,
     /// The text that people see. It may be translated.
     pub text: String,

@@ -1,7 +1,7 @@
 //! One person's synchronisation: which side the person has changed last, and what the other side lacks.
 //!
 //! ```text
-//!  contact centre ──a new status──▶ told ──▶ Lync
+//!  contact centre ──a new status──▶ sent ──▶ Lync
 //!  contact centre ◀── being set ◀──a new presence── Lync
 //! ```
 //!
@@ -349,7 +349,7 @@ impl Sync {
     }
 }
 
-/// Whether both mean the same to colleagues and to the rules. Lync itself changes 6500 to 7500 when nobody touches the
+/// Whether both mean the same to colleagues and to the rules. Lync itself changes 6500 to 7500 when no one touches the
 /// computer.
 fn is_alike(one: &LyncPresence, other: &LyncPresence, context: &Context<'_>) -> bool {
     let status = |presence| context.rules.to_centre(context.person, presence);

@@ -229,7 +229,7 @@ fn an_unknown_dialog_is_refused_once_the_records_are_current() {
 fn an_invite_behind_a_session_that_is_over_is_another_sign_in() {
     let (mut router, mut known) = (running(), Known::owned_by(Owner::ThisNode));
     known.may_act = false;
-    assert_eq!(router.receive(&known, Sequence(1), FLOW, invite()), [], "the session of its dialog knows it");
+    assert_eq!(router.receive(&known, Sequence(1), FLOW, invite()), [], "the session of its dialog has it");
     router.stopped(&session(), ("c1", "theirs"));
     (known.may_act, known.owner) = (true, Owner::Unowned { has_ended: true });
     assert_eq!(router.tick(&known), [Effect::OutOfDialog { flow: FLOW, message: invite() }]);
@@ -278,7 +278,7 @@ fn a_frozen_owner_does_not_delay_sessions_that_have_moved() {
     assert_eq!(receive(&mut router, &known, 1), [relay(1, OWNER)]);
     known.owner = Owner::Node(SUCCESSOR);
     assert_eq!(router.step(&known, &session(), Input::Moved), [relay(1, SUCCESSOR)]);
-    assert_eq!(router.step(&known, &session(), taken(1, OWNER, true)), [], "it thaws: its word is about the past");
+    assert_eq!(router.step(&known, &session(), taken(1, OWNER, true)), [], "it resumes: its report is outdated");
     assert_eq!(router.step(&known, &session(), taken(1, SUCCESSOR, false)), []);
     known.owner = Owner::ThisNode;
     assert_eq!(router.step(&known, &session(), Input::Moved), [Effect::Start { session: session() }]);
@@ -310,10 +310,10 @@ fn only_unanswered_requests_of_a_lost_owner_are_routed_again() {
 fn one_request_has_one_answer_on_its_connection_however_often_it_was_relayed() {
     let (mut router, known) = (Router::default(), Known::owned_by(Owner::Node(OWNER)));
     receive(&mut router, &known, 1);
-    assert!(router.may_answer(known.now, FLOW, &answer(1, 200)), "faster than the word that it was taken");
+    assert!(router.may_answer(known.now, FLOW, &answer(1, 200)), "faster than the confirmation of the relay");
     assert_eq!(router.step(&known, &session(), taken(1, OWNER, false)), []);
     assert_eq!(router.tick(&known), [], "it need not be relayed again");
-    assert!(!router.may_answer(known.now, FLOW, &answer(1, 200)), "from the heir");
+    assert!(!router.may_answer(known.now, FLOW, &answer(1, 200)), "from the successor");
     assert!(router.may_answer(known.now, FlowId(8), &answer(1, 200)), "the client asked over another connection too");
     receive(&mut router, &known, 1);
     assert!(router.may_answer(known.now, FLOW, &answer(1, 200)), "it asked again");

@@ -21,7 +21,7 @@ impl Session {
     }
 
     /// Whether this node must first confirm that it owns the session, also if no record is written. Otherwise a node
-    /// that does not know that it was fenced would answer from an old state.
+    /// that has not noticed that it was fenced would answer from an old state.
     pub fn is_to_be_confirmed(&self) -> bool {
         self.is_to_be_confirmed
     }

@@ -72,7 +72,7 @@ pub struct Session {
     /// When each call began, for the admin API.
     #[serde(default)]
     pub calls_began: BTreeMap<String, Moment>,
-    /// The calls as the client knows them, from the events that it was sent.
+    /// The calls as the client sees them, from the events that it was sent.
     #[serde(rename = "shown")]
     pub reported_calls: Calls,
     /// Client call id → PBX call id, where they differ.
@@ -110,7 +110,7 @@ pub struct Session {
     pub pbx: Pbx,
 }
 
-/// A monitor as the client knows it.
+/// A monitor as the client sees it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Monitor {
     pub xref: String,

@@ -4,7 +4,7 @@
 //!   Unknown ──LinkUp──▶ Up ◀─────────────────────────────┐
 //!      │                │ monitor wanted                 │ snapshot known: reconcile, Recovered
 //!      │ LinkDown       ▼                                │
-//!      ▼           Syncing: MonitorStart ▶ SnapshotDevice ▶ SnapshotCall × n: what it listed, else what we knew
+//!      ▼           Syncing: MonitorStart ▶ SnapshotDevice ▶ SnapshotCall × n: what it listed, else our last calls
 //!     Down ◀─LinkDown── (from anywhere); LinkUp ▶ Syncing
 //! ```
 //!
@@ -120,7 +120,7 @@ impl Pbx {
     }
 
     /// Whether services can be sent to the PBX. A pending snapshot does not delay them: it may never arrive,
-    /// and the PBX knows its calls.
+    /// and the PBX has its calls.
     pub(super) fn is_ready(&self) -> bool {
         matches!(self.view, View::Up | View::Syncing(_))
     }
@@ -258,7 +258,7 @@ impl Session {
     }
 
     pub(super) fn stop_pbx_monitor(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
-        // Also without a link: the client knows its calls from this monitor only.
+        // Also without a link: the client gets its calls from this monitor only.
         self.calls = Calls::default();
         self.reported_calls = Calls::default();
         self.pbx_call_ids.clear();

@@ -78,7 +78,7 @@ impl Session {
         call: &Call,
         connection: &ConnectionId,
     ) -> bool {
-        // A call that the client knows already can only match by correlator data.
+        // A call that the client has already can only match by correlator data.
         let is_new = !self.calls.contains(&self.name_of(&connection.call));
         let is_its = |asked: &Asked| {
             (correlator.is_some() || (is_new && asked.found.is_none()))

@@ -36,7 +36,7 @@ pub(super) struct Attempt {
     pub stage: Stage,
     /// When the next stage must be reached.
     pub until: Moment,
-    /// Another phone has answered. The CANCEL says so.
+    /// Another phone has answered. The CANCEL carries this reason.
     pub is_answered_elsewhere: bool,
 }
 

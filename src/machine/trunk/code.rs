@@ -40,7 +40,7 @@ pub(super) fn cause_in(message: &Message) -> Option<u16> {
     cause_by("Q.850", message)
 }
 
-/// Whether a CANCEL says that another phone has answered. Lync and phone systems write it as RFC 3326 does.
+/// Whether a CANCEL reports that another phone has answered. Lync and phone systems write it as RFC 3326 does.
 pub(super) fn is_answered_elsewhere(cancel: &Message) -> bool {
     cause_by("SIP", cancel) == Some(200) || cause_in(cancel) == Some(ANSWERED_ELSEWHERE)
 }

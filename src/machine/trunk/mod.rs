@@ -181,7 +181,7 @@ pub enum Note {
         peer: String,
         text: String,
     },
-    /// The peer asks for a password: it does not know the gateway as a trunk. An administrator must act.
+    /// The peer asks for a password: the gateway is not configured there as a trunk. An administrator must act.
     NotTrusted {
         peer: String,
         status: u16,

@@ -1,4 +1,4 @@
-//! Each child is a counter whose value is stored by key. On one thread with paused time, unless a test says otherwise.
+//! Each child is a counter whose value is stored by key. On one thread with paused time, unless a test differs.
 
 use std::collections::BTreeMap;
 use std::future::Future;
@@ -137,7 +137,7 @@ impl Fixture {
     async fn ask(&self, key: u64, input: Input) -> Option<Result<u64, Parked>> {
         let addr = self.0.addrs.lock().unwrap()[&key].clone();
         let answer = tokio::time::timeout(Duration::from_secs(600), addr.send(input)).await;
-        answer.expect("it answers or dies").ok()
+        answer.expect("it answers or exits").ok()
     }
 
     fn events(&self) -> Vec<DynamicEvent<u64>> {

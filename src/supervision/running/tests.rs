@@ -1,4 +1,4 @@
-//! On one thread, in a `LocalSet` with paused time, unless a test says otherwise.
+//! On one thread, in a `LocalSet` with paused time, unless a test differs.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;

@@ -47,7 +47,7 @@ async fn old_server(authority: &Authority, limits: &[&str]) -> (Child, u16, File
     let mut child = command.args(limits).spawn().unwrap();
     let mut lines = BufReader::new(child.stdout.take().unwrap()).lines();
     let port = loop {
-        let line = lines.next_line().await.unwrap().expect("s_server says where it listens");
+        let line = lines.next_line().await.unwrap().expect("s_server prints its address");
         if let Some(address) = line.strip_prefix("ACCEPT ") {
             break address.rsplit(':').next().unwrap().parse().unwrap();
         }

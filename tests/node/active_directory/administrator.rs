@@ -61,7 +61,7 @@ impl Administrator {
         self.0.modifydn(&old, name, true, Some(container)).await.unwrap().success().unwrap();
     }
 
-    /// Moves a container, such as `OU=Berlin,…`, with everybody in it.
+    /// Moves a container, such as `OU=Berlin,…`, with all accounts in it.
     pub async fn move_container(&mut self, name: &str, parent: &str) {
         let own = name.split(',').next().unwrap();
         self.0.modifydn(name, own, true, Some(parent)).await.unwrap().success().unwrap();

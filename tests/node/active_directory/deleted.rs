@@ -6,7 +6,7 @@ use super::administrator::Administrator;
 use super::lab::{ACCOUNTS, Lab, until};
 use super::reading::{is_user, user};
 
-/// Reads everybody.
+/// Reads all accounts.
 async fn read(lab: &Lab, account: &str) -> ActiveDirectory {
     let mut directory = lab.directory(&format!("base = \"DC=contoso,DC=test\"\n{account}"));
     assert_eq!(directory.read().await, Ok(true));

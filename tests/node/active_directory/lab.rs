@@ -28,7 +28,7 @@ pub struct Lab {
 }
 
 impl Lab {
-    /// One domain controller. `None`: Samba is not installed, and a message says so.
+    /// One domain controller. `None`: Samba is not installed, and a message reports it.
     pub fn start() -> Option<Self> {
         Self::run("lab")
     }

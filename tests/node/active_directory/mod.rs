@@ -1,5 +1,5 @@
 //! Users from a real Active Directory. The domain controller is started by `tests/active_directory/lab`, and
-//! `fill.py` there says who is in it.
+//! `fill.py` there defines its accounts.
 
 pub mod administrator;
 mod changes;

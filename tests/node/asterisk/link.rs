@@ -33,7 +33,7 @@ fn a_wrong_secret_and_missing_rights_are_named() {
             until_trouble(site, &words).await;
             let ann = &site.people[0];
             ann.sign_in().await.unwrap();
-            ann.until(PATIENCE, |view| (!view.is_in_service).then_some(())).await.expect("the client is told");
+            ann.until(PATIENCE, |view| (!view.is_in_service).then_some(())).await.expect("the client gets the event");
             let refused = ann.make_call("tel:+493012340").await.unwrap();
             assert!(refused.refusal().is_some(), "a CSTA error: {refused:?}");
         });

@@ -1,4 +1,4 @@
-//! People and places that only Asterisk knows, in the company directory.
+//! People and places that only Asterisk has, in the company directory.
 
 use super::gateway::Gateway;
 use super::rig::{Wanted, block_on, link, user};

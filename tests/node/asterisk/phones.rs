@@ -32,7 +32,7 @@ fn phones_call_hold_and_hang_up() {
             let own = channels.as_array().unwrap().iter().find(|one| one["channel"].as_str().unwrap().contains(&bob));
             own.is_some_and(|one| one["state"] == "Held")
         };
-        until_so(|| format!("Asterisk knows of the hold: {}", lab_command(lab, "channels")), held).await;
+        until_so(|| format!("Asterisk reports the hold: {}", lab_command(lab, "channels")), held).await;
         lab_command(lab, &format!("{ann} hangup"));
         has(lab, &bob, &[]).await;
     });

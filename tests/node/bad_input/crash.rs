@@ -81,7 +81,7 @@ fn a_session_that_crashes_during_make_call_answers_it_and_dials_once() {
         until("it is asked", || !rig.record(&tag).asked.is_empty()).await;
         kill(rig, &carol).await;
         rig.pbx().control(Request::Heal { link: None }).await;
-        let reply = asked.await.unwrap().expect("an answer, although its actor died");
+        let reply = asked.await.unwrap().expect("an answer, although its actor crashed");
         let made = calls(rig).await;
         assert_eq!((made.len(), reply.is_done()), (1, true), "{made:?}");
         let call = reply.call().unwrap().call.clone();
@@ -116,7 +116,7 @@ fn a_session_that_crashes_with_an_open_question_asks_again() {
         rig.pbx().control(Request::Dnd { device: "5103".into(), on: true }).await;
         rig.pbx().control(Request::Heal { link: None }).await;
         kill(rig, &carol).await;
-        let reply = asked.await.unwrap().expect("an answer, although its actor died");
+        let reply = asked.await.unwrap().expect("an answer, although its actor crashed");
         assert_eq!(reply.outcome, Outcome::GetDoNotDisturb { on: true });
         assert_eq!(questions(rig).await, 2, "the first one had no answer");
         let grave: Vec<_> = carol.violations().into_iter().filter(|v| !v.is_explained_by_takeover()).collect();
@@ -134,11 +134,11 @@ fn messages_in_the_mailbox_of_a_crashed_session_are_answered() {
             let flood: String = (0..200).map(|_| made.info(&service("GetCSTAFeatures", ""))).collect();
             let tag = SessionId::new(made.to_tag.as_str());
             // The actor that answered last may already be exiting.
-            let killing = until("it lives", || rig.gateway.node().sessions.get().unwrap().kill(&tag));
+            let killing = until("it runs", || rig.gateway.node().sessions.get().unwrap().kill(&tag));
             let (answers, ()) = tokio::join!(made.raw.flood(flood, 200), killing);
             let refused = answers.iter().filter(|answer| answer.status() == Some(500)).count();
             let done = answers.iter().filter(|answer| answer.status() == Some(200)).count();
-            assert_eq!(refused + done, 200, "no 481 for a dialog that lives, and no silence");
+            assert_eq!(refused + done, 200, "no 481 for a dialog that exists, and no silence");
             unprocessed += refused;
             while made.ask(&service("GetCSTAFeatures", "")).await.status() != Some(200) {
                 tokio::time::sleep(Duration::from_millis(5)).await;
@@ -183,7 +183,7 @@ fn messages_queued_at_a_crash_are_handled_in_order_after_the_restart() {
                     "round {round}"
                 );
             }
-            until("it lives again", || rig.counted("session", "died") == round).await;
+            until("it runs again", || rig.counted("session", "died") == round).await;
             killing.abort();
         }
         assert!(was_queued.load(Ordering::Relaxed), "it was killed with a full mailbox, or this proves nothing");
@@ -210,7 +210,7 @@ impl tracing::Subscriber for PanicOnOldCSeq {
         }
         let mut reason = Reason(false);
         event.record(&mut reason);
-        assert!(!reason.0, "planted: the session dies of this input");
+        assert!(!reason.0, "planted: this input crashes the session");
     }
 
     fn new_span(&self, _: &tracing::span::Attributes<'_>) -> tracing::span::Id {
@@ -241,9 +241,9 @@ fn a_request_that_crashes_its_session_three_times_is_answered_500() {
         for nth in 1..=3 {
             assert_eq!(sessions.parked(), []);
             made.raw.send(poison(&made, nth)).await;
-            until("it dies of it", || rig.counted("session", "died") == u64::from(nth)).await;
+            until("it crashes", || rig.counted("session", "died") == u64::from(nth)).await;
             // Each restarted actor works.
-            assert_eq!(made.ask(&service("GetCSTAFeatures", "")).await.status(), Some(200), "life {nth}");
+            assert_eq!(made.ask(&service("GetCSTAFeatures", "")).await.status(), Some(200), "start {nth}");
         }
         until("it is parked", || sessions.parked().len() == 1).await;
         for nth in 4..=6 {
@@ -251,7 +251,7 @@ fn a_request_that_crashes_its_session_three_times_is_answered_500() {
             assert_eq!(made.ask(&service("GetCSTAFeatures", "")).await.status(), Some(200));
         }
         let counted = ["died", "parked", "input_parked"].map(|name| rig.counted("session", name));
-        assert_eq!(counted, [3, 1, 3], "it died no more");
+        assert_eq!(counted, [3, 1, 3], "it did not crash again");
         one_call(&carol, &dave).await;
         for user in [&carol, &dave] {
             assert_eq!(user.violations(), [], "{}", user.name());
@@ -269,7 +269,7 @@ struct PanicOnRequest(AtomicU32);
 impl Connector for PanicOnRequest {
     fn connect(&self, address: &CtiAddress) -> Connecting {
         if self.0.fetch_sub(1, Ordering::Relaxed) == 1 {
-            panic!("planted: the link's actor dies");
+            panic!("planted: the link's actor crashes");
         }
         let target = (address.host.clone(), address.port);
         Box::pin(async move { Ok(Box::new(tokio::net::TcpStream::connect(target).await?) as BoxedStream) })

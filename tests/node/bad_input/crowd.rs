@@ -145,7 +145,7 @@ fn unfinished_handshakes_keep_no_client_out() {
             for mut socket in silent {
                 let mut received = Vec::new();
                 let read = tokio::time::timeout(super::rig::PATIENCE, socket.read_to_end(&mut received)).await;
-                assert!(read.is_ok() && received.is_empty(), "closed by its deadline, without a word");
+                assert!(read.is_ok() && received.is_empty(), "closed by its deadline, without a response");
             }
             tokio::time::sleep(Duration::from_millis(1)).await;
         })

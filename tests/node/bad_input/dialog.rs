@@ -90,7 +90,7 @@ fn thousands_of_open_services_of_one_dialog_are_bounded() {
         rig.under(async {
             let mut made = HandMade::sign_in(rig.address(), 2, "open").await;
             let link = rig.record(&made.to_tag).link;
-            assert_eq!(rig.sessions_on(&link), 1, "nobody else is harmed");
+            assert_eq!(rig.sessions_on(&link), 1, "other users are not affected");
             rig.pbx().control(Request::DropAnswers { link, every: 1 }).await;
             // A command, because the record does not contain questions.
             let device = format!("<device>{}</device><doNotDisturbOn>true</doNotDisturbOn>", account(2).line);

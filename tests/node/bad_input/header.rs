@@ -29,7 +29,7 @@ fn any_via_is_answered_and_our_own_is_a_loop() {
                 assert_eq!(raw.ask(text).await, Some(400), "{bad}");
             }
             raw.send(options("none", "").replace("Via: ", "X-Via: ")).await;
-            assert!(raw.is_open().await, "without a Via there is nobody to answer");
+            assert!(raw.is_open().await, "without a Via there is no address for the response");
         })
         .await;
     });
@@ -165,7 +165,7 @@ fn malformed_headers_are_refused_and_never_reinterpreted() {
                 let answers = one_shot(rig.address(), &text, true).await;
                 assert!(matches!(statuses(&answers)[..], [] | [400 | 505]), "{:?} to {text}", statuses(&answers));
             }
-            assert_eq!(rig.sessions_count(), 2, "nobody was signed in");
+            assert_eq!(rig.sessions_count(), 2, "no user was signed in");
         })
         .await;
     });

@@ -27,7 +27,7 @@ impl Raw {
 
     /// Sends bytes. An error means that the gateway has closed the connection, which the next read shows.
     pub async fn send(&mut self, bytes: impl AsRef<[u8]>) {
-        let _ = timeout(PATIENCE, self.writer.write_all(bytes.as_ref())).await.expect("somebody reads");
+        let _ = timeout(PATIENCE, self.writer.write_all(bytes.as_ref())).await.expect("the receiver exists");
     }
 
     /// The next message; `None` at the end of the connection.

@@ -208,7 +208,7 @@ impl Rig {
         }
         let after = Resources { flows: before.flows, sessions: before.sessions - 2, records: before.records - 2 };
         until("the gateway holds what it held before", || self.holdings() == after).await;
-        assert_eq!(self.counted("session", "died"), 0, "no session died");
+        assert_eq!(self.counted("session", "died"), 0, "no session crashed");
         self._front_end.flows().into_iter().for_each(|flow| self._front_end.close(flow));
         output
     }

@@ -33,7 +33,7 @@ fn a_station_has_one_user_on_any_number_of_computers() {
             let events = carol_too.events();
             one_call(&dave, &carol).await;
             carol_too.until(super::rig::PATIENCE, |view| view.calls().is_empty().then_some(())).await.unwrap();
-            until("the other computer was told", || carol_too.events() > events).await;
+            until("the other computer got the event", || carol_too.events() > events).await;
             for user in [&carol, &carol_too] {
                 assert_eq!(user.violations(), []);
                 user.sign_out().await.unwrap();

@@ -86,7 +86,7 @@ fn messages_queued_before_the_stop_are_written() {
             // One more: when the last request has been received, all before it have been answered.
             peer.write_all(OPTIONS.repeat(ASKED + 1).as_bytes()).await.unwrap();
             let node = rig.gateway.node().clone();
-            until("all are heard", || node.counters.requests.load(Ordering::Relaxed) == ASKED as u64 + 1).await;
+            until("all are received", || node.counters.requests.load(Ordering::Relaxed) == ASKED as u64 + 1).await;
             let reading = async {
                 // The gateway is stopped first.
                 tokio::time::sleep(Duration::from_millis(100)).await;

@@ -330,7 +330,7 @@ fn a_phone_needs_exactly_one_account() {
 fn the_company_directory_has_the_names_of_all_users() {
     run(&accounts(&[]), async |site| {
         let directory = |search: &str| site.gateway.backend().directory(search, None, 1);
-        until("everybody is listed", || directory("Agent").1 == USERS + OTHERS).await;
+        until("all people are listed", || directory("Agent").1 == USERS + OTHERS).await;
         // Of a user of Lync it is the name beside their address.
         let names = ["5101", "7250"].map(|number| directory(&format!("Agent {number}")).0.remove(0));
         assert_eq!(names.each_ref().map(|entry| entry.name.as_str()), ["Agent 5101", "Agent 7250"]);

@@ -132,7 +132,7 @@ fn changes_during_a_dmcc_disconnection_are_reported_afterwards() {
             alice.until(PATIENCE, |view| view.calls().is_empty().then_some(())).await.expect("the event of its end");
             one_call(&bob, &alice).await;
             assert_eq!((turns(rig, SessionTurn::Started).await, turns(rig, SessionTurn::Resumed).await), (1, round));
-            assert_eq!(rig.asked("MonitorStart").await, 2, "the monitors of before tell it");
+            assert_eq!(rig.asked("MonitorStart").await, 2, "the earlier monitors report it");
         }
         is_clean(&[&alice, &bob]);
     });
@@ -220,7 +220,7 @@ fn each_user_is_offered_what_the_pbx_of_its_own_link_offers() {
         |_| {},
         Files::new(),
         async |rig| {
-            until("both have said", || rig.gateway.node().links.iter().all(|link| link.features().is_some())).await;
+            until("both have answered", || rig.gateway.node().links.iter().all(|link| link.features().is_some())).await;
             let front_end = rig.front_end(FrontEndOptions::front_end("fe01.contoso.com")).await;
             let mut offers = BTreeMap::new();
             // Many attempts, because a session may receive the request before its link has reported its features.

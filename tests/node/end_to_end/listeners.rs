@@ -78,7 +78,7 @@ fn mutual_tls_refuses_all_other_clients() {
             }
             let shown = rig.files.issue("fe01.contoso.com", &[Purpose::ClientAuth]);
             let mut good = rig.files.connect(rig.address(0), Some(shown)).await.unwrap();
-            assert!(echoed(&mut good).await.starts_with("SIP/2.0 200 "), "the good one is heard");
+            assert!(echoed(&mut good).await.starts_with("SIP/2.0 200 "), "the good one is served");
             assert_eq!(rig.gateway.node().flows.count(), 1);
         },
     );

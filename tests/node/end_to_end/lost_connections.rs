@@ -93,7 +93,7 @@ impl Reachable {
             rig.ask_pbx(Request::Freeze { link: rig.pbx_link(0), on: false }).await;
         };
         let (reply, ()) = join!(alice.make_call("tel:+14165550199"), cut);
-        assert!(reply.is_err(), "her front end knows only that the connection is lost");
+        assert!(reply.is_err(), "her front end sees only that the connection is lost");
     }
 
     /// An outside call rings at Alice's phone. Returns the event that reported it.
@@ -124,7 +124,7 @@ impl Reachable {
 
     async fn is_answered_once(&self, rig: &Rig) {
         until("the answer is there", || self.position("MakeCallResponse").is_some()).await;
-        until("the call is told", || self.position("OriginatedEvent").is_some()).await;
+        until("the call is reported", || self.position("OriginatedEvent").is_some()).await;
         assert!(
             self.position("MakeCallResponse") < self.position("ServiceInitiatedEvent"),
             "the answer names the call"

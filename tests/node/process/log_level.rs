@@ -16,17 +16,17 @@ fn the_log_level_changes_while_a_node_runs_and_comes_back_by_itself() {
         assert!(line["level"].is_string() && line["fields"]["message"].is_string(), "{line}");
     }
     assert_eq!(node.ctl(&["log-level"]), (true, "info\n".to_owned()));
-    assert_eq!(node.tries(), 0, "tries are told at debug alone");
+    assert_eq!(node.tries(), 0, "attempts are logged at debug alone");
 
     let (is_done, output) = node.ctl(&["log-level", "debug", "--for", "2s"]);
     assert!(is_done && output.starts_with("debug\n  info again in "), "{output}");
-    node.until("tries are told", || node.tries() >= 3);
+    node.until("attempts are logged", || node.tries() >= 3);
     node.until("it comes back", || node.ctl(&["log-level"]) == (true, "info\n".to_owned()));
-    node.until("that is told", || node.lines().iter().any(|line| line.contains("as configured again")));
+    node.until("that is logged", || node.lines().iter().any(|line| line.contains("as configured again")));
     let tries = node.tries();
     // There are about 20 attempts in this time, which would be logged at `debug`.
     std::thread::sleep(Duration::from_secs(1));
-    assert_eq!(node.tries(), tries, "no more is told than before");
+    assert_eq!(node.tries(), tries, "no more is logged than before");
 
     let (is_done, output) = node.ctl(&["log-level", "inof"]);
     assert!(!is_done && output.contains("expected a level (off, error, warn, info, debug, trace)"), "{output}");

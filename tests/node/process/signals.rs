@@ -29,7 +29,7 @@ fn a_hangup_reloads_the_users_and_a_quit_stops_in_order() {
     node.until("it has both users", || has_logged(&node, "reloaded: 2 users"));
     fs::write(&users, [HEAD, ALICE, "x\n"].concat()).unwrap();
     node.signal("HUP");
-    node.until("it tells the fault", || has_logged(&node, "not reloaded: "));
+    node.until("it logs the fault", || has_logged(&node, "not reloaded: "));
     // Other programs reopen their log on these signals.
     node.signal("USR1");
     node.signal("USR2");

@@ -85,7 +85,7 @@ fn a_node_that_has_served_starts_with_all_its_files_broken() {
     fs::write(node.path("token"), "$argon2id$nonsense\n").unwrap();
     node.restart();
     until_it_serves(&node);
-    assert!(!node.ctl(&["--token-file", &token, "status"]).0, "no operator is let in");
+    assert!(!node.ctl(&["--token-file", &token, "status"]).0, "all operators are rejected");
     fs::write(node.path("token"), "secret\n").unwrap();
     assert_eq!(troubles(&node), [""; 0]);
 }

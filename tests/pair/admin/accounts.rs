@@ -95,7 +95,7 @@ async fn names_and_passwords_cannot_be_guessed() {
     rig.add_account("grace", Role::Viewer).await;
     let wrong = sign_in(at, "grace", "wrong");
     assert_eq!(wrong.0, 401);
-    assert_eq!(sign_in(at, "nobody", "wrong"), wrong, "the answer does not say which names exist");
+    assert_eq!(sign_in(at, "nobody", "wrong"), wrong, "the answer does not reveal which names exist");
     // Its own sign-in does not let an insider go on guessing.
     token_of(at, "grace");
     let answers: Vec<u16> = (0..10).map(|n| sign_in(at, "grace", &format!("guess {n}")).0).collect();
@@ -212,7 +212,7 @@ fn a_sign_in_outlives_the_node_where_it_began() {
         assert!(is_done && reply == "grace may sign in as administrator\n", "{reply}");
         let token = token_of(one, "grace");
         let me = |at: SocketAddr| ask(at, &token, "GET", "/api/v1/me", Value::Null).0;
-        until("node 2 knows the sign-in", || me(other) == 200).await;
+        until("node 2 has the sign-in", || me(other) == 200).await;
         pair.kill(1);
         assert_eq!(me(other), 200);
         // The record of the accounts belonged to the node that was killed.

@@ -340,6 +340,6 @@ async fn a_full_server_and_its_stop_are_reported_to_readers() {
     for follower in &mut followers {
         let mut rest = String::new();
         while follower.lines.read_line(&mut rest).expect("it ends in time") > 0 {}
-        assert!(rest.ends_with("0\r\n\r\n"), "a stream that ends as HTTP says: {rest:?}");
+        assert!(rest.ends_with("0\r\n\r\n"), "a stream that ends as HTTP requires: {rest:?}");
     }
 }

@@ -68,7 +68,7 @@ fn a_switchover_whose_operator_goes_away_continues_to_its_end() {
             found["sessions"].as_array().unwrap().iter().filter(|session| session["node"] != "node2").collect();
         assert!(elsewhere.is_empty(), "{elsewhere:#?}");
         for refreshed in join_all(users.iter().map(RccUser::refresh)).await {
-            refreshed.expect("somebody serves it");
+            refreshed.expect("a node serves it");
         }
         pair.views_are_true(&users).await;
         pair.stop();
@@ -162,7 +162,7 @@ fn calls_refusals_a_broken_users_file_and_a_start_without_a_quorum_are_reported(
         pair.spawn(1);
         let waits = "starting: waits for a quorum; voters 2 and 3 do not answer";
         until("its admin API listens", || pair.page(1, "/livez").is_ok_and(|page| page.contains("200 OK"))).await;
-        until("it says what it waits for", || pair.page(1, "/readyz").is_ok_and(|page| page.contains(waits))).await;
+        until("it reports what it waits for", || pair.page(1, "/readyz").is_ok_and(|page| page.contains(waits))).await;
         let readiness = pair.page(1, "/readyz").unwrap();
         assert!(readiness.starts_with("HTTP/1.1 503 "), "{readiness}");
         let (_, status) = pair.ctl(1, &["status"]).await;
@@ -210,7 +210,7 @@ fn the_history_of_both_nodes_is_shown_by_either_and_commands_reach_the_other_one
         }
 
         let answer = order(&pair, 1, "/api/v1/nodes/node2/reload");
-        assert!(answer.starts_with("HTTP/1.1 200 ") && answer.contains("certificates are as their files"), "{answer}");
+        assert!(answer.starts_with("HTTP/1.1 200 ") && answer.contains("certificates are reloaded"), "{answer}");
         until("node 2 writes the audit line", || pair.count_logged(2, "an operator changed something") == 1).await;
         let reloaded = |found: &Value| has(found, "change", "node2", "reloaded users and certificates");
         let found = status_when(&pair, 1, &["history", "grace"], reloaded).await;

@@ -154,7 +154,7 @@ pub async fn a_starting_node_shows_the_missing_voters(browser: &Browser) {
     browser.until_text("#verdict-title", "node1 is starting").await;
     browser.until_text("#verdict-says", "voters 2 and 3 do not answer").await;
     let shown = "[...document.querySelectorAll('#actions button, #links-title, #sessions-title, #refusals-title')].filter((one) => one.checkVisibility()).length";
-    assert_eq!(browser.is(shown).await, 0, "of users it knows nothing");
+    assert_eq!(browser.is(shown).await, 0, "it shows no users");
     browser.pictures("starting").await;
     let rig = AdminRig::open("", None).await;
     server.switch_to(rig.backend.clone());
@@ -166,7 +166,7 @@ pub async fn a_starting_node_shows_the_missing_voters(browser: &Browser) {
     assert_eq!(others, Vec::<String>::new());
 }
 
-/// Regression: the page named only one of the two nodes, said that both serve, and offered a
+/// Regression: the page named only one of the two nodes, claimed that both serve, and offered a
 /// switchover without a warning.
 pub async fn a_pair_without_a_pbx_is_shown_as_one_problem(browser: &Browser) {
     let rig = AdminRig::open("", None).await;
@@ -187,18 +187,18 @@ pub async fn a_pair_without_a_pbx_is_shown_as_one_problem(browser: &Browser) {
     assert_eq!(browser.complaints().await, Vec::<String>::new());
 }
 
-/// Regression: the page said "All is well" and "Ready for an upgrade" although the users file could not be read.
+/// Regression: the page showed "All is well" and "Ready for an upgrade" although the users file could not be read.
 pub async fn problems_are_shown_first(browser: &Browser) {
     let rig = AdminRig::open("", None).await;
     let trouble = |what: &str, says: &str, remedy: &str| json!({ "what": what, "says": says, "remedy": remedy });
     rig.backend.change(|views| {
-        let says = "the users file is not taken, the last good one with 41 users stays in use: users.csv, line 7, entry: the header names 5 columns";
-        let remedy = "give each line as many; `lyncpin check-config` lists every fault, a good file is taken within seconds";
+        let says = "the users file is rejected, the last good one with 41 users stays in use: users.csv, line 7, entry: the header names 5 columns";
+        let remedy = "give each line as many; `lyncpin check-config` lists every fault, a good file is loaded within seconds";
         views["cluster"]["nodes"][1]["says"]["troubles"] = json!([trouble("users_file", says, remedy)]);
         views["cluster"]["ready_for_upgrade"] = json!({ "is_so": false, "reasons": [format!("node2: {says}")] });
     });
     browser.open(&rig.url()).await;
-    browser.until_text("#verdict-title", "node2: the users file is not taken").await;
+    browser.until_text("#verdict-title", "node2: the users file is rejected").await;
     browser.until_text("#verdict-problems", "Give each line as many").await;
     browser.until_text("#pair-says", "not for an upgrade: node2: the users file").await;
     browser.pictures("users-file").await;

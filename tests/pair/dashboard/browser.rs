@@ -141,7 +141,7 @@ impl Browser {
             }
             let page = || self.text("body");
             if began.elapsed() > PATIENCE {
-                panic!("{selector} does not say {words:?} but {text:?}; the page:\n{}", page().await);
+                panic!("{selector} does not show {words:?} but {text:?}; the page:\n{}", page().await);
             }
             tokio::time::sleep(Duration::from_millis(50)).await;
         }

@@ -156,7 +156,7 @@ impl Backend for FakeBackend {
         let states = [PhoneState::InCall, PhoneState::Ringing, PhoneState::Idle, PhoneState::DoNotDisturb];
         let entry = |(Contact { person, sip: user, numbers, .. }, state)| {
             let Person { name, department, title, mail } = person;
-            // Lync shows nothing of somebody whose phone rings.
+            // Lync shows nothing of a person whose phone rings.
             let text = format!("At Lunch{}", self.part::<String>("word"));
             let shown = ShownPresenceView { availability: Availability::Away, text };
             let presence = (state != PhoneState::Ringing).then_some(shown);

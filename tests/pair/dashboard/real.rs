@@ -138,7 +138,7 @@ pub async fn the_page_follows_a_pair_through_faults() {
     let refused = browser.until_text("#refusals", "mallory").await;
     assert!(refused.contains("not known here") || refused.contains("No user has this line"), "{refused}");
     assert!(refused.contains("Add the user") || refused.contains("Line URI"), "{refused}");
-    assert!(refused.contains("onerror="), "the client's own words, as words: {refused}");
+    assert!(refused.contains("onerror="), "the client's own text, as text: {refused}");
     browser.until_text("#happened", "mallory").await;
 
     refuse(&pair, "pbx2", true).await;
@@ -254,9 +254,9 @@ pub async fn a_node_is_drained_with_the_keyboard_alone() {
     for refreshed in join_all(users.iter().map(RccUser::refresh)).await {
         refreshed.expect("the dialog answers");
     }
-    until("nobody signed in again", || users.iter().all(RccUser::is_signed_in)).await;
+    until("no user signed in again", || users.iter().all(RccUser::is_signed_in)).await;
 
-    // The drained node is down. The other one still knows of the drain, because it has requested
+    // The drained node is down. The other one still shows the drain, because it has requested
     // the pair's status since.
     pair.ctl(2, &["status"]).await;
     pair.kill(1);

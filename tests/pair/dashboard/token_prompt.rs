@@ -42,7 +42,7 @@ pub async fn a_lost_node_is_shown_and_found_again(browser: &Browser) {
     rig.shut();
     browser.until_text("#verdict-title", "No connection to node1").await;
     browser.until_text("#connection", "trying again").await;
-    browser.until_text("#verdict-says", "may be over").await;
+    browser.until_text("#verdict-says", "may be outdated").await;
     assert!(browser.is("document.title").await.as_str().is_some_and(|title| title.starts_with('?')));
     browser.pictures("lost").await;
     rig.open_again().await;

@@ -58,7 +58,10 @@ impl Calling {
         for Placed { number, times: (least, most), output } in placed.iter() {
             let digits = number.trim_start_matches("tel:+");
             let times = dialled.iter().filter(|one| one.ends_with(digits)).count();
-            assert!((*least..=*most).contains(&times), "{number} was dialled {times} times, and they said {output}");
+            assert!(
+                (*least..=*most).contains(&times),
+                "{number} was dialled {times} times, and the client got {output}"
+            );
         }
         let count = |times: (usize, usize)| placed.iter().filter(|placed| placed.times == times).count();
         let (done, refused, unknown) = (count((1, 1)), count((0, 0)), count((0, 1)));
@@ -74,7 +77,7 @@ async fn one_call(user: &RccUser, calling: &Shared) {
     let times = match &outcome {
         Ok(reply) if reply.is_done() => (1, 1),
         Ok(_) => (0, 0),
-        // Also with 503: the front end may have repeated the request at a node that does not know the first one.
+        // Also with 503: the front end may have repeated the request at a node that has no record of the first one.
         Err(_) => (0, 1),
     };
     let output = match &outcome {

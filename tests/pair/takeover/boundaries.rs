@@ -107,7 +107,7 @@ async fn round(
     }
     assert_eq!(late, [], "are not at {moment:?}");
     if moment == Moment::Delivered {
-        until("all have heard", || acting.iter().all(tokio::task::JoinHandle::is_finished)).await;
+        until("all have their events", || acting.iter().all(tokio::task::JoinHandle::is_finished)).await;
         stages[ACTS.len() - 1].rings().await;
     }
     let welcomed = (moment == Moment::Answered).then(|| stages[0].line.to_user.held());
@@ -201,7 +201,7 @@ async fn round(
         Fault::CutOff => pair.heal(),
     }
     if fault != Fault::Kill {
-        until("the fenced node ends its life", || pair.has_ended(victim)).await;
+        until("the fenced node exits", || pair.has_ended(victim)).await;
     }
     pair.restart(victim).await;
     is_answered_again(&stages, pair.sip[&victim]).await;

@@ -180,7 +180,7 @@ fn a_cisco_call_outlives_the_bridge_and_the_node() {
         // Both links are lost, but not the call.
         cisco.kill_bridges();
         for id in 1..=2 {
-            until("the gateway says so", || pair.count_logged(id, "link down") > 0).await;
+            until("the gateway logs it", || pair.count_logged(id, "link down") > 0).await;
             until("the link is up again", || pair.count_logged(id, "link up") > 1).await;
         }
         sees(alice, &call, Some(Phase::Held)).await;

@@ -86,7 +86,7 @@ fn calls_at_a_contact_centre_outlive_the_node_and_its_server() {
         for user in &users {
             user.refresh().await.expect("the dialog answers");
         }
-        // The surviving node knows the consultation from the contact centre alone.
+        // The surviving node gets the consultation from the contact centre alone.
         let second = alice.make_call(&carol.line()).await.unwrap().call().unwrap().call.clone();
         let consulted = carol.until(PATIENCE, |view| view.in_phase(Phase::Alerting)).await.expect("it rings");
         assert!(carol.answer(&consulted).await.unwrap().is_done());

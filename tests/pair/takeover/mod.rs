@@ -231,7 +231,7 @@ fn a_frozen_node_is_fenced_and_does_nothing_when_it_thaws() {
         assert!(users[0].hang_up(&call).await.unwrap().is_done());
         users[1].until(PATIENCE, |view| view.phase(&theirs).is_none().then_some(())).await.expect("the call ends");
         pair.thaw(1);
-        until("the fenced node ends its life", || pair.has_ended(1)).await;
+        until("the fenced node exits", || pair.has_ended(1)).await;
         pair.restart(1).await;
         all_go_on(&pair, &users, &were).await;
         pair.nothing_was_dialled_twice().await;

@@ -141,7 +141,7 @@ fn a_dead_node_is_replaced_by_an_empty_one_and_users_never_notice() {
         pair.wipe(1);
         all_go_on(&pair, &users, &were).await;
         // A mistyped id must not remove the majority.
-        is_refused(pair.ctl(2, &["remove", "2"]).await, "too few would be left that live");
+        is_refused(pair.ctl(2, &["remove", "2"]).await, "too few voters would be running");
         is_refused(pair.ctl(2, &["remove", "7"]).await, "there is no voter 7");
         pair.restart(1).await;
         let status = when_one_may_be_lost(&pair, 2).await;

@@ -87,7 +87,7 @@ pub enum Fault {
     CutOff,
 }
 
-/// The outcome, as the client knows it.
+/// The outcome, as the client sees it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ClientOutcome {
     Done,

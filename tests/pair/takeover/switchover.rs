@@ -245,7 +245,7 @@ fn a_drain_ends_by_itself_when_the_wrong_machine_is_stopped_or_lost() {
                 _ => pair.kill(other),
             }
             until("it takes users again", || pair.count_logged(drained, "takes users again") == 1).await;
-            late[round].sign_in().await.expect("somebody takes new users");
+            late[round].sign_in().await.expect("a node accepts new users");
             all_go_on(&pair, users, &were).await;
             let (_, status) = pair.ctl(drained, &["status"]).await;
             let service = &status["node"]["service"];
@@ -293,12 +293,12 @@ fn a_drain_that_is_taken_back_ends_and_the_node_keeps_its_users() {
                 // All sessions had moved before the undrain, as may happen on a busy machine.
                 continue;
             }
-            assert!(reply["error"].as_str().is_some_and(|why| why.contains("taken back")), "{reply:#}");
+            assert!(reply["error"].as_str().is_some_and(|why| why.contains("cancelled")), "{reply:#}");
             assert!(served_by(&pair, 1).await.iter().any(|node| node == "node1"));
             is_ready_for_switchover(&pair).await;
             return all_go_on(&pair, &users, &were).await;
         }
-        panic!("no drain was taken back");
+        panic!("no drain was cancelled");
     });
 }
 
@@ -381,7 +381,8 @@ fn a_late_retransmission_over_a_closed_connection_does_not_lose_the_answer() {
         let brought = pair.metric(2, "lyncpin_relayed_messages_total{way=\"taken\"}");
         let mut former = TcpStream::connect(pair.sip_address(1)).await.unwrap();
         former.write_all(&request.to_bytes()).await.unwrap();
-        until("the copy is heard", || pair.metric(2, "lyncpin_relayed_messages_total{way=\"taken\"}") > brought).await;
+        until("the copy is received", || pair.metric(2, "lyncpin_relayed_messages_total{way=\"taken\"}") > brought)
+            .await;
         drop(former);
         let answered = tokio::time::timeout(PATIENCE, asking).await.expect("an answer").unwrap();
         assert!(answered.expect("an answer").is_done());

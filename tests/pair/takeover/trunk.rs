@@ -80,7 +80,7 @@ impl Site {
         self.until(ends, Phase::Ended(200)).await;
     }
 
-    /// Calls at both nodes, then the fault, then the rest of their lives.
+    /// Calls at both nodes, then the fault, then their remaining steps.
     async fn outlives(&self, fault: impl AsyncFnOnce()) {
         let (mut up, mut ringing) = (Vec::new(), Vec::new());
         for n in 0..UP {

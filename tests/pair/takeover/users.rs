@@ -104,7 +104,7 @@ fn entry(title: &str) -> Value {
 
 const ID: &str = "user10004@contoso.com";
 
-/// Counts up in one entry until told to end. Returns the changes that were acknowledged, and those whose outcome is
+/// Counts up in one entry until stopped. Returns the changes that were acknowledged, and those whose outcome is
 /// unknown.
 fn count_up(node: SocketAddr, administrator: &str, is_over: &AtomicBool) -> (Vec<String>, Vec<String>) {
     let (mut done, mut unknown) = (Vec::new(), Vec::new());

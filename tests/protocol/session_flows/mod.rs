@@ -23,7 +23,7 @@
 //! > link up [few] | link down | missed | undeliverable | retire closed | retire superseded
 //! > flow lost       the connection that carried our last requests has ended
 //! > wait MS         time passes; every deadline on the way fires
-//! > resume          another node takes over: the state is what the record says
+//! > resume          another node takes over: the state is read from the record
 //! > restart         the actor restarts on its node, which also routes the requests of open questions again
 //! > views           whether the client's view matches the phone system
 //! > recorded        whether the last step must be written to the record

@@ -493,7 +493,7 @@ impl World {
         let is_empty = s.outbox.lane == Lane::Idle && s.outbox.waiting.is_empty() && s.outbox.returned.is_none();
         let is_empty = is_empty && s.outbox.returned_next.is_empty();
         if is_empty && !s.monitors.is_empty() {
-            assert_eq!(s.reported_calls, s.calls, "nothing is left to be told");
+            assert_eq!(s.reported_calls, s.calls, "no event is pending");
         }
         // Many inputs change nothing, and this is the slowest check.
         if self.state != self.restored {

@@ -111,7 +111,7 @@ fn every_request_of_the_samples_gets_a_reply_that_repeats_its_five_headers() {
 /// Where rsip 0.4 and this parser differ, and why.
 #[derive(Debug, PartialEq, Eq)]
 enum Difference {
-    /// rsip knows fourteen methods and rejects all others.
+    /// rsip supports fourteen methods and rejects all others.
     Method,
     /// rsip rejects a Request-URI with a colon in a parameter value. Every GRUU of Lync has one.
     ColonInParameter,

@@ -1,5 +1,5 @@
 //! A simple user agent for tests: a Mediation Server or a phone system with one line. It follows RFC 3261 by itself
-//! where no decision is needed: it confirms refusals, answers BYE and CANCEL, and knows no foreign dialog.
+//! where no decision is needed: it confirms refusals, answers BYE and CANCEL, and has no foreign dialog.
 
 use std::fmt::Write;
 

@@ -177,7 +177,7 @@ proptest! {
                 both_sides_agree(&rig);
             }
         }
-        // Both sides vanish without a word.
+        // Both sides vanish without a BYE.
         rig.phones.iter_mut().for_each(|phone| phone.is_silent = true);
         rig.wait(3 * 3_600_000);
         assert!(rig.calls.is_empty(), "every call ends\n{}", rig.transcript);

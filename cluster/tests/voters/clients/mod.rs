@@ -212,7 +212,7 @@ impl Client {
         self.shared.history.lock().unwrap().0.entry(key).or_default().push(operation);
     }
 
-    /// Mostly operations that should succeed, as far as this client knows.
+    /// Mostly operations that should succeed, according to this client's state.
     fn choose(&mut self, key: u64, writer: u64) -> Action {
         let body = self.shared.bodies.fetch_add(1, Ordering::SeqCst);
         match (self.chance.below(10), self.seen.get(&key).copied()) {

@@ -24,7 +24,7 @@ pub enum Outcome {
     NotOwner(u64),
     /// The writer is fenced.
     Fenced,
-    /// No response says whether it took effect.
+    /// No response shows whether it took effect.
     Unknown,
 }
 

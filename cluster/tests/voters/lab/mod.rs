@@ -197,7 +197,7 @@ impl Lab {
         &self.nodes[&id]
     }
 
-    /// The seat of a data node that leads and may act.
+    /// The number of a data node that leads and may act.
     pub async fn leader(&self) -> u64 {
         self.until("a data node leads", || {
             let leads =

@@ -100,12 +100,12 @@ impl Rig {
         let mut rig = Self::start(config).await;
         let mut pbx = rig.accept().await;
         pbx.log_in().await;
-        rig.state.wait_for(|state| *state == LinkState::Up).await.expect("the link lives");
+        rig.state.wait_for(|state| *state == LinkState::Up).await.expect("the link runs");
         (rig, pbx)
     }
 
     pub(super) async fn accept(&mut self) -> PbxEnd {
-        let stream = timeout(PATIENCE, self.connections.recv()).await.expect("the link connects").expect("it lives");
+        let stream = timeout(PATIENCE, self.connections.recv()).await.expect("the link connects").expect("it runs");
         PbxEnd::new(Box::new(stream))
     }
 
@@ -122,7 +122,7 @@ impl Rig {
 
     /// Bound, up and recovered.
     pub(super) async fn bind_up(&mut self, session: &str) -> Probe {
-        self.state.wait_for(|state| *state == LinkState::Up).await.expect("the link lives");
+        self.state.wait_for(|state| *state == LinkState::Up).await.expect("the link runs");
         let mut probe = self.bind(session).await;
         assert!(matches!(probe.next().await, FromLink::Up { .. }));
         self.recovered(session);
@@ -206,7 +206,7 @@ impl Probe {
         if let Some(mail) = self.peeked.pop_front() {
             return mail;
         }
-        timeout(PATIENCE, self.mail.recv()).await.expect("mail from the link").expect("the probe lives")
+        timeout(PATIENCE, self.mail.recv()).await.expect("mail from the link").expect("the probe runs")
     }
 
     pub(super) fn has_mail(&mut self) -> bool {

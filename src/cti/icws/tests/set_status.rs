@@ -13,7 +13,7 @@ fn accepted() -> Arrival {
     Arrival::Answer { status: 202, body: Value::Null }
 }
 
-/// Everybody is followed, and Ann has an account.
+/// All people are followed, and Ann has an account.
 fn following() -> Talk {
     let (mut talk, _) = Talk::up();
     let outputs = talk.driver.ask_centre(CentreAsk::Follow, talk.now);

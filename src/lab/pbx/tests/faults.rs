@@ -19,7 +19,7 @@ async fn a_frozen_link_is_silent_stays_open_and_answers_late() {
     assert!(client.is_quiet().await);
     let mut late = Client::connect(pbx.addresses()[0]).await;
     late.send(start("late", 60).as_bytes()).await;
-    assert!(late.is_quiet().await, "the kernel accepts, nobody answers");
+    assert!(late.is_quiet().await, "the kernel accepts, the PBX does not answer");
     let Reply::Calls { calls } = pbx.control(Request::Calls { after: 0, max: 9 }).await else { panic!() };
     assert_eq!(calls, []);
     pbx.control(Request::Freeze { link, on: false }).await;

@@ -108,7 +108,7 @@ fn the_list_of_a_subscription_is_read_again() {
         vec![subscribes(true, &["sip:bob@lab.example", "sip:eve@lab.example"]), subscribes(false, &["sip:a@b"])];
     let batch = Batch { watcher: "sip:lyncpin@lab.example".to_owned(), actions };
     let written = batch.write();
-    assert!(!String::from_utf8_lossy(&written).contains("context"), "no client shows that somebody was added");
+    assert!(!String::from_utf8_lossy(&written).contains("context"), "no client shows that a person was added");
     assert_eq!(Batch::read(&written), Ok(batch));
 }
 

@@ -50,7 +50,7 @@ impl Verdict {
             301 | 302 => moved(answer, pool),
             401 | 407 => Self::NotTrusted {
                 why: format!(
-                    "{pool} asks for a password ({status}), so it does not know this gateway as a trusted application. \
+                    "{pool} asks for a password ({status}), so this gateway is not its trusted application. \
                      Compare the name in the gateway's certificate with Get-CsTrustedApplicationPool, and run \
                      Enable-CsTopology"
                 ),
@@ -84,11 +84,11 @@ fn moved(answer: &Message, pool: &str) -> Verdict {
     let contact = answer.headers.get("Contact").and_then(|contact| NameAddr::parse(contact).ok());
     match contact.map(|contact| contact.uri.host) {
         Some(host) => {
-            let why = format!("the person is at home in the pool {host}, not in {pool}. Configure that pool, too");
+            let why = format!("the person is homed in the pool {host}, not in {pool}. Configure that pool, too");
             Verdict::Elsewhere { host, why }
         }
         None => Verdict::Refused {
-            why: format!("the person is at home in another pool than {pool}. See RegistrarPool in Get-CsUser"),
+            why: format!("the person is homed in another pool than {pool}. See RegistrarPool in Get-CsUser"),
         },
     }
 }

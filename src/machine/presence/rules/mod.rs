@@ -23,7 +23,7 @@ pub use self::read::{RULES_BYTES_MAX, read};
 /// The rules without a file. They are also the example for administrators.
 const BUILT_IN: &str = include_str!("../../../../deploy/presence.xml");
 
-/// The `icStatus` of a mapping for everybody whose phone is in a call, whatever their status.
+/// The `icStatus` of a mapping for all people whose phone is in a call, whatever their status.
 const ON_PHONE: &str = "On Phone";
 /// Lync shows this activity in the language of each reader: "In a call".
 pub const CALL_TOKEN: &str = "on-the-phone";
@@ -78,7 +78,7 @@ struct Profile {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Scope {
-    /// Everybody of this type whom no custom profile names.
+    /// All people of this type whom no custom profile names.
     Global(UserType),
     Custom(Vec<String>),
 }

@@ -54,7 +54,7 @@ pub fn read(text: &str) -> Result<(Rules, Vec<Problem>), Vec<Problem>> {
             let reported = why.to_string();
             let reported = reported.split(" at byte").next().unwrap_or_default().trim_end_matches(',');
             let problem = Problem::fault("syntax", "").at(at.map(|at| reader.line_at(at)));
-            return Err(vec![problem.allowed(format!("this is no XML: {reported}")).remedy("correct the line")]);
+            return Err(vec![problem.allowed(format!("this is not valid XML: {reported}")).remedy("correct the line")]);
         }
     };
     let rules = reader.rules(tree.root());
@@ -98,7 +98,7 @@ impl<'t> Reader<'t> {
         let profiles = if root.name() == "profiles" { Some(root) } else { root.descendant("profiles") };
         let Some(profiles) = profiles else {
             let problem = Problem::fault("missing", "profiles").allowed("the file has no <profiles>");
-            self.report(root, problem.remedy("see that it is the file of the presence service"));
+            self.report(root, problem.remedy("check that it is the file of the presence service"));
             return None;
         };
         let mut rules = Rules::default();

@@ -38,7 +38,7 @@ fn available(shown: u32) -> String {
 
 const RCC: &str = "scope=\"Global\" qualifier=\"Rcc\"";
 
-/// One configuration for everybody with Remote Call Control.
+/// One configuration for all people with Remote Call Control.
 fn rcc(map: &str) -> Rules {
     good(&file(&profile(RCC, &configuration(1, "", map))))
 }

@@ -78,7 +78,7 @@ fn a_person_in_trouble_waits_and_a_refused_one_waits_for_an_administrator() {
         (503, Some("7"), 7_000, None),
         (404, None, 3_600_000, Some("refused alice: the pool answers 404 Not Found. The address is not enabled")),
         (403, None, 3_600_000, Some("refused alice: the pool answers 403 Forbidden")),
-        (301, None, 3_600_000, Some("refused alice: the person is at home in another pool")),
+        (301, None, 3_600_000, Some("refused alice: the person is homed in another pool")),
     ] {
         let mut rig = Rig::connected();
         rig.follow(ALICE);
