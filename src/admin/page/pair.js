@@ -58,7 +58,7 @@ function facts(says, lag, latest) {
  */
 function may_be_stopped(node, { drained }) {
   if (drained?.can_be_stopped === node.name) return el("p", {}, el("b", {}, "Can be stopped now."));
-  return drained?.served_by === node.name ? el("p", {}, el("b", {}, "Must go on:"), ` it serves the users of ${drained.can_be_stopped}.`) : null;
+  return drained?.served_by === node.name ? el("p", {}, el("b", {}, "Must keep running:"), ` it serves the users of ${drained.can_be_stopped}.`) : null;
 }
 
 /**

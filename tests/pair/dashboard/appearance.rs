@@ -223,7 +223,7 @@ pub async fn the_machine_that_may_be_stopped_is_named(browser: &Browser) {
     browser.open(&rig.url()).await;
     browser.until_text("#verdict-title", "node2 can be stopped now; node1 serves its users").await;
     browser.until_text("#verdict-problems", "Do not stop node1").await;
-    browser.until_text("[data-node=node1]", "Must go on").await;
+    browser.until_text("[data-node=node1]", "Must keep running").await;
     browser.until_text("[data-node=node2]", "Can be stopped now").await;
     browser.pictures("drained").await;
     rig.backend.change(|views| {

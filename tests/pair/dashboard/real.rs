@@ -236,7 +236,7 @@ pub async fn a_node_is_drained_with_the_keyboard_alone() {
     browser.press(&[ENTER]).await;
     browser.until("!document.getElementById('confirm').open").await;
     let nodes = browser.until_text("#nodes", "Can be stopped now").await;
-    assert!(nodes.contains("Must go on: it serves the users of node1"), "{nodes}");
+    assert!(nodes.contains("Must keep running: it serves the users of node1"), "{nodes}");
     browser.until_text("#verdict-title", "node1 can be stopped now; node2 serves its users").await;
     browser.until_text("#takeover", "node1 gave").await;
 
