@@ -87,7 +87,7 @@ pub async fn measure(builds: &[PathBuf], table: &mut Table) {
     let mut add = |name, goal, of: fn(&Round) -> f64| {
         table.add(name, goal, places.iter().map(|(.., rounds)| median(rounds.iter().map(of))));
     };
-    add("switchover: longest pause p99, times a calm command's p99", Goal::AtMost(1.5), |round| {
+    add("switchover: longest pause p99, times a normal command's p99", Goal::AtMost(1.5), |round| {
         round.longest_p99 / round.calm_p99
     });
     add("switchover: longest pause p99, ms", Goal::None, |round| round.longest_p99);
