@@ -258,6 +258,8 @@ impl Injection {
             Kind::Wipe => {
                 site.kill_node(node)?;
                 std::fs::remove_dir_all(config::data_dir(&site.folder, node).join("store"))?;
+                // A node rejoins faster than a health check times out, so an immediate start would hide the fault.
+                site.until_seen_down(node).await;
                 site.start_node(node)?;
                 return Ok(Some(format!("the store of node {node} was removed")));
             }

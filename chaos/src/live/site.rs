@@ -248,6 +248,13 @@ impl Site {
         Ok(())
     }
 
+    /// Waits until the health check has noticed that a stopped node is down. It does not check the witness.
+    pub async fn until_seen_down(&self, node: u32) {
+        while self.doctor.health().get(node as usize - 1) == Some(&true) {
+            tokio::time::sleep(Duration::from_millis(5)).await;
+        }
+    }
+
     pub async fn until_both_serve(&mut self) -> Result<(), LiveError> {
         let deadline = Instant::now() + Duration::from_secs(SERVES_WITHIN_S);
         while !self.doctor.health().iter().all(|is_healthy| *is_healthy) {
