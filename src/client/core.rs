@@ -9,6 +9,7 @@ use tokio::time::Instant;
 use super::call_view::CallView;
 use super::dialog::{self, Dialog};
 use super::front_end::{FlowId, Shared};
+use super::ids::Ids;
 use super::user_state::{Reaction, UserState};
 use super::{UserOptions, Violation};
 use crate::csta::{self, Event, Outcome, Payload, Service};
@@ -88,7 +89,7 @@ pub(super) struct Ready {
 }
 
 impl Core {
-    pub fn new(options: UserOptions, record_route: Arc<[String]>) -> Self {
+    pub fn new(options: UserOptions, record_route: Arc<[String]>, ids: &Ids) -> Self {
         Self {
             view: CallView::new(options.line.as_str()),
             xref: None,
@@ -103,7 +104,7 @@ impl Core {
             settled: VecDeque::new(),
             placed: VecDeque::new(),
             early: Vec::new(),
-            dialog: Dialog::new(&options, record_route),
+            dialog: Dialog::new(&options, record_route, ids),
             options,
         }
     }

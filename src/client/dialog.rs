@@ -4,6 +4,7 @@ use std::collections::VecDeque;
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::Arc;
 
+use super::ids::Ids;
 use super::{UserOptions, Violation};
 use crate::sip::{Headers, Message};
 
@@ -50,10 +51,10 @@ pub(super) enum Order {
 }
 
 impl Dialog {
-    pub fn new(options: &UserOptions, record_route: Arc<[String]>) -> Self {
+    pub fn new(options: &UserOptions, record_route: Arc<[String]>, ids: &Ids) -> Self {
         Self {
-            call_id: random_hex(16).into(),
-            local_tag: random_hex(5),
+            call_id: ids.hex(16).into(),
+            local_tag: ids.hex(5),
             remote_tag: None,
             remote_target: None,
             contact: options.product.contact(&options.user, &options.epid, &options.client_host),
@@ -250,11 +251,4 @@ pub(super) fn digest(message: &Message) -> u64 {
     message.method().hash(&mut hasher);
     message.body.hash(&mut hasher);
     hasher.finish()
-}
-
-/// `bytes` random bytes in lower-case hex.
-pub(super) fn random_hex(bytes: usize) -> String {
-    let mut noise = [0_u8; 16];
-    getrandom::fill(&mut noise).expect("the operating system gives random bytes");
-    noise.iter().take(bytes).map(|b| format!("{b:02x}")).collect()
 }

@@ -16,6 +16,7 @@ use tokio::time::{Instant, timeout};
 use super::dialog::{self, Path};
 use super::flow::{Flow, FlowEnd, Replies};
 use super::history::{Entry, Origin, What};
+use super::ids::Ids;
 use super::options::{Direction, FrontEndOptions, Spread};
 use super::redial::Redial;
 use super::user_state::UserState;
@@ -49,6 +50,7 @@ pub struct FrontEnd {
 pub(super) struct Shared {
     pub options: FrontEndOptions,
     pub origin: Origin,
+    pub ids: Ids,
     users: Mutex<HashMap<Arc<str>, Weak<UserState>>>,
     flows: Mutex<Vec<FlowSender>>,
     /// Shared with the redialling tasks, which must not keep the other fields in memory.
@@ -74,6 +76,7 @@ pub(super) struct FlowSender {
 
 impl FrontEnd {
     pub fn new(options: FrontEndOptions) -> Self {
+        let ids = Ids::new(options.id_seed);
         let shared = Shared {
             options,
             origin: Origin::now(),
@@ -84,7 +87,8 @@ impl FrontEnd {
             flows_wanted: AtomicUsize::new(0),
             turn: AtomicUsize::new(0),
             branches: AtomicU64::new(0),
-            branch_salt: dialog::random_hex(4),
+            branch_salt: ids.hex(4),
+            ids,
             strays: AtomicU64::new(0),
             malformed: AtomicU64::new(0),
             lost: AtomicU64::new(0),
@@ -346,8 +350,8 @@ impl Shared {
         for (name, value) in [
             ("Via", format!("SIP/2.0/{} {host}", self.options.transport)),
             ("CSeq", "1 NEGOTIATE".to_owned()),
-            ("Call-ID", dialog::random_hex(16)),
-            ("From", format!("<sip:fe01.contoso.com>;tag={}", dialog::random_hex(16))),
+            ("Call-ID", self.ids.hex(16)),
+            ("From", format!("<sip:fe01.contoso.com>;tag={}", self.ids.hex(16))),
             ("To", "<sip:rccgw.contoso.com>".to_owned()),
             ("Compression", "LZ77-8K".to_owned()),
             ("Max-Forwards", "0".to_owned()),

@@ -16,6 +16,7 @@ mod fake_switch;
 mod flow;
 mod front_end;
 mod history;
+mod ids;
 mod incoming;
 mod options;
 mod product;

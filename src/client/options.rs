@@ -100,6 +100,8 @@ pub struct FrontEndOptions {
     pub secure: Option<Secure>,
     pub history: Option<Arc<dyn History>>,
     pub tap: Option<Arc<dyn Tap>>,
+    /// Makes Call-IDs, tags and branches repeatable, for a simulation. `None`: the operating system draws them.
+    pub id_seed: Option<u64>,
 }
 
 /// Adds TLS to a connection to a gateway. The caller provides it, so this client needs no TLS code.
@@ -124,6 +126,7 @@ impl FrontEndOptions {
             secure: None,
             history: None,
             tap: None,
+            id_seed: None,
         }
     }
 

@@ -178,7 +178,7 @@ impl RccUser {
         if core.has_begun() {
             let shared = &self.state.front_end;
             let route = core.options.record_route.clone().unwrap_or_else(|| shared.options.record_route.clone());
-            let new = Dialog::new(&core.options, route);
+            let new = Dialog::new(&core.options, route, &shared.ids);
             shared.forget(&core.dialog.call_id);
             shared.register_user(new.call_id.clone(), &self.state);
             core.restart(new);

@@ -41,7 +41,7 @@ impl Drop for UserState {
 impl UserState {
     pub fn new(front_end: Arc<Shared>, options: UserOptions) -> Arc<Self> {
         let record_route = options.record_route.clone().unwrap_or_else(|| front_end.options.record_route.clone());
-        let core = Core::new(options, record_route);
+        let core = Core::new(options, record_route, &front_end.ids);
         let call_id = core.dialog.call_id.clone();
         let name = core.options.user.as_str().into();
         let state = Arc::new(Self { name, front_end, changed: Notify::new(), core: Mutex::new(core) });

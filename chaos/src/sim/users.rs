@@ -75,6 +75,8 @@ impl Hub {
             repeats_on_flow_loss: true,
             history: Some(notes.clone()),
             tap: Some(notes),
+            // The identifiers are in the records, and change their compressed size and so the writes to the disk.
+            id_seed: Some(0),
             ..FrontEndOptions::front_end("fe01.contoso.com")
         };
         let (pipes, mut waiting) = mpsc::unbounded_channel::<Pipe>();
