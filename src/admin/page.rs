@@ -55,6 +55,10 @@ const PARTS: &[(&str, &str, &str)] = &[
     ("labels.js", JS, include_str!("page/labels.js")),
 ];
 
+/// Released names of files, each with its present name.
+const ALIASES: [(&str, &str); 3] =
+    [("told.js", "recent.js"), ("words.js", "labels.js"), ("happened.js", "history_row.js")];
+
 /// No external and no inline content, no conversion of text to markup (Trusted Types), and no embedding in
 /// frames.
 const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; \
@@ -81,6 +85,7 @@ async fn index() -> Response {
 }
 
 async fn part(Path(name): Path<String>) -> Response {
+    let name = ALIASES.iter().find(|(former, _)| *former == name).map_or(name.as_str(), |(_, present)| present);
     match PARTS.iter().find(|(known, _, _)| *known == name) {
         Some((_, kind, text)) => served(kind, text),
         None => (StatusCode::NOT_FOUND, "the page has no such part\n").into_response(),
@@ -125,6 +130,13 @@ mod tests {
             all.split("from \"./").skip(1).filter_map(|rest| rest.split_once('"').map(|(name, _)| ((), name)))
         {
             assert!(PARTS.iter().any(|(name, _, _)| *name == rest), "{rest} is imported and not there");
+        }
+    }
+
+    #[tokio::test]
+    async fn released_names_of_files_are_still_served() {
+        for (name, status) in [("told.js", 200), ("words.js", 200), ("happened.js", 200), ("other.js", 404)] {
+            assert_eq!(part(Path(name.to_owned())).await.status(), status, "{name}");
         }
     }
 
