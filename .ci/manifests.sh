@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # The container manifests are what docker compose and Kubernetes take them for: every key and type against their own schemas,
-# unknown keys refused; and they are run (containers.py). keepalived reads its example. As root.
+# unknown keys refused; then the manifests are run (containers.py). keepalived reads its example. As root.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 

@@ -89,7 +89,7 @@ impl EndReason {
     }
 }
 
-/// Log entries and counters. The gateway recovers by itself unless the variant's comment differs.
+/// Log entries and counters. The gateway recovers by itself unless a variant notes otherwise.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Note {
     /// A request's CSeq was lower than one already seen, and was accepted (tolerant mode).

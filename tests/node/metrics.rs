@@ -93,7 +93,7 @@ fn a_scrape_of_a_real_node_shows_every_metric_and_none_beyond() {
         assert!(!alice.hold(&call).await.unwrap().is_done(), "it is held already");
         let stranger = FrontEnd::new(FrontEndOptions::front_end("fe02.contoso.com"));
         stranger.connect(lab.gateway.addresses()[0]).await.unwrap();
-        let unknown = UserOptions::new("sip:nobody@contoso.com", line(99_999), "sip:rccgw@rccgw.contoso.com");
+        let unknown = UserOptions::new("sip:unknown@contoso.com", line(99_999), "sip:rccgw@rccgw.contoso.com");
         stranger.user(unknown).sign_in().await.expect_err("the user is unknown");
         lab.order(Request::Drop { link: "pbx2".into() }).await;
         let entry = lab.gateway.node().links.by_name("cm1").unwrap().clone();

@@ -248,7 +248,7 @@ impl Shared {
                     }
                 });
             }
-            tracing::warn!(node = self.options.to, %why, "the other voter has another cluster, epoch or id");
+            tracing::warn!(node = self.options.to, %why, "the other voter does not match this node");
             return Err(io::Error::new(io::ErrorKind::PermissionDenied, why));
         }
         *self.peer_hello.lock().unwrap_or_else(PoisonError::into_inner) = Some(peer_hello);

@@ -115,7 +115,7 @@ public final class Bridge {
                 new Session(next, lines, null, pool, timer, login, next::close).run();
                 next.close();
             } catch (IOException why) {
-                Log.warn("the gateway cannot be sent the reason again: " + why.getMessage());
+                Log.warn("cannot send the reason to the gateway again: " + why.getMessage());
                 return;
             }
         }

@@ -1,4 +1,4 @@
-//! Each child is a counter whose value is stored by key. On one thread with paused time, unless a test differs.
+//! Each child is a counter whose value is stored by key. By default on one thread with paused time.
 
 use std::collections::BTreeMap;
 use std::future::Future;

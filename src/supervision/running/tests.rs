@@ -1,4 +1,4 @@
-//! On one thread, in a `LocalSet` with paused time, unless a test differs.
+//! On one thread, in a `LocalSet` with paused time, unless a test has its own set-up.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;

@@ -95,7 +95,7 @@ async fn names_and_passwords_cannot_be_guessed() {
     rig.add_account("grace", Role::Viewer).await;
     let wrong = sign_in(at, "grace", "wrong");
     assert_eq!(wrong.0, 401);
-    assert_eq!(sign_in(at, "nobody", "wrong"), wrong, "the answer does not reveal which names exist");
+    assert_eq!(sign_in(at, "unknown", "wrong"), wrong, "the answer does not reveal which names exist");
     // Its own sign-in does not let an insider go on guessing.
     token_of(at, "grace");
     let answers: Vec<u16> = (0..10).map(|n| sign_in(at, "grace", &format!("guess {n}")).0).collect();

@@ -252,7 +252,7 @@ impl Rig {
         match name {
             "keepalive_s" => self.rules.keepalive_s = number(),
             "cseq_tolerant" => self.rules.cseq_tolerant = value == "true",
-            "directory" => self.rules.directory = Arc::new(Directory::new([]).expect("the user is valid")),
+            "directory" => self.rules.directory = Arc::new(Directory::new([]).expect("an empty directory is valid")),
             "chosen_device" => {
                 let bob = Appearance::new("sip:bob@contoso.com", "tel:+14255550202", value);
                 let alice = Appearance::new("sip:alice@contoso.com", LINE, "5101");
