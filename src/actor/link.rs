@@ -8,10 +8,12 @@
 mod connection;
 pub mod features;
 mod handlers;
+mod in_pair;
 mod inbox;
 mod outputs;
 pub mod phone_probe;
 mod prepared;
+mod registration;
 mod services;
 mod sessions;
 mod timers;
@@ -20,7 +22,7 @@ mod trace;
 #[cfg(test)]
 mod tests;
 
-use std::collections::{HashMap, HashSet, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, HashSet, VecDeque};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
@@ -34,6 +36,7 @@ use self::prepared::Prepared;
 use self::services::{Owner, Pending};
 use self::sessions::Sessions;
 use crate::actor::messages::FromLink;
+use crate::actor::node::links::LinkEntry;
 use crate::clock::Clock;
 use crate::config::Cti;
 use crate::csta::{Event, EventBody};
@@ -61,12 +64,12 @@ pub struct LinkActor {
     sessions: Sessions,
     prepared: Prepared,
     recovery: Recovery,
-    asks: HashMap<Ticket, Pending>,
+    asks: BTreeMap<Ticket, Pending>,
     tickets: u64,
     /// Monitors that no session needs any more. At most as many as the PBX runs for this link.
     to_stop: VecDeque<Arc<str>>,
     stops_open: usize,
-    stuck: HashSet<SessionId>,
+    stuck: BTreeSet<SessionId>,
     flush_armed: bool,
     wake: Option<(Moment, SpawnHandle)>,
     state: watch::Sender<LinkState>,
@@ -83,6 +86,8 @@ pub struct LinkActor {
     on_phones: OnPhones,
     /// Advice for the phone system's administrator. The link works without it.
     advice: Option<&'static str>,
+    /// The link's entry in the registry, if its node has peers.
+    in_pair: Option<Arc<LinkEntry>>,
 }
 
 impl LinkActor {
@@ -98,11 +103,11 @@ impl LinkActor {
             connection: None,
             sessions: Sessions::default(),
             prepared: Prepared::default(),
-            asks: HashMap::new(),
+            asks: BTreeMap::new(),
             tickets: 0,
             to_stop: VecDeque::new(),
             stops_open: 0,
-            stuck: HashSet::new(),
+            stuck: BTreeSet::new(),
             flush_armed: false,
             wake: None,
             state: watch::Sender::new(LinkState::Down),
@@ -117,6 +122,7 @@ impl LinkActor {
             on_centre: Arc::new(|_| {}),
             on_phones: Arc::new(|_, _| {}),
             advice: None,
+            in_pair: None,
         }
     }
 
@@ -316,7 +322,7 @@ fn recovery_guard_ms(link: &Cti) -> u64 {
 }
 
 fn seed() -> u64 {
-    getrandom::u64().unwrap_or(0).max(1)
+    crate::runtime::random().unwrap_or(0).max(1)
 }
 
 impl Actor for LinkActor {

@@ -6,7 +6,7 @@ use std::sync::{Arc, Weak};
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
 
-use crate::actor::failover::successor;
+use crate::actor::failover::{reports, successor};
 use crate::actor::messages::SessionNotice;
 use crate::actor::node::Node;
 use crate::actor::node::flows::FlowHandle;
@@ -32,6 +32,9 @@ impl PeerHandler for PeerReceiver {
         let node = self.0.upgrade();
         Box::pin(async move {
             let node = node.ok_or("this node has stopped")?;
+            if peer_message.starts_with(reports::BEGIN) {
+                return reports::answer(&node, &peer_message).map_err(|why| why.to_string());
+            }
             let (peer_message, text) = PeerMessage::read(&peer_message)?;
             let answer = match peer_message {
                 PeerMessage::Message { flow, peer, secure } => take(&node, from, flow, peer, secure, &text),

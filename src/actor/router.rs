@@ -218,7 +218,8 @@ fn tick_until_idle(node: &Arc<Node>) {
 fn out_of_dialog(node: &Arc<Node>, flow: FlowId, request: Box<Message>) {
     let Some(flow) = node.flows.handle(flow) else { return };
     let serves = |kind| node.dialog_services.serve(kind);
-    let state = NodeState { is_red: node.is_red.load(Ordering::Relaxed), serves: &serves };
+    let is_red = node.is_red.load(Ordering::Relaxed) || node.links.are_awaited(node.clock.now());
+    let state = NodeState { is_red, serves: &serves };
     match outside(&node.rules.load(), flow.id, &request, state) {
         Outside::Ignore => {}
         Outside::Answer(response) => {

@@ -90,6 +90,9 @@ impl NodeBackend {
         if node.is_draining() {
             reasons.push("it is draining".to_owned());
         }
+        if node.links.are_awaited(node.clock.now()) {
+            reasons.push("it waits for its CTI links".to_owned());
+        }
         if node.is_full() {
             reasons.push(format!("it has reached its limit of {} sessions", node.sessions_max));
         }

@@ -3,9 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use actix::Actor;
 use tokio::sync::watch;
-use tokio::time::{Instant, sleep_until, timeout};
 use tracing::{error, info, warn};
 
 use super::settings::link_password;
@@ -13,16 +11,9 @@ use super::troubles::Troubles;
 use super::users::use_list;
 use crate::actor::failover::takeover::{self, Stopped, take_over_soon};
 use crate::actor::link::LinkActor;
-use crate::actor::link::features::FeatureProbe;
-use crate::actor::messages::AskCentre;
 use crate::actor::node::Node;
-use crate::actor::node::link_status::AskStatus;
-use crate::actor::node::links::LinkEntry;
-use crate::actor::tasks::has_panicked;
 use crate::config::{Config, Cti, SecretError};
-use crate::cti::centre::CentreAsk;
 use crate::directory::{DirectoryWatch, Reload};
-use crate::machine::link::LinkState;
 use crate::machine::phone_book::{NamedPhone, uri_of_number};
 use crate::store::cluster_node::ClusterNode;
 use crate::supervision::child::{Exit, StopSignal};
@@ -32,7 +23,6 @@ use crate::users::{FileRead, UserList};
 
 /// Interval between two attempts to read a password.
 const PASSWORD_PAUSE: Duration = Duration::from_secs(2);
-const REASON_WITHIN: Duration = Duration::from_millis(200);
 
 /// One CTI link. After a restart of its actor the sessions bind to the new one.
 pub(super) fn link_child(
@@ -56,40 +46,9 @@ pub(super) fn link_child(
                 }
             };
             let Some(entry) = node.links.iter().nth(at).cloned() else { return Ok(()) };
-            let may_act = {
-                let node = node.clone();
-                Arc::new(move || node.may_act())
-            };
-            let leave_after = Some(Duration::from_secs(config.leave_after_s.into())).filter(|after| !after.is_zero());
             let driver = crate::cti::driver(&config, &password);
-            let link = LinkActor::new(config, driver, connector).counting(entry.times_up()).tapped(node.tap.clone());
-            let on_unreadable = {
-                let node = node.clone();
-                Arc::new(move || node.counters.count("cti", "unreadable"))
-            };
-            let on_centre = {
-                let (node, system) = (node.clone(), entry.system.as_deref().map(Arc::from));
-                Arc::new(move |news| node.centre.put(system.clone(), news))
-            };
-            let link =
-                link.while_it_may(may_act).on_unreadable(on_unreadable).on_centre(on_centre).on_phones(on_phones);
-            let state = link.watch_state();
-            let addr = starter.actor(|_, _| link);
-            let mail = Arc::new(LinkActor::mail(&addr));
-            entry.register(mail.clone());
-            if node.centre.is_read {
-                // Ignores the mailbox's bound: sent once per run of the link.
-                mail.centre.do_send(AskCentre(CentreAsk::Follow));
-            }
-            FeatureProbe::new(entry.clone(), mail).start();
-            node.routes.bind_again(&entry.name);
-            actix_rt::spawn({
-                let node = node.clone();
-                async move {
-                    has_panicked("state of a link", follow(&node, &entry, state, leave_after)).await;
-                    entry.set_up(false);
-                }
-            });
+            let link = LinkActor::new(config, driver, connector).on_phones(on_phones);
+            link.start_in(&node, entry, |link| starter.actor(|_, _| link));
             Ok(())
         }
     })
@@ -107,43 +66,6 @@ fn phone_names(link: &Cti, node: Arc<Node>, users: Arc<UserList>) -> Arc<dyn Fn(
         });
         users.name_phones(&name, rules.systems.get(&name).cloned(), phones, is_all);
     })
-}
-
-/// Publishes whether the link is up. Each time that it has been down for `leave_after`, its sessions move to
-/// another link of their phone system, if one is up.
-async fn follow(node: &Node, entry: &LinkEntry, mut state: watch::Receiver<LinkState>, leave_after: Option<Duration>) {
-    let leave_at = || leave_after.map(|after| Instant::now() + after);
-    let mut given_up_at = leave_at();
-    loop {
-        let is_up = *state.borrow_and_update() == LinkState::Up;
-        if entry.is_up() != is_up {
-            entry.set_up(is_up);
-            node.counters.count("link", if is_up { "up" } else { "down" });
-            given_up_at = leave_at();
-            let why = if is_up { None } else { reason(entry).await };
-            node.record_link(&entry.name, is_up, why);
-        }
-        let is_down_too_long = async {
-            match given_up_at.filter(|_| !is_up) {
-                Some(at) => sleep_until(at).await,
-                None => std::future::pending().await,
-            }
-        };
-        tokio::select! {
-            changed = state.changed() => if changed.is_err() { return },
-            () = is_down_too_long => {
-                entry.give_up();
-                node.routes.leave_link(&entry.name);
-                given_up_at = leave_at();
-            }
-        }
-    }
-}
-
-/// Why the link is down. `None`: the cause is unknown.
-async fn reason(entry: &LinkEntry) -> Option<String> {
-    let mail = entry.mail()?;
-    timeout(REASON_WITHIN, mail.status.send(AskStatus)).await.ok()?.ok()?.last_error
 }
 
 /// Runs in place of a link whose password cannot be read. When it can, the link starts. The other links work

@@ -9,9 +9,9 @@ use tracing::warn;
 
 use super::backend::{NodeBackend, ms};
 use super::cluster_status::{cluster_view, may_have_successor_soon, node_view, successor};
+use crate::actor::failover::handover;
 use crate::actor::failover::switchover::{self, HandedOver};
 use crate::actor::node::Node;
-use crate::actor::node::last_takeover::Takeover;
 use crate::actor::tasks::has_panicked;
 use crate::admin::{
     AdminCommand, Backend, ClusterView, Done, DrainEndedView, DrainedView, NotDone, SeenNode, ServiceView,
@@ -123,7 +123,13 @@ impl NodeBackend {
         loop {
             let cluster = cluster_view(pair, self.node()).await;
             match successor(&cluster, &self.name) {
-                Ok(successor) => return Ok(successor),
+                Ok(successor) if is_stopping => return Ok(successor),
+                Ok(successor) => {
+                    return match handover::needed_for(&self.node).await {
+                        Some(why) => Err(NotDone::Refused(format!("no other node can take all users: {why}"))),
+                        None => Ok(successor),
+                    };
+                }
                 Err(_)
                     if began.elapsed() < SUCCESSOR_TIMEOUT
                         && (may_have_successor_soon(&cluster, &self.name, is_stopping)
@@ -164,17 +170,7 @@ impl NodeBackend {
             // It may have been refused before, or returned.
             pair.transfer_leadership_to(successor).await;
         }
-        if all.moved + all.stayed > 0 {
-            self.node.record_takeover(Takeover {
-                at: self.node.clock.now(),
-                is_planned: true,
-                from: Some(self.name.clone()),
-                to: successor.to_owned(),
-                moved: all.moved,
-                stayed: all.stayed,
-                gap: all.pause_max,
-            });
-        }
+        all.record(&self.node, self.name.clone(), successor);
         all
     }
 
@@ -217,7 +213,8 @@ fn summary(done: String, all: HandedOver) -> Done {
     Done { done, moved: all.moved, stayed: all.stayed, pause_max_ms: Some(ms(all.pause_max)), drained: None }
 }
 
-/// Watches a drained node until its drain ends. Ends the drain if no other node serves.
+/// Watches a drained node until its drain ends. Ends the drain if no other node serves, or if only this one
+/// reaches a phone system.
 async fn undrain_if_alone(node: Arc<Node>, drain_state: Arc<DrainState>, name: String) {
     let (Some(pair), began) = (node.pair.clone(), Instant::now()) else { return };
     let mut alone_since = None;
@@ -237,7 +234,11 @@ async fn undrain_if_alone(node: Arc<Node>, drain_state: Arc<DrainState>, name: S
         let cluster = cluster_view(&pair, own).await;
         let members = node.records.store().members();
         let is_member = |name: &str| members.iter().any(|member| *member.node == *name);
-        let Some((why, patience)) = no_other_node_serves(&cluster, &name, is_member) else {
+        let needed = match no_other_node_serves(&cluster, &name, is_member) {
+            None => handover::needed_for(&node).await.map(|why| (why, Duration::ZERO)),
+            found => found,
+        };
+        let Some((why, patience)) = needed else {
             alone_since = None;
             continue;
         };

@@ -10,9 +10,12 @@ use tracing::error;
 
 use super::children::{certificates_child, link_child};
 use super::troubles::Troubles;
+use crate::actor::failover::handover;
 use crate::actor::node::Node;
 use crate::config::{Config, Cti, LINKS_MAX};
 use crate::cti::{self, BoxedStream, Connecting, CtiAddress};
+use crate::supervision::child::Exit;
+use crate::supervision::spec::ChildSpec;
 use crate::supervision::supervisor::Supervisor;
 use crate::transport::{
     ClientTls, ClientTlsOptions, ConnectOptions, Connector, Reloaded, Secured, TlsClient, TlsError, chain,
@@ -57,7 +60,26 @@ pub(super) fn add_links(
         let (troubles, users) = (troubles.clone(), users.clone());
         plan = plan.child(link_child(LINK_CHILDREN[at], at, link.clone(), node.clone(), connector, troubles, users));
     }
+    if node.peers.is_some() {
+        plan = plan.child(handover_child(node.clone()));
+    }
     (plan, in_use)
+}
+
+/// Hands the users of a phone system over while no link of this node reaches it.
+fn handover_child(node: Arc<Node>) -> ChildSpec {
+    ChildSpec::new("handover", move |starter| {
+        let running = handover::run(node.clone());
+        async move {
+            starter.local_task(move |mut stop, _| async move {
+                tokio::select! {
+                    () = stop.stopped() => Exit::Normal,
+                    never = running => match never {},
+                }
+            });
+            Ok(())
+        }
+    })
 }
 
 /// Connects a link to its phone system as a running node does.

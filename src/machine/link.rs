@@ -1,5 +1,6 @@
 //! State machine of one CTI link: connect, log in, wait until the PBX is in service, serve, detect a loss, reconnect.
 
+mod contact;
 mod heartbeat;
 mod io;
 mod keep_alive;
@@ -10,6 +11,7 @@ mod silence;
 #[cfg(test)]
 mod tests;
 
+pub(crate) use contact::Contact;
 pub use heartbeat::{Beat, Heartbeat};
 pub use io::{
     Effect, Input, Jitter, LinkRequest, LinkState, LinkTiming, LoginRefusal, Received, SystemStatus, Ticket, Trouble,

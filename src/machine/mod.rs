@@ -13,6 +13,7 @@ pub mod dialog;
 pub mod dialog_kind;
 pub mod directory;
 pub mod effect;
+pub(crate) mod handover;
 pub mod input;
 pub mod link;
 pub mod media;

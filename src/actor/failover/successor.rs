@@ -29,7 +29,7 @@ struct Outline {
     monitors: Vec<IgnoredAny>,
 }
 
-fn has_room(node: &Node) -> bool {
+pub(super) fn has_room(node: &Node) -> bool {
     !node.is_draining() && node.may_act() && !node.is_full()
 }
 

@@ -20,6 +20,7 @@ use tracing::{info, warn};
 use crate::actor::failover::takeover;
 use crate::actor::messages::StopOutcome;
 use crate::actor::node::Node;
+use crate::actor::node::last_takeover::Takeover;
 use crate::actor::router::relay::{Offer, PeerMessage, Taking, ask_successor};
 use crate::actor::{record, router};
 use crate::id::SessionId;
@@ -73,13 +74,39 @@ pub struct HandedOver {
     pub pause_max: Duration,
 }
 
+impl HandedOver {
+    /// Records the result in the history, if there were sessions.
+    pub(crate) fn record(self, node: &Node, from: String, to: &str) {
+        let Self { moved, stayed, pause_max: gap } = self;
+        if moved + stayed > 0 {
+            let (at, from, to) = (node.clock.now(), Some(from), to.to_owned());
+            node.record_takeover(Takeover { at, is_planned: true, from, to, moved, stayed, gap });
+        }
+    }
+}
+
 /// Moves every session of this node to another one while `is_wanted` returns true. Returns when each has moved
 /// or was refused.
 pub async fn hand_over(node: &Arc<Node>, successor: &str, is_wanted: impl Fn() -> bool) -> HandedOver {
-    let began = Instant::now();
+    hand_over_some(node, successor, || node.routes.ids(), is_wanted).await
+}
+
+/// As [`hand_over`], for the sessions that `select` returns when an earlier switchover has ended.
+pub(super) async fn hand_over_some(
+    node: &Arc<Node>,
+    successor: &str,
+    select: impl FnOnce() -> Vec<SessionId>,
+    is_wanted: impl Fn() -> bool,
+) -> HandedOver {
+    let _only_one = node.routes.switchover.lock().await;
+    let (began, mut sessions) = (Instant::now(), select());
+    // So that the simulator can repeat a run.
+    sessions.sort_unstable();
     let (offers, offered) = mpsc::channel(ON_THE_WAY_MAX);
-    let (all, ()) =
-        tokio::join!(switch_over_all(node, successor, offers, &is_wanted), offer_in_groups(node, successor, offered));
+    let (all, ()) = tokio::join!(
+        switch_over_all(node, successor, sessions, offers, &is_wanted),
+        offer_in_groups(node, successor, offered)
+    );
     if all != HandedOver::default() {
         let (moved, stayed, ms) = (all.moved, all.stayed, all.pause_max.as_millis());
         info!(
@@ -125,6 +152,7 @@ async fn offer_in_groups(node: &Arc<Node>, successor: &str, mut offered: mpsc::R
 async fn switch_over_all(
     node: &Arc<Node>,
     successor: &str,
+    sessions: Vec<SessionId>,
     offers: mpsc::Sender<Offered>,
     is_wanted: &impl Fn() -> bool,
 ) -> HandedOver {
@@ -135,7 +163,7 @@ async fn switch_over_all(
         }
         stream::iter(sessions)
     };
-    let prepared = stream::iter(node.routes.ids()).chunks(ON_THE_WAY_MAX).map(prepare).buffered(2).flatten();
+    let prepared = stream::iter(sessions).chunks(ON_THE_WAY_MAX).map(prepare).buffered(2).flatten();
     let offers = &offers;
     let giving =
         |id| async move { if is_wanted() { switch_over_one(node, &id, offers, is_wanted).await } else { None } };

@@ -75,9 +75,11 @@ async fn carry(generation: u64, connecting: Connecting, sentences: mpsc::Receive
             }
             drop(address);
             let (reading, writing) = tokio::io::split(stream);
+            // Writing comes first: a PBX that floods must not delay it.
             tokio::select! {
-                trouble = read(generation, reading, &link) => trouble,
+                biased;
                 trouble = write(writing, sentences) => trouble,
+                trouble = read(generation, reading, &link) => trouble,
             }
         }
     };

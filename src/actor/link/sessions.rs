@@ -128,8 +128,11 @@ impl Sessions {
         self.bound.get_mut(session).map(Box::as_mut)
     }
 
+    /// Sorted by id, so that the simulator can repeat a run.
     pub(super) fn all_mut(&mut self) -> impl Iterator<Item = (&SessionId, &mut Bound)> {
-        self.bound.iter_mut().map(|(session, bound)| (session, bound.as_mut()))
+        let mut all: Vec<_> = self.bound.iter_mut().map(|(session, bound)| (session, bound.as_mut())).collect();
+        all.sort_unstable_by_key(|(session, _)| *session);
+        all.into_iter()
     }
 
     pub(super) fn is_bound(&self, session: &SessionId) -> bool {

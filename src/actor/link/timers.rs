@@ -12,6 +12,7 @@ use crate::machine::link::{Input, Jitter};
 impl LinkActor {
     /// Publishes the link's state and arms its timers.
     pub(super) fn after_step(&mut self, ctx: &mut Context<Self>) {
+        self.publish_contact(ctx);
         let state = self.machine.state();
         self.state.send_if_modified(|known| std::mem::replace(known, state) != state);
         self.arm_flush(ctx);

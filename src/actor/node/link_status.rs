@@ -18,6 +18,18 @@ pub struct DrainLink;
 #[rtype(result = "()")]
 pub struct StartLink;
 
+/// Handover → link.
+#[derive(Clone, Copy, Debug, Message)]
+#[rtype(result = "()")]
+pub(crate) enum LinkCheck {
+    /// Send a heartbeat: another node has lost this phone system.
+    Probe,
+    /// Close a silent connection and discard its unsent bytes. No command may arrive after its session has moved.
+    CloseIfSilent,
+    /// End a back-off: the phone system has returned at another node.
+    Retry,
+}
+
 /// The status of a link at one moment.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, MessageResponse)]
 pub struct LinkStatus {

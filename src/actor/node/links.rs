@@ -7,9 +7,12 @@ use std::sync::{Arc, Mutex, PoisonError};
 use actix::Recipient;
 use arc_swap::ArcSwapOption;
 
-use super::link_status::AskStatus;
+use super::link_status::{AskStatus, LinkCheck};
 use crate::actor::messages::{AskCentre, Bind, HasCalls, Invoke, Lease, Prepare, Recovered, Unbind};
 use crate::csta::Features;
+use crate::id::Moment;
+use crate::machine::handover::Handover;
+use crate::machine::link::Contact;
 use crate::machine::selection::{LinkCountRefused, Selection};
 
 /// The addresses of a link actor. New after each restart of the actor.
@@ -31,7 +34,9 @@ pub struct LinkEntry {
     /// The link's phone system; `None`: the default one.
     pub system: Option<String>,
     mail: ArcSwapOption<LinkMail>,
+    checks: ArcSwapOption<Recipient<LinkCheck>>,
     is_up: AtomicBool,
+    contact: Mutex<Option<Contact>>,
     /// It has been down for so long that its sessions move to another link.
     is_given_up: AtomicBool,
     features: ArcSwapOption<Features>,
@@ -47,6 +52,34 @@ impl LinkEntry {
     /// The link's actor has started, for the first time or again.
     pub fn register(&self, mail: Arc<LinkMail>) {
         self.mail.store(Some(mail));
+    }
+
+    pub(crate) fn register_checks(&self, checks: Recipient<LinkCheck>) {
+        self.checks.store(Some(Arc::new(checks)));
+    }
+
+    /// Returns when the link has handled the check, or has no actor.
+    pub(crate) async fn check(&self, check: LinkCheck) {
+        if let Some(checks) = self.checks.load_full() {
+            // Err: the actor has exited, and its connection is closed.
+            let _ = checks.send(check).await;
+        }
+    }
+
+    /// As [`LinkEntry::check`], without waiting. Lost if the link's mailbox is full.
+    pub(crate) fn check_soon(&self, check: LinkCheck) {
+        if let Some(checks) = self.checks.load_full() {
+            let _ = checks.try_send(check);
+        }
+    }
+
+    /// `None`: the link is not up.
+    fn contact(&self) -> Option<Contact> {
+        self.contact.lock().unwrap_or_else(PoisonError::into_inner).filter(|_| self.is_up())
+    }
+
+    pub(crate) fn set_contact(&self, contact: Option<Contact>) {
+        *self.contact.lock().unwrap_or_else(PoisonError::into_inner) = contact;
     }
 
     pub fn is_up(&self) -> bool {
@@ -86,6 +119,8 @@ impl LinkEntry {
 pub struct Links {
     entries: Vec<Arc<LinkEntry>>,
     systems: Vec<System>,
+    /// `None`: the node has no peers.
+    handover: Mutex<Option<Handover>>,
 }
 
 /// The links to one phone system. New sessions are distributed over them.
@@ -105,7 +140,9 @@ impl Links {
                 name,
                 system: system.clone(),
                 mail: ArcSwapOption::empty(),
+                checks: ArcSwapOption::empty(),
                 is_up: AtomicBool::new(false),
+                contact: Mutex::default(),
                 is_given_up: AtomicBool::new(false),
                 features: ArcSwapOption::empty(),
                 times_up: Arc::default(),
@@ -118,11 +155,41 @@ impl Links {
             let selection = Mutex::new(Selection::new(entries.len())?);
             Ok(System { name, entries, selection })
         };
-        Ok(Self { entries, systems: grouped.into_iter().map(system).collect::<Result<_, _>>()? })
+        let systems = grouped.into_iter().map(system).collect::<Result<_, _>>()?;
+        Ok(Self { entries, systems, handover: Mutex::default() })
     }
 
     pub fn iter(&self) -> impl Iterator<Item = &Arc<LinkEntry>> {
         self.entries.iter()
+    }
+
+    pub(crate) fn systems(&self) -> impl Iterator<Item = &Option<String>> {
+        self.systems.iter().map(|system| &system.name)
+    }
+
+    pub(crate) fn of_system<'a>(&'a self, system: &'a Option<String>) -> impl Iterator<Item = &'a Arc<LinkEntry>> {
+        self.iter().filter(move |entry| entry.system == *system)
+    }
+
+    /// Begins to track which phone systems this node reaches. A second call has no effect.
+    pub(crate) fn begin_handover(&self, now: Moment) {
+        let begin = || Handover::new(self.systems().cloned(), now);
+        self.handover.lock().unwrap_or_else(PoisonError::into_inner).get_or_insert_with(begin);
+    }
+
+    /// Decides with the present state of the links. `None`: before [`Links::begin_handover`].
+    pub(crate) fn handover<T>(&self, now: Moment, decide: impl FnOnce(&mut Handover) -> T) -> Option<T> {
+        let mut handover = self.handover.lock().unwrap_or_else(PoisonError::into_inner);
+        let handover = handover.as_mut()?;
+        for system in &self.systems {
+            handover.observe(&system.name, system.entries.iter().filter_map(|entry| entry.contact()), now);
+        }
+        Some(decide(handover))
+    }
+
+    /// Whether the node has just started, and load balancers must prefer another one until its links are up.
+    pub(crate) fn are_awaited(&self, now: Moment) -> bool {
+        self.handover(now, |handover| handover.awaits_links(now)).unwrap_or(false)
     }
 
     pub fn by_name(&self, name: &str) -> Option<&Arc<LinkEntry>> {

@@ -26,6 +26,8 @@ pub struct Routes {
     pub(in crate::actor) is_ticking: AtomicBool,
     /// Notified when a session starts, stops or changes its owner.
     pub(in crate::actor) moved: Notify,
+    /// Held during a switchover. Two at a time would offer a session twice.
+    pub(in crate::actor) switchover: tokio::sync::Mutex<()>,
 }
 
 #[derive(Default)]
@@ -33,6 +35,8 @@ pub(in crate::actor) struct Table {
     pub router: routing::Router<SessionHandle>,
     /// (user, epid, device) → session. A new sign-in at the same endpoint replaces the older session.
     endpoints: HashMap<Arc<str>, Endpoint>,
+    /// The phone system of each running session, unless it is the default one.
+    systems: HashMap<SessionId, Box<str>>,
 }
 
 struct Endpoint {
@@ -63,6 +67,7 @@ impl Routes {
         if let Some(flow) = table.router.started(&session.id, dialog(session), handle.clone()) {
             last_flows.set(flow);
         }
+        table.set_system(session);
         let superseded = table.take_endpoint(session, handle, is_new);
         drop(table);
         self.moved.notify_waiters();
@@ -73,6 +78,7 @@ impl Routes {
         let mut table = self.write();
         let _former = table.former(&session.id);
         table.router.stopped(&session.id, dialog(session));
+        table.systems.remove(&session.id);
         if let Some(endpoint) = endpoint_key(session)
             && table.endpoints.get(endpoint.as_str()).is_some_and(|held| held.session == session.id)
         {
@@ -99,6 +105,7 @@ impl Routes {
         let mut table = self.write();
         let _former = table.former(session);
         table.router.remove(session);
+        table.systems.remove(session);
         drop(table);
     }
 
@@ -149,6 +156,7 @@ impl Routes {
 
     /// The session controls another phone. A later sign-in at its endpoint must still replace it.
     pub fn phone_changed(&self, session: &Session, former: &Appearance) {
+        self.write().set_system(session);
         let endpoints = [&former.device, &session.appearance.device].map(|device| endpoint_of(session, device));
         let [Some(before), Some(now)] = endpoints else { return };
         let mut table = self.write();
@@ -172,6 +180,13 @@ impl Routes {
     /// All sessions that run here, in no particular order.
     pub fn ids(&self) -> Vec<SessionId> {
         self.read().router.running().keys().cloned().collect()
+    }
+
+    /// As [`Routes::ids`], for one phone system.
+    pub(crate) fn ids_of(&self, system: Option<&str>) -> Vec<SessionId> {
+        let table = self.read();
+        let is_meant = |id: &&SessionId| table.systems.get(*id).map(AsRef::as_ref) == system;
+        table.router.running().keys().filter(is_meant).cloned().collect()
     }
 
     /// The session at this endpoint that `by` replaces. It began at the same time or earlier.
@@ -226,6 +241,13 @@ impl Table {
     /// of them is routed again.
     fn former(&self, session: &SessionId) -> Option<SessionHandle> {
         self.router.running().get(session).cloned()
+    }
+
+    fn set_system(&mut self, session: &Session) {
+        match session.appearance.system.as_deref() {
+            Some(system) => self.systems.insert(session.id.clone(), system.into()),
+            None => self.systems.remove(&session.id),
+        };
     }
 
     /// Assigns the endpoint to the session. Returns the session that must end for it, which can be the new one.

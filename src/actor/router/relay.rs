@@ -25,7 +25,7 @@ pub enum PeerMessage {
     Outgoing { flow: u64 },
     /// A message for a front end that the sender cannot reach. The receiver may have a flow to it.
     ToHop { host: String, port: u16, secure: bool },
-    /// A sign-in that arrived on this flow of the sender, which accepts no more users.
+    /// A sign-in that arrived on this flow of the sender, which accepts no more users or lacks their phone system.
     SignIn { flow: u64, peer: SocketAddr, secure: bool },
     /// A session has stopped at the sender. The receiver takes it over if its record has this version.
     Take { session: SessionId, version: u64 },
@@ -106,7 +106,7 @@ pub async fn relay_to(node: &Arc<Node>, owner: &str, flow: FlowId, text: &[u8]) 
     }
 }
 
-/// Relays a sign-in to a node that accepts users, because this one does not. True: as in [`relay_to`].
+/// Relays a sign-in to another node, because this one cannot serve the user. True: as in [`relay_to`].
 pub async fn bring_sign_in(node: &Arc<Node>, to: &str, flow: FlowId, invite: &Message) -> bool {
     let Some((peer, secure)) = node.flows.peer_of(flow) else { return true };
     node.far_flows.known().insert(flow);

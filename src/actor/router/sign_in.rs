@@ -31,6 +31,12 @@ use crate::trace::{masked, masked_head};
 
 /// Handles a sign-in: decides, commits the record with its claims, then starts the session.
 pub(super) fn arrive(node: &Arc<Node>, flow: &FlowHandle, invite: Box<Message>, open: OpenRequest) {
+    sign_in(node, flow, invite, open, true);
+}
+
+/// `may_relay`: whether a node with a better link to the user's phone system gets the sign-in. It is relayed for
+/// this reason only once.
+fn sign_in(node: &Arc<Node>, flow: &FlowHandle, invite: Box<Message>, open: OpenRequest, may_relay: bool) {
     let cx_rules = node.rules.load();
     let cx = Context { rules: &cx_rules, now: node.clock.now() };
     if node.takes_no_more_users() {
@@ -51,6 +57,9 @@ pub(super) fn arrive(node: &Arc<Node>, flow: &FlowHandle, invite: Box<Message>, 
             flow.outgoing.push(response.to_bytes());
         }
         SignIn::Welcome { session, effects } => {
+            if may_relay && let Some(other) = node_with_better_link(node, &session) {
+                return bring_to_link(node, other, flow, invite, open);
+            }
             let key = record::key(&session.id);
             node.routes.sign_ins(|sign_ins| sign_ins.begin(session.id.clone(), invite_key(&invite)));
             let commit = node.records.commit(&key, 0, record::claims(&session), &*session);
@@ -78,6 +87,22 @@ pub(super) fn arrive(node: &Arc<Node>, flow: &FlowHandle, invite: Box<Message>, 
             }
         }
     }
+}
+
+fn node_with_better_link(node: &Node, session: &Session) -> Option<String> {
+    let (system, now) = (&session.appearance.system, node.clock.now());
+    node.links.handover(now, |handover| handover.node_for_sign_in(system, now).map(str::to_owned))?
+}
+
+/// If the other node does not accept the sign-in, the session begins here and is handed over later. If both commit
+/// it, the claim on its dialog refuses the second one.
+fn bring_to_link(node: &Arc<Node>, other: String, flow: &FlowHandle, invite: Box<Message>, open: OpenRequest) {
+    let (node, flow) = (node.clone(), flow.clone());
+    tasks::spawn("sign-in at the node with a link", async move {
+        if !relay::bring_sign_in(&node, &other, flow.id, &invite).await {
+            sign_in(&node, &flow, invite, open, false);
+        }
+    });
 }
 
 /// This node accepts no more users. Another node signs the user in, and the front end keeps its connection.
@@ -161,7 +186,7 @@ pub(in crate::actor) fn take_sign_in(node: &Arc<Node>, flow: &FlowHandle, text: 
     let invite = Box::new(invite);
     match node.routes.session_of(&invite) {
         Some(session) => router::send_to(node, &session, flow.id, invite),
-        None => arrive(node, flow, invite, open),
+        None => sign_in(node, flow, invite, open, false),
     }
     relay::PeerReply::Taken
 }

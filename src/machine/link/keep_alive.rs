@@ -12,13 +12,23 @@ pub(super) struct KeepAlive {
     reset_at: Option<Moment>,
     duration_ms: u64,
     /// A service other than SnapshotCall has timed out, and nothing was received since.
-    is_unresponsive: bool,
+    pub(super) is_unresponsive: bool,
+    pub(super) received_at: Moment,
+    /// The first heartbeat since `received_at`.
+    pub(super) unanswered_since: Option<Moment>,
 }
 
 impl KeepAlive {
     pub(super) fn new(timing: &LinkTiming, now: Moment) -> Self {
         let heartbeat = Heartbeat::new(timing.heartbeat_ms, timing.heartbeat_misses_max, now);
-        Self { heartbeat, reset_at: None, duration_ms: 0, is_unresponsive: false }
+        Self {
+            heartbeat,
+            reset_at: None,
+            duration_ms: 0,
+            is_unresponsive: false,
+            received_at: now,
+            unanswered_since: None,
+        }
     }
 
     /// Extends the session after half of the granted time, as other CSTA clients do (ECMA-354 does not specify it).
@@ -30,6 +40,7 @@ impl KeepAlive {
     pub(super) fn received(&mut self, now: Moment) {
         self.heartbeat.received(now);
         self.is_unresponsive = false;
+        (self.received_at, self.unanswered_since) = (now, None);
     }
 
     pub(super) fn deadline(&self) -> Moment {
@@ -119,10 +130,11 @@ impl Link {
     }
 
     /// A request that this phone system answers: for its status, or else for a longer session.
-    fn heartbeat(&mut self, now: Moment) -> Option<Effect> {
+    pub(super) fn heartbeat(&mut self, now: Moment) -> Option<Effect> {
         let hides_status = self.quirks.answers_status == Some(false);
         let keep_alive = self.keep_alive_mut()?;
         keep_alive.heartbeat.asked(now);
+        keep_alive.unanswered_since.get_or_insert(now);
         Some(Effect::LinkRequest(if hides_status && keep_alive.duration_ms > 0 {
             LinkRequest::ResetTimer
         } else {

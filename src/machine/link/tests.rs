@@ -1,5 +1,6 @@
 //! Transcripts of the link's state machine: inputs and effects.
 
+mod contact;
 mod quirks;
 
 use super::*;

@@ -5,6 +5,7 @@
 mod boundaries;
 mod cisco;
 mod dialogs;
+mod handover;
 mod icws;
 mod operator;
 mod presence;

@@ -1,0 +1,45 @@
+//! What a link does for the [handover](crate::machine::handover) in a pair: it publishes whether it answers, and
+//! handles [`LinkCheck`]s.
+
+use actix::prelude::*;
+
+use super::LinkActor;
+use crate::actor::node::link_status::LinkCheck;
+use crate::machine::handover::is_silent;
+use crate::machine::link::{Input, Trouble};
+
+impl LinkActor {
+    pub(super) fn publish_contact(&mut self, ctx: &mut Context<Self>) {
+        if self.in_pair.is_some() && self.machine.is_unresponsive() {
+            self.probe(ctx);
+        }
+        if let Some(entry) = &self.in_pair {
+            entry.set_contact(self.machine.contact());
+        }
+    }
+
+    fn probe(&mut self, ctx: &mut Context<Self>) {
+        let now = self.clock.now();
+        let Some(heartbeat) = self.machine.probe(now) else { return };
+        for input in self.carry_out(heartbeat, now, ctx) {
+            self.decide(input, ctx);
+        }
+    }
+}
+
+impl Handler<LinkCheck> for LinkActor {
+    type Result = ();
+
+    fn handle(&mut self, check: LinkCheck, ctx: &mut Self::Context) {
+        let (generation, now) = (self.machine.generation(), self.clock.now());
+        match check {
+            LinkCheck::Probe => self.probe(ctx),
+            LinkCheck::CloseIfSilent if self.machine.contact().is_some_and(|contact| is_silent(contact, now)) => {
+                self.decide(Input::Closed { generation, trouble: Trouble::HeartbeatMissed }, ctx);
+            }
+            LinkCheck::Retry if self.machine.may_retry_early() => self.decide(Input::Start, ctx),
+            LinkCheck::CloseIfSilent | LinkCheck::Retry => {}
+        }
+        self.after_step(ctx);
+    }
+}

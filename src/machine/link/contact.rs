@@ -1,0 +1,45 @@
+//! Whether a link that is up still answers. A pair needs this earlier than missed heartbeats end the connection.
+
+use super::{Effect, Link, State, Trouble};
+use crate::id::Moment;
+
+/// The signs of life of a link that is up.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Contact {
+    /// The last message. `None`: this phone system answers no heartbeats, so an idle link shows nothing.
+    pub received: Option<Moment>,
+    /// The first heartbeat since the last message.
+    pub unanswered_since: Option<Moment>,
+}
+
+impl Link {
+    /// `None`: the link is not up.
+    pub(crate) fn contact(&self) -> Option<Contact> {
+        let State::Up { keep_alive, .. } = &self.state else { return None };
+        let answers = self.quirks.answers_heartbeat;
+        Some(Contact {
+            received: answers.then_some(keep_alive.received_at),
+            unanswered_since: keep_alive.unanswered_since.filter(|_| answers || keep_alive.is_unresponsive),
+        })
+    }
+
+    /// Whether a service has timed out, and nothing was received since.
+    pub(crate) fn is_unresponsive(&self) -> bool {
+        matches!(&self.state, State::Up { keep_alive, .. } if keep_alive.is_unresponsive)
+    }
+
+    /// An additional heartbeat, unless one is unanswered. It does not count towards `heartbeat_misses_max`.
+    pub(crate) fn probe(&mut self, now: Moment) -> Option<Effect> {
+        let is_due = matches!(&self.state, State::Up { keep_alive, .. } if keep_alive.unanswered_since.is_none());
+        if is_due { self.heartbeat(now) } else { None }
+    }
+
+    /// Whether the link is in a back-off after a fault of the network. An early attempt then locks no account.
+    pub(crate) fn may_retry_early(&self) -> bool {
+        use Trouble::{Broken, ClosedByPbx, ConnectFailed, ConnectTimedOut, HeartbeatMissed};
+        let is_network = |trouble| {
+            matches!(trouble, &(ConnectFailed(_) | ConnectTimedOut | ClosedByPbx | Broken(_) | HeartbeatMissed))
+        };
+        self.next_try().is_some() && self.last_trouble().is_some_and(is_network)
+    }
+}
