@@ -64,6 +64,10 @@ pub enum Mutant {
     IntentIgnored,
     /// After a takeover or a lost link, monitors are not started again.
     MonitorNotRemade,
+    /// A node that has lost its phone system keeps its sessions.
+    LinkLossIgnored,
+    /// Sessions move to a node whose link has only just returned.
+    HoldDownIgnored,
     /// Opening a store does not detect missing or damaged data.
     DamageIgnored,
     /// A failed disk write counts as done.

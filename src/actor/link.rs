@@ -33,7 +33,7 @@ use self::connection::Connection;
 use self::inbox::Delivery;
 use self::outputs::OnPhones;
 use self::prepared::Prepared;
-use self::services::{Owner, Pending};
+use self::services::{OnSent, Owner, Pending};
 use self::sessions::Sessions;
 use crate::actor::messages::FromLink;
 use crate::actor::node::links::LinkEntry;
@@ -84,6 +84,7 @@ pub struct LinkActor {
     on_unreadable: Arc<dyn Fn() + Send + Sync>,
     on_centre: Arc<dyn Fn(CentreReport) + Send + Sync>,
     on_phones: OnPhones,
+    on_sent: OnSent,
     /// Advice for the phone system's administrator. The link works without it.
     advice: Option<&'static str>,
     /// The link's entry in the registry, if its node has peers.
@@ -121,6 +122,7 @@ impl LinkActor {
             on_unreadable: Arc::new(|| {}),
             on_centre: Arc::new(|_| {}),
             on_phones: Arc::new(|_, _| {}),
+            on_sent: Box::new(|_, _| {}),
             advice: None,
             in_pair: None,
         }

@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use super::link::Contact;
 use crate::id::Moment;
+use crate::mutant::{Mutant, mutant};
 
 /// Sessions stay this long after a loss. A link that reconnects at once moves nothing.
 const GRACE_MS: u64 = 1_000;
@@ -68,7 +69,7 @@ impl Reach {
         let has_answered_since = idle_ms < lost_ms;
         // An unsteady link is better than one that stays down.
         let is_better = to.is_steady() || (for_ms >= HOLD_MIN_MS && lost_ms >= hold_ms);
-        lost_ms >= GRACE_MS && has_answered_since && is_better
+        lost_ms >= GRACE_MS && has_answered_since && (is_better || mutant(Mutant::HoldDownIgnored))
     }
 }
 
@@ -195,7 +196,7 @@ impl Handover {
 
     /// The node that takes this node's sessions of a phone system. `None`: they stay.
     pub fn successor(&self, system: &System) -> Option<&str> {
-        let track = self.own.get(system)?;
+        let track = self.own.get(system).filter(|_| !mutant(Mutant::LinkLossIgnored))?;
         let takes = |(_, asked_at, report): &(_, Moment, &Report)| {
             report.takes_users && report.reach(system).is_some_and(|to| track.reach(*asked_at).yields_to(to))
         };

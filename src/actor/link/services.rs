@@ -16,6 +16,8 @@ use crate::machine::link::{Input, LinkState, ServiceKind, Ticket};
 /// thousand users sign out.
 const STOPS_OPEN_MAX: usize = 16;
 
+pub(super) type OnSent = Box<dyn Fn(Ticket, &SessionId) + Send>;
+
 /// The owner of a ticket, and what its answer changes.
 pub(super) struct Pending {
     pub owner: Owner,
@@ -54,6 +56,12 @@ enum OnSuccess {
 }
 
 impl LinkActor {
+    /// `on_sent` is called for each service of a session that the driver accepts. The simulator's checks need the
+    /// session, which the phone system does not see.
+    pub fn on_sent(self, on_sent: OnSent) -> Self {
+        Self { on_sent, ..self }
+    }
+
     pub(super) fn ask(&mut self, owner: Owner, service: Service, timeout_ms: u64, ctx: &mut Context<Self>) {
         self.tickets += 1;
         let ticket = Ticket(self.tickets);
@@ -93,6 +101,7 @@ impl LinkActor {
         match self.driver.send(ticket, &service, now) {
             Ok(outputs) => {
                 if let Some(Pending { owner: Owner::Session { session, .. }, .. }) = self.asks.get(&ticket) {
+                    (self.on_sent)(ticket, session);
                     trace::sent(&self.tap, &self.config.name, session, service);
                 }
                 outputs.into_iter().filter_map(|output| self.carry_out_output(output)).collect()
