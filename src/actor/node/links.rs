@@ -188,7 +188,7 @@ impl Links {
     }
 
     /// Whether the node has just started, and load balancers must prefer another one until its links are up.
-    pub(crate) fn are_awaited(&self, now: Moment) -> bool {
+    pub fn are_awaited(&self, now: Moment) -> bool {
         self.handover(now, |handover| handover.awaits_links(now)).unwrap_or(false)
     }
 

@@ -2,11 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use lyncpin::client::{RccUser, UserOptions};
+use lyncpin::client::{Phase, RccUser, UserOptions};
 use lyncpin::lab::pbx::{DeviceRange, PbxLab, PbxOptions, Request};
 
-use super::{all_go_on, all_sign_in, identities, talk};
-use crate::support::pair::{Beside, Pair, answers, device, run};
+use super::{all_go_on, all_sign_in, identities};
+use crate::support::pair::{Beside, PATIENCE, Pair, answers, device, run};
 use crate::support::voters::until;
 
 const USERS: usize = 4;
@@ -108,16 +108,18 @@ fn the_users_of_a_refused_or_silent_phone_system_move_and_the_others_stay() {
         let site = Site::start().await;
         site.all_at_node_1().await;
         let (office, were) = (site.owners("sip:user").await, identities(&site.plant_users));
-        let caller = &site.plant_users[0];
-        let (call, _) = talk(caller, &site.plant_users[1]).await;
+        let talker = &site.plant_users[0];
+        site.control(Request::Ring { device: device(0), from: Some("+14165550199".into()) }).await;
+        let call = talker.until(PATIENCE, |view| view.in_phase(Phase::Alerting)).await.expect("it rings");
+        assert!(talker.answer(&call).await.unwrap().is_done());
         site.refuse(1).await;
         site.until_plant_is_at(2).await;
-        assert!(caller.hold(&call).await.unwrap().is_done());
+        assert!(talker.hold(&call).await.unwrap().is_done());
         assert_eq!(site.owners("sip:user").await, office);
         site.heal(1).await;
         site.freeze(2).await;
         site.until_plant_is_at(1).await;
-        assert!(caller.retrieve(&call).await.unwrap().is_done());
+        assert!(talker.retrieve(&call).await.unwrap().is_done());
         site.plant_users_are_served().await;
         assert_eq!(identities(&site.plant_users), were);
         all_go_on(&site.pair, &site.office_users, &identities(&site.office_users)).await;
