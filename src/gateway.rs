@@ -5,6 +5,7 @@
 
 mod accounts;
 mod active_directory;
+mod alone;
 mod backend;
 mod certificates;
 mod children;
@@ -17,6 +18,7 @@ mod drain;
 mod history;
 mod links;
 mod listeners;
+mod membership;
 mod peer_requests;
 mod phone_check;
 mod phones;
@@ -26,7 +28,9 @@ mod reload;
 mod session_summary;
 mod session_views;
 mod settings;
+mod start_error;
 mod starting;
+mod stopping;
 #[cfg(test)]
 mod tests;
 mod tls;
@@ -40,11 +44,11 @@ mod worker_threads;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use futures_util::future::select_all;
 use tokio::sync::watch;
-use tracing::{error, info, warn};
+use tracing::error;
 
 pub use self::accounts::SiteAccounts;
 pub use self::active_directory::active_directory;
@@ -60,6 +64,7 @@ use self::history::history_child;
 use self::links::add_links;
 pub use self::links::link_tls;
 use self::listeners::{accept, listen, network};
+pub(crate) use self::membership::Membership;
 use self::peer_requests::PeerRequests;
 use self::phone_check::LinkTests;
 pub use self::phone_check::check_link;
@@ -68,6 +73,7 @@ pub use self::presence::check_pool_certificates;
 use self::presence::{Presence, presence_child};
 pub use self::settings::rules;
 use self::settings::{collector, flow_options};
+pub use self::start_error::StartError;
 pub use self::starting::StartingBackend;
 use self::tls::Engines;
 pub use self::tls::check_certificates;
@@ -83,60 +89,20 @@ use crate::actor::node::{Connect, Node};
 use crate::actor::peers::PeerReceiver;
 use crate::actor::session;
 use crate::clock::Clock;
-use crate::config::{Cluster, Config, Problem};
+use crate::config::{Cluster, Config, WithoutQuorum};
 use crate::cti::centre::CentreBoard;
 use crate::directory::{DirectoryWatch, dial_plan_at_start};
-use crate::store::CommitRefused;
-use crate::store::cluster_node::ClusterNodeError;
+use crate::machine::alone::Mode;
 use crate::store::peers::Peers;
 use crate::supervision::child::StopSignal;
 use crate::supervision::intensity::Intensity;
 use crate::supervision::supervisor::{Ended, Strategy, Supervisor};
 use crate::trace::Tap;
-use crate::transport::{Accepted, Listener, Stream, TlsError};
+use crate::transport::{Accepted, Listener, Stream};
 use crate::users::{FileRead, UserList};
-
-/// At shutdown: time-out for writing the last messages.
-const FLUSH_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Below `[node] data_dir`: entered users and accounts of a node that runs alone.
 const SITE_FILE: &str = "site";
-
-const CHILD_STOP_TIMEOUT: Duration = Duration::from_secs(10);
-
-/// At shutdown: time-out for handing the users over to the other node.
-const HAND_OVER_TIMEOUT: Duration = Duration::from_secs(60);
-
-/// Why the gateway did not start. Each text names what to check.
-#[derive(Debug, thiserror::Error)]
-pub enum StartError {
-    #[error("cannot listen on {address}: is the port taken, or the address not this machine's?")]
-    Listen {
-        address: String,
-        #[source]
-        source: std::io::Error,
-    },
-    #[error("the certificates cannot be used")]
-    Tls(#[from] TlsError),
-    #[error("this build has no OpenSSL: build with --features legacy-tls, or set [sip.tls] legacy = false")]
-    NoLegacyTls,
-    #[error("the dial plan cannot be used: {}", first_of(.0))]
-    DialPlan(Vec<Problem>),
-    #[error(transparent)]
-    ClusterNode(#[from] ClusterNodeError),
-    #[error("the record store does not accept this node")]
-    Store(#[from] CommitRefused),
-    #[error("the thread that copies SIP for [trace] hep cannot be started")]
-    Collector(#[source] std::io::Error),
-    #[error("no [[cti]] link is configured, or more than eight")]
-    Links(#[from] crate::machine::selection::LinkCountRefused),
-    #[error("a part of the gateway does not start")]
-    Part(#[from] crate::supervision::supervisor::SupervisorNotStarted),
-}
-
-fn first_of(problems: &[Problem]) -> String {
-    problems.first().map(Problem::to_string).unwrap_or_default()
-}
 
 /// Settings that are not in the configuration file.
 #[derive(Default)]
@@ -172,8 +138,19 @@ pub fn block_on<T>(future: impl Future<Output = T>) -> T {
 }
 
 impl Gateway {
-    /// Starts everything the configuration names and returns when the listeners are bound.
+    /// Starts everything the configuration names and returns when the listeners are bound. Without a quorum, this
+    /// gateway serves no users: serving alone takes a second one, which `lyncpin serve` starts.
     pub async fn start(config: Config, directory: Arc<DirectoryWatch>, options: Options) -> Result<Self, StartError> {
+        Self::start_as(&mut Membership::new(WithoutQuorum::Stop), config, directory, options).await
+    }
+
+    /// As [`Gateway::start`], in the mode that the quorum allows.
+    pub(crate) async fn start_as(
+        membership: &mut Membership,
+        config: Config,
+        directory: Arc<DirectoryWatch>,
+        options: Options,
+    ) -> Result<Self, StartError> {
         let (plan, unused_rules) = dial_plan_at_start(&config, directory.copies()).map_err(StartError::DialPlan)?;
         let engines = Engines::new(&config, directory.copies())?;
         let mut listeners = Vec::new();
@@ -186,7 +163,8 @@ impl Gateway {
         let connect = options.connect.unwrap_or_else(|| network(engines.client()));
         // The demo and tests write no files.
         let site_file = directory.copies().map(|_| config.node.data_dir.join(SITE_FILE));
-        let (pair, records, _speaks_until_another_does) = starting::join(&config, site_file).await?;
+        let (mode, records) = membership.join(&config, site_file).await?;
+        let (pair, serves_alone) = (membership.pair().cloned(), mode == Mode::Alone);
         let name = Cluster::voter_name(config.node.id);
         let read = FileRead::AtStart { modified_ms: directory.modified_ms() };
         let users =
@@ -200,8 +178,9 @@ impl Gateway {
             tap: Arc::new(Tap::new(config.trace.traces_max, collector(&config)?)),
             flow_options: flow_options(&config),
             sessions_max: config.sip.sessions_max,
-            peers: pair.clone().map(|pair| Arc::new(pair) as Arc<dyn Peers>),
+            peers: pair.clone().filter(|_| !serves_alone).map(|pair| Arc::new(pair) as Arc<dyn Peers>),
             pair,
+            serves_alone,
             history: history::open(&config, directory.copies().is_some()),
             name_of: Arc::new(move |whose: &str| {
                 book.phone_book_at_hand().name_of(whose).unwrap_or_default().to_owned()
@@ -224,7 +203,7 @@ impl Gateway {
         plan = plan.child(history_child(node.clone()));
         let contacts = Contacts::new(&config, dial_plan.clone(), users.clone(), troubles.clone());
         plan = plan.child(contacts_child(&config, contacts.clone()));
-        let accounts = Arc::new(SiteAccounts::new(node.records.clone()));
+        let accounts = Arc::new(SiteAccounts::new(node.records.clone()).sign_ins_only(serves_alone));
         let domain = DomainGroups::of(&config);
         plan = plan.child(domain_groups_child(&config, domain.clone(), users.clone(), accounts.clone()));
         let copies = directory.copies().cloned();
@@ -253,7 +232,7 @@ impl Gateway {
             certificates,
             name,
             users_config: config.users.clone(),
-            began: Instant::now(),
+            began: membership.began(),
             drain_state: Default::default(),
             accounts,
             domain,
@@ -264,15 +243,22 @@ impl Gateway {
             presence,
             trunk,
         });
-        let (report_exit, exit_reason) = watch::channel(None);
-        if let Some(pair) = &node.pair {
-            plan = plan.child(takeover_child(node.clone(), pair.clone(), report_exit));
+        let (report_exit, mut exit_reason) = watch::channel(None);
+        match &node.pair {
+            Some(pair) if serves_alone => {
+                exit_reason = pair.failed();
+                node.history.record(alone::history_entry());
+            }
+            Some(pair) => plan = plan.child(takeover_child(node.clone(), pair.clone(), report_exit)),
+            None => {}
         }
         let supervisor = plan.start().await?;
         if let Some(pair) = &node.pair {
+            pair.set_status_source(Arc::new(NodeStatusSource(Arc::downgrade(&backend))));
+        }
+        if let Some(pair) = node.pair.as_ref().filter(|_| !serves_alone) {
             let receiver = PeerReceiver(Arc::downgrade(&node));
             pair.set_peer_handler(Arc::new(PeerRequests { receiver, backend: Arc::downgrade(&backend) }));
-            pair.set_status_source(Arc::new(NodeStatusSource(Arc::downgrade(&backend))));
             take_over_soon(&node);
         }
         let closing = watch::channel(false).0;
@@ -326,32 +312,6 @@ impl Gateway {
         self.node.is_red.store(true, Ordering::Relaxed);
     }
 
-    /// Hands every session over to the other node, if that node can take them. Then waits until the front ends
-    /// have moved their connections, at most `stop_linger_s`.
-    async fn hand_over_users(&self) {
-        if self.node.pair.is_none() || self.is_over() {
-            return self.drain();
-        }
-        match tokio::time::timeout(HAND_OVER_TIMEOUT, self.backend.leave()).await {
-            Ok(Ok(done)) => {
-                info!(moved = done.moved, stayed = done.stayed, "users handed over");
-                let began = Instant::now();
-                if let Some(trunk) = &self.backend.trunk {
-                    trunk.until_quiet(&self.node, self.linger).await;
-                }
-                // Requests that arrive meanwhile are relayed to the other node.
-                while self.node.flows.accepted() > 0 && began.elapsed() < self.linger {
-                    tokio::time::sleep(Duration::from_millis(10)).await;
-                }
-            }
-            Ok(Err(why)) => {
-                warn!(reason = %why, "users are not handed over; the other node takes them over when it can")
-            }
-            Err(_) => warn!("handing the users over takes too long; the other node takes the rest over"),
-        }
-        self.drain();
-    }
-
     /// Resolves when a part of the gateway has failed permanently: the process must exit.
     pub async fn failed(&mut self) {
         let exit_reason = async {
@@ -387,44 +347,5 @@ impl Gateway {
     /// to hand over.
     pub fn is_over(&self) -> bool {
         self.exit_reason.borrow().is_some()
-    }
-
-    /// Stops everything, the sockets last.
-    pub async fn stop(self) {
-        self.hand_over_users().await;
-        let node = self.node.clone();
-        // Err: it panicked. The history lacks its end.
-        let _ = tokio::task::spawn_blocking(move || node.history.close()).await;
-        // Err: the supervisors have already ended.
-        let _ = self.stop.send(true);
-        ended(self.sessions).await;
-        ended(self.supervisor).await;
-        // Err: no listener is left.
-        let _ = self.closing.send(true);
-        for accepting in self.accepting {
-            ended(accepting).await;
-        }
-        self.node.flows.close_all();
-        let node = &self.node;
-        let written = async {
-            while node.flows.count() > 0 {
-                tokio::time::sleep(Duration::from_millis(5)).await;
-            }
-        };
-        // The threads end next. Messages that are not yet written are then lost.
-        let _ = tokio::time::timeout(FLUSH_TIMEOUT, written).await;
-        if let Some(pair) = &self.node.pair {
-            pair.stop().await;
-        }
-        self.threads.stop();
-    }
-}
-
-/// Waits until a part has ended that was asked to. A part that has failed ended earlier, and must not be awaited
-/// again.
-async fn ended<T>(part: tokio::task::JoinHandle<T>) {
-    if !part.is_finished() {
-        // Err: it does not end, or it panics. The process exits anyway.
-        let _ = tokio::time::timeout(CHILD_STOP_TIMEOUT, part).await;
     }
 }

@@ -1,10 +1,12 @@
 //! Typed records in the cluster's store. Only this module uses both the machines' state and the cluster crate.
 
 pub mod cluster_node;
+pub(crate) mod detached_store;
 pub mod lone_store;
 mod parts;
 pub mod peers;
 pub mod site;
+pub mod voter;
 
 use std::collections::BTreeMap;
 use std::future::Future;
@@ -252,7 +254,7 @@ impl Records {
         }
     }
 
-    fn propose(&self, change: Change) -> Commit {
+    pub(crate) fn propose(&self, change: Change) -> Commit {
         Commit(Ok(self.0.store.propose(Command::Batch { changes: vec![change] })))
     }
 

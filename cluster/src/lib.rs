@@ -11,6 +11,7 @@ pub mod backup;
 pub mod body;
 pub mod compression;
 pub mod delta;
+mod detached;
 pub mod envelope;
 pub mod lease;
 pub mod log;

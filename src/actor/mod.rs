@@ -25,4 +25,5 @@ pub mod flow;
 pub mod failover;
 pub mod session;
 // layer 6
+pub mod alone;
 pub mod peers;

@@ -77,6 +77,8 @@ pub struct Node {
     pub peers: Option<Arc<dyn Peers>>,
     /// This node's voter, for administration. The actors use only `peers`.
     pub pair: Option<ClusterNode>,
+    /// It belongs to a pair without a quorum, and serves from its own copy of the records. It has no `peers`.
+    pub serves_alone: bool,
     pub far_flows: FarFlows,
     pub dialog_services: DialogServices,
     pub refusals: Refusals,
@@ -110,6 +112,7 @@ impl Node {
             sessions: OnceLock::new(),
             peers: None,
             pair: None,
+            serves_alone: false,
             far_flows: FarFlows::default(),
             dialog_services: DialogServices::default(),
             refusals: Refusals::default(),

@@ -21,6 +21,7 @@ use crate::actor::node::session_handle::{NotTaken, SessionHandle};
 use crate::actor::record;
 use crate::actor::tasks::{self, has_panicked};
 use crate::id::{Moment, SessionId};
+use crate::machine::alone::is_ordinary_health_check;
 use crate::machine::input::FlowId;
 use crate::machine::out_of_dialog::{NodeState, Outside, outside};
 use crate::machine::refusal::TryLater;
@@ -216,6 +217,9 @@ fn tick_until_idle(node: &Arc<Node>) {
 /// Handles a request that belongs to no dialog here. If its connection has closed meanwhile, no answer is
 /// needed.
 fn out_of_dialog(node: &Arc<Node>, flow: FlowId, request: Box<Message>) {
+    if node.serves_alone && is_ordinary_health_check(&request) {
+        return refuse(node, flow, &request, NotRouted::Later(TryLater::NoQuorum));
+    }
     let Some(flow) = node.flows.handle(flow) else { return };
     let serves = |kind| node.dialog_services.serve(kind);
     let is_red = node.is_red.load(Ordering::Relaxed) || node.links.are_awaited(node.clock.now());

@@ -99,7 +99,8 @@ pub(super) async fn list(State(state): Shared) -> Response {
 
 pub(super) async fn add(State(state): Shared, JsonBody(new): JsonBody<NewAccount>) -> Response {
     let added = async {
-        let store = state.backend().accounts()?;
+        let backend = state.backend();
+        let store = backend.accounts()?;
         let NewAccount { name, role, password, user } = new;
         let name = account_name(&name)?;
         let user = phone_user(&user.unwrap_or_default())?;
@@ -121,7 +122,8 @@ pub(super) async fn change(
     JsonBody(AccountChange { role, password, user }): JsonBody<AccountChange>,
 ) -> Response {
     let changed = async {
-        let store = state.backend().accounts()?;
+        let backend = state.backend();
+        let store = backend.accounts()?;
         let name = account_name(&name)?;
         let details: Vec<String> = [
             role.map(|role| format!("{name} is {role}")),
@@ -158,7 +160,8 @@ pub(super) async fn remove(State(state): Shared, Path(name): Path<String>) -> Re
         let name = account_name(&name)?;
         let keeps_administrator = !state.authenticator.has_secret();
         let details = format!("{name} is removed and signed out");
-        let store = state.backend().accounts()?;
+        let backend = state.backend();
+        let store = backend.accounts()?;
         store.change(Box::new(move |book| book.remove(&name, keeps_administrator))).await?;
         Ok(Done::new(details))
     };

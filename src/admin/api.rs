@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use axum::body::Bytes;
 use axum::extract::{DefaultBodyLimit, Path, Query, State};
-use axum::http::{HeaderMap, StatusCode, header};
+use axum::http::{HeaderMap, StatusCode, Uri, header};
 use axum::middleware;
 use axum::response::{IntoResponse, Response};
 use axum::routing::{delete, get, post, put};
@@ -31,7 +31,8 @@ use super::state::{AdminState, Shared};
 use super::stream;
 use super::trace;
 use super::users;
-use super::view::{Done, SessionColumn, SessionView};
+use super::view::{Done, SERVES_ALONE, SessionColumn, SessionView};
+use crate::machine::alone::LAST_RESORT;
 use crate::machine::order::Order;
 use crate::transport::{OpenFiles, TlsClient};
 
@@ -82,9 +83,12 @@ async fn unknown() -> Response {
     problem(StatusCode::NOT_FOUND, "there is no such address here; the API is under /api/v1")
 }
 
-async fn readyz(State(state): Shared) -> Response {
+async fn readyz(State(state): Shared, uri: Uri) -> Response {
     match state.backend().readiness().await {
         Ok(()) => "ready\n".into_response(),
+        Err(reasons) if reasons == [SERVES_ALONE] && uri.query() == Some(LAST_RESORT) => {
+            format!("{SERVES_ALONE}\n").into_response()
+        }
         Err(reasons) => {
             (StatusCode::SERVICE_UNAVAILABLE, format!("not ready: {}\n", reasons.join("; "))).into_response()
         }
@@ -138,7 +142,7 @@ struct Sessions {
 async fn sessions(State(state): Shared, Query(wanted): Query<Parameters>) -> Response {
     let max = wanted.max.unwrap_or(1_000).min(SESSIONS_MAX);
     let find = move |backend: &dyn Backend| backend.sessions(&wanted.like, wanted.sort, max);
-    let found = state.scans.run(state.backend().clone(), find).await;
+    let found = state.scans.run(state.backend(), find).await;
     match found {
         Ok((sessions, total)) => Json(Sessions { total, sessions }).into_response(),
         Err(unanswered) => unanswered.into_response(),
@@ -154,7 +158,7 @@ async fn refusals(State(state): Shared) -> Response {
 }
 
 async fn events(State(state): Shared, headers: HeaderMap) -> Response {
-    stream::events(state.backend(), &state.journal, &headers)
+    stream::events(&state.backend(), &state.journal, &headers)
         .unwrap_or_else(|why| stream::full(problem(StatusCode::SERVICE_UNAVAILABLE, why)))
 }
 

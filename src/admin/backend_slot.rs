@@ -1,26 +1,25 @@
-//! The active backend: first that of the starting node, then that of the running one.
+//! The active backend: that of the starting node, then that of the running one. It changes again if the node begins or
+//! ends serving alone.
 
-use std::sync::{Arc, OnceLock};
+use std::sync::Arc;
+
+use arc_swap::ArcSwap;
 
 use super::backend::Backend;
 
-pub struct BackendSlot {
-    first: Arc<dyn Backend>,
-    then: OnceLock<Arc<dyn Backend>>,
-}
+pub struct BackendSlot(ArcSwap<Arc<dyn Backend>>);
 
 impl BackendSlot {
     pub fn of(first: Arc<dyn Backend>) -> Arc<Self> {
-        Arc::new(Self { first, then: OnceLock::new() })
+        Arc::new(Self(ArcSwap::from_pointee(first)))
     }
 
-    pub fn backend(&self) -> &Arc<dyn Backend> {
-        self.then.get().unwrap_or(&self.first)
+    pub fn backend(&self) -> Arc<dyn Backend> {
+        Arc::clone(&self.0.load())
     }
 
     /// Requests from now on use this backend.
     pub fn switch_to(&self, backend: Arc<dyn Backend>) {
-        // Err: it is switched once.
-        let _ = self.then.set(backend);
+        self.0.store(Arc::new(backend));
     }
 }

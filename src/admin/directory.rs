@@ -38,7 +38,7 @@ struct Directory {
 async fn find(State(state): Shared, Query(wanted): Query<Parameters>) -> Response {
     let limit = wanted.limit.unwrap_or(LIMIT_USUAL).min(LIMIT_MAX);
     let find = move |backend: &dyn Backend| backend.directory(&wanted.search, wanted.sort, limit);
-    let found = state.scans.run(state.backend().clone(), find);
+    let found = state.scans.run(state.backend(), find);
     match found.await {
         Ok((entries, total)) => Json(Directory { total, entries }).into_response(),
         Err(unanswered) => unanswered.into_response(),

@@ -72,7 +72,7 @@ pub async fn guard(
         return if identity.role == Role::Viewer { masked_answer(answer).await } else { answer };
     }
     let (request, entry) = change_of(request).await;
-    let (backend, Identity { name: operator, proof, .. }) = (state.backend().clone(), identity.clone());
+    let (backend, Identity { name: operator, proof, .. }) = (state.backend(), identity.clone());
     let (proof, what) = (proof.name(), format!("{} {}", request.method(), request.uri().path()));
     // In a task of its own: if the client disconnects, a change must not stop half-way and leave users without
     // service.

@@ -128,7 +128,7 @@ pub fn signed_in(state: &AdminState, id: &str) -> Result<Option<Identity>, NotDo
     let book = state.backend().accounts()?.load()?;
     let Some((sign_in, role)) = book.sign_in(id, now_ms) else { return Ok(None) };
     if sign_in.is_use_due(now_ms) {
-        let (backend, id) = (state.backend().clone(), id.to_owned());
+        let (backend, id) = (state.backend(), id.to_owned());
         // Err: there is no quorum. The next request tries again.
         tokio::spawn(
             async move { backend.accounts()?.change(Box::new(move |book| book.use_sign_in(&id, now_ms))).await },

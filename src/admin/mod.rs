@@ -62,6 +62,7 @@ pub use role::Role;
 pub use server::{AdminServer, StartError, check_certificate, check_secret};
 pub use sign_in::{MeView, SignedInView};
 pub use state::OPERATOR_HEADER;
+pub(crate) use view::SERVES_ALONE;
 pub use view::directory::{Availability, DirectoryColumn, DirectoryEntryView, PhoneState, ShownPresenceView};
 pub use view::history::{HistoryEntryView, HistoryFiguresView, HistoryView, MissingNodeView, NodePointsView};
 pub use view::link_test::{FunctionView, LinkTestView, PhoneTestView, Trouble, Works};

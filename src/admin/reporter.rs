@@ -131,6 +131,7 @@ impl Reporter {
 
     /// Runs until there has been no reader for [`LINGER`].
     async fn follow(&mut self) {
+        let mut watched_backend = Arc::downgrade(&self.slot.backend());
         let mut watch = self.slot.backend().watch();
         let mut look = interval(LOOK);
         look.set_missed_tick_behavior(MissedTickBehavior::Delay);
@@ -142,8 +143,12 @@ impl Reporter {
                 watched = next(&mut watch) => self.changed.note(watched),
                 _ = gather.tick() => self.publish_sessions(),
                 _ = look.tick() => {
-                    // A node that was starting may have sessions now.
-                    watch = watch.or_else(|| self.slot.backend().watch());
+                    // A node that has started, or has changed its mode, has other records now.
+                    let backend = self.slot.backend();
+                    if !watched_backend.ptr_eq(&Arc::downgrade(&backend)) {
+                        (watched_backend, watch) = (Arc::downgrade(&backend), backend.watch());
+                        self.changed.note(Watched::Notice(Notice::Replaced));
+                    }
                     if self.journal.is_read() {
                         read_last = Instant::now();
                     } else if read_last.elapsed() > LINGER {

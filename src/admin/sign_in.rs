@@ -153,7 +153,8 @@ pub(super) async fn sign_in(
 
 /// The same answer after the same time, whichever account it was and whether there is one.
 async fn refused(state: &AdminState, began: Instant) -> Response {
-    let Some(domain) = state.backend().domain() else { return unauthorized("name or password is wrong") };
+    let backend = state.backend();
+    let Some(domain) = backend.domain() else { return unauthorized("name or password is wrong") };
     tokio::time::sleep_until((began + REFUSED_AFTER).into()).await;
     unauthorized(match domain.is_down() {
         true => {
@@ -167,7 +168,8 @@ async fn begin(state: &AdminState, account: Account) -> Result<SignedInView, Not
     let (token, id) = fresh_token()?;
     let Account { name, role, .. } = account.clone();
     let sign_in = SignIn::new(id, name.clone(), now_ms());
-    let store = state.backend().accounts()?;
+    let backend = state.backend();
+    let store = backend.accounts()?;
     store.change(Box::new(move |book| book.begin_sign_in(sign_in.clone(), &account))).await?;
     Ok(SignedInView { token, name, role })
 }

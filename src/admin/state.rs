@@ -53,7 +53,7 @@ impl AdminState {
         self.slot.clone()
     }
 
-    pub(super) fn backend(&self) -> &Arc<dyn Backend> {
+    pub(super) fn backend(&self) -> Arc<dyn Backend> {
         self.slot.backend()
     }
 

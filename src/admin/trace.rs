@@ -39,7 +39,7 @@ pub(super) async fn begin(
         return problem(StatusCode::BAD_REQUEST, expected);
     }
     let TraceRequest { who, shows_numbers, for_s } = wish.clone();
-    let begun = match state.scans.run(state.backend().clone(), |backend| backend.trace(wish)).await {
+    let begun = match state.scans.run(state.backend(), |backend| backend.trace(wish)).await {
         Ok(begun) => begun,
         Err(unanswered) => return unanswered.into_response(),
     };

@@ -44,7 +44,7 @@ pub(super) async fn import(State(state): Shared, Query(how): Query<ImportOptions
         return problem(StatusCode::PAYLOAD_TOO_LARGE, why);
     };
     let ImportOptions { name, dry_run, replace } = how;
-    let compared = state.scans.run(state.backend().clone(), move |backend| compare(backend, &name, &bytes, replace));
+    let compared = state.scans.run(state.backend(), move |backend| compare(backend, &name, &bytes, replace));
     let (users, mut view) = match compared.await {
         Ok(Ok(compared)) => compared,
         Ok(Err(why)) => return problem(StatusCode::CONFLICT, why),

@@ -49,7 +49,7 @@ struct UserList {
 
 async fn list(State(state): Shared, Query(wanted): Query<Parameters>) -> Response {
     let max = wanted.max.unwrap_or(USERS_USUAL).min(USERS_MAX);
-    let found = state.scans.run(state.backend().clone(), move |backend| {
+    let found = state.scans.run(state.backend(), move |backend| {
         let (users, total) = backend.users(&wanted.like, wanted.source, wanted.sort, max);
         // A long list is written here, off the thread that answers health checks. Err: never, every field can be
         // written.
@@ -62,7 +62,7 @@ async fn list(State(state): Shared, Query(wanted): Query<Parameters>) -> Respons
 }
 
 async fn sources(State(state): Shared) -> Response {
-    match state.scans.run(state.backend().clone(), |backend| backend.user_sources()).await {
+    match state.scans.run(state.backend(), |backend| backend.user_sources()).await {
         Ok(sources) => Json(sources).into_response(),
         Err(unanswered) => unanswered.into_response(),
     }
@@ -76,7 +76,7 @@ async fn show(State(state): Shared, Path(id): Path<String>) -> Response {
 }
 
 async fn current(state: &AdminState, id: String) -> Option<ListedUserView> {
-    state.scans.run(state.backend().clone(), move |backend| backend.user(&id)).await.ok().flatten()
+    state.scans.run(state.backend(), move |backend| backend.user(&id)).await.ok().flatten()
 }
 
 impl RequestBody for EnteredUser {
@@ -160,7 +160,7 @@ async fn id_of(state: &AdminState, appearance: Appearance) -> String {
         let (found, _) = backend.users(&appearance.sip, Some(Source::Entered), None, USERS_MAX);
         found.into_iter().map(entry_of).find(|user| user.appearance == appearance).map(|user| user.id)
     };
-    state.scans.run(state.backend().clone(), find).await.ok().flatten().unwrap_or_default()
+    state.scans.run(state.backend(), find).await.ok().flatten().unwrap_or_default()
 }
 
 /// Without blanks around the texts. An address may lack its `sip:`.

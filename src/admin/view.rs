@@ -43,6 +43,9 @@ pub struct TroubleView {
     pub remedy: String,
 }
 
+/// Why a node that serves alone is not ready. The health check for the last resort ignores this reason.
+pub(crate) const SERVES_ALONE: &str = "serves alone";
+
 /// The service of a data node for its users.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ServiceView {
@@ -60,6 +63,9 @@ pub struct ServiceView {
     /// It waits for other voters and has no users yet.
     #[serde(default)]
     pub is_starting: bool,
+    /// It has no quorum and serves from its own copy of the records. It is not ready, except as the last resort.
+    #[serde(default)]
+    pub serves_alone: bool,
     /// Sessions it serves.
     pub sessions: usize,
     /// Calls in those sessions. A call between two users of this node counts once.

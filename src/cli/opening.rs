@@ -1,5 +1,7 @@
 //! Opens the admin API before the node starts, so that a node can report that it waits for the other voters.
 
+use std::sync::Arc;
+
 use tracing::{info, warn};
 
 use super::notify;
@@ -14,7 +16,16 @@ pub async fn with_admin_api<T>(
     begin: impl Future<Output = T>,
 ) -> Result<(AdminServer, T), StartError> {
     let starting = StartingBackend::of(config);
-    let mut admin = AdminServer::start_with(&config.admin, starting.clone(), copies.clone()).await?;
+    let admin = open_admin_api(config, copies, starting.clone()).await?;
+    Ok((admin, while_starting(&starting, begin).await))
+}
+
+pub async fn open_admin_api(
+    config: &Config,
+    copies: Option<LastGood>,
+    starting: Arc<StartingBackend>,
+) -> Result<AdminServer, StartError> {
+    let mut admin = AdminServer::start_with(&config.admin, starting, copies.clone()).await?;
     admin.serve_phone_page(&config.phone_page, copies).await?;
     for address in admin.addresses() {
         info!(%address, "listening for operators");
@@ -22,6 +33,11 @@ pub async fn with_admin_api<T>(
     for address in admin.phone_addresses() {
         info!(%address, "listening for users of the phone page");
     }
+    Ok(admin)
+}
+
+/// Runs `begin`. Until it is done, `starting` and systemd report what the node waits for.
+pub async fn while_starting<T>(starting: &StartingBackend, begin: impl Future<Output = T>) -> T {
     let polling = starting.poll_voters(|waits| {
         warn!("{waits}");
         notify::status(waits);
@@ -34,5 +50,5 @@ pub async fn with_admin_api<T>(
         } => begun,
     };
     notify::status("started");
-    Ok((admin, begun))
+    begun
 }

@@ -8,15 +8,16 @@ use std::sync::Arc;
 use std::thread::available_parallelism;
 
 use clap::Args;
+use tokio::task::LocalSet;
 use tracing::{error, info, warn};
 
 use super::check_config::Report;
-use super::opening::with_admin_api;
+use super::opening::{open_admin_api, while_starting};
 use super::signals::{self, Request, Signals};
 use super::{end_at_once, exit_watch, notify};
 use crate::config::{Config, LastGood, Lines, Problem, load};
 use crate::directory::{DirectoryWatch, NO_COPY};
-use crate::gateway::{self, Gateway, Options};
+use crate::gateway::{self, Gateway, Membership, Options, StartingBackend};
 use crate::lab::embedded;
 use crate::lab::pbx::PbxLab;
 use crate::transport::{RESERVE_MAX, raise_limit};
@@ -74,7 +75,6 @@ impl Serve {
                      are refused; raise LimitNOFILE of the unit (or `ulimit -Hn`), or lower flows_max"
                 );
             }
-            let options = Options { arbiters: threads, ..Options::default() };
             let (mut config, directory) = (prepared.config, prepared.directory);
             let pbx = match embedded::start(&mut config).await {
                 Ok(pbx) => pbx,
@@ -83,37 +83,51 @@ impl Serve {
                     return Ok(ExitCode::FAILURE);
                 }
             };
-            let starting = Gateway::start(config.clone(), directory.clone(), options);
-            let started = tokio::select! {
-                started = with_admin_api(&config, directory.copies().cloned(), starting) => started,
-                // The node has no users yet and may be waiting for other voters, so it exits at once.
-                () = signals.stop() => std::process::exit(0),
-            };
-            let (admin, gateway) = match started {
-                Ok((admin, Ok(gateway))) => (admin, gateway),
-                Ok((_, Err(error))) => {
-                    writeln!(err, "lyncpin: {}", chain(&error))?;
-                    return Ok(ExitCode::FAILURE);
-                }
+            let starting = StartingBackend::of(&config);
+            let admin = match open_admin_api(&config, directory.copies().cloned(), starting.clone()).await {
+                Ok(admin) => admin,
                 Err(error) => {
                     writeln!(err, "lyncpin: {}", chain(&error))?;
                     return Ok(ExitCode::FAILURE);
                 }
             };
-            admin.switch_to(gateway.backend());
-            if let Some(Err(why)) = directory.copies().map(LastGood::serves) {
-                warn!(reason = %why, "the next start cannot work around a broken file: nothing can be kept in [node] data_dir");
-            }
-            if let Some(pair) = &gateway.node().pair {
-                exit_watch::start(pair.clone());
-            }
-            if is_demo {
-                print_addresses(out, &gateway, pbx.as_ref())?;
-            }
-            for address in gateway.addresses() {
-                info!(%address, "listening for SIP");
-            }
-            let code = until_signal(gateway, signals, is_demo).await;
+            let mut membership = Membership::new(config.cluster.without_quorum);
+            let mut is_first = true;
+            let mut serve_in_one_mode = async || {
+                let options = Options { arbiters: threads, ..Options::default() };
+                let start = Gateway::start_as(&mut membership, config.clone(), directory.clone(), options);
+                let started = tokio::select! {
+                    started = while_starting(&starting, start) => started,
+                    // The node has no users yet and may be waiting for other voters, so it exits at once.
+                    () = signals.stop() => std::process::exit(0),
+                };
+                let mut gateway = match started {
+                    Ok(gateway) => gateway,
+                    Err(error) => {
+                        writeln!(err, "lyncpin: {}", chain(&error))?;
+                        return Ok(Some(ExitCode::FAILURE));
+                    }
+                };
+                admin.switch_to(gateway.backend());
+                if std::mem::take(&mut is_first) {
+                    after_first_start(&gateway, &directory);
+                }
+                if is_demo {
+                    print_addresses(out, &gateway, pbx.as_ref())?;
+                }
+                let Some(code) = until_signal(&mut gateway, &mut membership, &mut signals, is_demo).await else {
+                    admin.switch_to(starting.clone());
+                    gateway.make_way().await;
+                    return Ok(None);
+                };
+                io::Result::Ok(Some(stop(gateway, &mut signals, code).await))
+            };
+            let code = loop {
+                // The tasks of a gateway end with their set, so none of them acts in the next mode.
+                if let Some(code) = LocalSet::new().run_until(serve_in_one_mode()).await.transpose() {
+                    break code;
+                }
+            };
             if let Some(pbx) = pbx {
                 pbx.stop().await;
             }
@@ -188,29 +202,54 @@ fn print_addresses(out: &mut impl Write, gateway: &Gateway, pbx: Option<&PbxLab>
     out.flush()
 }
 
-/// Serves until a signal arrives or a part fails.
-async fn until_signal(mut gateway: Gateway, mut signals: Signals, is_demo: bool) -> io::Result<ExitCode> {
-    let backend = gateway.backend();
+fn after_first_start(gateway: &Gateway, directory: &DirectoryWatch) {
+    if let Some(Err(why)) = directory.copies().map(LastGood::serves) {
+        warn!(reason = %why, "the next start cannot work around a broken file: nothing can be kept in [node] data_dir");
+    }
+    if let Some(pair) = &gateway.node().pair {
+        exit_watch::start(pair.clone());
+    }
+    for address in gateway.addresses() {
+        info!(%address, "listening for SIP");
+    }
+}
+
+/// Serves until a signal arrives or a part fails. `None`: the node begins or ends serving alone.
+async fn until_signal(
+    gateway: &mut Gateway,
+    membership: &mut Membership,
+    signals: &mut Signals,
+    is_demo: bool,
+) -> Option<ExitCode> {
+    let (backend, node) = (gateway.backend(), gateway.node().clone());
+    if node.serves_alone {
+        notify::status("no quorum: serves alone");
+    }
     // For the watchdog, a node without a quorum is healthy. A node whose session threads hang is not.
     let mut watchdog = pin!(notify::while_healthy(async || backend.threads_answer().await));
-    let code = loop {
+    let mut mode_changes = pin!(membership.until_mode_changes(&node));
+    loop {
         tokio::select! {
             wish = signals.next() => match wish {
                 // The demo has no files to reload, so SIGHUP means that its terminal was closed.
                 Request::Reload if !is_demo => signals::reload(backend.clone()),
-                Request::Reload | Request::Stop => break ExitCode::SUCCESS,
+                Request::Reload | Request::Stop => return Some(ExitCode::SUCCESS),
             },
-            () = gateway.failed() => break ExitCode::FAILURE,
-            () = &mut watchdog => break ExitCode::FAILURE,
+            () = gateway.failed() => return Some(ExitCode::FAILURE),
+            () = &mut watchdog => return Some(ExitCode::FAILURE),
+            () = &mut mode_changes => return None,
         }
-    };
+    }
+}
+
+async fn stop(gateway: Gateway, signals: &mut Signals, code: ExitCode) -> ExitCode {
     if gateway.is_over() {
         end_at_once();
     }
     notify::stopping();
     info!(sessions = gateway.node().routes.sessions_count(), "stopping");
     tokio::select! {
-        () = gateway.stop() => Ok(code),
+        () = gateway.stop() => code,
         () = signals.interrupt() => {
             warn!("interrupted while users were handed over: the other node takes the rest over");
             end_at_once()

@@ -22,6 +22,14 @@ choice! {
     }
 }
 
+choice! {
+    /// What a node does while it reaches no majority of the voters.
+    pub enum WithoutQuorum {
+        Stop = "stop",
+        ServeAlone = "serve_alone",
+    }
+}
+
 settings! {
     /// The pair and its witness. Without any [[cluster.voter]], this is a single node, which keeps its records
     /// in memory.
@@ -33,8 +41,11 @@ settings! {
         /// default: a heartbeat every 50 ms, an election after 150 to 300 ms without one; lan: 30 ms, 90 to 150 ms;
         /// wan: 150 ms, 500 to 1000 ms, for distant voters or busy machines.
         pace: Pace = Pace::Default;
-        /// For two data nodes without a witness: if one of them or the network between them fails, no node
-        /// serves until an administrator acts.
+        /// stop: a node without a quorum serves no users. serve_alone: after 5 s it serves from its own copy of users
+        /// and accounts, and clients sign in again; the load balancer must use it as the last resort.
+        without_quorum: WithoutQuorum = WithoutQuorum::Stop;
+        /// For two data nodes without a witness, and without_quorum = "stop": if one of them or the network between
+        /// them fails, no node serves until an administrator acts.
         accept_manual_failover: bool = false;
         /// Certificates of the voters. They are only optional if all voters run on this machine.
         tls: ClusterTls = ClusterTls::default();

@@ -305,6 +305,7 @@ fn the_voters_of_a_pair_are_checked_together() {
         "cluster.accept_manual_failover manual_failover\n",
         "a warning with its explanation"
     );
+    assert_eq!(with(&format!("[cluster]\nwithout_quorum = \"serve_alone\"\n{two}")), "", "two machines are enough");
     let far = three.replace("127.0.0.1:7402", "10.0.0.2:7402");
     let no_tls = ["ca", "cert", "key"].map(|name| format!("cluster.tls.{name} voters_without_tls\n")).concat();
     assert_eq!(with(&far), no_tls);

@@ -37,7 +37,7 @@ pub use active_directory::{ActiveDirectory, EXTENSION};
 pub use address::{CtiAddress, HepAddress, Host, Invalid, ListenAddress, Network, PeerName, Security};
 pub use admin::Admin;
 pub use astdb::AstDb;
-pub use cluster::{Cluster, ClusterTls, Pace, Voter, VoterRole};
+pub use cluster::{Cluster, ClusterTls, Pace, Voter, VoterRole, WithoutQuorum};
 pub use cti::{ApplicationSession, Cti, LINKS_MAX, TalkEvents};
 pub use dial_plan::{DIAL_RULES_MAX, DialPlan, DialRule, Direction};
 pub use history::{CallRecords, History};

@@ -1,11 +1,11 @@
 //! Checks of the voters in `[cluster]`.
 
-use super::cluster::{Cluster, VoterRole};
+use super::cluster::{Cluster, VoterRole, WithoutQuorum};
 use super::problem::Problem;
 use super::section::Config;
 
 pub(super) fn check(config: &Config, found: &mut Vec<Problem>) {
-    let Cluster { voter, tls, accept_manual_failover, .. } = &config.cluster;
+    let Cluster { voter, tls, accept_manual_failover, without_quorum, .. } = &config.cluster;
     if voter.is_empty() {
         return;
     }
@@ -61,20 +61,21 @@ pub(super) fn check(config: &Config, found: &mut Vec<Problem>) {
                 .remedy("give a voter role = \"data\""),
         );
     }
-    if voter.len() == 2 {
+    if voter.len() == 2 && *without_quorum == WithoutQuorum::Stop {
         let says = "neither of two voters can continue alone: if one fails, or their connection, the service stops until an \
                     administrator acts";
         match accept_manual_failover {
             false => found.push(Problem::fault("no_witness", "cluster.voter").value("2 voters").allowed(says).remedy(
-                "add a third voter with role = \"witness\", or set accept_manual_failover = true in [cluster]",
+                "set without_quorum = \"serve_alone\" in [cluster], add a third voter with role = \"witness\", or set \
+                 accept_manual_failover = true",
             )),
             true => found.push(
                 Problem::warning("manual_failover", "cluster.accept_manual_failover")
                     .value("true")
                     .allowed(says)
                     .remedy(
-                        "a witness avoids this; without one start the failed node again, or see \"A lost quorum\" in \
-                         UPGRADE.md",
+                        "without_quorum = \"serve_alone\" or a witness avoids this; otherwise start the failed node \
+                         again, or see \"A lost quorum\" in UPGRADE.md",
                     ),
             ),
         }

@@ -20,11 +20,17 @@ pub struct SiteAccounts {
     records: Records,
     /// The accounts as last decoded, and their version: every request to the admin API needs them.
     decoded: Mutex<(Arc<AccountBook>, u64)>,
+    is_sign_ins_only: bool,
 }
 
 impl SiteAccounts {
     pub fn new(records: Records) -> Self {
-        Self { records, decoded: Mutex::default() }
+        Self { records, decoded: Mutex::default(), is_sign_ins_only: false }
+    }
+
+    /// For a node that serves alone: people can sign in and out. A changed account could be lost when it rejoins.
+    pub(super) fn sign_ins_only(self, is_sign_ins_only: bool) -> Self {
+        Self { is_sign_ins_only, ..self }
     }
 }
 
@@ -42,8 +48,13 @@ impl AccountStore for SiteAccounts {
     fn change(&self, change: AccountsChange) -> BoxFuture<'_, Result<(), NotDone>> {
         Box::pin(async move {
             let edit = |book: Option<&AccountBook>| {
-                let mut book = book.cloned().unwrap_or_default();
-                change(&mut book).map(|()| Edit::Put(book))
+                let before = book.cloned().unwrap_or_default();
+                let mut book = before.clone();
+                change(&mut book)?;
+                if self.is_sign_ins_only && book.accounts() != before.accounts() {
+                    return Err(NotDone::Failed("accounts cannot be changed while this node serves alone".to_owned()));
+                }
+                Ok(Edit::Put(book))
             };
             self.records.edit(KEY, edit).await.map_err(|why| match why {
                 EditError::Rejected(why) => why,

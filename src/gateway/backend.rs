@@ -10,6 +10,7 @@ use tokio::sync::oneshot;
 use tokio::time::timeout;
 
 use super::accounts::SiteAccounts;
+use super::alone;
 use super::certificates::Certificates;
 use super::cluster_status::{self, cluster_view, takeover_view};
 use super::contacts::Contacts;
@@ -34,8 +35,8 @@ use crate::actor::node::links::LinkEntry;
 use crate::admin::{
     AccountStore, AdminCommand, Author, Backend, ClusterView, DirectoryColumn, DirectoryEntryView, DomainCheck, Done,
     Figures, HistoryFiguresView, HistoryView, LinkTestView, LinkView, ListedUserView, NodeCommand, NodeView, NotDone,
-    PhoneBackend, RefusalView, ServiceView, SessionColumn, SessionView, TakeoverView, TraceRequest, TroubleSource,
-    UserColumn, UserSourceView,
+    PhoneBackend, RefusalView, SERVES_ALONE, ServiceView, SessionColumn, SessionView, TakeoverView, TraceRequest,
+    TroubleSource, UserColumn, UserSourceView,
 };
 use crate::config::Users;
 use crate::directory::DirectoryWatch;
@@ -87,6 +88,9 @@ impl NodeBackend {
         if !node.may_act() {
             reasons.push("no quorum".to_owned());
         }
+        if node.serves_alone {
+            reasons.push(SERVES_ALONE.to_owned());
+        }
         if node.is_draining() {
             reasons.push("it is draining".to_owned());
         }
@@ -137,6 +141,7 @@ impl Backend for NodeBackend {
             is_stopping: self.drain_state.is_stopping(),
             drain_ended: self.drain_state.ended(),
             is_starting: false,
+            serves_alone: node.serves_alone,
             sessions: node.routes.sessions_count(),
             calls: node.calls.count(),
             flows: node.flows.count(),
@@ -149,6 +154,7 @@ impl Backend for NodeBackend {
             trunk: self.trunk_view(),
         };
         let mut troubles = self.troubles.all(&self.directory);
+        troubles.extend(alone::trouble(node));
         troubles.extend(users::troubles(&self.users));
         troubles.extend(history::trouble(&self.node));
         troubles.extend(self.presence_troubles());

@@ -3,6 +3,7 @@
 mod backend;
 mod client;
 mod closed_pages;
+mod closing;
 mod inner;
 mod view;
 

@@ -1,6 +1,5 @@
 //! The admin API's backend of a starting node, which reports the voters it waits for.
 
-use std::path::PathBuf;
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
@@ -9,7 +8,6 @@ use tokio::net::TcpStream;
 use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
 
-use super::StartError;
 use super::cluster_status::{NodeStatusSource, node_view};
 use crate::admin::{
     AccountStore, AdminCommand, Backend, ClusterView, Done, LinkView, NodeView, NotDone, PhoneBackend, RefusalView,
@@ -18,36 +16,10 @@ use crate::admin::{
 use crate::config::{Cluster, Config};
 use crate::machine::order::Order;
 use crate::store::cluster_node::ClusterNode;
-use crate::store::lone_store::LoneStore;
-use crate::store::{FencedStore, MemoryStore, Records};
 
 /// Interval between two polls of the other voters. A normal start is complete before the first one.
 const LOOK: Duration = Duration::from_secs(1);
 const ANSWERS_WITHIN: Duration = Duration::from_millis(500);
-
-/// Joins with a new incarnation, alone or with the configured voters. Waits until the cluster accepts it. While
-/// the returned backend exists, other nodes see that this one is starting, and a node that shuts down waits for
-/// it. `site_file`: where a node that runs alone keeps entered users and accounts; `None`: in memory.
-pub(super) async fn join(
-    config: &Config,
-    site_file: Option<PathBuf>,
-) -> Result<(Option<ClusterNode>, Records, Arc<StartingBackend>), StartError> {
-    let backend = StartingBackend::of(config);
-    if config.cluster.voter.is_empty() {
-        let store: Arc<dyn FencedStore> = match site_file {
-            Some(path) => Arc::new(LoneStore::open(&path)),
-            None => Arc::new(MemoryStore::new()),
-        };
-        let records = Records::join(store, &Cluster::voter_name(config.node.id)).await?;
-        return Ok((None, records, backend));
-    }
-    let pair = ClusterNode::start(config).await?;
-    // Err: it is set once.
-    let _ = backend.pair.set(pair.clone());
-    pair.set_status_source(Arc::new(NodeStatusSource(Arc::downgrade(&backend))));
-    let records = pair.join().await?;
-    Ok((Some(pair), records, backend))
-}
 
 /// Serves no user yet, and refuses all commands with the reason.
 pub struct StartingBackend {
@@ -70,6 +42,13 @@ impl StartingBackend {
             waits: watch::Sender::new("starting".to_owned()),
             pair: OnceLock::new(),
         })
+    }
+
+    /// While this backend exists, other nodes see that this one is starting. A node that shuts down waits for it.
+    pub(super) fn report_to(self: &Arc<Self>, pair: &ClusterNode) {
+        // Err: it is the same voter.
+        let _ = self.pair.set(pair.clone());
+        pair.set_status_source(Arc::new(NodeStatusSource(Arc::downgrade(self))));
     }
 
     /// Polls the other voters until dropped. Calls `on_change` when the node waits for something else.

@@ -15,8 +15,6 @@ use crate::actor::node::Node;
 use crate::admin::{TroubleView, TrunkPeerView, TrunkView};
 use crate::config::{self, Config, LastGood};
 use crate::machine::trunk::AnsweredInLync;
-use crate::store::cluster_node::ClusterNode;
-use crate::store::peers::Peers;
 use crate::supervision::child::Exit;
 use crate::supervision::spec::ChildSpec;
 use crate::transport::{Accepted, ConnectOptions, Connector, KeptEngine, Listener};
@@ -270,9 +268,9 @@ fn setup(config: &Config, node: &Arc<Node>, trunk: &Trunk, name: &str, phones: O
         connect: Box::new(move |peer, hop| Box::pin(connect(connector.clone(), peer, hop))),
         may_act: Box::new(move || acting.may_act()),
         is_leaving: Box::new(move || leaving.is_draining()),
-        others: Box::new(move || others.pair.as_ref().map(ClusterNode::other_data_nodes).unwrap_or_default()),
-        ask: Box::new(move |to, message| match &asking.pair {
-            Some(pair) => pair.send(to, message),
+        others: Box::new(move || others.peers.as_ref().map(|peers| peers.other_data_nodes()).unwrap_or_default()),
+        ask: Box::new(move |to, message| match &asking.peers {
+            Some(peers) => peers.send(to, message),
             None => Box::pin(async { Err("this node is alone".to_owned()) }),
         }),
         count: Box::new(move |what| counting.counters.count("trunk", what)),

@@ -46,6 +46,8 @@ pub struct Settings<'a> {
     pub store: &'a str,
     /// Keys of `[cluster]`.
     pub cluster: String,
+    /// Otherwise the pair has two voters, and the witness never starts.
+    pub has_witness: bool,
     /// `tcp` or `mtls`.
     pub scheme: &'a str,
     /// Keys of `[sip]`.
@@ -57,7 +59,7 @@ pub struct Settings<'a> {
 impl Default for Settings<'_> {
     fn default() -> Self {
         let [node, cluster, sip] = [const { String::new() }; 3];
-        Self { node, store: "", cluster, scheme: "tcp", sip, sections: Box::new(|_| String::new()) }
+        Self { node, store: "", cluster, has_witness: true, scheme: "tcp", sip, sections: Box::new(|_| String::new()) }
     }
 }
 
@@ -83,10 +85,11 @@ pub fn log_of(folder: &Path, id: u32) -> PathBuf {
 
 /// Writes the configuration of each voter. Both nodes read `users.csv` in the same folder, which the caller writes.
 pub fn configure(folder: &Path, addresses: &Addresses, settings: &Settings<'_>) -> io::Result<()> {
-    let Settings { node, store, cluster, scheme, sip, sections } = settings;
-    for (id, voters) in (1..).zip(&addresses.voters) {
+    let Settings { node, store, cluster, has_witness, scheme, sip, sections } = settings;
+    let ids = 1..=WITNESS - u32::from(!has_witness);
+    for (id, voters) in ids.clone().zip(&addresses.voters) {
         let mut text = format!("[node]\nid = {id}\ndata_dir = \"data{id}{store}\"\n{node}\n[cluster]\n{cluster}\n");
-        for (id, address) in (1..).zip(voters) {
+        for (id, address) in ids.clone().zip(voters) {
             let role = if id == WITNESS { "witness" } else { "data" };
             text += &format!("[[cluster.voter]]\nid = {id}\naddress = \"{address}\"\nrole = \"{role}\"\n");
         }
@@ -123,14 +126,21 @@ fn restart_the_ended(parts: &Mutex<Vec<Part>>) -> io::Result<()> {
 }
 
 impl Pair {
-    /// Starts `program`, which is `lyncpin`, three times with the files that [`configure`] has written.
+    /// Starts `program`, which is `lyncpin`, once for each file that [`configure`] has written.
     pub fn start(program: &Path, folder: &Path, addresses: Addresses) -> io::Result<Self> {
         let (program, folder) = (program.to_owned(), folder.canonicalize()?);
         let pair = Self { parts: Arc::default(), addresses, program, folder };
         for id in 1..=WITNESS {
             let command = if id == WITNESS { "witness" } else { "serve" };
-            let config = config_of(&pair.folder, id).display().to_string();
-            pair.start_part(&name_of(id), [command, "--config", &config])?;
+            let config = config_of(&pair.folder, id);
+            match config.exists() {
+                true => pair.start_part(&name_of(id), [command, "--config", &config.display().to_string()])?,
+                false => {
+                    let mut absent = Process::new(Launch::default());
+                    absent.is_held_down = true;
+                    pair.lock().push((name_of(id), absent));
+                }
+            }
         }
         Ok(pair)
     }

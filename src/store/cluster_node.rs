@@ -2,6 +2,7 @@
 
 pub mod certificates;
 pub mod exit_watch;
+mod local_voter;
 pub mod recovery;
 
 use std::collections::BTreeMap;
@@ -9,7 +10,7 @@ use std::io;
 use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use futures_util::future::BoxFuture;
@@ -91,7 +92,7 @@ impl Drop for Shared {
 /// Set once the node has started.
 #[derive(Clone, Default)]
 struct Handlers {
-    peer_handler: Arc<OnceLock<Arc<dyn PeerHandler>>>,
+    peer_handler: Arc<Mutex<Option<Arc<dyn PeerHandler>>>>,
     status_source: Arc<Mutex<Option<Arc<dyn StatusSource>>>>,
 }
 
@@ -105,7 +106,8 @@ impl Relay for PeerRequests {
     fn handle(&self, from: u64, body: Vec<u8>) -> BoxFuture<'static, Result<Vec<u8>, String>> {
         let from = membership::node_number(from);
         let name = self.names.get(&from).cloned().unwrap_or_else(|| Cluster::voter_name(from as u32));
-        match self.handlers.peer_handler.get() {
+        let peer_handler = self.handlers.peer_handler.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        match peer_handler {
             Some(peer_handler) => peer_handler.handle(name, body),
             None => Box::pin(async { Err("this node is starting".to_owned()) }),
         }
@@ -198,10 +200,9 @@ impl ClusterNode {
         Cluster::voter_name(u32::try_from(membership::node_number(self.0.node.id())).unwrap_or_default())
     }
 
-    /// Receives the messages of the other nodes. Set once.
+    /// Receives the messages of the other nodes.
     pub fn set_peer_handler(&self, peer_handler: Arc<dyn PeerHandler>) {
-        // Err: it is set once.
-        let _ = self.0.handlers.peer_handler.set(peer_handler);
+        *self.0.handlers.peer_handler.lock().unwrap_or_else(PoisonError::into_inner) = Some(peer_handler);
     }
 
     /// Replaces the source of the status that other nodes can request.

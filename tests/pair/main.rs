@@ -1,6 +1,7 @@
 //! Two nodes and a witness as processes: takeover, balancers in front of them, administration, and `lyncpin up`.
 
 mod admin;
+mod alone;
 mod dashboard;
 mod layouts;
 #[path = "../support/mod.rs"]

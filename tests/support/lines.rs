@@ -235,6 +235,15 @@ pub struct Cables(Rc<RefCell<BTreeMap<(u32, u32), Cable>>>);
 type Cable = (SocketAddr, Arc<Gate>);
 
 impl Cables {
+    /// Lays cables between all voters, and makes each voter reach the others through them.
+    pub async fn between(addresses: &mut lyncpin::lab::pair::Addresses) -> Self {
+        let cables = Self::lay(&(1..).zip(addresses.voters[0]).collect()).await;
+        for (id, other) in (1..=3).flat_map(|id| (1..=3).map(move |other| (id, other))).filter(|(a, b)| a != b) {
+            addresses.voters[id as usize - 1][other as usize - 1] = cables.address(id, other);
+        }
+        cables
+    }
+
     /// `voters`: the real address of each.
     pub async fn lay(voters: &BTreeMap<u32, SocketAddr>) -> Self {
         let cables = Self(Rc::default());

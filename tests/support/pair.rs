@@ -36,6 +36,9 @@ pub struct Beside {
     pub users: String,
     /// TLS between the voters.
     pub has_tls: bool,
+    /// More keys of `[cluster]`.
+    pub cluster: String,
+    pub has_no_witness: bool,
 }
 
 pub struct Pair {
@@ -94,14 +97,9 @@ impl Pair {
         }
         let mut addresses = Addresses::free().unwrap();
         let cables = match can_be_cut {
-            true => Some(Cables::lay(&(1..).zip(addresses.voters[0]).collect()).await),
+            true => Some(Cables::between(&mut addresses).await),
             false => None,
         };
-        if let Some(cables) = &cables {
-            for (id, other) in (1..=3).flat_map(|id| (1..=3).map(move |other| (id, other))).filter(|(a, b)| a != b) {
-                addresses.voters[id as usize - 1][other as usize - 1] = cables.address(id, other);
-            }
-        }
         let simulated = phones.links();
         let links = |id| other.map_or_else(|| simulated.clone(), |(cti, _)| cti(id));
         let certificates = beside.has_tls.then(voter_certificates);
@@ -113,7 +111,8 @@ impl Pair {
         };
         let settings = Settings {
             node: "stop_linger_s = 1".into(),
-            cluster: format!("pace = \"{pace}\""),
+            cluster: format!("pace = \"{pace}\"\n{}", beside.cluster),
+            has_witness: !beside.has_no_witness,
             sip: "keepalive_s = 0".into(),
             sections: Box::new(|id| match id {
                 WITNESS => tls(id),
@@ -199,13 +198,6 @@ impl Pair {
             assert!(child.wait().unwrap().success());
             all
         })
-    }
-
-    /// One sample of a node's metrics.
-    pub fn metric(&self, id: u32, name: &str) -> f64 {
-        let page = self.page(id, "/metrics").unwrap();
-        let sample = page.lines().find_map(|line| line.strip_prefix(name)?.trim().parse().ok());
-        sample.unwrap_or_else(|| panic!("no {name} in {page}"))
     }
 
     /// Runs `lyncpin` with this node's configuration. Returns whether it succeeded, and its output and errors.

@@ -185,6 +185,18 @@ impl Voters {
         Ok(page)
     }
 
+    /// One sample of a node's metrics.
+    pub fn metric(&self, id: u32, name: &str) -> f64 {
+        let page = self.page(id, "/metrics").unwrap();
+        let sample = page.lines().find_map(|line| line.strip_prefix(name)?.trim().parse().ok());
+        sample.unwrap_or_else(|| panic!("no {name} in {page}"))
+    }
+
+    pub async fn until_alone(&self, id: u32) {
+        let is_alone = |page: String| page.contains("200 OK") && page.ends_with("serves alone\n");
+        until("the node serves alone", async || self.page(id, "/readyz?last-resort").is_ok_and(is_alone)).await;
+    }
+
     /// `lyncpin ctl` for one voter, without its arguments.
     pub fn ctl_command(&self, id: u32) -> std::process::Command {
         self.pair.ctl_command(id)

@@ -13,12 +13,13 @@ use serde::de::IgnoredAny;
 use tokio::time::Instant;
 use tracing::{info, warn};
 
-use crate::actor::messages::Lease;
+use crate::actor::messages::{Lease, SessionNotice};
 use crate::actor::node::Node;
 use crate::actor::node::last_takeover::Takeover;
 use crate::actor::node::takeovers::Lost;
 use crate::actor::{record, router};
 use crate::id::SessionId;
+use crate::machine::input::Retire;
 use crate::machine::session::Session;
 use crate::runtime;
 use crate::store::peers::Peers;
@@ -194,7 +195,12 @@ async fn follow_cluster(node: &Arc<Node>, peers: &dyn Peers, mut notices: Watch)
             }
             Some(Watched::Notice(Notice::Taken { key, .. } | Notice::Deleted { key, .. })) => {
                 if let Some(id) = key.strip_prefix(record::PREFIX) {
-                    router::moved(node, &SessionId::new(id));
+                    let id = SessionId::new(id);
+                    // A node that rejoins removes the records of the sessions that its own supersede.
+                    if let Some(session) = node.routes.session(&id).filter(|_| node.records.owner_of(&key).is_none()) {
+                        session.notify(SessionNotice::End(Retire::Superseded));
+                    }
+                    router::moved(node, &id);
                 }
             }
             Some(Watched::Notice(Notice::Joined { node, incarnation, .. })) => {

@@ -27,6 +27,12 @@ pub(super) const LIST: &[Metric] = &[
         samples: |scrape| of_service(scrape, |_| u64::from(scrape.is_ready)),
     },
     Metric {
+        name: "lyncpin_serves_alone",
+        kind: Gauge,
+        help: "1: this node has no quorum and serves alone. It is not ready then.",
+        samples: |scrape| of_service(scrape, |service| u64::from(service.serves_alone)),
+    },
+    Metric {
         name: "lyncpin_sessions",
         kind: Gauge,
         help: "Sessions served here.",

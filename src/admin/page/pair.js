@@ -16,6 +16,7 @@ const LAG_USUAL = 100;
 function state(node) {
   const service = node.says?.service;
   if (!node.says) return ["bad", "does not answer"];
+  if (service?.serves_alone) return ["bad", "serves alone"];
   if (node.says.voter && !node.says.voter.may_act) return ["bad", "no quorum"];
   if (!service) return ["ok", "votes"];
   if (service.is_starting) return ["warn", "starting"];

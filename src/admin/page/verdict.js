@@ -10,6 +10,8 @@ import { count, list, sentence } from "./labels.js";
 const is_data = (node) => node.role === "data";
 /** @param {Api.SeenNode} node */
 const service = (node) => node.says?.service ?? null;
+/** @param {Api.SeenNode} node */
+const serves_alone = (node) => service(node)?.serves_alone === true;
 
 /**
  * A node alone is a pair of one.
@@ -57,7 +59,7 @@ function problems(cluster, own, links) {
   const found = [];
   /** @type {(level: Level, what: string, remedy: string) => void} */
   const add = (level, what, remedy) => found.push({ level, what, remedy });
-  const serving = cluster.nodes.filter((node) => service(node)?.is_ready);
+  const serving = cluster.nodes.filter((node) => service(node)?.is_ready || serves_alone(node));
   if (cluster.nodes.some(is_data) && serving.length === 0) {
     add("bad", "No node takes users", "Sign-ins and requests are refused until one does.");
   }
@@ -70,14 +72,14 @@ function problems(cluster, own, links) {
     } else if (service(node)?.is_starting) {
       add("warn", `${node.name} is starting`, "Until it serves, the pair cannot lose another machine.");
       continue;
-    } else if (node.says.voter && !node.says.voter.may_act) {
+    } else if (node.says.voter && !node.says.voter.may_act && !serves_alone(node)) {
       add("warn", `${node.name} does not reach a quorum`, "It accepts no requests until it does. Check the network between the nodes.");
     }
     const state = service(node);
     if (cluster.drained?.can_be_stopped === node.name) {
       const { can_be_stopped, served_by } = cluster.drained;
       add("warn", `${can_be_stopped} can be stopped now; ${served_by} serves its users`, `Do not stop ${served_by}. If ${can_be_stopped} is not to be stopped after all, let it take users again.`);
-    } else if (state && !state.is_ready && node.says?.voter?.may_act !== false) {
+    } else if (state && !state.is_ready && !state.serves_alone && node.says?.voter?.may_act !== false) {
       const remedy = state.is_draining ? "Let it take users again, or wait until it is empty." : "";
       add("warn", `${node.name} takes no users: ${list(state.not_ready)}`, remedy);
     }
@@ -119,6 +121,8 @@ export function verdict(cluster, own, links) {
     const remedy = "Start the missing machines, or check the network between them. Until then, no user is served here.";
     return { level: "warn", title: `${own} is starting`, says: waits ? `${sentence(waits)} ${remedy}` : "It serves in a moment.", problems: [] };
   }
+  const last = cluster.nodes.find(serves_alone);
+  if (last && !cluster.nodes.some((node) => service(node)?.is_ready)) return verdict_alone(cluster, last, own, links);
   const found = problems(cluster, own, links);
   const level = found.some((one) => one.level === "bad") ? "bad" : found.length ? "warn" : "ok";
   const users = count(sessions_of(cluster), "session");
@@ -134,6 +138,22 @@ export function verdict(cluster, own, links) {
   const leads = leader ? `${leader.name} leads.` : "";
   const spare = cluster.spare_failures > 0 ? `The pair survives the loss of ${cluster.spare_failures === 1 ? "any one machine" : `${cluster.spare_failures} machines`}.` : "Another loss would stop the pair.";
   return { level, title: title(level, found), says: [serve, leads, spare].filter(Boolean).join(" "), problems: found };
+}
+
+/**
+ * No node with a quorum answers, and this one serves without it.
+ * @param {Cluster} cluster
+ * @param {Api.SeenNode} last
+ * @param {string} own
+ * @param {Api.LinkView[]} links
+ * @returns {{ level: Level, title: string, says: string, problems: Problem[] }}
+ */
+function verdict_alone(cluster, last, own, links) {
+  const missing = cluster.nodes.filter((node) => !node.says).map((node) => node.name);
+  const silent = missing.length ? ` ${list(missing)} ${missing.length > 1 ? "do" : "does"} not answer.` : "";
+  const says = `${last.name} serves ${count(sessions_of(cluster), "session")} without a quorum.${silent} If it fails, its users must sign in again.`;
+  const own_problems = problems({ ...cluster, nodes: [last], is_alone: true }, own, links);
+  return { level: "bad", title: `${last.name} serves alone`, says, problems: own_problems };
 }
 
 /**

@@ -39,7 +39,7 @@ pub fn routes(state: Arc<PhoneState>) -> Router {
 }
 
 async fn phone(State(state): Shared, Extension(owner): Extension<Arc<Owner>>) -> Response {
-    match state.phone_backend().and_then(|backend| backend.watch(&owner.user)) {
+    match state.backend().phone().and_then(|backend| backend.watch(&owner.user)) {
         Ok(phone) => {
             let view = phone.borrow().clone();
             Json(&*view).into_response()
@@ -49,7 +49,7 @@ async fn phone(State(state): Shared, Extension(owner): Extension<Arc<Owner>>) ->
 }
 
 async fn appearances(State(state): Shared, Extension(owner): Extension<Arc<Owner>>) -> Response {
-    match state.phone_backend() {
+    match state.backend().phone() {
         Ok(backend) => Json(backend.appearances(owner.user.clone()).await).into_response(),
         Err(why) => answer(Err(why)),
     }
@@ -64,7 +64,7 @@ async fn choose(
     Extension(owner): Extension<Arc<Owner>>,
     JsonBody(choice): JsonBody<Choice>,
 ) -> Response {
-    answer(async { state.phone_backend()?.choose(owner.user.clone(), choice).await }.await)
+    answer(async { state.backend().phone()?.choose(owner.user.clone(), choice).await }.await)
 }
 
 impl RequestBody for PhoneCommand {
@@ -77,7 +77,7 @@ async fn command(
     JsonBody(command): JsonBody<PhoneCommand>,
 ) -> Response {
     // In a task of its own: if the page is closed, a command must not stop half-way.
-    let done = tokio::spawn(async move { state.phone_backend()?.execute(owner.user.clone(), command).await });
+    let done = tokio::spawn(async move { state.backend().phone()?.execute(owner.user.clone(), command).await });
     match done.await {
         Ok(done) => answer(done),
         Err(_) => answer(Err(NotDone::Failed("internal error; please report it to your administrator".to_owned()))),
@@ -97,8 +97,7 @@ struct Found {
 }
 
 async fn directory(State(state): Shared, Query(Parameters { search }): Query<Parameters>) -> Response {
-    let found =
-        state.scans.run(state.backend().clone(), move |backend| backend.directory(&search, None, FOUND_MAX)).await;
+    let found = state.scans.run(state.backend(), move |backend| backend.directory(&search, None, FOUND_MAX)).await;
     match found {
         Ok((entries, total)) => Json(Found { total, entries }).into_response(),
         Err(unanswered) => unanswered.into_response(),

@@ -52,7 +52,7 @@ impl Following {
 }
 
 pub(super) async fn events(State(state): Shared, Extension(owner): Extension<Arc<Owner>>) -> Response {
-    let phone = match state.phone_backend().and_then(|backend| backend.watch(&owner.user)) {
+    let phone = match state.backend().phone().and_then(|backend| backend.watch(&owner.user)) {
         Ok(phone) => phone,
         Err(why) => return answer(Err(why)),
     };

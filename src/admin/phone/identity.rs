@@ -51,7 +51,8 @@ pub(super) fn local_account(account: &Account) -> PhoneAccount {
 impl PhoneState {
     /// Whether this person is still signed in and has a phone. Err: the node cannot check it now.
     pub(super) fn is_valid(&self, owner: &Owner) -> Result<bool, NotDone> {
-        let (backend, now_ms) = (self.phone_backend()?, now_ms());
+        let node = self.backend();
+        let (backend, now_ms) = (node.phone()?, now_ms());
         let phone = backend.load(&owner.user)?;
         let Some(sign_in) = phone.sign_in(&owner.sign_in, now_ms) else { return Ok(false) };
         if let PhoneAccount::Local { name, .. } = &sign_in.account {
@@ -64,7 +65,7 @@ impl PhoneState {
             }
         }
         if sign_in.is_use_due(now_ms) {
-            let (backend, Owner { user, sign_in }) = (self.backend().clone(), owner.clone());
+            let (backend, Owner { user, sign_in }) = (self.backend(), owner.clone());
             // Err: there is no quorum. The next request tries again.
             tokio::spawn(async move {
                 backend.phone()?.change(user, Box::new(move |phone| phone.use_sign_in(&sign_in, now_ms))).await

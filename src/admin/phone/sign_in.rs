@@ -51,7 +51,8 @@ impl PhoneState {
 
     async fn check_password(&self, from: IpAddr, typed: String, password: String) -> Result<Checked, NotDone> {
         let wrong = |reason: &str| Ok(Checked::Wrong { reason: reason.to_owned(), is_down: false });
-        let backend = self.phone_backend()?;
+        let node = self.backend();
+        let backend = node.phone()?;
         let book = self.backend().accounts()?.load()?;
         // A name that no account can have is an unknown one.
         let account = account_name(&typed).ok().and_then(|name| book.account(&name).cloned());
@@ -77,7 +78,7 @@ impl PhoneState {
     async fn begin(&self, user: String, account: PhoneAccount) -> Result<PhoneSignedInView, NotDone> {
         let (token, id) = new_token(&user).ok_or_else(|| NotDone::Failed("there is no randomness".to_owned()))?;
         let sign_in = PhoneSignIn::new(id, account, now_ms());
-        self.phone_backend()?.change(user.clone(), Box::new(move |phone| phone.begin(sign_in.clone()))).await?;
+        self.backend().phone()?.change(user.clone(), Box::new(move |phone| phone.begin(sign_in.clone()))).await?;
         Ok(PhoneSignedInView { token, user })
     }
 }
@@ -104,7 +105,7 @@ pub(super) async fn sign_in(
         }
         Err(why) => return answer(Err(why)),
     };
-    let has_phone = state.phone_backend().is_ok_and(|backend| backend.has_phone(&user));
+    let has_phone = state.backend().phone().is_ok_and(|backend| backend.has_phone(&user));
     if !has_phone {
         info!(target: AUDIT, user, peer = %from, "audit: a person without a phone tried to sign in to the phone page");
         return problem(StatusCode::FORBIDDEN, "you have no phone here yet; ask your telephony administrator for one");
@@ -120,7 +121,8 @@ pub(super) async fn sign_in(
 
 pub(super) async fn sign_out(State(state): Shared, Extension(owner): Extension<Arc<Owner>>) -> Response {
     let Owner { user, sign_in } = (*owner).clone();
-    let ended =
-        async { state.phone_backend()?.change(user, Box::new(move |phone| phone.end(|one| one.id == sign_in))).await };
+    let ended = async {
+        state.backend().phone()?.change(user, Box::new(move |phone| phone.end(|one| one.id == sign_in))).await
+    };
     answer(ended.await.map(|()| Done::new("signed out")))
 }

@@ -5,8 +5,7 @@ use std::sync::Arc;
 
 use axum::extract::State;
 
-use super::backend::PhoneBackend;
-use crate::admin::backend::{Backend, NotDone};
+use crate::admin::backend::Backend;
 use crate::admin::backend_slot::BackendSlot;
 use crate::admin::lock_out::LockOut;
 use crate::admin::password::PasswordCheck;
@@ -34,12 +33,8 @@ impl PhoneState {
         })
     }
 
-    pub(super) fn backend(&self) -> &Arc<dyn Backend> {
+    pub(super) fn backend(&self) -> Arc<dyn Backend> {
         self.slot.backend()
-    }
-
-    pub(super) fn phone_backend(&self) -> Result<&dyn PhoneBackend, NotDone> {
-        self.backend().phone()
     }
 }
 

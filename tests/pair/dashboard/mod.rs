@@ -5,7 +5,7 @@ mod browser;
 mod directory;
 pub mod fake_node;
 mod history;
-mod phone;
+pub mod phone;
 mod real;
 mod sign_in;
 pub mod stranger;

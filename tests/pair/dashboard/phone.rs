@@ -25,7 +25,7 @@ fn line(extension: &str) -> String {
 }
 
 /// Sends one request. Returns status and body.
-async fn ask(at: SocketAddr, token: &str, method: &str, path: &str, body: Value) -> (u16, Value) {
+pub async fn ask(at: SocketAddr, token: &str, method: &str, path: &str, body: Value) -> (u16, Value) {
     let request = http::Request::builder().method(method).uri(format!("http://{at}{path}"));
     let request = request.header("authorization", format!("Bearer {token}")).header("lyncpin-operator", "test");
     let request = request.body(body.to_string()).unwrap();

@@ -1,0 +1,117 @@
+//! Moves a node between the replicated records and its own copy, as [`machine::alone`](crate::machine::alone) decides.
+//!
+//! A [`Node`] and its actors serve in one mode. To change the mode, the caller stops them and starts new ones:
+//!
+//! ```text
+//! begin ─▶ start the actors ─▶ until_over ─▶ stop the actors ─▶ begin ─▶ …
+//! ```
+//!
+//! Sessions and calls of a node that was alone enter the replicated store. They continue as after a takeover.
+
+mod merge;
+
+use std::future::pending;
+use std::sync::Arc;
+use std::time::Duration;
+
+use tokio::time::sleep;
+use tracing::{info, warn};
+
+use self::merge::Merge;
+use crate::actor::node::Node;
+use crate::clock::Clock;
+use crate::machine::alone::{Mode, QuorumTimer};
+use crate::store::detached_store::DetachedStore;
+use crate::store::voter::LocalVoter;
+use crate::store::{CommitRefused, FencedStore, Records};
+
+/// Interval between two checks of the quorum.
+const LOOK: Duration = Duration::from_millis(50);
+
+/// The modes of one process, one after the other.
+pub struct Modes<V> {
+    voter: V,
+    clock: Clock,
+    timer: QuorumTimer,
+    /// While the node serves alone.
+    copy: Option<Arc<DetachedStore>>,
+    /// The incarnation with which the node has joined while it still served alone.
+    joined: Option<Result<Records, CommitRefused>>,
+    /// After the node has rejoined, until its sessions run.
+    merge: Option<Merge>,
+}
+
+impl<V: LocalVoter> Modes<V> {
+    pub fn new(voter: V, clock: Clock) -> Self {
+        Self { voter, clock, timer: QuorumTimer::new(clock.now()), copy: None, joined: None, merge: None }
+    }
+
+    pub fn voter(&self) -> &V {
+        &self.voter
+    }
+
+    /// Waits until the node can serve in either mode. `Err`: the store has failed, and the process must exit.
+    pub async fn begin(&mut self) -> Result<(Mode, Records), CommitRefused> {
+        let Self { voter, clock, timer, copy, joined, merge } = self;
+        *merge = None;
+        // Dropped if the quorum is lost again. Some may be replicated by then, and must not continue here.
+        let local = copy.take().map(|copy| copy.close());
+        let joining = async {
+            let records = match joined.take() {
+                Some(joined) => joined?,
+                None => voter.join().await?,
+            };
+            if let Some(local) = local {
+                *merge = Some(Merge::run(&records, local).await);
+            }
+            Ok((Mode::Paired, records))
+        };
+        if timer.mode() == Mode::Paired {
+            tokio::select! {
+                biased;
+                joined = joining => return joined,
+                () = until(Mode::Alone, timer, voter, *clock) => {}
+            }
+        }
+        warn!("no quorum: this node serves alone, with the users and accounts that it last stored");
+        let store = Arc::new(DetachedStore::of(voter.replica().records().machine().snapshot()));
+        *copy = Some(store.clone());
+        Ok((Mode::Alone, Records::join(store, &voter.name()).await?))
+    }
+
+    /// Resolves when the actors of `node` must stop, because the mode changes.
+    pub async fn until_over(&mut self, node: &Node) {
+        let Self { voter, clock, timer, copy, joined, merge } = self;
+        if copy.is_none() {
+            let finishing = async {
+                if let Some(merge) = merge.take() {
+                    merge.finish(node).await;
+                }
+                pending().await
+            };
+            return tokio::select! {
+                biased;
+                () = until(Mode::Alone, timer, voter, *clock) => {}
+                () = finishing => {}
+            };
+        }
+        // The node serves alone until a commit has succeeded.
+        while joined.is_none() {
+            until(Mode::Paired, timer, voter, *clock).await;
+            tokio::select! {
+                biased;
+                records = voter.join() => *joined = Some(records),
+                () = until(Mode::Alone, timer, voter, *clock) => {}
+            }
+        }
+        info!("the quorum is back: this node rejoins the pair");
+    }
+}
+
+async fn until(mode: Mode, timer: &mut QuorumTimer, voter: &impl LocalVoter, clock: Clock) {
+    // A new or emptied store has no users and no accounts yet. Such a node waits for the other voters.
+    let is_empty = || voter.replica().members().is_empty();
+    while timer.step(voter.replica().may_act() || is_empty(), clock.now()) != mode {
+        sleep(LOOK).await;
+    }
+}

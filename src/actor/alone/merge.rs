@@ -1,0 +1,144 @@
+//! Writes the records of a node that was alone to the replicated store, and removes superseded sessions.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use tokio::time::sleep;
+use tracing::{info, warn};
+
+use crate::actor::node::Node;
+use crate::actor::record;
+use crate::id::SessionId;
+use crate::machine::alone::{Contender, RecordKind, superseded};
+use crate::machine::session::Session;
+use crate::runtime;
+use crate::store::detached_store::LocalRecord;
+use crate::store::{Change, CommitError, CommitRefused, Record, Records, part_of};
+
+/// Changes in progress at once. They share entries of the log.
+const AT_ONCE: usize = 256;
+/// Rounds in which the store refuses a change, because another node was faster. Then the rest is given up.
+const REFUSED_ROUNDS_MAX: u32 = 16;
+/// Pause after a round without a quorum.
+const PAUSE: Duration = Duration::from_millis(50);
+/// After this time a session counts as unable to start.
+const SERVED_WITHIN: Duration = Duration::from_secs(30);
+
+/// The sessions that began while the node was alone.
+pub(super) struct Merge {
+    sessions: Vec<Contender>,
+}
+
+impl Merge {
+    /// Returns when the records are replicated. Retries while there is no quorum.
+    pub async fn run(records: &Records, mut local: Vec<LocalRecord>) -> Self {
+        let mut sessions = Vec::new();
+        local.retain(|local| {
+            if RecordKind::of(&local.record.key) != RecordKind::Session {
+                return true;
+            }
+            let session = part_of::<Session, Session>(&local.record).ok().filter(outlives_node);
+            sessions.extend(session.as_ref().map(Contender::of));
+            session.is_some()
+        });
+        info!(sessions = sessions.len(), records = local.len(), "replicating what this node has served alone");
+        let merge = Self { sessions };
+        merge.settle(records, local).await;
+        merge
+    }
+
+    /// A sign-in at another node supersedes only a session that runs. So those that came earlier are compared again.
+    pub async fn finish(self, node: &Node) {
+        let is_waiting = |id: &SessionId| {
+            node.routes.session(id).is_none()
+                && node.records.owner_of(&record::key(id)) == Some(node.records.incarnation())
+        };
+        let running = async {
+            for session in &self.sessions {
+                while is_waiting(&session.id) {
+                    sleep(PAUSE).await;
+                }
+            }
+        };
+        // Err: the log has the reason why a session does not start.
+        let _ = tokio::time::timeout(SERVED_WITHIN, running).await;
+        self.settle(&node.records, Vec::new()).await;
+    }
+
+    /// Each round reads the store and changes what differs, so an uncertain outcome needs no further care. The last
+    /// round changes nothing. Of two nodes that rejoin together, at least one finds the other's sessions in it.
+    async fn settle(&self, records: &Records, mut local: Vec<LocalRecord>) {
+        let mut refused_rounds = 0;
+        while refused_rounds < REFUSED_ROUNDS_MAX {
+            match self.round(records, &mut local).await {
+                Ok(0) | Err(CommitRefused::Failed(CommitError::Closed)) => return,
+                Ok(_) => {}
+                Err(CommitRefused::Failed(_)) => sleep(PAUSE).await,
+                Err(_) => refused_rounds += 1,
+            }
+        }
+        warn!(records = local.len(), "some records of the time alone are not replicated; their clients sign in again");
+    }
+
+    /// Returns the number of changes. Removes from `local` what is written or superseded.
+    async fn round(&self, records: &Records, local: &mut Vec<LocalRecord>) -> Result<usize, CommitRefused> {
+        let store = records.store();
+        store.catch_up().await?;
+        let superseded = self.superseded(records).await;
+        local.retain(|LocalRecord { record, original }| {
+            !superseded.contains(&*record.key) && store.read(&record.key).map(|stored| stored.body) == *original
+        });
+        // First, because they may hold the claims of the others.
+        let removed: Vec<Record> = superseded.iter().filter_map(|key| store.read(key)).collect();
+        let writer = records.incarnation();
+        let remove = async |Record { key, version, .. }: &Record| {
+            let expected = records.take(key, *version).await?;
+            records.remove(key, expected).await.map(drop)
+        };
+        let write = async |LocalRecord { record, original }: &LocalRecord| {
+            let Record { key, claims, body, .. } = record.clone();
+            let expected = match store.read(&key) {
+                Some(stored) if Some(&stored.body) == original.as_ref() => records.take(&key, stored.version).await?,
+                _ => 0,
+            };
+            records.propose(Change::Put { writer, key, expected, claims, body }).await.map(drop)
+        };
+        let removing = for_all(&removed, remove).await;
+        for_all(local, write).await.and(removing)?;
+        Ok(removed.len() + local.len())
+    }
+
+    /// The keys of superseded sessions, local and replicated.
+    async fn superseded(&self, records: &Records) -> BTreeSet<String> {
+        if self.sessions.is_empty() {
+            return BTreeSet::new();
+        }
+        let (local, records) = (self.sessions.clone(), records.clone());
+        let comparing = runtime::blocking(move || {
+            let own: BTreeSet<&SessionId> = local.iter().map(|session| &session.id).collect();
+            let all = records.load_partial::<Session, Session>(record::PREFIX).flatten();
+            let others = all.filter(|other| !own.contains(&other.value.id)).map(|other| Contender::of(&other.value));
+            superseded(&local, &others.collect::<Vec<_>>()).iter().map(record::key).collect()
+        });
+        comparing.await.expect("a panic there is one here, too")
+    }
+}
+
+/// The clients of the phone page run in the node. They stop with it, and new ones sign in.
+fn outlives_node(session: &Session) -> bool {
+    !session.dialog.user_agent.starts_with("Lyncpin-phone-page/")
+}
+
+/// A refused change does not hold back the others.
+async fn for_all<T>(items: &[T], change: impl AsyncFn(&T) -> Result<(), CommitRefused>) -> Result<(), CommitRefused> {
+    let mut outcome = Ok(());
+    for some in items.chunks(AT_ONCE) {
+        match join_all(some.iter().map(|item| change(item))).await.into_iter().collect() {
+            Ok(()) => {}
+            Err(failed @ CommitRefused::Failed(_)) => return Err(failed),
+            refused => outcome = refused,
+        }
+    }
+    outcome
+}

@@ -1,0 +1,71 @@
+//! A node's place in its pair. It lasts as long as the process, while a gateway lasts as long as one mode.
+
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::Instant;
+
+use super::{StartError, StartingBackend};
+use crate::actor::alone::Modes;
+use crate::actor::node::Node;
+use crate::clock::Clock;
+use crate::config::{Cluster, Config, WithoutQuorum};
+use crate::machine::alone::Mode;
+use crate::store::cluster_node::ClusterNode;
+use crate::store::lone_store::LoneStore;
+use crate::store::{FencedStore, MemoryStore, Records};
+
+pub(crate) struct Membership {
+    without_quorum: WithoutQuorum,
+    began: Instant,
+    /// `None`: this is a single node, or its voter has not started.
+    modes: Option<Modes<ClusterNode>>,
+    /// Reports to the other nodes until a gateway does.
+    starting: Option<Arc<StartingBackend>>,
+}
+
+impl Membership {
+    pub fn new(without_quorum: WithoutQuorum) -> Self {
+        Self { without_quorum, began: Instant::now(), modes: None, starting: None }
+    }
+
+    pub fn pair(&self) -> Option<&ClusterNode> {
+        self.modes.as_ref().map(Modes::voter)
+    }
+
+    pub(super) fn began(&self) -> Instant {
+        self.began
+    }
+
+    /// Joins with a new incarnation. Waits until a quorum accepts it, or until the node may serve alone. `site_file`:
+    /// where a single node keeps entered users and accounts; `None`: in memory.
+    pub(super) async fn join(
+        &mut self,
+        config: &Config,
+        site_file: Option<PathBuf>,
+    ) -> Result<(Mode, Records), StartError> {
+        if config.cluster.voter.is_empty() {
+            let store: Arc<dyn FencedStore> = match site_file {
+                Some(path) => Arc::new(LoneStore::open(&path)),
+                None => Arc::new(MemoryStore::new()),
+            };
+            return Ok((Mode::Paired, Records::join(store, &Cluster::voter_name(config.node.id)).await?));
+        }
+        let modes = match &mut self.modes {
+            Some(modes) => modes,
+            none => none.insert(Modes::new(ClusterNode::start(config).await?, Clock::start())),
+        };
+        self.starting.insert(StartingBackend::of(config)).report_to(modes.voter());
+        Ok(match self.without_quorum {
+            WithoutQuorum::Stop => (Mode::Paired, modes.voter().join().await?),
+            WithoutQuorum::ServeAlone => modes.begin().await?,
+        })
+    }
+
+    /// Resolves when the gateway of `node` must make way for one in the other mode.
+    pub async fn until_mode_changes(&mut self, node: &Node) {
+        match (&mut self.modes, self.without_quorum) {
+            (Some(modes), WithoutQuorum::ServeAlone) => modes.until_over(node).await,
+            _ => std::future::pending().await,
+        }
+    }
+}

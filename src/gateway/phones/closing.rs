@@ -1,0 +1,12 @@
+//! Stops the clients of the phone page while the process continues.
+
+use super::Phones;
+
+impl Phones {
+    /// Ends the event stream of each open page. The page then connects again.
+    pub(in crate::gateway) fn close(&self) {
+        for (_, running) in self.clients().drain() {
+            running.task.abort();
+        }
+    }
+}

@@ -1,0 +1,102 @@
+//! Stops a gateway: with its process, or because the node changes between serving in the pair and serving alone.
+
+use std::time::{Duration, Instant};
+
+use tokio::task::JoinHandle;
+use tokio::time::{sleep, timeout};
+use tracing::{info, warn};
+
+use super::Gateway;
+
+/// Time-out for handing the users over to the other node.
+const HAND_OVER_TIMEOUT: Duration = Duration::from_secs(60);
+const CHILD_STOP_TIMEOUT: Duration = Duration::from_secs(10);
+/// As [`CHILD_STOP_TIMEOUT`], before a change of mode. Users wait meanwhile, and without a quorum a session that is
+/// committing does not stop for many seconds.
+const CHILD_STOP_TIMEOUT_SHORT: Duration = Duration::from_millis(300);
+/// Time-out for writing the last messages.
+const FLUSH_TIMEOUT: Duration = Duration::from_secs(2);
+
+impl Gateway {
+    /// Stops everything, the sockets last.
+    pub async fn stop(mut self) {
+        self.hand_over_users().await;
+        self.stop_parts(CHILD_STOP_TIMEOUT).await;
+        if let Some(pair) = &self.node.pair {
+            pair.stop().await;
+        }
+        self.threads.stop();
+    }
+
+    /// Stops everything but the voter, before the next gateway of this process starts. No dialog is ended. The caller
+    /// drops the tasks that remain on its own thread.
+    pub(crate) async fn make_way(mut self) {
+        self.drain();
+        if let Some(pair) = &self.node.pair {
+            pair.clear_peer_handler();
+        }
+        self.stop_parts(CHILD_STOP_TIMEOUT_SHORT).await;
+        if let Some(phone_page) = &self.backend.phone_page {
+            phone_page.close();
+        }
+        self.threads.stop();
+    }
+
+    /// Hands every session over to the other node, if that node can take them. Then waits until the front ends
+    /// have moved their connections, at most `stop_linger_s`.
+    async fn hand_over_users(&self) {
+        if self.node.peers.is_none() || self.is_over() {
+            return self.drain();
+        }
+        match timeout(HAND_OVER_TIMEOUT, self.backend.leave()).await {
+            Ok(Ok(done)) => {
+                info!(moved = done.moved, stayed = done.stayed, "users handed over");
+                let began = Instant::now();
+                if let Some(trunk) = &self.backend.trunk {
+                    trunk.until_quiet(&self.node, self.linger).await;
+                }
+                // Requests that arrive meanwhile are relayed to the other node.
+                while self.node.flows.accepted() > 0 && began.elapsed() < self.linger {
+                    sleep(Duration::from_millis(10)).await;
+                }
+            }
+            Ok(Err(why)) => {
+                warn!(reason = %why, "users are not handed over; the other node takes them over when it can")
+            }
+            Err(_) => warn!("handing the users over takes too long; the other node takes the rest over"),
+        }
+        self.drain();
+    }
+
+    async fn stop_parts(&mut self, patience: Duration) {
+        let node = self.node.clone();
+        // Err: it panicked. The history lacks its end.
+        let _ = tokio::task::spawn_blocking(move || node.history.close()).await;
+        // Err: the supervisors have already ended.
+        let _ = self.stop.send(true);
+        ended(&mut self.sessions, patience).await;
+        ended(&mut self.supervisor, patience).await;
+        // Err: no listener is left.
+        let _ = self.closing.send(true);
+        for accepting in &mut self.accepting {
+            ended(accepting, CHILD_STOP_TIMEOUT).await;
+        }
+        self.node.flows.close_all();
+        let written = async {
+            while self.node.flows.count() > 0 {
+                sleep(Duration::from_millis(5)).await;
+            }
+        };
+        // The threads end next. Messages that are not yet written are then lost.
+        let _ = timeout(FLUSH_TIMEOUT.min(patience), written).await;
+    }
+}
+
+/// Waits until a part has ended that was asked to. A part that has failed ended earlier, and must not be awaited
+/// again.
+async fn ended<T>(part: &mut JoinHandle<T>, patience: Duration) {
+    if !part.is_finished() {
+        // Err: it does not end, or it panics. It is dropped with its thread.
+        let _ = timeout(patience, part).await;
+    }
+}

@@ -1,0 +1,30 @@
+//! The voter continues while the node changes between serving in the pair and serving alone.
+
+use std::sync::PoisonError;
+
+use lyncpin_cluster::replica::Replica;
+
+use super::ClusterNode;
+use crate::store::voter::LocalVoter;
+use crate::store::{CommitRefused, Records};
+
+impl ClusterNode {
+    /// Rejects the messages of other nodes until the next [`ClusterNode::set_peer_handler`].
+    pub(crate) fn clear_peer_handler(&self) {
+        *self.0.handlers.peer_handler.lock().unwrap_or_else(PoisonError::into_inner) = None;
+    }
+}
+
+impl LocalVoter for ClusterNode {
+    fn name(&self) -> String {
+        Self::name(self)
+    }
+
+    fn replica(&self) -> &Replica {
+        self.0.node.replica()
+    }
+
+    async fn join(&self) -> Result<Records, CommitRefused> {
+        Self::join(self).await
+    }
+}

@@ -1,0 +1,97 @@
+//! The store of a node of a pair while it serves alone: a copy of the replicated records, in memory.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, PoisonError, RwLock};
+
+use lyncpin_cluster::{Body, SITE, Snapshot};
+
+use super::{Change, Command, CommitError, FencedStore, Member, MemoryStore, Pending, Record, Reply, Watch};
+use crate::machine::alone::RecordKind;
+
+/// No change reaches the replicated store. [`RecordKind`] decides which ones the copy accepts. The others fail as they
+/// do without a quorum.
+pub(crate) struct DetachedStore {
+    memory: MemoryStore,
+    /// The copied records that may be merged, before any change.
+    originals: BTreeMap<Arc<str>, Body>,
+    /// Read-locked during each change.
+    is_closed: RwLock<bool>,
+}
+
+/// A record that was written while the node was alone.
+#[derive(Clone, Debug)]
+pub(crate) struct LocalRecord {
+    pub record: Record,
+    /// The replicated body that it replaces. `None`: the record is new.
+    pub original: Option<Body>,
+}
+
+impl DetachedStore {
+    pub fn of(replicated: Snapshot) -> Self {
+        let memory = MemoryStore::restore(replicated.detached(|key| RecordKind::of(key).is_copied()));
+        let merged = memory.scan(SITE).into_iter().filter(|record| RecordKind::of(&record.key).is_merged());
+        let originals = merged.map(|record| (record.key, record.body)).collect();
+        Self { memory, originals, is_closed: RwLock::new(false) }
+    }
+
+    /// Refuses all further changes, so no command is sent that the result lacks. Returns the records to merge.
+    pub fn close(&self) -> Vec<LocalRecord> {
+        *self.is_closed.write().unwrap_or_else(PoisonError::into_inner) = true;
+        let members = self.memory.members();
+        let is_local = |record: &Record| members.iter().any(|member| member.incarnation == record.owner);
+        let records = self.memory.scan("").into_iter();
+        let merged = records.filter(|record| is_local(record) && RecordKind::of(&record.key).is_merged());
+        merged.map(|record| LocalRecord { original: self.originals.get(&record.key).cloned(), record }).collect()
+    }
+
+    fn if_open<T>(&self, work: impl FnOnce() -> Pending<T>) -> Pending<T> {
+        let is_closed = self.is_closed.read().unwrap_or_else(PoisonError::into_inner);
+        if *is_closed { Pending::ready(Err(CommitError::Closed)) } else { work() }
+    }
+}
+
+fn is_allowed(change: &Change) -> bool {
+    let kind = RecordKind::of(change.key());
+    if matches!(change, Change::Take { .. }) { kind.may_be_taken() } else { kind.may_be_written() }
+}
+
+impl FencedStore for DetachedStore {
+    fn propose(&self, command: Command) -> Pending<Reply> {
+        self.if_open(|| match &command {
+            Command::Batch { changes } if !changes.iter().all(is_allowed) => Pending::ready(Err(CommitError::NoQuorum)),
+            _ => self.memory.propose(command),
+        })
+    }
+
+    fn catch_up(&self) -> Pending<()> {
+        self.if_open(|| self.memory.catch_up())
+    }
+
+    fn confirm(&self) -> Pending<()> {
+        self.if_open(|| self.memory.confirm())
+    }
+
+    fn read(&self, key: &str) -> Option<Record> {
+        self.memory.read(key)
+    }
+
+    fn was_removed(&self, key: &str) -> bool {
+        self.memory.was_removed(key)
+    }
+
+    fn scan(&self, prefix: &str) -> Vec<Record> {
+        self.memory.scan(prefix)
+    }
+
+    fn members(&self) -> Vec<Member> {
+        self.memory.members()
+    }
+
+    fn feature_level(&self) -> u32 {
+        self.memory.feature_level()
+    }
+
+    fn watch(&self) -> Watch {
+        self.memory.watch()
+    }
+}

@@ -1,0 +1,192 @@
+//! `without_quorum = "serve_alone"`: the last node takes users, and the pair is whole again without an operator.
+
+use futures_util::future::join_all;
+use lyncpin::client::{RccUser, Unanswered};
+use lyncpin::lab::ports::free_address;
+use lyncpin::lab::trunk::{Answering, PeerOptions, Phase, TrunkPeer};
+use lyncpin::lab::workload;
+use serde_json::{Value, json};
+
+use crate::dashboard::fake_node::PASSWORD;
+use crate::dashboard::phone::ask;
+use crate::support::pair::{self, Beside, PATIENCE, Pair, answers, until};
+use crate::support::voters;
+
+const SERVE_ALONE: &str = "without_quorum = \"serve_alone\"";
+
+fn serving_alone() -> Beside {
+    Beside { cluster: SERVE_ALONE.into(), ..Beside::default() }
+}
+
+async fn sign_in(users: &[RccUser]) -> Vec<Option<String>> {
+    for signed_in in join_all(users.iter().map(RccUser::sign_in)).await {
+        signed_in.expect("the user signs in");
+    }
+    users.iter().map(RccUser::remote_tag).collect()
+}
+
+/// Repeats a refresh while the node is changing its mode.
+async fn refresh(user: &RccUser) -> Result<(), Unanswered> {
+    let asking = async {
+        loop {
+            match user.refresh().await {
+                Err(Unanswered::NotSent | Unanswered::FlowLost) => {}
+                Err(why) if why.is_for_now() => {}
+                answered => return answered.map(drop),
+            }
+            tokio::time::sleep(std::time::Duration::from_millis(50)).await;
+        }
+    };
+    tokio::time::timeout(PATIENCE, asking).await.expect("an answer")
+}
+
+async fn all_get_481(users: &[RccUser]) {
+    for refreshed in join_all(users.iter().map(refresh)).await {
+        assert!(matches!(refreshed, Err(Unanswered::Sip { status: 481, .. })), "{refreshed:?}");
+    }
+}
+
+/// Waits until both nodes serve, and each user has one session, in the dialog of this tag.
+async fn is_whole(pair: &Pair, users: &[RccUser], tags: &[Option<String>]) {
+    for id in 1..=2 {
+        pair.until_it_serves(id).await;
+    }
+    let running = || (1..=2).map(|id| pair.metric(id, "lyncpin_sessions ")).sum::<f64>();
+    until("each user has one session", || running() == users.len() as f64).await;
+    for (user, tag) in users.iter().zip(tags) {
+        refresh(user).await.expect("the dialog continues");
+        assert_eq!(user.remote_tag(), *tag);
+    }
+    let (_, stored) = ask(pair.admin_address(1), "", "GET", "/api/v1/sessions", Value::Null).await;
+    assert_eq!(stored["sessions"].as_array().map(Vec::len), Some(users.len()), "{stored}");
+    pair.views_are_true(users).await;
+}
+
+#[test]
+fn the_last_node_serves_alone_and_its_sessions_continue_in_the_pair() {
+    pair::run(async {
+        let mut pair = Pair::start_beside("wan", 6, false, None, serving_alone()).await;
+        let users = pair.users(6, 2).await;
+        let mut tags = sign_in(&users).await;
+        workload::talk(&users[0], &users[1], PATIENCE).await.unwrap();
+        [3, 2].into_iter().for_each(|id| pair.kill(id));
+        pair.until_alone(1).await;
+
+        assert!(!answers(pair.sip[&1]).await, "the health check of older balancer files fails");
+        assert!(pair.page(1, "/readyz").unwrap().ends_with("not ready: serves alone\n"));
+        assert_eq!([pair.metric(1, "lyncpin_serves_alone"), pair.metric(1, "lyncpin_ready")], [1.0, 0.0]);
+        let status = String::from_utf8(pair.ctl_command(1).arg("status").output().unwrap().stdout).unwrap();
+        assert!(status.contains("it has no quorum and serves alone"), "{status}");
+
+        // The last two users are idle, and keep their replicated dialogs.
+        all_get_481(&users[..4]).await;
+        tags.splice(..4, sign_in(&users[..4]).await);
+        workload::talk(&users[2], &users[3], PATIENCE).await.unwrap();
+        pair.views_are_true(&users[..4]).await;
+
+        pair.spawn(3);
+        pair.until_it_serves(1).await;
+        pair.restart(2).await;
+        is_whole(&pair, &users, &tags).await;
+        assert_eq!((pair.metric(1, "lyncpin_serves_alone"), pair.starts(1)), (0.0, 1));
+
+        // They are replicated now.
+        pair.kill(1);
+        for user in &users {
+            refresh(user).await.expect("the other node continues the dialog");
+        }
+        assert_eq!(pair.dialled().await.len(), 2);
+    });
+}
+
+#[test]
+fn one_of_two_machines_starts_alone_with_its_users_accounts_and_phone_page() {
+    pair::run(async {
+        let page = free_address().unwrap();
+        let links = [(1, format!("[phone_page]\nlisten = [\"tcp://{page}\"]\n"))].into();
+        let beside = Beside { links, has_no_witness: true, ..serving_alone() };
+        let pair = Pair::start_beside("wan", 2, false, None, beside).await;
+        let post = async |path: &str, body: Value| ask(pair.admin_address(1), "", "POST", path, body).await;
+        let user = |name: &str| json!({ "user": format!("sip:{name}@contoso.com"), "line": "tel:+14255550177", "device": "10002" });
+        let account =
+            |name: &str| json!({ "name": name, "role": "user", "password": PASSWORD, "user": "sip:grace@contoso.com" });
+        assert_eq!(post("/api/v1/users", user("grace")).await.0, 200);
+        assert_eq!(post("/api/v1/accounts", account("grace")).await.0, 200);
+        pair.end(1).await;
+        pair.kill(2);
+        pair.spawn(1);
+        pair.until_alone(1).await;
+
+        let credentials = json!({ "name": "grace", "password": PASSWORD });
+        let (status, signed_in) = ask(page, "", "POST", "/api/v1/phone/sign-in", credentials).await;
+        assert_eq!(status, 200, "{signed_in}");
+        let token = signed_in["token"].as_str().unwrap();
+        let calls = async |number: &str| {
+            let is_ready = async || ask(page, token, "GET", "/api/v1/phone", Value::Null).await.1["status"] == "ready";
+            voters::until("the phone is ready", is_ready).await;
+            let command = json!({ "do": "call", "number": number });
+            let (status, reply) = ask(page, token, "POST", "/api/v1/phone/command", command).await;
+            assert_eq!(status, 200, "{reply}");
+        };
+        calls("+12065550100").await;
+        let edits = [("/api/v1/users", user("linus")), ("/api/v1/accounts", account("linus"))];
+        for (path, body) in edits.clone() {
+            let (status, reply) = post(path, body).await;
+            assert_eq!(status, 503, "{path}: {reply}");
+        }
+
+        pair.start_again(&[2]).await;
+        pair.until_it_serves(1).await;
+        // With the sign-in of the time alone.
+        calls("+12065550101").await;
+        until("the page has both calls", || pair.metric(1, "lyncpin_calls ") == 2.0).await;
+        assert_eq!(pair.metric(1, "lyncpin_sessions "), 1.0);
+        assert_eq!(post(edits[1].0, edits[1].1.clone()).await.0, 200);
+    });
+}
+
+#[test]
+fn trunk_calls_pass_a_node_that_is_alone_and_outlast_both_changes() {
+    pair::run(async {
+        let gateways = vec![free_address().unwrap(), free_address().unwrap()];
+        let peer = async |host: [u8; 4], is_lync| {
+            let (listen, gateways, answering) = ((host, 0).into(), gateways.clone(), Answering::Rings);
+            TrunkPeer::start(PeerOptions { listen, gateways, is_lync, answering }).await.unwrap()
+        };
+        let (lync, phones) = (peer([127, 0, 0, 2], true).await, peer([127, 0, 0, 3], false).await);
+        let trunk = |gateway| {
+            format!(
+                "[trunk]\nlisten = [\"tcp://{gateway}\"]\noptions_s = 1\n\
+                 [[trunk.peers]]\nname = \"med01\"\nside = \"lync\"\naddress = \"tcp://{}\"\n\
+                 [[trunk.peers]]\nname = \"pbx1\"\naddress = \"tcp://{}\"\n",
+                lync.address(),
+                phones.address()
+            )
+        };
+        let links = (1..).zip(gateways.iter().map(trunk)).collect();
+        let pair = Pair::start_beside("wan", 1, false, None, Beside { links, ..serving_alone() }).await;
+        let phases = |(ours, theirs)| [lync.seen(ours).unwrap().phase, phones.seen(theirs).unwrap().phase];
+        let call = async |number: &str| {
+            let known = phones.calls().len();
+            let ours = lync.call_through(Some(0), "+14255550101", number).await;
+            until("it rings", || phones.calls().get(known).is_some_and(|call| call.phase == Phase::Ringing)).await;
+            let ends = (ours, phones.calls()[known].id);
+            phones.answer(ends.1, 200);
+            until("they talk", || phases(ends) == [Phase::Talking; 2]).await;
+            ends
+        };
+        let before = call("+14255550199").await;
+        [3, 2].into_iter().for_each(|id| pair.kill(id));
+        pair.until_alone(1).await;
+        let emergency = call("911").await;
+
+        pair.start_again(&[3, 2]).await;
+        pair.until_it_serves(1).await;
+        for ends in [before, emergency] {
+            assert_eq!(phases(ends), [Phase::Talking; 2]);
+            phones.hang_up(ends.1).await;
+            until("the BYE reaches the other side", || phases(ends) == [Phase::Ended(200); 2]).await;
+        }
+        assert_eq!(phones.calls().len(), 2);
+    });
+}
