@@ -154,7 +154,7 @@ class Container:
 
 
 class Pod(Container):
-    """One of a StatefulSet, with what a kubelet reads of its specification."""
+    """One of a StatefulSet or a Deployment, with what a kubelet reads of its specification."""
 
     def __init__(self, site: Site, name: str, address: str, spec: dict[str, Any], mounts: list[Mount]) -> None:
         [self.container] = spec["containers"]
@@ -200,7 +200,7 @@ def signed_out(site: Site, users: subprocess.Popen[bytes]) -> int:
 
 def kubernetes(site: Site) -> None:
     parts = list(yaml.safe_load_all((DEPLOY / "kubernetes/lyncpin.yaml").read_text()))
-    files = next(part["data"] for part in parts if part["kind"] == "ConfigMap")
+    files = {name: text for part in parts if part["kind"] == "ConfigMap" for name, text in part["data"].items()}
     certs, config = site.work / "certs", site.work / "config"
     lyncpin("certs", "--dir", certs, "--fqdn", "rccgw.contoso.com", "--client", "pool01.contoso.com")
     (certs / "admin-token").write_text("a token for a laboratory\n")
@@ -216,7 +216,7 @@ def kubernetes(site: Site) -> None:
     site.machine("kubelet", "10.65.0.1")
     pods: dict[str, Pod] = {}
     for part in parts:
-        if part["kind"] != "StatefulSet":
+        if part["kind"] not in ("StatefulSet", "Deployment"):
             continue
         spec = part["spec"]["template"]["spec"]
         [container] = spec["containers"]
@@ -228,14 +228,18 @@ def kubernetes(site: Site) -> None:
                 sources[volume] = owned(site.work / f"{name}-{volume}", spec["securityContext"]["runAsUser"])
             mounts: list[Mount] = [(sources[m["name"]], m["mountPath"], "ro" if m.get("readOnly") else "rw") for m in container["volumeMounts"]]
             pods[name] = Pod(site, name, address, spec, mounts)
-            with site.hosts.open("a") as hosts:
-                hosts.write(f"{address} {name}.{part['spec']['serviceName']}.lyncpin.svc.cluster.local\n")
+            if service := part["spec"].get("serviceName"):
+                with site.hosts.open("a") as hosts:
+                    hosts.write(f"{address} {name}.{service}.lyncpin.svc.cluster.local\n")
     for pod in pods.values():
         pod.start()
     for pod in pods.values():
         until(f"{pod.name} is ready", pod.is_ready)
     nodes = [pod for name, pod in pods.items() if name.startswith("node")]
-    users = signed_in(site, certs, [node.address for node in nodes])
+    balancers = [pod for name, pod in pods.items() if name.startswith("balancer")]
+    # HAProxy checks the nodes twice a second.
+    time.sleep(1)
+    users = signed_in(site, certs, [balancer.address for balancer in balancers])
     time.sleep(4)
     # A rolling update begins with the last one and waits for each; the witness's pod is deleted by hand (UPGRADE.md).
     for pod in [*reversed(nodes), pods["witness-0"]]:
@@ -244,6 +248,13 @@ def kubernetes(site: Site) -> None:
         until(f"{pod.name} is ready again", pod.is_ready)
         time.sleep(2)
     print(f"kubernetes: three pods ready, rolled one by one, {USERS} users stayed signed in, {signed_out(site, users)} calls went well")
+    for name in ["witness-0", "node-0"]:
+        site.tell(name, signal.SIGKILL, only=None)
+    log = site.work / "balancer-0.log"
+    until("HAProxy uses the last node", lambda: "last_resort/node2 is UP" in log.read_text())
+    users = signed_in(site, certs, [balancers[0].address])
+    time.sleep(6)
+    print(f"kubernetes: the last node serves alone, {signed_out(site, users)} calls went well")
 
 
 def compose(site: Site) -> None:

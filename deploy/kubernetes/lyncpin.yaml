@@ -8,6 +8,7 @@
 # `lyncpin certs` is good for the voters; sip.pem, sip.key and sip-ca.pem are replaced by what the front ends believe (INSTALL.md, "Certificates").
 # Voters 1 and 2 are the pods node-0 and node-1, voter 3 is witness-0. All start at once: they need each other to elect a leader.
 # `kubectl -n lyncpin exec node-0 -- lyncpin ctl --config /run/lyncpin/lyncpin.toml status` shows the pair.
+# Front ends connect to HAProxy pods, because a Service cannot use a node that serves alone as the last resort.
 # A pod whose volume is lost takes its records from the others. A new image: UPGRADE.md. Metrics: prometheus/kubernetes.yml.
 apiVersion: v1
 kind: Service
@@ -34,7 +35,7 @@ spec:
   type: LoadBalancer
   # The front ends' addresses stay what they are, so that trusted_peers can judge them.
   externalTrafficPolicy: Local
-  selector: { app: lyncpin, lyncpin/role: node }
+  selector: { app: lyncpin-balancer }
   ports:
     - { name: sips, port: 5065, targetPort: sip }
 ---
@@ -59,6 +60,7 @@ data:
   cluster.toml: |
     [cluster]
     name = "contoso"
+    without_quorum = "serve_alone"
     [[cluster.voter]]
     id = 1
     address = "node-0.voters.lyncpin.svc.cluster.local:7400"
@@ -73,6 +75,8 @@ data:
     [sip]
     fqdn = "rccgw.contoso.com"
     listen = ["mtls://0.0.0.0:5065"]
+    # The network of the pods. HAProxy names the front end in a PROXY header; its certificate is checked here.
+    balancers = ["10.0.0.0/8"]
     trusted_peers = ["192.0.2.10", "192.0.2.11"]
     peer_names = ["pool01.contoso.com"]
     [sip.tls]
@@ -88,7 +92,7 @@ data:
     listen = ["tcp://127.0.0.1:8481", "tls://0.0.0.0:8480"]
     cert = "/certs/sip.pem"
     key = "/certs/sip.key"
-    # The machines' own addresses, from which probes come, and Prometheus'.
+    # The machines' own addresses, from which probes come, and those of HAProxy and Prometheus.
     trusted_peers = ["10.0.0.0/8", "127.0.0.1"]
     secret_file = "/certs/admin-token"
     [users]
@@ -172,7 +176,7 @@ spec:
             periodSeconds: 5
             timeoutSeconds: 2
             failureThreshold: 3
-          # 503 if it has no quorum, is full, hangs or is being emptied: no new connections then.
+          # 503 if it has no quorum, is full, hangs or is being emptied. A rolling update waits for it.
           readinessProbe:
             httpGet: { path: /readyz, port: admin, scheme: HTTPS }
             periodSeconds: 1
@@ -279,3 +283,116 @@ spec:
       spec:
         accessModes: [ReadWriteOnce]
         resources: { requests: { storage: 8Gi } }
+---
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: balancer
+  namespace: lyncpin
+  labels: { app: lyncpin-balancer }
+data:
+  # As haproxy/tls.cfg, but the health checks use the admin port, so HAProxy needs no certificate of its own.
+  haproxy.cfg: |
+    global
+        log stdout format raw local0
+        maxconn 4000
+    resolvers cluster
+        parse-resolv-conf
+        # If DNS fails, the last address stays in use. The health check decides.
+        hold nx 1d
+        hold timeout 1d
+        hold refused 1d
+        hold other 1d
+    defaults
+        mode tcp
+        log global
+        option dontlognull
+        timeout connect 1s
+        timeout client 20m
+        timeout server 20m
+        timeout check 1s
+        option clitcpka
+        option srvtcpka
+        retries 3
+        option redispatch 1
+        default-server resolvers cluster init-addr libc,none send-proxy-v2 check port 8480 check-ssl ca-file /certs/sip-ca.pem verify required verifyhost rccgw.contoso.com inter 500ms fastinter 100ms fall 2 rise 1 on-marked-down shutdown-sessions
+    frontend sip
+        bind :5065
+        use_backend last_resort if { nbsrv(pair) eq 0 }
+        default_backend pair
+    frontend alive
+        mode http
+        bind :5066
+        monitor-uri /livez
+    backend pair
+        balance leastconn
+        option httpchk GET /readyz
+        server node1 node-0.voters.lyncpin.svc.cluster.local:5065
+        server node2 node-1.voters.lyncpin.svc.cluster.local:5065
+    backend last_resort
+        option httpchk GET /readyz?last-resort
+        http-check expect status 200
+        # No answer passes while a node has a quorum. So a node that is only cut off gets no connections.
+        http-check expect string-lf "%[nbsrv(pair),iif(none,alone)]"
+        # If both nodes are alone, every HAProxy pod sends all connections to node1.
+        server node1 node-0.voters.lyncpin.svc.cluster.local:5065 on-marked-up shutdown-backup-sessions
+        server node2 node-1.voters.lyncpin.svc.cluster.local:5065 backup
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: balancer
+  namespace: lyncpin
+  labels: { app: lyncpin-balancer }
+spec:
+  # One on each of the three machines, so the last machine has one.
+  replicas: 3
+  strategy: { type: RollingUpdate, rollingUpdate: { maxSurge: 0, maxUnavailable: 1 } }
+  selector: { matchLabels: { app: lyncpin-balancer } }
+  template:
+    metadata:
+      labels: { app: lyncpin-balancer }
+    spec:
+      terminationGracePeriodSeconds: 5
+      automountServiceAccountToken: false
+      affinity:
+        podAntiAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - topologyKey: kubernetes.io/hostname
+              labelSelector: { matchLabels: { app: lyncpin-balancer } }
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 10001
+        runAsGroup: 10001
+        fsGroup: 10001
+        seccompProfile: { type: RuntimeDefault }
+      containers:
+        - name: haproxy
+          image: haproxy:2.6
+          command: [haproxy, -W, -db, -f, /config/haproxy.cfg]
+          ports:
+            - { name: sip, containerPort: 5065 }
+            - { name: alive, containerPort: 5066 }
+          livenessProbe:
+            httpGet: { path: /livez, port: alive, scheme: HTTP }
+          readinessProbe:
+            httpGet: { path: /livez, port: alive, scheme: HTTP }
+            periodSeconds: 1
+          resources:
+            requests: { cpu: 100m, memory: 64Mi }
+            limits: { memory: 256Mi }
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: { drop: [ALL] }
+          volumeMounts:
+            - { name: config, mountPath: /config, readOnly: true }
+            - { name: certs, mountPath: /certs, readOnly: true }
+      volumes:
+        - name: config
+          configMap: { name: balancer }
+        - name: certs
+          secret:
+            secretName: lyncpin-certs
+            defaultMode: 0440
+            items: [{ key: sip-ca.pem, path: sip-ca.pem }]

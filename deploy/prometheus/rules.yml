@@ -14,22 +14,39 @@ groups:
           description: "The other node serves all users. A second failure would stop the service."
           runbook: RUNBOOK.md#lyncpinnodedown
       - alert: LyncpinNobodyServes
-        expr: (sum by (job) (lyncpin_ready{job="lyncpin"}) == 0) or absent(lyncpin_ready{job="lyncpin"})
+        expr: >-
+          (sum by (job) (lyncpin_ready{job="lyncpin"}) == 0 unless on (job) lyncpin_serves_alone == 1)
+          or absent(lyncpin_ready{job="lyncpin"})
         for: 30s
         labels: { severity: critical }
         annotations:
           summary: "No node of the pair serves"
           description: "Users see the error icon in Lync. Calls on the phones continue."
           runbook: RUNBOOK.md#lyncpinnobodyserves
+      - alert: LyncpinServesAlone
+        expr: lyncpin_serves_alone == 1 unless on (job) lyncpin_ready == 1
+        for: 30s
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} has no quorum and serves alone"
+          description: "Clients sign in again. Sessions are not replicated, and users and accounts cannot be edited."
+          runbook: RUNBOOK.md#lyncpinservesalone
+      - alert: LyncpinCutOff
+        expr: lyncpin_serves_alone == 1 and on (job) lyncpin_ready == 1
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} is alone, and the other node serves the users"
+          runbook: RUNBOOK.md#lyncpincutoff
       - alert: LyncpinNotReady
-        expr: lyncpin_ready == 0 and lyncpin_draining == 0
+        expr: lyncpin_ready == 0 and lyncpin_draining == 0 unless lyncpin_serves_alone == 1
         for: 1m
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} runs but does not serve"
           runbook: RUNBOOK.md#lyncpinnotready
       - alert: LyncpinNoQuorum
-        expr: lyncpin_cluster_may_act == 0
+        expr: lyncpin_cluster_may_act == 0 unless lyncpin_serves_alone == 1
         for: 1m
         labels: { severity: warning }
         annotations:

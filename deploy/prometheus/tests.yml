@@ -93,6 +93,12 @@ tests:
         alertname: LyncpinNobodyServes
         exp_alerts: []
       - eval_time: 2h
+        alertname: LyncpinServesAlone
+        exp_alerts: []
+      - eval_time: 2h
+        alertname: LyncpinCutOff
+        exp_alerts: []
+      - eval_time: 2h
         alertname: LyncpinNotReady
         exp_alerts: []
       - eval_time: 2h
@@ -231,6 +237,48 @@ tests:
             exp_annotations:
               summary: "n1 has no quorum and does not act"
               runbook: "RUNBOOK.md#lyncpinnoquorum"
+  - name: the last node serves alone
+    interval: 15s
+    input_series:
+      - series: 'lyncpin_ready{job="lyncpin", instance="n1"}'
+        values: '0x100'
+      - series: 'lyncpin_draining{job="lyncpin", instance="n1"}'
+        values: '0x100'
+      - series: 'lyncpin_cluster_may_act{job="lyncpin", instance="n1"}'
+        values: '0x100'
+      - series: 'lyncpin_serves_alone{job="lyncpin", instance="n1"}'
+        values: '1x100'
+    alert_rule_test:
+      - eval_time: 10m
+        alertname: LyncpinServesAlone
+        exp_alerts:
+          - exp_labels: {severity: critical, job: lyncpin, instance: n1}
+            exp_annotations:
+              summary: "n1 has no quorum and serves alone"
+              description: "Clients sign in again. Sessions are not replicated, and users and accounts cannot be edited."
+              runbook: "RUNBOOK.md#lyncpinservesalone"
+    promql_expr_test: &one_alert
+      - expr: count(ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples: [{ labels: "{}", value: 1 }]
+  - name: a node is alone because it is cut off
+    interval: 15s
+    input_series:
+      - series: 'lyncpin_ready{job="lyncpin", instance="n1"}'
+        values: '0x100'
+      - series: 'lyncpin_serves_alone{job="lyncpin", instance="n1"}'
+        values: '1x100'
+      - series: 'lyncpin_ready{job="lyncpin", instance="n2"}'
+        values: '1x100'
+    alert_rule_test:
+      - eval_time: 10m
+        alertname: LyncpinCutOff
+        exp_alerts:
+          - exp_labels: {severity: warning, job: lyncpin, instance: n1}
+            exp_annotations:
+              summary: "n1 is alone, and the other node serves the users"
+              runbook: "RUNBOOK.md#lyncpincutoff"
+    promql_expr_test: *one_alert
   - name: no figures at all
     interval: 15s
     input_series:

@@ -6,7 +6,7 @@ use futures_util::future::join_all;
 use lyncpin::client::{Phase, RccUser, SignInError, Unanswered, Violation};
 
 use super::calling::Calling;
-use super::pair::{PATIENCE, Pair};
+use super::pair::{PATIENCE, Pair, until};
 
 /// The gateway's tag and the monitor of each user. They must never change.
 type Identity = (Option<String>, Option<String>);
@@ -21,6 +21,26 @@ impl Users {
         join_all(all.iter().map(sign_in)).await;
         let were = all.iter().map(|user| (user.remote_tag(), user.xref())).collect();
         Self { all, were }
+    }
+
+    pub async fn sign_in_again(self) -> Self {
+        Self::sign_in(self.all).await
+    }
+
+    /// Each user refreshes its dialog until it gets 481.
+    pub async fn lose_their_dialogs(self) -> Self {
+        let is_lost = async |user: &RccUser| {
+            tokio::time::sleep(Duration::from_millis(100)).await;
+            matches!(user.refresh().await, Err(Unanswered::Sip { status: 481, .. }))
+        };
+        join_all(self.all.iter().map(|user| until("the user gets 481", async || is_lost(user).await))).await;
+        self
+    }
+
+    pub async fn continue_their_dialogs(&self) {
+        join_all(self.all.iter().map(|user| insist(user, async || user.refresh().await))).await;
+        let are: Vec<Identity> = self.all.iter().map(|user| (user.remote_tag(), user.xref())).collect();
+        assert_eq!(are, self.were);
     }
 
     /// The first `users` users talk to each other in pairs.

@@ -133,6 +133,11 @@ fn behind_haproxy_nodes_are_killed_and_restarted_while_users_call() {
 }
 
 #[test]
+fn behind_haproxy_a_node_that_is_alone_is_the_last_resort() {
+    super::last_resort::a_node_that_is_alone_is_the_last_resort::<Haproxy>();
+}
+
+#[test]
 fn behind_haproxy_each_node_is_drained_and_no_user_signs_in_again() {
     behind::<Haproxy>(async |site| {
         for (round, id) in [1, 2].into_iter().enumerate() {

@@ -139,6 +139,11 @@ fn behind_kamailio_each_node_is_restarted_and_no_user_signs_in_again() {
 }
 
 #[test]
+fn behind_kamailio_a_node_that_is_alone_is_the_last_resort() {
+    super::last_resort::a_node_that_is_alone_is_the_last_resort::<Kamailio>();
+}
+
+#[test]
 fn behind_kamailio_each_node_is_drained_and_no_user_signs_in_again() {
     behind::<Kamailio>(async |site| {
         for (round, id) in [1, 2].into_iter().enumerate() {

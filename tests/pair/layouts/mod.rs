@@ -7,6 +7,7 @@ mod front_end;
 mod haproxy;
 mod kamailio;
 mod laboratory;
+mod last_resort;
 mod pair;
 mod part;
 mod scenario;

@@ -9,6 +9,7 @@ use lyncpin::lab::pair::{Addresses, Settings, WITNESS};
 use lyncpin::lab::pbx::Request;
 use lyncpin::lab::ports;
 
+use crate::support::lines::Cables;
 use crate::support::voters::{FIRST, Phones, Voters, device};
 pub use crate::support::voters::{PATIENCE, print_tail, run, until};
 
@@ -43,6 +44,17 @@ impl Deref for Pair {
 
 impl Pair {
     pub async fn start(users: usize, options: &NodeOptions<'_>) -> Self {
+        Self::start_at(Addresses::free().unwrap(), "default", users, options).await
+    }
+
+    /// The connections between the voters pass through the test, which can cut them.
+    pub async fn start_with_cables(users: usize, options: &NodeOptions<'_>) -> (Self, Cables) {
+        let mut addresses = Addresses::free().unwrap();
+        let cables = Cables::between(&mut addresses).await;
+        (Self::start_at(addresses, "wan", users, options).await, cables)
+    }
+
+    async fn start_at(addresses: Addresses, pace: &str, users: usize, options: &NodeOptions<'_>) -> Self {
         let phones = Phones::start(users).await;
         let links = phones.links();
         let NodeOptions { scheme, sip, sections, voter } = options;
@@ -50,6 +62,7 @@ impl Pair {
             // Both proxies check the nodes at least once a second. Kamailio keeps its connections, so a node that is
             // stopped waits for all of this time.
             node: "stop_linger_s = 2".into(),
+            cluster: format!("without_quorum = \"serve_alone\"\npace = \"{pace}\""),
             scheme,
             sip: format!("fqdn = \"rccgw.contoso.com\"\n{sip}"),
             sections: Box::new(|id| {
@@ -58,7 +71,7 @@ impl Pair {
             }),
             ..Settings::default()
         };
-        let voters = Voters::start(&Voters::users_csv(users), Addresses::free().unwrap(), &settings);
+        let voters = Voters::start(&Voters::users_csv(users), addresses, &settings);
         Self { voters, phones }
     }
 

@@ -8,7 +8,7 @@ use super::checks::Users;
 use super::pair::{self, NodeOptions, Pair, until};
 use super::part::is_here;
 
-const SERVER: &str = "sip:rccgw@rccgw.contoso.com";
+pub const SERVER: &str = "sip:rccgw@rccgw.contoso.com";
 
 /// A program in front of the pair.
 pub trait Proxy: Sized {
