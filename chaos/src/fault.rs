@@ -35,6 +35,11 @@ faults! {
     Isolate = "node cut off from everything",
     CutWitness = "witness cut off",
     CutPbx = "PBX cut off from one node",
+    LinkRefused = "PBX closes and refuses one node's links",
+    LinkSilent = "one node's links go silent",
+    LinkFlaps = "one node's links flap",
+    LinksFlapInTurn = "both nodes' links fail in turn",
+    RestartWithoutLink = "node restarted while its links are refused",
     Delay = "packets delayed",
     Loss = "packets lost",
     Reorder = "packets reordered",
@@ -92,8 +97,28 @@ impl Kind {
             }
             Self::NoSpace | Self::DiskError | Self::DiskHang | Self::PowerCutOne => Some(600),
             Self::Intruders | Self::Slowloris | Self::Torture => Some(150),
+            _ => self.handover_ms(),
+        }
+    }
+
+    /// The time within which the other node serves the users of a node that has lost the PBX. It has no slack.
+    pub fn handover_ms(self) -> Option<u64> {
+        match self {
+            Self::LinkRefused => Some(5_000),
+            Self::LinkSilent => Some(15_000),
             _ => None,
         }
+    }
+
+    /// Whether it tests the handover. Such a fault must last longer than most.
+    pub fn tests_handover(self) -> bool {
+        self.handover_ms().is_some()
+            || matches!(self, Self::LinkFlaps | Self::LinksFlapInTurn | Self::RestartWithoutLink)
+    }
+
+    /// Least and most time between two changes of links that flap. In turn, each outlasts the grace of a handover.
+    pub fn flap_ms(self) -> (u64, u64) {
+        if self == Self::LinksFlapInTurn { (1_800, 2_600) } else { (300, 4_000) }
     }
 
     /// Whether the affected node must lose its sessions.

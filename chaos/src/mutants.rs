@@ -82,6 +82,8 @@ const ALL: &[Planted] = &[
     planted(Mutant::AskedNotRecorded, &["I7"], 100, 1),
     planted(Mutant::PerNodeTransactionCache, &["I7"], 100, 10),
     Planted { profile: Profile::Churn, ..planted(Mutant::EndForgotten, &["I7"], 100, 70) },
+    Planted { profile: Profile::Links, ..planted(Mutant::LinkLossIgnored, &["I21"], 50, 1) },
+    Planted { profile: Profile::Links, ..planted(Mutant::HoldDownIgnored, &["I21"], 100, 1) },
     stored(Mutant::TruncateForgotten, &["I9", "I13"], 100, 1),
     stored(Mutant::VoteAfterEmptyStore, &["I9", "I13", "I14", "I1", "panic"], 300, 5),
 ];

@@ -8,7 +8,7 @@ use lyncpin_chaos::sim::batch::run_seed;
 
 #[test]
 fn the_same_seed_is_the_same_run_and_another_one_is_another() {
-    for profile in [Profile::Mixed, Profile::Fence] {
+    for profile in [Profile::Mixed, Profile::Fence, Profile::Links] {
         let (one, two) = (run_seed(11, profile, true), run_seed(11, profile, true));
         assert_eq!(one.run_log.iter().zip(&two.run_log).find(|(one, two)| one != two), None);
         assert_eq!(one.print, two.print);

@@ -1,10 +1,11 @@
-//! I5: the PBX receives a session's services from one owner at a time. An owner that was replaced never acts again.
-//! The same holds for the writers of each record.
+//! I5: the PBX receives a session's services from one owner at a time. An owner that was replaced never acts again,
+//! unless the session is handed back to it. The same holds for the writers of each record.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Breach, Checked};
-use crate::history::{Entry, History, StoreOp, StoreResult, What};
+use crate::fault::Kind;
+use crate::history::{Entry, FaultSeen, History, StoreOp, StoreResult, What};
 
 /// One process of one node: node, and number of its start.
 type Actor = (u32, u32);
@@ -12,6 +13,23 @@ type Actor = (u32, u32);
 /// On a simulated network the former owner may still act this soon after its successor's first act: its commit was
 /// acknowledged before the fence, and the reply was delayed. The margin is that of the failure detector.
 const ON_ITS_WAY_US: u64 = 100_000;
+
+/// A session may start its monitor this long after its switchover.
+const AFTER_SWITCHOVER_US: u64 = 2_000_000;
+/// A link may need this long to return after its fault.
+const BACK_OFF_US: u64 = 15_000_000;
+
+/// Whether another node has a reason to hand its sessions to `node` at this time.
+fn may_get_sessions(history: &History, faults: &[FaultSeen], node: u32, at_us: u64) -> bool {
+    faults.iter().any(|fault| {
+        let loses_link = fault.kind.tests_handover() || fault.kind.loses_links() || fault.kind == Kind::CutPbx;
+        let is_elsewhere = fault.shows_at().iter().any(|other| *other != node);
+        // In a live run, the node exits after its switchover.
+        let is_switchover = fault.kind == Kind::Switchover && history.run.is_simulated;
+        (loses_link && is_elsewhere && fault.contains(at_us, 0, BACK_OFF_US))
+            || (is_switchover && fault.contains(at_us, 0, AFTER_SWITCHOVER_US))
+    })
+}
 
 /// When an actor was first and last seen in a session.
 #[derive(Clone, Copy)]
@@ -24,6 +42,7 @@ pub fn check(history: &History) -> Checked {
     let on_its_way_us = if history.run.is_simulated { ON_ITS_WAY_US } else { 0 };
     let mut sessions: BTreeMap<(&str, Option<&str>), BTreeMap<Actor, Acts>> = BTreeMap::new();
     let (mut observed, mut breaches) = check_writers(history);
+    let faults = history.faults();
     for &Entry { at_us, ref what } in &history.entries {
         let asked = match what {
             What::Asked(asked) => asked,
@@ -36,10 +55,15 @@ pub fn check(history: &History) -> Checked {
         };
         let Some(user) = asked.user.as_deref() else { continue };
         observed += 1;
+        let (actor, is_monitor) = ((asked.node, asked.incarnation), asked.service == "MonitorStart");
+        if is_monitor && may_get_sessions(history, &faults, asked.node, at_us) {
+            for (_, actors) in sessions.iter_mut().filter(|((own, _), _)| *own == user) {
+                actors.remove(&actor);
+            }
+        }
         let actors = sessions.entry((user, asked.session.as_deref())).or_default();
-        let actor = (asked.node, asked.incarnation);
-        // At a switchover the next owner starts its monitor first. The simulation has no switchovers.
-        if asked.service == "MonitorStart" && !history.run.is_simulated && !actors.contains_key(&actor) {
+        // At a switchover the next owner starts its monitor first. That monitor has no session yet.
+        if is_monitor && asked.session.is_none() && !actors.contains_key(&actor) {
             continue;
         }
         let own = actors.entry(actor).or_insert(Acts { first_us: at_us, last_us: at_us });
@@ -88,6 +112,7 @@ fn check_writers(history: &History) -> Checked {
 mod tests {
     use super::check;
     use crate::check::golden::{Golden, broken, holds};
+    use crate::fault::Kind;
     use crate::history::{StoreOp, StoreResult};
 
     #[test]
@@ -116,6 +141,17 @@ mod tests {
         let moved = || prepared().pbx_asked((1, 1), "10001").looked((2, 1), "10001");
         holds(check, &moved());
         broken(check, &moved().monitored((1, 1), "10001"), "MonitorStart for user 10001 came from node 1");
+    }
+
+    #[test]
+    fn a_session_returns_only_from_a_node_that_has_lost_its_link() {
+        let returned = |node| {
+            let moved = Golden::default().pbx_asked((1, 1), "10001").pbx_asked((2, 1), "10001");
+            moved.fault(Kind::LinkRefused, &[node]).monitored((1, 1), "10001").looked((1, 1), "10001")
+        };
+        holds(check, &returned(2));
+        broken(check, &returned(1), "came from node 1");
+        broken(check, &returned(2).pbx_asked((2, 1), "10001"), "came from node 2");
     }
 
     #[test]

@@ -8,6 +8,7 @@ mod damage;
 mod dialog;
 mod durable;
 mod events;
+mod handover;
 pub(crate) mod intruders;
 mod linear;
 mod live;
@@ -31,7 +32,7 @@ use crate::history::{History, What};
 /// The result of checking one invariant.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Finding {
-    /// `I1` to `I20`.
+    /// `I1` to `I21`.
     pub id: String,
     pub title: String,
     /// Number of observations checked; 0: this run does not test the invariant.
@@ -57,7 +58,7 @@ pub(crate) type Checked = (usize, Vec<Breach>);
 
 type Check = (&'static str, &'static str, fn(&History) -> Checked);
 
-const CHECKS: [Check; 20] = [
+const CHECKS: [Check; 21] = [
     ("I1", "a session once acknowledged is never denied, ended or restarted from scratch", sessions::check),
     ("I2", "a call is made once when answered ok, never when refused, at most once when unknown", calls::check),
     ("I3", "each event of the PBX reaches its monitor once and in order, or a later one covers it", events::check),
@@ -78,6 +79,7 @@ const CHECKS: [Check; 20] = [
     ("I18", "such a call can be held, transferred and ended within 5 s, whatever fails", trunk::calls_stay_usable),
     ("I19", "no such call is placed twice", trunk::none_is_placed_twice),
     ("I20", "such a call in set-up may be lost with its node, not by a planned restart", trunk::no_set_up_is_lost),
+    ("I21", "the node that reaches the PBX gets sessions and sign-ins in time, and none flaps", handover::check),
 ];
 
 /// How long the machine itself was stalled between these two times. A stall is recorded at its end.

@@ -32,12 +32,12 @@ pub struct Recovery {
     pub worst: Option<(String, u64)>,
 }
 
-/// Times of the responses to each probing user. A refusal by the PBX (status 0) is a response, too.
-fn answers(history: &History) -> BTreeMap<&str, Vec<u64>> {
+/// Times of the responses to each probing user. `with_refusals`: a refusal by the PBX (status 0) counts, too.
+fn answers(history: &History, with_refusals: bool) -> BTreeMap<&str, Vec<u64>> {
     let mut answers: BTreeMap<&str, Vec<u64>> =
         history.run.probers.iter().map(|user| (user.as_str(), Vec::new())).collect();
     for (at_us, operation) in history.operations() {
-        if matches!(&operation.result, Done::Ok | Done::Failed(0, _))
+        if (operation.result == Done::Ok || (with_refusals && matches!(&operation.result, Done::Failed(0, _))))
             && let Some(times) = answers.get_mut(operation.user.as_str())
         {
             times.push(at_us);
@@ -73,12 +73,12 @@ fn usual_ms(history: &History) -> u64 {
         let calm: Vec<u64> = times.iter().copied().filter(|at| (from_us..to_us).contains(at)).collect();
         calm.windows(2).map(|pair| pair[1] - pair[0]).max()
     };
-    answers(history).values().filter_map(calm).max().unwrap_or(0) / 1000
+    answers(history, true).values().filter_map(calm).max().unwrap_or(0) / 1000
 }
 
 /// One result for each fault, in the order of their start.
 pub fn recoveries(history: &History) -> Vec<Recovery> {
-    let answers = answers(history);
+    let (answers, successes) = (answers(history, true), answers(history, false));
     let faults = history.faults();
     // After this phase starts, users end their calls and the views are compared: no more probing.
     let end_us = history.phase_at(Phase::Healing).or(history.entries.last().map(|entry| entry.at_us)).unwrap_or(0);
@@ -88,6 +88,8 @@ pub fn recoveries(history: &History) -> Vec<Recovery> {
         let pause = |(user, times): (&&str, &Vec<u64>)| {
             longest_pause(times, fault, next_us, end_us).map(|(us, at)| (us, at, (*user).to_owned()))
         };
+        // A node without a link refuses at once, and its users have no phone.
+        let answers = if fault.kind.tests_handover() { &successes } else { &answers };
         let mut pauses: Vec<(u64, u64, String)> = answers.iter().filter_map(pause).collect();
         pauses.sort();
         let at = |percent: usize| match pauses.len() {
@@ -96,6 +98,7 @@ pub fn recoveries(history: &History) -> Vec<Recovery> {
         };
         let stalled_ms =
             pauses.last().map_or(0, |(us, at_us, _)| stalled_us(history, at_us.saturating_sub(*us), *at_us) / 1000);
+        let with_slack = || fault.kind.goal_ms().map(|goal_ms| (goal_ms + usual_ms) * slack);
         Recovery {
             fault: fault.fault,
             kind: fault.kind,
@@ -106,7 +109,7 @@ pub fn recoveries(history: &History) -> Vec<Recovery> {
             p99_ms: at(99),
             max_ms: at(100),
             goal_ms: fault.kind.goal_ms(),
-            limit_ms: fault.kind.goal_ms().map(|goal_ms| (goal_ms + usual_ms) * slack + stalled_ms),
+            limit_ms: fault.kind.handover_ms().or_else(with_slack).map(|limit_ms| limit_ms + stalled_ms),
             worst: pauses.last().map(|(_, at, user)| (user.clone(), *at)),
         }
     };

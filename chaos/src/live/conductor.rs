@@ -45,7 +45,7 @@ impl Conductor {
     /// Makes one run. All its files are in `folder`, which no other run uses.
     pub async fn lead(live: &Live, name: &str, seed: u64, folder: &Path) -> Result<Verdict, LiveError> {
         let scenario = scenario(name).ok_or_else(|| LiveError::NoScenario(name.to_owned()))?;
-        let plan = Plan::draw(scenario, seed, live.faults_s * 1000);
+        let plan = Plan::draw(scenario, seed, (live.faults_s * 1000).max(scenario.length_min_ms()));
         std::fs::create_dir_all(folder)?;
         let folder = folder.canonicalize()?;
         let recorder = Recorder::new();
@@ -63,6 +63,7 @@ impl Conductor {
             has_branch: scenario.has_branch(),
             has_presence: scenario.has_presence(),
             has_trunk: scenario.has_trunk(),
+            has_default_heartbeat: scenario.tests_handover(),
             needs_shim: plan.has(&[Kind::DiskSlow, Kind::FsyncLies]),
             needs_clock: plan.has(&[Kind::ClockJump, Kind::ClockRate]),
             head_timeout_s,
@@ -85,6 +86,9 @@ impl Conductor {
         let asterisk = conductor.site.asterisk.clone();
         let population = Population::new(live.users as usize, asterisk, way, recorder.clone()).await?;
         let mut workload = Workload::new(&population, live.ease, recorder.clone(), conductor.site.pbx_control()?);
+        if scenario.has_sign_ins() {
+            workload.add_sign_ins();
+        }
         let slack = live.slack.unwrap_or(Live::SLACK);
         let mut options = options_of(&plan, conductor.site.balancer.name(), has_world);
         options.insert(PRODUCT.to_owned(), build);

@@ -34,6 +34,7 @@ pub struct Addresses {
     pub trusted: Vec<String>,
     /// The PBX links of each data node.
     pub links: Vec<Vec<SocketAddr>>,
+    pub has_default_heartbeat: bool,
     /// The Asterisk of the branch office.
     pub asterisk: Option<String>,
     /// The sections of both nodes for a contact centre and a Lync pool.
@@ -68,7 +69,11 @@ pub fn write(folder: &Path, users: usize, addresses: &Addresses) -> Result<(), L
             );
         }
         if let Some(links) = addresses.links.get(node as usize - 1) {
-            text += &csta_links(links, "");
+            text += &match addresses.has_default_heartbeat {
+                // With the default back-off, a link would not be back before the next fault.
+                true => csta_links(links, "").replace("heartbeat_s = 1", "backoff_max_ms = 1000"),
+                false => csta_links(links, ""),
+            };
             text += &addresses.asterisk.as_deref().map(branch_link).unwrap_or_default();
             text += addresses.presence.as_deref().unwrap_or_default();
             text += addresses.trunk.get(node as usize - 1).map_or("", String::as_str);

@@ -20,7 +20,7 @@ use super::storm::Storm;
 use super::switch::{Action, Match};
 use super::undo::{Undo, disk, network};
 use super::upgrade::{self, Replacement};
-use super::{LiveError, config, damage, hostile, network, presence_faults, shell};
+use super::{LiveError, config, damage, hostile, link_faults, network, presence_faults, shell};
 use crate::fault::Kind;
 use crate::history::{FaultTurn, What};
 use crate::random::Rng;
@@ -140,7 +140,10 @@ impl Injection {
             }
             Kind::CutOneWay => self.rules(site, vec![one_way(port, other)], &Action::Drop)?,
             Kind::Isolate | Kind::CutWitness => self.rules(site, all_of(port).to_vec(), &Action::Drop)?,
-            Kind::CutPbx => {
+            Kind::LinkRefused | Kind::LinkFlaps | Kind::LinksFlapInTurn | Kind::RestartWithoutLink => {
+                (self.proof, self.undo) = link_faults::inject(site, self.kind, node, rng).await?;
+            }
+            Kind::CutPbx | Kind::LinkSilent => {
                 let [mut out, mut back] = all_of(port);
                 (out.address, back.address) = (network::phone_systems(), network::phone_systems());
                 self.rules(site, vec![out, back], &Action::Drop)?;

@@ -15,6 +15,7 @@ mod event_relay;
 mod hostile;
 mod inject;
 mod intrusion;
+mod link_faults;
 mod load;
 mod network;
 mod observer;

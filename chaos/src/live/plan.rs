@@ -71,6 +71,11 @@ scenarios! {
         (Upgrade, Next), (UpgradeCut, Next), (Kill, Owner), (RollBack, Next), (RollBack, Next)];
     "partitions", "both ways, one node from all others, the witness", [(CutBoth, Owner), (Isolate, Owner), (CutWitness, Witness)];
     "pbx-cut", "the PBX cannot be reached from the owner", [(CutPbx, Owner)];
+    "link-refused", "the PBX closes and refuses the owner's links, later those of the other node", [(LinkRefused, Owner), (LinkRefused, Owner)];
+    "link-silent", "all packets between the owner and the PBX are lost, with the default heartbeat", [(LinkSilent, Owner)];
+    "link-sign-ins", "many users sign in while the owner has no link; then the other node is restarted without one", [
+        (LinkRefused, Owner), (RestartWithoutLink, Owner)];
+    "link-flaps", "the owner's links flap; then those of both nodes fail in turn", [(LinkFlaps, Owner), (LinksFlapInTurn, Owner)];
     "weather", "packets are delayed, lost, overtaken and doubled", [(Delay, Owner), (Loss, Owner), (Reorder, Owner), (Duplicate, Owner)];
     "old-packets", "the owner's packets are held until another node has taken over", [(HoldOld, Owner), (HoldOld, Owner)];
     "resets", "all TCP connections of a node are reset", [(Reset, Owner), (Reset, Standby)];
@@ -151,6 +156,27 @@ impl Scenario {
     /// Whether it starts with the previous version, which `--previous` must name.
     pub fn needs_previous(&self) -> bool {
         self.faults.iter().any(|(kind, _)| kind.replaces_program())
+    }
+
+    /// Whether its links have the default heartbeat, for which the times of a handover hold.
+    pub fn tests_handover(&self) -> bool {
+        self.faults.iter().any(|(kind, _)| kind.tests_handover())
+    }
+
+    /// The least time for its faults. Each lasts 45 % of its share or more, and must outlast the handover.
+    pub fn length_min_ms(&self) -> u64 {
+        let share_ms = |(kind, _): &(Kind, Target)| match kind {
+            Kind::LinkSilent => 36_000,
+            Kind::LinksFlapInTurn => 24_000,
+            kind if kind.tests_handover() => 16_000,
+            _ => 0,
+        };
+        self.faults.iter().map(share_ms).max().unwrap_or(0) * self.faults.len() as u64
+    }
+
+    /// Whether the users without a task sign out and in again.
+    pub fn has_sign_ins(&self) -> bool {
+        self.name == "link-sign-ins"
     }
 
     /// Whether the pair also serves a branch office with an Asterisk.

@@ -47,6 +47,8 @@ pub struct SiteOptions {
     pub has_presence: bool,
     /// Include a trunk between a Mediation Server and a phone system.
     pub has_trunk: bool,
+    /// The links to the PBX have the default heartbeat, not one of a second.
+    pub has_default_heartbeat: bool,
     /// Preload an fsync that can lie or be slow.
     pub needs_shim: bool,
     /// Preload a clock that can be changed.
@@ -121,6 +123,7 @@ impl Site {
             pair,
             trusted,
             links,
+            has_default_heartbeat: options.has_default_heartbeat,
             asterisk: asterisk.as_ref().map(|asterisk| asterisk.host().to_owned()),
             presence: presence.as_ref().map(|lab| lab.sections(&folder)).transpose()?,
             trunk: trunk.iter().flat_map(|lab| [0, 1].map(|node| lab.sides.section(node))).collect(),

@@ -35,6 +35,8 @@ pub enum Undo {
     Balancer,
     BalancerContinue,
     Pbx(Vec<Request>),
+    /// Refuses links again and again, until it is stopped.
+    Flapping(JoinHandle<()>),
 }
 
 impl Undo {
@@ -100,6 +102,12 @@ impl Undo {
             Self::Clock(node) => std::fs::write(control_file(&site.folder, "clock", node), "+0")?,
             Self::Balancer => site.balancer.process.start()?,
             Self::BalancerContinue => site.balancer.process.signal("CONT")?,
+            Self::Flapping(task) => {
+                task.abort();
+                // Err: it was aborted, as intended.
+                let _ = task.await;
+                site.pbx.control(Request::Heal { link: None }).await;
+            }
             Self::Pbx(requests) => {
                 for request in requests {
                     site.pbx.control(request).await;

@@ -49,6 +49,11 @@ impl Workload {
         Self { mix: mix_of(users.len()), users, branch, recorder, callers, tasks: JoinSet::new() }
     }
 
+    /// The users without a task sign out and in again, too. Call it before the start.
+    pub fn add_sign_ins(&mut self) {
+        self.mix.churners += self.users.len().saturating_sub(self.mix.busy());
+    }
+
     /// The users whose pauses are measured.
     pub fn probers(&self) -> Vec<String> {
         self.users[..self.mix.asking].iter().map(|user| device_of(user.name())).collect()

@@ -3,11 +3,14 @@
 use std::rc::Rc;
 use std::time::Duration;
 
+use lyncpin::actor::failover::switchover;
 use lyncpin_cluster::mutant::{Mutant, mutant};
 use lyncpin_cluster::wire::StopNotice;
 use tokio::task::spawn_local;
 use tokio::time::sleep;
 
+use super::host::voter;
+use super::pbx::Way;
 use super::plan::{ALL, DATA, Fault, Planned};
 use super::random;
 use super::run::World;
@@ -30,8 +33,11 @@ impl Fault {
             Self::LyingDisk { node } => (Kind::FsyncLies, vec![node]),
             Self::LostDisk { node } => (Kind::Wipe, vec![node]),
             Self::Switchover => (Kind::Switchover, DATA.to_vec()),
-            Self::LinkLost { node } => (Kind::CutPbx, vec![node]),
-            Self::CutLog { .. } => return None,
+            Self::LinkLost { node } => (Kind::LinkRefused, vec![node]),
+            Self::LinkSilent { node } => (Kind::LinkSilent, vec![node]),
+            Self::LinkFlaps { node } => (Kind::LinkFlaps, vec![node]),
+            Self::LinksFlapInTurn { .. } => (Kind::LinksFlapInTurn, DATA.to_vec()),
+            Self::CutLog { .. } | Self::LeaderMoves => return None,
         };
         Some((kind, nodes.into_iter().map(|node| node as u32).collect()))
     }
@@ -88,8 +94,15 @@ impl World {
                 sleep(lasts).await;
                 return self.net.release(leader, 3 - leader);
             }
-            Fault::LinkLost { node } => return self.pbx.cut(node),
+            Fault::LinkLost { node } => return self.break_link(node, Way::Refused, lasts).await,
+            Fault::LinkSilent { node } => return self.break_link(node, Way::Silent, lasts).await,
+            Fault::LinkFlaps { node } => return self.flap(Kind::LinkFlaps, node, lasts).await,
+            Fault::LinksFlapInTurn { node } => return self.flap(Kind::LinksFlapInTurn, node, lasts).await,
             Fault::Switchover => return self.switch_over().await,
+            Fault::LeaderMoves => {
+                self.move_leadership().await;
+                return;
+            }
             Fault::CutLog { node } => {
                 let asked = self.machine(node).borrow().ask(|running| async move {
                     // Err: it has stopped.
@@ -156,14 +169,27 @@ impl World {
     }
 
     async fn switch_over(&self) {
-        let Some(leader) = self.leader() else { return };
+        let Some((from, to)) = self.move_leadership().await else { return };
+        let Some(node) = self.gateways.node(from) else { return };
+        let asked = self.machine(from).borrow().ask(move |_| async move {
+            // Err: there is no leader yet, and the sessions stay.
+            let _ = node.records.store().catch_up().await;
+            switchover::hand_over(&node, &voter(to).name, || true).await.moved
+        });
+        let moved = asked.await;
+        log_line!(self.run_log, "node {from} has switched over: {moved:?} sessions");
+    }
+
+    /// Returns the former leader and its successor.
+    async fn move_leadership(&self) -> Option<(u64, u64)> {
+        let leader = self.leader()?;
         let successor = if leader == 1 { 2 } else { 1 };
         let to = self.machine(successor).borrow().id;
         let asked = self.machine(leader).borrow().ask(move |running| async move {
             // Err: it no longer leads.
             let _ = running.replica.raft().trigger().transfer_leader(to).await;
         });
-        asked.await;
+        asked.await.map(|()| (leader, successor))
     }
 
     pub(super) fn heal(&self) {

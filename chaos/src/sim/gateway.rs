@@ -7,6 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::BoxFuture;
+use lyncpin::actor::failover::handover;
 use lyncpin::actor::failover::takeover::{self, Stopped};
 use lyncpin::actor::flow::connection;
 use lyncpin::actor::node::links::Links;
@@ -28,7 +29,7 @@ use tokio::task::spawn_local;
 use tokio::time::Instant;
 
 use super::host::{Running, voter};
-use super::link::{self, Link};
+use super::link;
 use super::net::{Answer, Net, Question, machine_of};
 use super::pbx::{Origin, Pbx};
 use super::plan::DATA;
@@ -70,7 +71,8 @@ impl Gateways {
         let links = Links::new([(link::NAME.to_owned(), None)]).expect("one link is allowed");
         let alone = Node::new(self.rules.clone(), self.clock, records, links, self.connect(machine));
         let node = Arc::new(Node { peers: Some(peers.clone()), ..alone });
-        Link::start_at(node.clone(), self.pbx.clone(), origin);
+        link::start(&node, self.pbx.port.clone(), origin);
+        spawn_local(handover::run(node.clone()));
         let (_until_exit, stop) = StopSignal::new();
         spawn_local(session::supervisor::install(&node, vec![Executor::Local]).run(stop));
         self.nodes.borrow_mut().insert(machine, node.clone());

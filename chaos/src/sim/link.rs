@@ -1,208 +1,135 @@
-//! A node's CTI link to the simulated PBX. It has no wire protocol, and recovers all sessions at once.
+//! The way from the product's link actor to the simulated PBX: a driver and a connection without a wire protocol.
+//!
+//! Messages wait as values in a [`Wire`]. The connection carries one byte for each.
 
-use std::collections::BTreeMap;
-use std::sync::Arc;
-use std::time::Duration;
+use std::collections::VecDeque;
+use std::io;
+use std::pin::Pin;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::task::{Context, Poll, ready};
 
-use actix::{Actor, Addr, AsyncContext, Context, Handler, Message, Recipient};
-use lyncpin::actor::messages::{AskCentre, Bind, FromLink, HasCalls, Invoke, Lease, Prepare, Recovered, Unbind};
+use actix::Actor;
+use lyncpin::actor::link::LinkActor;
 use lyncpin::actor::node::Node;
-use lyncpin::actor::node::link_status::{AskStatus, LinkStatus};
-use lyncpin::actor::node::links::{LinkEntry, LinkMail};
 use lyncpin::actor::record;
-use lyncpin::csta::{Outcome, Service};
-use lyncpin::id::SessionId;
-use lyncpin::machine::service_request::{LinkFailed, ServiceId};
+use lyncpin::config::Cti;
+use lyncpin::csta::Service;
+use lyncpin::cti::{BoxedStream, Connecting, CtiAddress, Driver, EncodeError, LinkBroken, Output};
+use lyncpin::id::{Moment, SessionId};
+use lyncpin::machine::link::{LinkRequest, Received, Ticket};
 use lyncpin::machine::session::Session;
-use tokio::task::spawn_local;
-use tokio::time::sleep;
+use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 
-use super::pbx::{FromPbx, LinkSender, Origin, Pbx};
-use super::random;
+use super::pbx::{Caller, Connection, Origin, Port, ToPbx};
 
 pub const NAME: &str = "cm1";
-const MAILBOX_MAX: usize = 4_096;
 
-pub struct Link {
-    node: Arc<Node>,
-    entry: Arc<LinkEntry>,
-    /// `None`: the link is down.
-    sender: Option<LinkSender>,
-    generation: u64,
-    bound: BTreeMap<SessionId, Bound>,
-    /// Services that the PBX has not answered, by ticket.
-    pending: BTreeMap<u64, (SessionId, ServiceId)>,
-    last_ticket: u64,
-    /// By cross-reference id.
-    monitors: BTreeMap<String, SessionId>,
-}
-
-struct Bound {
-    inbox: Recipient<FromLink>,
-    device: String,
-}
-
-enum Connection {
-    Opened(LinkSender),
-    Received(FromPbx),
-    Closed,
-}
-
-impl Message for Connection {
-    type Result = ();
-}
-
-impl Link {
-    /// Starts the link on the node's task set, and registers it.
-    pub fn start_at(node: Arc<Node>, pbx: Pbx, origin: Origin) {
-        let entry = node.links.by_name(NAME).expect("the node has this link").clone();
-        let (bound, pending, monitors) = Default::default();
-        let link =
-            Self { node, entry: entry.clone(), sender: None, generation: 0, bound, pending, last_ticket: 0, monitors };
-        let address = link.start();
-        entry.register(Arc::new(LinkMail {
-            bind: address.clone().recipient(),
-            prepare: address.clone().recipient(),
-            unbind: address.clone().recipient(),
-            invoke: address.clone().recipient(),
-            recovered: address.clone().recipient(),
-            has_calls: address.clone().recipient(),
-            status: address.clone().recipient(),
-            lease: address.clone().recipient(),
-            centre: address.clone().recipient(),
-        }));
-        spawn_local(stay_connected(address, pbx, origin));
-    }
-
-    fn state(&self) -> FromLink {
-        self.sender.as_ref().map_or(FromLink::Down, |_| FromLink::Up { generation: self.generation })
-    }
-
-    fn deliver(&self, session: &SessionId, message: FromLink) {
-        if let Some(bound) = self.bound.get(session) {
-            bound.inbox.do_send(message);
+/// Starts a link on the node's task set. Its heartbeat is the default; its other times are those of a run.
+pub fn start(node: &Arc<Node>, port: Port, origin: Origin) {
+    let request_timeout_ms = node.rules.load().request_timeout_ms;
+    let (connect_timeout_ms, backoff_min_ms, backoff_max_ms) = (request_timeout_ms, 200, 400);
+    let config = Cti {
+        name: NAME.to_owned(),
+        request_timeout_ms,
+        connect_timeout_ms,
+        backoff_min_ms,
+        backoff_max_ms,
+        ..Cti::default()
+    };
+    let wire = Wire::default();
+    let connector = {
+        let wire = wire.clone();
+        move |_: &CtiAddress| -> Connecting {
+            let (opening, wire) = (port.open(origin), wire.clone());
+            Box::pin(async move {
+                let connection = opening.await.map_err(|_| io::ErrorKind::ConnectionRefused)?;
+                Ok(Box::new(Stream { connection, wire }) as BoxedStream)
+            })
         }
-    }
-
-    fn settle(&mut self, ticket: u64, result: Result<Outcome, LinkFailed>) {
-        let Some((session, ask)) = self.pending.remove(&ticket) else { return };
-        if let Ok(Outcome::MonitorStart { xref, .. }) = &result {
-            self.monitors.insert(xref.clone(), session.clone());
-        }
-        self.deliver(&session, FromLink::Settled { ask, result });
-    }
-
-    fn set_sender(&mut self, sender: Option<LinkSender>) {
-        self.entry.set_up(sender.is_some());
-        self.sender = sender;
-        self.bound.values().for_each(|bound| bound.inbox.do_send(self.state()));
-    }
-}
-
-async fn stay_connected(link: Addr<Link>, pbx: Pbx, origin: Origin) {
-    loop {
-        let (sender, mut received) = pbx.open(origin);
-        let probe = format!("features@{}", origin.incarnation);
-        sender.ask(0, &probe, &probe, Service::GetCstaFeatures { line: None });
-        link.do_send(Connection::Opened(sender));
-        while let Some(message) = received.recv().await {
-            link.do_send(Connection::Received(message));
-        }
-        link.do_send(Connection::Closed);
-        sleep(Duration::from_millis(random::within(50..300))).await;
-    }
-}
-
-impl Actor for Link {
-    type Context = Context<Self>;
-
-    fn started(&mut self, ctx: &mut Context<Self>) {
-        ctx.set_mailbox_capacity(MAILBOX_MAX);
-    }
-}
-
-impl Handler<Connection> for Link {
-    type Result = ();
-
-    fn handle(&mut self, connection: Connection, _: &mut Context<Self>) {
-        match connection {
-            Connection::Opened(sender) => {
-                self.generation += 1;
-                self.set_sender(Some(sender));
-            }
-            Connection::Received(FromPbx::Outcome { outcome: Outcome::GetCstaFeatures { features }, .. }) => {
-                self.entry.set_features(Some(Arc::new(features)));
-            }
-            Connection::Received(FromPbx::Outcome { ticket, outcome }) => self.settle(ticket, Ok(outcome)),
-            Connection::Received(FromPbx::Event(event)) => {
-                if let Some(session) = self.monitors.get(&event.xref) {
-                    self.deliver(session, FromLink::Event(event));
-                }
-            }
-            Connection::Closed => {
-                self.monitors.clear();
-                while let Some(ticket) = self.pending.keys().next().copied() {
-                    self.settle(ticket, Err(LinkFailed::Lost));
-                }
-                self.set_sender(None);
+    };
+    let name_caller = {
+        let (wire, records) = (wire.clone(), node.records.clone());
+        move |_, session: &SessionId| {
+            let record = records.load::<Session>(&record::key(session)).ok().flatten();
+            if let Some(ToPbx::Service { caller, .. }) = wire.lock().outgoing.back_mut() {
+                *caller = record.map(|it| Caller { session: session.to_string(), device: it.value.appearance.device });
             }
         }
+    };
+    let entry = node.links.by_name(NAME).expect("the node has this link").clone();
+    let link = LinkActor::new(config, Box::new(wire), Arc::new(connector)).on_sent(Box::new(name_caller));
+    link.start_in(node, entry, Actor::start);
+}
+
+/// The messages between the driver and the present connection. Clones share them.
+#[derive(Clone, Default)]
+struct Wire(Arc<Mutex<Queues>>);
+
+#[derive(Default)]
+struct Queues {
+    outgoing: VecDeque<ToPbx>,
+    incoming: VecDeque<Received>,
+}
+
+impl Wire {
+    fn lock(&self) -> MutexGuard<'_, Queues> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn write(&self, message: ToPbx) -> Result<Vec<Output>, EncodeError> {
+        self.lock().outgoing.push_back(message);
+        Ok(vec![Output::Write(vec![0])])
     }
 }
 
-impl Handler<Bind> for Link {
-    type Result = ();
-
-    fn handle(&mut self, Bind { session, inbox, .. }: Bind, _: &mut Context<Self>) {
-        let Ok(Some(record)) = self.node.records.load::<Session>(&record::key(&session)) else { return };
-        inbox.do_send(self.state());
-        self.bound.insert(session, Bound { inbox, device: record.value.appearance.device.to_string() });
+impl Driver for Wire {
+    /// The PBX sends nothing before the log-in.
+    fn connected(&mut self) {
+        *self.lock() = Queues::default();
     }
+
+    fn received(&mut self, bytes: &[u8], _: Moment) -> Result<Vec<Output>, LinkBroken> {
+        Ok(self.lock().incoming.drain(..bytes.len()).map(Output::Received).collect())
+    }
+
+    fn send_own(&mut self, request: LinkRequest, _: Moment) -> Result<Vec<Output>, EncodeError> {
+        self.write(ToPbx::Own(request))
+    }
+
+    fn send(&mut self, ticket: Ticket, service: &Service, _: Moment) -> Result<Vec<Output>, EncodeError> {
+        self.write(ToPbx::Service { ticket, service: service.clone(), caller: None })
+    }
+
+    /// The link ignores the answer to a ticket that it has settled.
+    fn abandon(&mut self, _: Ticket, _: Moment) {}
 }
 
-impl Handler<Unbind> for Link {
-    type Result = ();
-
-    fn handle(&mut self, Unbind { session }: Unbind, _: &mut Context<Self>) {
-        self.bound.remove(&session);
-        self.monitors.retain(|_, owner| *owner != session);
-    }
+struct Stream {
+    connection: Connection,
+    wire: Wire,
 }
 
-impl Handler<Invoke> for Link {
-    type Result = ();
-
-    fn handle(&mut self, Invoke { session, ask, service, deadline_ms }: Invoke, ctx: &mut Context<Self>) {
-        let Some(bound) = self.bound.get(&session) else { return };
-        let Some(sender) = self.sender.as_ref().filter(|_| self.node.may_act()) else {
-            return self.deliver(&session, FromLink::Settled { ask, result: Err(LinkFailed::NotSent) });
-        };
-        self.last_ticket += 1;
-        let ticket = self.last_ticket;
-        sender.ask(ticket, session.as_str(), &bound.device, service);
-        self.pending.insert(ticket, (session, ask));
-        ctx.run_later(Duration::from_millis(deadline_ms), move |link, _| {
-            link.settle(ticket, Err(LinkFailed::TimedOut))
-        });
-    }
-}
-
-impl Handler<AskStatus> for Link {
-    type Result = LinkStatus;
-
-    fn handle(&mut self, _: AskStatus, _: &mut Context<Self>) -> LinkStatus {
-        LinkStatus { name: NAME.to_owned(), generation: self.generation, ..LinkStatus::default() }
-    }
-}
-
-/// Messages that make no difference to this link.
-macro_rules! ignore {
-    ($($message:ty),*) => {$(
-        impl Handler<$message> for Link {
-            type Result = ();
-
-            fn handle(&mut self, _: $message, _: &mut Context<Self>) {}
+impl AsyncRead for Stream {
+    fn poll_read(mut self: Pin<&mut Self>, cx: &mut Context<'_>, buffer: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
+        if let Some(received) = ready!(self.connection.received.poll_recv(cx)) {
+            self.wire.lock().incoming.push_back(received);
+            buffer.put_slice(&[0]);
         }
-    )*};
+        Poll::Ready(Ok(()))
+    }
 }
-ignore!(Prepare, Recovered, HasCalls, Lease, AskCentre);
+
+impl AsyncWrite for Stream {
+    fn poll_write(self: Pin<&mut Self>, _: &mut Context<'_>, bytes: &[u8]) -> Poll<io::Result<usize>> {
+        self.wire.lock().outgoing.drain(..bytes.len()).for_each(|message| self.connection.send(message));
+        Poll::Ready(Ok(bytes.len()))
+    }
+
+    fn poll_flush(self: Pin<&mut Self>, _: &mut Context<'_>) -> Poll<io::Result<()>> {
+        Poll::Ready(Ok(()))
+    }
+
+    fn poll_shutdown(self: Pin<&mut Self>, _: &mut Context<'_>) -> Poll<io::Result<()>> {
+        Poll::Ready(Ok(()))
+    }
+}

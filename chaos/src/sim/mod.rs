@@ -2,8 +2,9 @@
 //! checkers that judge the recorded history.
 //!
 //! Nothing here waits for real time, opens a file or a socket, or uses randomness of the operating system.
-//! A node runs the product's own code: flows, router, session actors and takeover, above the cluster's replica, log,
-//! failure detector and watchdog. Network, disks, front end, CTI link and phone system are simulated.
+//! A node runs the product's own code: flows, router, session actors, link actor, takeover, switchover and handover,
+//! above the cluster's replica, log, failure detector and watchdog. Network, disks, front end, the link's driver and
+//! the phone system are simulated.
 
 pub mod batch;
 pub mod cli;
@@ -13,6 +14,7 @@ mod gateway;
 mod healing;
 pub mod host;
 mod link;
+mod link_faults;
 pub mod net;
 mod node_log;
 mod notes;

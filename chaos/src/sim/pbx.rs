@@ -9,10 +9,12 @@ use std::time::Duration;
 
 use lyncpin::csta::{Event, EventBody, LocalState, MonitorObject, Outcome, Service};
 use lyncpin::lab::pbx::{Due, Model, ModelOptions};
-use tokio::sync::mpsc;
+use lyncpin::machine::link::{LinkRequest, Received, SystemStatus, Ticket};
+use tokio::sync::{mpsc, oneshot};
 use tokio::time::{Instant, sleep_until};
 
 use super::notes::Notes;
+use super::plan::DATA;
 use super::random;
 use super::run_log::{RunLog, log_line};
 use crate::history::{Asked, What};
@@ -25,28 +27,58 @@ pub struct Origin {
     pub incarnation: u64,
 }
 
-/// A message from the PBX on a link.
-pub enum FromPbx {
-    Outcome { ticket: u64, outcome: Outcome },
-    Event(Event),
+/// A message from a node on a link.
+pub enum ToPbx {
+    Own(LinkRequest),
+    /// `caller`: `None` for a service of the link itself.
+    Service {
+        ticket: Ticket,
+        service: Service,
+        caller: Option<Caller>,
+    },
+}
+
+/// The session that sends a service.
+pub struct Caller {
+    pub session: String,
+    pub device: String,
+}
+
+/// The network between one machine and the PBX.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Way {
+    #[default]
+    Open,
+    /// Connections are closed and refused. Messages on their way may arrive or not.
+    Refused,
+    /// All packets are lost. TCP sends them again when the way opens, unless the node has closed the connection.
+    Silent,
 }
 
 enum Post {
-    Open { link: u64, origin: Origin, back: mpsc::UnboundedSender<FromPbx> },
-    Ask { link: u64, origin: Origin, ticket: u64, session: String, device: String, service: Service, sent: Instant },
-    Cut { machine: u64 },
+    Open { origin: Origin, port: Port, opened: oneshot::Sender<Connection> },
+    Send(Sent),
+    Close { link: u64 },
+    SetWay { machine: u64, way: Way },
+}
+
+struct Sent {
+    link: u64,
+    origin: Origin,
+    at: Instant,
+    message: ToPbx,
 }
 
 enum Scheduled {
-    Arrives { origin: Origin, link: u64, ticket: u64, session: String, device: String, service: Service, sent: Instant },
-    Returns { link: u64, what: FromPbx },
+    Arrives(Sent),
+    Returns { link: u64, what: Received },
     Due(Due),
 }
 
 /// Clones share the PBX.
 #[derive(Clone)]
 pub struct Pbx {
-    post: mpsc::UnboundedSender<Post>,
+    pub port: Port,
     state: Rc<RefCell<State>>,
 }
 
@@ -56,6 +88,10 @@ struct State {
     /// By cross-reference id.
     monitors: BTreeMap<String, Monitor>,
     links: BTreeMap<u64, Link>,
+    /// By machine.
+    ways: BTreeMap<u64, Way>,
+    /// Attempts to connect over a silent way.
+    unanswered: Vec<oneshot::Sender<Connection>>,
     next_xref: u64,
     next_link: u64,
     takes_ms: Range<u64>,
@@ -69,26 +105,51 @@ struct Monitor {
 
 struct Link {
     machine: u64,
-    back: mpsc::UnboundedSender<FromPbx>,
+    back: mpsc::UnboundedSender<Received>,
     /// A stream keeps its order.
     last_in: Instant,
     last_out: Instant,
+    /// Messages that wait while the way is silent.
+    held_in: Vec<Sent>,
+    held_out: Vec<Received>,
 }
 
-/// A node's end of a link.
+/// The PBX's address, which any thread may hold.
 #[derive(Clone)]
-pub struct LinkSender {
-    post: mpsc::UnboundedSender<Post>,
-    id: u64,
-    origin: Origin,
+pub struct Port(mpsc::UnboundedSender<Post>);
+
+impl Port {
+    /// `Err`: the connection is refused.
+    pub fn open(&self, origin: Origin) -> oneshot::Receiver<Connection> {
+        let (opened, opening) = oneshot::channel();
+        self.post(Post::Open { origin, port: self.clone(), opened });
+        opening
+    }
+
+    fn post(&self, post: Post) {
+        // Err: the run is over.
+        let _ = self.0.send(post);
+    }
 }
 
-impl LinkSender {
-    pub fn ask(&self, ticket: u64, session: &str, device: &str, service: Service) {
-        let (link, origin, sent) = (self.id, self.origin, Instant::now());
-        let post = Post::Ask { link, origin, ticket, session: session.into(), device: device.into(), service, sent };
-        // Err: the run is over.
-        let _ = self.post.send(post);
+/// A node's end of a link. Dropping it closes the link.
+pub struct Connection {
+    port: Port,
+    link: u64,
+    origin: Origin,
+    /// Ends when the PBX has closed the link.
+    pub received: mpsc::UnboundedReceiver<Received>,
+}
+
+impl Connection {
+    pub fn send(&self, message: ToPbx) {
+        self.port.post(Post::Send(Sent { link: self.link, origin: self.origin, at: Instant::now(), message }));
+    }
+}
+
+impl Drop for Connection {
+    fn drop(&mut self) {
+        self.port.post(Post::Close { link: self.link });
     }
 }
 
@@ -111,32 +172,22 @@ impl Pbx {
             notes,
             monitors: BTreeMap::new(),
             links: BTreeMap::new(),
+            ways: BTreeMap::new(),
+            unanswered: Vec::new(),
             next_xref: 1,
             next_link: 1,
             takes_ms,
             run_log,
         }));
-        (Self { post, state: state.clone() }, work(state, posted))
+        (Self { port: Port(post), state: state.clone() }, work(state, posted))
     }
 
-    /// Opens a link. Its receiver is closed when the link is lost.
-    pub fn open(&self, origin: Origin) -> (LinkSender, mpsc::UnboundedReceiver<FromPbx>) {
-        let id = {
-            let mut state = self.state.borrow_mut();
-            state.next_link += 1;
-            state.next_link
-        };
-        let (sender, back) = mpsc::unbounded_channel();
-        let _ = self.post.send(Post::Open { link: id, origin, back: sender });
-        (LinkSender { post: self.post.clone(), id, origin }, back)
-    }
-
-    /// The links of this machine are lost. Messages on their way may arrive or not.
-    pub fn cut(&self, machine: u64) {
-        let _ = self.post.send(Post::Cut { machine });
+    pub fn set_way(&self, machine: u64, way: Way) {
+        self.port.post(Post::SetWay { machine, way });
     }
 
     pub fn stop_faults(&self) {
+        DATA.into_iter().for_each(|machine| self.set_way(machine, Way::Open));
         self.state.borrow_mut().takes_ms = 1..5;
     }
 
@@ -181,59 +232,103 @@ impl State {
         Duration::from_millis(random::within(self.takes_ms.clone()))
     }
 
+    fn way(&self, machine: u64) -> Way {
+        self.ways.get(&machine).copied().unwrap_or_default()
+    }
+
     fn take(&mut self, post: Post, agenda: &mut Agenda, turn: &mut u64) {
         match post {
-            Post::Open { link, origin, back } => {
-                let now = Instant::now();
-                self.links.insert(link, Link { machine: origin.machine, back, last_in: now, last_out: now });
-            }
-            Post::Ask { link, origin, ticket, session, device, service, sent } => {
-                let at = Instant::now() + self.delay();
-                let Some(end) = self.links.get_mut(&link) else { return };
-                end.last_in = end.last_in.max(at);
-                let at = end.last_in;
-                Self::plan(
-                    agenda,
-                    turn,
-                    at,
-                    Scheduled::Arrives { origin, link, ticket, session, device, service, sent },
-                );
-            }
-            Post::Cut { machine } => {
-                let cut: Vec<u64> =
-                    self.links.iter().filter(|(_, link)| link.machine == machine).map(|(id, _)| *id).collect();
-                self.links.retain(|id, _| !cut.contains(id));
-                agenda.retain(|_, happens| match happens {
-                    Scheduled::Arrives { link, .. } => !cut.contains(link) || random::happens(500),
-                    Scheduled::Returns { link, .. } => !cut.contains(link),
-                    Scheduled::Due(_) => true,
-                });
+            Post::Open { origin, port, opened } => match self.way(origin.machine) {
+                // Err: the node no longer waits, and the connection closes.
+                Way::Open => drop(opened.send(self.open(origin, port))),
+                Way::Refused => {}
+                Way::Silent => self.unanswered.push(opened),
+            },
+            Post::Send(sent) => self.forward(sent, agenda, turn),
+            Post::Close { link } => drop(self.links.remove(&link)),
+            Post::SetWay { machine, way } => {
+                self.ways.insert(machine, way);
+                match way {
+                    Way::Open => self.release(machine, agenda, turn),
+                    Way::Refused => self.cut(machine, agenda),
+                    Way::Silent => {}
+                }
             }
         }
     }
 
+    fn open(&mut self, origin: Origin, port: Port) -> Connection {
+        let ((back, received), now) = (mpsc::unbounded_channel(), Instant::now());
+        self.next_link += 1;
+        let (machine, held_in, held_out) = (origin.machine, Vec::new(), Vec::new());
+        self.links.insert(self.next_link, Link { machine, back, last_in: now, last_out: now, held_in, held_out });
+        Connection { port, link: self.next_link, origin, received }
+    }
+
+    /// Only services take the PBX's time.
+    fn forward(&mut self, sent: Sent, agenda: &mut Agenda, turn: &mut u64) {
+        let takes = if matches!(sent.message, ToPbx::Own(_)) { Duration::from_millis(1) } else { self.delay() };
+        let way = self.way(sent.origin.machine);
+        let Some(end) = self.links.get_mut(&sent.link) else { return };
+        if way == Way::Silent {
+            return end.held_in.push(sent);
+        }
+        end.last_in = end.last_in.max(Instant::now() + takes);
+        Self::plan(agenda, turn, end.last_in, Scheduled::Arrives(sent));
+    }
+
+    fn release(&mut self, machine: u64, agenda: &mut Agenda, turn: &mut u64) {
+        let mut held = Vec::new();
+        for link in self.links.values_mut().filter(|link| link.machine == machine) {
+            // Err: the node has just closed the link.
+            link.held_out.drain(..).for_each(|what| drop(link.back.send(what)));
+            held.append(&mut link.held_in);
+        }
+        held.into_iter().for_each(|sent| self.forward(sent, agenda, turn));
+    }
+
+    fn cut(&mut self, machine: u64, agenda: &mut Agenda) {
+        let cut: Vec<u64> = self.links.extract_if(.., |_, link| link.machine == machine).map(|(id, _)| id).collect();
+        agenda.retain(|_, happens| match happens {
+            Scheduled::Arrives(sent) => !cut.contains(&sent.link) || random::happens(500),
+            Scheduled::Returns { .. } | Scheduled::Due(_) => true,
+        });
+    }
+
     fn run_scheduled(&mut self, happens: Scheduled, agenda: &mut Agenda, turn: &mut u64) {
         match happens {
-            Scheduled::Arrives { origin, link, ticket, session, device, service, sent } => {
-                let outcome = self.serve(link, &device, &service, agenda, turn);
-                let is_done = !matches!(outcome.0, Outcome::Failed(_));
-                let (machine, incarnation) = (origin.machine, origin.incarnation);
+            Scheduled::Arrives(Sent { link, message: ToPbx::Own(request), .. }) => {
+                let answer = match request {
+                    LinkRequest::Login => Received::Granted { duration_ms: 0, resumed: false },
+                    LinkRequest::AskStatus => Received::Status(SystemStatus::Usable),
+                    _ => return,
+                };
+                self.back(link, answer, Duration::ZERO, agenda, turn);
+            }
+            Scheduled::Arrives(Sent { link, origin, at, message: ToPbx::Service { ticket, service, caller } }) => {
+                let (session, device) = caller.map(|Caller { session, device }| (session, device)).unzip();
+                let (outcome, events) = self.serve(link, device.as_deref(), &service, agenda, turn);
+                let is_done = !matches!(outcome, Outcome::Failed(_));
+                let Origin { machine, incarnation } = origin;
                 log_line!(
                     self.run_log,
-                    "PBX   {} of {session} by node {machine} incarnation {incarnation}: done {is_done}",
-                    describe(&service)
+                    "PBX   {} of {} by node {machine} incarnation {incarnation}: done {is_done}",
+                    describe(&service),
+                    session.as_deref().unwrap_or("the link")
                 );
                 // Recorded with the time at which the node sent it: that is the order of acts,
                 // whatever the links' delays.
-                let asked = Asked::of(origin.machine as u32, origin.incarnation as u32, &service, is_done);
-                self.notes.add_at(sent, What::Asked(Asked { session: Some(session), ..asked }));
-                self.back(link, FromPbx::Outcome { ticket, outcome: outcome.0 }, agenda, turn);
-                self.report(outcome.1, agenda, turn);
+                let asked = Asked::of(machine as u32, incarnation as u32, &service, is_done);
+                self.notes.add_at(at, What::Asked(Asked { session, ..asked }));
+                self.back(link, Received::Answer { ticket, outcome }, self.delay() / 4, agenda, turn);
+                self.report(events, agenda, turn);
             }
             Scheduled::Returns { link, what } => {
-                let is_gone = self.links.get(&link).is_some_and(|link| link.back.send(what).is_err());
-                if is_gone {
-                    self.links.remove(&link);
+                let Some(link) = self.links.get_mut(&link) else { return };
+                match self.ways.get(&link.machine) {
+                    Some(Way::Silent) => link.held_out.push(what),
+                    // Err: the node has just closed the link.
+                    _ => drop(link.back.send(what)),
                 }
             }
             Scheduled::Due(due) => {
@@ -250,7 +345,7 @@ impl State {
     fn serve(
         &mut self,
         link: u64,
-        device: &str,
+        device: Option<&str>,
         service: &Service,
         agenda: &mut Agenda,
         turn: &mut u64,
@@ -267,7 +362,7 @@ impl State {
                 (Outcome::MonitorStop, Vec::new())
             }
             service => {
-                let applied = self.model.apply(service, Some(device));
+                let applied = self.model.apply(service, device);
                 for later in applied.later {
                     let at = Instant::now() + Duration::from_millis(later.after_ms);
                     Self::plan(agenda, turn, at, Scheduled::Due(later.what));
@@ -289,13 +384,13 @@ impl State {
                 .map(|(xref, monitor)| (xref.clone(), monitor.link))
                 .collect();
             for (xref, link) in receivers {
-                self.back(link, FromPbx::Event(Event { xref, body: body.clone() }), agenda, turn);
+                self.back(link, Received::Event(Event { xref, body: body.clone() }), self.delay() / 4, agenda, turn);
             }
         }
     }
 
-    fn back(&mut self, link: u64, what: FromPbx, agenda: &mut Agenda, turn: &mut u64) {
-        let at = Instant::now() + self.delay() / 4;
+    fn back(&mut self, link: u64, what: Received, takes: Duration, agenda: &mut Agenda, turn: &mut u64) {
+        let at = Instant::now() + takes;
         let Some(end) = self.links.get_mut(&link) else { return };
         end.last_out = end.last_out.max(at);
         Self::plan(agenda, turn, end.last_out, Scheduled::Returns { link, what });

@@ -23,10 +23,12 @@ pub enum Profile {
     Lease,
     /// As `mixed`, and users sign out and in again all the time.
     Churn,
+    /// The links of a node are refused, go silent or flap. Shows whether its sessions are handed over.
+    Links,
 }
 
 impl Profile {
-    pub const ALL: [Self; 5] = [Self::Mixed, Self::Fence, Self::Stores, Self::Lease, Self::Churn];
+    pub const ALL: [Self; 6] = [Self::Mixed, Self::Fence, Self::Stores, Self::Lease, Self::Churn, Self::Links];
 
     /// The name on the command line.
     pub fn name(self) -> &'static str {
@@ -36,6 +38,7 @@ impl Profile {
             Self::Stores => "stores",
             Self::Lease => "lease",
             Self::Churn => "churn",
+            Self::Links => "links",
         }
     }
 }
@@ -63,12 +66,20 @@ pub enum Fault {
     LostDisk { node: u64 },
     /// As `Hold`, from the data node that leads at that time to the other one.
     HoldLeader,
-    /// The leader hands over to a data node, as before maintenance.
+    /// The leader hands its leadership and its sessions over to a data node, as before maintenance.
     Switchover,
+    /// The leader hands only its leadership over.
+    LeaderMoves,
     /// The log is cut to a snapshot.
     CutLog { node: u64 },
-    /// The node's link to the PBX is lost.
+    /// The PBX closes the node's link and refuses new ones.
     LinkLost { node: u64 },
+    /// Packets between the node and the PBX are lost.
+    LinkSilent { node: u64 },
+    /// As `LinkLost`, again and again.
+    LinkFlaps { node: u64 },
+    /// As `LinkLost`, for this node and the other one in turn.
+    LinksFlapInTurn { node: u64 },
 }
 
 impl Fault {
@@ -99,6 +110,12 @@ impl fmt::Display for Fault {
             Self::Switchover => write!(f, "a planned switchover"),
             Self::CutLog { node } => write!(f, "node {node} cuts its log"),
             Self::LinkLost { node } => write!(f, "node {node} loses its link to the PBX"),
+            Self::LinkSilent { node } => write!(f, "the link of node {node} goes silent"),
+            Self::LinkFlaps { node } => write!(f, "the link of node {node} flaps"),
+            Self::LinksFlapInTurn { node } => {
+                write!(f, "the links of both nodes fail in turn, first that of node {node}")
+            }
+            Self::LeaderMoves => write!(f, "the leadership moves"),
         }
     }
 }
@@ -146,6 +163,7 @@ impl Plan {
             return Self::within_a_lease(seed);
         }
         let mut random = Random::new(match profile {
+            Profile::Links => return Self::without_a_link(seed),
             Profile::Mixed | Profile::Lease => seed,
             Profile::Fence => seed ^ 0xfe_4ce,
             Profile::Stores => seed ^ 0x57_04e5,
@@ -209,7 +227,7 @@ impl Plan {
         let mut at_ms = random.within(500..900);
         while at_ms + SILENCE_EVERY_MS < faults_until_ms {
             faults.push(Planned { at_ms, lasts_ms: random.within(SILENCE_MS), fault: Fault::HoldLeader });
-            faults.push(Planned { at_ms: at_ms + SWITCHOVER_AFTER_MS, lasts_ms: 10, fault: Fault::Switchover });
+            faults.push(Planned { at_ms: at_ms + SWITCHOVER_AFTER_MS, lasts_ms: 10, fault: Fault::LeaderMoves });
             at_ms += SILENCE_EVERY_MS + random.within(0..60);
         }
         let (late_permille, late_us, lost_permille, twice_permille) = (0, 1..2, 0, 0);

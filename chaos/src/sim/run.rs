@@ -96,7 +96,9 @@ impl Machines for World {
     fn is_healthy(&self, machine: u64) -> bool {
         let host = self.machine(machine).borrow();
         let may_act = host.running().is_some_and(|running| running.replica.may_act());
-        may_act && !host.is_paused() && self.gateways.node(machine).is_some()
+        may_act
+            && !host.is_paused()
+            && self.gateways.node(machine).is_some_and(|node| !node.links.are_awaited(node.clock.now()))
     }
 
     fn is_up(&self, machine: u64) -> bool {

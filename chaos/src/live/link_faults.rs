@@ -1,0 +1,66 @@
+//! Faults of one node's links to the PBX, while the other node's links work.
+
+use std::time::Duration;
+
+use lyncpin::lab::pbx::Request;
+use lyncpin::lab::pbx_control::PbxControl;
+use tokio::time::sleep;
+
+use super::LiveError;
+use super::proof::Proof;
+use super::site::Site;
+use super::undo::Undo;
+use crate::fault::Kind;
+use crate::random::Rng;
+
+/// Refuses the links of `node`. Silent links are a fault of the network instead.
+pub async fn inject(site: &mut Site, kind: Kind, node: u32, rng: &mut Rng) -> Result<(Proof, Undo), LiveError> {
+    let pbx = site.pbx_control()?;
+    let proof = Proof::Rises(links_lost, links_lost(site), "times a node has logged that a link is down");
+    refuse(&pbx, node, true).await?;
+    let undo = match kind {
+        Kind::LinkFlaps | Kind::LinksFlapInTurn => {
+            Undo::Flapping(tokio::spawn(flap(pbx, kind, node, Rng::new(rng.draw()))))
+        }
+        _ => Undo::Pbx(vec![Request::Heal { link: None }]),
+    };
+    if kind == Kind::RestartWithoutLink {
+        site.kill_node(node)?;
+        site.until_seen_down(node).await;
+        site.start_node(node)?;
+    }
+    Ok((proof, undo))
+}
+
+/// Closes the connections of a node and refuses new ones, or accepts them again.
+async fn refuse(pbx: &PbxControl, node: u32, on: bool) -> Result<(), LiveError> {
+    for link in [1, 2].map(|link| format!("n{node}cm{link}")) {
+        let close = on.then(|| Request::Drop { link: link.clone() });
+        for request in [Request::Refuse { link, on }].into_iter().chain(close) {
+            if !pbx.ask(&request).await?.is_ok() {
+                return Err(LiveError::Unavailable("a fault of the PBX: it refused"));
+            }
+        }
+    }
+    Ok(())
+}
+
+/// Runs until it is aborted. The links of `node` are refused at first.
+async fn flap(pbx: PbxControl, kind: Kind, node: u32, mut rng: Rng) {
+    let mut is_refused = true;
+    loop {
+        let (least_ms, most_ms) = kind.flap_ms();
+        sleep(Duration::from_millis(rng.between(least_ms, most_ms))).await;
+        is_refused = !is_refused;
+        // Err: the run is over.
+        let _ = refuse(&pbx, node, is_refused).await;
+        if kind == Kind::LinksFlapInTurn {
+            let _ = refuse(&pbx, 3 - node, !is_refused).await;
+        }
+    }
+}
+
+fn links_lost(site: &Site) -> u64 {
+    let logs = [1, 2].map(|node| std::fs::read_to_string(site.log(node)).unwrap_or_default());
+    logs.iter().map(|log| log.matches("link down").count() as u64).sum()
+}
