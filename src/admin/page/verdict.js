@@ -89,8 +89,10 @@ function problems(cluster, own, links) {
   const has_no_link = (/** @type {Api.ServiceView | null} */ state) => state !== null && state.links > 0 && state.links_up === 0;
   const cut_off = cluster.nodes.filter((node) => has_no_link(service(node))).map((node) => node.name);
   if (cut_off.length) {
+    const has_successor = cluster.nodes.some((node) => service(node)?.is_ready && !has_no_link(service(node)));
     const [reach, whose] = cut_off.length > 1 ? ["reach", "Their"] : ["reaches", "Its"];
-    add("bad", `${list(cut_off)} ${reach} no PBX`, `${whose} users see their phones out of service. Check the PBX and the network to it.`);
+    const effect = has_successor ? "move to the other node" : "see their phones out of service";
+    add("bad", `${list(cut_off)} ${reach} no PBX`, `${whose} users ${effect}. Check the PBX and the network to it.`);
   }
   for (const [link, nodes] of links_down(cluster)) {
     const why = links.find(({ name, state, last_error }) => name === link && state !== "up" && last_error)?.last_error;
