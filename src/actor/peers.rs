@@ -15,6 +15,7 @@ use crate::actor::router::relay::{Offer, PeerMessage, PeerReply};
 use crate::actor::router::{self, sign_in};
 use crate::actor::tasks::{self, has_panicked};
 use crate::id::SessionId;
+use crate::machine::deadline;
 use crate::machine::effect::NextHop;
 use crate::machine::input::{FlowId, Retire};
 use crate::machine::routing::is_out_of_dialog;
@@ -83,7 +84,8 @@ impl PeerHandler for PeerReceiver {
 }
 
 fn take(node: &Arc<Node>, from: String, flow: u64, peer: SocketAddr, secure: bool, text: &Bytes) -> PeerReply {
-    let Ok(message) = Message::parse(text) else { return PeerReply::NotMine };
+    let Ok(mut message) = Message::parse(text) else { return PeerReply::NotMine };
+    deadline::from_other_node(&mut message, node.clock.now());
     if is_out_of_dialog(&message) && message.method() == Some("CANCEL") {
         let own = far_flow(node, from, flow, peer, secure);
         return match own.is_some_and(|own| sign_in::cancel_here(node, &own, message)) {

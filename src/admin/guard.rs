@@ -24,7 +24,7 @@ use crate::history::Entry;
 use crate::logging::AUDIT;
 
 /// The answer to a client that has sent too many requests.
-pub(in crate::admin) fn too_fast(limit: &RateLimit, from: IpAddr) -> Option<Response> {
+pub(in crate::admin) fn too_fast<K: Copy + Eq + std::hash::Hash>(limit: &RateLimit<K>, from: K) -> Option<Response> {
     let wait = limit.check(from, Instant::now()).err()?;
     let mut refused = problem(StatusCode::TOO_MANY_REQUESTS, "too many requests at once; ask more slowly");
     refused.headers_mut().insert(header::RETRY_AFTER, HeaderValue::from(wait.as_secs().max(1)));

@@ -58,6 +58,7 @@ pub use phone::{
     AppearanceView, MissedCallView, PhoneBackend, PhoneCallState, PhoneCallView, PhoneChange, PhoneCommand,
     PhoneSignedInView, PhoneStatus, PhoneView,
 };
+pub(crate) use phone::{NodeTime, OrderError, PhoneAction, PhoneOrder};
 pub use role::Role;
 pub use server::{AdminServer, StartError, check_certificate, check_secret};
 pub use sign_in::{MeView, SignedInView};

@@ -1,6 +1,7 @@
-//! Token-bucket rate limit per client address.
+//! Token-bucket rate limit per client address, or per another key.
 
 use std::collections::HashMap;
+use std::hash::Hash;
 use std::net::IpAddr;
 use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
@@ -13,12 +14,17 @@ const REFILL: Duration = Duration::from_millis(10);
 const ADDRESSES_MAX: usize = 1_024;
 
 /// The time at which the bucket of an address is full again. Full buckets are not stored.
-#[derive(Default)]
-pub struct RateLimit(Mutex<HashMap<IpAddr, Instant>>);
+pub struct RateLimit<K = IpAddr>(Mutex<HashMap<K, Instant>>);
 
-impl RateLimit {
+impl<K> Default for RateLimit<K> {
+    fn default() -> Self {
+        Self(Mutex::default())
+    }
+}
+
+impl<K: Copy + Eq + Hash> RateLimit<K> {
     /// Counts one request. `Err`: the limit is reached for this time.
-    pub fn check(&self, from: IpAddr, now: Instant) -> Result<(), Duration> {
+    pub fn check(&self, from: K, now: Instant) -> Result<(), Duration> {
         let mut full_at = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let next = full_at.get(&from).map_or(now, |at| now.max(*at)) + REFILL;
         let over = next.duration_since(now).saturating_sub(REFILL * BURST);
@@ -43,7 +49,7 @@ mod tests {
 
     #[test]
     fn an_address_over_the_limit_waits_and_others_do_not() {
-        let (rate_limit, now) = (RateLimit::default(), Instant::now());
+        let (rate_limit, now) = (<RateLimit>::default(), Instant::now());
         let let_in = (0..10 * BURST).filter(|_| rate_limit.check(HERE, now).is_ok()).count();
         assert_eq!(let_in, BURST as usize);
         assert_eq!(rate_limit.check(HERE, now), Err(REFILL), "what was refused is not counted");

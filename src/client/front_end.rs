@@ -2,7 +2,7 @@
 
 use std::collections::HashMap;
 use std::io;
-use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::Duration;
 
@@ -61,6 +61,7 @@ pub(super) struct Shared {
     branches: AtomicU64,
     branch_salt: String,
     strays: AtomicU64,
+    accepts_stray_events: AtomicBool,
     malformed: AtomicU64,
     lost: AtomicU64,
     /// Why the last connection failed or ended.
@@ -90,6 +91,7 @@ impl FrontEnd {
             branch_salt: ids.hex(4),
             ids,
             strays: AtomicU64::new(0),
+            accepts_stray_events: AtomicBool::new(false),
             malformed: AtomicU64::new(0),
             lost: AtomicU64::new(0),
             trouble: Mutex::default(),
@@ -203,6 +205,11 @@ impl FrontEnd {
 
     pub fn flows(&self) -> Vec<FlowId> {
         self.shared.flows().iter().map(|f| f.id).collect()
+    }
+
+    /// From now on, events of unknown dialogs are answered 200 and dropped. Keep-alives still get 481.
+    pub(crate) fn accept_stray_events(&self) {
+        self.shared.accepts_stray_events.store(true, Ordering::Relaxed);
     }
 
     /// Number of messages that belonged to no user.
@@ -395,8 +402,10 @@ impl Shared {
     }
 
     fn answer_stray(&self, message: &Message) -> Option<Message> {
+        let is_accepted_event = !message.body.is_empty() && self.accepts_stray_events.load(Ordering::Relaxed);
         match message.method()? {
             "ACK" | "BENOTIFY" => None,
+            "INFO" if is_accepted_event => Some(dialog::answer(message, 200, "OK", "RTC/5.0")),
             "OPTIONS" => Some(dialog::answer(message, 200, "OK", "RTC/5.0")),
             _ => Some(dialog::answer(message, 481, "Call Leg/Transaction Does Not Exist", "RTC/5.0")),
         }

@@ -21,6 +21,7 @@ mod incoming;
 mod options;
 mod product;
 mod redial;
+mod reply;
 mod services;
 #[cfg(test)]
 mod tests;
@@ -35,6 +36,7 @@ pub use front_end::{ConnectError, FLOWS_MAX, FlowId, FrontEnd};
 pub use history::{Entry, History, Operation, OperationResult, RecentHistory, StreamedHistory, What};
 pub use options::{Direction, EventAnswer, FrontEndOptions, Io, Secure, Spread, Tap, UserOptions};
 pub use product::{Product, RefreshMethod};
-pub use user::{RccUser, Refreshed, Reply, SignInError, SignedIn, Unanswered};
+pub use reply::{Reply, Unanswered};
+pub use user::{RccUser, Refreshed, SignInError, SignedIn};
 pub use user_state::VIOLATIONS_MAX;
 pub use violation::Violation;

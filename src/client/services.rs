@@ -1,7 +1,7 @@
 //! One method for each service. A call is given by its call id. The device is always the user's own line, as
 //! in real clients.
 
-use super::user::{RccUser, Reply, Unanswered};
+use super::{RccUser, Reply, Unanswered};
 use crate::csta::{ConnectionId, Service};
 
 type Answered = Result<Reply, Unanswered>;

@@ -7,96 +7,23 @@ use tokio::time::{Instant, timeout_at};
 
 use super::call_view::CallView;
 use super::core::{Ready, Settlement};
-use super::dialog::{self, Dialog};
+use super::dialog::Dialog;
 use super::front_end::FlowId;
 use super::history::{Operation, OperationResult, What};
+use super::reply::{Reply, Unanswered};
 use super::user_state::UserState;
 use super::{Direction, EventAnswer, RefreshMethod, Violation, classify};
-use crate::csta::{self, ConnectionId, Failure, Features, MonitorObject, Outcome, Payload, Service};
+use crate::csta::{self, Failure, Features, MonitorObject, Outcome, Payload, Service};
+use crate::id::Moment;
+use crate::machine::deadline;
 use crate::sip::Message;
 
 /// A handle; clones share the user.
 #[derive(Clone)]
 pub struct RccUser {
     pub(super) state: Arc<UserState>,
-}
-
-/// The answer to a service: done, or refused by the switch ([`Outcome::Failed`]); either is definite.
-#[derive(Clone, Debug, PartialEq)]
-pub struct Reply {
-    pub outcome: Outcome,
-    /// From sending the request to its final answer.
-    pub took: Duration,
-    pub cseq: u32,
-}
-
-impl Reply {
-    pub fn refusal(&self) -> Option<&Failure> {
-        match &self.outcome {
-            Outcome::Failed(failure) => Some(failure),
-            _ => None,
-        }
-    }
-
-    pub fn is_done(&self) -> bool {
-        self.refusal().is_none()
-    }
-
-    /// The call the outcome names.
-    pub fn call(&self) -> Option<&ConnectionId> {
-        match &self.outcome {
-            Outcome::MakeCall { calling: call }
-            | Outcome::ConsultationCall { initiated: call }
-            | Outcome::TransferCall { transferred: call, .. }
-            | Outcome::SingleStepTransferCall { transferred: call, .. }
-            | Outcome::ConferenceCall { conference: call, .. }
-            | Outcome::SingleStepConferenceCall { conferenced: call } => Some(call),
-            _ => None,
-        }
-    }
-}
-
-/// A service without an outcome.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum Unanswered {
-    #[error("SIP {status} {reason}")]
-    Sip {
-        status: u16,
-        reason: String,
-        retry_after_s: Option<u32>,
-        /// An earlier copy of the request was sent on a connection that was lost.
-        is_repeat: bool,
-    },
-    /// A 2xx without the expected outcome in its body.
-    #[error("the answer's body is not the outcome")]
-    BadBody,
-    #[error("no answer in time")]
-    TimedOut,
-    #[error("the connection was lost before the answer")]
-    FlowLost,
-    #[error("no connection to send on")]
-    NotSent,
-    #[error("too many requests open")]
-    Busy,
-}
-
-impl Unanswered {
-    /// The gateway asks to try again later.
-    pub fn is_for_now(&self) -> bool {
-        matches!(self, Self::Sip { status, retry_after_s, .. } if dialog::asks_to_retry(*status, retry_after_s.is_some()))
-    }
-
-    /// Whether the service was certainly not carried out. After 408, 500 and 504 this is unknown. It is also
-    /// unknown if a repetition gets "try again later", because that node has no information about the first
-    /// copy.
-    pub fn is_definite(&self) -> bool {
-        match self {
-            Self::Sip { is_repeat, .. } if self.is_for_now() => !is_repeat,
-            Self::Sip { status, .. } => !matches!(status, 408 | 500 | 504),
-            Self::NotSent | Self::Busy => true,
-            Self::BadBody | Self::TimedOut | Self::FlowLost => false,
-        }
-    }
+    /// Sent with each request of this handle.
+    deadline: Option<Moment>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -136,7 +63,12 @@ struct Exchange {
 
 impl RccUser {
     pub(super) fn new(state: Arc<UserState>) -> Self {
-        Self { state }
+        Self { state, deadline: None }
+    }
+
+    /// A handle whose services expire at this time of the node's clock.
+    pub(crate) fn with_deadline(self, deadline: Moment) -> Self {
+        Self { deadline: Some(deadline), ..self }
     }
 
     /// INVITE with RequestSystemStatus, ACK, then GetCSTAFeatures and MonitorStart without waiting in between. A second
@@ -300,10 +232,11 @@ impl RccUser {
             let Ready { cseq, message, answer } = {
                 let mut core = self.state.core();
                 core.flow = Some(flow.id);
-                let ready = match &sent {
+                let mut ready = match &sent {
                     None => core.open(shared, method, service.clone(), body.clone()).ok_or(Unanswered::Busy)?,
                     Some((cseq, message)) => core.reopen(*cseq, method, service.clone(), message),
                 };
+                self.deadline.into_iter().for_each(|at| deadline::set(&mut ready.message, at));
                 core.sent_on(ready.cseq, flow.id);
                 shared.tap(Direction::Out, flow.id, &ready.message);
                 room.send(ready.message.to_bytes());

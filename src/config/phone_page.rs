@@ -1,9 +1,10 @@
 //! `[phone_page]`: the page on which people choose and control their own phone.
 
+use std::num::NonZeroU16;
 use std::path::PathBuf;
 
 use super::Config;
-use super::address::{ListenAddress, Network, Security};
+use super::address::{ListenAddress, Network, Security, is_loopback};
 use super::admin::Admin;
 use super::problem::Problem;
 use super::reader::settings;
@@ -18,6 +19,9 @@ settings! {
     pub struct PhonePage {
         /// Where to listen: tls:// on any address, tcp:// on this machine only. []: there is no phone page.
         listen: Vec<ListenAddress> = Vec::new();
+        /// The page's address at each node, such as "https://phone1.contoso.com:8443". If its node is frozen or cut off,
+        /// an open page continues at another one. Not needed behind a balancer.
+        nodes: Vec<String> = Vec::new();
         /// Who may connect: addresses and networks. Default: private networks and this machine.
         trusted_peers: Vec<Network> = PRIVATE.map(|text| text.parse().expect("a network")).to_vec();
         /// Certificate and chain, PEM. Browsers must trust it.
@@ -36,9 +40,18 @@ impl PhonePage {
 
     /// Its listeners, in the form of the admin port's.
     pub fn listeners(&self) -> Admin {
-        let Self { listen, trusted_peers, cert, key, connections_max } = self.clone();
+        let Self { listen, trusted_peers, cert, key, connections_max, .. } = self.clone();
         Admin { listen, trusted_peers, cert, key, connections_max, ..Admin::default() }
     }
+}
+
+/// Whether this is a scheme, a host and perhaps a port, with nothing after it. Only this machine needs no TLS.
+fn is_origin(text: &str) -> bool {
+    let Some((scheme, rest)) = text.split_once("://") else { return false };
+    let (host, port) = rest.split_once(':').unwrap_or((rest, "443"));
+    let is_host = !host.is_empty() && host.bytes().all(|c| c.is_ascii_alphanumeric() || b".-".contains(&c));
+    let is_port = port.bytes().all(|c| c.is_ascii_digit()) && port.parse::<NonZeroU16>().is_ok();
+    is_host && is_port && (scheme == "https" || (scheme == "http" && is_loopback(host)))
 }
 
 pub(super) fn check(config: &Config, found: &mut Vec<Problem>) {
@@ -61,6 +74,14 @@ pub(super) fn check(config: &Config, found: &mut Vec<Problem>) {
             );
         }
     }
+    for (n, node) in page.nodes.iter().enumerate().filter(|(_, node)| !is_origin(node)) {
+        found.push(
+            Problem::fault("form", format!("phone_page.nodes[{n}]"))
+                .value(format!("{node:?}"))
+                .allowed("https://, a host name or IPv4 address, and a port; no path")
+                .remedy("write it as \"https://phone1.contoso.com:8443\""),
+        );
+    }
     let secure = page.listen.iter().find(|address| address.security.is_secure());
     if let Some(address) = secure {
         for (name, _) in [("cert", &page.cert), ("key", &page.key)].into_iter().filter(|(_, path)| path.is_none()) {
@@ -69,6 +90,24 @@ pub(super) fn check(config: &Config, found: &mut Vec<Problem>) {
                     .allowed(format!("{address} needs a certificate and its key"))
                     .remedy(format!("name the PEM file: {name} = \"{name}.pem\"")),
             );
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_address_of_a_node_is_an_origin_with_tls() {
+        for right in ["https://phone1.contoso.com:8443", "https://phone1", "https://10.0.0.1:1", "http://127.0.0.1:80"]
+        {
+            assert!(is_origin(right), "{right}");
+        }
+        for wrong in
+            ["", "phone1:8443", "http://phone1", "tls://a:1", "https://", "https://a/", "https://a:0", "https://a; b"]
+        {
+            assert!(!is_origin(wrong), "{wrong}");
         }
     }
 }

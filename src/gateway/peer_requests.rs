@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 use tracing::info;
 
 use super::NodeBackend;
+use super::phones::peer as phone_page;
 use crate::actor::peers::PeerReceiver;
 use crate::admin::{AdminCommand, Author, Backend, Done, NodeCommand, NotDone};
 use crate::history::{Entry, Kind, Query, Span};
@@ -54,6 +55,10 @@ impl PeerHandler for PeerRequests {
                 Some(trunk) => trunk.handle(&message),
                 None => Box::pin(async { Err("this node has no trunk".to_owned()) }),
             };
+        }
+        if message.starts_with(phone_page::BEGIN) {
+            let answer = self.backend.upgrade().map(|backend| phone_page::answer(backend.phone_page.clone(), &message));
+            return Box::pin(async { Ok(answer.ok_or("this node has stopped")?.await) });
         }
         if !message.starts_with(BEGIN) {
             return self.receiver.handle(from, message);

@@ -4,19 +4,26 @@ mod backend;
 mod client;
 mod closed_pages;
 mod closing;
+mod home;
 mod inner;
+mod mirror;
+mod orders;
+pub(super) mod peer;
 mod view;
 
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::{SystemTime, UNIX_EPOCH};
 
+use tokio::runtime::Handle;
 use tokio::task::AbortHandle;
 use tracing::warn;
 
 use self::client::PhoneClient;
 pub(super) use self::closed_pages::phones_child;
+use self::home::Home;
 pub(super) use self::inner::InnerFrontEnd;
+use self::mirror::Mirror;
 use super::WorkerThreads;
 use super::active_directory::tls;
 use crate::actor::node::Node;
@@ -46,6 +53,10 @@ pub(super) struct Phones {
     domain: Option<DomainAccounts>,
     /// By the key of the person's record.
     clients: Mutex<HashMap<String, Running>>,
+    home: Arc<Home>,
+    mirror: Mirror,
+    /// Runs the requests of the other node.
+    runtime: Handle,
     itself: Weak<Self>,
 }
 
@@ -81,7 +92,8 @@ impl Phones {
         let (node, threads, users) = (node.clone(), threads.for_others(), users.clone());
         Some(Arc::new_cyclic(|itself| {
             let (clients, itself) = (Mutex::default(), itself.clone());
-            Self { node, threads, users, inner, domain, clients, itself }
+            let (home, mirror, runtime) = (Arc::new(Home::new()), Mirror::default(), Handle::current());
+            Self { node, threads, users, inner, domain, clients, home, mirror, runtime, itself }
         }))
     }
 
@@ -103,7 +115,10 @@ impl Phones {
         let run = tokio::spawn(client.clone().run());
         clients.insert(key.clone(), Running { client: client.clone(), task: run.abort_handle() });
         drop(clients);
-        client.show();
+        client.show_own();
+        if !self.home.is_here() {
+            self.mirror.request(key.clone());
+        }
         let (itself, own) = (self.itself.clone(), Arc::downgrade(&client));
         tokio::spawn(async move {
             // Err: it has panicked, or was ended. The next request starts another one.

@@ -8,6 +8,7 @@
 pub mod alone;
 mod appearance;
 pub mod call;
+pub(crate) mod deadline;
 pub mod device;
 pub mod dial_plan;
 pub mod dialog;

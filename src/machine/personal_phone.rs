@@ -12,6 +12,8 @@ const SIGN_INS_MAX: usize = 8;
 const DISMISSED_MAX: usize = 8;
 /// The other node reports a dismissed call as missed within this time. Later, its id may belong to another call.
 const DISMISSED_WITHIN_MS: u64 = 10 * 60_000;
+/// Ids of commands that dial. A copy of a command arrives within seconds.
+const DIALLED_MAX: usize = 8;
 
 /// A sign-in ends after this time without a request.
 const IDLE_MAX_MS: u64 = 3 * 24 * 3_600_000;
@@ -36,6 +38,9 @@ pub struct PersonalPhone {
     /// Newest first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     dismissed: Vec<DismissedCall>,
+    /// Ids of the last commands that dial, newest first.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    dialled: Vec<String>,
 }
 
 /// The line appearance that its user has chosen to control.
@@ -194,6 +199,16 @@ impl PersonalPhone {
         self.missed.retain(|missed| !call.is(missed));
         self.dismissed.insert(0, call);
         self.dismissed.truncate(DISMISSED_MAX);
+    }
+
+    /// False: a copy of the command with this id has begun to dial already.
+    pub(crate) fn begin_dialling(&mut self, id: &str) -> bool {
+        let is_first = self.dialled.iter().all(|known| known != id);
+        if is_first {
+            self.dialled.insert(0, id.to_owned());
+            self.dialled.truncate(DIALLED_MAX);
+        }
+        is_first
     }
 
     pub fn see_missed(&mut self) {

@@ -8,7 +8,7 @@ use lyncpin::lab::workload;
 use serde_json::{Value, json};
 
 use crate::dashboard::fake_node::PASSWORD;
-use crate::dashboard::phone::ask;
+use crate::dashboard::phone_site::ask;
 use crate::support::pair::{self, Beside, PATIENCE, Pair, answers, until};
 use crate::support::voters;
 

@@ -12,6 +12,7 @@ use crate::actor::node::Node;
 use crate::actor::router;
 use crate::actor::tasks;
 use crate::id::{Moment, SessionId};
+use crate::machine::deadline;
 use crate::machine::effect::NextHop;
 use crate::machine::input::FlowId;
 use crate::sip::Message;
@@ -98,7 +99,7 @@ pub async fn relay_to(node: &Arc<Node>, owner: &str, flow: FlowId, text: &[u8]) 
     let Some((peer, secure)) = node.flows.peer_of(flow) else { return true };
     node.far_flows.known().insert(flow);
     let peer_message = PeerMessage::Message { flow: flow.0, peer, secure };
-    let Some(bytes) = peer_message.with(text) else { return false };
+    let Some(bytes) = peer_message.with(&deadline::for_other_node(text, node.clock.now())) else { return false };
     node.counters.count("relay", "sent");
     match peers.send(owner, bytes).await {
         Ok(answer) => serde_json::from_slice(&answer).is_ok_and(|answer: PeerReply| answer == PeerReply::Taken),

@@ -1,8 +1,10 @@
 // The phone page: signs a person in, shows the phone, and carries out what the person does with it.
 
 import { by, el, fill, set_text } from "./dom.js";
-import { SignedOut, ask, command, enter, follow, forget, is_known, order } from "./phone_api.js";
+import { SignedOut, ask, enter, forget, is_known, sign_out } from "./phone_api.js";
 import * as calls from "./phone_calls.js";
+import { command, order } from "./phone_commands.js";
+import { follow } from "./phone_events.js";
 import { initials, plain_number, suggest } from "./phone_people.js";
 import { sentence } from "./labels.js";
 
@@ -15,6 +17,8 @@ let phone = null;
 let with_number = async () => {};
 /** The call that gets the keys of the keypad. */
 let keyed = "";
+/** The commands that have no result yet. @type {Set<Api.PhoneCommand>} */
+const under_way = new Set();
 
 /** @param {unknown} why */
 const words = (why) => sentence(why instanceof Error ? why.message : `${why}`);
@@ -60,10 +64,10 @@ function show(now) {
   by("own-status").dataset.status = now.status;
   set_text(by("own-status"), status_of(now));
   calls.show(by("calls"), now);
+  show_busy();
   const is_ready = now.status === "ready";
   by("dial").hidden = !is_ready;
   by("quiet-part").hidden = !now.can.includes("do_not_disturb") || !is_ready;
-  by("quiet").checked = now.is_do_not_disturb;
   by("forward-part").hidden = !now.can.includes("forward") || !is_ready;
   set_text(by("forward-says"), now.forwarded_to ? `to ${plain_number(now.forwarded_to)}` : "off");
   set_text(by("forward"), now.forwarded_to ? "Stop" : "Forward …");
@@ -71,15 +75,49 @@ function show(now) {
   set_text(by("missed-says"), now.missed.length ? "" : "None.");
 }
 
+/** Marks the controls whose command has no result yet. */
+function show_busy() {
+  const all = [...under_way];
+  /** @type {(control: Element, is_its: (what: Api.PhoneCommand) => boolean) => void} */
+  const mark = (control, is_its) => void (control.ariaBusy = all.some(is_its) ? "true" : null);
+  for (const button of by("calls").querySelectorAll("button")) {
+    const call = button.closest("li")?.dataset.call;
+    mark(button, (what) => what.do === button.dataset.do && ("call" in what ? what.call : "active" in what && what.active) === call);
+  }
+  mark(by("dial-call"), (what) => what.do === "call");
+  mark(by("forward"), (what) => what.do === "forward");
+  mark(by("quiet"), (what) => what.do === "do_not_disturb");
+  if (!by("quiet").ariaBusy) by("quiet").checked = phone?.is_do_not_disturb ?? false;
+}
+
+/**
+ * Adds a failure to those that are shown: several commands may fail together.
+ * @param {string} text
+ */
+function report(text) {
+  const shown = [...by("phone-outcome").children].some((line) => line.textContent === text);
+  if (!shown) by("phone-outcome").append(el("span", {}, text));
+}
+
 /** @param {Api.PhoneCommand} what */
 async function carry_out(what) {
-  set_text(by("phone-outcome"), "");
+  // A person who sees no effect presses again. That must not dial twice.
+  const is_repeated = [...under_way].some((other) => JSON.stringify(other) === JSON.stringify(what));
+  if (is_repeated && what.do !== "digits") return;
+  const is_silent = what.do === "see_missed";
+  if (!is_silent) set_text(by("phone-outcome"), "");
+  under_way.add(what);
+  show_busy();
   try {
-    await command(what);
+    await command(what, () => phone);
+    // The event with the new state may arrive a moment after the answer.
+    if (what.do === "do_not_disturb" && phone) phone.is_do_not_disturb = what.is_on;
   } catch (why) {
-    if (why instanceof SignedOut) return sign_in_again("");
-    set_text(by("phone-outcome"), words(why));
+    if (why instanceof SignedOut) sign_in_again("");
+    else if (!is_silent) report(words(why));
   }
+  under_way.delete(what);
+  show_busy();
 }
 
 /**
@@ -130,7 +168,7 @@ async function open_phones() {
 /** @param {string} choice */
 async function choose(choice) {
   try {
-    await order("PUT", "/api/v1/phone/appearance", JSON.parse(choice));
+    await order("PUT", "/api/v1/phone/appearance", JSON.parse(choice), "Change phone");
     by("phones-dialog").close();
   } catch (why) {
     set_text(by("phones-says"), words(why));
@@ -153,15 +191,24 @@ async function begin() {
   by("phone-main").hidden = false;
   /** @type {number | undefined} */
   let losing;
+  /** @type {number | undefined} */
+  let connecting;
   const state = (/** @type {boolean} */ is_live) => {
+    if (!is_live) return void (losing ??= setTimeout(() => (by("phone-lost").hidden = false), LOST_MS));
     clearTimeout(losing);
-    if (is_live) by("phone-lost").hidden = true;
-    else losing = setTimeout(() => (by("phone-lost").hidden = false), LOST_MS);
+    losing = undefined;
+    by("phone-lost").hidden = true;
+  };
+  // After a takeover the calls stay on the screen while the other node connects to the phone.
+  const changed = (/** @type {Api.PhoneView} */ now) => {
+    clearTimeout(connecting);
+    if (now.status === "connecting" && phone?.status === "ready") connecting = setTimeout(show, LOST_MS, now);
+    else show(now);
   };
   try {
-    await follow(show, state);
+    await follow(changed, state);
   } catch (why) {
-    clearTimeout(losing);
+    [losing, connecting].forEach(clearTimeout);
     sign_in_again(phone ? words(why) : "");
   }
 }
@@ -181,9 +228,7 @@ by("phone-sign-in-form").addEventListener("submit", async (event) => {
 });
 
 by("phone-sign-out").addEventListener("click", async () => {
-  // Err: the node does not answer. The sign-in ends by itself.
-  await order("DELETE", "/api/v1/phone/sign-in").catch(() => {});
-  forget();
+  await sign_out();
   location.reload();
 });
 

@@ -1,6 +1,7 @@
 // The calls, each with what can be done with it.
 
 import { el, fill, set_text } from "./dom.js";
+import { now_ms } from "./phone_events.js";
 import { initials, plain_number } from "./phone_people.js";
 
 /** @type {Record<Api.PhoneCallState, string>} */
@@ -22,7 +23,7 @@ const began = new Map();
 
 /** @param {number} since_ms */
 function clock(since_ms) {
-  const seconds = Math.max(0, Math.floor((Date.now() - since_ms) / 1000));
+  const seconds = Math.max(0, Math.floor((now_ms() - since_ms) / 1000));
   const [hours, minutes] = [Math.floor(seconds / 3600), Math.floor(seconds / 60) % 60];
   const two = (/** @type {number} */ n) => String(n).padStart(2, "0");
   return hours ? `${hours}:${two(minutes)}:${two(seconds % 60)}` : `${minutes}:${two(seconds % 60)}`;

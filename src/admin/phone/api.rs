@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use axum::extract::{DefaultBodyLimit, Query, State};
+use axum::http::{HeaderMap, StatusCode};
 use axum::response::{IntoResponse, Response};
 use axum::routing::{get, post, put};
 use axum::{Extension, Json, Router, middleware};
@@ -10,12 +11,14 @@ use serde::{Deserialize, Serialize};
 
 use super::events::events;
 use super::identity::{Owner, guard};
+use super::order::{PhoneAction, PhoneOrder};
 use super::sign_in::{sign_in, sign_out};
 use super::state::{PhoneState, Shared};
 use super::view::PhoneCommand;
 use crate::admin::api::answer;
 use crate::admin::backend::NotDone;
 use crate::admin::json_body::{JsonBody, RequestBody};
+use crate::admin::problem::problem;
 use crate::admin::view::directory::DirectoryEntryView;
 use crate::machine::personal_phone::Choice;
 
@@ -62,9 +65,10 @@ impl RequestBody for Choice {
 async fn choose(
     State(state): Shared,
     Extension(owner): Extension<Arc<Owner>>,
+    headers: HeaderMap,
     JsonBody(choice): JsonBody<Choice>,
 ) -> Response {
-    answer(async { state.backend().phone()?.choose(owner.user.clone(), choice).await }.await)
+    order(state, owner, &headers, PhoneAction::Choose(choice)).await
 }
 
 impl RequestBody for PhoneCommand {
@@ -74,12 +78,23 @@ impl RequestBody for PhoneCommand {
 async fn command(
     State(state): Shared,
     Extension(owner): Extension<Arc<Owner>>,
+    headers: HeaderMap,
     JsonBody(command): JsonBody<PhoneCommand>,
 ) -> Response {
+    order(state, owner, &headers, PhoneAction::Command(command)).await
+}
+
+async fn order(state: Arc<PhoneState>, owner: Arc<Owner>, headers: &HeaderMap, action: PhoneAction) -> Response {
+    let order = match PhoneOrder::read(action, headers) {
+        Ok(order) => order,
+        Err(why) => return problem(StatusCode::BAD_REQUEST, why.to_string()),
+    };
+    let has_deadline = order.deadline.is_some();
     // In a task of its own: if the page is closed, a command must not stop half-way.
-    let done = tokio::spawn(async move { state.backend().phone()?.execute(owner.user.clone(), command).await });
+    let done = tokio::spawn(async move { state.backend().phone()?.order(owner.user.clone(), order).await });
     match done.await {
-        Ok(done) => answer(done),
+        Ok(Ok(done)) => answer(Ok(done)),
+        Ok(Err(why)) => why.response(has_deadline),
         Err(_) => answer(Err(NotDone::Failed("internal error; please report it to your administrator".to_owned()))),
     }
 }

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use futures_util::future::BoxFuture;
 use tokio::sync::watch;
 
+use super::order::{NodeTime, OrderError, PhoneAction, PhoneOrder};
 use super::view::{AppearanceView, PhoneCommand, PhoneView};
 use crate::admin::backend::NotDone;
 use crate::admin::domain_check::DomainRefusal;
@@ -40,4 +41,24 @@ pub trait PhoneBackend: Send + Sync {
     fn choose(&self, user: String, choice: Choice) -> BoxFuture<'_, Result<Done, NotDone>>;
 
     fn execute(&self, user: String, command: PhoneCommand) -> BoxFuture<'_, Result<Done, NotDone>>;
+
+    /// A recent time of the node that carries commands out. `None`: pages should use another node.
+    fn time(&self) -> Option<NodeTime> {
+        Some(NodeTime::default())
+    }
+
+    /// Whether this node has no quorum, and serves only as the last resort.
+    fn serves_alone(&self) -> bool {
+        false
+    }
+
+    /// As [`Self::choose`] or [`Self::execute`], at most once for each id and never after the deadline. The default
+    /// ignores both.
+    fn order(&self, user: String, order: PhoneOrder) -> BoxFuture<'_, Result<Done, OrderError>> {
+        let doing = match order.action {
+            PhoneAction::Command(command) => self.execute(user, command),
+            PhoneAction::Choose(choice) => self.choose(user, choice),
+        };
+        Box::pin(async { Ok(doing.await?) })
+    }
 }

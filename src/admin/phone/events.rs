@@ -1,4 +1,7 @@
 //! `GET /api/v1/phone/events`: the phone's state whenever it changes, as server-sent events.
+//!
+//! A comment precedes each event and is repeated each second: `: time 3f2a91c0.1766744589000`, from which a page
+//! computes its deadlines, or `: not serving`. A node that serves alone begins with `: last resort`.
 
 use std::convert::Infallible;
 use std::sync::Arc;
@@ -18,36 +21,45 @@ use super::state::{PhoneState, Shared};
 use super::view::PhoneView;
 use crate::admin::api::answer;
 
-/// Sent after this time without a change, so that a page notices a lost node.
-const SILENCE: Duration = Duration::from_secs(5);
+/// Sent after this time without a change, so that a page notices a frozen node.
+const SILENCE: Duration = Duration::from_secs(1);
+/// The same while this node does not serve, which usually ends within a second.
+const SILENCE_NOT_SERVING: Duration = Duration::from_millis(250);
 
 struct Following {
     state: Arc<PhoneState>,
     owner: Arc<Owner>,
     phone: watch::Receiver<Arc<PhoneView>>,
-    is_begun: bool,
+    /// `None`: nothing was sent yet.
+    silence: Option<Duration>,
 }
 
 impl Following {
     /// `None`: the person is signed out, or the node stops.
     async fn next(mut self) -> Option<(Result<String, Infallible>, Self)> {
-        let changed = match std::mem::replace(&mut self.is_begun, true) {
-            false => Ok(Ok(())),
-            true => timeout(SILENCE, self.phone.changed()).await,
+        let changed = match self.silence {
+            None => Ok(Ok(())),
+            Some(silence) => timeout(silence, self.phone.changed()).await,
         };
         // Err: no quorum, for example. The stream goes on.
         if !self.state.is_valid(&self.owner).unwrap_or(true) {
             return None;
         }
-        let text = match changed {
+        let event = match changed {
             Ok(Ok(())) => {
                 let view = self.phone.borrow_and_update().clone();
                 format!("data: {}\n\n", serde_json::to_string(&*view).unwrap_or_default())
             }
             Ok(Err(_)) => return None,
-            Err(_) => ": nothing new\n\n".to_owned(),
+            Err(_) => String::new(),
         };
-        Some((Ok(text), self))
+        let (text, silence) = match self.state.time() {
+            Some(time) => (format!(": time {time}\n\n{event}"), SILENCE),
+            None => (format!(": not serving\n\n{event}"), SILENCE_NOT_SERVING),
+        };
+        let is_first = self.silence.replace(silence).is_none();
+        let warning = if is_first && self.state.serves_alone() { ": last resort\n\n" } else { "" };
+        Some((Ok(format!("{warning}{text}")), self))
     }
 }
 
@@ -56,7 +68,7 @@ pub(super) async fn events(State(state): Shared, Extension(owner): Extension<Arc
         Ok(phone) => phone,
         Err(why) => return answer(Err(why)),
     };
-    let following = Following { state, owner, phone, is_begun: false };
+    let following = Following { state, owner, phone, silence: None };
     let mut response = Body::from_stream(unfold(following, Following::next)).into_response();
     let headers = response.headers_mut();
     headers.insert(header::CONTENT_TYPE, HeaderValue::from_static("text/event-stream"));

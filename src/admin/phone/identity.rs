@@ -10,6 +10,7 @@ use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 
 use super::api::SIGN_IN;
+use super::order::{DEADLINE_HEADER, OrderError};
 use super::state::{PhoneState, Shared};
 use crate::admin::account_book::Account;
 use crate::admin::api::answer;
@@ -19,6 +20,7 @@ use crate::admin::identity::{hashed_token, now_ms, random_text};
 use crate::admin::problem::problem;
 use crate::admin::state::{Caller, OPERATOR_HEADER};
 use crate::machine::personal_phone::PhoneAccount;
+use crate::machine::transaction::fingerprint;
 
 const TOKEN_PREFIX: &str = "lyncpin-phone-";
 
@@ -83,6 +85,8 @@ impl PhoneState {
         match self.is_valid(&owner) {
             Ok(true) => Ok(owner),
             Ok(false) => Err(ended()),
+            // For example, this node is starting. The page sends its command again.
+            Err(_) if headers.contains_key(DEADLINE_HEADER) => Err(Box::new(OrderError::Late.response(true))),
             Err(why) => Err(Box::new(answer(Err(why)))),
         }
     }
@@ -96,11 +100,11 @@ pub(super) async fn guard(
     mut request: Request,
     next: Next,
 ) -> Response {
-    if let Some(refused) = too_fast(&state.rate_limit, from.ip()) {
-        return refused;
-    }
     let route = request.extensions().get::<MatchedPath>().map_or("", MatchedPath::as_str);
     if request.method() == Method::POST && route == SIGN_IN {
+        if let Some(refused) = too_fast(&state.rate_limit, from.ip()) {
+            return refused;
+        }
         return match request.headers().contains_key(OPERATOR_HEADER) {
             true => next.run(request).await,
             false => problem(StatusCode::FORBIDDEN, format!("signing in requires the header {OPERATOR_HEADER}")),
@@ -108,10 +112,13 @@ pub(super) async fn guard(
     }
     match state.identify(request.headers()) {
         Ok(owner) => {
+            if let Some(refused) = too_fast(&state.sign_in_rate_limit, fingerprint(owner.sign_in.as_bytes())) {
+                return refused;
+            }
             request.extensions_mut().insert(Arc::new(owner));
             next.run(request).await
         }
-        Err(refused) => *refused,
+        Err(refused) => too_fast(&state.rate_limit, from.ip()).unwrap_or(*refused),
     }
 }
 

@@ -7,12 +7,15 @@ mod api;
 mod backend;
 mod events;
 mod identity;
+mod order;
+mod other_nodes;
 mod server;
 mod sign_in;
 mod state;
 mod view;
 
 pub use self::backend::{PhoneBackend, PhoneChange};
+pub(crate) use self::order::{NodeTime, OrderError, PhoneAction, PhoneOrder};
 pub use self::view::{
     AppearanceView, MissedCallView, PhoneCallState, PhoneCallView, PhoneCommand, PhoneSignedInView, PhoneStatus,
     PhoneView,

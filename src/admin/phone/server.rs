@@ -1,14 +1,27 @@
 //! The listeners of the phone page, on a thread of their own: thousands of pages must not delay administrators.
 
 use axum::Router;
+use axum::extract::State;
+use axum::http::{StatusCode, Uri};
+use axum::routing::get;
 use tokio::sync::oneshot;
 use tracing::{error, info};
 
-use super::{PhoneState, routes};
+use super::state::Shared;
+use super::{PhoneState, other_nodes, routes};
 use crate::admin::page;
 use crate::admin::server::{AdminServer, RELOAD_EVERY, StartError, bind, engine, serve};
 use crate::config::{LastGood, PhonePage};
+use crate::machine::alone::LAST_RESORT;
 use crate::transport::{Listener, TlsError};
+
+/// The health check of a balancer. A drained node still serves pages. One that is alone is only the last resort.
+async fn readyz(State(state): Shared, uri: Uri) -> (StatusCode, &'static str) {
+    match state.time().is_some() && (!state.serves_alone() || uri.query() == Some(LAST_RESORT)) {
+        true => (StatusCode::OK, "ready\n"),
+        false => (StatusCode::SERVICE_UNAVAILABLE, "not ready\n"),
+    }
+}
 
 impl AdminServer {
     /// Returns when every listener is bound. Does nothing if none is configured.
@@ -16,13 +29,15 @@ impl AdminServer {
         if !config.is_on() {
             return Ok(());
         }
+        let state = PhoneState::new(self.slot.clone());
+        let app = Router::new().route("/readyz", get(readyz)).with_state(state.clone());
+        let app = other_nodes::permit(app.merge(page::phone_routes()).merge(routes(state)), &config.nodes);
         let config = config.listeners();
         let reloaded = |outcome: Result<(), TlsError>| match outcome {
             Ok(()) => info!("the certificate of the phone page was reloaded"),
             Err(why) => error!("the new certificate of the phone page is rejected, the old one stays in use: {why}"),
         };
         let certificate = engine(&config, copies, "phone_page")?;
-        let app = Router::new().merge(page::phone_routes()).merge(routes(PhoneState::new(self.slot.clone())));
         let closed = self.closing.subscribe();
         let (reply, receiver) = oneshot::channel();
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(StartError::Thread)?;

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use axum::extract::State;
 
+use super::order::NodeTime;
 use crate::admin::backend::Backend;
 use crate::admin::backend_slot::BackendSlot;
 use crate::admin::lock_out::LockOut;
@@ -18,7 +19,10 @@ pub struct PhoneState {
     pub(super) passwords: PasswordCheck,
     /// Wrong passwords, for each address and name: a whole office may have one address.
     pub(super) guesses: LockOut<(IpAddr, String)>,
+    /// Requests without a valid token, for each address.
     pub(super) rate_limit: RateLimit,
+    /// The others, for each sign-in: behind a balancer, all pages have one address and reconnect together.
+    pub(super) sign_in_rate_limit: RateLimit<u64>,
     pub(super) scans: ScanQueue,
 }
 
@@ -29,12 +33,22 @@ impl PhoneState {
             passwords: PasswordCheck::default(),
             guesses: LockOut::default(),
             rate_limit: RateLimit::default(),
+            sign_in_rate_limit: RateLimit::default(),
             scans: ScanQueue::default(),
         })
     }
 
     pub(super) fn backend(&self) -> Arc<dyn Backend> {
         self.slot.backend()
+    }
+
+    /// `None`: this node does not serve pages now.
+    pub(super) fn time(&self) -> Option<NodeTime> {
+        self.backend().phone().ok()?.time()
+    }
+
+    pub(super) fn serves_alone(&self) -> bool {
+        self.backend().phone().is_ok_and(|backend| backend.serves_alone())
     }
 }
 

@@ -8,11 +8,10 @@ use serde::Deserialize;
 use tokio::sync::{oneshot, watch};
 
 use super::Phones;
-use super::client::outcome;
 use crate::actor::link::phone_probe::{PhoneProbe, Registered};
 use crate::actor::record;
 use crate::admin::{AppearanceView, DomainRefusal, Done, NotDone, PhoneBackend, PhoneChange, PhoneCommand, PhoneView};
-use crate::client::Phase;
+use crate::admin::{NodeTime, OrderError, PhoneAction, PhoneOrder};
 use crate::config::Secret;
 use crate::directory::active_directory::NotSignedIn;
 use crate::id::SessionId;
@@ -20,8 +19,6 @@ use crate::machine::directory::Appearance;
 use crate::machine::personal_phone::{Choice, PersonalPhone};
 use crate::machine::session::Session;
 
-/// Longest number, address or digits in a command.
-const TEXT_BYTES_MAX: usize = 256;
 /// Phones of one person that are asked whether they are registered.
 const PROBED_MAX: usize = 16;
 
@@ -95,9 +92,24 @@ impl PhoneBackend for Phones {
 
     fn execute(&self, user: String, command: PhoneCommand) -> BoxFuture<'_, Result<Done, NotDone>> {
         Box::pin(async move {
-            self.carry_out(&user, command).await?;
-            Ok(Done::new("done"))
+            let order = PhoneOrder { action: PhoneAction::Command(command), id: None, deadline: None };
+            self.order_anywhere(&user, order).await.map_err(|why| match why {
+                OrderError::NotDone(why) => why,
+                why => NotDone::Failed(why.to_string()),
+            })
         })
+    }
+
+    fn time(&self) -> Option<NodeTime> {
+        self.home_time()
+    }
+
+    fn serves_alone(&self) -> bool {
+        self.node.serves_alone
+    }
+
+    fn order(&self, user: String, order: PhoneOrder) -> BoxFuture<'_, Result<Done, OrderError>> {
+        Box::pin(async move { self.order_anywhere(&user, order).await })
     }
 }
 
@@ -107,59 +119,7 @@ struct Controlled {
     appearance: Appearance,
 }
 
-fn checked(text: &str) -> Result<&str, NotDone> {
-    match text.trim() {
-        "" => Err(NotDone::Refused("enter a number or a name".to_owned())),
-        text if text.len() > TEXT_BYTES_MAX => Err(NotDone::Refused("this is too long for a number".to_owned())),
-        text => Ok(text),
-    }
-}
-
 impl Phones {
-    async fn carry_out(&self, user: &str, command: PhoneCommand) -> Result<(), NotDone> {
-        if command == PhoneCommand::SeeMissed {
-            return self.change_record(user, PersonalPhone::see_missed).await;
-        }
-        let client = self.client(user)?;
-        let session = client.session().await?;
-        outcome(match command {
-            PhoneCommand::Call { number } => {
-                let number = checked(&number)?;
-                let talking = session.with_view(|view| {
-                    let call = view.calls().iter().find(|call| call.phase() == Phase::Talking);
-                    call.map(|call| call.id.clone())
-                });
-                match talking {
-                    // The phone system holds the present call.
-                    Some(call) if client.can("consultationCall") => session.consult(&call, number).await,
-                    _ => session.make_call(number).await,
-                }
-            }
-            PhoneCommand::Answer { call } => session.answer(&call).await,
-            PhoneCommand::Hold { call } => session.hold(&call).await,
-            PhoneCommand::Resume { call } => session.retrieve(&call).await,
-            PhoneCommand::End { call } => client.dismiss(&session, &call, session.hang_up(&call)).await,
-            PhoneCommand::Transfer { call, number } => {
-                let number = checked(&number)?;
-                let is_ringing = session.with_view(|view| view.phase(&call) == Some(Phase::Alerting));
-                match is_ringing {
-                    true => client.dismiss(&session, &call, session.deflect(&call, number)).await,
-                    false => session.blind_transfer(&call, number).await,
-                }
-            }
-            PhoneCommand::Connect { held, active } => session.transfer(&held, &active).await,
-            PhoneCommand::Digits { call, digits } => session.send_digits(&call, checked(&digits)?).await,
-            PhoneCommand::Forward { number } => {
-                let number = number.as_deref().map(checked).transpose()?;
-                session.forward(number).await
-            }
-            PhoneCommand::DoNotDisturb { is_on } => session.set_do_not_disturb(is_on).await,
-            PhoneCommand::SeeMissed => return Ok(()),
-        })?;
-        client.show();
-        Ok(())
-    }
-
     /// Whether another person is signed in at this phone. Reads every session.
     async fn is_taken(&self, user: &str, appearance: &Appearance) -> bool {
         let (records, user, wanted) = (self.node.records.clone(), user.to_owned(), appearance.clone());

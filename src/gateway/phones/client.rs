@@ -1,15 +1,17 @@
 //! The client of one person: it signs in like Lync, follows the phone, and shows it to the person's pages.
+//! It signs in only on the home node. On the other node it holds the copy of the view.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, Mutex, PoisonError, Weak};
 use std::time::Duration;
 
-use tokio::sync::{Notify, watch};
+use tokio::sync::{Notify, OnceCell, watch};
 use tokio::time::{Instant, sleep, timeout};
 use tracing::debug;
 
 use super::Phones;
-use crate::admin::{NotDone, PhoneStatus, PhoneView};
+use crate::actor::personal_phone::key;
+use crate::admin::{Done, NotDone, OrderError, PhoneStatus, PhoneView};
 use crate::client::{CallView, Missed, Phase, RccUser, Reply, SignInError, Unanswered};
 use crate::csta::{DeviceRef, Features};
 use crate::machine::directory::Appearance;
@@ -19,10 +21,13 @@ use crate::machine::personal_phone::MissedCall;
 const REFRESH_MAX: Duration = Duration::from_secs(270);
 const RETRY_MIN: Duration = Duration::from_millis(250);
 const RETRY_MAX: Duration = Duration::from_secs(20);
-/// How long a command waits for the sign-in.
-const READY_WITHIN: Duration = Duration::from_secs(20);
 /// Limit of [`State::dismissed`].
 const DISMISSED_MAX: usize = 8;
+/// Limit of [`State::results`].
+const RESULTS_MAX: usize = 32;
+
+/// The result of an order, which its copies wait for.
+type SharedResult = Arc<OnceCell<Result<Done, OrderError>>>;
 
 pub(super) struct PhoneClient {
     pub user: String,
@@ -31,6 +36,8 @@ pub(super) struct PhoneClient {
     state: Mutex<State>,
     /// Something has changed that the sign-in waits for.
     nudge: Notify,
+    /// A command has found that the session no longer exists.
+    denied: Notify,
     /// When a page or a command last needed this client.
     used: Mutex<Instant>,
 }
@@ -45,6 +52,8 @@ struct State {
     began: BTreeMap<String, u64>,
     /// Calls that the person has declined or sent elsewhere on the page: they are not missed.
     dismissed: VecDeque<String>,
+    /// The last orders, by id.
+    results: VecDeque<(String, SharedResult)>,
 }
 
 impl PhoneClient {
@@ -55,6 +64,7 @@ impl PhoneClient {
             shown: watch::Sender::default(),
             state: Mutex::default(),
             nudge: Notify::new(),
+            denied: Notify::new(),
             used: Mutex::new(Instant::now()),
         })
     }
@@ -88,6 +98,20 @@ impl PhoneClient {
 
     /// Runs until it is dropped.
     pub async fn run(self: Arc<Self>) {
+        let Some(home) = self.phones.upgrade().map(|phones| phones.home.clone()) else { return };
+        loop {
+            home.until_here(true).await;
+            self.show();
+            tokio::select! {
+                () = self.stay_signed_in() => return,
+                () = home.until_here(false) => self.end().await,
+            }
+            self.state(|state| state.status = PhoneStatus::Connecting);
+        }
+    }
+
+    /// Returns when the node stops.
+    async fn stay_signed_in(&self) {
         let mut pause = RETRY_MIN;
         if let Some(phones) = self.phones.upgrade() {
             phones.learn_names().await;
@@ -99,7 +123,10 @@ impl PhoneClient {
                     Ok(session) => {
                         drop(phones);
                         pause = RETRY_MIN;
-                        self.serve(&session).await;
+                        tokio::select! {
+                            () = self.serve(&session) => {}
+                            () = self.until_denied() => {}
+                        }
                         self.is_now(PhoneStatus::Connecting, None);
                         sleep(RETRY_MIN).await;
                         continue;
@@ -157,6 +184,32 @@ impl PhoneClient {
         }
     }
 
+    async fn until_denied(&self) {
+        while self.state(|state| state.session.is_some()) {
+            self.denied.notified().await;
+        }
+    }
+
+    /// A request of this session was answered 481.
+    pub fn sign_in_again(&self, denied: &RccUser) {
+        self.state(|state| state.session.take_if(|session| session.call_id() == denied.call_id()));
+        self.denied.notify_one();
+    }
+
+    /// The place for the result of an order. Copies of one order get the same place.
+    pub fn result_of(&self, id: Option<&str>) -> SharedResult {
+        let Some(id) = id else { return SharedResult::default() };
+        self.state(|State { results, .. }| {
+            if let Some((_, result)) = results.iter().find(|(known, _)| known == id) {
+                return result.clone();
+            }
+            let result = SharedResult::default();
+            results.push_front((id.to_owned(), result.clone()));
+            results.truncate(RESULTS_MAX);
+            result
+        })
+    }
+
     fn note_missed(&self, before: &CallView, now: &CallView) {
         let is_new = |call: &&Missed| before.missed().all(|known| known.id != call.id);
         for call in now.missed().filter(is_new) {
@@ -181,8 +234,15 @@ impl PhoneClient {
         self.show();
     }
 
-    /// Sends the present state to the pages, if it is another one.
+    /// Sends the present state to the pages, if it is another one. Has no effect while the view is a copy.
     pub fn show(&self) {
+        if self.phones.upgrade().is_some_and(|phones| phones.home.is_here()) {
+            self.show_own();
+        }
+    }
+
+    /// Sends this node's own state to the pages.
+    pub fn show_own(&self) {
         let Some(phones) = self.phones.upgrade() else { return };
         let view = self.state(|state| {
             let calls = state.session.as_ref().map(RccUser::view);
@@ -201,13 +261,20 @@ impl PhoneClient {
             let view = PhoneView { status, problem: state.problem.clone(), can, ..PhoneView::default() };
             phones.view(&self.user, view, calls.as_ref(), &state.began)
         });
+        if self.publish(view) {
+            phones.mirror.changed(key(&self.user));
+        }
+    }
+
+    /// False: the pages have this view already.
+    pub fn publish(&self, view: PhoneView) -> bool {
         self.shown.send_if_modified(|shown| {
             let is_new = **shown != view;
             if is_new {
                 *shown = Arc::new(view);
             }
             is_new
-        });
+        })
     }
 
     /// Carries out a command that ends the call here. If the call rings, it will not count as missed, unless the
@@ -247,7 +314,7 @@ impl PhoneClient {
     }
 
     /// The signed-in session. Right after a takeover, a command waits for it.
-    pub async fn session(&self) -> Result<RccUser, NotDone> {
+    pub async fn session(&self, within: Duration) -> Result<RccUser, OrderError> {
         self.is_used();
         let present = || self.state(|state| state.session.clone()).filter(RccUser::is_signed_in);
         let mut changes = self.shown.subscribe();
@@ -259,10 +326,10 @@ impl PhoneClient {
                 changes.changed().await.ok()?;
             }
         };
-        let session = timeout(READY_WITHIN, waiting).await.ok().flatten();
+        let session = timeout(within, waiting).await.ok().flatten();
         session.ok_or_else(|| {
             let problem = self.state(|state| state.problem.clone());
-            NotDone::Failed(problem.unwrap_or_else(|| "your phone cannot be reached now; try again soon".to_owned()))
+            problem.map_or(OrderError::Late, |problem| NotDone::Failed(problem).into())
         })
     }
 

@@ -4,12 +4,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use tokio::time::{Instant, sleep};
+use tokio::time::{Instant, sleep, timeout};
 use tracing::{info, warn};
 
 use super::{InnerFrontEnd, Phones, now_ms};
 use crate::actor::node::Node;
-use crate::actor::personal_phone::{PREFIX, follow_choices};
+use crate::actor::personal_phone::{PREFIX, follow_choices, key};
 use crate::config::Config;
 use crate::machine::personal_phone::{PersonalPhone, PhoneAccount};
 use crate::supervision::child::Exit;
@@ -17,6 +17,8 @@ use crate::supervision::spec::ChildSpec;
 
 /// A client ends this long after its last page was closed, unless this node keeps watch for all.
 const LINGER: Duration = Duration::from_secs(60);
+/// Pause before each client of a closed page starts. After a takeover, the users of Lync and open pages come first.
+const START_PAUSE: Duration = Duration::from_millis(5);
 /// After a check of the domain accounts, the pause before the next one is at least this many times as long.
 const ACCOUNTS_PAUSE: u32 = 20;
 
@@ -35,7 +37,9 @@ pub(in crate::gateway) fn phones_child(
                 let following = follow_choices(&node, |key| phones.iter().for_each(|phones| phones.changed(key)));
                 let serving = async {
                     match &phones {
-                        Some(phones) => tokio::join!(inner.stay_reachable(&node), phones.keep_watch(period)),
+                        Some(phones) => {
+                            tokio::join!(inner.stay_reachable(&node), phones.follow_home(), phones.keep_watch(period))
+                        }
                         None => std::future::pending().await,
                     }
                 };
@@ -62,9 +66,11 @@ impl Phones {
     }
 
     async fn keep_watch(&self, period: Duration) {
-        let mut next_check = Instant::now();
+        let (mut next_check, mut is_home) = (Instant::now(), false);
         loop {
-            sleep(period).await;
+            // Err: time for the next round. Ok: the home node has changed.
+            let _ = timeout(period, self.home.until_here(!is_home)).await;
+            is_home = self.home.is_here();
             self.learn_names().await;
             // The node that has run longest keeps the clients of all signed-in people.
             let signed_in = match self.users.reads_active_directory() {
@@ -72,6 +78,9 @@ impl Phones {
                 false => BTreeMap::new(),
             };
             for user in signed_in.values().map(|(user, _)| user) {
+                if !self.clients().contains_key(&key(user)) {
+                    sleep(START_PAUSE).await;
+                }
                 if let Err(why) = self.client(user) {
                     warn!(reason = %why, "missed calls of some people are not noticed");
                     break;

@@ -42,11 +42,14 @@ impl InnerFrontEnd {
             queue_max: 1024,
             ..FrontEndOptions::direct()
         };
-        Self { front_end: FrontEnd::new(options), host }
+        let front_end = FrontEnd::new(options);
+        front_end.accept_stray_events();
+        Self { front_end, host }
     }
 
     /// Adds the way to these clients. Requests for clients of a node that runs go over that node. The clients of a lost
-    /// node are gone: this front end answers 481, and their sessions end.
+    /// node are gone. This front end accepts their events, so their sessions follow the calls until new ones replace
+    /// them. A session that is not replaced ends with its next keep-alive.
     pub fn reachable(&self, records: &Records, connect: Connect) -> Connect {
         let (inner, records) = (self.clone(), records.clone());
         Arc::new(move |hop| {
@@ -89,8 +92,8 @@ impl InnerFrontEnd {
     /// A client for one person's phone, not signed in.
     pub fn user(&self, user: &str, line: &str) -> RccUser {
         let mut options = UserOptions::new(user, line, "sip:phone-page@localhost");
-        // A person has one client on each node.
-        options.epid = format!("phone-page-{}", self.host.split('.').next().unwrap_or_default());
+        // The same on each node, so that a sign-in replaces the session of a lost node's client.
+        options.epid = "phone-page".to_owned();
         options.user_agent = Some(super::USER_AGENT.to_owned());
         options.client_host = format!("{}:{PORT}", self.host);
         options.session_expires_s = Some(super::SESSION_S);

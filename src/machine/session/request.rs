@@ -3,6 +3,7 @@
 use super::service::features_body;
 use super::{Context, Session};
 use crate::csta::{Outcome, Payload, XmlError, decode, encode};
+use crate::machine::deadline;
 use crate::machine::dialog::{ALLOW, CSTA_TYPE, SUPPORTED, UNDERSTOOD};
 use crate::machine::effect::{Effect, EndReason, Note};
 use crate::machine::input::FlowId;
@@ -281,7 +282,7 @@ impl Session {
                     Payload::Service(service) => {
                         let is_question = cx.rules.cseq_tolerant && service.is_question();
                         open.is_question = is_question;
-                        self.serve(cx, open, namespace, service, effects);
+                        self.serve(cx, open, namespace, service, deadline::of(request, cx.now), effects);
                         return is_question;
                     }
                     // A client's answer to one of our services only needs the 200.

@@ -3,6 +3,7 @@
 use super::request::{reply, xml};
 use super::{Asked, Context, MONITORS_MAX, Monitor, Session, Waiting};
 use crate::csta::{ConnectionId, Failure, Features, MonitorObject, Outcome, Payload, Service};
+use crate::id::Moment;
 use crate::machine::call::CALLS_MAX;
 use crate::machine::effect::{Effect, Note};
 use crate::machine::number::NumberError;
@@ -17,16 +18,17 @@ pub const PBX_CALL_IDS_MAX: usize = 4 * CALLS_MAX;
 
 impl Session {
     /// Handles one CSTA service of the client. The outcome is sent in the 200 to `open`, now or when the PBX
-    /// has answered.
+    /// has answered. After `deadline` the service is not sent to the PBX.
     pub(super) fn serve(
         &mut self,
         cx: Context<'_>,
         open: OpenRequest,
         namespace: String,
         service: Service,
+        deadline: Option<Moment>,
         effects: &mut Vec<Effect>,
     ) {
-        let until = cx.now.after_ms(cx.rules.info_timeout_ms);
+        let until = cx.now.after_ms(cx.rules.info_timeout_ms).min(deadline.unwrap_or(Moment(u64::MAX)));
         self.serve_by(cx, Waiting { open, namespace, service, until }, effects);
     }
 
@@ -147,7 +149,7 @@ impl Session {
             return self.wait(cx, request, effects);
         }
         let Waiting { open, namespace, service, until } = request;
-        if self.pbx.is_down() {
+        if self.pbx.is_down() || cx.now >= until {
             effects.push(refused_here(&service));
             let failure = Outcome::Failed(Failure::resource_out_of_service());
             return self.answer_service(cx, &open, &namespace, failure, effects);
@@ -160,7 +162,7 @@ impl Session {
         let refused = refused_here(&service);
         match self.with_pbx_ids(cx, service, ask) {
             Ok(service) => {
-                let deadline = cx.now.after_ms(cx.rules.request_timeout_ms);
+                let deadline = cx.now.after_ms(cx.rules.request_timeout_ms).min(until);
                 effects.push(Effect::Invoke { ask, service: service.clone(), deadline });
                 let answer_by = until;
                 self.asked.push(Asked {

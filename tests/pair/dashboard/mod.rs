@@ -5,7 +5,9 @@ mod browser;
 mod directory;
 pub mod fake_node;
 mod history;
-pub mod phone;
+mod phone;
+mod phone_faults;
+pub mod phone_site;
 mod real;
 mod sign_in;
 pub mod stranger;
@@ -86,4 +88,28 @@ fn calls_are_held_transferred_and_forwarded() {
 #[test]
 fn no_user_controls_the_phone_of_another_person() {
     pair::run(phone::no_user_controls_the_phone_of_another_person());
+}
+
+#[test]
+fn a_person_has_one_session_at_both_nodes_and_after_a_takeover() {
+    pair::run(phone_faults::a_person_has_one_session_at_both_nodes_and_after_a_takeover());
+}
+
+#[test]
+fn copies_of_a_command_dial_once_at_either_node_and_after_a_takeover() {
+    pair::run(phone_faults::copies_of_a_command_dial_once_at_either_node_and_after_a_takeover());
+}
+
+#[test]
+fn the_page_leaves_a_frozen_node_and_its_command_is_carried_out_once() {
+    if browser::is_here() {
+        pair::run(phone_faults::the_page_leaves_a_frozen_node_and_its_command_is_carried_out_once());
+    }
+}
+
+#[test]
+fn a_command_without_an_answer_is_reported_and_not_carried_out_by_a_node_that_wakes() {
+    if browser::is_here() {
+        pair::run(phone_faults::a_command_without_an_answer_is_reported_and_not_carried_out_by_a_node_that_wakes());
+    }
 }

@@ -1,0 +1,99 @@
+// Sends commands: again at the next node if one fails, and never after their deadline.
+
+import { Refused, SignedOut, fetched } from "./phone_api.js";
+import { connection, pause } from "./phone_events.js";
+
+/** A node sends a command to the phone system within this time after the click, or never. */
+const SENT_WITHIN_MS = 9000;
+/** Then the person is told. */
+const REPORTED_AFTER_MS = 10000;
+const RETRY_MS = 200;
+/** Statuses after which a copy may be sent. */
+const NOT_NOW = [412, 502];
+
+/** @type {Record<Api.PhoneCommand["do"], string>} */
+const NAMES = {
+  call: "Call",
+  answer: "Answer",
+  hold: "Hold",
+  resume: "Resume",
+  end: "Hang up",
+  transfer: "Transfer",
+  connect: "Connect them",
+  digits: "Keypad",
+  forward: "Forward calls",
+  do_not_disturb: "Do not disturb",
+  see_missed: "Missed calls",
+};
+
+/** Measures the time from now on. One of the two clocks may stand still while the computer sleeps. */
+function stopwatch() {
+  const [steady, wall] = [performance.now(), Date.now()];
+  return () => Math.max(performance.now() - steady, Date.now() - wall);
+}
+
+/**
+ * The deadline is a time of the node. That time was received earlier, so the deadline is never too late.
+ * @param {string} time
+ * @param {number} left_ms
+ */
+function deadline(time, left_ms) {
+  const [clock, ms] = time.split(".");
+  return `${clock}.${Number(ms) + Math.floor(left_ms)}`;
+}
+
+/**
+ * Throws if it was refused, or has no result in time.
+ * @param {string} method
+ * @param {string} path
+ * @param {object} body
+ * @param {string} name for the person
+ * @param {boolean} may_repeat
+ */
+export async function order(method, path, body, name, may_repeat = true) {
+  const id = [...crypto.getRandomValues(new Uint32Array(3))].map((bits) => bits.toString(16)).join("-");
+  const [passed_ms, over] = [stopwatch(), AbortSignal.timeout(REPORTED_AFTER_MS)];
+  let may_send = true;
+  for (; passed_ms() < REPORTED_AFTER_MS && !over.aborted; await pause(RETRY_MS)) {
+    const [to, left_ms] = [connection(), SENT_WITHIN_MS - passed_ms()];
+    if (!to || !may_send || left_ms <= 0) continue;
+    /** @type {Record<string, string>} */
+    const headers = to.time ? { "lyncpin-command-id": id, "lyncpin-deadline": deadline(to.time, left_ms) } : {};
+    try {
+      await fetched(`${to.node}${path}`, { method, headers, body: JSON.stringify(body), signal: AbortSignal.any([over, to.lost]) });
+      return;
+    } catch (why) {
+      if (why instanceof SignedOut || (why instanceof Refused && !NOT_NOW.includes(why.status))) throw why;
+      // Version 0.1.0 would carry out each copy.
+      may_send = to.time !== null && may_repeat;
+    }
+  }
+  throw new Error(`No answer within 10 seconds. “${name}” will not be carried out later. Check your phone, then try again.`);
+}
+
+/**
+ * Whether the phone is in the state that this command asks for.
+ * @param {Api.PhoneCommand} what
+ * @param {Api.PhoneView | null} phone
+ */
+function is_fulfilled(what, phone) {
+  if (phone?.status !== "ready") return false;
+  const state = "call" in what ? phone.calls.find(({ id }) => id === what.call)?.state : undefined;
+  if (what.do === "hold") return state === "held";
+  if (what.do === "answer" || what.do === "resume") return state === "talking";
+  return what.do === "end" && state === undefined;
+}
+
+/**
+ * @param {Api.PhoneCommand} what
+ * @param {() => Api.PhoneView | null} phone returns its present state
+ */
+export async function command(what, phone) {
+  try {
+    // The next node cannot know whether digits were sent.
+    await order("POST", "/api/v1/phone/command", what, NAMES[what.do], what.do !== "digits");
+  } catch (why) {
+    // A copy is refused if a lost node has carried out the first one.
+    if (why instanceof SignedOut || !is_fulfilled(what, phone())) throw why;
+  }
+}

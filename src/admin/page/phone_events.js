@@ -1,0 +1,131 @@
+// Follows the phone at one node, and leaves a node that is frozen, cut off or gone.
+
+import { SignedOut, fetched, nodes } from "./phone_api.js";
+
+/** A node that serves sends its time every second. */
+const SILENCE_MS = 2500;
+/** Version 0.1.0 sends no time, only a comment every five seconds. Also the longest wait for a slow network. */
+const SILENCE_MAX_MS = 12000;
+const RETRY_MS = [50, 300, 600, 1000];
+const TIME = ": time ";
+const DATA = "data: ";
+const LAST_RESORT = ": last resort";
+/** A node that serves alone may only be cut off. A node with a quorum gets this long to answer first. */
+const LAST_RESORT_AFTER_MS = 1000;
+
+/**
+ * The stream of a node that serves. `time`: the last one received; null if the node sends none. `lost` is aborted at its end.
+ * @typedef {{ node: string, time: string | null, lost: AbortSignal }} Connection
+ */
+
+/** @type {Connection | null} */
+let present = null;
+
+/** Null: the page is looking for a node. */
+export const connection = () => present;
+
+/** The node's clock minus this computer's. */
+let ahead_ms = 0;
+
+/** The node's time in milliseconds since 1970, to about a second. */
+export const now_ms = () => Date.now() + ahead_ms;
+
+/** @param {number} ms */
+export const pause = (ms) => new Promise((done) => setTimeout(done, ms));
+
+/**
+ * The events and comments of one node.
+ * @param {string} node
+ * @param {AbortSignal} signal
+ */
+async function* blocks_of(node, signal) {
+  const response = await fetched(`${node}/api/v1/phone/events`, { signal });
+  if (!response.body) throw new TypeError("an answer without a stream");
+  const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
+  for (let rest = ""; ; ) {
+    const { value, done } = await reader.read();
+    if (done) return;
+    const blocks = (rest + value).split("\n\n");
+    rest = blocks.pop() ?? "";
+    yield* blocks;
+  }
+}
+
+/**
+ * Reads one node until it is lost. Ends at once if another node has served first.
+ * @param {string} node
+ * @param {number} patience_ms until it must serve
+ * @param {AbortController} round aborted when the chosen node is lost
+ * @param {(phone: Api.PhoneView) => void} on_phone
+ * @param {() => void} on_live
+ */
+async function read(node, patience_ms, round, on_phone, on_live) {
+  const giving_up = new AbortController();
+  /** @type {Connection} */
+  const own = { node, time: null, lost: AbortSignal.any([giving_up.signal, round.signal]) };
+  let watchdog = setTimeout(() => giving_up.abort(), patience_ms);
+  /** @type {boolean | undefined} */
+  let is_old;
+  let unshown = "";
+  const tries_others = nodes.others.length > 0;
+  try {
+    for await (const block of blocks_of(node, own.lost)) {
+      // The addresses of the others have only just arrived, with this answer.
+      if (block === LAST_RESORT && !tries_others && nodes.others.length > 0) return;
+      if (block === LAST_RESORT && tries_others) await pause(LAST_RESORT_AFTER_MS);
+      if (present && present !== own) return;
+      is_old ??= block.startsWith(DATA);
+      if (block.startsWith(DATA)) unshown = block.slice(DATA.length);
+      if (block.startsWith(TIME)) {
+        own.time = block.slice(TIME.length);
+        const seen_ms = Number(own.time.split(".")[1]) - Date.now();
+        // Smaller differences are delays. The timers of calls would jump with them.
+        if (Math.abs(seen_ms - ahead_ms) > SILENCE_MS) ahead_ms = seen_ms;
+      }
+      if (block.startsWith(TIME) || is_old) {
+        clearTimeout(watchdog);
+        watchdog = setTimeout(() => giving_up.abort(), is_old ? SILENCE_MAX_MS : SILENCE_MS);
+        [present, nodes.present] = [own, node];
+        on_live();
+      }
+      if (present !== own || !unshown) continue;
+      on_phone(JSON.parse(unshown));
+      unshown = "";
+    }
+  } finally {
+    clearTimeout(watchdog);
+    giving_up.abort();
+    if (present === own) {
+      present = null;
+      round.abort();
+    }
+  }
+}
+
+/**
+ * Follows the phone until the person is signed out, which is thrown. It tries all addresses at once, because it is not
+ * known which node is behind the page's own.
+ * @param {(phone: Api.PhoneView) => void} on_phone
+ * @param {(is_live: boolean) => void} state
+ * @returns {Promise<never>}
+ */
+export async function follow(on_phone, state) {
+  for (let tries = 0; ; tries += 1) {
+    const round = new AbortController();
+    // The browser may keep the page, and with it one of its six connections to the node.
+    addEventListener("pagehide", () => round.abort(), { signal: round.signal });
+    const patience_ms = Math.min(SILENCE_MS * Math.max(1, tries - 2), SILENCE_MAX_MS);
+    let was_live = false;
+    const on_live = () => {
+      [tries, was_live] = [0, true];
+      state(true);
+    };
+    const all = ["", ...nodes.others.filter((node) => node !== location.origin)];
+    const ends = await Promise.allSettled(all.map((node) => read(node, patience_ms, round, on_phone, on_live)));
+    round.abort();
+    // A node that is cut off may not know the sign-in, while another one has served.
+    for (const end of ends) if (!was_live && end.status === "rejected" && end.reason instanceof SignedOut) throw end.reason;
+    state(false);
+    await pause(RETRY_MS[Math.min(tries, RETRY_MS.length - 1)]);
+  }
+}

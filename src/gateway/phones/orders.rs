@@ -1,0 +1,177 @@
+//! Carries out a person's commands on the home node: each at most once, and none after its deadline.
+
+use std::time::Duration;
+
+use tokio::time::{sleep, timeout};
+
+use super::Phones;
+use super::client::{PhoneClient, outcome};
+use super::home::Place;
+use super::peer::{PeerError, Request};
+use crate::actor::personal_phone::key;
+use crate::admin::{Done, NodeTime, NotDone, OrderError, PhoneAction, PhoneBackend, PhoneCommand, PhoneOrder};
+use crate::client::{Phase, RccUser, Reply, Unanswered};
+use crate::id::Moment;
+use crate::machine::personal_phone::PersonalPhone;
+use crate::store::site::{Edit, EditError};
+
+/// A command is sent to the phone system within this time, or never. The page reports it one second later.
+const SENT_WITHIN_MS: u64 = 9_000;
+/// The session answers at the deadline. This much later, its answer is no longer awaited.
+const ANSWER_LATE_MS: u64 = 700;
+const RETRY_AFTER: Duration = Duration::from_millis(100);
+/// Longest number, address or digits in a command.
+const TEXT_BYTES_MAX: usize = 256;
+
+fn checked(text: &str) -> Result<&str, NotDone> {
+    match text.trim() {
+        "" => Err(NotDone::Refused("enter a number or a name".to_owned())),
+        text if text.len() > TEXT_BYTES_MAX => Err(NotDone::Refused("this is too long for a number".to_owned())),
+        text => Ok(text),
+    }
+}
+
+impl Phones {
+    /// Carries out an order that this node has received.
+    pub(super) async fn order_anywhere(&self, user: &str, mut order: PhoneOrder) -> Result<Done, OrderError> {
+        if order.deadline.is_some() {
+            return self.order_at_home(user, order).await;
+        }
+        // This client sends no deadline and no copies. So this node does both, as the page would.
+        let deadline = self.home.earliest_arrival(self.node.clock.now()).after_ms(SENT_WITHIN_MS);
+        order.id = order.id.or_else(|| getrandom::u64().ok().map(|bits| format!("{bits:016x}")));
+        let may_repeat =
+            order.id.is_some() && !matches!(order.action, PhoneAction::Command(PhoneCommand::Digits { .. }));
+        let mut failure = OrderError::Late;
+        while let left_ms @ 1.. = deadline.ms_from(self.node.clock.now()) {
+            if let Some(time) = self.home_time() {
+                order.deadline = Some(NodeTime { at: time.at.after_ms(left_ms), ..time });
+                match self.order_at_home(user, order.clone()).await {
+                    Err(OrderError::Late) => {}
+                    Err(OrderError::Unanswered) if may_repeat => failure = OrderError::Unanswered,
+                    result => return result,
+                }
+            }
+            sleep(RETRY_AFTER).await;
+        }
+        Err(failure)
+    }
+
+    async fn order_at_home(&self, user: &str, order: PhoneOrder) -> Result<Done, OrderError> {
+        let mut places = self.home.place.subscribe();
+        let place = places.borrow_and_update().clone();
+        match place {
+            Place::Here => self.order_here(user, order).await,
+            Place::At(node) if self.node.may_act() => tokio::select! {
+                reply = self.ask(&node, Request::Order { user: user.to_owned(), order }) => match reply {
+                    Ok(result) => result,
+                    Err(PeerError::NotSupported | PeerError::NotNow) => Err(OrderError::Late),
+                    Err(PeerError::Unanswered) => Err(OrderError::Unanswered),
+                },
+                _ = places.changed() => Err(OrderError::Unanswered),
+            },
+            Place::At(_) | Place::Unknown => Err(OrderError::Late),
+        }
+    }
+
+    /// Carries out an order on this node, which is the home node. Copies of an order get the first one's result.
+    pub(super) async fn order_here(&self, user: &str, order: PhoneOrder) -> Result<Done, OrderError> {
+        let PhoneOrder { action, id, deadline } = order;
+        let now = self.node.clock.now();
+        let deadline =
+            deadline.filter(|time| time.clock == self.home.clock && time.at > now).ok_or(OrderError::Late)?;
+        let deadline = deadline.at.min(now.after_ms(SENT_WITHIN_MS));
+        let client = self.client(user)?;
+        let carrying_out = async || match action {
+            PhoneAction::Choose(choice) => Ok(self.choose(user.to_owned(), choice).await?),
+            PhoneAction::Command(command) => {
+                self.carry_out(&client, &command, id.as_deref(), deadline).await.map(|()| Done::new("done"))
+            }
+        };
+        client.result_of(id.as_deref()).get_or_init(carrying_out).await.clone()
+    }
+
+    async fn carry_out(
+        &self,
+        client: &PhoneClient,
+        command: &PhoneCommand,
+        id: Option<&str>,
+        deadline: Moment,
+    ) -> Result<(), OrderError> {
+        if *command == PhoneCommand::SeeMissed {
+            return Ok(self.change_record(&client.user, PersonalPhone::see_missed).await?);
+        }
+        let left = |grace_ms| Duration::from_millis(deadline.after_ms(grace_ms).ms_from(self.node.clock.now()));
+        let mut unrecorded_call = id.filter(|_| matches!(command, PhoneCommand::Call { .. }));
+        while !left(0).is_zero() {
+            let session = client.session(left(0)).await?.with_deadline(deadline);
+            if let Some(id) = unrecorded_call.take() {
+                self.record_call(&client.user, id).await?;
+            }
+            let sending = timeout(left(ANSWER_LATE_MS), send(client, &session, command));
+            match sending.await.unwrap_or(Ok(Err(Unanswered::TimedOut)))? {
+                Err(Unanswered::Sip { status: 481, is_repeat: false, .. }) => client.sign_in_again(&session),
+                Err(why) if why.is_definite() && why.is_for_now() => sleep(RETRY_AFTER).await,
+                Ok(reply) if !reply.is_done() && left(0).is_zero() => break,
+                reply => {
+                    outcome(reply)?;
+                    client.show();
+                    return Ok(());
+                }
+            }
+        }
+        Err(OrderError::Late)
+    }
+
+    /// Stores the id of a command that dials, so that the next home node does not dial for a copy of it. Other commands
+    /// name the state that they want, so a copy does no harm. Digits are never sent again.
+    async fn record_call(&self, user: &str, id: &str) -> Result<(), NotDone> {
+        let edit = |phone: Option<&PersonalPhone>| {
+            let mut phone = phone.cloned().unwrap_or_default();
+            if phone.begin_dialling(id) { Ok(Edit::Put(phone)) } else { Err(()) }
+        };
+        let failed = |why: &str| NotDone::Failed(why.to_owned());
+        self.node.records.edit(&key(user), edit).await.map_err(|why| match why {
+            EditError::Rejected(()) => failed("this number may have been dialled; look at your phone"),
+            _ => failed("this number could not be dialled now; try again"),
+        })
+    }
+}
+
+/// Err: the command is invalid, and nothing was sent.
+async fn send(
+    client: &PhoneClient,
+    session: &RccUser,
+    command: &PhoneCommand,
+) -> Result<Result<Reply, Unanswered>, NotDone> {
+    Ok(match command {
+        PhoneCommand::Call { number } => {
+            let number = checked(number)?;
+            let talking = session.with_view(|view| {
+                let call = view.calls().iter().find(|call| call.phase() == Phase::Talking);
+                call.map(|call| call.id.clone())
+            });
+            match talking {
+                // The phone system holds the present call.
+                Some(call) if client.can("consultationCall") => session.consult(&call, number).await,
+                _ => session.make_call(number).await,
+            }
+        }
+        PhoneCommand::Answer { call } => session.answer(call).await,
+        PhoneCommand::Hold { call } => session.hold(call).await,
+        PhoneCommand::Resume { call } => session.retrieve(call).await,
+        PhoneCommand::End { call } => client.dismiss(session, call, session.hang_up(call)).await,
+        PhoneCommand::Transfer { call, number } => {
+            let number = checked(number)?;
+            match session.with_view(|view| view.phase(call) == Some(Phase::Alerting)) {
+                true => client.dismiss(session, call, session.deflect(call, number)).await,
+                false => session.blind_transfer(call, number).await,
+            }
+        }
+        PhoneCommand::Connect { held, active } => session.transfer(held, active).await,
+        PhoneCommand::Digits { call, digits } => session.send_digits(call, checked(digits)?).await,
+        PhoneCommand::Forward { number } => session.forward(number.as_deref().map(checked).transpose()?).await,
+        PhoneCommand::DoNotDisturb { is_on } => session.set_do_not_disturb(*is_on).await,
+        PhoneCommand::SeeMissed => return Err(NotDone::Refused("this is no command for a phone".to_owned())),
+    })
+}

@@ -1,0 +1,151 @@
+//! A real pair with the phone page, and four people's phones.
+
+use std::collections::BTreeMap;
+use std::net::SocketAddr;
+use std::time::Duration;
+
+use lyncpin::lab::pbx::Request;
+use lyncpin::lab::ports::free_address;
+use serde_json::{Value, json};
+use tokio::io::copy_bidirectional;
+use tokio::net::{TcpListener, TcpStream};
+use ureq::http;
+
+use super::fake_node::PASSWORD;
+use crate::support::pair::{Beside, PATIENCE, Pair};
+
+/// The first user has a second phone, which no other user needs here.
+pub const SECOND_PHONE: &str = "10004";
+
+pub fn line(extension: &str) -> String {
+    format!("tel:+1425555{extension};ext={extension}")
+}
+
+/// Sends one request. Returns status and body.
+pub async fn ask(at: SocketAddr, token: &str, method: &str, path: &str, body: Value) -> (u16, Value) {
+    let request = http::Request::builder().method(method).uri(format!("http://{at}{path}"));
+    let request = request.header("authorization", format!("Bearer {token}")).header("lyncpin-operator", "test");
+    let request = request.body(body.to_string()).unwrap();
+    let asking = tokio::task::spawn_blocking(move || {
+        let config = ureq::Agent::config_builder().http_status_as_error(false).proxy(None);
+        let agent: ureq::Agent = config.timeout_global(Some(PATIENCE)).build().into();
+        let mut answer = agent.run(request).unwrap();
+        let text = answer.body_mut().read_to_string().unwrap();
+        (answer.status().as_u16(), serde_json::from_str(&text).unwrap_or(Value::String(text)))
+    });
+    asking.await.unwrap()
+}
+
+/// Leads each connection to the first node that accepts it, as browsers do with a name that has both addresses.
+async fn one_name(nodes: Vec<SocketAddr>) -> SocketAddr {
+    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let address = listener.local_addr().unwrap();
+    tokio::task::spawn_local(async move {
+        while let Ok((mut near, _)) = listener.accept().await {
+            let nodes = nodes.clone();
+            tokio::task::spawn_local(async move {
+                for node in nodes {
+                    if let Ok(mut far) = TcpStream::connect(node).await {
+                        // Err: one side was lost.
+                        let _ = copy_bidirectional(&mut near, &mut far).await;
+                        return;
+                    }
+                }
+            });
+        }
+    });
+    address
+}
+
+pub struct Site {
+    pub pair: Pair,
+    /// The phone page, at whichever node.
+    pub page: SocketAddr,
+    /// The phone page at each node.
+    pub pages: BTreeMap<u32, SocketAddr>,
+}
+
+impl Site {
+    /// Four phones. Grace has two of them.
+    pub async fn open() -> Self {
+        Self::start(false).await
+    }
+
+    /// The same, and the page has the address of each node.
+    pub async fn open_with_nodes() -> Self {
+        Self::start(true).await
+    }
+
+    async fn start(has_nodes: bool) -> Self {
+        let pages: BTreeMap<u32, SocketAddr> = (1..=2).map(|id| (id, free_address().unwrap())).collect();
+        let nodes: Vec<String> = pages.values().map(|address| format!("http://{address}")).collect();
+        let nodes = if has_nodes { format!("nodes = {nodes:?}\n") } else { String::new() };
+        let section = |address: &SocketAddr| {
+            format!("[phone_page]\nlisten = [\"tcp://{address}\"]\n{nodes}[active_directory]\npoll_s = 1\n")
+        };
+        let links = pages.iter().map(|(id, address)| (*id, section(address))).collect();
+        let pair = Pair::start_beside("wan", 4, false, None, Beside { links, ..Beside::default() }).await;
+        let page = one_name(pages.values().copied().collect()).await;
+        let site = Self { pair, page, pages };
+        for (user, device, name) in [
+            ("10001", "10001", "Grace Hopper"),
+            ("10001", SECOND_PHONE, "Grace Hopper"),
+            ("10002", "10002", "Zoë Weiß"),
+            ("10003", "10003", "Linus <b>Bold</b>"),
+        ] {
+            let entry = json!({
+                "user": format!("sip:user{user}@contoso.com"), "line": line(device), "device": device,
+                "name": name, "department": "Sales",
+            });
+            assert_eq!(site.administer("/api/v1/users", entry).await.0, 200, "{name}");
+        }
+        for (account, user) in [("grace", "10001"), ("zoe", "10002")] {
+            let user = format!("sip:user{user}@contoso.com");
+            let account = json!({ "name": account, "role": "user", "password": PASSWORD, "user": user });
+            assert_eq!(site.administer("/api/v1/accounts", account).await.0, 200);
+        }
+        site
+    }
+
+    pub async fn administer(&self, path: &str, body: Value) -> (u16, Value) {
+        ask(self.pair.admin_address(1), "", "POST", path, body).await
+    }
+
+    pub async fn token(&self, name: &str) -> String {
+        let credentials = json!({ "name": name, "password": PASSWORD });
+        let (status, reply) = ask(self.page, "", "POST", "/api/v1/phone/sign-in", credentials).await;
+        assert_eq!(status, 200, "{reply}");
+        reply["token"].as_str().unwrap().to_owned()
+    }
+
+    /// Waits until the phone's state is as wanted.
+    pub async fn until(&self, token: &str, what: &str, is_so: impl Fn(&Value) -> bool) -> Value {
+        let waiting = async {
+            loop {
+                let (status, phone) = ask(self.page, token, "GET", "/api/v1/phone", Value::Null).await;
+                if status == 200 && is_so(&phone) {
+                    return phone;
+                }
+                tokio::time::sleep(Duration::from_millis(50)).await;
+            }
+        };
+        let waited = tokio::time::timeout(PATIENCE, waiting).await;
+        waited.unwrap_or_else(|_| panic!("not within {PATIENCE:?}: {what}"))
+    }
+
+    /// Waits until the session of this user is as wanted.
+    pub async fn until_session(&self, user: &str, is_so: impl Fn(&Value) -> bool) {
+        let path = format!("/api/v1/sessions?like={user}");
+        let waiting = async {
+            while !is_so(&ask(self.pair.admin_address(1), "", "GET", &path, Value::Null).await.1["sessions"][0]) {
+                tokio::time::sleep(Duration::from_millis(50)).await;
+            }
+        };
+        assert!(tokio::time::timeout(PATIENCE, waiting).await.is_ok(), "not within {PATIENCE:?}: a session of {user}");
+    }
+
+    pub async fn ask_pbx(&self, request: Request) {
+        let reply = self.pair.ask_pbx(request).await;
+        assert!(reply.is_ok(), "{reply:?}");
+    }
+}
