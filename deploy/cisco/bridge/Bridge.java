@@ -2,28 +2,25 @@ package lyncpin.cisco;
 
 import java.io.IOException;
 import java.lang.reflect.InvocationHandler;
-import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Map;
+import java.util.List;
 import java.util.concurrent.ArrayBlockingQueue;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import javax.telephony.Address;
-import javax.telephony.JtapiPeer;
-import javax.telephony.JtapiPeerFactory;
+import javax.telephony.MethodNotSupportedException;
 import javax.telephony.Provider;
 import javax.telephony.ProviderObserver;
+import javax.telephony.ResourceUnavailableException;
 import javax.telephony.callcontrol.CallControlAddressObserver;
 import javax.telephony.callcontrol.CallControlCallObserver;
 import javax.telephony.callcontrol.CallControlForwarding;
 import javax.telephony.callcontrol.events.CallCtlAddrForwardEv;
-import javax.telephony.callcontrol.events.CallCtlAddrMessageWaitingEv;
 import javax.telephony.events.AddrEv;
 import javax.telephony.events.CallEv;
 import javax.telephony.events.Ev;
@@ -39,11 +36,15 @@ import javax.telephony.media.MediaCallObserver;
  * service manager, so that nothing old is left in the library.
  */
 public final class Bridge {
-    /** CUCM is not asked again meanwhile: it locks accounts after some wrong passwords. */
-    private static final long REFUSED_REST_MS = 60_000;
     /** Services under way at once. Each may wait for CUCM. */
     private static final int THREADS_MAX = 64;
     private static final int QUEUED_MAX = 10_000;
+    /** After a failed log-in the connection stays this long, so that the reason can be sent. */
+    private static final long EXPLAINED_WITHIN_MS = 3_000;
+    /** Events about the numbers that phones have. The first two are for a number at one phone, the others for a shared one. */
+    private static final List<String> NUMBER_EVENTS = List.of("CiscoAddrCreatedEv", "CiscoAddrRemovedEv", "CiscoAddrAddedToTerminalEv",
+        "CiscoAddrRemovedFromTerminalEv");
+    private static final List<String> PHONE_EVENTS = List.of("CiscoTermCreatedEv", "CiscoTermRemovedEv");
 
     private final Settings settings;
     private final Wire wire;
@@ -52,8 +53,11 @@ public final class Bridge {
     private final ThreadPoolExecutor pool;
     private final Lines lines;
     private final Calls calls;
+    private final Endings endings;
     private final Session session;
-    private final CompletableFuture<Provider> login = new CompletableFuture<>();
+    private final Login login;
+    /** Only on the thread of the provider's observer. */
+    private boolean wasInService;
 
     /** The rest of {@link Main}, in the class loader that has the library. Does not return. */
     public static void run(String settingsFile) throws Exception {
@@ -62,29 +66,50 @@ public final class Bridge {
         // The library would read what it wrote there at an earlier start.
         Files.deleteIfExists(Path.of("jtapi.ini"));
         Log.info("waiting for the gateway at " + settings.socket());
-        Wire wire;
+        Wire wire = accept(settings);
+        // Hours may have passed, and an old password must not be tried.
+        settings = Settings.read(Path.of(settingsFile));
+        Login login = new Login(settings);
+        start("log-in", () -> {
+            if (!login.run()) {
+                Runtime.getRuntime().halt(1);
+            }
+        });
+        while (!new Bridge(settings, wire, login).serve()) {
+            wire = accept(settings);
+        }
+        Log.info("the connection has ended; a new process serves the next one");
+        // The library's own threads would keep the program alive.
+        Runtime.getRuntime().halt(0);
+    }
+
+    private static Wire accept(Settings settings) throws IOException {
         try {
-            wire = Wire.accept(settings.socket());
+            return Wire.accept(settings.socket());
         } catch (IOException why) {
             throw new IOException("the socket " + settings.socket() + " cannot be opened: " + why.getMessage(), why);
         }
-        int status = new Bridge(settings, wire).serve();
-        // The library's own threads would keep the program alive.
-        Runtime.getRuntime().halt(status);
     }
 
-    private Bridge(Settings settings, Wire wire) {
+    private Bridge(Settings settings, Wire wire, Login login) {
         this.settings = settings;
         this.wire = wire;
-        lines = new Lines(wire, timer, observer());
-        calls = new Calls(lines);
+        this.login = login;
+        lines = new Lines(wire, observer(), this::hasCall);
+        calls = new Calls(lines, timer);
+        endings = new Endings(lines, calls, timer);
         pool = new ThreadPoolExecutor(THREADS_MAX, THREADS_MAX, 30, TimeUnit.SECONDS, new ArrayBlockingQueue<>(QUEUED_MAX));
         pool.allowCoreThreadTimeOut(true);
         session = new Session(wire, lines, new Services(lines, calls), pool, timer, login, over::countDown);
     }
 
-    private int serve() throws InterruptedException {
-        start("log-in", this::logIn);
+    private boolean hasCall(Line line) {
+        return calls.hasCall(line);
+    }
+
+    /** Until the connection ends. False: the log-in is pending or resting, and this process answers the next connection, too. */
+    private boolean serve() throws InterruptedException {
+        Thread joining = start("provider", this::joinProvider);
         start("reader", () -> {
             try {
                 session.run();
@@ -95,70 +120,45 @@ public final class Bridge {
             }
         });
         over.await();
+        joining.interrupt();
         wire.flush(1_000);
         wire.close();
-        if (login.isCompletedExceptionally()) {
-            Log.info("the next log-in is tried in " + REFUSED_REST_MS / 1000 + " s, so that CUCM does not lock the account");
-            start("refusals", this::refuseAgain);
-            Thread.sleep(REFUSED_REST_MS);
-            return 1;
+        if (login.isUsedUp(Session.LOGIN_MS)) {
+            return true;
         }
-        Log.info("the connection has ended; a new process serves the next one");
-        return 0;
+        pool.shutdownNow();
+        timer.shutdownNow();
+        return false;
     }
 
-    /** Later connections get the same answer, so that the gateway keeps showing the reason. */
-    private void refuseAgain() {
-        while (true) {
+    private interface Task {
+        void run() throws InterruptedException;
+    }
+
+    private static Thread start(String name, Task task) {
+        Thread thread = new Thread(() -> {
             try {
-                Wire next = Wire.accept(settings.socket());
-                new Session(next, lines, null, pool, timer, login, next::close).run();
-                next.close();
-            } catch (IOException why) {
-                Log.warn("cannot send the reason to the gateway again: " + why.getMessage());
-                return;
+                task.run();
+            } catch (InterruptedException ended) {
+                // Its connection has ended.
             }
-        }
-    }
-
-    private static void start(String name, Runnable what) {
-        Thread thread = new Thread(what, name);
+        }, name);
         thread.setDaemon(true);
         thread.start();
+        return thread;
     }
 
-    private void logIn() {
+    private void joinProvider() throws InterruptedException {
         try {
-            JtapiPeer peer = JtapiPeerFactory.getJtapiPeer(null);
-            tune(peer);
-            Provider provider = peer.getProvider(settings.ctimanager() + ";login=" + settings.user() + ";passwd=" + settings.password()
-                + ";appinfo=lyncpin");
+            Provider provider = login.await(Long.MAX_VALUE);
             lines.opened(provider);
             provider.addObserver((ProviderObserver) observer());
-            login.complete(provider);
-        } catch (Exception why) {
-            String words = Failures.login(settings, why);
-            Log.error(words);
-            login.completeExceptionally(new IOException(words));
-            // Time for the refusal to be sent.
-            timer.schedule(over::countDown, 5, TimeUnit.SECONDS);
-        }
-    }
-
-    /** The gateway gives up a service after its request_timeout_ms; the library must time out first. Its traces hold numbers. */
-    private static void tune(JtapiPeer peer) {
-        try {
-            Object properties = Cisco.call(peer, "CiscoJtapiPeer.getJtapiProperties");
-            Map<String, Object> wanted = Map.of("setProviderOpenRequestTimeout", 30, "setJavaSocketConnectTimeout", 5, "setDesiredServerHeartbeatInterval", 10,
-                "setCtiRequestTimeout", 10, "setJtapiPostConditionTimeout", 10, "setUseFileTrace", false);
-            for (Method method : Cisco.type("CiscoJtapiProperties").getMethods()) {
-                if (method.getParameterCount() == 1 && wanted.containsKey(method.getName())) {
-                    method.invoke(properties, wanted.get(method.getName()));
-                }
-            }
-            Cisco.call(peer, "CiscoJtapiPeer.setJtapiProperties", properties);
-        } catch (Exception why) {
-            Log.warn("the library keeps its own time limits: " + why);
+        } catch (Login.Failed failed) {
+            Thread.sleep(EXPLAINED_WITHIN_MS);
+            over.countDown();
+        } catch (MethodNotSupportedException | ResourceUnavailableException | RuntimeException why) {
+            Log.error("CTIManager " + settings.ctimanager() + " cannot be observed: " + Failures.words(why));
+            over.countDown();
         }
     }
 
@@ -184,7 +184,7 @@ public final class Bridge {
 
     private void happened(Ev[] events) {
         if (events instanceof CallEv[] ofCalls) {
-            calls.happened(ofCalls);
+            endings.happened(ofCalls);
             return;
         }
         for (Ev event : events) {
@@ -201,43 +201,43 @@ public final class Bridge {
     private void providerChanged(ProvEv event) {
         if (event instanceof ProvInServiceEv) {
             Log.info("CTIManager " + settings.ctimanager() + " is in service");
+            wasInService = true;
             session.reportStatus();
-        } else if (event instanceof ProvOutOfServiceEv || event instanceof ProvShutdownEv) {
+        } else if ((event instanceof ProvOutOfServiceEv && wasInService) || event instanceof ProvShutdownEv) {
+            // An observer first receives the present state, which is out of service until the library has built its lists.
             Log.warn("CTIManager " + settings.ctimanager() + " is out of service; calls go on, the gateway connects again");
             session.reportStatus();
             over.countDown();
-        } else if (Cisco.is(event, "CiscoAddrAddedToTerminalEv")) {
-            Address address = Cisco.get(event, "CiscoAddrAddedToTerminalEv.getAddress");
-            lines.arrived(address, Cisco.get(event, "CiscoAddrAddedToTerminalEv.getTerminal"));
-        } else if (Cisco.is(event, "CiscoAddrRemovedFromTerminalEv")) {
-            Address address = Cisco.get(event, "CiscoAddrRemovedFromTerminalEv.getAddress");
-            lines.serviceChanged(address, Cisco.get(event, "CiscoAddrRemovedFromTerminalEv.getTerminal"), false);
         }
+        NUMBER_EVENTS.stream().filter(type -> Cisco.is(event, type)).forEach(type -> lines.numberChanged(Cisco.get(event, type + ".getAddress")));
+        PHONE_EVENTS.stream().filter(type -> Cisco.is(event, type)).forEach(type -> lines.phoneChanged(Cisco.get(event, type + ".getTerminal")));
     }
 
     private void addressChanged(AddrEv event) {
         Address address = event.getAddress();
         if (Cisco.is(event, "CiscoAddrInServiceEv")) {
-            lines.serviceChanged(address, Cisco.get(event, "CiscoAddrInServiceEv.getTerminal"), true);
+            lines.serviceChanged(new Appearance(address, Cisco.get(event, "CiscoAddrInServiceEv.getTerminal")), true);
         } else if (Cisco.is(event, "CiscoAddrOutOfServiceEv")) {
-            lines.serviceChanged(address, Cisco.get(event, "CiscoAddrOutOfServiceEv.getTerminal"), false);
+            endings.outOfService(new Appearance(address, Cisco.get(event, "CiscoAddrOutOfServiceEv.getTerminal")));
         } else if (event instanceof CallCtlAddrForwardEv forward) {
             CallControlForwarding[] set = forward.getForwarding();
             boolean isOn = set != null && set.length > 0;
             lines.tellNumber(address, "ForwardingEvent", line -> Xml.all(Lines.device(line), Xml.text("forwardingType", "forwardImmediate"),
                 Xml.text("forwardStatus", isOn), isOn ? Xml.text("forwardTo", set[0].getDestinationAddress()) : null));
-        } else if (event instanceof CallCtlAddrMessageWaitingEv waiting) {
-            lines.tellNumber(address, "MessageWaitingEvent", line -> Xml.all(Xml.element("targetDevice", Xml.text("deviceIdentifier", line.text)),
-                Xml.text("messageWaitingOn", waiting.getMessageWaitingState())));
         }
     }
 
     private void terminalChanged(TermEv event) {
         if (Cisco.is(event, "CiscoTermOutOfServiceEv")) {
-            lines.phoneLost(event.getTerminal());
+            lines.at(event.getTerminal()).forEach(endings::outOfService);
+        } else if (Cisco.is(event, "CiscoTermInServiceEv")) {
+            lines.phoneChanged(event.getTerminal());
         } else if (Cisco.is(event, "CiscoTermDNDStatusChangedEv")) {
+            // Null: the phone is out of service. The library also sends this event when the phone is opened.
             Object isOn = Cisco.get(event.getTerminal(), "CiscoTerminal.getDNDStatus");
-            lines.tellPhone(event.getTerminal(), "DoNotDisturbEvent", line -> Xml.all(Lines.device(line), Xml.text("doNotDisturbOn", isOn)));
+            if (isOn != null) {
+                lines.tellPhone(event.getTerminal(), "DoNotDisturbEvent", line -> Xml.all(Lines.device(line), Xml.text("doNotDisturbOn", isOn)));
+            }
         }
     }
 }

@@ -5,6 +5,8 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
 import javax.telephony.Address;
 import javax.telephony.Call;
 import javax.telephony.events.CallEv;
@@ -39,7 +41,10 @@ import javax.telephony.callcontrol.events.CallCtlTermConnTalkingEv;
 final class Calls {
     private static final long QUIET_MS = 200;
     private static final long SETTLED_WITHIN_MS = 2_000;
+    /** A call leaves the phone within this time after CUCM has accepted its transfer or deflection. */
+    private static final long DEPARTED_WITHIN_MS = 5_000;
     private final Lines lines;
+    private final ScheduledExecutorService timer;
     private final Reports reports;
     private final Map<Call, Known> byCall = new HashMap<>();
     /** Placed by a service, which may not have returned yet. */
@@ -47,10 +52,11 @@ final class Calls {
     private final Map<Call, Joining> joining = new HashMap<>();
 
     /** A service's data about the call it places. */
-    record Begun(String by, String dialled, String correlator) {}
+    record Begun(String by, String number, String dialled, String correlator) {}
 
-    Calls(Lines lines) {
+    Calls(Lines lines, ScheduledExecutorService timer) {
         this.lines = lines;
+        this.timer = timer;
         this.reports = new Reports(lines);
     }
 
@@ -101,15 +107,71 @@ final class Calls {
         }
     }
 
-    /** After a line was opened the library reports its calls one by one; no event marks the end. */
-    void settle(Line line) throws InterruptedException {
+    /** Runs a command that sends this call away from the line. Its departure is reported as that service, whatever reason CUCM gives. */
+    void sendAway(String id, Line line, Known.Departure how, String to, Services.Command command) throws Exception {
+        Known known;
+        Known.Phone phone;
         synchronized (lines) {
-            long quietMs;
+            known = find(id);
+            phone = phone(id, line);
+            phone.departure = how;
+            known.divertedTo = to;
+        }
+        try {
+            command.run();
+        } catch (Exception why) {
+            stays(known, phone);
+            throw why;
+        }
+        timer.schedule(() -> stays(known, phone), DEPARTED_WITHIN_MS, TimeUnit.MILLISECONDS);
+    }
+
+    /** If the call has not left, reports what the other parties have done meanwhile. */
+    private void stays(Known known, Known.Phone phone) {
+        synchronized (lines) {
+            phone.departure = null;
+            known.divertedTo = null;
+            if (byCall.containsValue(known) && !known.isJoining) {
+                lines.with(known.parties.keySet()).forEach(line -> reports.news(known, line, null));
+            }
+        }
+    }
+
+    boolean hasCall(Line line) {
+        return byCall.values().stream().anyMatch(known -> known.view(line).own() != State.NULL);
+    }
+
+    boolean isJoining(Call call) {
+        return byCall.containsKey(call) && byCall.get(call).isJoining;
+    }
+
+    boolean isAt(Call call, Appearance appearance) {
+        return byCall.containsKey(call) && byCall.get(call).phones.containsKey(appearance.key());
+    }
+
+    /**
+     * After a line was opened the library reports its calls one by one, and no event marks the end. So this waits for as many as CUCM counts, then
+     * for a pause in the events. Refused if calls may be missing.
+     */
+    void settle(Line line) throws InterruptedException, Refused {
+        boolean isFresh;
+        synchronized (lines) {
+            isFresh = !line.isSettled && !line.isOut;
+        }
+        int expected = isFresh ? line.appearance().countCalls() : 0;
+        synchronized (lines) {
             long until = System.nanoTime() + SETTLED_WITHIN_MS * 1_000_000;
-            while (!line.isSettled && System.nanoTime() < until && (quietMs = (System.nanoTime() - line.newsAt) / 1_000_000) < QUIET_MS) {
-                lines.wait(QUIET_MS - quietMs);
+            while (!line.isSettled && System.nanoTime() < until) {
+                long quietMs = (System.nanoTime() - line.newsAt) / 1_000_000;
+                if (quietMs >= QUIET_MS && byCall.values().stream().filter(known -> known.phones.containsKey(line.phoneKey())).count() >= expected) {
+                    break;
+                }
+                lines.wait(quietMs < QUIET_MS ? QUIET_MS - quietMs : QUIET_MS);
             }
             line.isSettled = true;
+            if (line.hasLostCalls || !lines.isProviderInService()) {
+                throw Refused.resource("deviceOutOfService");
+            }
         }
     }
 
@@ -157,6 +219,7 @@ final class Calls {
             Begun how = begun.get(fresh);
             if (how != null) {
                 known.begunBy = how.by();
+                known.dialledBy = how.number();
                 known.dialled = how.dialled();
                 known.correlator = how.correlator();
             }
@@ -164,19 +227,36 @@ final class Calls {
         });
     }
 
-    void happened(CallEv[] events) {
-        synchronized (lines) {
-            for (CallEv event : events) {
-                happened(event);
-            }
-            lines.notifyAll();
+    /** Whether the event changes another call beside its own. */
+    static boolean isOfTwoCalls(CallEv event) {
+        return Cisco.is(event, "CiscoTransferStartEv") || Cisco.is(event, "CiscoConferenceStartEv") || Cisco.is(event, "CiscoCallChangedEv");
+    }
+
+    /** An ending that only means that the library has lost control. No monitor receives it, and the party stays in the call for the others. */
+    void lost(CallEv event) {
+        Known known = byCall.get(event.getCall());
+        if (known == null || event instanceof ConnEv) {
+            return;
+        }
+        learn(known, event);
+        lines.with(known.parties.keySet()).forEach(line -> loseQuietly(known, line));
+        if (known.hasEnded) {
+            byCall.remove(event.getCall());
         }
     }
 
-    private void happened(CallEv event) {
+    private void loseQuietly(Known known, Line line) {
+        if (known.view(line).own() == State.NULL && known.shown.getOrDefault(line, Known.View.NONE).own() != State.NULL) {
+            known.shown.remove(line);
+            lines.callLost(line);
+        }
+    }
+
+    /** Called by {@link Endings}. */
+    void happened(CallEv event) {
         Call call = event.getCall();
         if (event instanceof CallObservationEndedEv) {
-            // No line of it is watched any more, or the link to CUCM is gone: it goes on unseen.
+            // No line of it is watched any more: it goes on unseen.
             byCall.remove(call);
             return;
         }
@@ -204,8 +284,13 @@ final class Calls {
             if (isSnapshot && !line.isSettled) {
                 // SnapshotDevice reports it. Later changes are events.
                 known.shown.put(line, known.view(line));
+            } else if (line.isOut) {
+                loseQuietly(known, line);
             } else if (!known.isJoining) {
                 reports.news(known, line, event);
+            }
+            if (line.isMoveDue) {
+                lines.review(line);
             }
         }
         if (known.hasEnded && !known.isJoining) {
@@ -220,10 +305,7 @@ final class Calls {
 
     private static void learn(Known known, CallEv event) {
         if (event instanceof CallCtlCallEv numbers) {
-            known.calling = numbers.getCallingAddress() == null ? known.calling : numbers.getCallingAddress();
-            known.called = numbers.getCalledAddress() == null ? known.called : numbers.getCalledAddress();
-            known.redirected = numbers.getLastRedirectedAddress();
-            known.isWithheld = known.calling != null && Boolean.FALSE.equals(Cisco.get(event.getCall(), "CiscoCall.getCallingAddressPI"));
+            known.learnEnds(numbers);
         }
         if (event instanceof CallInvalidEv) {
             known.hasEnded = true;
@@ -233,7 +315,7 @@ final class Calls {
             State state = partyState(event);
             Address address = connection.getConnection().getAddress();
             if (state != null) {
-                known.parties.computeIfAbsent(Line.key(address), key -> new Known.Party(connection.getConnection())).state = state;
+                known.parties.computeIfAbsent(Appearance.key(address), key -> new Known.Party()).state = state;
             }
         } else if (event instanceof TermConnEv at && event instanceof CallCtlCallEv) {
             learnPhone(known, at);
@@ -259,7 +341,7 @@ final class Calls {
 
     private static void learnPhone(Known known, TermConnEv event) {
         var connection = event.getTerminalConnection();
-        String key = Line.key(connection.getConnection().getAddress(), connection.getTerminal());
+        String key = new Appearance(connection.getConnection().getAddress(), connection.getTerminal()).key();
         Known.Phone phone = known.phones.computeIfAbsent(key, fresh -> new Known.Phone());
         phone.connection = connection;
         phone.looksOn = event instanceof CallCtlTermConnBridgedEv || event instanceof CallCtlTermConnInUseEv;

@@ -11,6 +11,11 @@ final class Causes {
     static final int FORWARD_ALL = 5;
     static final int REDIRECT = 6;
     static final int BLIND_TRANSFER = 7;
+    private static final int NO_FEATURE = 12;
+    private static final int IMMEDIATE_DIVERT = 21;
+    /** Causes of CiscoCallEv. */
+    private static final int CTIMANAGER_FAILURE = 507;
+    private static final int CALLMANAGER_FAILURE = 508;
 
     private Causes() {}
 
@@ -18,9 +23,28 @@ final class Causes {
         return Cisco.is(event, "CiscoCallEv") ? Cisco.number(event, "CiscoCallEv.getCiscoFeatureReason") : 0;
     }
 
+    private static int cause(Ev event) {
+        return Cisco.is(event, "CiscoCallEv") ? Cisco.number(event, "CiscoCallEv.getCiscoCause") : 0;
+    }
+
+    /** A server has failed. That does not end a call, because the phones exchange its audio directly. */
+    static boolean isLossOfControl(Ev event) {
+        return cause(event) == CTIMANAGER_FAILURE || cause(event) == CALLMANAGER_FAILURE;
+    }
+
+    /** Neither a cause nor a feature. */
+    static boolean isUnexplained(Ev event) {
+        return cause(event) == 0 && (reason(event) == NO_FEATURE || reason(event) == 0);
+    }
+
+    /** The library reports a blind transfer with either reason. */
+    static boolean isTransfer(int reason) {
+        return reason == TRANSFER || reason == BLIND_TRANSFER;
+    }
+
     /** The call goes on somewhere else. */
     static boolean isDiversion(int reason) {
-        return reason >= FORWARD_NO_ANSWER && reason <= REDIRECT;
+        return (reason >= FORWARD_NO_ANSWER && reason <= REDIRECT) || reason == IMMEDIATE_DIVERT;
     }
 
     /** {@code usual}: when nothing is out of the ordinary. */
@@ -43,7 +67,7 @@ final class Causes {
         if (feature != null) {
             return feature;
         }
-        return switch (Cisco.is(event, "CiscoCallEv") ? Cisco.number(event, "CiscoCallEv.getCiscoCause") : 0) {
+        return switch (cause(event)) {
             case 1 -> "numberUnallocated";
             case 2, 3 -> "destNotObtainable";
             case 17 -> "busy";

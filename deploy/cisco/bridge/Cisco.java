@@ -3,9 +3,11 @@ package lyncpin.cisco;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
 
 /**
  * Cisco's own part of the library, called by name. The build needs no file of Cisco's that way, signatures may differ between releases, and
@@ -13,17 +15,23 @@ import java.util.Map;
  */
 final class Cisco {
     private static final String PACKAGE = "com.cisco.jtapi.extensions.";
-    /** Every interface, with the methods that are called. */
+    /**
+     * Every interface, with the methods that are called and the number or the types of their parameters. An old library may lack those with a
+     * question mark: no object is of such a type, and {@link #get} returns null for such a method.
+     */
     private static final String[][] MEMBERS = {
         {"CiscoJtapiPeer", "getJtapiProperties/0", "setJtapiProperties/1"},
         {"CiscoJtapiProperties"},
-        {"CiscoProvider", "getAddress/2", "getAddresses/1", "createTerminal/1"},
-        {"CiscoAddress", "getPartition/0", "getButtonPosition/1"},
-        {"CiscoTerminal", "getDNDStatus/0", "setDNDStatus/1", "getFilter/0", "setFilter/1"},
+        {"CiscoProvider", "getAddresses/1", "createTerminal/1"},
+        {"CiscoAddress", "getPartition/0", "getButtonPosition/1", "?isRestricted/1", "?getAddressCallInfo/1"},
+        {"?CiscoAddressCallInfo", "getNumActiveCalls/0", "getNumCallsOnHold/0"},
+        {"?CiscoIntercomAddress"},
+        {"CiscoTerminal", "getDNDStatus/0", "setDNDStatus/1", "getFilter/0", "setFilter/1", "?isRegistered/0", "?isRestricted/0", "?getType/0"},
         {"CiscoTermEvFilter", "setDNDChangedEvFilter/1"},
-        {"CiscoCall", "getCallID/0", "getCallingAddressPI/0"},
+        {"CiscoCall", "getCallID/0", "getCurrentCallingAddress/0", "getCurrentCalledAddress/0", "getCurrentCallingAddressPI/0",
+            "?getGlobalizedCallingParty/0"},
         {"CiscoCallID", "getCallManagerID/0", "getGlobalCallID/0"},
-        {"CiscoConnection", "setRequestController/1"},
+        {"CiscoConnection", "setRequestController/1", "redirect/String,int,int,int"},
         {"CiscoJtapiException", "getErrorCode/0", "getErrorName/0", "getErrorDescription/0"},
         {"CiscoCallEv", "getCiscoCause/0", "getCiscoFeatureReason/0"},
         {"CiscoTransferStartEv", "getTransferredCall/0", "getFinalCall/0", "getTransferControllerAddress/0"},
@@ -33,8 +41,12 @@ final class Cisco {
         {"CiscoCallChangedEv", "getOriginalCall/0", "getSurvivingCall/0"},
         {"CiscoAddrInServiceEv", "getTerminal/0"},
         {"CiscoAddrOutOfServiceEv", "getTerminal/0"},
-        {"CiscoAddrAddedToTerminalEv", "getAddress/0", "getTerminal/0"},
-        {"CiscoAddrRemovedFromTerminalEv", "getAddress/0", "getTerminal/0"},
+        {"CiscoAddrCreatedEv", "getAddress/0"},
+        {"CiscoAddrRemovedEv", "getAddress/0"},
+        {"CiscoAddrAddedToTerminalEv", "getAddress/0"},
+        {"CiscoAddrRemovedFromTerminalEv", "getAddress/0"},
+        {"CiscoTermCreatedEv", "getTerminal/0"},
+        {"CiscoTermRemovedEv", "getTerminal/0"},
         {"CiscoTermInServiceEv"},
         {"CiscoTermOutOfServiceEv"},
         {"CiscoTermDNDStatusChangedEv"},
@@ -59,26 +71,34 @@ final class Cisco {
     private static List<String> find(ClassLoader loader, Map<String, Class<?>> types, Map<String, Method> methods) {
         List<String> missing = new ArrayList<>();
         for (String[] members : MEMBERS) {
+            String name = name(members[0]);
             try {
-                Class<?> type = Class.forName(PACKAGE + members[0], false, loader);
-                types.put(members[0], type);
+                Class<?> type = Class.forName(PACKAGE + name, false, loader);
+                types.put(name, type);
                 for (int at = 1; at < members.length; at++) {
-                    Method method = method(type, members[at]);
-                    if (method == null) {
-                        missing.add(members[0] + "." + members[at].replaceFirst("/.*", ""));
+                    Method method = method(type, members[at].replace("?", ""));
+                    if (method == null && !members[at].startsWith("?")) {
+                        missing.add(name + "." + name(members[at]));
                     }
-                    methods.put(members[0] + "." + members[at].replaceFirst("/.*", ""), method);
+                    methods.put(name + "." + name(members[at]), method);
                 }
             } catch (ClassNotFoundException | LinkageError why) {
-                missing.add(members[0]);
+                if (!members[0].startsWith("?")) {
+                    missing.add(name);
+                }
             }
         }
         return missing;
     }
 
+    private static String name(String member) {
+        return member.replaceAll("^\\?|/.*", "");
+    }
+
     private static Method method(Class<?> type, String member) {
         for (Method method : type.getMethods()) {
-            if (member.equals(method.getName() + "/" + method.getParameterCount())) {
+            String types = Arrays.stream(method.getParameterTypes()).map(Class::getSimpleName).collect(Collectors.joining(","));
+            if (member.equals(method.getName() + "/" + method.getParameterCount()) || member.equals(method.getName() + "/" + types)) {
                 return method;
             }
         }
@@ -90,7 +110,7 @@ final class Cisco {
     }
 
     static boolean is(Object object, String type) {
-        return TYPES.get(type).isInstance(object);
+        return TYPES.containsKey(type) && TYPES.get(type).isInstance(object);
     }
 
     /** Calls {@code Type.method}; what the library throws is thrown on. */

@@ -13,12 +13,20 @@ final class Failures {
     private static final int BASE = 0x8CCC0000;
     private static final int DESTINATION_UNKNOWN = 0x8EEE0001;
     private static final int DESTINATION_BUSY = 0x8EEE0002;
+    /** The library's own codes for a connection that has failed, and for one without an answer. */
+    private static final int PROVIDER_CLOSED = 0xDEADBEEF;
+    private static final int PROTOCOL_TIMEOUT = 0xBEEFBEEF;
 
     private Failures() {}
 
     /** The requested state exists already: no failure. */
     static boolean isAlreadySo(Exception why) {
         return code(why) == BASE + 0x73;
+    }
+
+    /** CUCM has refused to redirect the call in its present state, and nothing has happened. */
+    static boolean isWrongState(Exception why) {
+        return why instanceof InvalidStateException || code(why) == BASE + 0x3A;
     }
 
     /** The CSTA error of a failed service. */
@@ -30,7 +38,9 @@ final class Failures {
         if (refused == null) {
             refused = byClass(service, why);
         }
-        Log.warn(service + " failed: " + words(why) + "; answered " + refused.getMessage());
+        boolean needsCode = code(why) >= BASE + 0xCA && code(why) <= BASE + 0xCE;
+        Log.warn(service + " failed: " + words(why) + "; answered " + refused.getMessage()
+            + (needsCode ? ". The route pattern demands an authorisation or client matter code, which only the phone can send" : ""));
         return refused;
     }
 
@@ -51,7 +61,7 @@ final class Failures {
             case 0x09, 0x0A, 0x3A, 0x45 -> wrongState(service);
             case 0x70, 0x07 -> Refused.state("connectedCallExists");
             case 0x0F, 0x11, 0x0E, 0x7A -> Refused.state("generic");
-            case 0x0B, 0x34, 0x74, 0xCA, 0xCB -> destination(service);
+            case 0x0B, 0x34, 0x74, 0xCA, 0xCB, 0xCC, 0xCD, 0xCE -> destination(service);
             case 0x0D, 0x3F -> Refused.resource("resourceBusy");
             case 0x18, 0xD2, 0xD3 -> Refused.operation("privilegeViolationSpecifiedDevice");
             case 0x76, 0x77 -> Refused.resource("deviceOutOfService");
@@ -95,9 +105,9 @@ final class Failures {
     }
 
     /** Why CUCM does not let the program in, with the remedy. */
-    static String login(Settings settings, Exception why) {
+    static Login.Failed login(Settings settings, Exception why) {
         String user = "the application user \"" + settings.user() + "\"";
-        String text = String.valueOf(why.getMessage());
+        boolean isSilent = code(why) == PROVIDER_CLOSED || code(why) == PROTOCOL_TIMEOUT;
         String known = switch (code(why) - BASE) {
             case 0x60 -> "CUCM does not accept the name or the password of " + user + ": correct user or password_file";
             case 0x5F -> user + " may not use CTI: add it to the access control group \"Standard CTI Enabled\" in CUCM";
@@ -106,14 +116,20 @@ final class Failures {
             case 0x145 -> user + " is disabled in CUCM: enable it there";
             case 0xD0, 0xD1 -> user + " has a role for secure connections only: remove \"Standard CTI Secure Connection\" from it";
             case 0x75 -> "CUCM took too long to check the password of " + user + ": look at its directory service";
+            case 0x01 -> "CUCM took too long to list the phones of " + user + ": look at its load";
             case 0x50 -> "jtapi.jar is newer than CUCM: take the one from that CUCM's own Application > Plugins";
             case 0x47 -> "CUCM has no CTI connection left: raise the limit, or close those of other applications";
-            default -> text.contains("refused") || text.contains("TIMEOUT") || text.contains("timed out")
+            default -> isSilent
                 ? "no CTIManager answers at " + settings.ctimanager() + ", port 2748: check the address, the firewall, and that the service "
                     + "Cisco CTIManager runs there"
                 : "CUCM does not let " + user + " in";
         };
-        return known + " (" + words(why) + ")";
+        Login.Fault fault = switch (code(why) - BASE) {
+            case 0x60, 0x11D, 0x11E, 0x11F -> Login.Fault.PASSWORD;
+            case 0x01 -> Login.Fault.UNREACHABLE;
+            default -> isSilent ? Login.Fault.UNREACHABLE : Login.Fault.REFUSED;
+        };
+        return new Login.Failed(fault, known + " (" + words(why) + ")");
     }
 
     /** In the library's words. */

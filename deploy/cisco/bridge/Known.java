@@ -1,29 +1,30 @@
 package lyncpin.cisco;
 
+import java.util.Arrays;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
 import javax.telephony.Address;
 import javax.telephony.Call;
-import javax.telephony.Connection;
 import javax.telephony.TerminalConnection;
+import javax.telephony.callcontrol.events.CallCtlCallEv;
 
 /**
  * One call, as its events describe it. The library's objects may be further on than the event that is read, so their states are not asked
  * for. Guarded by {@link Lines}.
  */
 final class Known {
+    /** The library's name for a party without a number. */
+    private static final String NO_NUMBER = "Unknown";
+    /** Two forms of one number have these last digits in common. An extension has fewer, and stays as it is. */
+    private static final int SAME_DIGITS = 6;
+
     /** A number in the call. */
     static final class Party {
-        final Connection connection;
-        final String name;
         State state = State.NULL;
-
-        Party(Connection connection) {
-            this.connection = connection;
-            String name = connection.getAddress().getName();
-            this.name = name == null ? "" : name;
-        }
     }
 
     /** A number at one phone. With several phones on one number all but one of them may only look on. */
@@ -32,7 +33,11 @@ final class Known {
         State state = State.NULL;
         boolean hasTalked;
         boolean looksOn;
+        /** A service is sending the call away from this phone. Null: none is. */
+        Departure departure;
     }
+
+    enum Departure { TRANSFER, DEFLECTION }
 
     /** The state last reported to a line's monitors: the line's own state, and the other parties'. */
     record View(State own, Map<String, State> parties) {
@@ -44,10 +49,12 @@ final class Known {
     final Map<String, Party> parties = new LinkedHashMap<>();
     final Map<String, Phone> phones = new HashMap<>();
     final Map<Line, View> shown = new HashMap<>();
+    /** The present ends of the call, which a transfer changes. */
     Address calling;
     Address called;
     Address redirected;
-    /** Of a call that a service began. */
+    /** Of a call that a service began: the number that placed it, and what it dialled. */
+    String dialledBy;
     String dialled;
     String correlator;
     String begunBy;
@@ -58,8 +65,12 @@ final class Known {
     /** Until the transfer or conference is done nothing is reported. */
     boolean isJoining;
     boolean hasEnded;
-    /** The caller's number is not to be shown. */
-    boolean isWithheld;
+    /** Parties whose numbers are not to be shown. */
+    final Set<String> withheld = new HashSet<>();
+    /** The number by which each party is reported. It must not change, because the gateway identifies the party by it. */
+    private final Map<String, String> numbers = new HashMap<>();
+    /** The E.164 form of the caller's number, if CUCM has one. */
+    private String globalised = "";
 
     Known(Call call) {
         Object cucmId = Cisco.get(call, "CiscoCall.getCallID");
@@ -89,8 +100,36 @@ final class Known {
         return new View(state, others);
     }
 
-    /** Whether this number has placed the call. */
+    /** Reads the present ends from the call: an event has only the original ones. */
+    void learnEnds(CallCtlCallEv event) {
+        Call call = event.getCall();
+        calling = first(Cisco.get(call, "CiscoCall.getCurrentCallingAddress"), calling, event.getCallingAddress());
+        called = first(Cisco.get(call, "CiscoCall.getCurrentCalledAddress"), called, event.getCalledAddress());
+        redirected = event.getLastRedirectedAddress();
+        globalised = LineName.plain(Cisco.get(call, "CiscoCall.getGlobalizedCallingParty"));
+        if (calling != null && Boolean.FALSE.equals(Cisco.get(call, "CiscoCall.getCurrentCallingAddressPI"))) {
+            withheld.add(Appearance.key(calling));
+        } else {
+            withheld.remove(Appearance.key(calling));
+        }
+    }
+
+    private static Address first(Address... addresses) {
+        return Arrays.stream(addresses).filter(Objects::nonNull).findFirst().orElse(null);
+    }
+
+    /** The number to report for a party; empty if it has none. */
+    String number(String party) {
+        return numbers.computeIfAbsent(party, fresh -> {
+            String number = party.replaceFirst(";.*", "");
+            // After a transfer the globalised number may still be the former caller's.
+            boolean isSame = number.length() >= SAME_DIGITS && globalised.endsWith(number.substring(number.length() - SAME_DIGITS));
+            return isCaller(party) && globalised.startsWith("+") && isSame ? globalised : number.equals(NO_NUMBER) ? "" : number;
+        });
+    }
+
+    /** Whether this number is the calling end. */
     boolean isCaller(String party) {
-        return calling != null && Line.key(calling).equals(party);
+        return calling != null && Appearance.key(calling).equals(party);
     }
 }

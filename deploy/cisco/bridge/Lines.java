@@ -1,7 +1,6 @@
 package lyncpin.cisco;
 
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -9,147 +8,151 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
-import java.util.stream.Collectors;
+import java.util.function.Predicate;
 import javax.telephony.Address;
-import javax.telephony.InvalidArgumentException;
 import javax.telephony.Provider;
 import javax.telephony.Terminal;
-import javax.telephony.TerminalObserver;
-import javax.telephony.callcontrol.CallControlAddressObserver;
-import javax.telephony.callcontrol.CallControlCallObserver;
 
 /**
- * The lines that the gateway watches, and their monitors. Its lock guards {@link Line} and {@link Calls}, too. No method of the library that
- * waits for CUCM is called under it, because the library's events need it.
+ * The lines that the gateway watches, and their monitors. A line is a name. It is looked up again whenever CUCM reports a change of its number
+ * or phone, so it follows Extension Mobility and swapped phones.
+ *
+ * <p>This object's lock guards {@link Line} and {@link Calls}, too. No method of the library that waits for CUCM is called under it, because the
+ * library's events need it.
  */
 final class Lines {
     /** Below the gateway's usual request_timeout_ms. */
     private static final long IN_SERVICE_WITHIN_MS = 4_000;
     /** A line without a monitor is closed after this time, because each open line counts against CUCM's limits. */
     private static final long UNUSED_MS = 10_000;
+    /** A line of a registered phone is opened again if it is not in service after this time. */
+    private static final long STUCK_MS = 8_000;
+    private static final long SWEEP_MS = 5_000;
+    /** A line that has lost calls goes out of service within this time, if at all. */
+    private static final long OUT_WITHIN_MS = 1_000;
 
     private final Wire wire;
-    private final ScheduledExecutorService timer;
-    private final Object observer;
+    private final Observers observers;
+    private final Predicate<Line> hasCall;
+    /** Moves and closes lines. Its queue has at most one review for each line. */
+    private final ScheduledExecutorService reviewer = new ScheduledThreadPoolExecutor(1);
     private Provider provider;
     private final Map<String, Line> byText = new HashMap<>();
     private final Map<String, Set<Line>> byNumber = new HashMap<>();
-    /** Numbers at phones, {@link Line#key(Address, Terminal)}. */
-    private final Set<String> inService = new HashSet<>();
-    /** How many lines need the observer on a number or phone. */
-    private final Map<Object, Integer> observed = new HashMap<>();
-    private final Map<String, Object> observing = new ConcurrentHashMap<>();
+    private final Set<Appearance> inService = new HashSet<>();
     private int lastMonitor;
 
     /** {@code observer}: of calls, addresses and terminals alike. */
-    Lines(Wire wire, ScheduledExecutorService timer, Object observer) {
+    Lines(Wire wire, Object observer, Predicate<Line> hasCall) {
         this.wire = wire;
-        this.timer = timer;
-        this.observer = observer;
+        this.observers = new Observers(observer, this::unobserved);
+        this.hasCall = hasCall;
     }
 
     synchronized void opened(Provider with) {
         provider = with;
+        reviewer.scheduleWithFixedDelay(this::sweep, SWEEP_MS, SWEEP_MS, TimeUnit.MILLISECONDS);
+    }
+
+    synchronized boolean isProviderInService() {
+        return provider != null && provider.getState() == Provider.IN_SERVICE;
     }
 
     synchronized Provider provider() throws Refused {
-        if (provider == null || provider.getState() != Provider.IN_SERVICE) {
+        if (!isProviderInService()) {
             throw Refused.resource("resourceOutOfService");
         }
         return provider;
     }
 
-    /** The lines with these numbers, {@link Line#key(Address)}. */
+    /** The lines with these numbers, {@link Appearance#key(Address)}. */
     synchronized List<Line> with(Collection<String> numbers) {
         List<Line> found = new ArrayList<>();
         numbers.forEach(number -> found.addAll(byNumber.getOrDefault(number, Set.of())));
         return found;
     }
 
-    private synchronized void add(Line line) {
-        byNumber.computeIfAbsent(line.numberKey(), fresh -> new LinkedHashSet<>()).add(line);
-    }
-
-    private synchronized void remove(Line line) {
-        Set<Line> same = byNumber.getOrDefault(line.numberKey(), Set.of());
-        if (same.remove(line) && same.isEmpty()) {
-            byNumber.remove(line.numberKey());
-        }
-    }
-
     /** Answers a MonitorStart. The line may be out of service: then its monitor reports that, and its return. */
     void startMonitor(int invoke, String text, String namespace) throws Exception {
         Line line = open(text);
         synchronized (this) {
+            reportService(line);
             String monitor = String.valueOf(++lastMonitor);
             wire.send(invoke, Xml.document(namespace, Xml.element("MonitorStartResponse", Xml.text("monitorCrossRefID", monitor))));
             line.monitors.add(monitor);
-            if (!isInService(line)) {
-                line.isOut = true;
-                emit(line, "OutOfServiceEvent", device(line));
+            if (line.isOut) {
+                wire.send(Wire.EVENT, event("OutOfServiceEvent", monitor, device(line)));
             }
         }
     }
 
     synchronized void stopMonitor(String monitor) throws Refused {
-        used(byText.values().stream().filter(one -> one.monitors.remove(monitor)).findFirst()
-            .orElseThrow(() -> Refused.operation("invalidMonitorCrossRefID")));
+        byText.values().stream().filter(one -> one.monitors.remove(monitor)).findFirst()
+            .orElseThrow(() -> Refused.operation("invalidMonitorCrossRefID")).usedAt = System.nanoTime();
     }
 
-    /** The line of that name, observed; waits until it is in service, but not for long. */
+    /** The line of that name, observed; waits until a registered phone is in service, but not for long. */
     Line open(String text) throws Exception {
-        Provider with = provider();
         Line line;
-        synchronized (this) {
-            line = byText.get(text);
-        }
-        if (line == null) {
-            Line found = new Line(text);
-            find(with, found);
+        do {
             synchronized (this) {
-                line = byText.putIfAbsent(text, found);
-                if (line == null) {
-                    add(found);
-                }
+                line = byText.computeIfAbsent(text, Line::new);
+                line.usedAt = System.nanoTime();
             }
-            if (line == null) {
-                line = found;
-                try {
-                    observe(line);
-                } catch (Exception why) {
-                    synchronized (this) {
-                        byText.remove(text);
-                        remove(line);
-                    }
-                    leave(line.address(), line.terminal());
-                    throw why;
-                }
-                synchronized (this) {
-                    line.isObserved = true;
-                    line.newsAt = System.nanoTime();
-                    notifyAll();
-                }
-            }
-        }
+        } while (!lookUp(line));
+        boolean isExpected = line.appearance().isRegistered();
         synchronized (this) {
-            used(line);
             long until = System.nanoTime() + IN_SERVICE_WITHIN_MS * 1_000_000;
-            for (long left; (!line.isObserved || (line.terminal() != null && !isInService(line))) && (left = until - System.nanoTime()) > 0;) {
+            for (long left; isExpected && !isInService(line) && (left = until - System.nanoTime()) > 0;) {
                 wait(left / 1_000_000 + 1);
             }
         }
         return line;
     }
 
+    /** False: another thread has closed the line meanwhile. */
+    private boolean lookUp(Line line) throws Exception {
+        synchronized (line.binding) {
+            synchronized (this) {
+                if (line.isOpen || byText.get(line.text) != line) {
+                    return line.isOpen;
+                }
+            }
+            try {
+                move(line, Appearances.find(provider(), line.name, Appearance.NONE));
+            } catch (Exception why) {
+                close(line);
+                if (why instanceof Appearances.NotFound) {
+                    Log.warn("the line \"" + line.text + "\" cannot be used: " + why.getMessage());
+                    throw Refused.operation("invalidDeviceID");
+                }
+                throw why;
+            }
+            if (line.appearance().terminal() == null) {
+                Log.warn("the line \"" + line.text + "\" is out of service: the application user controls no phone with this number. Unless its "
+                    + "user has yet to log in at a phone, check the number, and associate the phone or the device profile with the application user");
+            }
+            synchronized (this) {
+                line.isOpen = true;
+            }
+            return true;
+        }
+    }
+
+    /** The line's appearance, for a service that needs the phone. */
+    Appearance phone(String text) throws Exception {
+        return ready(text).appearance();
+    }
+
     /** As {@link #open}, for a service that needs the phone. */
     Line ready(String text) throws Exception {
         Line line = open(text);
         synchronized (this) {
-            if (!isInService(line)) {
+            if (!isInService(line) || line.hasLostCalls) {
                 throw Refused.resource("deviceOutOfService");
             }
         }
@@ -157,206 +160,193 @@ final class Lines {
     }
 
     private boolean isInService(Line line) {
-        return inService.contains(line.phoneKey());
+        return inService.contains(line.appearance());
     }
 
-    private static void find(Provider provider, Line line) throws Exception {
-        if (!line.device.isEmpty()) {
-            Terminal terminal = terminal(provider, line);
-            Address best = null;
-            for (Address address : addresses(terminal)) {
-                if (line.fits(address) && (best == null || button(address, terminal) < button(best, terminal))) {
-                    best = address;
+    /** Binds first, so that the line receives the calls that the library reports to a new observer. Needs {@link Line#binding}. */
+    private void move(Line line, Appearance to) throws Exception {
+        Appearance from = line.appearance();
+        bind(line, to);
+        try {
+            observers.add(to);
+        } catch (Exception why) {
+            bind(line, Appearance.NONE);
+            throw why;
+        } finally {
+            observers.remove(from);
+        }
+        synchronized (this) {
+            line.unsettle();
+        }
+    }
+
+    private synchronized void bind(Line line, Appearance to) {
+        byNumber.computeIfPresent(line.numberKey(), (number, same) -> same.remove(line) && same.isEmpty() ? null : same);
+        line.bind(to);
+        if (to.address() != null) {
+            byNumber.computeIfAbsent(line.numberKey(), fresh -> new LinkedHashSet<>()).add(line);
+        }
+    }
+
+    /** Needs {@link Line#binding}. */
+    private void close(Line line) {
+        Appearance from = line.appearance();
+        synchronized (this) {
+            line.isOpen = false;
+            byText.remove(line.text, line);
+            bind(line, Appearance.NONE);
+        }
+        observers.remove(from);
+    }
+
+    private synchronized void unobserved(Address address) {
+        inService.removeIf(appearance -> appearance.address() == address);
+    }
+
+    /** Closes unused lines. Reviews those that are out of service, because a review can fail and a phone can be allowed CTI later. */
+    private synchronized void sweep() {
+        byText.values().stream().filter(line -> line.isOut || isUnused(line)).forEach(this::review);
+    }
+
+    private boolean isUnused(Line line) {
+        return line.monitors.isEmpty() && System.nanoTime() - line.usedAt >= UNUSED_MS * 1_000_000;
+    }
+
+    /** Looks the line up again soon, on another thread. */
+    synchronized void review(Line line) {
+        if (!line.isReviewQueued) {
+            line.isReviewQueued = true;
+            reviewer.execute(() -> reviewNow(line));
+        }
+    }
+
+    private void reviewNow(Line line) {
+        synchronized (line.binding) {
+            boolean isUnused;
+            synchronized (this) {
+                line.isReviewQueued = false;
+                if (!line.isOpen || !isProviderInService()) {
+                    return;
                 }
+                isUnused = isUnused(line);
+                line.isOpen = !isUnused;
             }
-            if (best == null) {
-                String there = addresses(terminal).stream().map(Line::key).collect(Collectors.joining(", "));
-                throw unknown(line, "the phone has no such line; it has " + (there.isEmpty() ? "none" : there));
+            if (isUnused) {
+                close(line);
+                return;
             }
-            line.bind(best, terminal);
+            Appearance from = line.appearance();
+            try {
+                follow(line);
+            } catch (Exception why) {
+                Log.warn("the line \"" + line.text + "\" cannot follow a change in CUCM: " + Failures.words(why));
+            }
+            synchronized (this) {
+                reportService(line);
+                if (isInService(line) && !from.equals(line.appearance())) {
+                    stopMonitors(line);
+                }
+                notifyAll();
+            }
+        }
+    }
+
+    /** Moves the line to what its name means now. A call keeps it at its phone. */
+    private void follow(Line line) throws Exception {
+        Appearance to;
+        try {
+            to = Appearances.find(provider(), line.name, line.appearance());
+        } catch (Appearances.NotFound why) {
+            // The line stays where it is, and out of service if that has gone.
             return;
         }
-        List<Address> found;
-        try {
-            found = line.partition.isEmpty()
-                ? Arrays.asList((Address[]) Cisco.call(provider, "CiscoProvider.getAddresses", line.number))
-                : List.of((Address) Cisco.call(provider, "CiscoProvider.getAddress", line.number, line.partition));
-        } catch (InvalidArgumentException why) {
-            found = List.of();
+        if (to.isRestricted()) {
+            return;
         }
-        if (found.isEmpty()) {
-            throw unknown(line, "the application user controls no phone with this number: associate the phone or the device profile with it in "
-                + "CUCM, or add ;device= to the users' table");
-        } else if (found.size() > 1) {
-            throw unknown(line, "the number is in several partitions: add ;partition= to the users' table");
-        }
-        List<Terminal> at = terminals(found.get(0));
-        if (at.size() > 1) {
-            throw unknown(line, "the number is at several phones: add ;device= to the users' table, with one of "
-                + at.stream().map(Terminal::getName).collect(Collectors.joining(", ")));
-        }
-        line.bind(found.get(0), at.isEmpty() ? null : at.get(0));
-    }
-
-    private static Refused unknown(Line line, String why) {
-        Log.warn("the line \"" + line.text + "\" cannot be used: " + why);
-        return Refused.operation("invalidDeviceID");
-    }
-
-    /** An application user with the role for all devices lists none, and names each phone it wants. */
-    private static Terminal terminal(Provider provider, Line line) throws Exception {
-        try {
-            return provider.getTerminal(line.device);
-        } catch (InvalidArgumentException notListed) {
-            try {
-                return (Terminal) Cisco.call(provider, "CiscoProvider.createTerminal", line.device);
-            } catch (InvalidArgumentException why) {
-                throw unknown(line, "CUCM has no such phone, or the application user does not control it: associate the phone with it");
-            }
-        }
-    }
-
-    private static List<Address> addresses(Terminal terminal) {
-        Address[] all = terminal.getAddresses();
-        return all == null ? List.of() : Arrays.asList(all);
-    }
-
-    private static List<Terminal> terminals(Address address) {
-        Terminal[] all = address.getTerminals();
-        return all == null ? List.of() : Arrays.asList(all);
-    }
-
-    private static int button(Address address, Terminal terminal) {
-        return Cisco.number(address, "CiscoAddress.getButtonPosition", terminal);
-    }
-
-    /** A call exists for the library only while one of its lines has an observer. */
-    private void observe(Line line) throws Exception {
-        Address address = line.address();
-        Terminal terminal = line.terminal();
-        // Another line of the number must not go on before the library has been asked for its calls.
-        synchronized (observing.computeIfAbsent(line.numberKey(), fresh -> new Object())) {
-            if (isFirst(address)) {
-                address.addObserver((CallControlAddressObserver) observer);
-                address.addCallObserver((CallControlCallObserver) observer);
-            }
-        }
-        if (terminal != null && isFirst(terminal)) {
-            terminal.addObserver((TerminalObserver) observer);
-            Object filter = Cisco.get(terminal, "CiscoTerminal.getFilter");
-            if (filter != null) {
-                Cisco.call(filter, "CiscoTermEvFilter.setDNDChangedEvFilter", true);
-                Cisco.call(terminal, "CiscoTerminal.setFilter", filter);
-            }
-        }
-    }
-
-    private synchronized boolean isFirst(Object observable) {
-        return observed.merge(observable, 1, Integer::sum) == 1;
-    }
-
-    private synchronized boolean isLast(Object observable) {
-        return observed.merge(observable, -1, (count, less) -> count + less == 0 ? null : count + less) == null;
-    }
-
-    private void leave(Address address, Terminal terminal) {
-        if (address != null && isLast(address)) {
-            address.removeCallObserver((CallControlCallObserver) observer);
-            address.removeObserver((CallControlAddressObserver) observer);
-            synchronized (this) {
-                inService.removeIf(key -> key.startsWith(Line.key(address) + "@"));
-            }
-        }
-        if (terminal != null && isLast(terminal)) {
-            terminal.removeObserver((TerminalObserver) observer);
-        }
-    }
-
-    private void used(Line line) {
-        line.usedAt = System.nanoTime();
-        timer.schedule(this::closeUnused, UNUSED_MS + 10, TimeUnit.MILLISECONDS);
-    }
-
-    private void closeUnused() {
-        List<Line> unused;
+        boolean isUsable = to.address() != null && to.isRegistered();
+        boolean isStuck;
         synchronized (this) {
-            long longAgo = System.nanoTime() - UNUSED_MS * 1_000_000;
-            unused = byText.values().stream().filter(line -> line.monitors.isEmpty() && line.usedAt - longAgo <= 0).toList();
-            unused.forEach(line -> byText.remove(line.text));
-            unused.forEach(this::remove);
+            // The library does not report that a line could not be opened, and does not try again.
+            isStuck = isUsable && line.isOut && System.nanoTime() - line.newsAt >= STUCK_MS * 1_000_000;
+            boolean isOther = isStuck || !to.equals(line.appearance());
+            line.isMoveDue = isOther && isInService(line) && hasCall.test(line);
+            if (!isOther || line.isMoveDue) {
+                return;
+            }
         }
-        unused.forEach(line -> leave(line.address(), line.terminal()));
+        if (isStuck) {
+            move(line, Appearance.NONE);
+        }
+        move(line, to);
+        Log.info("the line \"" + line.text + "\" is " + (line.phoneKey().isEmpty() ? "at no phone" : line.phoneKey()) + " now");
+    }
+
+    /** CUCM has added this number to a phone, or removed it from one. */
+    synchronized void numberChanged(Address address) {
+        // The first line of a phone may be any number.
+        byText.values().stream().filter(line -> line.name.fits(address)).forEach(this::review);
+    }
+
+    /** This phone has been added, removed or registered. */
+    void phoneChanged(Terminal terminal) {
+        List<Address> numbers = Appearances.lines(terminal.getAddresses()).toList();
+        synchronized (this) {
+            byText.values().stream().filter(line -> line.name.mayBeAt(terminal, numbers)).forEach(this::review);
+        }
     }
 
     /** CUCM controls the number at this phone, or does not any more. */
-    synchronized void serviceChanged(Address address, Terminal terminal, boolean isIn) {
-        String key = Line.key(address, terminal);
-        if (isIn) {
-            inService.add(key);
-        } else {
-            inService.remove(key);
-        }
-        notifyAll();
-        with(List.of(Line.key(address))).stream().filter(line -> line.phoneKey().equals(key)).forEach(line -> reportService(line, isIn));
-    }
-
-    /** As {@link #serviceChanged}, for all lines of a phone. It comes back line by line. */
-    synchronized void phoneLost(Terminal terminal) {
-        inService.removeIf(key -> key.endsWith("@" + terminal.getName()));
-        at(terminal).forEach(line -> reportService(line, false));
-    }
-
-    private List<Line> at(Terminal terminal) {
-        return byText.values().stream().filter(line -> line.phoneKey().endsWith("@" + terminal.getName())).toList();
-    }
-
-    private void reportService(Line line, boolean isIn) {
-        line.isSettled = false;
-        line.newsAt = System.nanoTime();
-        if (line.isOut != isIn) {
+    synchronized void serviceChanged(Appearance appearance, boolean isIn) {
+        if (isIn ? !inService.add(appearance) : !inService.remove(appearance)) {
             return;
         }
-        line.isOut = !isIn;
-        emit(line, isIn ? "BackInServiceEvent" : "OutOfServiceEvent", device(line));
-        if (isIn) {
-            // Changes in the meantime were not reported. The gateway monitors the line again and takes a snapshot.
-            for (String monitor : line.monitors) {
-                wire.send(Wire.EVENT, event("MonitorStop", monitor));
+        notifyAll();
+        for (Line line : with(List.of(Appearance.key(appearance.address())))) {
+            if (line.appearance().equals(appearance)) {
+                line.unsettle();
+                reportService(line);
             }
-            line.monitors.clear();
-            used(line);
+            // The default among several phones depends on which are registered.
+            review(line);
         }
     }
 
-    /** Extension Mobility: a user has logged in at this phone, which now has the number. */
-    void arrived(Address address, Terminal terminal) {
-        List<Line> moving;
-        synchronized (this) {
-            moving = byText.values().stream().filter(line -> line.fits(address) && !isInService(line) && !line.phoneKey().equals(Line.key(address, terminal))
-                && (line.device.isEmpty() || line.device.equalsIgnoreCase(terminal.getName()))).toList();
+    /** The numbers that are in service at this phone. */
+    synchronized List<Appearance> at(Terminal terminal) {
+        return inService.stream().filter(appearance -> appearance.terminal() == terminal).toList();
+    }
+
+    /** The library has dropped a call of this line that may go on. If the line stays in service, the gateway's next snapshot decides. */
+    synchronized void callLost(Line line) {
+        if (!line.hasLostCalls) {
+            line.hasLostCalls = true;
+            reviewer.schedule(() -> stopMonitorsIfStillLost(line), OUT_WITHIN_MS, TimeUnit.MILLISECONDS);
         }
-        for (Line line : moving) {
-            Address left = line.address();
-            Terminal before = line.terminal();
-            synchronized (this) {
-                remove(line);
-                line.bind(address, terminal);
-                add(line);
-            }
-            Log.info("the line \"" + line.text + "\" is at " + terminal.getName() + " now");
-            try {
-                observe(line);
-            } catch (Exception why) {
-                Log.warn("the line \"" + line.text + "\" cannot be observed at " + terminal.getName() + ": " + Failures.words(why));
-            }
-            leave(left, before);
-            synchronized (this) {
-                line.isObserved = true;
-                if (isInService(line)) {
-                    reportService(line, true);
-                }
+    }
+
+    private synchronized void stopMonitorsIfStillLost(Line line) {
+        if (line.hasLostCalls && isInService(line) && isProviderInService()) {
+            stopMonitors(line);
+        }
+    }
+
+    private void reportService(Line line) {
+        boolean isIn = isInService(line);
+        if (line.isOut == isIn) {
+            line.isOut = !isIn;
+            emit(line, isIn ? "BackInServiceEvent" : "OutOfServiceEvent", device(line));
+            if (isIn) {
+                stopMonitors(line);
             }
         }
+    }
+
+    /** Changes were not reported. The gateway monitors the line again and takes a snapshot. */
+    private void stopMonitors(Line line) {
+        line.monitors.forEach(monitor -> wire.send(Wire.EVENT, event("MonitorStop", monitor)));
+        line.monitors.clear();
+        line.hasLostCalls = false;
+        line.usedAt = System.nanoTime();
     }
 
     static String device(Line line) {
@@ -372,12 +362,12 @@ final class Lines {
 
     /** For a setting of a number, wherever it is. */
     synchronized void tellNumber(Address address, String name, Function<Line, String> children) {
-        with(List.of(Line.key(address))).forEach(line -> emit(line, name, children.apply(line)));
+        with(List.of(Appearance.key(address))).forEach(line -> emit(line, name, children.apply(line)));
     }
 
     /** For a setting of a phone, which all of its lines share. */
     synchronized void tellPhone(Terminal terminal, String name, Function<Line, String> children) {
-        at(terminal).forEach(line -> emit(line, name, children.apply(line)));
+        byText.values().stream().filter(line -> line.appearance().terminal() == terminal).forEach(line -> emit(line, name, children.apply(line)));
     }
 
     private static String event(String name, String monitor, String... children) {

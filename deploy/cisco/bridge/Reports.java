@@ -14,12 +14,18 @@ final class Reports {
         this.lines = lines;
     }
 
-    /** Reports to a line's monitors what an event of this call has changed for them. */
+    /** Reports to a line's monitors what has changed for them in this call. {@code event}: the one that has changed it, or null. */
     void news(Known known, Line line, CallEv event) {
         Known.View before = known.shown.getOrDefault(line, Known.View.NONE);
         Known.View now = known.view(line);
         if (now.own() == State.NULL && before.own() == State.NULL) {
             return;
+        }
+        Known.Phone phone = known.phones.get(line.phoneKey());
+        // When a call leaves the last observed line, the library first drops the other parties, too. They have not left.
+        boolean isLeaving = (phone != null && phone.departure != null) || (before.own() == State.ALERTING && Causes.isDiversion(Causes.reason(event)));
+        if (isLeaving) {
+            now = new Known.View(now.own(), before.parties());
         }
         known.shown.put(line, now);
         if (now.own() != State.NULL) {
@@ -74,7 +80,7 @@ final class Reports {
             State was = before.parties().getOrDefault(party, State.NULL);
             State is = now.parties().getOrDefault(party, State.NULL);
             if (was == is) {
-                if (event instanceof CallCtlConnNetworkReachedEv reached && Line.key(reached.getConnection().getAddress()).equals(party)) {
+                if (event instanceof CallCtlConnNetworkReachedEv reached && Appearance.key(reached.getConnection().getAddress()).equals(party)) {
                     networkReached(known, line, party, now.own());
                 }
                 continue;
@@ -88,8 +94,8 @@ final class Reports {
                     }
                 }
                 case CONNECTED -> {
-                    // The caller is in the call from the beginning.
-                    if (!known.isCaller(party) && was != State.HOLD) {
+                    // The caller is in the call from the beginning. While this line rings, clients take any answer for their own.
+                    if (!known.isCaller(party) && now.own() != State.ALERTING) {
                         established(known, line, party, now.own(), event);
                     }
                 }
@@ -135,10 +141,13 @@ final class Reports {
         String own = line.numberKey();
         Known.Phone phone = known.phones.get(line.phoneKey());
         int reason = Causes.reason(event);
+        Known.Departure departure = phone == null ? null : phone.departure;
         if (phone != null && phone.looksOn) {
             // Another phone of this number has the call.
             diverted(known, line, own, State.NULL, "callPickup");
-        } else if (reason == Causes.BLIND_TRANSFER) {
+        } else if (departure == Known.Departure.DEFLECTION) {
+            diverted(known, line, own, State.NULL, "redirected");
+        } else if (departure == Known.Departure.TRANSFER || Causes.isTransfer(reason)) {
             lines.emit(line, "TransferedEvent", connection("primaryOldCall", known, line, own), party("transferringDevice", known, line, own),
                 number("transferredToDevice", known.divertedTo), Xml.element("transferredConnections"), ending(State.NULL, "singleStepTransfer"));
         } else if (Causes.isDiversion(reason)) {
@@ -164,7 +173,7 @@ final class Reports {
             return;
         }
         String own = line.numberKey();
-        String by = controller == null ? "" : Line.key(controller);
+        String by = Appearance.key(controller);
         String added = (wasInOther ? inOther.parties() : last.view(line).parties()).keySet().stream()
             .filter(party -> !party.equals(by) && (inLast == null || !inLast.parties().containsKey(party))).findFirst().orElse("");
         StringBuilder connections = new StringBuilder();
@@ -204,27 +213,28 @@ final class Reports {
         if (party.equals(line.numberKey())) {
             return line.text;
         }
-        return isWithheld(known, line, party) ? "" : party.replaceFirst(";.*", "");
+        return isWithheld(known, line, party) ? "" : known.number(party);
     }
 
     private static boolean isWithheld(Known known, Line line, String party) {
-        return known.isWithheld && known.isCaller(party) && !party.equals(line.numberKey());
+        return known.withheld.contains(party) && !party.equals(line.numberKey());
     }
 
     String calling(Known known, Line line) {
-        return party("callingDevice", known, line, known.calling == null ? "" : Line.key(known.calling));
+        return party("callingDevice", known, line, Appearance.key(known.calling));
     }
 
     String called(Known known, Line line) {
-        if (known.dialled != null && known.isCaller(line.numberKey())) {
+        if (line.numberKey().equals(known.dialledBy) && known.isCaller(known.dialledBy)) {
             return number("calledDevice", known.dialled);
         }
-        return party("calledDevice", known, line, known.called == null ? "" : Line.key(known.called));
+        return party("calledDevice", known, line, Appearance.key(known.called));
     }
 
     private String parties(Known known, Line line) {
-        return calling(known, line) + called(known, line) + Xml.element("lastRedirectionDevice", known.redirected == null
-            ? Xml.element("notRequired") : Xml.text("numberDialed", name(known, line, Line.key(known.redirected))));
+        String redirected = name(known, line, Appearance.key(known.redirected));
+        return calling(known, line) + called(known, line)
+            + Xml.element("lastRedirectionDevice", redirected.isEmpty() ? Xml.element("notRequired") : Xml.text("numberDialed", redirected));
     }
 
     private static String ending(State own, String cause) {

@@ -1,15 +1,11 @@
 package lyncpin.cisco;
 
 import java.io.IOException;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
-import javax.telephony.Provider;
 import org.w3c.dom.Element;
 
 /** The talk with the gateway: an application session (ECMA-354), the state of CUCM, and services, which are carried out beside each other. */
@@ -17,21 +13,20 @@ final class Session {
     static final String ED3 = "http://www.ecma-international.org/standards/ecma-323/csta/ed3";
     private static final String APPLICATION = "http://www.ecma-international.org/standards/ecma-354/appl_session";
     /** The gateway waits longer for the answer to its log-in. */
-    private static final long LOGIN_MS = 3_000;
+    static final long LOGIN_MS = 3_000;
 
     private final Wire wire;
     private final Lines lines;
     private final Services services;
     private final ExecutorService pool;
     private final ScheduledExecutorService timer;
-    private final CompletableFuture<Provider> login;
+    private final Login login;
     private final Runnable end;
     private ScheduledFuture<?> expiry;
     private int lastRequest;
 
-    /** {@code login}: CUCM's answer; its failure has the operator's sentence as message. {@code end}: of the program, when the session is over. */
-    Session(Wire wire, Lines lines, Services services, ExecutorService pool, ScheduledExecutorService timer, CompletableFuture<Provider> login,
-        Runnable end) {
+    /** {@code end}: of the connection, when the session is over. */
+    Session(Wire wire, Lines lines, Services services, ExecutorService pool, ScheduledExecutorService timer, Login login, Runnable end) {
         this.wire = wire;
         this.lines = lines;
         this.services = services;
@@ -89,12 +84,12 @@ final class Session {
     /** Whether CUCM lets us in is known before the gateway is; if it takes long, the gateway asks for the system's status. */
     private void start(int invoke, Element request) throws InterruptedException {
         try {
-            login.get(LOGIN_MS, TimeUnit.MILLISECONDS);
-        } catch (TimeoutException later) {
-            Log.info("CUCM has not answered the log-in yet");
-        } catch (ExecutionException refused) {
-            sendFrame(invoke, Xml.element("StartApplicationSessionNegResponse",
-                Xml.element("errorCode", Xml.text("applError", refused.getCause().getMessage()))));
+            if (login.await(LOGIN_MS) == null) {
+                Log.info("CUCM has not answered the log-in yet");
+            }
+        } catch (Login.Failed failed) {
+            login.explained();
+            sendFrame(invoke, Xml.element("StartApplicationSessionNegResponse", Xml.element("errorCode", Xml.text("applError", failed.getMessage()))));
             return;
         }
         long seconds = prolong(request);
@@ -119,12 +114,7 @@ final class Session {
     }
 
     private String status() {
-        try {
-            lines.provider();
-            return "normal";
-        } catch (Refused why) {
-            return "disabled";
-        }
+        return lines.isProviderInService() ? "normal" : "disabled";
     }
 
     /** Reports to the gateway that CUCM is in service, or not any more. */

@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /** The settings file: lines of {@code key = "value"}, and comments that begin with {@code #}. */
-record Settings(Path file, String ctimanager, String user, String password, Path jar, Path socket) {
+record Settings(Path file, String ctimanager, String user, String password, Path passwordFile, Path jar, Path socket) {
     private static final List<String> KEYS = List.of("ctimanager", "user", "password_file", "jtapi_jar", "socket");
     /** sun_path holds 108 bytes, the last one is a zero. */
     private static final int SOCKET_BYTES_MAX = 107;
@@ -51,7 +51,12 @@ record Settings(Path file, String ctimanager, String user, String password, Path
         if (!socket.isAbsolute() || socket.toString().getBytes(StandardCharsets.UTF_8).length > SOCKET_BYTES_MAX) {
             throw new Unusable(file + ": socket = \"" + socket + "\" must begin with / and have at most " + SOCKET_BYTES_MAX + " bytes");
         }
-        return new Settings(file, ctimanager, user, password, jar, socket);
+        return new Settings(file, ctimanager, user, password, secret, jar, socket);
+    }
+
+    /** When the settings file and the password file were last written. */
+    List<Long> changedAt() {
+        return List.of(file.toFile().lastModified(), passwordFile.toFile().lastModified());
     }
 
     /** The part in quotes, or all of the text up to a comment. */

@@ -33,22 +33,22 @@ final class Wire {
 
     /** Queued, or being written. */
     private final AtomicInteger unwritten = new AtomicInteger();
+    private final Thread writer = new Thread(this::write, "writer");
     private volatile boolean hasEnded;
 
     private Wire(SocketChannel channel) {
         this.channel = channel;
     }
 
-    /** Waits for the gateway. No second connection is accepted: the program ends with the first one. */
+    /** Waits for the gateway. No second connection is accepted beside it. */
     static Wire accept(Path socket) throws IOException {
         Files.deleteIfExists(socket);
         try (ServerSocketChannel listener = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
             listener.bind(UnixDomainSocketAddress.of(socket), 1);
             Files.setPosixFilePermissions(socket, PosixFilePermissions.fromString("rw-------"));
             Wire wire = new Wire(listener.accept());
-            Thread writer = new Thread(wire::write, "writer");
-            writer.setDaemon(true);
-            writer.start();
+            wire.writer.setDaemon(true);
+            wire.writer.start();
             return wire;
         } finally {
             Files.deleteIfExists(socket);
@@ -104,6 +104,7 @@ final class Wire {
     }
 
     void close() {
+        writer.interrupt();
         try {
             channel.close();
         } catch (IOException why) {

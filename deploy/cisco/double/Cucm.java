@@ -10,17 +10,19 @@ import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 
 /**
  * A test double for CUCM: phones, their lines and calls, which outlive the programs that control them. It reports events in the order that
- * Cisco documents. It was written from that documentation and never compared with a real CUCM.
+ * Cisco documents, and was never compared with a real CUCM.
  *
  * <p>Lines of text in both directions, fields separated by tabs: a number, a command and its arguments; the answer begins with the same
  * number. Events begin with {@code !}. Tests use the commands as people use phones.
@@ -37,44 +39,32 @@ public final class Cucm {
         String calling = "";
         String called = "";
         String redirected = "";
+        /** The two ends after transfers; {@link #calling} and {@link #called} never change. */
+        String nowCalling = "";
+        String nowCalled = "";
+        /** The E.164 form of an outside caller's number. */
+        String globalised = "";
     }
 
-    /** A command that CUCM refuses: the exception that the library throws, and Cisco's error number. */
-    private static final class No extends Exception {
-        private static final long serialVersionUID = 1;
+    private static final int BASE = No.BASE;
 
-        No(String exception, int code, String text) {
-            super(exception + "\t" + code + "\t" + text);
-        }
-    }
-
-    private static final int BASE = 0x8CCC0000;
-
-    /** Lines by phone. A line is its number, a semicolon and its partition. */
-    private final Map<String, Set<String>> phones = new TreeMap<>();
-    /** Lines of people who log in somewhere; associated with the application user by their profile. */
-    private final Set<String> profiles = new LinkedHashSet<>();
-    private final Set<String> offline = new LinkedHashSet<>();
+    private final Phones phones = new Phones(this::broadcast);
     private final Set<String> doNotDisturb = new LinkedHashSet<>();
-    private final Set<String> waiting = new LinkedHashSet<>();
     private final Map<String, String> forwards = new HashMap<>();
     private final Map<Integer, Call> calls = new TreeMap<>();
     private final List<PrintWriter> clients = new ArrayList<>();
     private String refusal;
+    private int logins;
+    /** How long the list of all phones takes, in seconds that nobody waits for. */
+    private int listingS;
+    private boolean redirectsHeld = true;
     private int lastCall = 1000;
 
-    /** Arguments: {@code SEP000000005101=5101,5103;Internal}, and {@code =5104} for a profile. Prints its port. */
+    /** Arguments: {@code SEP000000005101=5101,5103;Internal}, the lines in the order of their buttons. Prints its port. */
     public static void main(String[] arguments) throws IOException {
         Cucm cucm = new Cucm();
         for (String argument : arguments) {
-            String[] pair = argument.split("=", 2);
-            Set<String> lines = new LinkedHashSet<>();
-            Arrays.stream(pair[1].split(",")).forEach(line -> lines.add(line.contains(";") ? line : line + ";"));
-            if (pair[0].isEmpty()) {
-                cucm.profiles.addAll(lines);
-            } else {
-                cucm.phones.put(pair[0], lines);
-            }
+            cucm.phones.add(argument);
         }
         try (ServerSocket listener = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
             System.out.println(listener.getLocalPort());
@@ -118,18 +108,29 @@ public final class Cucm {
     private String carryOut(PrintWriter client, String command, String... a) throws No {
         switch (command) {
             case "login":
+                logins++;
                 if (refusal != null) {
                     String[] parts = refusal.split("\t");
                     throw new No("PlatformException", Long.decode(parts[0]).intValue(), parts[1]);
                 }
+                if (listingS > number(a[1])) {
+                    throw new No("PlatformException", BASE + 0x01, "timed out while waiting for the list of devices");
+                }
                 clients.add(client);
+                phones.states().forEach(client::println);
                 calls.forEach((id, call) -> call.parties.forEach((line, party) -> {
                     client.println(eventLine(party.state, id, line, "", 0, 0));
                     party.phones.forEach((phone, state) -> client.println(eventLine(state, id, line, phone, 0, 0)));
                 }));
-                StringBuilder lists = new StringBuilder();
-                phones.forEach((phone, lines) -> lists.append(phone).append('=').append(String.join(",", lines)).append('\t'));
-                return lists + "=" + String.join(",", profiles);
+                return phones.list();
+            case "logins":
+                return String.valueOf(logins);
+            case "listing-takes":
+                listingS = number(a[0]);
+                return "";
+            case "redirects-held":
+                redirectsHeld = a[0].equals("true");
+                return "";
             case "refuse-login":
                 refusal = a[0].isEmpty() ? null : a[0] + "\t" + a[1];
                 return "";
@@ -142,6 +143,16 @@ public final class Cucm {
             case "connect":
                 connect(number(a[0]), a[1], a[2], a[3]);
                 return "";
+            case "call-from-outside": {
+                Call call = new Call();
+                calls.put(++lastCall, call);
+                call.calling = call.nowCalling = a[0] + ";";
+                call.called = call.nowCalled = a[2] + ";";
+                call.globalised = a[1];
+                connection("ConnEstablished", lastCall, call.calling, 0, 0);
+                route(lastCall, a[2], 0);
+                return String.valueOf(lastCall);
+            }
             case "answer":
                 answer(number(a[0]), a[1], a[2]);
                 return "";
@@ -159,7 +170,7 @@ public final class Cucm {
                 return "";
             case "disconnect":
                 party(number(a[0]), a[1]);
-                leave(number(a[0]), a[1], 16, 0);
+                leave(number(a[0]), a[1], a.length > 2 ? number(a[2]) : 16, 0);
                 return "";
             case "drop":
                 for (String line : new ArrayList<>(call(number(a[0])).parties.keySet())) {
@@ -174,17 +185,8 @@ public final class Cucm {
                 connect(number(a[0]), a[3], a[2], a[4]);
                 return "";
             case "redirect":
-            case "transfer-to": {
-                int reason = command.equals("redirect") ? 6 : 7;
-                party(number(a[0]), a[1]);
-                if (find(a[2]) == null && !isOutside(a[2])) {
-                    throw new No("InvalidPartyException", 0x8EEE0001, "the destination is unknown");
-                }
-                call(number(a[0])).redirected = a[1];
-                leave(number(a[0]), a[1], 0, reason);
-                route(number(a[0]), a[2], reason);
+                redirect(number(a[0]), a[1], a[2], number(a[3]), number(a[4]));
                 return "";
-            }
             case "transfer":
             case "conference":
                 join(command.equals("transfer") ? "Transfer" : "Conference", number(a[0]), number(a[1]), a[2]);
@@ -208,29 +210,6 @@ public final class Cucm {
                 return "";
             case "is-dnd":
                 return String.valueOf(doNotDisturb.contains(a[0]));
-            case "message-waiting":
-                if (a[1].equals("true") ? waiting.add(a[0]) : waiting.remove(a[0])) {
-                    broadcast("!\tmessage-waiting\t" + a[0] + "\t" + a[1]);
-                }
-                return "";
-            case "is-message-waiting":
-                return String.valueOf(waiting.contains(a[0]));
-            case "unplug":
-                offline.add(a[0]);
-                broadcast("!\tphone\t" + a[0] + "\tout");
-                return "";
-            case "plug":
-                offline.remove(a[0]);
-                broadcast("!\tphone\t" + a[0] + "\tin");
-                return "";
-            case "log-in-at":
-                phones.computeIfAbsent(a[0], fresh -> new LinkedHashSet<>()).add(a[1]);
-                broadcast("!\tadded\t" + a[0] + "\t" + a[1]);
-                return "";
-            case "log-out-at":
-                phones.get(a[0]).remove(a[1]);
-                broadcast("!\tremoved\t" + a[0] + "\t" + a[1]);
-                return "";
             case "far-answers":
                 call(number(a[0])).parties.forEach((line, party) -> {
                     if (party.state.equals("ConnNetworkAlerting")) {
@@ -238,13 +217,20 @@ public final class Cucm {
                     }
                 });
                 return "";
+            case "count-calls": {
+                List<String> states = calls.values().stream().map(call -> call.parties.get(a[0])).filter(Objects::nonNull)
+                    .map(party -> party.phones.get(a[1])).filter(Objects::nonNull).toList();
+                int held = Collections.frequency(states, "TermConnHeld");
+                return (states.size() - held) + "\t" + held;
+            }
             case "calls": {
                 StringBuilder all = new StringBuilder();
                 calls.forEach((id, call) -> all.append(id).append(call.parties.keySet()).append(' '));
                 return all.toString();
             }
             default:
-                throw new No("MethodNotSupportedException", BASE + 0x99, command);
+                phones.change(command, a);
+                return "";
         }
     }
 
@@ -283,32 +269,20 @@ public final class Cucm {
         return 0;
     }
 
-    private List<String> at(String line) {
-        return phones.entrySet().stream().filter(phone -> phone.getValue().contains(line) && !offline.contains(phone.getKey())).map(Map.Entry::getKey)
-            .toList();
-    }
-
-    /** Partitions are searched in the order of their names; null when no phone has the number. */
-    private String find(String digits) {
-        Set<String> all = new LinkedHashSet<>(profiles);
-        phones.values().forEach(all::addAll);
-        return all.stream().sorted().filter(line -> line.startsWith(digits + ";")).findFirst().orElse(null);
-    }
-
     private static boolean isOutside(String digits) {
         return digits.startsWith("+") || digits.startsWith("9");
     }
 
     private void connect(int id, String phone, String line, String digits) throws No {
-        if (!at(line).contains(phone)) {
+        if (!phones.at(line).contains(phone)) {
             throw new No("InvalidStateException", BASE + 0x77, "the phone is not registered");
         } else if (busyPhone(phone) != 0) {
             throw new No("InvalidStateException", BASE + 0x07, "a call is on the line");
         }
         Call call = new Call();
         calls.put(id, call);
-        call.calling = line;
-        call.called = digits + ";";
+        call.calling = call.nowCalling = line;
+        call.called = call.nowCalled = digits + ";";
         connection("ConnInitiated", id, line, 0, 0);
         talk(id, line, phone, 0);
         connection("ConnDialing", id, line, 0, 0);
@@ -316,22 +290,41 @@ public final class Cucm {
         route(id, digits, 0);
     }
 
+    /** {@code searchSpace}: 2 for the rights of this line, else those of the other party. A trunk may not call outside. */
+    private void redirect(int id, String line, String digits, int searchSpace, int reason) throws No {
+        if (!redirectsHeld && party(id, line).phones.containsValue("TermConnHeld")) {
+            throw new No("InvalidStateException", BASE + 0x3A, "the call's state does not allow a redirection");
+        }
+        party(id, line);
+        Call call = call(id);
+        String other = call.parties.keySet().stream().filter(one -> !one.equals(line)).findFirst().orElseThrow();
+        boolean mayCallOutside = searchSpace == 2 || !phones.at(other).isEmpty();
+        if (phones.find(digits) == null && !(isOutside(digits) && mayCallOutside)) {
+            throw new No("InvalidPartyException", BASE + 0x34, "the destination is unknown");
+        }
+        call.redirected = line;
+        call.nowCalling = other;
+        call.nowCalled = digits + ";";
+        leave(id, line, 0, reason);
+        route(id, digits, reason);
+    }
+
     private void route(int id, String digits, int reason) {
-        String line = find(digits);
+        String line = phones.find(digits);
         if (line != null && !forwards.getOrDefault(line, "").isEmpty()) {
             calls.get(id).redirected = line;
             route(id, forwards.get(line), 5);
         } else if (line == null && isOutside(digits)) {
             connection("ConnNetworkReached", id, digits + ";", 0, reason);
             connection("ConnNetworkAlerting", id, digits + ";", 0, reason);
-        } else if (line == null || at(line).isEmpty()) {
-            connection("ConnFailed", id, digits + ";", line == null ? 1 : 27, reason);
-        } else if (at(line).stream().allMatch(phone -> busyPhone(phone) != 0)) {
-            connection("ConnFailed", id, line, 17, reason);
+        } else if (line == null || phones.at(line).isEmpty()) {
+            connection("ConnFailed", id, calls.get(id).nowCalling, line == null ? 1 : 27, reason);
+        } else if (phones.at(line).stream().allMatch(phone -> busyPhone(phone) != 0)) {
+            connection("ConnFailed", id, calls.get(id).nowCalling, 17, reason);
         } else {
             connection("ConnOffered", id, line, 0, reason);
             connection("ConnAlerting", id, line, 0, reason);
-            at(line).forEach(phone -> phone("TermConnRinging", id, line, phone, reason));
+            phones.at(line).forEach(phone -> phone("TermConnRinging", id, line, phone, reason));
         }
     }
 
@@ -352,19 +345,19 @@ public final class Cucm {
     /** One phone of the line talks, the others show the call. */
     private void talk(int id, String line, String phone, int reason) {
         phone("TermConnTalking", id, line, phone, reason);
-        at(line).stream().filter(other -> !other.equals(phone)).forEach(other -> phone("TermConnBridged", id, line, other, reason));
+        phones.at(line).stream().filter(other -> !other.equals(phone)).forEach(other -> phone("TermConnBridged", id, line, other, reason));
     }
 
     private void leave(int id, String line, int cause, int reason) {
         Call call = calls.get(id);
         Party party = call.parties.get(line);
-        new ArrayList<>(party.phones.keySet()).forEach(phone -> phone("TermConnDropped", id, line, phone, reason));
+        party.phones.keySet().forEach(phone -> broadcast(eventLine("TermConnDropped", id, line, phone, cause, reason)));
         broadcast(eventLine("ConnDisconnected", id, line, "", cause, reason));
         call.parties.remove(line);
         // The last party leaves as well, unless the call is being transferred.
         if (call.parties.size() < 2 && reason == 0) {
             if (call.parties.isEmpty()) {
-                broadcast(eventLine("CallInvalid", id, line, "", 0, 0));
+                broadcast(eventLine("CallInvalid", id, line, "", cause, 0));
                 calls.remove(id);
             } else {
                 leave(id, call.parties.keySet().iterator().next(), cause, reason);
@@ -408,18 +401,14 @@ public final class Cucm {
     }
 
     private void phone(String state, int id, String line, String phone, int reason) {
-        if (state.equals("TermConnDropped")) {
-            calls.get(id).parties.get(line).phones.remove(phone);
-        } else {
-            calls.get(id).parties.get(line).phones.put(phone, state);
-        }
+        calls.get(id).parties.get(line).phones.put(phone, state);
         broadcast(eventLine(state, id, line, phone, 0, reason));
     }
 
     private String eventLine(String event, int id, String line, String phone, int cause, int reason) {
         Call call = calls.get(id);
         return String.join("\t", "!", event, String.valueOf(id), line, phone, String.valueOf(cause), String.valueOf(reason), call.calling, call.called,
-            call.redirected);
+            call.redirected, call.nowCalling, call.nowCalled, call.globalised);
     }
 
     private void broadcast(String event) {

@@ -5,9 +5,13 @@ import lyncpin.cucm.DoubleProvider;
 
 /** Where JTAPI looks for a provider when none is named. */
 public final class DefaultJtapiPeer implements CiscoJtapiPeer {
-    /** Takes every limit and needs none. */
+    private int openWithinS = 200;
+
+    /** A copy: it counts when it is set. Only the limit for opening the provider has an effect. */
     public static final class Properties implements CiscoJtapiProperties {
-        @Override public void setProviderOpenRequestTimeout(int seconds) { }
+        private int openWithinS = 200;
+
+        @Override public void setProviderOpenRequestTimeout(int seconds) { openWithinS = seconds; }
         @Override public void setJavaSocketConnectTimeout(int seconds) { }
         @Override public void setDesiredServerHeartbeatInterval(int seconds) { }
         @Override public void setCtiRequestTimeout(int seconds) { }
@@ -21,10 +25,12 @@ public final class DefaultJtapiPeer implements CiscoJtapiPeer {
     }
 
     @Override
-    public void setJtapiProperties(CiscoJtapiProperties properties) { }
+    public void setJtapiProperties(CiscoJtapiProperties properties) {
+        openWithinS = ((Properties) properties).openWithinS;
+    }
 
     @Override
     public Provider getProvider(String text) {
-        return DoubleProvider.open(text);
+        return DoubleProvider.open(text, openWithinS);
     }
 }

@@ -1,24 +1,36 @@
 package lyncpin.cucm;
 
 import com.cisco.jtapi.extensions.CiscoAddress;
+import com.cisco.jtapi.extensions.CiscoAddressCallInfo;
+import com.cisco.jtapi.extensions.CiscoIntercomAddress;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import javax.telephony.AddressObserver;
 import javax.telephony.CallObserver;
 import javax.telephony.Connection;
 import javax.telephony.InvalidStateException;
+import javax.telephony.MethodNotSupportedException;
 import javax.telephony.Terminal;
 import javax.telephony.callcontrol.CallControlAddress;
 import javax.telephony.callcontrol.CallControlForwarding;
 
 /** A number in its partition, at any number of phones; also an outside number, or one that does not exist. */
-final class DoubleAddress implements CiscoAddress, CallControlAddress {
+class DoubleAddress implements CiscoAddress, CallControlAddress {
     private final DoubleProvider provider;
     final String line;
     final Set<AddressObserver> observers = new LinkedHashSet<>();
     final Set<CallObserver> callObservers = new LinkedHashSet<>();
+
+    /** A line in the partition Intercom. */
+    static final class Intercom extends DoubleAddress implements CiscoIntercomAddress {
+        Intercom(DoubleProvider provider, String line) {
+            super(provider, line);
+        }
+    }
 
     DoubleAddress(DoubleProvider provider, String line) {
         this.provider = provider;
@@ -27,11 +39,19 @@ final class DoubleAddress implements CiscoAddress, CallControlAddress {
 
     /** Partners in calls are addresses, too. */
     boolean isControlled() {
-        return isListed || !provider.at(this).isEmpty();
+        return !provider.at(this).isEmpty();
     }
 
-    /** It was in the application user's list. */
-    boolean isListed;
+    /** As in the library, the new object of a number equals the one that was removed. */
+    @Override
+    public boolean equals(Object other) {
+        return other instanceof DoubleAddress address && line.equals(address.line);
+    }
+
+    @Override
+    public int hashCode() {
+        return line.hashCode();
+    }
 
     @Override
     public String getName() {
@@ -44,13 +64,31 @@ final class DoubleAddress implements CiscoAddress, CallControlAddress {
     }
 
     @Override
-    public int getButtonPosition(Terminal terminal) {
+    public int getButtonPosition(Terminal terminal) throws InvalidStateException {
+        if (!((DoubleTerminal) terminal).isRegistered) {
+            throw new InvalidStateException(terminal.getName() + " is not registered");
+        }
         return new ArrayList<>(((DoubleTerminal) terminal).lines).indexOf(this) + 1;
     }
 
     @Override
+    public boolean isRestricted(Terminal terminal) {
+        return ((DoubleTerminal) terminal).isRestricted;
+    }
+
+    @Override
+    public CiscoAddressCallInfo getAddressCallInfo(Terminal terminal) {
+        try {
+            String[] counts = ask("count-calls", line, terminal.getName());
+            return new CiscoAddressCallInfo(Integer.parseInt(counts[2]), Integer.parseInt(counts[3]));
+        } catch (InvalidStateException why) {
+            return null;
+        }
+    }
+
+    @Override
     public Terminal[] getTerminals() {
-        List<Terminal> all = provider.at(this);
+        List<DoubleTerminal> all = provider.at(this);
         return all.isEmpty() ? null : all.toArray(Terminal[]::new);
     }
 
@@ -63,7 +101,7 @@ final class DoubleAddress implements CiscoAddress, CallControlAddress {
     public void addObserver(AddressObserver observer) {
         synchronized (provider) {
             if (observers.add(observer)) {
-                provider.serviceOf(observer, this);
+                provider.at(this).stream().filter(DoubleTerminal::opens).forEach(terminal -> provider.opened(this, terminal));
             }
         }
     }
@@ -79,7 +117,10 @@ final class DoubleAddress implements CiscoAddress, CallControlAddress {
     public void addCallObserver(CallObserver observer) {
         synchronized (provider) {
             if (callObservers.add(observer)) {
-                provider.observe(observer, this);
+                if (DoubleProvider.IS_SLOW) {
+                    provider.later(observer, () -> LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(DoubleProvider.SLOW_MS)));
+                }
+                provider.eachCall(call -> call.found(this));
             }
         }
     }
@@ -122,16 +163,7 @@ final class DoubleAddress implements CiscoAddress, CallControlAddress {
     }
 
     @Override
-    public boolean getMessageWaiting() {
-        try {
-            return ask("is-message-waiting", line)[2].equals("true");
-        } catch (InvalidStateException why) {
-            throw new IllegalStateException(why);
-        }
-    }
-
-    @Override
-    public void setMessageWaiting(boolean enable) throws InvalidStateException {
-        ask("message-waiting", line, enable);
+    public boolean getMessageWaiting() throws MethodNotSupportedException {
+        throw new MethodNotSupportedException("not supported");
     }
 }

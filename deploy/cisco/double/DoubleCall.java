@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import javax.telephony.Address;
@@ -19,7 +20,10 @@ import javax.telephony.TerminalConnection;
 import javax.telephony.callcontrol.CallControlCall;
 import javax.telephony.callcontrol.CallControlConnection;
 import javax.telephony.callcontrol.CallControlTerminalConnection;
+import javax.telephony.events.CallActiveEv;
 import javax.telephony.events.CallEv;
+import javax.telephony.events.CallInvalidEv;
+import javax.telephony.events.CallObservationEndedEv;
 import javax.telephony.events.Ev;
 import javax.telephony.media.MediaTerminalConnection;
 
@@ -27,6 +31,7 @@ import javax.telephony.media.MediaTerminalConnection;
 final class DoubleCall implements CiscoCall, CallControlCall {
     private static final int CALL_MANAGER = 1;
     private static final int NORMAL = 100;
+    private static final int NO_FEATURE = 12;
     private final DoubleProvider provider;
     private final int id;
     private final Map<String, Party> parties = new HashMap<>();
@@ -34,64 +39,158 @@ final class DoubleCall implements CiscoCall, CallControlCall {
     private final Map<String, String[]> present = new LinkedHashMap<>();
     /** One of its lines is observed, so that the library tracks it. */
     boolean isSeen;
+    /** Between the start and the end of a transfer or conference. */
+    boolean isJoining;
+    /** The call has reached an observed line; the parties that were in it before are reported after that line's phone. */
+    private List<String[]> earlier = List.of();
+    private volatile String[] latest;
 
     DoubleCall(DoubleProvider provider, int id) {
         this.provider = provider;
         this.id = id;
     }
 
-    /** Fields: event, call, line, phone, cause, reason, calling, called, redirected. Called with the provider locked. */
-    void happened(String[] fields, boolean isSnapshot) {
+    /**
+     * Fields: event, call, line, phone, cause, reason, calling, called, redirected, present calling, present called, globalised. Called with the
+     * provider locked.
+     */
+    void happened(String[] fields) {
+        latest = fields;
         if (fields[1].equals("CallInvalid")) {
             if (isSeen) {
-                emit(DoubleProvider.invalid(this));
+                end(fields);
             }
             provider.forget(id);
             return;
         }
-        DoubleAddress address = provider.address(fields[3]);
-        if (!isSeen && !address.callObservers.isEmpty()) {
-            isSeen = true;
-            parties.computeIfAbsent(fields[3], fresh -> new Party(address));
-            emit(DoubleProvider.active(this, NORMAL));
-            // The earlier part of the call.
-            present.values().forEach(earlier -> report(earlier, NORMAL));
-        }
         if (fields[1].endsWith("Disconnected") || fields[1].endsWith("Dropped")) {
             present.remove(fields[3] + "@" + fields[4]);
-        } else {
-            present.put(fields[3] + "@" + fields[4], fields);
+            left(fields, present.values().stream().anyMatch(this::isObservedPhone));
+            return;
         }
+        if (!isSeen && isObserved(fields)) {
+            begin(fields, NORMAL);
+            earlier = List.copyOf(present.values());
+        }
+        present.put(fields[3] + "@" + fields[4], fields);
         if (isSeen) {
             report(fields, NORMAL);
         }
-    }
-
-    /** A new observer learns of the call, if the line is in it. */
-    void isObserved(CallObserver observer, DoubleAddress address) {
-        if (present.values().stream().anyMatch(fields -> fields[3].equals(address.line))) {
-            isSeen = true;
-            emit(DoubleProvider.active(this, Ev.CAUSE_SNAPSHOT));
-            present.values().forEach(fields -> report(fields, Ev.CAUSE_SNAPSHOT));
+        if (!fields[4].isEmpty()) {
+            earlier.forEach(before -> report(as(fields, before[1], before[3], before[4]), NORMAL));
+            earlier = List.of();
         }
     }
 
-    private void report(String[] fields, int cause) {
+    /** With its last observed phone the call ends for the library: first for the other parties, with that phone's cause and reason. */
+    private void left(String[] fields, boolean isStillObserved) {
+        if (!isSeen) {
+            return;
+        }
+        boolean isLast = isObservedPhone(fields) && !isStillObserved && !isJoining;
+        if (isLast) {
+            present.values().stream().filter(other -> other[4].isEmpty() && !other[3].equals(fields[3]) && !isObserved(other))
+                .forEach(other -> report(as(fields, "ConnDisconnected", other[3], ""), NORMAL));
+        }
+        report(fields, NORMAL);
+        if (isLast) {
+            report(as(fields, "ConnDisconnected", fields[3], ""), NORMAL);
+            end(fields);
+        }
+    }
+
+    /** The library has lost a phone. The call goes on without being seen there. */
+    void lost(DoubleTerminal terminal, int cause) {
+        for (String[] at : List.copyOf(present.values())) {
+            if (at[4].equals(terminal.getName()) && isObserved(at)) {
+                String[] dropped = as(at, "TermConnDropped", at[3], at[4]);
+                dropped[5] = String.valueOf(cause);
+                dropped[6] = "0";
+                List<String[]> others = present.values().stream().filter(other -> other != at && isObservedPhone(other)).toList();
+                left(dropped, !others.isEmpty());
+                if (isSeen && others.stream().noneMatch(other -> other[3].equals(at[3]))) {
+                    report(as(dropped, "ConnDisconnected", at[3], ""), NORMAL);
+                }
+            }
+        }
+    }
+
+    /** A line is observed or in service again: its calls are reported as they are. */
+    void found(DoubleAddress address) {
+        present.values().stream().filter(fields -> fields[3].equals(address.line) && isObservedPhone(fields)).findFirst().ifPresent(at -> {
+            begin(at, Ev.CAUSE_SNAPSHOT);
+            present.values().forEach(fields -> report(fields, Ev.CAUSE_SNAPSHOT));
+        });
+    }
+
+    private static String[] as(String[] fields, String event, String line, String phone) {
+        String[] other = fields.clone();
+        other[1] = event;
+        other[3] = line;
+        other[4] = phone;
+        return other;
+    }
+
+    private boolean isObserved(String[] fields) {
         DoubleAddress address = provider.address(fields[3]);
-        Party party = parties.computeIfAbsent(fields[3], fresh -> new Party(address));
-        Map<String, Object> answers = new HashMap<>(Map.of("getCall", this, "getConnection", party, "getCause", cause,
-            "getCiscoCause", Integer.parseInt(fields[5]), "getCiscoFeatureReason", Integer.parseInt(fields[6])));
-        answers.put("getCallingAddress", fields[7].isEmpty() ? null : provider.address(fields[7]));
-        answers.put("getCalledAddress", fields[8].isEmpty() ? null : provider.address(fields[8]));
-        answers.put("getLastRedirectedAddress", fields[9].isEmpty() ? null : provider.address(fields[9]));
+        return !address.callObservers.isEmpty()
+            && provider.at(address).stream().anyMatch(phone -> phone.isRegistered && (fields[4].isEmpty() || phone.getName().equals(fields[4])));
+    }
+
+    private boolean isObservedPhone(String[] fields) {
+        return !fields[4].isEmpty() && isObserved(fields);
+    }
+
+    private void begin(String[] fields, int cause) {
+        isSeen = true;
+        party(fields[3]);
+        emit(DoubleProvider.callEvent(CallActiveEv.class.getName(), Map.of("getCall", this, "getCause", cause)));
+    }
+
+    private void end(String[] fields) {
+        emit(DoubleProvider.callEvent(CallInvalidEv.class.getName(), answers(fields, NORMAL)));
+        emit(DoubleProvider.callEvent(CallObservationEndedEv.class.getName(), Map.of("getCall", this, "getCause", NORMAL)));
+        isSeen = false;
+    }
+
+    private Party party(String line) {
+        return parties.computeIfAbsent(line, fresh -> new Party(provider.address(line)));
+    }
+
+    private Map<String, Object> answers(String[] fields, int cause) {
+        return new HashMap<>(Map.of("getCall", this, "getCause", cause, "getCiscoCause", Integer.parseInt(fields[5]),
+            "getCiscoFeatureReason", fields[6].equals("0") ? NO_FEATURE : Integer.parseInt(fields[6])));
+    }
+
+    private void report(String[] fields, int cause) {
+        Party party = party(fields[3]);
+        Map<String, Object> answers = answers(fields, cause);
+        answers.put("getConnection", party);
+        answers.put("getCallingAddress", address(fields[7]));
+        answers.put("getCalledAddress", address(fields[8]));
+        answers.put("getLastRedirectedAddress", address(fields[9]));
         if (!fields[4].isEmpty()) {
-            if (address.callObservers.isEmpty()) {
+            if (!isObserved(fields)) {
                 // Of the other party only the connection is seen.
                 return;
             }
             answers.put("getTerminalConnection", party.phones.computeIfAbsent(fields[4], phone -> new Phone(party, provider.terminal(phone))));
         }
         emit(DoubleProvider.callEvent("javax.telephony.callcontrol.events.CallCtl" + fields[1] + "Ev", answers));
+    }
+
+    private Address address(String line) {
+        synchronized (provider) {
+            return line.isEmpty() ? null : provider.address(line);
+        }
+    }
+
+    /** The last event of a connection; {@code phone}: empty for the number's own. */
+    private String state(DoubleAddress address, String phone) {
+        synchronized (provider) {
+            String[] fields = present.get(address.line + "@" + phone);
+            return fields == null ? "" : fields[1];
+        }
     }
 
     void emit(CallEv event) {
@@ -121,6 +220,26 @@ final class DoubleCall implements CiscoCall, CallControlCall {
     @Override
     public boolean getCallingAddressPI() {
         return true;
+    }
+
+    @Override
+    public boolean getCurrentCallingAddressPI() {
+        return true;
+    }
+
+    @Override
+    public Address getCurrentCallingAddress() {
+        return address(latest[10]);
+    }
+
+    @Override
+    public Address getCurrentCalledAddress() {
+        return address(latest[11]);
+    }
+
+    @Override
+    public String getGlobalizedCallingParty() {
+        return latest[12];
     }
 
     @Override
@@ -202,14 +321,19 @@ final class DoubleCall implements CiscoCall, CallControlCall {
         if (controller == null) {
             throw new InvalidStateException("no transfer controller");
         }
-        ask("transfer-to", id, ((Phone) controller).party.address.line, digits);
+        Phone phone = (Phone) controller;
+        if (!state(phone.party.address, phone.terminal.getName()).equals("TermConnTalking")) {
+            throw new InvalidStateException("Terminal connection is not in correct state.");
+        }
+        // A redirection with the line's rights, reported with the reason of a transfer.
+        ask("redirect", id, phone.party.address.line, digits, 2, 2);
         return null;
     }
 
     private final class Party implements CiscoConnection, CallControlConnection {
+        private static final int ESTABLISHED = 88;
         private final DoubleAddress address;
         private final Map<String, Phone> phones = new LinkedHashMap<>();
-        private Phone hangsUp;
 
         Party(DoubleAddress address) {
             this.address = address;
@@ -234,25 +358,29 @@ final class DoubleCall implements CiscoCall, CallControlCall {
 
         @Override
         public int getCallControlState() {
-            throw new UnsupportedOperationException("Connection.getCallControlState");
+            return state(address, "").equals("ConnFailed") ? FAILED : ESTABLISHED;
         }
 
         @Override
-        public void setRequestController(TerminalConnection controller) {
-            hangsUp = (Phone) controller;
+        public void setRequestController(TerminalConnection controller) throws InvalidStateException {
+            if (getCallControlState() == FAILED || state(address, controller.getTerminal().getName()).equals("TermConnBridged")) {
+                throw new InvalidStateException("Connection state in inValid");
+            }
         }
 
         @Override
         public void disconnect() throws InvalidStateException {
-            if (getTerminalConnections().length > 1 && hangsUp == null) {
-                throw new InvalidStateException("several phones are in the call, and no request controller is set");
-            }
             ask("disconnect", id, address.line);
         }
 
         @Override
         public Connection redirect(String digits) throws InvalidStateException {
-            ask("redirect", id, address.line, digits);
+            return redirect(digits, 2, 0, 0);
+        }
+
+        @Override
+        public Connection redirect(String digits, int mode, int searchSpace, int calledAddressOption) throws InvalidStateException {
+            ask("redirect", id, address.line, digits, searchSpace, 6);
             return null;
         }
     }

@@ -1,14 +1,18 @@
 package lyncpin.cucm;
 
 import com.cisco.jtapi.extensions.CiscoAddrAddedToTerminalEv;
+import com.cisco.jtapi.extensions.CiscoAddrCreatedEv;
 import com.cisco.jtapi.extensions.CiscoAddrInServiceEv;
 import com.cisco.jtapi.extensions.CiscoAddrOutOfServiceEv;
+import com.cisco.jtapi.extensions.CiscoAddrRemovedEv;
 import com.cisco.jtapi.extensions.CiscoAddrRemovedFromTerminalEv;
 import com.cisco.jtapi.extensions.CiscoCallEv;
 import com.cisco.jtapi.extensions.CiscoProvider;
+import com.cisco.jtapi.extensions.CiscoTermCreatedEv;
 import com.cisco.jtapi.extensions.CiscoTermDNDStatusChangedEv;
 import com.cisco.jtapi.extensions.CiscoTermInServiceEv;
 import com.cisco.jtapi.extensions.CiscoTermOutOfServiceEv;
+import com.cisco.jtapi.extensions.CiscoTermRemovedEv;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -19,6 +23,8 @@ import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -29,23 +35,20 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import javax.telephony.Address;
-import javax.telephony.AddressObserver;
 import javax.telephony.Call;
-import javax.telephony.CallObserver;
 import javax.telephony.InvalidArgumentException;
+import javax.telephony.PrivilegeViolationException;
 import javax.telephony.Provider;
 import javax.telephony.ProviderObserver;
 import javax.telephony.Terminal;
 import javax.telephony.callcontrol.CallControlForwarding;
 import javax.telephony.callcontrol.events.CallCtlAddrForwardEv;
-import javax.telephony.callcontrol.events.CallCtlAddrMessageWaitingEv;
 import javax.telephony.events.AddrEv;
-import javax.telephony.events.CallActiveEv;
 import javax.telephony.events.CallEv;
-import javax.telephony.events.CallInvalidEv;
 import javax.telephony.events.Ev;
 import javax.telephony.events.ProvEv;
 import javax.telephony.events.ProvInServiceEv;
@@ -54,22 +57,27 @@ import javax.telephony.events.TermEv;
 
 /**
  * The behaviour of Cisco's library, towards {@link Cucm}: events come on a thread of each observer, later than the state of the objects; calls exist
- * while one of their lines is observed; a new observer receives the calls that exist.
+ * while one of their lines is observed and in service; a new observer receives the calls that exist. A number is an object only while a phone
+ * has it, and another object afterwards.
  */
 public final class DoubleProvider implements CiscoProvider {
+    /** A busy machine: the provider comes into service late, and a line's calls are reported long after the line. */
+    static final boolean IS_SLOW = Boolean.getBoolean("cucm.isSlow");
+    static final long SLOW_MS = 700;
+    private static final long NEW_PHONE_MS = 100;
+    private static final int CTIMANAGER_FAILURE = 507;
     private final PrintWriter out;
     private final AtomicInteger lastCommand = new AtomicInteger();
     private final Map<Integer, CompletableFuture<String[]>> answers = new ConcurrentHashMap<>();
     private final Map<Object, ExecutorService> workers = new ConcurrentHashMap<>();
     private volatile int state = OUT_OF_SERVICE;
     // From here on guarded by this object.
-    private final Map<String, DoubleTerminal> terminals = new TreeMap<>();
+    private final Map<String, DoubleTerminal> terminals = new TreeMap<>(Comparator.reverseOrder());
     private final Map<String, DoubleAddress> addresses = new TreeMap<>();
     private final Map<Integer, DoubleCall> calls = new HashMap<>();
     private final Set<ProviderObserver> observers = new LinkedHashSet<>();
-    private final Set<String> offline = new LinkedHashSet<>();
 
-    public static Provider open(String text) {
+    public static Provider open(String text, int withinS) {
         try {
             String port = System.getProperty("cucm.port");
             Socket socket = new Socket(InetAddress.getLoopbackAddress(), Integer.parseInt(port));
@@ -79,10 +87,10 @@ public final class DoubleProvider implements CiscoProvider {
             Thread reader = new Thread(() -> provider.read(in), "cucm");
             reader.setDaemon(true);
             reader.start();
-            provider.learn(provider.ask("login", text));
+            provider.learn(provider.ask("login", text, withinS));
             return provider;
         } catch (IOException why) {
-            throw (RuntimeException) Refusals.of("PlatformException", 0x8CCC0061, "unable to create provider -- " + why.getMessage());
+            throw (RuntimeException) Refusals.of("PlatformException", 0xDEADBEEF, "Unable to create provider -- " + why.getMessage());
         } catch (Exception why) {
             throw (RuntimeException) why;
         }
@@ -134,15 +142,7 @@ public final class DoubleProvider implements CiscoProvider {
     private synchronized void learn(String[] fields) {
         for (int at = 2; at < fields.length; at++) {
             String[] pair = fields[at].split("=", 2);
-            for (String line : pair[1].split(",")) {
-                if (line.isEmpty()) {
-                    continue;
-                }
-                address(line).isListed = true;
-                if (!pair[0].isEmpty()) {
-                    terminal(pair[0]).lines.add(address(line));
-                }
-            }
+            Arrays.stream(pair[1].split(",")).filter(line -> !line.isEmpty()).forEach(line -> terminal(pair[0]).lines.add(address(line)));
         }
     }
 
@@ -151,52 +151,103 @@ public final class DoubleProvider implements CiscoProvider {
     }
 
     DoubleAddress address(String line) {
-        return addresses.computeIfAbsent(line, fresh -> new DoubleAddress(this, fresh));
+        return addresses.computeIfAbsent(line, fresh -> fresh.endsWith(";Intercom") ? new DoubleAddress.Intercom(this, fresh) : new DoubleAddress(this, fresh));
     }
 
-    synchronized List<Terminal> at(DoubleAddress address) {
-        return new ArrayList<>(terminals.values().stream().filter(terminal -> terminal.lines.contains(address)).toList());
+    synchronized List<DoubleTerminal> at(DoubleAddress address) {
+        return terminals.values().stream().filter(terminal -> terminal.lines.contains(address)).toList();
     }
 
+    /** The library ends each call itself, phone by phone, before it reports the provider. */
     private void stopped() {
         if (state != OUT_OF_SERVICE) {
-            state = OUT_OF_SERVICE;
-            emitToProvider(event(ProvOutOfServiceEv.class, Map.of()));
+            terminals.values().forEach(terminal -> unregister(terminal, CTIMANAGER_FAILURE));
+            // At worst, the observers read all of that while the provider still is in service.
+            CompletableFuture.allOf(workers.values().stream().map(worker -> CompletableFuture.runAsync(() -> { }, worker)).toArray(CompletableFuture[]::new))
+                .thenRun(() -> {
+                    state = OUT_OF_SERVICE;
+                    emitToProvider(event(ProvOutOfServiceEv.class, Map.of()));
+                });
         }
+    }
+
+    /** Its calls end first; without a cause unless CTIManager has failed. */
+    private void unregister(DoubleTerminal terminal, int cause) {
+        if (terminal.isRegistered) {
+            eachCall(call -> call.lost(terminal, cause));
+            terminal.isRegistered = false;
+            terminal.lines.forEach(address -> service(address, terminal, false));
+            emit(terminal, event(CiscoTermOutOfServiceEv.class, Map.of("getTerminal", terminal)));
+        }
+    }
+
+    private void register(DoubleTerminal terminal) {
+        terminal.isRegistered = true;
+        emit(terminal, event(CiscoTermInServiceEv.class, Map.of("getTerminal", terminal)));
+        for (DoubleAddress address : terminal.lines) {
+            service(address, terminal, true);
+            eachCall(call -> call.found(address));
+        }
+    }
+
+    private void addLine(String phone, String line) {
+        boolean isNewPhone = !terminals.containsKey(phone);
+        DoubleTerminal terminal = terminal(phone);
+        boolean isShared = address(line).isControlled();
+        terminal.lines.add(address(line));
+        emitToProvider(event(isShared ? CiscoAddrAddedToTerminalEv.class : CiscoAddrCreatedEv.class, Map.of("getAddress", address(line), "getTerminal", terminal)));
+        if (isNewPhone) {
+            terminal.isIncomplete = true;
+            CompletableFuture.delayedExecutor(NEW_PHONE_MS, TimeUnit.MILLISECONDS).execute(() -> complete(terminal));
+        }
+        opened(address(line), terminal);
+    }
+
+    private synchronized void complete(DoubleTerminal terminal) {
+        terminal.isIncomplete = false;
+        emitToProvider(event(CiscoTermCreatedEv.class, Map.of("getTerminal", terminal)));
+    }
+
+    private void removeLine(DoubleTerminal terminal, DoubleAddress address) {
+        service(address, terminal, false);
+        terminal.lines.remove(address);
+        boolean isShared = address.isControlled();
+        if (!isShared) {
+            addresses.remove(address.line);
+        }
+        emitToProvider(event(isShared ? CiscoAddrRemovedFromTerminalEv.class : CiscoAddrRemovedEv.class, Map.of("getAddress", address, "getTerminal", terminal)));
     }
 
     private void happened(String[] fields) {
         switch (fields[1]) {
             case "stopped" -> stopped();
+            case "restricted" -> terminal(fields[2]).isRestricted = true;
+            case "fails-once" -> terminal(fields[2]).failsOnce = true;
             case "phone" -> {
-                DoubleTerminal terminal = terminal(fields[2]);
-                boolean isIn = fields[3].equals("in");
-                if (isIn ? offline.remove(fields[2]) : offline.add(fields[2])) {
-                    emit(terminal, event(isIn ? CiscoTermInServiceEv.class : CiscoTermOutOfServiceEv.class, Map.of("getTerminal", terminal)));
-                    terminal.lines.forEach(address -> service(address, terminal, isIn));
+                if (fields[3].equals("in")) {
+                    register(terminal(fields[2]));
+                } else {
+                    unregister(terminal(fields[2]), 0);
                 }
             }
-            case "added" -> {
-                terminal(fields[2]).lines.add(address(fields[3]));
-                emitToProvider(event(CiscoAddrAddedToTerminalEv.class, Map.of("getAddress", address(fields[3]), "getTerminal", terminal(fields[2]))));
-                service(address(fields[3]), terminal(fields[2]), true);
-            }
-            case "removed" -> {
-                terminal(fields[2]).lines.remove(address(fields[3]));
-                service(address(fields[3]), terminal(fields[2]), false);
-                emitToProvider(event(CiscoAddrRemovedFromTerminalEv.class, Map.of("getAddress", address(fields[3]), "getTerminal", terminal(fields[2]))));
+            case "added" -> addLine(fields[2], fields[3]);
+            case "removed" -> removeLine(terminal(fields[2]), address(fields[3]));
+            case "deleted" -> {
+                DoubleTerminal terminal = terminal(fields[2]);
+                unregister(terminal, 0);
+                List.copyOf(terminal.lines).forEach(address -> removeLine(terminal, address));
+                terminals.remove(fields[2]);
+                emitToProvider(event(CiscoTermRemovedEv.class, Map.of("getTerminal", terminal)));
             }
             case "forward" -> emit(address(fields[2]), event(CallCtlAddrForwardEv.class, Map.of("getAddress", address(fields[2]), "getForwarding",
                 fields[3].isEmpty() ? new CallControlForwarding[0] : new CallControlForwarding[] {new CallControlForwarding(fields[3])})));
-            case "message-waiting" -> emit(address(fields[2]), event(CallCtlAddrMessageWaitingEv.class, Map.of("getAddress", address(fields[2]),
-                "getMessageWaitingState", fields[3].equals("true"))));
             case "dnd" -> {
                 if (terminal(fields[2]).reportsDoNotDisturb) {
                     emit(terminal(fields[2]), event(CiscoTermDNDStatusChangedEv.class, Map.of("getTerminal", terminal(fields[2]))));
                 }
             }
             case "TransferStart", "TransferEnd", "ConferenceStart", "ConferenceEnd" -> joined(fields);
-            default -> call(Integer.parseInt(fields[2])).happened(fields, false);
+            default -> call(Integer.parseInt(fields[2])).happened(fields);
         }
     }
 
@@ -205,6 +256,7 @@ public final class DoubleProvider implements CiscoProvider {
         DoubleCall other = call(Integer.parseInt(fields[3]));
         if (last.isSeen || other.isSeen) {
             last.isSeen = true;
+            last.isJoining = other.isJoining = fields[1].endsWith("Start");
             String feature = fields[1].replaceFirst("Start|End", "");
             last.emit(callEvent("com.cisco.jtapi.extensions.Cisco" + fields[1] + "Ev", Map.of("getCall", last, "getFinalCall", last,
                 feature.equals("Transfer") ? "getTransferredCall" : "getConferencedCall", other, "get" + feature + "ControllerAddress", address(fields[4]),
@@ -216,11 +268,16 @@ public final class DoubleProvider implements CiscoProvider {
         return calls.computeIfAbsent(id, fresh -> new DoubleCall(this, fresh));
     }
 
-    /** Called with this object locked. */
-    void service(DoubleAddress address, DoubleTerminal terminal, boolean isIn) {
-        if (!address.observers.isEmpty() && (!isIn || !offline.contains(terminal.getName()))) {
-            emit(address, event(isIn ? CiscoAddrInServiceEv.class : CiscoAddrOutOfServiceEv.class, Map.of("getAddress", address, "getTerminal", terminal)));
+    /** A line is opened: it is out of service first. Called with this object locked. */
+    void opened(DoubleAddress address, DoubleTerminal terminal) {
+        service(address, terminal, false);
+        if (terminal.isRegistered && !terminal.isRestricted) {
+            service(address, terminal, true);
         }
+    }
+
+    private void service(DoubleAddress address, DoubleTerminal terminal, boolean isIn) {
+        emit(address, event(isIn ? CiscoAddrInServiceEv.class : CiscoAddrOutOfServiceEv.class, Map.of("getAddress", address, "getTerminal", terminal)));
     }
 
     private void emitToProvider(Ev event) {
@@ -292,14 +349,6 @@ public final class DoubleProvider implements CiscoProvider {
         }
     }
 
-    static CallEv active(Call call, int cause) {
-        return callEvent(CallActiveEv.class.getName(), Map.of("getCall", call, "getCause", cause));
-    }
-
-    static CallEv invalid(Call call) {
-        return callEvent(CallInvalidEv.class.getName(), Map.of("getCall", call, "getCause", 100));
-    }
-
     @Override
     public int getState() {
         return state;
@@ -307,31 +356,28 @@ public final class DoubleProvider implements CiscoProvider {
 
     @Override
     public synchronized Address getAddress(String number) throws InvalidArgumentException {
-        return getAddresses(number)[0];
+        return getAddress(number, "");
     }
 
     @Override
     public synchronized Address getAddress(String number, String partition) throws InvalidArgumentException {
         DoubleAddress address = addresses.get(number + ";" + partition);
-        if (address == null) {
+        if (address == null || !address.isControlled()) {
             throw (InvalidArgumentException) Refusals.of("InvalidArgumentException", 0, "Address " + number + " is not in provider's domain.");
         }
         return address;
     }
 
     @Override
-    public synchronized Address[] getAddresses(String number) throws InvalidArgumentException {
+    public synchronized Address[] getAddresses(String number) {
         Address[] found = addresses.values().stream().filter(address -> address.getName().equals(number) && address.isControlled())
             .toArray(Address[]::new);
-        if (found.length == 0) {
-            throw (InvalidArgumentException) Refusals.of("InvalidArgumentException", 0, "Address " + number + " is not in provider's domain.");
-        }
-        return found;
+        return found.length == 0 ? null : found;
     }
 
     @Override
     public synchronized Terminal getTerminal(String name) throws InvalidArgumentException {
-        if (!terminals.containsKey(name)) {
+        if (!terminals.containsKey(name) || terminals.get(name).isIncomplete) {
             throw (InvalidArgumentException) Refusals.of("InvalidArgumentException", 0, "Terminal " + name + " is not in provider's domain.");
         }
         return terminals.get(name);
@@ -339,8 +385,8 @@ public final class DoubleProvider implements CiscoProvider {
 
     /** The application user lacks the role for all devices. */
     @Override
-    public Terminal createTerminal(String name) throws InvalidArgumentException {
-        throw (InvalidArgumentException) Refusals.of("InvalidArgumentException", 0x8CCC0018, "access to " + name + " is denied");
+    public Terminal createTerminal(String name) throws PrivilegeViolationException {
+        throw (PrivilegeViolationException) Refusals.of("PrivilegeViolationException", 0, " insufficient privileges for creating Terminal");
     }
 
     @Override
@@ -355,10 +401,13 @@ public final class DoubleProvider implements CiscoProvider {
         }
     }
 
-    /** In service some time after the log-in, as with Cisco's library. */
+    /** A new observer receives the present state. The provider comes into service some time after the log-in. */
     @Override
     public synchronized void addObserver(ProviderObserver observer) {
         observers.add(observer);
+        if (IS_SLOW) {
+            emitToProvider(event(ProvOutOfServiceEv.class, Map.of()));
+        }
         later(observer, () -> {
             state = IN_SERVICE;
             observer.providerChangedEvent(array(ProvEv.class, event(ProvInServiceEv.class, Map.of())));
@@ -369,19 +418,4 @@ public final class DoubleProvider implements CiscoProvider {
     public void shutdown() {
         state = SHUTDOWN;
     }
-
-    void observe(CallObserver observer, DoubleAddress address) {
-        eachCall(call -> call.isObserved(observer, address));
-    }
-
-    /** Of an observer that comes later: which numbers are where. */
-    void serviceOf(AddressObserver observer, DoubleAddress address) {
-        for (Terminal terminal : at(address)) {
-            if (!offline.contains(terminal.getName())) {
-                later(observer, () -> observer.addressChangedEvent(array(AddrEv.class, event(CiscoAddrInServiceEv.class,
-                    Map.of("getAddress", address, "getTerminal", terminal)))));
-            }
-        }
-    }
-
 }

@@ -2,7 +2,10 @@ package lyncpin.cucm;
 
 import com.cisco.jtapi.extensions.CiscoTermEvFilter;
 import com.cisco.jtapi.extensions.CiscoTerminal;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Set;
 import javax.telephony.Address;
 import javax.telephony.InvalidStateException;
@@ -15,10 +18,23 @@ final class DoubleTerminal implements CiscoTerminal {
     final Set<DoubleAddress> lines = new LinkedHashSet<>();
     final Set<TerminalObserver> observers = new LinkedHashSet<>();
     boolean reportsDoNotDisturb;
+    volatile boolean isRegistered = true;
+    volatile boolean isRestricted;
+    /** The library has reported the numbers of this new phone, but not yet the phone. */
+    boolean isIncomplete;
+    /** The next opening of a line fails. */
+    boolean failsOnce;
 
     DoubleTerminal(DoubleProvider provider, String name) {
         this.provider = provider;
         this.name = name;
+    }
+
+    /** Whether a line can be opened now. The library reports no failure. */
+    boolean opens() {
+        boolean fails = failsOnce;
+        failsOnce = false;
+        return !fails;
     }
 
     @Override
@@ -27,14 +43,36 @@ final class DoubleTerminal implements CiscoTerminal {
     }
 
     @Override
+    public boolean isRegistered() {
+        return isRegistered;
+    }
+
+    @Override
+    public boolean isRestricted() {
+        return isRestricted;
+    }
+
+    /** A 7962, IP Communicator (which has the name of a desk phone), or Jabber. */
+    @Override
+    public int getType() {
+        return name.startsWith("SEPC1FC") ? 30016 : name.startsWith("SEP") ? 404 : 503;
+    }
+
+    /** Not in the order of the buttons. */
+    @Override
     public Address[] getAddresses() {
         synchronized (provider) {
-            return lines.toArray(Address[]::new);
+            List<Address> all = new ArrayList<>(lines);
+            Collections.reverse(all);
+            return all.isEmpty() ? null : all.toArray(Address[]::new);
         }
     }
 
     @Override
     public void addObserver(TerminalObserver observer) {
+        if (isRestricted) {
+            throw (RuntimeException) Refusals.of("PlatformException", No.BASE + 0xD2, "Terminal is restricted");
+        }
         synchronized (provider) {
             observers.add(observer);
         }

@@ -6,6 +6,7 @@ import javax.telephony.InvalidPartyException;
 import javax.telephony.InvalidStateException;
 import javax.telephony.MethodNotSupportedException;
 import javax.telephony.PlatformException;
+import javax.telephony.PrivilegeViolationException;
 
 /** The library's own exceptions: JTAPI's, with Cisco's error code. */
 final class Refusals {
@@ -17,6 +18,7 @@ final class Refusals {
             case "InvalidPartyException" -> new WrongParty(code, text);
             case "InvalidStateException" -> new WrongState(code, text);
             case "MethodNotSupportedException" -> new MethodNotSupportedException(text);
+            case "PrivilegeViolationException" -> new PrivilegeViolationException(text);
             default -> new Platform(code, text);
         };
     }

@@ -59,7 +59,7 @@ final class CallsTest {
             for (String[] failing : new String[][] {{"5102", "busy"}, {"4999", "numberUnallocated"}}) {
                 String call = gateway.does("MakeCall", "callingDevice", ALICE, "calledDirectoryNumber", failing[0]).replace(ALICE, "");
                 gateway.expect(alice, "ServiceInitiated " + ALICE + " initiated makeCall", "Originated " + ALICE + " connected makeCall",
-                    "Failed " + failing[0] + " connected " + failing[1]);
+                    "Failed " + ALICE + " fail " + failing[1]);
                 gateway.does("ClearConnection", "connectionToBeCleared", call + "@" + ALICE);
                 gateway.expect(alice, "ConnectionCleared " + ALICE + " null normalClearing");
             }
@@ -95,18 +95,28 @@ final class CallsTest {
         }
     }
 
-    void forwarding_do_not_disturb_and_the_lamp_are_set_asked_for_and_reported() throws Exception {
+    void a_snapshot_waits_for_the_calls_that_a_slow_library_has_yet_to_report() throws Exception {
+        try (Office office = office()) {
+            String call = office.dials("SEP000000005101", "5101;", "5102");
+            office.does("answer", call, "5102;", "SEP000000005102");
+            office.bridge("-Dcucm.isSlow=true");
+            try (Gateway gateway = new Gateway(office.socket())) {
+                gateway.logIn();
+                same("1-" + call + ALICE + "connectedconnected", gateway.does("SnapshotDevice", "snapshotObject", ALICE));
+            }
+        }
+    }
+
+    void forwarding_and_do_not_disturb_are_set_asked_for_and_reported() throws Exception {
         try (Office office = office(); Gateway gateway = office.gateway()) {
             String alice = gateway.monitor(ALICE);
             for (int twice = 0; twice < 2; twice++) {
                 gateway.does("SetForwarding", "device", ALICE, "forwardingType", "forwardImmediate", "activateForward", "true", "forwardDN", "5103");
                 gateway.does("SetDoNotDisturb", "device", ALICE, "doNotDisturbOn", "true");
             }
-            gateway.does("SetMessageWaitingIndicator", "device", ALICE, "messageWaitingOn", "true");
-            gateway.expect(alice, "Forwarding " + ALICE + " true 5103", "DoNotDisturb " + ALICE + " true", "MessageWaiting " + ALICE + " true");
+            gateway.expect(alice, "Forwarding " + ALICE + " true 5103", "DoNotDisturb " + ALICE + " true");
             same("forwardImmediatetrue5103", gateway.does("GetForwarding", "device", ALICE));
             same("true", gateway.does("GetDoNotDisturb", "device", ALICE));
-            same("true", gateway.does("GetMessageWaitingIndicator", "device", ALICE));
             same("operation/invalidForwardingType", gateway.refused("SetForwarding", "device", ALICE, "forwardingType", "forwardBusy", "activateForward",
                 "true", "forwardDN", "5103"));
             gateway.does("SetForwarding", "device", ALICE, "activateForward", "false");
@@ -115,6 +125,42 @@ final class CallsTest {
             same("forwardImmediatefalse", gateway.does("GetForwarding", "device", ALICE));
             office.does("dnd", "SEP000000005101", "false");
             gateway.expect(alice, "DoNotDisturb " + ALICE + " false");
+        }
+    }
+
+    void the_message_lamp_is_not_offered_because_the_library_cannot_read_it() throws Exception {
+        try (Office office = office(); Gateway gateway = office.gateway()) {
+            var features = gateway.ask("<GetCSTAFeatures/>");
+            same(1, features.getElementsByTagNameNS("*", "makeCall").getLength());
+            for (String leaf : new String[] {"getMessageWaitingIndicator", "messageWaiting"}) {
+                same(0, features.getElementsByTagNameNS("*", leaf).getLength());
+            }
+        }
+    }
+
+    void an_outside_caller_is_shown_by_the_globalised_number_or_as_not_known() throws Exception {
+        try (Office office = office(); Gateway gateway = office.gateway()) {
+            String alice = gateway.monitor(ALICE);
+            String[][] callers = {{"96155550100", "+16155550100", "+16155550100"}, {"Unknown", "", "notKnown"}, {"96155550100", "", "96155550100"},
+                {"96155550100", "+14255550177", "96155550100"}};
+            for (String[] caller : callers) {
+                String call = office.does("call-from-outside", caller[0], caller[1], "5101");
+                gateway.expect(alice, "Delivered " + ALICE + " alerting newCall");
+                same(caller[2], gateway.device(alice, "Delivered", "callingDevice"));
+                office.does("disconnect", call, caller[0] + ";");
+                gateway.expect(alice, "ConnectionCleared " + (caller[2].equals("notKnown") ? "1-" + call : caller[2]) + " alerting normalClearing",
+                    "ConnectionCleared " + ALICE + " null normalClearing");
+            }
+        }
+    }
+
+    void a_failed_call_of_a_number_at_two_phones_can_be_hung_up() throws Exception {
+        try (Office office = new Office("SEP000000005101=5101", "CSFALICE=5101"); Gateway gateway = office.gateway()) {
+            String alice = gateway.monitor(ALICE);
+            String call = "1-" + office.dials("SEP000000005101", "5101;", "4999");
+            gateway.skipTo(alice, "Failed " + ALICE + " fail numberUnallocated");
+            gateway.does("ClearConnection", "connectionToBeCleared", call + "@" + ALICE);
+            gateway.expect(alice, "ConnectionCleared " + ALICE + " null normalClearing");
         }
     }
 }

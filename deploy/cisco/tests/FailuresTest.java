@@ -5,59 +5,70 @@ import static lyncpin.cisco.tests.Tests.same;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
-import org.w3c.dom.Element;
 
 /** The operator's messages and the gateway's errors, when CUCM fails or refuses. */
 final class FailuresTest {
-    private static final String LOGIN = "<StartApplicationSession><requestedSessionDuration>180</requestedSessionDuration></StartApplicationSession>";
+    private static Office office() throws Exception {
+        return new Office("SEP000000005101=5101", "SEP000000005102=5102");
+    }
 
-    void a_refused_log_in_is_explained_and_not_repeated_at_once() throws Exception {
-        String[][] cases = {
-            {"0x8CCC0060", "CUCM does not accept the name or the password of the application user \"lyncpin\": correct user or password_file"},
-            {"0x8CCC011F", "is locked in CUCM after wrong passwords: unlock it there, and check password_file"},
-            {"0x8CCC005F", "may not use CTI: add it to the access control group \"Standard CTI Enabled\""},
-            {"0x8CCC0050", "jtapi.jar is newer than CUCM"},
-        };
-        for (String[] refusal : cases) {
-            try (Office office = new Office("SEP000000005101=5101")) {
-                office.does("refuse-login", refusal[0], "provider closed");
-                Process bridge = office.bridge();
-                try (Gateway gateway = new Gateway(office.socket())) {
-                    Element answer = gateway.ask(LOGIN);
-                    same("StartApplicationSessionNegResponse", answer.getLocalName());
-                    contains(answer.getTextContent(), refusal[1]);
-                    contains(office.log(), refusal[1]);
-                }
-                office.does("refuse-login", "", "");
-                try (Gateway gateway = new Gateway(office.socket())) {
-                    contains(gateway.ask(LOGIN).getTextContent(), refusal[1]);
-                }
-                same(true, bridge.isAlive());
-                contains(office.log(), "the next log-in is tried in 60 s, so that CUCM does not lock the account");
-                same(false, office.log().contains("secret"));
+    /** 5101 talks to 5102. Returns CUCM's number of the call, and both monitors with their events read. */
+    private static String[] talk(Office office, Gateway gateway) throws Exception {
+        String alice = gateway.monitor("5101");
+        String bob = gateway.monitor("5102");
+        String call = office.dials("SEP000000005101", "5101;", "5102");
+        office.does("answer", call, "5102;", "SEP000000005102");
+        gateway.skipTo(alice, "Established 5102 connected normal");
+        gateway.skipTo(bob, "Established 5102 connected normal");
+        return new String[] {call, alice, bob};
+    }
+
+    void a_lost_ctimanager_ends_the_link_and_the_program_but_no_call() throws Exception {
+        try (Office office = office()) {
+            Process bridge = office.bridge();
+            try (Gateway gateway = new Gateway(office.socket())) {
+                gateway.logIn();
+                String[] talk = talk(office, gateway);
+                office.does("stop-ctimanager");
+                gateway.expectStatus("disabled");
+                gateway.expectEnd();
+                gateway.expect(talk[1], "OutOfService 5101");
+                gateway.expect(talk[2], "OutOfService 5102");
+                same(0, Office.exit(bridge));
+                contains(office.log(), " is out of service; calls go on, the gateway connects again");
             }
         }
     }
 
-    void a_lost_ctimanager_ends_the_link_and_the_program() throws Exception {
-        try (Office office = new Office("SEP000000005101=5101")) {
-            Process bridge = office.bridge();
-            try (Gateway gateway = new Gateway(office.socket())) {
-                gateway.logIn();
-                gateway.monitor("5101");
-                office.does("stop-ctimanager");
-                gateway.expectStatus("disabled");
-                gateway.expectEnd();
-                same(0, Office.exit(bridge));
-                contains(office.log(), "CTIManager cucm1.contoso.com is out of service; calls go on, the gateway connects again");
-            }
+    void a_call_outlives_the_call_manager_of_one_phone() throws Exception {
+        try (Office office = office(); Gateway gateway = office.gateway()) {
+            String[] talk = talk(office, gateway);
+            office.does("fail-call-manager", "SEP000000005102");
+            gateway.expect(talk[2], "OutOfService 5102");
+            same("systemResourceAvailibility/deviceOutOfService", gateway.refused("SnapshotDevice", "snapshotObject", "5102"));
+            same("1-" + talk[0] + "5101connectedconnected", gateway.does("SnapshotDevice", "snapshotObject", "5101"));
+            office.does("plug", "SEP000000005102");
+            gateway.expect(talk[2], "BackInService 5102", "MonitorStop");
+            same("1-" + talk[0] + "5102connectedconnected", gateway.does("SnapshotDevice", "snapshotObject", "5102"));
+            gateway.expectSilence(talk[1]);
+        }
+    }
+
+    void a_call_that_ends_without_a_cause_is_cleared() throws Exception {
+        try (Office office = office(); Gateway gateway = office.gateway()) {
+            String[] talk = talk(office, gateway);
+            office.does("disconnect", talk[0], "5101;", 0);
+            gateway.expect(talk[1], "ConnectionCleared 5101 null normalClearing");
+            gateway.expect(talk[2], "ConnectionCleared 5101 connected normalClearing", "ConnectionCleared 5102 null normalClearing");
         }
     }
 
     void the_program_ends_with_the_gateway() throws Exception {
         try (Office office = new Office("SEP000000005101=5101")) {
             Process bridge = office.bridge();
-            new Gateway(office.socket()).close();
+            try (Gateway gateway = new Gateway(office.socket())) {
+                gateway.logIn();
+            }
             same(0, Office.exit(bridge));
         }
     }
@@ -66,7 +77,7 @@ final class FailuresTest {
         try (Office office = new Office("SEP000000005101=5101")) {
             Process bridge = office.bridge();
             try (Gateway gateway = new Gateway(office.socket())) {
-                same("StartApplicationSessionPosResponse", gateway.ask(LOGIN.replace("180", "1")).getLocalName());
+                same("StartApplicationSessionPosResponse", gateway.ask(LoginTest.LOGIN.replace("180", "1")).getLocalName());
                 gateway.expectEnd();
             }
             same(0, Office.exit(bridge));
@@ -81,12 +92,13 @@ final class FailuresTest {
         }
     }
 
-    void a_phone_without_permission_is_refused_with_its_remedy() throws Exception {
+    void an_unknown_phone_or_number_is_logged_with_its_remedy() throws Exception {
         try (Office office = new Office("SEP000000005101=5101"); Gateway gateway = office.gateway()) {
             same("operation/invalidDeviceID", gateway.refused("MonitorStart", "monitorObject", "<deviceObject>SEP00000000FFFF</deviceObject>"));
             contains(office.log(), "the line \"SEP00000000FFFF\" cannot be used: CUCM has no such phone, or the application user does not control it: "
                 + "associate the phone with it");
-            same("operation/invalidDeviceID", gateway.refused("MonitorStart", "monitorObject", "<deviceObject>5999</deviceObject>"));
+            gateway.expect(gateway.monitor("5999"), "OutOfService 5999");
+            contains(office.log(), "the line \"5999\" is out of service: the application user controls no phone with this number");
             same("operation/serviceNotSupported", gateway.refused("ParkCall"));
         }
     }

@@ -23,6 +23,8 @@ final class Gateway implements AutoCloseable {
     /** The unread events of each monitor, in short form. */
     private final Map<String, List<String>> events = new LinkedHashMap<>();
     private final List<String> statuses = new ArrayList<>();
+    /** The last event of each monitor and name. */
+    private final Map<String, Element> latest = new LinkedHashMap<>();
     private boolean hasEnded;
     private int lastInvoke;
 
@@ -129,6 +131,26 @@ final class Gateway implements AutoCloseable {
         }
     }
 
+    /** A device of the monitor's last event with this name: its number, or {@code notKnown}. */
+    synchronized String device(String monitor, String event, String field) {
+        Node device = latest.get(monitor + event + "Event").getElementsByTagNameNS("*", field).item(0);
+        return device.getTextContent().isEmpty() ? device.getFirstChild().getLocalName() : device.getTextContent();
+    }
+
+    /** Places a call; its id. */
+    String dials(String device, String digits) throws Exception {
+        String placed = does("MakeCall", "callingDevice", device, "calledDirectoryNumber", digits);
+        return placed.substring(0, placed.length() - device.length());
+    }
+
+    /** Waits for this event, and drops it and all before it. */
+    void skipTo(String monitor, String event) throws Exception {
+        until("of monitor " + monitor + ": " + event, () -> of(monitor).contains(event));
+        synchronized (this) {
+            of(monitor).subList(0, of(monitor).indexOf(event) + 1).clear();
+        }
+    }
+
     /** Nothing more was reported, also not a moment later. */
     void expectSilence(String monitor) throws Exception {
         Thread.sleep(150);
@@ -202,6 +224,7 @@ final class Gateway implements AutoCloseable {
             statuses.add(root.getTextContent());
         } else if (invoke == 9999) {
             of(text(root, "monitorCrossRefID")).add(words(root));
+            latest.put(text(root, "monitorCrossRefID") + root.getLocalName(), root);
         } else {
             answers.put(invoke, root);
         }
@@ -217,7 +240,7 @@ final class Gateway implements AutoCloseable {
         Element subject = (Element) root.getFirstChild().getNextSibling();
         String device = text(subject, "deviceID");
         words.append(' ').append(device.isEmpty() ? subject.getTextContent() : device);
-        for (String field : new String[] {"localConnectionInfo", "cause", "doNotDisturbOn", "forwardStatus", "forwardTo", "messageWaitingOn"}) {
+        for (String field : new String[] {"localConnectionInfo", "cause", "doNotDisturbOn", "forwardStatus", "forwardTo"}) {
             String value = text(root, field);
             words.append(value.isEmpty() ? "" : " " + value);
         }

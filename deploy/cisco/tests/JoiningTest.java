@@ -85,8 +85,8 @@ final class JoiningTest {
             same("operation/invalidDestination", gateway.refused("SingleStepTransferCall", "activeCall", call + "@" + ALICE, "transferredTo", "4999"));
             gateway.does("SingleStepTransferCall", "activeCall", call + "@" + ALICE, "transferredTo", "5103");
             gateway.expect(alice, "Transfered " + ALICE + " null singleStepTransfer");
-            gateway.expect(bob, "ConnectionCleared 5101 connected singleStepTransfer", "Delivered 5103 connected singleStepTransfer");
-            gateway.expect(carol, "Delivered " + CAROL + " alerting singleStepTransfer");
+            gateway.expect(bob, "ConnectionCleared 5101 connected transfer", "Delivered 5103 connected transfer");
+            gateway.expect(carol, "Delivered " + CAROL + " alerting transfer");
         }
     }
 
@@ -99,6 +99,84 @@ final class JoiningTest {
             gateway.does("DeflectCall", "callToBeDiverted", call + "@" + BOB, "newDestination", "5103");
             gateway.expect(bob, "Diverted " + BOB + " null redirected");
             gateway.expect(carol, "Delivered " + CAROL + " alerting redirected");
+        }
+    }
+
+    /** Alice talks to an outside number; the events of that are read. */
+    private String talkOutside(Office office, Gateway gateway) throws Exception {
+        alice = gateway.monitor(ALICE);
+        String call = gateway.dials(ALICE, "95550199");
+        office.does("far-answers", call.replace("1-", ""));
+        gateway.skipTo(alice, "Established 95550199 connected normal");
+        return call;
+    }
+
+    void the_target_of_a_blind_transfer_sees_the_present_caller_and_no_answer_while_it_rings() throws Exception {
+        try (Office office = office(); Gateway gateway = office.gateway()) {
+            bob = gateway.monitor(BOB);
+            String call = talkOutside(office, gateway);
+            gateway.does("SingleStepTransferCall", "activeCall", call + "@" + ALICE, "transferredTo", "5102");
+            gateway.expect(bob, "Delivered " + BOB + " alerting transfer");
+            same("95550199", gateway.device(bob, "Delivered", "callingDevice"));
+            gateway.expectSilence(bob);
+        }
+    }
+
+    void a_transfer_and_a_deflection_are_each_reported_as_one_event_of_that_service() throws Exception {
+        try (Office office = office(); Gateway gateway = office.gateway()) {
+            String call = talkOutside(office, gateway);
+            gateway.does("SingleStepTransferCall", "activeCall", call + "@" + ALICE, "transferredTo", "5102");
+            gateway.expect(alice, "Transfered " + ALICE + " null singleStepTransfer");
+            same("5102", gateway.device(alice, "Transfered", "transferredToDevice"));
+            call = "1-" + office.does("call-from-outside", "96155550100", "", "5101");
+            gateway.expect(alice, "Delivered " + ALICE + " alerting newCall");
+            gateway.does("DeflectCall", "callToBeDiverted", call + "@" + ALICE, "newDestination", "5103");
+            gateway.expect(alice, "Diverted " + ALICE + " null redirected");
+            // CUCM itself forwards the next one, for lack of an answer.
+            call = office.does("call-from-outside", "96155550100", "", "5101");
+            gateway.expect(alice, "Delivered " + ALICE + " alerting newCall");
+            office.does("redirect", call, "5101;", "5103", 2, 3);
+            gateway.expect(alice, "Diverted " + ALICE + " null callForwardNoAnswer");
+            gateway.expectSilence(alice);
+        }
+    }
+
+    void an_outside_call_is_deflected_with_the_rights_of_the_line() throws Exception {
+        try (Office office = office(); Gateway gateway = office.gateway()) {
+            alice = gateway.monitor(ALICE);
+            String call = office.does("call-from-outside", "96155550100", "", "5101");
+            gateway.expect(alice, "Delivered " + ALICE + " alerting newCall");
+            gateway.does("DeflectCall", "callToBeDiverted", "1-" + call + "@" + ALICE, "newDestination", "95550142");
+            same(call + "[96155550100;, 95550142;] ", office.does("calls"));
+        }
+    }
+
+    void a_held_call_is_transferred_in_one_step_whether_or_not_cucm_redirects_it() throws Exception {
+        for (boolean redirects : new boolean[] {true, false}) {
+            try (Office office = office(); Gateway gateway = office.gateway()) {
+                office.does("redirects-held", redirects);
+                String call = talkOutside(office, gateway);
+                gateway.does("HoldCall", "callToBeHeld", call + "@" + ALICE);
+                gateway.expect(alice, "Held " + ALICE + " hold normal");
+                gateway.does("SingleStepTransferCall", "activeCall", call + "@" + ALICE, "transferredTo", "5102");
+                if (!redirects) {
+                    gateway.expect(alice, "Retrieved " + ALICE + " connected normal");
+                }
+                gateway.expect(alice, "Transfered " + ALICE + " null singleStepTransfer");
+            }
+        }
+    }
+
+    void a_held_call_is_consulted_from_and_then_transferred() throws Exception {
+        try (Office office = office(); Gateway gateway = office.gateway()) {
+            String first = talkOutside(office, gateway);
+            gateway.does("HoldCall", "callToBeHeld", first + "@" + ALICE);
+            gateway.expect(alice, "Held " + ALICE + " hold normal");
+            String second = gateway.does("ConsultationCall", "existingCall", first + "@" + ALICE, "consultedDevice", "5103").replace(ALICE, "");
+            gateway.expect(alice, "ServiceInitiated " + ALICE + " initiated consultation", "Originated " + ALICE + " connected consultation",
+                "Delivered 5103 connected newCall");
+            gateway.does("TransferCall", "heldCall", first + "@" + ALICE, "activeCall", second + "@" + ALICE);
+            gateway.expect(alice, "Transfered " + ALICE + " null transfer");
         }
     }
 }

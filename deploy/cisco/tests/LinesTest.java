@@ -27,13 +27,11 @@ final class LinesTest {
             gateway.expect(first, "Delivered " + desk + " alerting newCall", "Established " + desk + " connected normal");
             gateway.expect(second, "Diverted " + home + " null callPickup");
             gateway.does("ClearConnection", "connectionToBeCleared", "1-" + call + "@" + desk);
-            gateway.expect(first, "ConnectionCleared " + desk + " null normalClearing");
+            gateway.skipTo(first, "ConnectionCleared " + desk + " null normalClearing");
             // A call that begins at one of the phones is nothing to the other one.
             gateway.does("MakeCall", "callingDevice", desk, "calledDirectoryNumber", "5102");
             gateway.expect(first, "ServiceInitiated " + desk + " initiated makeCall");
             gateway.expectSilence(second);
-            same("operation/invalidDeviceID", gateway.refused("MonitorStart", "monitorObject", "<deviceObject>5101</deviceObject>"));
-            contains(office.log(), "the number is at several phones: add ;device= to the users' table, with one of SEP000000005101, SEP00000000AAAA");
         }
     }
 
@@ -68,12 +66,12 @@ final class LinesTest {
     }
 
     void the_line_follows_a_person_who_logs_in_at_another_phone() throws Exception {
-        try (Office office = new Office("SEP00000000AAAA=5501", "SEP00000000BBBB=5502", "=5104"); Gateway gateway = office.gateway()) {
+        try (Office office = new Office("SEP00000000AAAA=5501", "SEP00000000BBBB=5502"); Gateway gateway = office.gateway()) {
             String monitor = gateway.monitor("5104");
             gateway.expect(monitor, "OutOfService 5104");
             same("systemResourceAvailibility/deviceOutOfService", gateway.refused("MakeCall", "callingDevice", "5104", "calledDirectoryNumber", "5502"));
             for (String[] phone : new String[][] {{"SEP00000000AAAA", "5502"}, {"SEP00000000BBBB", "5501"}}) {
-                office.does("log-in-at", phone[0], "5104;");
+                office.does("add-line", phone[0], "5104;");
                 // The gateway begins a new monitor and takes a snapshot.
                 gateway.expect(monitor, "BackInService 5104", "MonitorStop");
                 monitor = gateway.monitor("5104");
@@ -81,8 +79,8 @@ final class LinesTest {
                 gateway.expect(monitor, "ServiceInitiated 5104 initiated makeCall", "Originated 5104 connected makeCall",
                     "Delivered " + phone[1] + " connected newCall");
                 gateway.does("ClearConnection", "connectionToBeCleared", call + "@5104");
-                gateway.expect(monitor, "ConnectionCleared 5104 null normalClearing");
-                office.does("log-out-at", phone[0], "5104;");
+                gateway.skipTo(monitor, "ConnectionCleared 5104 null normalClearing");
+                office.does("remove-line", phone[0], "5104;");
                 gateway.expect(monitor, "OutOfService 5104");
             }
         }
@@ -98,6 +96,45 @@ final class LinesTest {
             monitor = gateway.monitor("5101");
             gateway.does("MonitorStop", "monitorCrossRefID", monitor);
             same("operation/invalidMonitorCrossRefID", gateway.refused("MonitorStop", "monitorCrossRefID", monitor));
+        }
+    }
+
+    void the_first_line_of_a_phone_that_is_off_is_chosen_when_it_registers() throws Exception {
+        String phone = "SEP000000005106";
+        try (Office office = new Office(phone + "=5106,5196,5186", "SEP000000005102=5102")) {
+            office.does("unplug", phone);
+            try (Gateway gateway = office.gateway()) {
+                String monitor = gateway.monitor(phone);
+                gateway.expect(monitor, "OutOfService " + phone);
+                office.does("plug", phone);
+                gateway.expect(monitor, "BackInService " + phone, "MonitorStop");
+                gateway.dials(phone, "5102");
+                same("1001[5106;, 5102;] ", office.does("calls"));
+            }
+        }
+    }
+
+    void a_line_that_the_library_has_failed_to_open_is_opened_again() throws Exception {
+        try (Office office = new Office("SEP000000005101=5101"); Gateway gateway = office.gateway()) {
+            office.does("fail-next-opening", "SEP000000005101");
+            String monitor = gateway.monitor("5101");
+            gateway.expect(monitor, "OutOfService 5101");
+            gateway.expect(monitor, "BackInService 5101", "MonitorStop");
+        }
+    }
+
+    void an_e164_number_is_found_in_both_spellings() throws Exception {
+        for (String inCucm : new String[] {"\\+14255550101", "+14255550101"}) {
+            try (Office office = new Office("SEP000000005101=" + inCucm, "SEP000000005102=5102"); Gateway gateway = office.gateway()) {
+                String bob = gateway.monitor("5102");
+                for (String name : new String[] {"+14255550101", "\\+14255550101", "+14255550101;device=SEP000000005101"}) {
+                    String call = gateway.dials(name, "5102");
+                    gateway.expect(bob, "Delivered 5102 alerting newCall");
+                    same("+14255550101", gateway.device(bob, "Delivered", "callingDevice"));
+                    office.does("drop", call.replace("1-", ""));
+                    gateway.skipTo(bob, "ConnectionCleared 5102 null normalClearing");
+                }
+            }
         }
     }
 }

@@ -56,7 +56,12 @@ final class Office implements AutoCloseable {
 
     /** Starts the bridge as its service does; returns at once. */
     Process bridge() throws IOException {
-        Process bridge = new ProcessBuilder(JAVA, "-XX:TieredStopAtLevel=1", "-Dcucm.port=" + port, "-jar",
+        return bridge("-Dcucm.isSlow=false");
+    }
+
+    /** {@code property}: of the library's double. */
+    Process bridge(String property) throws IOException {
+        Process bridge = new ProcessBuilder(JAVA, "-XX:TieredStopAtLevel=1", "-Dcucm.port=" + port, property, "-jar",
             BUILT.resolve("lyncpin-cisco.jar").toAbsolutePath().toString(), "cm1.conf").directory(folder.toFile())
             .redirectError(ProcessBuilder.Redirect.appendTo(folder.resolve("log").toFile())).start();
         bridges.add(bridge);
@@ -95,6 +100,14 @@ final class Office implements AutoCloseable {
     String log() throws IOException {
         Path log = folder.resolve("log");
         return Files.exists(log) ? Files.readString(log) : "";
+    }
+
+    /** Waits until the bridge has logged this. */
+    void expectLog(String words) throws Exception {
+        for (long until = System.currentTimeMillis() + 15_000; !log().contains(words) && System.currentTimeMillis() < until;) {
+            Thread.sleep(10);
+        }
+        Tests.contains(log(), words);
     }
 
     /** Waits for the end of a bridge that cannot go on. */

@@ -6,19 +6,20 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 
-/** Runs every method of the test classes that takes nothing, or those whose names contain the argument. */
+/** Runs every method of the test classes that takes nothing, or those in whose names the argument, a pattern, is found. */
 public final class Tests {
     private Tests() {}
 
     public static void main(String[] arguments) throws Exception {
         List<String> failed = new ArrayList<>();
         int count = 0;
-        for (Class<?> type : List.of(SettingsTest.class, CallsTest.class, JoiningTest.class, LinesTest.class, FailuresTest.class)) {
+        for (Class<?> type : List.of(SettingsTest.class, CallsTest.class, JoiningTest.class, LinesTest.class, PhonesTest.class,
+            LoginTest.class, FailuresTest.class)) {
             List<Method> methods = new ArrayList<>(List.of(type.getDeclaredMethods()));
             methods.removeIf(method -> method.isSynthetic() || java.lang.reflect.Modifier.isStatic(method.getModifiers()) || method.getParameterCount() > 0);
             methods.sort(Comparator.comparing(Method::getName));
             for (Method method : methods) {
-                if (arguments.length > 0 && !method.getName().contains(arguments[0])) {
+                if (arguments.length > 0 && !java.util.regex.Pattern.compile(arguments[0]).matcher(method.getName()).find()) {
                     continue;
                 }
                 count++;
