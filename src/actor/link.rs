@@ -11,6 +11,7 @@ mod handlers;
 mod in_pair;
 mod inbox;
 mod outputs;
+mod password;
 pub mod phone_probe;
 mod prepared;
 mod registration;
@@ -38,7 +39,7 @@ use self::sessions::Sessions;
 use crate::actor::messages::FromLink;
 use crate::actor::node::links::LinkEntry;
 use crate::clock::Clock;
-use crate::config::Cti;
+use crate::config::{Cti, Secret};
 use crate::csta::{Event, EventBody};
 use crate::cti::centre::CentreReport;
 use crate::cti::{Connector, Driver, LinkFailed};
@@ -57,6 +58,8 @@ pub struct LinkActor {
     config: Cti,
     connector: Arc<dyn Connector>,
     driver: Box<dyn Driver>,
+    /// The password in use. `None`: the link does not read it again.
+    password: Option<Secret>,
     machine: Link,
     clock: Clock,
     chance: u64,
@@ -99,6 +102,7 @@ impl LinkActor {
             config,
             connector,
             driver,
+            password: None,
             clock: Clock::start(),
             chance: seed(),
             connection: None,
@@ -177,6 +181,7 @@ impl LinkActor {
         match effect {
             Effect::Connect { generation } => {
                 tracing::debug!(link = %self.config.name, generation, "connecting");
+                self.renew_password();
                 let connecting = self.connector.connect(&self.config.address);
                 self.connection = Some(Connection::open(generation, connecting, ctx.address().downgrade()));
             }
@@ -199,7 +204,10 @@ impl LinkActor {
             Effect::Waiting { trouble } => {
                 tracing::warn!(link = %self.config.name, %trouble, "logged in, but the link cannot serve yet");
             }
-            Effect::Down { trouble } => self.go_down(&trouble),
+            Effect::Down { trouble } => {
+                self.go_down(&trouble);
+                self.begin_rest(ctx);
+            }
         }
         Vec::new()
     }

@@ -21,6 +21,9 @@ pub type Connecting = Pin<Box<dyn Future<Output = io::Result<BoxedStream>> + Sen
 /// Opens one connection for each call. The link applies the time-out, so a dropped future must release everything.
 pub trait Connector: Send + Sync {
     fn connect(&self, address: &CtiAddress) -> Connecting;
+
+    /// Lets a connector that logs users in by itself try their refused passwords again.
+    fn forget_refusals(&self) {}
 }
 
 impl<F: Fn(&CtiAddress) -> Connecting + Send + Sync> Connector for F {

@@ -91,6 +91,12 @@ pub trait Driver: Send {
         Vec::new()
     }
 
+    /// What the phone system has reported in its own words since the last call, for the log. The link calls this
+    /// after `received` and `tick`, and masks numbers.
+    fn take_warnings(&mut self) -> Vec<String> {
+        Vec::new()
+    }
+
     /// When to call `tick` next; `None`: this driver has no timers of its own.
     fn deadline(&self) -> Option<Moment> {
         None

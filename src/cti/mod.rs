@@ -28,4 +28,5 @@ pub use crate::config::{CtiAddress, PhoneSystem};
 pub use crate::machine::service_request::{LinkFailed, ServiceId};
 pub use connector::{BoxedStream, ByteStream, Connecting, Connector};
 pub use driver::{Driver, EncodeError, LinkBroken, Output, UNREADABLE_IN_A_ROW_MAX};
+pub(crate) use registry::driver_has_password;
 pub use registry::{Registration, connector, driver};

@@ -38,6 +38,11 @@ pub fn driver(link: &Cti, password: &Secret) -> Box<dyn Driver> {
     (registration(link).driver)(link, password)
 }
 
+/// Whether a new password needs a new driver. A phone system's own client reads it for each log-in.
+pub(crate) fn driver_has_password(link: &Cti) -> bool {
+    registration(link).connector.is_none()
+}
+
 /// How a link reaches its phone system over `network`.
 pub fn connector(link: &Cti, network: Arc<dyn Connector>) -> Arc<dyn Connector> {
     match registration(link).connector {

@@ -47,7 +47,8 @@ pub(super) fn link_child(
             };
             let Some(entry) = node.links.iter().nth(at).cloned() else { return Ok(()) };
             let driver = crate::cti::driver(&config, &password);
-            let link = LinkActor::new(config, driver, connector).on_phones(on_phones);
+            let links = node.links.iter().filter(|other| other.system == entry.system).count();
+            let link = LinkActor::new(config, driver, connector).with_password(password, links).on_phones(on_phones);
             link.start_in(&node, entry, |link| starter.actor(|_, _| link));
             Ok(())
         }

@@ -1,13 +1,16 @@
-//! Reloads users and certificates from their files, on `lyncpin ctl reload` or SIGHUP.
+//! Reloads users and certificates from their files, on `lyncpin ctl reload` or SIGHUP. Links then try refused
+//! passwords again.
 
 use super::NodeBackend;
 use super::children::take_reload;
 use super::troubles::VOTER_CERTIFICATE;
+use crate::actor::node::link_status::LinkCheck;
 use crate::admin::{Done, NotDone};
 use crate::directory::Reload;
 
 impl NodeBackend {
     pub(super) async fn reload(&self) -> Result<Done, NotDone> {
+        self.node.links.iter().for_each(|link| link.check_soon(LinkCheck::RetryPasswords));
         let (directory, engines, pair) = (self.directory.clone(), self.engines.clone(), self.node.pair.clone());
         let looking = tokio::task::spawn_blocking(move || {
             let looked = directory.reload();

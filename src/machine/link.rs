@@ -6,6 +6,7 @@ mod io;
 mod keep_alive;
 mod login;
 mod open;
+mod rest;
 mod silence;
 
 #[cfg(test)]
@@ -18,6 +19,7 @@ pub use io::{
     Unreadable,
 };
 pub use open::OpenAsks;
+pub(crate) use rest::{Rest, is_about_password};
 pub use silence::ServiceKind;
 
 use self::keep_alive::KeepAlive;
@@ -46,6 +48,8 @@ pub struct Link {
     generation: u64,
     /// Attempts to connect since the link was last up for `backoff_max_ms`. The back-off grows with them.
     tries: u32,
+    has_password: bool,
+    rest: Rest,
     last_trouble: Option<Trouble>,
     rtt_ms: Option<u64>,
     open: OpenAsks,
@@ -107,6 +111,8 @@ impl Link {
             state: State::Down { next_try: None },
             generation: 0,
             tries: 0,
+            has_password: false,
+            rest: Rest::ALONE,
             last_trouble: None,
             rtt_ms: None,
             open: OpenAsks::default(),
@@ -194,7 +200,7 @@ impl Link {
 
     fn start(&mut self, now: Moment) -> Vec<Effect> {
         match &mut self.state {
-            // Also during a back-off: the sender of `Start` has seen a change.
+            // Also during a back-off or a rest: the sender of `Start` has seen a change.
             State::Down { .. } => {
                 self.tries = 0;
                 self.connect(now)
@@ -258,7 +264,9 @@ impl Link {
             self.tries = 0;
         }
         let wanted = !matches!(self.state, State::Draining { .. });
-        let next_try = wanted.then(|| now.after_ms(jitter.spread(self.backoff_ms())));
+        let pause_ms =
+            if self.may_lock_account(&trouble) { self.rest.refused() } else { jitter.spread(self.backoff_ms()) };
+        let next_try = wanted.then(|| now.after_ms(pause_ms));
         self.tries = self.tries.saturating_add(1);
         self.state = State::Down { next_try };
         self.last_trouble = Some(trouble.clone());

@@ -165,7 +165,7 @@ impl Handler<AskStatus> for LinkActor {
             address: self.config.address_shown(),
             state: self.machine.state().name(),
             generation: self.machine.generation(),
-            last_error: self.machine.last_trouble().map(ToString::to_string),
+            last_error: self.last_error(),
             remedy: self.machine.last_trouble().map(Trouble::remedy),
             advice: self.advice,
             next_try_in_ms: self.machine.next_try().map(|next_try| next_try.ms_from(now)),

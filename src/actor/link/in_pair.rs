@@ -38,6 +38,7 @@ impl Handler<LinkCheck> for LinkActor {
                 self.decide(Input::Closed { generation, trouble: Trouble::HeartbeatMissed }, ctx);
             }
             LinkCheck::Retry if self.machine.may_retry_early() => self.decide(Input::Start, ctx),
+            LinkCheck::RetryPasswords => self.retry_passwords(ctx),
             LinkCheck::CloseIfSilent | LinkCheck::Retry => {}
         }
         self.after_step(ctx);

@@ -30,6 +30,10 @@ impl LinkActor {
     /// Handles the driver's outputs for received bytes or for its timer. Each output is finished before the
     /// next one begins. The caller must call `after_step` at the end: one piece may hold fifty events.
     pub(super) fn driven(&mut self, outputs: Result<Vec<Output>, LinkBroken>, ctx: &mut Context<Self>) {
+        for warning in self.driver.take_warnings() {
+            let masked: Vec<String> = warning.split_whitespace().map(crate::trace::masked).collect();
+            tracing::warn!(link = %self.config.name, "{}", masked.join(" "));
+        }
         match outputs {
             Ok(outputs) => {
                 for output in outputs {

@@ -18,7 +18,7 @@ pub struct DrainLink;
 #[rtype(result = "()")]
 pub struct StartLink;
 
-/// Handover → link.
+/// Handover or reload → link.
 #[derive(Clone, Copy, Debug, Message)]
 #[rtype(result = "()")]
 pub(crate) enum LinkCheck {
@@ -28,6 +28,8 @@ pub(crate) enum LinkCheck {
     CloseIfSilent,
     /// End a back-off: the phone system has returned at another node.
     Retry,
+    /// End the rests after refused passwords: an administrator may have corrected the accounts.
+    RetryPasswords,
 }
 
 /// The status of a link at one moment.

@@ -1,10 +1,10 @@
 //! The device ids of the AES, and their extensions.
 
-use std::collections::{HashMap, HashSet, VecDeque};
+use std::collections::{BTreeSet, HashMap, HashSet, VecDeque};
 
-use crate::csta::{ConnectionId, DeviceRef, Service};
+use crate::csta::{DeviceRef, EventBody, Outcome, RedirectionRef, Service};
 
-/// Limit of stored pairs. The oldest is dropped for the next, and requested again when needed.
+/// Limit of stored pairs. The oldest that the session does not hold is dropped for the next.
 pub(super) const DEVICES_MAX: usize = 65_536;
 /// The elements of services whose text is a device id.
 const DEVICE_ELEMENTS: [&str; 10] = [
@@ -28,6 +28,8 @@ pub(super) struct Devices {
     plain: HashMap<String, String>,
     age: VecDeque<String>,
     asked: HashSet<String>,
+    /// The devices whose ids the session has requested and not released.
+    held: BTreeSet<String>,
 }
 
 impl Devices {
@@ -49,33 +51,55 @@ impl Devices {
         self.asked.insert(device.to_owned())
     }
 
+    /// The AES has given the session this id.
     pub(super) fn named(&mut self, device: &str, opaque: &str) {
         self.asked.remove(device);
+        self.held.insert(device.to_owned());
+        self.store(device, opaque);
+    }
+
+    fn store(&mut self, device: &str, opaque: &str) {
         if let Some(old) = self.opaque.insert(device.to_owned(), opaque.to_owned()) {
             self.plain.remove(&old);
         } else {
             self.age.push_back(device.to_owned());
         }
         self.plain.insert(opaque.to_owned(), device.to_owned());
-        if self.age.len() > DEVICES_MAX
-            && let Some(oldest) = self.age.pop_front()
+        if self.age.len() <= DEVICES_MAX {
+            return;
+        }
+        let oldest_unheld = self.age.iter().position(|device| !self.held.contains(device));
+        self.age.rotate_left(oldest_unheld.unwrap_or(0));
+        if let Some(oldest) = self.age.pop_front()
             && let Some(opaque) = self.opaque.remove(&oldest)
         {
             self.plain.remove(&opaque);
+            self.held.remove(&oldest);
         }
     }
 
-    /// The devices of a service that have no id yet, each once.
+    /// Gives up at most `count_max` ids of devices that are not in use, and returns them. Calls may still name them.
+    pub(super) fn release(&mut self, in_use: &HashSet<&str>, count_max: usize) -> Vec<String> {
+        let unused = self.held.iter().filter(|device| !in_use.contains(device.as_str()));
+        let unused: Vec<String> = unused.take(count_max).cloned().collect();
+        let release = |device: &String| {
+            self.held.remove(device);
+            self.opaque.get(device).cloned()
+        };
+        unused.iter().filter_map(release).collect()
+    }
+
+    /// The devices of a service that have no id yet, each once. For a connection, the id in an event is enough.
     pub(super) fn unnamed(&self, service: &Service) -> Vec<String> {
         let mut unnamed: Vec<String> = Vec::new();
-        let mut note = |device: &str| {
-            if !device.is_empty() && !self.opaque.contains_key(device) && !unnamed.iter().any(|known| known == device) {
+        let mut note = |device: &str, has_id: bool| {
+            if !device.is_empty() && !has_id && !unnamed.iter().any(|known| known == device) {
                 unnamed.push(device.to_owned());
             }
         };
         let mut service = service.clone();
-        service.for_each_device_mut(|device| note(device));
-        service.for_each_connection_mut(|connection| note(&connection.device));
+        service.for_each_device_mut(|device| note(device, self.held.contains(device)));
+        service.for_each_connection_mut(|at| note(&at.device, self.opaque.contains_key(&at.device)));
         unnamed
     }
 
@@ -88,27 +112,59 @@ impl Devices {
 
     /// Opaque id → extension. An id that we never requested names another party and begins with its number,
     /// up to a colon. It is stored, because services may name that party's connection.
-    pub(super) fn show(&mut self, device: &mut String) {
+    fn show(&mut self, device: &mut String) {
         if let Some(plain) = self.plain.get(device.as_str()) {
-            device.clone_from(plain);
-        } else if let Some((number, _)) = device.split_once(':').filter(|(number, _)| !number.is_empty()) {
-            let number = number.to_owned();
-            if !self.opaque.contains_key(&number) {
-                self.named(&number, device);
-            }
-            *device = number;
+            return device.clone_from(plain);
         }
+        let name = device.split(':').next().unwrap_or_default().to_owned();
+        // A bare number is no id.
+        let is_id = name != *device || !is_number(&name);
+        if is_id && !name.is_empty() && !self.opaque.contains_key(&name) {
+            self.store(&name, device);
+        }
+        *device = name;
     }
 
-    pub(super) fn show_connection(&mut self, connection: &mut ConnectionId) {
-        self.show(&mut connection.device);
+    /// Whether the name can be shown as a number. Only a connection keeps a dynamic id, such as the trunk `T43#1`.
+    fn is_shown(&self, name: &str) -> bool {
+        is_number(name) || self.held.contains(name)
     }
 
-    pub(super) fn show_device(&mut self, device: &mut DeviceRef) {
+    fn show_device(&mut self, device: &mut DeviceRef) {
         if let DeviceRef::Device(name) = device {
             self.show(name);
+            if !self.is_shown(name) {
+                *device = DeviceRef::NotKnown;
+            }
         }
     }
+
+    pub(super) fn show_outcome(&mut self, outcome: &mut Outcome) {
+        outcome.for_each_connection_mut(|connection| self.show(&mut connection.device));
+        outcome.for_each_device_mut(|device| self.show_device(device));
+        outcome.for_each_device_text_mut(|device| self.show(device));
+    }
+
+    pub(super) fn show_event(&mut self, event: &mut EventBody) {
+        event.for_each_connection_mut(|connection| self.show(&mut connection.device));
+        event.for_each_device_mut(|device| self.show_device(device));
+        event.for_each_device_text_mut(|device| self.show(device));
+        if let EventBody::Delivered { last_redirection, .. }
+        | EventBody::Offered { last_redirection, .. }
+        | EventBody::Established { last_redirection, .. }
+        | EventBody::Diverted { last_redirection, .. }
+        | EventBody::Queued { last_redirection, .. }
+        | EventBody::Failed { last_redirection, .. } = event
+            && matches!(last_redirection, RedirectionRef::NumberDialed(name) if !self.is_shown(name))
+        {
+            *last_redirection = RedirectionRef::NotKnown;
+        }
+    }
+}
+
+/// A switch writes `#####` or `*****` instead of a number that it does not have.
+fn is_number(name: &str) -> bool {
+    name.bytes().any(|byte| byte.is_ascii_digit()) && name.bytes().all(|byte| b"0123456789+*#".contains(&byte))
 }
 
 /// Adds the attributes that an AES requires on device ids. Escaped text contains no `<`, so each `<` starts a tag.
@@ -155,6 +211,27 @@ mod tests {
         assert_eq!(device, "5102");
         devices.hide(&mut device);
         assert_eq!(device, "5102:CM1:10.0.0.1:0");
+    }
+
+    #[test]
+    fn a_party_without_a_number_is_not_known_and_its_connection_is_found_again() {
+        for id in ["T43#1:CM1::0", "T43#1", "#####:CM1::0", "Anonymous:CM1::0"] {
+            let (mut devices, mut party, mut connection) = (Devices::default(), DeviceRef::device(id), id.to_owned());
+            devices.show(&mut connection);
+            devices.show_device(&mut party);
+            let clear = Service::ClearCall { call: crate::csta::ConnectionId::new("1", connection.as_str()) };
+            assert_eq!((party, devices.unnamed(&clear)), (DeviceRef::NotKnown, vec![]), "{id}");
+            devices.hide(&mut connection);
+            assert_eq!(connection, id);
+        }
+    }
+
+    #[test]
+    fn callers_do_not_displace_an_id_that_is_held() {
+        let mut devices = Devices::default();
+        devices.named("5101", "5101:CM");
+        (0..=DEVICES_MAX).for_each(|number| devices.show(&mut format!("9{number}:CM")));
+        assert_eq!((devices.opaque.len(), devices.opaque.contains_key("5101")), (DEVICES_MAX, true));
     }
 
     #[test]

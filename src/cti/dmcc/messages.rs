@@ -43,6 +43,10 @@ pub(super) fn device_question(switch: &str, extension: &str) -> Vec<u8> {
     })
 }
 
+pub(super) fn release_device_id(id: &str) -> Vec<u8> {
+    super::devices::with_attributes(&Writer::document("ReleaseDeviceId", AVAYA, |writer| writer.text("device", id)))
+}
+
 /// Makes the AES report when it loses or regains its connection to the switch.
 pub(super) fn system_register(namespace: &str, switch: &str) -> Vec<u8> {
     Writer::document("SystemRegister", namespace, |writer| {

@@ -1,33 +1,35 @@
 //! Driver for Avaya AES (Device, Media and Call Control), with a log-in, resumable sessions and its own device ids.
 
 mod devices;
+mod in_use;
+mod login;
 mod messages;
+mod private;
 mod system;
 
 #[cfg(test)]
 mod tests;
 
 use self::devices::Devices;
+use self::in_use::InUse;
+use self::private::Private;
 pub use self::system::SYSTEM;
-use super::csta::app_session::{self, AppSession, LoginInfo};
+use super::csta::app_session::AppSession;
+use super::csta::frame::Frame;
 use super::csta::parameters::Parameters;
 use super::csta::wire::{Content, Decoded, Purpose, Wire};
-use super::csta::{encode_own, for_the_switch, interpret, refusal};
+use super::csta::{encode_own, for_the_switch, interpret};
 use super::{Driver, EncodeError, LinkBroken, Output};
 use crate::config::{Cti, Secret};
 use crate::csta::tree::Tree;
-use crate::csta::{self, Failure, Outcome, Payload, Service};
+use crate::csta::{self, EventBody, Failure, Outcome, Payload, Service};
 use crate::id::Moment;
-use crate::machine::link::{LinkRequest, Received, SystemStatus, Ticket};
+use crate::machine::link::{LinkRequest, LoginRefusal, Received, SystemStatus, Ticket};
 
-const APPLICATION_ID: &str = "lyncpin";
-/// Requested protocol versions, best first. The AES grants one, and that string is then the namespace.
-const PROTOCOL_VERSIONS: [&str; 4] = ["ed3/priv7", "ed3/priv5", "ed3/priv3", "ed3/priv1"];
-const PROTOCOL_BASE: &str = "http://www.ecma-international.org/standards/ecma-323/csta/";
-/// Limit of attempts to resume a session. Some AES drop the connection instead of refusing an old session.
-const RESUMPTIONS_MAX: u32 = 2;
 /// Limit of services that wait for device ids. More are refused.
 const WAITING_MAX: usize = 1_000;
+/// Limit of device ids that are released at a time.
+const RELEASES_MAX: usize = 200;
 
 /// After a loss, the log-in resumes the old session. If that is refused, it starts a new one and moves the
 /// monitors there.
@@ -51,9 +53,12 @@ pub struct DmccDriver {
     step: LoginStep,
     granted_ms: u64,
     devices: Devices,
+    in_use: InUse,
     waiting: Vec<Waiting>,
     parameters: Parameters,
     register: Register,
+    /// Until the link takes them, after each call of the driver.
+    warnings: Vec<String>,
 }
 
 /// This connection's registration for reports of the switch's state.
@@ -92,43 +97,56 @@ impl DmccDriver {
             step: LoginStep::Settled,
             granted_ms: 0,
             devices: Devices::default(),
+            in_use: InUse::default(),
             waiting: Vec::new(),
             parameters: Parameters::default(),
             register: Register::default(),
+            warnings: Vec::new(),
         }
     }
 
-    /// Resumes the last session up to `RESUMPTIONS_MAX` times, then starts a new one.
-    fn begin_login(&mut self, now: Moment) -> Result<Vec<u8>, EncodeError> {
-        if self.resumptions >= RESUMPTIONS_MAX {
-            self.old_session = None;
-        }
-        match self.old_session.clone() {
-            Some(old) => {
-                self.step = LoginStep::Resuming;
-                self.resumptions += 1;
-                self.login(&old, now)
+    fn frame(&mut self, frame: Frame, now: Moment) -> Result<Vec<Output>, LinkBroken> {
+        let switch = match private::read(&frame.body, self.switch_name()) {
+            Some(Private::Exception { failure, text }) => {
+                let decoded = self.exception(frame.invoke, failure, text);
+                return self.interpret(decoded, now);
             }
-            None => {
-                self.step = LoginStep::Fresh;
-                self.login("", now)
+            Some(Private::RegisterAborted) => {
+                // The next heartbeat registers again.
+                self.register = Register::NotAsked;
+                return Ok(vec![Output::Received(Received::Noise)]);
             }
-        }
-    }
-
-    fn login(&mut self, session_id: &str, now: Moment) -> Result<Vec<u8>, EncodeError> {
-        let start = AppSession::Start {
-            application_id: APPLICATION_ID.into(),
-            login: Some(LoginInfo {
-                user_name: self.link.user().unwrap_or_default().to_owned(),
-                password: self.password.reveal().to_owned(),
-                cleanup_delay_s: self.link.cleanup_delay_s,
-                session_id: session_id.to_owned(),
-            }),
-            protocol_versions: PROTOCOL_VERSIONS.map(|version| format!("{PROTOCOL_BASE}{version}")).into(),
-            duration_s: self.link.session_duration_s,
+            switch => switch,
         };
-        self.wire.request(Purpose::Login, &app_session::write(&start), now)
+        let decoded = self.wire.sort(frame)?;
+        if let (Some(Private::OtherSwitches), Decoded::Service { invoke, .. }) = (&switch, &decoded) {
+            let answer = self.wire.answer(*invoke, Outcome::SystemStatus)?;
+            return Ok(vec![Output::Write(answer), Output::Received(Received::Noise)]);
+        }
+        let mut outputs = self.interpret(decoded, now)?;
+        if let (Some(Private::OwnSwitch { is_up, is_alone }), [Output::Received(received)]) = (switch, &mut outputs[..])
+            && let Received::Status(status) | Received::StatusReport { status, .. } = received
+        {
+            // `systemStatus` may describe the AES, or another of its switches.
+            *status = match *status {
+                _ if !is_up => SystemStatus::SwitchLost,
+                SystemStatus::SwitchLost if !is_alone => SystemStatus::Usable,
+                same => same,
+            };
+        }
+        Ok(outputs)
+    }
+
+    /// An exception refuses the request with its invoke id.
+    fn exception(&mut self, invoke: u16, failure: Failure, text: String) -> Decoded {
+        self.warnings.push(format!("the AES reports {text}"));
+        let Some(purpose) = self.wire.invokes.answered(invoke) else { return Decoded::Noise };
+        let content = match purpose {
+            Purpose::Login => Content::Session(AppSession::StartRefused(LoginRefusal::Application(text.into()))),
+            Purpose::ResetTimer => Content::Session(AppSession::ResetRefused { reason: text }),
+            _ => Content::Outcome(Outcome::Failed(failure)),
+        };
+        Decoded::Answer { purpose, content }
     }
 
     fn interpret(&mut self, decoded: Decoded, now: Moment) -> Result<Vec<Output>, LinkBroken> {
@@ -141,7 +159,7 @@ impl DmccDriver {
             Decoded::Answer { purpose: Purpose::Login, content } => self.logged_in(content, now),
             Decoded::Answer { purpose: Purpose::TransferMonitors, content } => {
                 let moved = matches!(&content, Content::Other(body) if is_root(body, "TransferMonitorObjectsResponse"));
-                Ok(vec![self.granted(moved)])
+                Ok(vec![self.granted(moved, now)])
             }
             Decoded::Answer { purpose: Purpose::DeviceId { device }, content } => {
                 self.device_named(&device, &content, now)
@@ -159,15 +177,12 @@ impl DmccDriver {
             other => {
                 let mut what = interpret(&self.wire, other)?;
                 match &mut what {
-                    Output::Received(Received::Answer { outcome, .. }) => {
-                        outcome.for_each_connection_mut(|connection| self.devices.show_connection(connection));
-                        outcome.for_each_device_mut(|device| self.devices.show_device(device));
-                        outcome.for_each_device_text_mut(|device| self.devices.show(device));
-                    }
+                    Output::Received(Received::Answer { outcome, .. }) => self.devices.show_outcome(outcome),
                     Output::Received(Received::Event(event)) => {
-                        event.for_each_connection_mut(|connection| self.devices.show_connection(connection));
-                        event.for_each_device_mut(|device| self.devices.show_device(device));
-                        event.for_each_device_text_mut(|device| self.devices.show(device));
+                        if event.body == EventBody::MonitorStopped {
+                            self.in_use.monitor_stopped(&event.xref, now);
+                        }
+                        self.devices.show_event(&mut event.body);
                     }
                     // The AES itself is in service, or it would not answer. So the status is that of the switch.
                     Output::Received(Received::Status(status) | Received::StatusReport { status, .. })
@@ -181,45 +196,6 @@ impl DmccDriver {
                 Ok(vec![what])
             }
         }
-    }
-
-    fn logged_in(&mut self, content: Content, now: Moment) -> Result<Vec<Output>, LinkBroken> {
-        match content {
-            Content::Session(AppSession::Started { session_id, protocol_version, duration_s }) => {
-                self.wire.granted(&protocol_version);
-                self.granted_ms = u64::from(duration_s) * 1000;
-                self.resumptions = 0;
-                let resumed = self.step == LoginStep::Resuming && self.old_session.as_ref() == Some(&session_id);
-                let monitor = messages::session_monitor(self.wire.namespace());
-                self.session_id = Some(session_id.clone());
-                if resumed {
-                    return Ok(vec![self.granted(true)]);
-                }
-                let mut outputs = vec![Output::Write(self.wire.request(Purpose::Aside, &monitor, now)?)];
-                match self.old_session.clone() {
-                    Some(old) => {
-                        let transfer = messages::transfer_monitor_objects(&old, &session_id);
-                        outputs.push(Output::Write(self.wire.request(Purpose::TransferMonitors, &transfer, now)?));
-                    }
-                    None => outputs.push(self.granted(false)),
-                }
-                Ok(outputs)
-            }
-            Content::Session(AppSession::StartRefused(_)) if self.step == LoginStep::Resuming => {
-                self.step = LoginStep::Fresh;
-                Ok(vec![Output::Write(self.login("", now)?)])
-            }
-            refused => Ok(vec![Output::Received(Received::LoginRefused(refusal(refused)))]),
-        }
-    }
-
-    fn granted(&mut self, resumed: bool) -> Output {
-        self.step = LoginStep::Settled;
-        self.old_session = None;
-        if !resumed {
-            self.devices.clear();
-        }
-        Output::Received(Received::Granted { duration_ms: self.granted_ms, resumed })
     }
 
     fn switch_name(&self) -> &str {
@@ -258,6 +234,7 @@ impl DmccDriver {
         match (named, content) {
             (Some(opaque), _) => {
                 self.devices.named(device, &opaque);
+                self.in_use.release_later(now);
                 self.send_queued(now)
             }
             (None, Content::Outcome(outcome)) => {
@@ -328,6 +305,7 @@ impl Driver for DmccDriver {
     fn connected(&mut self) {
         self.wire = Wire::default();
         self.waiting.clear();
+        self.in_use.forget_services();
         self.parameters = Parameters::default();
         self.register = Register::default();
         self.devices.forget_questions();
@@ -341,8 +319,18 @@ impl Driver for DmccDriver {
     fn received(&mut self, bytes: &[u8], now: Moment) -> Result<Vec<Output>, LinkBroken> {
         let mut outputs = Vec::new();
         for frame in self.wire.frames(bytes)? {
-            let decoded = self.wire.sort(frame)?;
-            outputs.extend(self.interpret(decoded, now)?);
+            outputs.extend(self.frame(frame, now)?);
+        }
+        for output in &outputs {
+            match output {
+                Output::Received(Received::Answer { ticket, outcome }) => {
+                    self.in_use.ended(*ticket, Some(outcome), now)
+                }
+                Output::Received(Received::Unreadable { ticket: Some(ticket), .. }) => {
+                    self.in_use.ended(*ticket, None, now);
+                }
+                _ => {}
+            }
         }
         Ok(outputs)
     }
@@ -363,7 +351,9 @@ impl Driver for DmccDriver {
         let service = self.parameters.first(ticket, for_the_switch(service));
         let unnamed = self.devices.unnamed(&service);
         if unnamed.is_empty() {
-            return Ok(vec![self.send_service(ticket, service, now)?]);
+            let request = self.send_service(ticket, service.clone(), now)?;
+            self.in_use.sent(ticket, &service);
+            return Ok(vec![request]);
         }
         if self.waiting.len() >= WAITING_MAX {
             return Err(EncodeError::DevicesFull);
@@ -380,18 +370,44 @@ impl Driver for DmccDriver {
                 }
             }
         }
+        self.in_use.sent(ticket, &service);
         self.waiting.push(Waiting { ticket, service });
         Ok(if bytes.is_empty() { Vec::new() } else { vec![Output::Write(bytes)] })
     }
 
     fn abandon(&mut self, ticket: Ticket, now: Moment) {
         self.parameters.abandon(ticket);
+        self.in_use.ended(ticket, None, now);
         self.wire.invokes.abandon(now, |purpose| *purpose == Purpose::Service(ticket));
         if let Some(at) = self.waiting.iter().position(|waiting| waiting.ticket == ticket) {
             let waiting = self.waiting.remove(at);
             let unnamed = self.devices.unnamed(&waiting.service);
             self.forget_idle_questions(&unnamed, now);
         }
+    }
+
+    fn take_warnings(&mut self) -> Vec<String> {
+        std::mem::take(&mut self.warnings)
+    }
+
+    fn deadline(&self) -> Option<Moment> {
+        self.in_use.deadline().filter(|_| self.session_id.is_some() && self.step == LoginStep::Settled)
+    }
+
+    /// Releases the device ids that are no longer in use.
+    fn tick(&mut self, now: Moment) -> Result<Vec<Output>, LinkBroken> {
+        let Some(in_use) = self.in_use.due(now) else { return Ok(Vec::new()) };
+        let ids = self.devices.release(&in_use, RELEASES_MAX);
+        if ids.len() == RELEASES_MAX {
+            self.in_use.release_later(now);
+        }
+        // Unanswered releases must not use up the invoke ids.
+        self.wire.invokes.abandon(now, |purpose| *purpose == Purpose::Aside);
+        let mut bytes = Vec::new();
+        for id in &ids {
+            bytes.extend(self.wire.request(Purpose::Aside, &messages::release_device_id(id), now)?);
+        }
+        Ok(if bytes.is_empty() { Vec::new() } else { vec![Output::Write(bytes)] })
     }
 }
 

@@ -1,9 +1,12 @@
 //! Byte-level transcripts against an AES as its documents and public clients describe it.
 
+mod private;
+
+use super::login::{PROTOCOL_BASE, RESUMPTIONS_MAX};
 use super::*;
-use crate::csta::{Event, EventBody, LocalState, MonitorObject};
+use crate::csta::{Event, LocalState, MonitorObject};
+use crate::cti::csta::app_session;
 use crate::cti::csta::frame::{self, FrameReader};
-use crate::machine::link::LoginRefusal;
 
 const NOW: Moment = Moment(0);
 

@@ -1,5 +1,6 @@
 //! The HTTP client behind a link: it carries out the driver's requests in the sessions that it has opened.
 
+mod login;
 mod users;
 
 use std::collections::HashMap;
@@ -11,14 +12,15 @@ use std::time::Duration;
 
 use http_body_util::{BodyExt, Full};
 use hyper::body::Bytes;
-use hyper::header::{ACCEPT, ACCEPT_LANGUAGE, CONTENT_TYPE, COOKIE, HOST, HeaderMap, SET_COOKIE};
+use hyper::header::{ACCEPT, ACCEPT_LANGUAGE, CONTENT_LENGTH, CONTENT_TYPE, COOKIE};
 use hyper::{Request as HttpRequest, StatusCode};
-use serde_json::{Value, json};
+use serde_json::Value;
 use tokio::io::{AsyncBufReadExt, AsyncRead, AsyncWrite, AsyncWriteExt, BufReader, DuplexStream, ReadBuf, split};
 use tokio::sync::mpsc;
 use tokio::task::{JoinHandle, JoinSet};
 
-use super::accounts::{Account, Accounts};
+use self::login::{Logins, Refusals};
+use super::accounts::Accounts;
 use super::http::{Answer, Call, Http, NoAnswer};
 use super::sse::{Event, EventReader};
 use super::wire::{Arrival, Method, Reply, Request, What, written};
@@ -33,19 +35,19 @@ const REPLIES_MAX: usize = 1_024;
 const LANGUAGE: &str = "en-US";
 const JSON: &str = "application/vnd.inin.icws+JSON; charset=utf-8";
 const TOKEN: &str = "ININ-ICWS-CSRF-Token";
-const APPLICATION: &str = "Lyncpin";
 
 /// Gives a link a stream to its own HTTP client, instead of a connection to the phone system.
 pub struct HttpConnector {
     link: Cti,
     network: Arc<dyn Connector>,
     accounts: Arc<Accounts>,
+    refusals: Arc<Refusals>,
 }
 
 impl HttpConnector {
     pub fn new(link: &Cti, network: Arc<dyn Connector>) -> Self {
         let accounts = Arc::new(Accounts::new(link.accounts_file.clone().unwrap_or_default()));
-        Self { link: link.clone(), network, accounts }
+        Self { link: link.clone(), network, accounts, refusals: Arc::default() }
     }
 }
 
@@ -55,6 +57,7 @@ impl Connector for HttpConnector {
         let answer_within = Duration::from_millis(self.link.connect_timeout_ms.max(self.link.request_timeout_ms));
         let client = Arc::new(Client {
             http: Http::new(self.network.clone(), address.clone(), answer_within),
+            logins: Arc::new(Logins::new(self.network.clone(), address.clone(), answer_within, self.refusals.clone())),
             link: self.link.clone(),
             accounts: self.accounts.clone(),
             sessions: Mutex::default(),
@@ -64,6 +67,10 @@ impl Connector for HttpConnector {
             let client = tokio::spawn(serve(theirs, client));
             Ok(Box::new(Pipe { stream: ours, client }) as BoxedStream)
         })
+    }
+
+    fn forget_refusals(&self) {
+        self.refusals.forget();
     }
 }
 
@@ -112,6 +119,7 @@ type Sessions = HashMap<String, (u64, Option<Arc<Session>>)>;
 
 struct Client {
     http: Http,
+    logins: Arc<Logins>,
     link: Cti,
     accounts: Arc<Accounts>,
     sessions: Mutex<Sessions>,
@@ -152,10 +160,14 @@ async fn serve(stream: DuplexStream, client: Arc<Client>) {
 }
 
 impl Client {
-    /// The session of a request. A log-in and a log-out end the former one for all later requests.
+    /// The session of a request. A user's log-in and a log-out end the former one for all later requests.
     fn session_for(&self, request: &Request) -> Option<Arc<Session>> {
         let mut sessions = self.sessions.lock().unwrap_or_else(PoisonError::into_inner);
         match &request.what {
+            What::LogIn { .. } if request.session.is_empty() => {
+                sessions.entry(String::new()).or_default();
+                None
+            }
             What::LogIn { .. } => {
                 sessions.insert(request.session.clone(), (request.id, None));
                 None
@@ -185,59 +197,6 @@ impl Client {
         };
         // Err: the link has gone.
         let _ = replies.send(Reply { id, arrival }).await;
-    }
-
-    /// The account for the log-in. `None`: the phone has none.
-    fn account(&self, session: &str) -> Result<Option<Account>, String> {
-        if !session.is_empty() {
-            return self.accounts.of(session).map_err(|why| why.to_string());
-        }
-        let source = self.link.password().ok_or("no password is configured")?;
-        let password = source.load().map_err(|why| why.to_string())?;
-        let user = self.link.user().unwrap_or_default().to_owned();
-        Ok(Some(Account { user, password, station: None, remote_number: None, kind: None }))
-    }
-
-    async fn log_in(&self, id: u64, name: &str, host: String) -> Arrival {
-        let account = match self.account(name) {
-            Ok(Some(account)) => account,
-            Ok(None) => return Arrival::NoAccount,
-            Err(why) => return Arrival::Failed { why },
-        };
-        let body = json!({
-            "__type": "urn:inin.com:connection:icAuthConnectionRequestSettings",
-            "applicationName": APPLICATION,
-            "userID": account.user,
-            "password": account.password.reveal(),
-        });
-        let call = request(&host, Method::Post, "/icws/connection?include=features,version", &body, JSON);
-        let answer = match self.http.call(&host, call).await {
-            Ok(answer) if answer.status == StatusCode::CREATED => answer,
-            other => return answered(other),
-        };
-        let mut body = json_of(&answer);
-        let text = |name: &str| body[name].as_str().unwrap_or_default().to_owned();
-        let session =
-            Session { host, id: text("sessionId"), token: text("csrfToken"), cookie: cookie(&answer.headers) };
-        if session.id.is_empty() || session.token.is_empty() {
-            return Arrival::Failed { why: "the log-in was accepted without a session".to_owned() };
-        }
-        if let Some(members) = body.as_object_mut() {
-            members.remove("csrfToken");
-            members.remove("sessionId");
-        }
-        let session = Arc::new(session);
-        let is_wanted = {
-            let mut sessions = self.sessions.lock().unwrap_or_else(PoisonError::into_inner);
-            let wanted = sessions.get_mut(name).filter(|(last, _)| *last == id);
-            wanted.map(|(_, open)| *open = Some(session.clone())).is_some()
-        };
-        if !is_wanted {
-            // The driver has given this attempt up. Err: the contact centre ends the session by itself.
-            let call = session.call(Method::Delete, "/connection", &Value::Null, JSON);
-            let _ = self.http.call(&session.host, call).await;
-        }
-        Arrival::LoggedIn { body, station: account.station, remote_number: account.remote_number }
     }
 
     /// Passes on the session's messages. Returns when the stream has ended.
@@ -287,7 +246,7 @@ impl Client {
 impl Session {
     /// `accept`: the type of the answer.
     fn call(&self, method: Method, path: &str, body: &Value, accept: &'static str) -> Call {
-        let mut call = request(&self.host, method, &format!("/icws/{}{path}", self.id), body, accept);
+        let mut call = request(method, &format!("/icws/{}{path}", self.id), body, accept);
         let headers = call.headers_mut();
         // A token or cookie that is no header value is left out, and the server refuses the request.
         for (name, value) in [(TOKEN, &self.token), (COOKIE.as_str(), &self.cookie)] {
@@ -299,7 +258,7 @@ impl Session {
     }
 }
 
-fn request(host: &str, method: Method, path: &str, body: &Value, accept: &'static str) -> Call {
+fn request(method: Method, path: &str, body: &Value, accept: &'static str) -> Call {
     let method = match method {
         Method::Get => hyper::Method::GET,
         Method::Put => hyper::Method::PUT,
@@ -307,21 +266,19 @@ fn request(host: &str, method: Method, path: &str, body: &Value, accept: &'stati
         Method::Delete => hyper::Method::DELETE,
     };
     let bytes = if body.is_null() { Bytes::new() } else { body.to_string().into() };
-    let built = HttpRequest::builder()
+    let mut built = HttpRequest::builder();
+    if [hyper::Method::POST, hyper::Method::PUT].contains(&method) {
+        // Also without a body (RFC 9110 §8.6). IIS, the usual proxy, answers 411 otherwise.
+        built = built.header(CONTENT_LENGTH, bytes.len());
+    }
+    let built = built
         .method(method)
         .uri(path)
-        .header(HOST, host)
         .header(ACCEPT_LANGUAGE, LANGUAGE)
         .header(ACCEPT, accept)
         .header(CONTENT_TYPE, JSON)
         .body(Full::new(bytes));
     built.unwrap_or_default()
-}
-
-/// The cookies of an answer, without their attributes.
-fn cookie(headers: &HeaderMap) -> String {
-    let pairs = headers.get_all(SET_COOKIE).iter().filter_map(|cookie| cookie.to_str().ok()?.split(';').next());
-    pairs.map(str::trim).collect::<Vec<_>>().join("; ")
 }
 
 fn json_of(answer: &Answer) -> Value {

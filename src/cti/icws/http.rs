@@ -8,7 +8,7 @@ use std::time::Duration;
 use http_body_util::{BodyExt, Full, Limited};
 use hyper::body::{Bytes, Incoming};
 use hyper::client::conn::http1::{SendRequest, handshake};
-use hyper::header::HeaderMap;
+use hyper::header::{HOST, HeaderMap};
 use hyper::{Request, Response, StatusCode};
 use hyper_util::rt::TokioIo;
 use tokio::sync::Semaphore;
@@ -19,7 +19,7 @@ use crate::config::CtiAddress;
 use crate::cti::Connector;
 
 /// Requests at the same time, and so connections, without the one for messages.
-const REQUESTS_MAX: usize = 16;
+pub const REQUESTS_MAX: usize = 16;
 /// Longest answer.
 const BODY_BYTES_MAX: usize = 6 * 1024 * 1024;
 
@@ -57,7 +57,7 @@ pub struct Http {
     tasks: Mutex<JoinSet<()>>,
 }
 
-fn lock<T>(value: &Mutex<T>) -> MutexGuard<'_, T> {
+pub fn lock<T>(value: &Mutex<T>) -> MutexGuard<'_, T> {
     value.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
@@ -86,6 +86,15 @@ impl Http {
         Ok(sender)
     }
 
+    /// Names the server in a request (RFC 9110 §7.2).
+    fn address(&self, host: &str, call: &mut Call) {
+        let port = self.address.port;
+        let authority = if host.contains(':') { format!("[{host}]:{port}") } else { format!("{host}:{port}") };
+        if let Ok(authority) = authority.parse() {
+            call.headers_mut().insert(HOST, authority);
+        }
+    }
+
     /// Sends a request once, and returns the whole answer.
     pub async fn call(&self, host: &str, call: Call) -> Result<Answer, NoAnswer> {
         let Ok(_room) = self.room.acquire().await else { return Err(NoAnswer::TimedOut) };
@@ -93,6 +102,7 @@ impl Http {
     }
 
     async fn exchange(&self, host: &str, mut call: Call) -> Result<Answer, NoAnswer> {
+        self.address(host, &mut call);
         loop {
             let idle = lock(&self.idle).get_mut(host).and_then(Vec::pop);
             let is_new = idle.is_none();
@@ -124,8 +134,9 @@ impl Http {
     pub async fn stream(
         &self,
         host: &str,
-        call: Call,
+        mut call: Call,
     ) -> Result<(Response<Incoming>, SendRequest<Full<Bytes>>), NoAnswer> {
+        self.address(host, &mut call);
         let answer = async {
             let mut sender = self.open(host).await?;
             let response = sender.send_request(call).await?;

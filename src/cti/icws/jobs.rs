@@ -7,10 +7,10 @@ use serde_json::Value;
 
 use super::phone::{Consultation, Phone, Stage};
 use super::plan::{Finish, Plan, Planner, Step};
+use super::status::Setting;
 use super::wire::{Arrival, Method};
 use super::{IcwsDriver, Output, Purpose, Received};
 use crate::csta::{ConnectionId, Failure, Outcome, Service};
-use crate::id::Moment;
 use crate::machine::link::Ticket;
 
 #[derive(Debug)]
@@ -34,7 +34,7 @@ impl IcwsDriver {
         let Some(phone) = self.phones.get_mut(&device) else { return refuse(Failure::invalid_device_id()) };
         match phone.stage {
             Stage::In => {}
-            Stage::Out => return refuse(Failure::device_out_of_service()),
+            Stage::Out | Stage::Unwatched => return refuse(Failure::device_out_of_service()),
             // After a switchover all users log in again at once.
             _ => return phone.services.push((ticket, service.clone())),
         }
@@ -52,6 +52,14 @@ impl IcwsDriver {
     /// Sends the job's next request, or answers the service. `body` is the last answer.
     fn go_on(&mut self, ticket: Ticket, body: &Value, outputs: &mut Vec<Output>) {
         let Some(job) = self.jobs.get_mut(&ticket) else { return };
+        if let (Finish::SwitchOff(setting), None) = (&job.finish, job.steps.front())
+            && let Some(phone) = self.phones.get(&job.device)
+        {
+            let planner = Planner { device: &job.device, phone, statuses: &self.statuses };
+            let step = planner.switch_off(*setting, body);
+            job.finish = Finish::Is(step.as_ref().map_or_else(|no| Outcome::Failed(no.clone()), |_| done(*setting)));
+            job.steps.extend(step.ok().flatten());
+        }
         if let Some(step) = job.steps.pop_front() {
             job.otherwise = step.otherwise;
             let device = job.device.clone();
@@ -66,7 +74,7 @@ impl IcwsDriver {
         outputs.push(Output::Received(Received::Answer { ticket, outcome }));
     }
 
-    pub(super) fn job_answered(&mut self, ticket: Ticket, arrival: Arrival, now: Moment, outputs: &mut Vec<Output>) {
+    pub(super) fn job_answered(&mut self, ticket: Ticket, arrival: Arrival, outputs: &mut Vec<Output>) {
         let (status, body) = match arrival {
             Arrival::Answer { status, body } => (status, body),
             // The request may have taken effect: the link's time-out settles the service by the calls themselves.
@@ -87,7 +95,8 @@ impl IcwsDriver {
         let outcome = Outcome::Failed(failure(status, &job.finish));
         outputs.push(Output::Received(Received::Answer { ticket, outcome }));
         if matches!(status, 401 | 410) {
-            self.session_lost(&job.device, now, outputs);
+            // The session's last messages show whether it may be opened again.
+            outputs.push(self.keep_alive(&job.device));
         }
     }
 }
@@ -108,6 +117,7 @@ fn finished(job: &Job, phone: &mut Phone, body: &Value, statuses: &super::Status
             let initiated = made(consulted(phone, existing, body));
             initiated.map_or_else(unreadable, |initiated| Outcome::ConsultationCall { initiated })
         }
+        Finish::SwitchOff(setting) => done(*setting),
         Finish::Forwarding => {
             phone.status.apply(body);
             Outcome::GetForwarding { list: statuses.forward_list(&phone.status) }
@@ -116,6 +126,13 @@ fn finished(job: &Job, phone: &mut Phone, body: &Value, statuses: &super::Status
             phone.status.apply(body);
             Outcome::GetDoNotDisturb { on: statuses.is_do_not_disturb(&phone.status) }
         }
+    }
+}
+
+fn done(setting: Setting) -> Outcome {
+    match setting {
+        Setting::Forwarding => Outcome::SetForwarding,
+        Setting::DoNotDisturb => Outcome::SetDoNotDisturb,
     }
 }
 

@@ -1,25 +1,30 @@
 //! The gateway's own session: its log-in at the active server, and the arrival of its messages.
 
+use std::collections::BTreeMap;
+
 use serde_json::Value;
 
+use super::refusal::{is_about_account, message_of, words};
 use super::wire::{Arrival, Method, What};
 use super::{IcwsDriver, Output, Purpose, Received};
 use crate::id::Moment;
 use crate::machine::link::LoginRefusal;
 
-/// How long a server may take to answer the log-in. After that, the next one is tried.
-const ATTEMPT_MS: u64 = 1_500;
+/// If a server has not answered the log-in after this time, the next one is tried too. A slow server may still
+/// answer, until the link's `request_timeout_ms`.
+const NEXT_SERVER_MS: u64 = 1_500;
 /// Interval of requests for messages, if the server cannot send them as they occur.
 const POLL_MS: u64 = 500;
 /// If the stream of messages ends within this time, it is not opened again.
 const STREAM_MIN_MS: u64 = 10_000;
-/// Longest text of a refusal, in characters.
-const MESSAGE_CHARS_MAX: usize = 256;
+/// The log warns if the gateway's password expires within this time.
+const EXPIRY_WARNED_DAYS: i64 = 14;
 
 #[derive(Debug, Default)]
 pub struct Login {
-    /// The request of the present attempt, and until when it may be answered.
-    attempt: Option<(u64, Moment)>,
+    /// The servers that have not answered yet, by request.
+    attempts: BTreeMap<u64, String>,
+    next_attempt: Option<Moment>,
     is_open: bool,
     pub has_statuses: bool,
     has_messages: bool,
@@ -37,8 +42,14 @@ struct Stream {
 }
 
 impl Login {
-    pub fn is_attempt(&self, request: u64) -> bool {
-        self.attempt.is_some_and(|(attempt, _)| attempt == request)
+    fn end_attempts(&mut self) {
+        self.attempts.clear();
+        self.next_attempt = None;
+    }
+
+    fn refused(&mut self, refusal: LoginRefusal) -> Output {
+        self.end_attempts();
+        Output::Received(Received::LoginRefused(refusal))
     }
 
     /// Whether the session was opened on this connection.
@@ -47,7 +58,7 @@ impl Login {
     }
 
     pub fn deadline(&self) -> Option<Moment> {
-        [self.attempt.map(|(_, until)| until), self.poll_at].into_iter().flatten().min()
+        [self.next_attempt, self.poll_at].into_iter().flatten().min()
     }
 
     /// Completes the log-in, once.
@@ -61,28 +72,32 @@ impl Login {
 impl IcwsDriver {
     pub(super) fn attempt(&mut self, now: Moment) -> Output {
         let host = self.servers.current().to_owned();
-        let line = self.request("", Purpose::LogIn, What::LogIn { host });
-        self.login.attempt = Some((self.last_request, now.after_ms(ATTEMPT_MS)));
+        let line = self.request("", Purpose::LogIn, What::LogIn { host: host.clone() });
+        self.login.attempts.insert(self.last_request, host);
+        self.login.next_attempt = Some(now.after_ms(NEXT_SERVER_MS));
         Output::Write(line)
     }
 
-    pub(super) fn logged_in(&mut self, arrival: Arrival, now: Moment, outputs: &mut Vec<Output>) {
-        self.login.attempt = None;
+    pub(super) fn logged_in(&mut self, request: u64, arrival: Arrival, now: Moment, outputs: &mut Vec<Output>) {
+        let Some(host) = self.login.attempts.remove(&request) else { return };
         let why = match arrival {
-            Arrival::LoggedIn { body, .. } => return self.opened(&body, now, outputs),
+            Arrival::LoggedIn { body, .. } => {
+                self.login.end_attempts();
+                self.servers.choose(&host);
+                return self.opened(&body, now, outputs);
+            }
+            Arrival::Answer { status, body } if is_about_account(status, &body) => {
+                self.warnings
+                    .extend(words(&body["message"]).map(|words| format!("{host} refuses the log-in: {words}")));
+                return outputs.push(self.login.refused(LoginRefusal::InvalidApplicationInfo));
+            }
             Arrival::Answer { status, body } => {
                 self.servers.learn(&body, false);
-                let message: String =
-                    body["message"].as_str().unwrap_or_default().chars().take(MESSAGE_CHARS_MAX).collect();
-                if (400..500).contains(&status) {
-                    let is_account = status == 401 || is_about_account(&body);
-                    let refusal = match is_account || message.is_empty() {
-                        true => LoginRefusal::InvalidApplicationInfo,
-                        false => LoginRefusal::Application(message.into()),
-                    };
-                    return outputs.push(Output::Received(Received::LoginRefused(refusal)));
+                // Without a message it is the page of a proxy, or of another service.
+                if let Some(words) = words(&body["message"]).filter(|_| (400..500).contains(&status)) {
+                    return outputs.push(self.login.refused(LoginRefusal::Application(words.into())));
                 }
-                if message.is_empty() { format!("answers {status}") } else { message }
+                message_of(status, &body)
             }
             Arrival::Failed { why } => why,
             Arrival::NoAccount
@@ -91,15 +106,11 @@ impl IcwsDriver {
             | Arrival::Accounts { .. }
             | Arrival::Names { .. } => return,
         };
-        self.try_next(&why, now, outputs);
-    }
-
-    fn try_next(&mut self, why: &str, now: Moment, outputs: &mut Vec<Output>) {
-        match self.servers.next(why) {
-            Ok(_) => outputs.push(self.attempt(now)),
-            Err(all) => {
-                outputs.push(Output::Received(Received::LoginRefused(LoginRefusal::NoServerActive(all.into()))))
-            }
+        self.servers.refused(&host, &why);
+        if self.servers.turn() {
+            outputs.push(self.attempt(now));
+        } else if self.login.attempts.is_empty() {
+            outputs.push(self.login.refused(LoginRefusal::NoServerActive(self.servers.refusals().into())));
         }
     }
 
@@ -110,8 +121,9 @@ impl IcwsDriver {
         let streams = features
             .filter(|feature| feature["featureId"].as_str() == Some("messaging"))
             .any(|feature| feature["version"].as_u64().is_some_and(|version| version >= 2));
-        let connection = "/messaging/subscriptions/connection";
-        outputs.push(Output::Write(self.resource("", Purpose::Aside, Method::Put, connection, Value::Null)));
+        if let Some(days) = body["daysUntilPasswordExpiration"].as_i64().filter(|days| *days <= EXPIRY_WARNED_DAYS) {
+            self.warnings.push(format!("the password of the gateway's account expires in {days} days; change it"));
+        }
         let list = "/status/status-messages";
         outputs.push(Output::Write(self.resource("", Purpose::StatusList, Method::Get, list, Value::Null)));
         match streams {
@@ -184,9 +196,8 @@ impl IcwsDriver {
     }
 
     pub(super) fn login_tick(&mut self, now: Moment, outputs: &mut Vec<Output>) {
-        if self.login.attempt.is_some_and(|(_, until)| until <= now) {
-            self.login.attempt = None;
-            self.try_next("no answer", now, outputs);
+        if self.login.next_attempt.take_if(|at| *at <= now).is_some() && self.servers.turn() {
+            outputs.push(self.attempt(now));
         }
         if self.login.poll_at.is_some_and(|at| at <= now) {
             self.login.poll_at = None;
@@ -199,9 +210,4 @@ impl IcwsDriver {
             )));
         }
     }
-}
-
-/// Whether the answer is about user or password.
-pub fn is_about_account(body: &Value) -> bool {
-    body["errorId"].as_str().is_some_and(|id| id.to_ascii_lowercase().contains("authentic"))
 }

@@ -25,8 +25,10 @@ mod report;
 mod servers;
 mod sign_in;
 pub mod sse;
+mod station;
 mod status;
 mod system;
+mod watch;
 pub mod wire;
 
 #[cfg(test)]
@@ -35,7 +37,7 @@ mod tests;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use serde_json::{Value, json};
+use serde_json::Value;
 
 pub use self::accounts::{Accounts, AccountsError};
 pub use self::client::HttpConnector;
@@ -45,6 +47,7 @@ use self::names::{Names, names_read};
 use self::people::People;
 use self::phone::{Phone, Stage};
 pub use self::refusal::Refusal;
+use self::refusal::words;
 use self::servers::Servers;
 use self::status::Statuses;
 pub use self::system::SYSTEM;
@@ -55,9 +58,6 @@ use crate::config::Cti;
 use crate::csta::{ConnectionId, DeviceRef, EventBody, Failure, MonitorObject, Outcome, Service};
 use crate::id::Moment;
 use crate::machine::link::{LinkRequest, Received, SystemStatus, Ticket, Unreadable};
-
-/// Delay before the list of watched users is sent, so that many sign-ins cause one request.
-const WATCH_AFTER_MS: u64 = 200;
 
 #[derive(Debug)]
 pub struct IcwsDriver {
@@ -78,6 +78,9 @@ pub struct IcwsDriver {
     jobs: BTreeMap<Ticket, Job>,
     people: People,
     names: Names,
+    request_timeout_ms: u64,
+    /// Until the link takes them, after each call of the driver.
+    warnings: Vec<String>,
 }
 
 /// The purpose of an open request.
@@ -92,6 +95,9 @@ enum Purpose {
     /// A step of the log-in of this phone's user.
     SignIn(Arc<str>, Stage),
     KeepAlive(Arc<str>),
+    /// The subscription to the queue of a phone in service is renewed.
+    WatchQueue(Arc<str>),
+    WatchUsers,
     Job(Ticket),
     Accounts,
     Names,
@@ -118,6 +124,8 @@ impl IcwsDriver {
             jobs: BTreeMap::new(),
             people: People::default(),
             names: Names::default(),
+            request_timeout_ms: link.request_timeout_ms,
+            warnings: Vec::new(),
         }
     }
 
@@ -139,7 +147,7 @@ impl IcwsDriver {
             _ => self.open.remove(&reply.id),
         };
         match purpose {
-            Some(Purpose::LogIn) if self.login.is_attempt(reply.id) => self.logged_in(reply.arrival, now, outputs),
+            Some(Purpose::LogIn) => self.logged_in(reply.id, reply.arrival, now, outputs),
             Some(Purpose::StatusList) => {
                 if let Arrival::Answer { status: 200, body } = &reply.arrival {
                     self.statuses.read(body);
@@ -153,11 +161,13 @@ impl IcwsDriver {
             Some(Purpose::LogOut) => outputs.push(Output::Received(Received::LoggedOut)),
             Some(Purpose::SignIn(device, stage)) => self.signed_in(&device, stage, reply.arrival, now, outputs),
             Some(Purpose::KeepAlive(device)) => self.kept_alive(&device, &reply.arrival, now, outputs),
-            Some(Purpose::Job(ticket)) => self.job_answered(ticket, reply.arrival, now, outputs),
+            Some(Purpose::WatchQueue(device)) => self.queue_watched(&device, &reply.arrival, now, outputs),
+            Some(Purpose::WatchUsers) => self.users_watched(&reply.arrival, now),
+            Some(Purpose::Job(ticket)) => self.job_answered(ticket, reply.arrival, outputs),
             Some(Purpose::Accounts) => self.accounts_read(reply.arrival, outputs),
             Some(Purpose::Names) => outputs.extend(names_read(reply.arrival)),
             Some(Purpose::SetStatus(device, status)) => self.status_answered(device, status, &reply, now, outputs),
-            Some(Purpose::LogIn | Purpose::Aside) | None => {}
+            Some(Purpose::Aside) | None => {}
         }
     }
 
@@ -166,8 +176,7 @@ impl IcwsDriver {
         if let Some(all) = message.as_array() {
             return all.iter().for_each(|one| self.message(one, now, outputs));
         }
-        let kind = message["__type"].as_str().and_then(|name| name.rsplit(':').next()).unwrap_or_default();
-        match kind {
+        match kind(message) {
             "queueContentsMessage" => {
                 let device = message["subscriptionId"].as_str().unwrap_or_default();
                 let Some((device, phone)) = self.phone(device) else { return };
@@ -180,11 +189,11 @@ impl IcwsDriver {
                     self.person_changed(status, outputs);
                 }
             }
-            "connectionStateChangeMessage" => {
-                let state = &message["newConnectionState"];
-                if state.as_u64() == Some(2) || state.as_str().is_some_and(|state| state.eq_ignore_ascii_case("down")) {
-                    outputs.push(Output::Received(Received::Terminated));
-                }
+            "queueSubscriptionStateMessage" => self.subscription_changed(message, now, outputs),
+            "connectionStateChangeMessage" if is_down(&message["newConnectionState"]) => {
+                let reason = words(&message["reason"]);
+                self.warnings.extend(reason.map(|reason| format!("the gateway's session was ended: {reason}")));
+                outputs.push(Output::Received(Received::Terminated));
             }
             _ => {}
         }
@@ -192,7 +201,11 @@ impl IcwsDriver {
 
     fn status_changed(&mut self, status: &Value, outputs: &mut Vec<Output>) {
         let Some(user) = status["userId"].as_str() else { return };
+        let mut moved = Vec::new();
         for (name, phone) in self.phones.iter_mut().filter(|(_, phone)| phone.user.eq_ignore_ascii_case(user)) {
+            if phone.station.follow(status) && phone.stage == Stage::In {
+                moved.push(name.clone());
+            }
             let before = phone.status.clone();
             phone.status.apply(status);
             let device = DeviceRef::device(&**name);
@@ -206,19 +219,13 @@ impl IcwsDriver {
                 phone.report(&EventBody::Forwarding { device, forwarding_type, on: to.is_some(), to }, outputs);
             }
         }
+        // The messages of the user's own session show whether it has ended, and why.
+        outputs.extend(moved.iter().map(|device| self.keep_alive(device)));
     }
 
     fn phone(&mut self, device: &str) -> Option<(Arc<str>, &mut Phone)> {
         let name = self.phones.get_key_value(device)?.0.clone();
         self.phones.get_mut(&name).map(|phone| (name, phone))
-    }
-
-    /// Subscribes to the statuses of all users who are watched.
-    fn watch_users(&mut self) -> Output {
-        self.watch_at = None;
-        let body = json!({"userIds": self.watched_users()});
-        let path = "/messaging/subscriptions/status/user-statuses";
-        Output::Write(self.resource("", Purpose::Aside, Method::Put, path, body))
     }
 
     fn snapshot_call(&self, call: &ConnectionId) -> Outcome {
@@ -227,11 +234,25 @@ impl IcwsDriver {
     }
 }
 
+/// The type of a message, without its namespace.
+fn kind(message: &Value) -> &str {
+    message["__type"].as_str().and_then(|name| name.rsplit(':').next()).unwrap_or_default()
+}
+
+/// Whether a member of an enumeration has this value. Some versions write names instead of numbers.
+fn is_value(member: &Value, number: u64, name: &str) -> bool {
+    member.as_u64() == Some(number) || member.as_str().is_some_and(|text| text.eq_ignore_ascii_case(name))
+}
+
+fn is_down(connection_state: &Value) -> bool {
+    is_value(connection_state, 2, "down")
+}
+
 /// The answer to the check of the gateway's own session.
 fn checked(arrival: &Arrival) -> Option<Output> {
     let Arrival::Answer { status, body } = arrival else { return None };
     Some(Output::Received(match status {
-        200 if body["connectionState"].as_u64() == Some(2) => Received::Terminated,
+        200 if is_down(&body["connectionState"]) => Received::Terminated,
         200 if body.is_object() => Received::Status(SystemStatus::Usable),
         401 | 403 | 404 | 410 => Received::Terminated,
         503 => Received::Status(SystemStatus::Unusable),
@@ -330,6 +351,10 @@ impl Driver for IcwsDriver {
 
     fn ask_centre(&mut self, ask: CentreAsk, now: Moment) -> Vec<Output> {
         self.centre_asked(ask, now)
+    }
+
+    fn take_warnings(&mut self) -> Vec<String> {
+        std::mem::take(&mut self.warnings)
     }
 
     fn deadline(&self) -> Option<Moment> {

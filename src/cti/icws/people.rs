@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use serde_json::{Value, json};
 
+use super::refusal::words;
 use super::status::Statuses;
 use super::wire::{Arrival, Method, Reply, What, segment};
 use super::{IcwsDriver, Output, Purpose};
@@ -15,10 +16,6 @@ use crate::mutant::{Mutant, mutant};
 
 /// The accounts file is read again after this time.
 const ACCOUNTS_EVERY_MS: u64 = 10_000;
-/// After this time without an answer, the person's next status is set nevertheless.
-const ANSWERED_WITHIN_MS: u64 = 5_000;
-/// Longest reason of a refusal, in characters.
-const WHY_CHARS_MAX: usize = 256;
 
 #[derive(Debug, Default)]
 pub struct People {
@@ -44,6 +41,7 @@ pub struct People {
 #[derive(Debug)]
 struct BeingSet {
     request: u64,
+    /// Without an answer by then, the person's next status is set nevertheless.
     until: Moment,
     /// The last status that was wanted since.
     next: Option<String>,
@@ -121,7 +119,7 @@ impl IcwsDriver {
         let path = format!("/status/user-statuses/{}", segment(&account.user));
         let body = json!({"statusId": status});
         let bytes = self.resource("", Purpose::SetStatus(device.clone(), status), Method::Put, &path, body);
-        let until = now.after_ms(ANSWERED_WITHIN_MS);
+        let until = now.after_ms(self.request_timeout_ms);
         self.people.being_set.insert(device, BeingSet { request: self.last_request, until, next: None });
         Output::WriteToAct(bytes)
     }
@@ -201,8 +199,7 @@ impl IcwsDriver {
         // The same status again would replace what the person has chosen since.
         let next = open.and_then(|open| open.next).filter(|next| !is_accepted || *next != status);
         if let Arrival::Answer { status: code @ (400 | 403 | 404), body } = &reply.arrival {
-            let message: String = body["message"].as_str().unwrap_or_default().chars().take(WHY_CHARS_MAX).collect();
-            let why = if message.is_empty() { format!("it answers {code}") } else { message };
+            let why = words(&body["message"]).unwrap_or_else(|| format!("it answers {code}"));
             outputs.push(Output::Centre(CentreReport::NotSet { device: device.clone(), status, why }));
         }
         outputs.extend(next.map(|next| self.set_status(device, next, now)));

@@ -7,7 +7,9 @@ use serde_json::Value;
 use super::queue::{Leg, Legs, Queue};
 use super::refusal::Refusal;
 use super::report::{Ending, Endings, events};
+use super::station::Station;
 use super::status::UserStatus;
+use super::wire::segment;
 use super::{Output, Received};
 use crate::csta::{
     CallInSnapshot, ConnectionId, DeviceRef, Event, EventBody, Failure, LocalState, Outcome, PartyInSnapshot, Service,
@@ -18,15 +20,18 @@ use crate::machine::link::Ticket;
 /// How far the user's log-in is.
 ///
 /// ```text
-/// Out ─▶ LoggingIn ─▶ TakingStation ─▶ TakingLicence ─▶ Subscribing ─▶ In ──session lost──▶ LoggingIn
-///  ▲         └──────────────┴───refused─────┴──────────────┤
-///  └───────────────────────────────────────────────────────┘
+/// Out ─▶ LoggingIn ─▶ CheckingStations ─▶ TakingStation ─▶ TakingLicence ─▶ Subscribing ─▶ In ──lost──▶ LoggingIn
+///  ▲         │               │                  │                │            │    ▲       ││
+///  │         │               │                  │                │            │ Unwatched ◀┘│ logged off
+///  └─────────┴───────────────┴─────refused──────┴────────────────┴────────────┴─────────────┘
 /// ```
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Stage {
     /// Not yet logged in, or refused.
     Out,
     LoggingIn,
+    /// Reads at which stations the user is logged on.
+    CheckingStations,
     TakingStation,
     TakingLicence,
     /// Waits for the answer to the subscription (`false`), and for the first list of calls.
@@ -34,6 +39,15 @@ pub enum Stage {
         is_granted: bool,
     },
     In,
+    /// The user is logged on, but the contact centre does not report their calls.
+    Unwatched,
+}
+
+impl Stage {
+    /// Whether the user's session has its station and its licence.
+    pub fn is_logged_on(self) -> bool {
+        matches!(self, Self::Subscribing { .. } | Self::In | Self::Unwatched)
+    }
 }
 
 /// A call that was made as the consultation of another one.
@@ -50,6 +64,9 @@ pub struct Phone {
     pub stage: Stage,
     /// The user's name at the contact centre.
     pub user: String,
+    pub station: Station,
+    /// Why the phone last failed to come into service.
+    pub last_trouble: String,
     /// The contact centre's own text about the station, until the licence shows the reason.
     pub station_refused: Option<Refusal>,
     /// Monitors that wait for the log-in.
@@ -79,6 +96,8 @@ impl Phone {
         Self {
             stage: Stage::Out,
             user: String::new(),
+            station: Station::default(),
+            last_trouble: String::new(),
             station_refused: None,
             waiting: Vec::new(),
             services: Vec::new(),
@@ -94,6 +113,24 @@ impl Phone {
             left: BTreeSet::new(),
             is_out_of_service: false,
         }
+    }
+
+    pub fn status_path(&self) -> String {
+        format!("/status/user-statuses/{}", segment(&self.user))
+    }
+
+    /// Whether to log this trouble. The gateway's own attempts log the same one only once.
+    pub fn is_news(&mut self, trouble: &str) -> bool {
+        std::mem::replace(&mut self.last_trouble, trouble.to_owned()) != trouble || !self.waiting.is_empty()
+    }
+
+    /// Refuses all services that wait, and reports that the phone is out of service.
+    pub fn leave_service(&mut self, device: &str, stage: Stage, failure: &Failure, outputs: &mut Vec<Output>) {
+        self.stage = stage;
+        for ticket in self.waiting.drain(..).chain(self.services.drain(..).map(|(ticket, _)| ticket)) {
+            outputs.push(Output::Received(Received::Answer { ticket, outcome: Outcome::Failed(failure.clone()) }));
+        }
+        self.is_in_service(device, false, outputs);
     }
 
     pub fn report(&self, body: &EventBody, outputs: &mut Vec<Output>) {
@@ -127,12 +164,12 @@ impl Phone {
     fn named(&mut self, legs: Legs) -> Legs {
         let mut named = Legs::new();
         for (id, leg) in legs {
-            let known = leg.members.iter().filter_map(|member| self.names.get(member));
+            let known = leg.interactions().filter_map(|one| self.names.get(one));
             let known = known.filter(|name| !named.contains_key(*name)).min_by_key(|name| (name.len(), *name));
             named.insert(known.cloned().unwrap_or(id), leg);
         }
         let of = |(name, leg): (&String, &Leg)| {
-            leg.members.iter().map(|one| (one.clone(), name.clone())).collect::<Vec<_>>()
+            leg.interactions().map(|one| (one.clone(), name.clone())).collect::<Vec<_>>()
         };
         self.names = named.iter().flat_map(of).collect();
         named

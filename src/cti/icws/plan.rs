@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use super::phone::Phone;
 use super::queue::{DIALLED, INTENT, Leg};
 use super::report::{Ending, parties, rows};
-use super::status::Statuses;
+use super::status::{Setting, Statuses};
 use super::wire::{Method, segment};
 use crate::csta::{ConnectionId, FORWARDING_TYPES, Failure, LocalState, Outcome, Service};
 
@@ -38,6 +38,8 @@ pub enum Finish {
     /// The answer is the user's status.
     Forwarding,
     DoNotDisturb,
+    /// The answer is the user's status, which is changed only if this setting is on.
+    SwitchOff(Setting),
 }
 
 #[derive(Debug)]
@@ -62,7 +64,7 @@ fn act(interaction: &str, action: &str, body: Value) -> Step {
     post(format!("/interactions/{}/{action}", segment(interaction)), body)
 }
 
-/// The same action for each interaction of the call.
+/// The same action for each of the user's own interactions in the call. In a conference, it never reaches the others.
 fn each(leg: &Leg, action: &str, body: &Value) -> Vec<Step> {
     leg.members.iter().map(|member| act(member, action, body.clone())).collect()
 }
@@ -148,15 +150,17 @@ impl Planner<'_> {
                 if forwarding_type != FORWARDING_TYPES[0] {
                     return Err(Failure::invalid_forwarding_type());
                 }
-                let to = to.as_deref().filter(|to| *activate && !to.is_empty());
-                if *activate && to.is_none() {
-                    return Err(Failure::invalid_forwarding_destination());
+                if !*activate {
+                    return Ok(self.read_status(Finish::SwitchOff(Setting::Forwarding)));
                 }
+                let to =
+                    to.as_deref().filter(|to| !to.is_empty()).ok_or_else(Failure::invalid_forwarding_destination)?;
                 is(vec![self.set_status(self.statuses.forward(to))?], Outcome::SetForwarding)
             }
-            Service::SetDoNotDisturb { on, .. } => {
-                is(vec![self.set_status(self.statuses.do_not_disturb(*on))?], Outcome::SetDoNotDisturb)
+            Service::SetDoNotDisturb { on: true, .. } => {
+                is(vec![self.set_status(self.statuses.do_not_disturb())?], Outcome::SetDoNotDisturb)
             }
+            Service::SetDoNotDisturb { .. } => Ok(self.read_status(Finish::SwitchOff(Setting::DoNotDisturb))),
             Service::GetForwarding { .. } => Ok(self.read_status(Finish::Forwarding)),
             Service::GetDoNotDisturb { .. } => Ok(self.read_status(Finish::DoNotDisturb)),
             _ => Err(Failure::service_not_supported()),
@@ -224,7 +228,9 @@ impl Planner<'_> {
     }
 
     fn send(&self, leg: &Leg, call: &ConnectionId, to: &str, outcome: Outcome) -> Result<Plan, Failure> {
-        let [only] = &leg.members[..] else { return Err(Failure::request_incompatible_with_connection()) };
+        let ([only], []) = (&leg.members[..], &leg.children[..]) else {
+            return Err(Failure::request_incompatible_with_connection());
+        };
         let steps = [act(only, "blind-transfer", json!({"target": to}))].into();
         let ending = Some((call.call.clone(), Ending::SentTo(to.to_owned())));
         Ok(Plan { steps, finish: Finish::Is(outcome), ending })
@@ -251,17 +257,20 @@ impl Planner<'_> {
         Ok(Plan { steps: [step].into(), finish, ending: None })
     }
 
-    fn status_path(&self) -> String {
-        format!("/status/user-statuses/{}", segment(&self.phone.user))
+    /// The request that switches the setting off, if it is on in this answer about the user's status.
+    pub fn switch_off(&self, setting: Setting, answer: &Value) -> Result<Option<Step>, Failure> {
+        let mut status = self.phone.status.clone();
+        status.apply(answer);
+        self.statuses.is_on(setting, &status).then(|| self.set_status(self.statuses.free(&status))).transpose()
     }
 
     fn set_status(&self, body: Option<Value>) -> Result<Step, Failure> {
         let body = body.ok_or_else(Failure::service_not_supported)?;
-        Ok(Step { method: Method::Put, path: self.status_path(), body, otherwise: None })
+        Ok(Step { method: Method::Put, path: self.phone.status_path(), body, otherwise: None })
     }
 
     fn read_status(&self, finish: Finish) -> Plan {
-        let step = Step { method: Method::Get, path: self.status_path(), body: Value::Null, otherwise: None };
+        let step = Step { method: Method::Get, path: self.phone.status_path(), body: Value::Null, otherwise: None };
         Plan { steps: [step].into(), finish, ending: None }
     }
 }

@@ -29,22 +29,35 @@ pub const ATTRIBUTES: [&str; 10] = [
 /// Limit of interactions in one queue. More are ignored.
 const INTERACTIONS_MAX: usize = 1_024;
 
-/// Attributes by their name in lower case: ICWS does not distinguish case.
-type Interaction = BTreeMap<String, String>;
+#[derive(Debug, Default)]
+struct Interaction {
+    /// By their name in lower case: ICWS does not distinguish case.
+    attributes: BTreeMap<String, String>,
+    /// It is another party of a conference, listed below this interaction.
+    parent: Option<String>,
+}
 
-/// One call of the phone. A conference consists of an interaction for each other party.
+/// One call of the phone.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Leg {
     pub call: Call,
-    /// Its interactions, lowest id first.
+    /// The user's own interactions, lowest id first. Requests act on these only.
     pub members: Vec<String>,
+    /// The interactions of the other parties of a conference.
+    pub children: Vec<String>,
     pub conference: Option<String>,
     /// The call for which this one is a consultation.
     pub consults_for: Option<String>,
     pub intent: Option<String>,
 }
 
-/// By call id: the lowest id of its interactions.
+impl Leg {
+    pub fn interactions(&self) -> impl Iterator<Item = &String> {
+        self.members.iter().chain(&self.children)
+    }
+}
+
+/// By call id: the lowest id of its members.
 pub type Legs = BTreeMap<String, Leg>;
 
 #[derive(Debug, Default)]
@@ -52,6 +65,8 @@ pub struct Queue {
     all: BTreeMap<String, Interaction>,
     /// The first message has arrived, which lists everything.
     pub is_known: bool,
+    /// No message was missed since such a list.
+    pub is_current: bool,
 }
 
 impl Queue {
@@ -59,22 +74,34 @@ impl Queue {
     pub fn apply(&mut self, message: &Value) {
         if message["isDelta"] != Value::Bool(true) {
             self.all.clear();
-            self.is_known = true;
+            (self.is_known, self.is_current) = (true, true);
         }
-        for list in ["interactionsAdded", "interactionsChanged"] {
-            for changed in message[list].as_array().into_iter().flatten() {
-                let Some(id) = changed["interactionId"].as_str().filter(|id| !id.is_empty()) else { continue };
-                if self.all.len() >= INTERACTIONS_MAX && !self.all.contains_key(id) {
+        let listed = |list: &str| message[list].as_array().into_iter().flatten();
+        let id_of = |one: &Value| one["interactionId"].as_str().filter(|id| !id.is_empty()).map(str::to_owned);
+        // An interaction that moves into a conference may be removed and added in one message.
+        let moved: Vec<String> =
+            listed("interactionsAdded").filter_map(id_of).filter(|id| self.all.contains_key(id)).collect();
+        for (list, is_added) in [("interactionsAdded", true), ("interactionsChanged", false)] {
+            for changed in listed(list) {
+                let Some(id) = id_of(changed) else { continue };
+                if self.all.len() >= INTERACTIONS_MAX && !self.all.contains_key(&id) {
                     continue;
                 }
-                let known = self.all.entry(id.to_owned()).or_default();
+                let parent =
+                    changed["conferenceParentId"].as_str().filter(|parent| !parent.is_empty() && *parent != id);
+                let known = self.all.entry(id).or_default();
+                if is_added || parent.is_some() {
+                    known.parent = parent.map(str::to_owned);
+                }
                 for (name, value) in changed["attributes"].as_object().into_iter().flatten() {
-                    known.insert(name.to_ascii_lowercase(), value.as_str().unwrap_or_default().to_owned());
+                    known.attributes.insert(name.to_ascii_lowercase(), value.as_str().unwrap_or_default().to_owned());
                 }
             }
         }
-        for id in message["interactionsRemoved"].as_array().into_iter().flatten().filter_map(Value::as_str) {
-            self.all.remove(id);
+        for id in listed("interactionsRemoved").filter_map(Value::as_str) {
+            if !moved.iter().any(|moved| moved == id) {
+                self.all.remove(id);
+            }
         }
     }
 
@@ -82,19 +109,23 @@ impl Queue {
     pub fn legs(&self, device: &str) -> Legs {
         let mut groups: BTreeMap<&str, Vec<(&String, &Interaction)>> = BTreeMap::new();
         for (id, interaction) in self.all.iter().filter(|(_, one)| states(one).is_some()) {
-            let conference = Some(text(interaction, "Eic_ConferenceId")).filter(|id| !id.is_empty());
-            groups.entry(conference.unwrap_or(id)).or_default().push((id, interaction));
+            let parent = interaction.parent.as_ref().and_then(|parent| self.all.get_key_value(parent));
+            let (own_id, own) = parent.unwrap_or((id, interaction));
+            let conference = Some(text(own, "Eic_ConferenceId")).filter(|id| !id.is_empty());
+            groups.entry(conference.unwrap_or(own_id)).or_default().push((id, interaction));
         }
-        let named = |mut members: Vec<(&String, &Interaction)>| {
-            members.sort_by_key(|(id, _)| (id.len(), *id));
-            (members[0].0.clone(), leg(device, &members))
+        let named = |mut all: Vec<(&String, &Interaction)>| {
+            all.sort_by_key(|(id, _)| (id.len(), *id));
+            let (children, members): (Vec<_>, Vec<_>) = all.into_iter().partition(|(_, one)| one.parent.is_some());
+            // Without an interaction of its own, the phone has left the conference.
+            Some((members.first()?.0.clone(), leg(device, &members, &children)))
         };
-        groups.into_values().map(named).take(CALLS_MAX).collect()
+        groups.into_values().filter_map(named).take(CALLS_MAX).collect()
     }
 }
 
 fn text<'a>(interaction: &'a Interaction, name: &str) -> &'a str {
-    interaction.get(&name.to_ascii_lowercase()).map_or("", String::as_str)
+    interaction.attributes.get(&name.to_ascii_lowercase()).map_or("", String::as_str)
 }
 
 fn given(interaction: &Interaction, name: &str) -> Option<String> {
@@ -124,16 +155,22 @@ fn states(interaction: &Interaction) -> Option<(LocalState, Option<LocalState>)>
     })
 }
 
-fn leg(device: &str, members: &[(&String, &Interaction)]) -> Leg {
+/// The state of the other party. A child of a conference is that party's own interaction.
+fn party_state(interaction: &Interaction) -> Option<LocalState> {
+    match states(interaction)? {
+        (LocalState::Alerting, _) if interaction.parent.is_some() => Some(LocalState::Alerting),
+        (_, remote) => remote,
+    }
+}
+
+fn leg(device: &str, members: &[(&String, &Interaction)], children: &[(&String, &Interaction)]) -> Leg {
     let (_, first) = members[0];
-    let mut call = Call::new(LocalState::Hold);
-    for (at, (_, member)) in members.iter().enumerate() {
-        let Some((local, remote)) = states(member) else { continue };
-        // Connected to one party of a conference means connected.
-        if at == 0 || local == LocalState::Connected {
-            call.local = local;
-        }
-        if let (Some(state), Some(shown)) = (remote, shown(member))
+    let locals = || members.iter().filter_map(|(_, member)| Some(states(member)?.0));
+    // Connected to one party of a conference means connected.
+    let local = locals().find(|local| *local == LocalState::Connected).or_else(|| locals().next());
+    let mut call = Call::new(local.unwrap_or(LocalState::Hold));
+    for (_, party) in if children.is_empty() { members } else { children } {
+        if let (Some(state), Some(shown)) = (party_state(party), shown(party))
             && call.parties.len() < PARTIES_MAX
             && shown != device
         {
@@ -147,6 +184,7 @@ fn leg(device: &str, members: &[(&String, &Interaction)]) -> Leg {
     Leg {
         call,
         members: members.iter().map(|(id, _)| (*id).clone()).collect(),
+        children: children.iter().map(|(id, _)| (*id).clone()).collect(),
         conference: given(first, "Eic_ConferenceId"),
         consults_for: given(first, "Eic_ConsultingCallId"),
         intent: given(first, INTENT),
@@ -234,6 +272,26 @@ mod tests {
         let leg = &legs["999"];
         assert_eq!((legs.len(), &leg.members[..]), (1, &["999".to_owned(), "1010".to_owned()][..]));
         assert_eq!(leg.call.parties.keys().collect::<Vec<_>>(), ["5102", "5103"]);
+    }
+
+    #[test]
+    fn the_children_of_a_conference_are_its_other_parties() {
+        let one = |id: &str, state: &str, remote: &str, parent: &str| {
+            let attributes = json!({"Eic_State": state, "Eic_RemoteAddress": remote, "Eic_ConferenceId": "7"});
+            json!({"interactionId": id, "attributes": attributes, "conferenceParentId": parent})
+        };
+        // The parent is named by its own id, or by that of the conference.
+        for parent in ["1003", "7"] {
+            let mut queue = Queue::default();
+            queue.apply(&added("1001", &json!({"Eic_State": "H", "Eic_RemoteAddress": "5102"})));
+            let all = [one("1001", "C", "5102", parent), one("1002", "A", "5103", parent), one("1003", "H", "9", "")];
+            queue.apply(&json!({"isDelta": true, "interactionsRemoved": ["1001"], "interactionsAdded": all}));
+            let parties = vec![("5102".into(), LocalState::Connected), ("5103".into(), LocalState::Alerting)];
+            assert_eq!(call(&queue, "1003"), (LocalState::Hold, parties));
+            assert_eq!(queue.legs("5101")["1003"].members, ["1003"]);
+            queue.apply(&json!({"isDelta": true, "interactionsRemoved": ["1003"]}));
+            assert!(queue.legs("5101").is_empty(), "the others talk on");
+        }
     }
 
     #[test]

@@ -3,12 +3,16 @@
 use serde_json::Value;
 
 use crate::csta::Failure;
+use crate::machine::link::is_about_password;
 
 /// The licence that a user or the station must have.
 pub const CLIENT_LICENCE: &str = "I3_ACCESS_CLIENT";
 
 /// `errorId` of a station that does not exist.
 const NO_SUCH_STATION: &str = "-2147221496";
+
+/// Longest text of the contact centre that is passed on, in characters.
+const MESSAGE_CHARS_MAX: usize = 256;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Refusal {
@@ -57,7 +61,7 @@ impl Refusal {
             }
             Self::LogInRefused => {
                 "Cs_LogInRefused: the contact centre does not accept a user's account; correct user and password in \
-                 accounts_file"
+                 accounts_file, or correct the account and run `lyncpin ctl reload`"
             }
             Self::StationNotFound => {
                 "Cs_StationNotFound: the contact centre has no station of this name; write its name into the column \
@@ -76,7 +80,8 @@ impl Refusal {
                  accounts_file"
             }
             Self::UserOnAnotherStation => {
-                "Cs_UserOnAnotherStation: a user is logged on to another station; log the user off there"
+                "Cs_UserOnAnotherStation: a user is logged on to another station, or was logged off; log the user \
+                 off there, or let them sign in again"
             }
         }
     }
@@ -107,4 +112,20 @@ impl Refusal {
             _ => Some(Self::NoClientLicense),
         }
     }
+}
+
+/// Whether the answer to a log-in rejects user or password: wrong, expired or locked.
+pub fn is_about_account(status: u16, body: &Value) -> bool {
+    let is_named = ["errorId", "message"].iter().filter_map(|member| body[member].as_str()).any(is_about_password);
+    status == 401 || (400..500).contains(&status) && is_named
+}
+
+/// The contact centre's own words in a refusal, or else its status.
+pub fn message_of(status: u16, body: &Value) -> String {
+    words(&body["message"]).unwrap_or_else(|| format!("answers {status}"))
+}
+
+/// A text of the contact centre, cut to a length for logs.
+pub fn words(text: &Value) -> Option<String> {
+    text.as_str().filter(|text| !text.is_empty()).map(|text| text.chars().take(MESSAGE_CHARS_MAX).collect())
 }

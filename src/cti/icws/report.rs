@@ -33,7 +33,7 @@ pub fn events(device: &str, before: &Legs, after: &mut Legs, endings: &mut Endin
     let mut report = Report { device, reported: calls(before), events: Vec::new() };
     let gone: Vec<(&String, &Leg)> = before.iter().filter(|(id, _)| !after.contains_key(*id)).collect();
     for (id, leg) in gone {
-        match (endings.remove(id), after.iter().find(|(_, now)| now.members.contains(id))) {
+        match (endings.remove(id), after.iter().find(|(_, now)| now.interactions().any(|one| one == id))) {
             (Some(ending), _) => report.left(id, leg, before, &ending),
             (None, Some((into, now))) => report.conferenced(id, leg, into, now),
             (None, None) => {}
@@ -160,7 +160,12 @@ impl Report<'_> {
         let (Some(was), None, Some(is), None) = (ends.0.next(), ends.0.next(), ends.1.next(), ends.1.next()) else {
             return;
         };
-        if was == is || !is_up(old) || !is_up(new) || old.call.parties.get(was) == Some(&LocalState::Alerting) {
+        if new.conference.is_some()
+            || was == is
+            || !is_up(old)
+            || !is_up(new)
+            || old.call.parties.get(was) == Some(&LocalState::Alerting)
+        {
             return;
         }
         self.report(EventBody::Transferred {

@@ -58,15 +58,28 @@ impl Servers {
         }
     }
 
-    /// The next server to try. `Err`: none is left, and what each has answered.
-    pub fn next(&mut self, why: &str) -> Result<&str, String> {
-        self.refusals.push(format!("{}: {why}", self.current()));
+    /// Turns to the next server. Returns false if all have been tried.
+    pub fn turn(&mut self) -> bool {
         if self.tried >= self.hosts.len() {
-            return Err(self.refusals.join("; "));
+            return false;
         }
         self.tried += 1;
         self.at = (self.at + 1) % self.hosts.len();
-        Ok(self.current())
+        true
+    }
+
+    /// This server has accepted the log-in.
+    pub fn choose(&mut self, host: &str) {
+        self.at = self.hosts.iter().position(|known| known == host).unwrap_or(self.at);
+    }
+
+    pub fn refused(&mut self, host: &str, why: &str) {
+        self.refusals.push(format!("{host}: {why}"));
+    }
+
+    /// What each server has answered.
+    pub fn refusals(&self) -> String {
+        self.refusals.join("; ")
     }
 }
 
@@ -80,9 +93,8 @@ mod tests {
     fn each_server_is_tried_once_and_the_answers_name_more() {
         let mut servers = Servers::new("ic1");
         servers.learn(&json!({"alternateHostList": ["IC1", "ic2", "http://x/", ""]}), false);
-        assert_eq!(servers.next("not active"), Ok("ic2"));
-        let why = "ic1: not active; ic2: connection refused".to_owned();
-        assert_eq!(servers.next("connection refused"), Err(why));
+        assert_eq!((servers.turn(), servers.current()), (true, "ic2"));
+        assert!(!servers.turn());
     }
 
     #[test]

@@ -4,12 +4,12 @@ use std::sync::Arc;
 
 use serde_json::{Value, json};
 
-use super::login::is_about_account;
 use super::phone::{Phone, Stage};
-use super::queue::ATTRIBUTES;
-use super::refusal::{CLIENT_LICENCE, Refusal};
-use super::wire::{Arrival, Method, What, segment};
-use super::{IcwsDriver, Output, Purpose, Received, WATCH_AFTER_MS};
+use super::refusal::{CLIENT_LICENCE, Refusal, is_about_account, words};
+use super::station::Station;
+use super::watch::subscription;
+use super::wire::{Arrival, Method, What};
+use super::{IcwsDriver, Output, Purpose, Received, is_down, kind};
 use crate::csta::{Failure, Outcome};
 use crate::id::Moment;
 use crate::machine::link::Ticket;
@@ -17,13 +17,11 @@ use crate::machine::link::Ticket;
 /// Limit of monitored phones.
 const PHONES_MAX: usize = 20_000;
 /// Interval of a request in each user's session. Without requests the contact centre ends it.
-const KEEP_ALIVE_MS: u64 = 20_000;
+pub const KEEP_ALIVE_MS: u64 = 20_000;
 /// How long a user stays logged in without a monitor. A session that restarts monitors the phone again at once.
 const LEAVE_AFTER_MS: u64 = 5_000;
 /// Pause before a refused user is logged in again while their phone is still monitored.
 const RETRY_MS: u64 = 30_000;
-/// `supportedMediaTypes`: calls.
-const CALLS: [u8; 1] = [1];
 
 impl IcwsDriver {
     pub(super) fn monitor_start(&mut self, ticket: Ticket, device: &str, now: Moment, outputs: &mut Vec<Output>) {
@@ -41,6 +39,7 @@ impl IcwsDriver {
                 let bytes = self.log_in(&name, now);
                 outputs.push(Output::WriteFor { ticket, bytes });
             }
+            Stage::Unwatched => outputs.extend(self.watch_queue(&name)),
             _ => {}
         }
     }
@@ -59,7 +58,7 @@ impl IcwsDriver {
         Outcome::MonitorStop
     }
 
-    fn schedule(&mut self, device: &Arc<str>, at: Moment) {
+    pub(super) fn schedule(&mut self, device: &Arc<str>, at: Moment) {
         let Some(phone) = self.phones.get_mut(device) else { return };
         self.due.remove(&(phone.due, device.clone()));
         phone.due = at;
@@ -90,7 +89,14 @@ impl IcwsDriver {
     }
 
     /// The next step of a log-in. It belongs to the service that waits for it, if there is one.
-    fn step(&mut self, device: &Arc<str>, stage: Stage, method: Method, path: &str, body: Value) -> Option<Output> {
+    pub(super) fn step(
+        &mut self,
+        device: &Arc<str>,
+        stage: Stage,
+        method: Method,
+        path: &str,
+        body: Value,
+    ) -> Option<Output> {
         let phone = self.phones.get_mut(device)?;
         phone.stage = stage;
         let ticket = phone.waiting.first().copied();
@@ -115,31 +121,29 @@ impl IcwsDriver {
         match (stage, arrival) {
             (Stage::LoggingIn, Arrival::LoggedIn { body, station, remote_number }) => {
                 body["userID"].as_str().unwrap_or_default().clone_into(&mut phone.user);
-                let settings = match &remote_number {
-                    Some(number) => json!({
-                        "__type": "urn:inin.com:connection:remoteNumberSettings",
-                        "supportedMediaTypes": CALLS,
-                        "readyForInteractions": true,
-                        "remoteNumber": number,
-                        "persistentConnection": false,
-                    }),
-                    None => json!({
-                        "__type": "urn:inin.com:connection:workstationSettings",
-                        "supportedMediaTypes": CALLS,
-                        "readyForInteractions": true,
-                        "workstation": station.as_deref().unwrap_or(device),
-                    }),
-                };
+                phone.station = Station::new(station.as_deref().unwrap_or(device), remote_number);
+                let path = phone.status_path();
+                outputs.extend(self.step(device, Stage::CheckingStations, Method::Get, &path, Value::Null));
+            }
+            // Without the right to read the status, only the licence shows another station.
+            (Stage::CheckingStations, Arrival::Answer { status: 200..300 | 403 | 404, body }) => {
+                if phone.station.is_user_elsewhere(&body) {
+                    return self.refused(device, Some(Refusal::UserOnAnotherStation), now, outputs);
+                }
+                let settings = phone.station.settings();
                 outputs.extend(self.step(device, Stage::TakingStation, Method::Put, "/connection/station", settings));
             }
             (Stage::LoggingIn, Arrival::NoAccount) => {
                 self.refused(device, Some(Refusal::AccountNotFound), now, outputs)
             }
             (Stage::LoggingIn, Arrival::Answer { status, body }) => {
-                let is_account = status < 500 && (status == 401 || is_about_account(&body));
+                let is_account = is_about_account(status, &body);
+                if let Some(why) = words(&body["message"]).filter(|why| is_account || phone.is_news(why)) {
+                    self.warnings.push(format!("the user of phone {device} cannot log in: {why}"));
+                }
                 self.refused(device, is_account.then_some(Refusal::LogInRefused), now, outputs);
             }
-            (Stage::TakingStation, Arrival::Answer { status, body }) => {
+            (Stage::TakingStation, Arrival::Answer { status: status @ (..=400 | 402..=499), body }) => {
                 phone.station_refused = Refusal::of_station(status, &body);
                 if phone.station_refused == Some(Refusal::StationNotFound) {
                     return self.refused(device, Some(Refusal::StationNotFound), now, outputs);
@@ -148,19 +152,18 @@ impl IcwsDriver {
                 let licences = json!({"licenseList": [CLIENT_LICENCE]});
                 outputs.extend(self.step(device, Stage::TakingLicence, Method::Post, "/licenses", licences));
             }
-            (Stage::TakingLicence, Arrival::Answer { status, body }) => {
+            (Stage::TakingLicence, Arrival::Answer { status: status @ (..=400 | 402..=499), body }) => {
                 if let Some(refusal) = Refusal::of_licence(status, &body).or(phone.station_refused) {
                     return self.refused(device, Some(refusal), now, outputs);
                 }
-                let (path, queue) = subscription(device, &phone.user);
-                let stage = Stage::Subscribing { is_granted: false };
-                outputs.extend(self.step(device, stage, Method::Put, &path, queue));
-                self.watch_at.get_or_insert(now.after_ms(WATCH_AFTER_MS));
+                outputs.extend(self.watch_queue(device));
+                self.watch_users_soon(now);
             }
             (Stage::Subscribing { .. }, Arrival::Answer { status: 200..300, .. }) => {
                 phone.stage = Stage::Subscribing { is_granted: true };
                 self.has_calls(device, now, outputs);
             }
+            (Stage::Subscribing { .. }, refused) => self.queue_watched(device, &refused, now, outputs),
             // The contact centre or the network has a fault, not the user.
             _ => self.refused(device, None, now, outputs),
         }
@@ -169,8 +172,9 @@ impl IcwsDriver {
     /// The phone's calls are known: the user is logged in as soon as the subscription is granted, too.
     pub(super) fn has_calls(&mut self, device: &Arc<str>, now: Moment, outputs: &mut Vec<Output>) {
         let Some(phone) = self.phones.get_mut(device) else { return };
-        if phone.stage == (Stage::Subscribing { is_granted: true }) && phone.queue.is_known {
+        if phone.stage == (Stage::Subscribing { is_granted: true }) && phone.queue.is_current {
             phone.stage = Stage::In;
+            phone.last_trouble.clear();
             phone.is_in_service(device, true, outputs);
             self.schedule(device, now.after_ms(KEEP_ALIVE_MS));
             self.grant(device, outputs);
@@ -182,30 +186,41 @@ impl IcwsDriver {
     }
 
     /// The log-in has failed. `None`: not because of the user.
-    fn refused(&mut self, device: &Arc<str>, refusal: Option<Refusal>, now: Moment, outputs: &mut Vec<Output>) {
+    pub(super) fn refused(
+        &mut self,
+        device: &Arc<str>,
+        refusal: Option<Refusal>,
+        now: Moment,
+        outputs: &mut Vec<Output>,
+    ) {
         outputs.push(self.end_session(device));
         let Some(phone) = self.phones.get_mut(device) else { return };
-        phone.stage = Stage::Out;
+        let advice = refusal.map(Refusal::advice).filter(|advice| phone.is_news(advice));
         let failure = refusal.map_or_else(Failure::resource_out_of_service, Refusal::failure);
-        let services = std::mem::take(&mut phone.services).into_iter().map(|(ticket, _)| ticket);
-        for ticket in std::mem::take(&mut phone.waiting).into_iter().chain(services) {
-            outputs.push(Output::Received(Received::Answer { ticket, outcome: Outcome::Failed(failure.clone()) }));
-        }
-        outputs.extend(refusal.map(|refusal| Output::Advise(refusal.advice())));
-        phone.is_in_service(device, false, outputs);
+        phone.leave_service(device, Stage::Out, &failure, outputs);
+        outputs.extend(advice.map(Output::Advise));
         self.schedule(device, now.after_ms(RETRY_MS));
     }
 
-    /// The contact centre has ended the user's session.
-    pub(super) fn session_lost(&mut self, device: &Arc<str>, now: Moment, outputs: &mut Vec<Output>) {
-        if self.phones.get(device).is_some_and(|phone| phone.stage == Stage::In) {
-            outputs.push(Output::Write(self.log_in(device, now)));
-        }
+    /// Requests the messages of the user's session.
+    pub(super) fn keep_alive(&mut self, device: &Arc<str>) -> Output {
+        let purpose = Purpose::KeepAlive(device.clone());
+        Output::Write(self.resource(device, purpose, Method::Get, "/messaging/messages", Value::Null))
     }
 
+    /// A session that has ended is opened again, unless the contact centre does not want that.
     pub(super) fn kept_alive(&mut self, device: &Arc<str>, arrival: &Arrival, now: Moment, outputs: &mut Vec<Output>) {
-        if matches!(arrival, Arrival::Answer { status: 401 | 410, .. }) {
-            self.session_lost(device, now, outputs);
+        let Some(phone) = self.phones.get_mut(device).filter(|phone| phone.stage != Stage::Out) else { return };
+        let Arrival::Answer { status, body } = arrival else { return };
+        let is_end = |one: &&Value| kind(one) == "connectionStateChangeMessage" && is_down(&one["newConnectionState"]);
+        let end = body.as_array().into_iter().flatten().find(is_end);
+        if let Some(end) = end.filter(|end| end["shouldReconnect"] == false) {
+            phone.station.logged_off();
+            let reason = words(&end["reason"]).unwrap_or_else(|| "no reason given".to_owned());
+            self.warnings.push(format!("the user of phone {device} was logged off, and stays so: {reason}"));
+            self.refused(device, Some(Refusal::UserOnAnotherStation), now, outputs);
+        } else if (end.is_some() || matches!(status, 401 | 404 | 410)) && phone.stage.is_logged_on() {
+            outputs.push(Output::Write(self.log_in(device, now)));
         }
     }
 
@@ -218,12 +233,15 @@ impl IcwsDriver {
                 outputs.push(self.log_out(device));
                 self.phones.remove(device);
             }
+            Stage::Out if phone.station.is_user_away() => self.schedule(device, now.after_ms(RETRY_MS)),
             Stage::Out => outputs.push(Output::Write(self.log_in(device, now))),
             stage => {
-                if stage == Stage::In {
-                    let purpose = Purpose::KeepAlive(device.clone());
-                    let path = "/messaging/messages";
-                    outputs.push(Output::Write(self.resource(device, purpose, Method::Get, path, Value::Null)));
+                if stage.is_logged_on() {
+                    outputs.push(self.keep_alive(device));
+                }
+                // The subscription has ended, or its list of calls has not arrived.
+                if matches!(stage, Stage::Unwatched | Stage::Subscribing { is_granted: true }) {
+                    outputs.extend(self.watch_queue(device));
                 }
                 self.schedule(device, now.after_ms(KEEP_ALIVE_MS));
             }
@@ -241,28 +259,4 @@ impl IcwsDriver {
         bytes.extend(self.resource(device, Purpose::Aside, Method::Delete, "/connection", Value::Null));
         Output::Write(bytes)
     }
-
-    /// Requests all calls and statuses again, because messages may be missing.
-    pub(super) fn subscribe_again(&mut self, outputs: &mut Vec<Output>) {
-        let watched: Vec<(String, Value)> = self
-            .phones
-            .iter()
-            .filter(|(_, phone)| matches!(phone.stage, Stage::In | Stage::Subscribing { .. }))
-            .map(|(device, phone)| subscription(device, &phone.user))
-            .collect();
-        for (path, queue) in watched {
-            outputs.push(Output::Write(self.resource("", Purpose::Aside, Method::Put, &path, queue)));
-        }
-        outputs.push(self.watch_users());
-    }
-}
-
-/// The subscription to a user's calls, named after the phone. Its first message lists all of them.
-fn subscription(device: &str, user: &str) -> (String, Value) {
-    let queue = json!({
-        "queueIds": [{"queueType": 1, "queueName": user}],
-        "attributeNames": ATTRIBUTES,
-        "rightsFilter": "view",
-    });
-    (format!("/messaging/subscriptions/queues/{}", segment(device)), queue)
 }

@@ -15,11 +15,23 @@ const USUAL: [&str; 3] = ["Available", "Do Not disturb", "Available, Forward"];
 pub struct UserStatus {
     pub id: String,
     pub forward_number: String,
+    /// The id of the status before this one.
+    before: String,
+}
+
+/// What a client switches on and off.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Setting {
+    Forwarding,
+    DoNotDisturb,
 }
 
 impl UserStatus {
     /// Applies the members that a message has. Missing ones have not changed.
     pub fn apply(&mut self, message: &Value) {
+        if message["statusId"].as_str().is_some_and(|id| id != self.id) {
+            self.before.clone_from(&self.id);
+        }
         for (member, value) in [("statusId", &mut self.id), ("forwardNumber", &mut self.forward_number)] {
             if let Some(text) = message[member].as_str() {
                 text.clone_into(value);
@@ -69,10 +81,6 @@ impl Statuses {
         meant().find(is_usual).or_else(|| meant().next()).map(|status| status.id.as_str())
     }
 
-    fn free(&self) -> Option<&str> {
-        self.of(|status| !status.is_do_not_disturb && !status.is_forward)
-    }
-
     fn is(&self, user: &UserStatus, is_meant: impl Fn(&Status) -> bool) -> bool {
         self.0.iter().any(|status| status.id.eq_ignore_ascii_case(&user.id) && is_meant(status))
     }
@@ -94,16 +102,27 @@ impl Statuses {
     }
 
     /// The body that sets the status. `None`: this contact centre has no such status.
-    pub fn do_not_disturb(&self, on: bool) -> Option<Value> {
-        let wanted = if on { self.of(|status| status.is_do_not_disturb && !status.is_forward) } else { self.free() };
-        wanted.map(|id| json!({"statusId": id}))
+    pub fn do_not_disturb(&self) -> Option<Value> {
+        self.of(|status| status.is_do_not_disturb && !status.is_forward).map(|id| json!({"statusId": id}))
     }
 
-    /// The same for forwarding; `None`: switches it off.
-    pub fn forward(&self, to: Option<&str>) -> Option<Value> {
-        match to {
-            Some(to) => self.of(|status| status.is_forward).map(|id| json!({"statusId": id, "forwardNumber": to})),
-            None => self.free().map(|id| json!({"statusId": id})),
+    /// The same for forwarding.
+    pub fn forward(&self, to: &str) -> Option<Value> {
+        self.of(|status| status.is_forward).map(|id| json!({"statusId": id, "forwardNumber": to}))
+    }
+
+    /// The same for a status with neither. It is the user's former one if possible: that may be one without calls
+    /// of a queue.
+    pub fn free(&self, user: &UserStatus) -> Option<Value> {
+        let is_free = |status: &Status| !status.is_do_not_disturb && !status.is_forward;
+        let former = self.of(|status| is_free(status) && status.id.eq_ignore_ascii_case(&user.before));
+        former.or_else(|| self.of(is_free)).map(|id| json!({"statusId": id}))
+    }
+
+    pub fn is_on(&self, setting: Setting, user: &UserStatus) -> bool {
+        match setting {
+            Setting::Forwarding => self.is(user, |status| status.is_forward),
+            Setting::DoNotDisturb => self.is_do_not_disturb(user),
         }
     }
 
@@ -118,10 +137,10 @@ impl Statuses {
             "singleStepConference getMessageWaitingIndicator setMessageWaitingIndicator messageWaiting systemRegister",
             "systemStatus bridged callInformation digitsDialed digitsGenerated failed netwReached offered queued",
         ];
-        if self.do_not_disturb(true).is_none() {
+        if self.do_not_disturb().is_none() {
             missing.push("setDoNotDisturb getDoNotDisturb doNotDisturb");
         }
-        if self.forward(Some("")).is_none() {
+        if self.forward("").is_none() {
             missing.push("setForwarding getForwarding forwarding");
         }
         Features::standard().without(&missing.join(" "))

@@ -1,5 +1,7 @@
 //! The driver's requests and outputs, without a contact centre.
 
+mod login;
+mod sessions;
 mod set_status;
 
 use serde_json::{Value, json};
@@ -8,7 +10,6 @@ use super::wire::written;
 use super::*;
 use crate::csta::LocalState;
 use crate::cti::centre::{CentreAccount, CentreReport};
-use crate::machine::link::LoginRefusal;
 use crate::machine::phone_book::NamedPhone;
 use crate::machine::presence::CentreStatus;
 
@@ -105,7 +106,6 @@ impl Talk {
             "ic1",
             json!({"features": [{"featureId": "messaging", "version": 2}], "alternateHostList": ["ic2"]}),
         );
-        talk.answer("", "Put /messaging/subscriptions/connection", 200, Value::Null);
         let statuses = json!({"statusMessageList": [
             {"statusId": "Available", "isSelectableStatus": true},
             {"statusId": "At Lunch", "isDoNotDisturbStatus": true, "isSelectableStatus": true},
@@ -139,6 +139,7 @@ impl Talk {
     /// Steps of the user's log-in up to the subscription, with this answer to the request for the licence.
     fn steps(&mut self, licence: Value) -> Vec<Output> {
         self.logged_in("5101", "ic1", json!({"userID": "ann"}));
+        self.answer("5101", "GET /status/user-statuses/ann", 200, json!({"stations": []}));
         self.answer("5101", "Put /connection/station", 200, Value::Null);
         self.answer("5101", "Post /licenses", 200, json!({"licenseOperationResultList": [licence]}))
     }
@@ -175,34 +176,6 @@ fn at(call: &str) -> ConnectionId {
     ConnectionId::new(call, "5101")
 }
 
-#[test]
-fn the_log_in_finds_the_active_server() {
-    let mut talk = Talk::new();
-    let passive = json!({"errorId": "error.server.notAcceptingConnections", "alternateHostList": ["ic2", "ic3"]});
-    assert_eq!(talk.answer("", "LogIn ic1", 503, passive), []);
-    // This one does not answer, and its late answer changes nothing.
-    let (late, _) = talk.next("", "LogIn ic2");
-    assert_eq!(talk.tick(), []);
-    talk.reply(late, Arrival::LoggedIn { body: Value::Null, station: None, remote_number: None });
-    let (id, _) = talk.next("", "LogIn ic3");
-    let outputs = talk.reply(id, Arrival::Failed { why: "connection refused".into() });
-    let [Output::Received(Received::LoginRefused(refusal))] = &outputs[..] else { panic!("{outputs:?}") };
-    let message = "no server accepts the log-in: ic1: answers 503; ic2: no answer; ic3: connection refused";
-    assert_eq!((refusal.to_string().as_str(), talk.asked.len()), (message, 0));
-}
-
-#[test]
-fn a_wrong_password_is_a_refused_log_in() {
-    let refused = json!({"errorId": "error.request.connection.authenticationFailure", "message": "failed"});
-    let outputs = Talk::new().answer("", "LogIn ic1", 400, refused);
-    assert_eq!(outputs, [Output::Received(Received::LoginRefused(LoginRefusal::InvalidApplicationInfo))]);
-    let outputs = Talk::new().answer("", "LogIn ic1", 403, json!({"message": "no licence for ICWS"}));
-    assert_eq!(
-        outputs,
-        [Output::Received(Received::LoginRefused(LoginRefusal::Application("no licence for ICWS".into())))]
-    );
-}
-
 /// A proxy in front of a contact centre that is gone may answer with a page of its own.
 #[test]
 fn the_page_of_a_proxy_is_no_heartbeat() {
@@ -235,7 +208,6 @@ fn after_a_lost_session_the_backup_is_asked_first() {
 fn a_server_that_does_not_stream_is_polled() {
     let mut talk = Talk::new();
     talk.logged_in("", "ic1", json!({"features": []}));
-    talk.answer("", "Put /messaging/subscriptions/connection", 200, Value::Null);
     assert_eq!(talk.answer("", "GET /status/status-messages", 404, Value::Null), [GRANTED]);
     talk.tick();
     assert_eq!(talk.answer("", "GET /messaging/messages", 200, json!([])), []);
@@ -440,7 +412,6 @@ fn all_accounts_are_followed_and_their_status_can_be_set() {
     talk.asked.clear();
     talk.log_in();
     talk.logged_in("", "ic2", json!({"features": []}));
-    talk.next("", "Put /messaging/subscriptions/connection");
     talk.next("", "GET /status/status-messages");
     let (id, _) = talk.next("", "Accounts");
     assert_eq!(talk.reply(id, accounts()), []);

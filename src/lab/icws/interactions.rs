@@ -13,9 +13,11 @@ pub type Attributes = BTreeMap<String, String>;
 #[derive(Clone, Debug, PartialEq)]
 pub struct Interaction {
     pub id: String,
-    /// The call in the PBX, and the other party if there are several.
+    /// The call in the PBX.
     pub call: u64,
+    /// If it is another party of a conference: that party, and the id of the user's own interaction.
     pub far: Option<String>,
+    pub parent: Option<String>,
     pub state: LocalState,
     pub attributes: Attributes,
 }
@@ -25,7 +27,7 @@ pub struct Interaction {
 pub struct Interactions {
     /// An interaction keeps its id when its party moves to another call.
     ids: BTreeMap<(u64, String), String>,
-    /// Who has made a conference: only that user sees an interaction for each party.
+    /// The user who has made each conference.
     makers: BTreeMap<u64, String>,
     /// Attributes set by applications, by call and user.
     set: BTreeMap<(u64, String), Attributes>,
@@ -47,7 +49,9 @@ impl Interactions {
         }
     }
 
-    pub fn has_made_conference(&mut self, call: u64, user: &str) {
+    /// The user's former interactions are those of the other parties now, so the user gets a new one.
+    pub fn has_made_conference(&mut self, call: u64, user: &str, own: Option<&str>) {
+        self.ids.insert((call, user.to_owned()), own.map_or_else(|| format!("8{call}"), str::to_owned));
         self.makers.insert(call, user.to_owned());
     }
 
@@ -65,16 +69,23 @@ impl Interactions {
     fn of_call(&self, call: &Call, device: &str) -> Vec<Interaction> {
         let Some(own) = call.find(device) else { return Vec::new() };
         let others: Vec<&Connection> = call.others(device).collect();
-        if self.makers.get(&call.id).is_some_and(|maker| maker == device) && others.len() > 1 {
-            let member = |other: &&Connection| {
-                let mut one = self.one(call, own, Some(other), self.id(call.id, &other.party.name));
-                one.far = Some(other.party.name.to_string());
-                one.attributes.insert("Eic_ConferenceId".into(), format!("9{}", call.id));
-                one
-            };
-            return others.iter().map(member).collect();
+        let id = self.id(call.id, device);
+        let Some(maker) = self.makers.get(&call.id) else {
+            return vec![self.one(call, own, others.first().copied(), id)];
+        };
+        // Each party of a conference sees its own interaction, and those of the others as its children.
+        let child = |other: &&Connection| {
+            let name = &other.party.name;
+            let child = if maker == device { self.id(call.id, name) } else { format!("7{name}") };
+            let one = self.one(call, &Connection { state: other.state, ..own.clone() }, Some(other), child);
+            Interaction { far: Some(name.to_string()), parent: Some(id.clone()), ..one }
+        };
+        let mut all: Vec<Interaction> = others.iter().map(child).collect();
+        all.push(self.one(call, own, None, id));
+        for one in &mut all {
+            one.attributes.insert("Eic_ConferenceId".into(), format!("9{}", call.id));
         }
-        vec![self.one(call, own, others.first().copied(), self.id(call.id, device))]
+        all
     }
 
     fn one(&self, call: &Call, own: &Connection, other: Option<&Connection>, id: String) -> Interaction {
@@ -102,6 +113,6 @@ impl Interactions {
         ] {
             attributes.insert(name.to_owned(), value.to_owned());
         }
-        Interaction { id, call: call.id, far: None, state: own.state, attributes }
+        Interaction { id, call: call.id, far: None, parent: None, state: own.state, attributes }
     }
 }

@@ -1,7 +1,8 @@
 //! A contact centre for tests: the simulated PBX, as Genesys PureConnect's web services (ICWS) show it.
 //!
 //! It is strict: a request without session, token or cookie is refused, and so is one for an unknown interaction, in
-//! a wrong state, or for another user's call. Calls and phones are those of [`pbx`](super::pbx).
+//! a wrong state, or for another user's call. A user has one station, and five wrong passwords lock an account.
+//! Calls and phones are those of [`pbx`](super::pbx).
 //!
 //! Each phone has a user and a station, both named after its extension. Any other name is an application.
 
@@ -10,10 +11,11 @@ mod requests;
 mod routes;
 mod server;
 mod sessions;
+mod site;
 mod statuses;
 mod users;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
@@ -57,6 +59,14 @@ struct State {
     statuses: BTreeMap<String, UserStatus>,
     /// How often applications have set each user's status.
     sets: BTreeMap<String, u64>,
+    /// Wrong passwords of each account since its last log-in.
+    failures: BTreeMap<String, u32>,
+    /// Time between the opening of a session and the answer to its log-in.
+    login_delay: Duration,
+    /// The `state` of subscriptions to these users' queues, if it is not normal.
+    queue_faults: BTreeMap<String, u64>,
+    /// The kinds of requests that ICWS does not have.
+    complaints: BTreeSet<&'static str>,
 }
 
 impl Centre {
@@ -140,9 +150,11 @@ impl Centre {
 
     fn refresh(&self) {
         let mut state = self.state();
-        let State { sessions, interactions, statuses, .. } = &mut *state;
+        let stations = state.stations();
+        let State { sessions, interactions, statuses, queue_faults, .. } = &mut *state;
         for session in sessions.values_mut() {
-            session.refresh(&self.0.pbx, interactions, statuses);
+            session.refresh_queues(&self.0.pbx, interactions, queue_faults);
+            session.refresh_statuses(&self.0.pbx, statuses, &stations);
         }
     }
 }

@@ -2,7 +2,7 @@
 
 use std::net::SocketAddr;
 
-use hyper::header::{ACCEPT_LANGUAGE, COOKIE, HeaderMap};
+use hyper::header::{ACCEPT_LANGUAGE, CONTENT_LENGTH, COOKIE, HOST, HeaderMap};
 use hyper::{Method, Uri};
 use serde_json::{Value, json};
 use tokio::time::Instant;
@@ -14,6 +14,8 @@ use crate::csta::Service;
 const LICENCE_AVAILABLE: u64 = 2;
 const LICENCE_NOT_ASSIGNED: u64 = 3;
 const STATION_IN_USE_BY_ANOTHER_USER: u64 = 7;
+/// Wrong passwords after which an account is locked.
+const FAILURES_MAX: u32 = 5;
 /// A user with this in their name has no client licence.
 pub const WITHOUT_LICENCE: &str = "unlicensed";
 
@@ -89,6 +91,7 @@ pub fn not_found() -> Answer {
 
 impl Centre {
     pub fn answer(&self, asked: &Asked) -> Answered {
+        self.check_form(asked)?;
         if asked.uri.path() == "/icws/connection" {
             return self.log_in(asked);
         }
@@ -103,6 +106,10 @@ impl Centre {
         session.last_request = Instant::now();
         let segments = asked.segments();
         let path: Vec<&str> = segments.iter().map(String::as_str).collect();
+        if session.is_ended {
+            let last = (path == ["messaging", "messages"]).then(|| state.sessions.remove(&id)).flatten();
+            return last.map(|last| Answer::new(200, Vec::from(last.messages).into())).ok_or_else(gone);
+        }
         let answered = match (asked.method.as_str(), &path[..]) {
             ("GET", ["connection"]) => Ok(Answer::new(200, json!({"connectionState": 1}))),
             ("DELETE", ["connection"]) => {
@@ -115,7 +122,6 @@ impl Centre {
                 let messages: Vec<Value> = session.messages.drain(..).collect();
                 Ok(Answer::new(200, messages.into()))
             }
-            ("PUT", ["messaging", "subscriptions", "connection"]) => done(),
             (method, ["messaging", "subscriptions", "queues", name]) => subscribe(session, method, name, asked),
             ("PUT", ["messaging", "subscriptions", "status", "user-statuses"]) => {
                 let users = asked.body["userIds"].as_array().into_iter().flatten().filter_map(Value::as_str);
@@ -128,13 +134,32 @@ impl Centre {
             ("POST", ["interactions", rest @ ..]) | ("PUT", ["interactions", rest @ ..]) => {
                 self.interaction(&mut state, &id, rest, asked)
             }
-            _ => Err(not_found()),
+            _ => {
+                state.complaints.insert("a resource that does not exist");
+                Err(not_found())
+            }
         };
         drop(state);
         if asked.method != Method::GET {
             self.refresh();
         }
         answered
+    }
+
+    /// The rules of HTTP that a proxy such as IIS applies, and members that the SDK does not have.
+    fn check_form(&self, asked: &Asked) -> Result<(), Answer> {
+        let complaints = &mut self.state().complaints;
+        if asked.header(HOST.as_str()).rsplit(':').next().is_none_or(|port| port.parse::<u16>().is_err()) {
+            complaints.insert("Host without the port");
+        }
+        if asked.body.get("rightsFilter").is_some() {
+            complaints.insert("a member that does not exist");
+        }
+        if [Method::POST, Method::PUT].contains(&asked.method) && !asked.headers.contains_key(CONTENT_LENGTH) {
+            complaints.insert("no Content-Length");
+            return Err(Answer::new(411, Value::Null));
+        }
+        Ok(())
     }
 
     fn log_in(&self, asked: &Asked) -> Answered {
@@ -163,13 +188,16 @@ impl Centre {
             Some((known, secret)) => secret == password && (is_agent || known == user),
             None => true,
         };
-        if !is_known {
+        let failures = state.failures.entry(user.to_owned()).or_default();
+        if !is_known || *failures >= FAILURES_MAX {
+            *failures += 1;
             return Err(Answer::refused(
                 400,
                 "error.request.connection.authenticationFailure",
                 "The authentication process failed.",
             ));
         }
+        *failures = 0;
         state.last_id += 1;
         let id = state.last_id;
         let session = Session::new(asked.server, user, id);
@@ -201,15 +229,14 @@ impl Centre {
         if is_taken {
             return Err(Answer::refused(400, "error.station.inUse", "Another user is logged on to the station."));
         }
-        if let Some(session) = state.sessions.get_mut(id) {
-            session.station = Some(station.clone());
-        }
+        state.take_station(id, &station);
         Ok(Answer::new(200, json!({"id": station, "extension": user, "stationSetting": 1})))
     }
 
     fn status(&self, state: &mut State, id: &str, method: &str, user: &str, asked: &Asked) -> Answered {
         if method == "GET" {
-            let status = statuses::of(&self.0.pbx, user, state.statuses.get(user));
+            let mut status = statuses::of(&self.0.pbx, user, state.statuses.get(user));
+            status.station = state.stations().remove(user);
             return Ok(Answer::new(200, statuses::written(user, &status)));
         }
         // An application may have the right to set any user's status.
@@ -244,7 +271,7 @@ impl Centre {
             self.0.pbx.serve(&self.0.servers[server].name, peer, user, service);
         }
         let (id, forward_number) = (wanted.to_owned(), to.unwrap_or_default());
-        let status = statuses::UserStatus { id, forward_number, is_on_phone: false };
+        let status = statuses::UserStatus { id, forward_number, is_on_phone: false, station: None };
         state.statuses.insert(user.to_owned(), status);
         Some(())
     }
@@ -277,6 +304,6 @@ fn subscribe(session: &mut Session, method: &str, name: &str, asked: &Asked) -> 
     };
     let names = asked.body["attributeNames"].as_array().into_iter().flatten();
     let names = names.filter_map(Value::as_str).map(str::to_owned).collect();
-    session.queues.insert(name.to_owned(), Queue { user: user.to_owned(), names, sent: None });
+    session.queues.insert(name.to_owned(), Queue { user: user.to_owned(), names, sent: None, fault: None });
     done()
 }

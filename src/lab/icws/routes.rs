@@ -45,8 +45,9 @@ impl Centre {
                 self.conference(state, &user, &wanted, asked)
             }
             ["conferences", conference] => {
-                let is_member =
-                    |one: &&Interaction| one.attributes.get("Eic_ConferenceId").is_some_and(|id| id == conference);
+                let is_member = |one: &&Interaction| {
+                    one.parent.is_none() && one.attributes.get("Eic_ConferenceId").is_some_and(|id| id == conference)
+                };
                 let member = own.iter().find(is_member).ok_or_else(not_found)?;
                 let added = asked.body["interactions"][0].as_str().ok_or_else(not_found)?;
                 self.conference(state, &user, &[member, of(added)?], asked)
@@ -129,19 +130,20 @@ impl Centre {
             return Err(not_found());
         };
         state.interactions.moved(&connections);
-        state.interactions.has_made_conference(conference.call.parse().unwrap_or(0), user);
+        let own = members.iter().find(|one| one.attributes.contains_key("Eic_ConferenceId")).map(|one| one.id.as_str());
+        state.interactions.has_made_conference(conference.call.parse().unwrap_or(0), user, own);
         Ok(Answer::new(201, json!({"conferenceId": format!("9{}", conference.call)})))
     }
 
     fn act(&self, state: &mut State, user: &str, one: &Interaction, action: &str, asked: &Asked) -> Answered {
         let call = ConnectionId::new(one.call.to_string(), user);
-        // The member of a conference, or the user.
+        // Another party of a conference, or the user. Every user has the right to hold or disconnect the others.
         let party = ConnectionId::new(one.call.to_string(), one.far.as_deref().unwrap_or(user));
         let is_alerting = one.state == crate::csta::LocalState::Alerting;
         let service = match action {
             "pickup" => Service::AnswerCall { call },
-            "hold" if asked.body["on"] == Value::Bool(true) => Service::HoldCall { call },
-            "hold" if asked.body["on"] == Value::Bool(false) => Service::RetrieveCall { call },
+            "hold" if asked.body["on"] == Value::Bool(true) => Service::HoldCall { call: party },
+            "hold" if asked.body["on"] == Value::Bool(false) => Service::RetrieveCall { call: party },
             "disconnect" => Service::ClearConnection { connection: party, reason: None },
             "send-to-voicemail" if is_alerting => Service::ClearConnection { connection: call, reason: None },
             "send-digits" => {

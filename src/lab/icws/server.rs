@@ -69,6 +69,13 @@ impl Centre {
             Ok(answer) if streams && asked.uri.path().ends_with("/messaging/messages") => {
                 self.stream(asked.session_id(), answer)
             }
+            Ok(answer) if answer.cookie.is_some() => {
+                let delay = self.state().login_delay;
+                if !delay.is_zero() {
+                    tokio::time::sleep(delay).await;
+                }
+                response(answer)
+            }
             Ok(answer) | Err(answer) => response(answer),
         }
     }

@@ -14,6 +14,8 @@ use crate::lab::pbx::SharedPbx;
 
 /// Messages that wait for one session. If there are more, the session ends.
 const MESSAGES_MAX: usize = 10_000;
+/// `state` of a subscription.
+const FAULTED: u64 = 3;
 
 pub struct Session {
     pub server: usize,
@@ -25,6 +27,8 @@ pub struct Session {
     /// The station that another user has.
     pub taken_station: Option<String>,
     pub has_licence: bool,
+    /// The server has ended it. Only its last messages can still be requested, once.
+    pub is_ended: bool,
     pub last_request: Instant,
     /// Connections that receive the messages as they occur.
     pub streams: usize,
@@ -40,8 +44,13 @@ pub struct Queue {
     pub user: String,
     pub names: Vec<String>,
     /// `None`: everything is to be sent.
-    pub sent: Option<BTreeMap<String, Attributes>>,
+    pub sent: Option<BTreeMap<String, Listed>>,
+    /// The last `state` that was sent, if it was not normal.
+    pub fault: Option<u64>,
 }
+
+/// An interaction's `conferenceParentId`, and its attributes.
+type Listed = (Option<String>, Attributes);
 
 impl Session {
     pub fn new(server: usize, user: &str, id: u64) -> Self {
@@ -53,6 +62,7 @@ impl Session {
             station: None,
             taken_station: None,
             has_licence: false,
+            is_ended: false,
             last_request: Instant::now(),
             streams: 0,
             queues: BTreeMap::new(),
@@ -71,34 +81,74 @@ impl Session {
         self.has_messages.notify_one();
     }
 
-    /// Sends the differences between what was sent and what is.
-    pub fn refresh(&mut self, pbx: &SharedPbx, interactions: &Interactions, chosen: &BTreeMap<String, UserStatus>) {
-        let mut news: Vec<Value> =
-            self.queues.iter_mut().filter_map(|(id, queue)| queue.news(id, pbx, interactions)).collect();
+    /// Ends the session for a reason that a new one would not remove.
+    pub fn end(&mut self, reason: &str) {
+        (self.is_ended, self.station) = (true, None);
+        self.send(json!({
+            "__type": "urn:inin.com:connection:connectionStateChangeMessage", "isDelta": false,
+            "previousConnectionState": 1, "newConnectionState": 2, "reason": reason, "shouldReconnect": false,
+        }));
+    }
+
+    /// Sends the differences between what was sent of each queue and what is.
+    pub fn refresh_queues(&mut self, pbx: &SharedPbx, interactions: &Interactions, faults: &BTreeMap<String, u64>) {
+        let mut news = Vec::new();
+        for (id, queue) in &mut self.queues {
+            news.extend(queue.state_news(id, faults.get(&queue.user).copied()));
+            if queue.fault.is_none() {
+                news.extend(queue.news(id, pbx, interactions));
+            }
+        }
+        news.into_iter().for_each(|message| self.send(message));
+    }
+
+    /// The same for statuses. `stations`: by user.
+    pub fn refresh_statuses(
+        &mut self,
+        pbx: &SharedPbx,
+        chosen: &BTreeMap<String, UserStatus>,
+        stations: &BTreeMap<String, String>,
+    ) {
         let mut changed = Vec::new();
         for (user, sent) in &mut self.users {
-            let status = statuses::of(pbx, user, chosen.get(user));
+            let status =
+                UserStatus { station: stations.get(user).cloned(), ..statuses::of(pbx, user, chosen.get(user)) };
             if sent.as_ref() != Some(&status) {
                 changed.push(statuses::written(user, &status));
                 *sent = Some(status);
             }
         }
         if !changed.is_empty() {
-            news.push(json!({
+            self.send(json!({
                 "__type": "urn:inin.com:status:userStatusMessage", "isDelta": true, "userStatusList": changed,
             }));
         }
-        news.into_iter().for_each(|message| self.send(message));
     }
 }
 
 impl Queue {
+    /// A suspended subscription continues by itself, without what it has missed. A faulted one does not.
+    fn state_news(&mut self, id: &str, fault: Option<u64>) -> Option<Value> {
+        if self.fault == fault || self.fault == Some(FAULTED) {
+            return None;
+        }
+        self.fault = fault;
+        let mut message = json!({
+            "__type": "urn:inin.com:queues:queueSubscriptionStateMessage", "isDelta": false, "subscriptionId": id,
+            "state": fault.unwrap_or(1),
+        });
+        if fault.is_some() {
+            message["error"] = json!({"errorId": "error.access.denied", "message": "The queue cannot be watched."});
+        }
+        Some(message)
+    }
+
     fn news(&mut self, id: &str, pbx: &SharedPbx, interactions: &Interactions) -> Option<Value> {
         let is_asked = |name: &String| self.names.iter().any(|asked| asked.eq_ignore_ascii_case(name));
-        let now: BTreeMap<String, Attributes> = interactions
+        let now: BTreeMap<String, Listed> = interactions
             .of(pbx, &self.user)
             .into_iter()
-            .map(|one| (one.id, one.attributes.into_iter().filter(|(name, _)| is_asked(name)).collect()))
+            .map(|one| (one.id, (one.parent, one.attributes.into_iter().filter(|(name, _)| is_asked(name)).collect())))
             .collect();
         let is_first = self.sent.is_none();
         let sent = self.sent.replace(now.clone()).unwrap_or_default();
@@ -106,10 +156,17 @@ impl Queue {
             return None;
         }
         let (mut added, mut changed) = (Vec::new(), Vec::new());
-        for (id, attributes) in &now {
-            match sent.get(id) {
-                None => added.push(json!({"interactionId": id, "attributes": attributes})),
-                Some(before) => {
+        for (id, (parent, attributes)) in &now {
+            // Only an added interaction can name its parent.
+            match sent.get(id).filter(|(before, _)| before == parent) {
+                None => {
+                    let mut one = json!({"interactionId": id, "attributes": attributes});
+                    if let Some(parent) = parent {
+                        one["conferenceParentId"] = parent.as_str().into();
+                    }
+                    added.push(one);
+                }
+                Some((_, before)) => {
                     let differ: Attributes = attributes
                         .iter()
                         .filter(|(name, value)| before.get(*name) != Some(*value))
@@ -139,6 +196,23 @@ impl State {
 
     pub fn remove_idle(&mut self) {
         self.sessions.retain(|_, session| !session.is_idle());
+    }
+
+    /// The station of each user who is logged on to one.
+    pub fn stations(&self) -> BTreeMap<String, String> {
+        self.sessions.values().filter_map(|one| Some((one.user.clone(), one.station.clone()?))).collect()
+    }
+
+    /// A user has one station: the later log-on ends the sessions at any other.
+    pub fn take_station(&mut self, id: &str, station: &str) {
+        let Some(session) = self.sessions.get_mut(id) else { return };
+        session.station = Some(station.to_owned());
+        let user = session.user.clone();
+        for other in self.sessions.values_mut().filter(|other| other.user == user) {
+            if other.station.as_deref().is_some_and(|other| other != station) {
+                other.end("You have logged on to another station.");
+            }
+        }
     }
 
     /// Another user who is logged on to this station.

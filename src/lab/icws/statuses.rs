@@ -10,8 +10,9 @@ pub const FORWARD: &str = "Available, Forward";
 pub const DO_NOT_DISTURB: &str = "Do Not disturb";
 
 /// Status id, do not disturb, forwards, selectable.
-const ALL: [(&str, bool, bool, bool); 8] = [
+const ALL: [(&str, bool, bool, bool); 9] = [
     (AVAILABLE, false, false, true),
+    ("Available, No ACD", false, false, true),
     ("At Lunch", true, false, true),
     ("Away from desk", true, false, true),
     ("In a Meeting", true, false, true),
@@ -26,6 +27,7 @@ pub struct UserStatus {
     pub id: String,
     pub forward_number: String,
     pub is_on_phone: bool,
+    pub station: Option<String>,
 }
 
 pub fn list() -> Value {
@@ -61,12 +63,12 @@ pub fn of(pbx: &SharedPbx, user: &str, chosen: Option<&UserStatus>) -> UserStatu
         own.is_some_and(|own| matches!(own.state, LocalState::Connected | LocalState::Hold))
     };
     let is_on_phone = pbx.calls_of(user).is_some_and(|calls| calls.iter().any(is_call));
-    UserStatus { id: id.to_owned(), forward_number, is_on_phone }
+    UserStatus { id: id.to_owned(), forward_number, is_on_phone, station: None }
 }
 
 pub fn written(user: &str, status: &UserStatus) -> Value {
     json!({
         "userId": user, "statusId": status.id, "forwardNumber": status.forward_number, "loggedIn": true,
-        "onPhone": status.is_on_phone,
+        "onPhone": status.is_on_phone, "stations": status.station.as_slice(),
     })
 }

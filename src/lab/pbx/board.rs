@@ -246,11 +246,7 @@ impl Board {
             let mut event = Event { xref: monitor.xref.to_string(), body: body.clone() };
             if let Dialect::Dmcc { switch, .. } = &session.dialect {
                 event.for_each_connection_mut(|connection| self.rename(&mut connection.device, switch));
-                event.for_each_device_mut(|device| {
-                    if let crate::csta::DeviceRef::Device(name) = device {
-                        self.rename(name, switch);
-                    }
-                });
+                event.for_each_device_mut(|device| self.rename_device(device, switch));
             }
             ready.push((flow, encode(&Payload::Event(event), &session.namespace)));
         }

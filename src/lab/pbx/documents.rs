@@ -23,7 +23,9 @@ pub enum Asked {
         extension: String,
         switch: String,
     },
-    ReleaseDeviceId,
+    ReleaseDeviceId {
+        device: String,
+    },
     TransferMonitors {
         from: String,
         to: String,
@@ -77,7 +79,7 @@ pub fn read(body: &[u8]) -> Option<Asked> {
         "GetThirdPartyDeviceId" => {
             Asked::DeviceId { extension: text(root, "extension"), switch: text(root, "switchName") }
         }
-        "ReleaseDeviceId" => Asked::ReleaseDeviceId,
+        "ReleaseDeviceId" => Asked::ReleaseDeviceId { device: text(root, "device") },
         "TransferMonitorObjects" => {
             Asked::TransferMonitors { from: text(root, "fromSessionID"), to: text(root, "toSessionID") }
         }

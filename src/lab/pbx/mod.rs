@@ -4,6 +4,7 @@
 //! `board` keeps it with sessions, monitors and faults under one lock. `server` and `flow` transport the
 //! bytes.
 
+mod aes;
 mod board;
 mod call;
 mod calling;

@@ -1,15 +1,13 @@
 //! Handles the documents that arrive over a link.
 
 use super::board::Board;
-use super::documents;
 use super::history::{Did, Occurrence};
 use super::model::Applied;
 use super::options::{Snapshots, Unknown};
 use super::session::Dialect;
+use super::{aes, documents};
 use crate::csta::writer::Writer;
-use crate::csta::{
-    DeviceRef, Failure, MonitorObject, Namespace, Outcome, Payload, Service, XmlError, decode, encode, namespace,
-};
+use crate::csta::{Failure, MonitorObject, Namespace, Outcome, Payload, Service, XmlError, decode, encode, namespace};
 use crate::cti::csta::frame::Frame;
 
 /// A received document, interpreted as far as possible without the board.
@@ -85,14 +83,12 @@ impl Board {
         let is_answered = !is_silent && {
             self.rename_outcome(session, &mut applied.outcome);
             let outcome = std::mem::replace(&mut applied.outcome, Outcome::SystemStatus);
-            self.answer(
-                flow,
-                invoke,
-                &match is_empty {
-                    true => Writer::document(&format!("{}Response", service.name()), &namespace, |_| {}),
-                    false => encode(&Payload::Outcome(outcome), &namespace),
-                },
-            )
+            let dialect = session.and_then(|id| self.sessions.get(&id)).map(|session| &session.dialect);
+            let body = match is_empty {
+                true => Writer::document(&format!("{}Response", service.name()), &namespace, |_| {}),
+                false => aes::written(dialect, outcome, &namespace),
+            };
+            self.answer(flow, invoke, &body)
         };
         let correlator = match &service {
             Service::MakeCall { correlator, .. } | Service::ConsultationCall { correlator, .. } => correlator.clone(),
@@ -108,15 +104,14 @@ impl Board {
         let Some(session) = session.and_then(|session| self.sessions.get(&session)) else { return };
         let Dialect::Dmcc { switch, .. } = &session.dialect else { return };
         outcome.for_each_connection_mut(|connection| self.rename(&mut connection.device, switch));
-        outcome.for_each_device_mut(|device| {
-            if let DeviceRef::Device(name) = device {
-                self.rename(name, switch);
-            }
-        });
+        outcome.for_each_device_mut(|device| self.rename_device(device, switch));
     }
 
     fn serve(&mut self, link: usize, session: u64, service: &Service, namespace: &Namespace) -> Applied {
         let outcome = match service {
+            _ if self.sessions.get(&session).is_some_and(|session| session.lacks_device_id(service)) => {
+                Outcome::Failed(Failure::invalid_device_id())
+            }
             Service::RequestSystemStatus { .. } => {
                 Outcome::RequestSystemStatus { system_status: self.links[link].faults.system_status.clone() }
             }

@@ -145,6 +145,16 @@ impl PbxLab {
         &self.icws_addresses
     }
 
+    /// The contact centre behind [`Self::icws_addresses`].
+    pub fn centre(&self) -> &Centre {
+        &self.control_port.centre
+    }
+
+    /// The device ids that DMCC sessions have requested and not released.
+    pub fn device_ids(&self) -> Vec<String> {
+        lock(&self.control_port.board).sessions.values().flat_map(|session| session.device_ids.clone()).collect()
+    }
+
     pub fn control_address(&self) -> Option<SocketAddr> {
         self.control_address
     }

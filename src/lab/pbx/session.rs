@@ -1,6 +1,6 @@
 //! Application sessions (ECMA-354) and their monitors: how they begin, continue and end.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
@@ -27,6 +27,8 @@ pub struct Session {
     /// The namespace of events: that of the last MonitorStart.
     pub namespace: Namespace,
     pub monitors: BTreeMap<Arc<str>, Arc<str>>,
+    /// DMCC: the ids that it has requested and not released.
+    pub device_ids: BTreeSet<String>,
     pub next_xref: u64,
     pub wants_status: bool,
     pub expires: Instant,
@@ -81,8 +83,8 @@ impl Board {
                     return self.refuse(flow, invoke, crate::csta::namespace(DMCC_NAMESPACE), "invalidDeviceID");
                 };
                 let session = self.flows.get(&flow).and_then(|end| end.session);
-                let dialect = session.and_then(|id| self.sessions.get_mut(&id)).map(|session| &mut session.dialect);
-                let Some(Dialect::Dmcc { switch: kept, .. }) = dialect else {
+                let session = session.and_then(|id| self.sessions.get_mut(&id));
+                let Some(Session { dialect: Dialect::Dmcc { switch: kept, .. }, device_ids, .. }) = session else {
                     return self.refuse(flow, invoke, crate::csta::namespace(DMCC_NAMESPACE), "serviceNotSupported");
                 };
                 let is_name = (1..=32).contains(&switch.len()) && switch.bytes().all(|b| b.is_ascii_alphanumeric());
@@ -90,6 +92,7 @@ impl Board {
                     kept.clone_from(&switch);
                 }
                 let name = format!("{number}:{kept}::0");
+                device_ids.insert(name.clone());
                 documents::device_id(&name)
             }
             Asked::MonitorSession => {
@@ -99,7 +102,12 @@ impl Board {
                     _ => return self.refuse(flow, invoke, crate::csta::namespace(crate::csta::ED3), "invalidDeviceID"),
                 }
             }
-            Asked::ReleaseDeviceId => documents::done("ReleaseDeviceIdResponse", DMCC_NAMESPACE),
+            Asked::ReleaseDeviceId { device } => {
+                if !self.release_device_id(flow, &device) {
+                    return self.refuse(flow, invoke, crate::csta::namespace(DMCC_NAMESPACE), "invalidDeviceID");
+                }
+                documents::done("ReleaseDeviceIdResponse", DMCC_NAMESPACE)
+            }
             Asked::TransferMonitors { from, to } => {
                 if !self.transfer_monitors(flow, &from, &to) {
                     return self.refuse(flow, invoke, crate::csta::namespace(DMCC_NAMESPACE), "objectNotKnown");
@@ -194,6 +202,7 @@ impl Board {
             dialect,
             namespace: crate::csta::namespace(""),
             monitors: BTreeMap::new(),
+            device_ids: BTreeSet::new(),
             next_xref: 0,
             wants_status: false,
             expires: Instant::now(),
@@ -320,6 +329,7 @@ impl Board {
         }
         if let Some(session) = self.sessions.get_mut(&to) {
             session.monitors.extend(moved);
+            session.device_ids.append(&mut old.device_ids);
             session.namespace = old.namespace;
         }
         if let Some(flow) = old.flow {

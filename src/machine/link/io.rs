@@ -202,8 +202,8 @@ impl LoginRefusal {
     }
 }
 
-/// Why a link went down. The link always reconnects; after a refused log-in, an administrator usually has to
-/// act first.
+/// Why a link went down. The link always reconnects. After a refused password it rests first, and an
+/// administrator usually has to act.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Trouble {
     /// With the system's error text: refused, unknown host, or a certificate that is not accepted.

@@ -26,6 +26,7 @@ impl Link {
 
     pub(super) fn granted(&mut self, duration_ms: u64, resumed: bool, now: Moment) -> Vec<Effect> {
         self.quirks.ignores_login = false;
+        self.rest.accepted();
         if !matches!(self.state, State::Authenticating { .. }) {
             // A late grant: the link already serves without a session.
             if let Some(keep_alive) = self.keep_alive_mut() {

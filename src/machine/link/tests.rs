@@ -2,6 +2,7 @@
 
 mod contact;
 mod quirks;
+mod rest;
 
 use super::*;
 use crate::csta::{Event, EventBody, Outcome};
@@ -91,7 +92,7 @@ fn a_link_comes_up_in_four_steps() {
 }
 
 #[test]
-fn a_refused_login_backs_off_and_is_shown() {
+fn a_refused_login_is_shown_and_tried_again_later() {
     let mut rig = Rig::new();
     rig.step(Input::Start);
     rig.step(Input::Connected { generation: 1 });
@@ -101,7 +102,7 @@ fn a_refused_login_backs_off_and_is_shown() {
         [Effect::Disconnect { generation: 1 }, Effect::Down { trouble: trouble.clone() }]
     );
     assert_eq!((rig.link.state(), rig.link.last_trouble()), (LinkState::Down, Some(&trouble)));
-    assert_eq!(rig.next(), (100, vec![Effect::Connect { generation: 2 }]));
+    assert_eq!(rig.next(), (60_000, vec![Effect::Connect { generation: 2 }]));
 }
 
 #[test]

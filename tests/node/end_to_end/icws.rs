@@ -1,5 +1,7 @@
 //! Calls through a gateway that is connected to a contact centre (ICWS) with a primary and a backup server.
 
+mod agents;
+
 use std::collections::BTreeMap;
 use std::fs;
 use std::net::SocketAddr;
@@ -46,13 +48,14 @@ fn accounts(changed: &[(usize, &str)]) -> String {
 }
 
 impl Site {
-    async fn start(accounts: &str) -> Self {
+    async fn start(accounts: &str, login_delay: Duration) -> Self {
         let mut options = PbxOptions { links: Vec::new(), icws: servers(), ..PbxOptions::default() };
         let phones = |first: &str, count: usize| DeviceRange { first: first.into(), count };
         options.devices = vec![phones("5101", USERS), phones("7001", OTHERS)];
         options.credentials = Some(("lyncpin".into(), "secret".into()));
         options.model.ring_timeout_ms = None;
         let pbx = PbxLab::start(options).await.unwrap();
+        pbx.centre().set_login_delay(login_delay);
         let folder = tempfile::tempdir().unwrap();
         let (password, file) = (folder.path().join("password"), folder.path().join("accounts.csv"));
         fs::write(&password, "secret\n").unwrap();
@@ -123,9 +126,13 @@ impl Site {
         panic!("{}", differ.join("\n"));
     }
 
+    async fn count(&self, is_it: impl Fn(&Occurrence) -> bool) -> usize {
+        let Reply::History(page) = self.ask_pbx(Request::History { after: 0, max: 10_000 }).await else { panic!() };
+        page.entries.iter().filter(|entry| is_it(&entry.what)).count()
+    }
+
     /// How often the contact centre has dialled this number.
     async fn dialled(&self, number: &str) -> usize {
-        let Reply::History(page) = self.ask_pbx(Request::History { after: 0, max: 10_000 }).await else { panic!() };
         let is_it = |what: &Occurrence| match what {
             Occurrence::Service {
                 service: Service::MakeCall { called, .. } | Service::ConsultationCall { consulted: called, .. },
@@ -134,7 +141,7 @@ impl Site {
             } => called.ends_with(number),
             _ => false,
         };
-        page.entries.iter().filter(|entry| is_it(&entry.what)).count()
+        self.count(is_it).await
     }
 
     async fn stop(self) {
@@ -145,7 +152,7 @@ impl Site {
 
 fn run(accounts: &str, test: impl AsyncFnOnce(&Site)) {
     block_on(async {
-        let site = Site::start(accounts).await;
+        let site = Site::start(accounts, Duration::ZERO).await;
         test(&site).await;
         site.stop().await;
     });
@@ -265,9 +272,11 @@ fn a_user_transfers_redirects_and_makes_a_conference() {
         alice.until(PATIENCE, parties).await.expect("both are in the conference");
         site.views_are_true().await;
         assert!(alice.hang_up(&conference).await.unwrap().is_done());
-        for (user, id) in [(alice, &conference), (bob, &theirs), (carol, &consulted)] {
-            sees(user, id, None).await;
-        }
+        sees(alice, &conference, None).await;
+        // The others talk on.
+        site.views_are_true().await;
+        assert!(bob.hang_up(&theirs).await.unwrap().is_done());
+        sees(carol, &consulted, None).await;
         site.views_are_true().await;
         is_clean(&[alice, bob, carol, dave]);
     });

@@ -52,19 +52,19 @@ fn sessions_go_round_robin_over_the_links_that_are_up_and_stay_there() {
     );
 }
 
-fn dmcc() -> Wanted<'static> {
+pub(super) fn dmcc() -> Wanted<'static> {
     let cti = "address = \"dmcc://ADDRESS\"\nuser = \"lyncpin\"\npassword_file = \"FOLDER/password\"\n\
                switch_name = \"CM1\"\nbackoff_min_ms = 20\n";
     Wanted { cti, ..Wanted::default() }
 }
 
-fn with_password() -> Files {
+pub(super) fn with_password() -> Files {
     let files = Files::new();
     std::fs::write(files.path("password"), "secret\n").unwrap();
     files
 }
 
-fn credentials(pbx: &mut PbxOptions) {
+pub(super) fn credentials(pbx: &mut PbxOptions) {
     pbx.credentials = Some(("lyncpin".into(), "secret".into()));
 }
 

@@ -1,6 +1,7 @@
 //! Whole calls through the running gateway, over every kind of listener and of link that an
 //! administrator can configure.
 
+mod avaya;
 mod dialogs;
 mod endings;
 mod icws;
@@ -8,6 +9,7 @@ mod links;
 mod listeners;
 mod lost_connections;
 mod new_system;
+mod passwords;
 mod phone_systems;
 mod rig;
 mod trunk;

@@ -1,0 +1,74 @@
+//! The devices whose ids are in use. The AES keeps every id until it is released, so the others are released.
+
+use std::collections::{HashMap, HashSet};
+
+use crate::csta::{MonitorObject, Outcome, Service};
+use crate::id::Moment;
+use crate::machine::link::Ticket;
+
+/// Delay of the release, so that the services of one sign-in or one call need one id.
+const RELEASE_AFTER_MS: u64 = 5_000;
+
+#[derive(Debug, Default)]
+pub(super) struct InUse {
+    services: HashMap<Ticket, Open>,
+    /// By cross-reference id. They outlast a connection whose session is resumed.
+    monitors: HashMap<String, String>,
+    release_at: Option<Moment>,
+}
+
+#[derive(Debug)]
+struct Open {
+    devices: Vec<String>,
+    starts_monitor: bool,
+}
+
+impl InUse {
+    pub(super) fn sent(&mut self, ticket: Ticket, service: &Service) {
+        let mut devices = Vec::new();
+        service.clone().for_each_device_mut(|device| devices.push(std::mem::take(device)));
+        if let Service::MonitorStop { xref } = service {
+            devices.extend(self.monitors.remove(xref));
+        }
+        let starts_monitor = matches!(service, Service::MonitorStart { object: MonitorObject::Device(_), .. });
+        if !devices.is_empty() {
+            self.services.insert(ticket, Open { devices, starts_monitor });
+        }
+    }
+
+    /// `outcome` is `None` if the service was given up.
+    pub(super) fn ended(&mut self, ticket: Ticket, outcome: Option<&Outcome>, now: Moment) {
+        let Some(mut open) = self.services.remove(&ticket) else { return };
+        match (outcome, open.devices.pop()) {
+            (Some(Outcome::MonitorStart { xref, .. }), Some(device)) if open.starts_monitor => {
+                self.monitors.insert(xref.clone(), device);
+            }
+            _ => self.release_later(now),
+        }
+    }
+
+    /// The AES has ended a monitor.
+    pub(super) fn monitor_stopped(&mut self, xref: &str, now: Moment) {
+        self.monitors.remove(xref);
+        self.release_later(now);
+    }
+
+    pub(super) fn forget_services(&mut self) {
+        self.services.clear();
+    }
+
+    pub(super) fn release_later(&mut self, now: Moment) {
+        self.release_at.get_or_insert(now.after_ms(RELEASE_AFTER_MS));
+    }
+
+    pub(super) fn deadline(&self) -> Option<Moment> {
+        self.release_at
+    }
+
+    /// If it is time to release ids: the devices that keep theirs.
+    pub(super) fn due(&mut self, now: Moment) -> Option<HashSet<&str>> {
+        self.release_at.take_if(|at| *at <= now)?;
+        let of_services = self.services.values().flat_map(|open| &open.devices);
+        Some(self.monitors.values().chain(of_services).map(String::as_str).collect())
+    }
+}

@@ -1,0 +1,71 @@
+//! What an AES sends in addition to ECMA-323: exceptions, and the state of its links to the switches.
+
+use memchr::memmem;
+
+use crate::csta::tree::{Element, Tree};
+use crate::csta::writer::Writer;
+use crate::csta::{self, ED3, Failure, Outcome, Payload};
+
+/// Longest text of an exception that is passed on, in characters.
+const MESSAGE_CHARS_MAX: usize = 200;
+/// Only documents with one of these are parsed a second time.
+const MARKS: [&str; 3] = ["CSTAException", "SystemRegisterAbort", "tlinkStatus"];
+
+#[derive(Debug, PartialEq)]
+pub(super) enum Private {
+    /// A refusal, with the class of the exception and its message.
+    Exception { failure: Failure, text: String },
+    /// The AES no longer reports the state of the switch.
+    RegisterAborted,
+    /// A status has the state of the link to our switch. `is_alone`: it names no other switch.
+    OwnSwitch { is_up: bool, is_alone: bool },
+    /// A status names other switches only.
+    OtherSwitches,
+}
+
+pub(super) fn read(body: &[u8], switch: &str) -> Option<Private> {
+    MARKS.iter().find(|mark| memmem::find(body, mark.as_bytes()).is_some())?;
+    let tree = Tree::parse(body).ok()?;
+    let root = tree.root();
+    match root.name() {
+        "CSTAException" => Some(exception(root)),
+        "SystemRegisterAbort" => Some(Private::RegisterAborted),
+        "SystemStatus" => switches(root.descendant("SystemStatusPrivateData")?, switch),
+        "RequestSystemStatusResponse" => switches(root.descendant("RequestSystemStatusResponsePrivateData")?, switch),
+        _ => None,
+    }
+}
+
+fn text(element: Element<'_, '_>, child: &str) -> String {
+    element.child(child).map(|child| child.token().chars().take(MESSAGE_CHARS_MAX).collect()).unwrap_or_default()
+}
+
+fn exception(root: Element<'_, '_>) -> Private {
+    let class = text(root, "exceptionClass");
+    let text = format!("{}: {}", class.rsplit('.').next().unwrap_or_default(), text(root, "message"));
+    // Without a code, the service may have been begun. This failure does not cause a second attempt.
+    Private::Exception { failure: failure(root).unwrap_or_else(Failure::resource_generic), text }
+}
+
+/// Reads the code inside an exception as if it had come alone.
+fn failure(exception: Element<'_, '_>) -> Option<Failure> {
+    let group = exception.child("CSTAErrorCode")?.children().next()?;
+    let alone = Writer::document("CSTAErrorCode", ED3, |writer| writer.text(group.name(), &group.token()));
+    match csta::decode(&alone).ok()?.payload {
+        Payload::Outcome(Outcome::Failed(failure)) => Some(failure),
+        _ => None,
+    }
+}
+
+fn switches(data: Element<'_, '_>, switch: &str) -> Option<Private> {
+    let listed = data.children().filter(|one| one.child("tlinkStatus").is_some());
+    let (own, others): (Vec<_>, Vec<_>) = listed.partition(|one| {
+        let name = text(*one, "switchName");
+        name.is_empty() || name.eq_ignore_ascii_case(switch)
+    });
+    if own.is_empty() {
+        return (!others.is_empty()).then_some(Private::OtherSwitches);
+    }
+    let is_down = |one: &Element<'_, '_>| matches!(&*text(*one, "tlinkStatus"), "tlinkDown" | "tlinkUnavailable");
+    Some(Private::OwnSwitch { is_up: !own.iter().all(is_down), is_alone: others.is_empty() })
+}

@@ -1,0 +1,192 @@
+//! Opens sessions. No refused password is sent again before its rest is over, and no unused session stays open.
+
+use std::collections::HashMap;
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use hyper::StatusCode;
+use hyper::header::{HeaderMap, SET_COOKIE};
+use serde_json::{Value, json};
+use tokio::sync::{Semaphore, oneshot};
+use tokio::time::{Instant, timeout};
+
+use super::{Client, JSON, Session, answered, json_of, request};
+use crate::cti::icws::accounts::Account;
+use crate::cti::icws::http::{Http, NoAnswer, REQUESTS_MAX, lock};
+use crate::cti::icws::refusal::{is_about_account, message_of};
+use crate::cti::icws::wire::{Arrival, Method};
+use crate::cti::{Connector, CtiAddress};
+use crate::machine::link::Rest;
+
+const APPLICATION: &str = "Lyncpin";
+/// How long the answer to a log-in is awaited after its time-out, in order to delete its session.
+const LATE_ANSWER: Duration = Duration::from_secs(30);
+
+/// The users' passwords that the contact centre has refused, by phone. Kept when the link connects again.
+#[derive(Default)]
+pub(super) struct Refusals(Mutex<HashMap<String, Refused>>);
+
+struct Refused {
+    account: Account,
+    rest: Rest,
+    until: Instant,
+}
+
+impl Refused {
+    fn is_of(&self, account: &Account) -> bool {
+        self.account.user == account.user && self.account.password == account.password
+    }
+}
+
+impl Refusals {
+    pub(super) fn forget(&self) {
+        lock(&self.0).clear();
+    }
+
+    fn rests(&self, device: &str, account: &Account) -> bool {
+        lock(&self.0).get(device).is_some_and(|refused| refused.is_of(account) && Instant::now() < refused.until)
+    }
+
+    /// Returns the length of the rest.
+    fn refused(&self, device: &str, account: &Account) -> Duration {
+        let mut all = lock(&self.0);
+        let mut rest = all.get(device).filter(|last| last.is_of(account)).map(|last| last.rest).unwrap_or_default();
+        let length = Duration::from_millis(rest.refused());
+        all.insert(device.to_owned(), Refused { account: account.clone(), rest, until: Instant::now() + length });
+        length
+    }
+}
+
+/// Log-ins have their own connections, because they continue after the link has given them up.
+pub(super) struct Logins {
+    http: Http,
+    room: Arc<Semaphore>,
+    answer_within: Duration,
+    refusals: Arc<Refusals>,
+}
+
+/// The session with the body of its answer, or the reply to a log-in that has failed.
+type Opened = Result<(Session, Value), Arrival>;
+
+impl Logins {
+    pub(super) fn new(
+        network: Arc<dyn Connector>,
+        address: CtiAddress,
+        answer_within: Duration,
+        refusals: Arc<Refusals>,
+    ) -> Self {
+        let http = Http::new(network, address, answer_within + LATE_ANSWER);
+        Self { http, room: Arc::new(Semaphore::new(REQUESTS_MAX)), answer_within, refusals }
+    }
+
+    /// If the caller no longer waits when the session opens, the session is deleted. It has no station by then, so
+    /// this cannot disturb another node.
+    async fn open(self: Arc<Self>, name: String, host: String, account: Account) -> Opened {
+        let timed_out = || Err(answered(Err(NoAnswer::TimedOut)));
+        let Ok(room) = self.room.clone().acquire_owned().await else { return timed_out() };
+        let (answer_within, (caller, opened)) = (self.answer_within, oneshot::channel());
+        tokio::spawn(async move {
+            if let Err(Ok((unused, _))) = caller.send(self.exchange(&name, host, &account).await) {
+                unused.delete(&self.http).await;
+            }
+            drop(room);
+        });
+        timeout(answer_within, opened).await.ok().and_then(Result::ok).unwrap_or_else(timed_out)
+    }
+
+    async fn exchange(&self, name: &str, host: String, account: &Account) -> Opened {
+        let body = json!({
+            "__type": "urn:inin.com:connection:icAuthConnectionRequestSettings",
+            "applicationName": APPLICATION,
+            "userID": account.user,
+            "password": account.password.reveal(),
+        });
+        let call = request(Method::Post, "/icws/connection?include=features,version", &body, JSON);
+        let answer = match self.http.call(&host, call).await {
+            Ok(answer) if answer.status == StatusCode::CREATED => answer,
+            other => return Err(self.failed(name, account, answered(other))),
+        };
+        lock(&self.refusals.0).remove(name);
+        let mut body = json_of(&answer);
+        let text = |name: &str| body[name].as_str().unwrap_or_default().to_owned();
+        let session =
+            Session { host, id: text("sessionId"), token: text("csrfToken"), cookie: cookie(&answer.headers) };
+        if session.id.is_empty() || session.token.is_empty() {
+            return Err(Arrival::Failed { why: "the log-in was accepted without a session".to_owned() });
+        }
+        if let Some(members) = body.as_object_mut() {
+            members.remove("csrfToken");
+            members.remove("sessionId");
+        }
+        Ok((session, body))
+    }
+
+    /// Begins the rest of a user's password, and adds it to the message. The link rests for its own password.
+    fn failed(&self, name: &str, account: &Account, arrival: Arrival) -> Arrival {
+        match arrival {
+            Arrival::Answer { status, body } if !name.is_empty() && is_about_account(status, &body) => {
+                let minutes = self.refusals.refused(name, account).as_secs() / 60;
+                let message = format!(
+                    "its password rests for {minutes} minutes, so that the account is not locked; \
+                     a changed password or `lyncpin ctl reload` ends the rest. {}",
+                    message_of(status, &body)
+                );
+                Arrival::Answer { status: StatusCode::UNAUTHORIZED.as_u16(), body: json!({"message": message}) }
+            }
+            other => other,
+        }
+    }
+}
+
+impl Client {
+    /// The account for the log-in. `None`: the phone has none.
+    fn account(&self, session: &str) -> Result<Option<Account>, String> {
+        if !session.is_empty() {
+            return self.accounts.of(session).map_err(|why| why.to_string());
+        }
+        let source = self.link.password().ok_or("no password is configured")?;
+        let password = source.load().map_err(|why| why.to_string())?;
+        let user = self.link.user().unwrap_or_default().to_owned();
+        Ok(Some(Account { user, password, station: None, remote_number: None, kind: None }))
+    }
+
+    pub(super) async fn log_in(&self, id: u64, name: &str, host: String) -> Arrival {
+        let account = match self.account(name) {
+            Ok(Some(account)) => account,
+            Ok(None) => return Arrival::NoAccount,
+            Err(why) => return Arrival::Failed { why },
+        };
+        if self.logins.refusals.rests(name, &account) {
+            return Arrival::Answer { status: StatusCode::UNAUTHORIZED.as_u16(), body: Value::Null };
+        }
+        let (session, body) = match self.logins.clone().open(name.to_owned(), host, account.clone()).await {
+            Ok((session, body)) => (Arc::new(session), body),
+            Err(failed) => return failed,
+        };
+        if !self.keep(id, name, &session) {
+            session.delete(&self.http).await;
+            return Arrival::Failed { why: "another log-in has replaced this one".to_owned() };
+        }
+        Arrival::LoggedIn { body, station: account.station, remote_number: account.remote_number }
+    }
+
+    /// Stores the session if the driver still needs it: a user's last one, or the gateway's first one.
+    fn keep(&self, id: u64, name: &str, session: &Arc<Session>) -> bool {
+        let mut sessions = lock(&self.sessions);
+        let wanted = sessions.get_mut(name).filter(|(last, open)| open.is_none() && (name.is_empty() || *last == id));
+        wanted.map(|(_, open)| *open = Some(session.clone())).is_some()
+    }
+}
+
+impl Session {
+    async fn delete(&self, http: &Http) {
+        // Err: the contact centre ends the session by itself, later.
+        let _ = http.call(&self.host, self.call(Method::Delete, "/connection", &Value::Null, JSON)).await;
+    }
+}
+
+/// The cookies of an answer, without their attributes.
+fn cookie(headers: &HeaderMap) -> String {
+    let pairs = headers.get_all(SET_COOKIE).iter().filter_map(|cookie| cookie.to_str().ok()?.split(';').next());
+    pairs.map(str::trim).collect::<Vec<_>>().join("; ")
+}

@@ -1,0 +1,122 @@
+//! The gateway's subscriptions to the users' queues and statuses. The contact centre can refuse or end them.
+
+use std::sync::Arc;
+
+use serde_json::{Value, json};
+
+use super::phone::Stage;
+use super::queue::ATTRIBUTES;
+use super::refusal::{message_of, words};
+use super::sign_in::KEEP_ALIVE_MS;
+use super::wire::{Arrival, Method, segment};
+use super::{IcwsDriver, Output, Purpose, is_value};
+use crate::csta::Failure;
+use crate::id::Moment;
+
+/// Delay before the list of watched users is sent, so that many sign-ins cause one request.
+const WATCH_AFTER_MS: u64 = 200;
+/// Delay before a subscription that has worked is requested again. Later attempts have the keep-alive's interval.
+const AGAIN_AFTER_MS: u64 = 2_000;
+
+const NOT_WATCHED: &str = "the contact centre does not report a user's calls; in Interaction Administrator, let the \
+    gateway's user view the queues of all Lync users";
+
+impl IcwsDriver {
+    /// Subscribes to the user's queue. The phone is in service when the answer and the list of calls have arrived.
+    pub(super) fn watch_queue(&mut self, device: &Arc<str>) -> Option<Output> {
+        let (path, queue) = subscription(device, &self.phones.get(device)?.user);
+        self.step(device, Stage::Subscribing { is_granted: false }, Method::Put, &path, queue)
+    }
+
+    pub(super) fn queue_watched(
+        &mut self,
+        device: &Arc<str>,
+        answer: &Arrival,
+        now: Moment,
+        outputs: &mut Vec<Output>,
+    ) {
+        if let Some(why) = fault(answer) {
+            self.queue_lost(device, &why, now, outputs);
+        }
+    }
+
+    /// Handles a `queueSubscriptionStateMessage`.
+    pub(super) fn subscription_changed(&mut self, message: &Value, now: Moment, outputs: &mut Vec<Output>) {
+        let Some((device, phone)) = self.phone(message["subscriptionId"].as_str().unwrap_or_default()) else { return };
+        let state = &message["state"];
+        let fault =
+            [(2, "suspended"), (3, "faulted")].into_iter().find(|(number, name)| is_value(state, *number, name));
+        if let Some((_, name)) = fault {
+            let why = words(&message["error"]["message"]).unwrap_or_else(|| "no reason given".to_owned());
+            self.queue_lost(&device, &format!("the subscription is {name}: {why}"), now, outputs);
+        } else if is_value(state, 1, "normal") && phone.stage == Stage::Unwatched {
+            // Only a new subscription lists what has happened meanwhile.
+            outputs.extend(self.watch_queue(&device));
+        }
+    }
+
+    /// A phone that was in service keeps its user's session: a log-off would change where their calls go.
+    fn queue_lost(&mut self, device: &Arc<str>, why: &str, now: Moment, outputs: &mut Vec<Output>) {
+        let Some(phone) = self.phones.get_mut(device).filter(|phone| phone.stage.is_logged_on()) else { return };
+        phone.queue.is_current = false;
+        let (was_in, is_monitored) = (phone.stage == Stage::In, !phone.xrefs.is_empty());
+        if phone.is_news(why) {
+            self.warnings.push(format!("the calls of phone {device} cannot be watched: {why}"));
+            outputs.push(Output::Advise(NOT_WATCHED));
+        }
+        if !is_monitored {
+            return self.refused(device, None, now, outputs);
+        }
+        phone.leave_service(device, Stage::Unwatched, &Failure::resource_out_of_service(), outputs);
+        self.schedule(device, now.after_ms(if was_in { AGAIN_AFTER_MS } else { KEEP_ALIVE_MS }));
+    }
+
+    /// Requests all calls and statuses again, because messages may be missing.
+    pub(super) fn subscribe_again(&mut self, outputs: &mut Vec<Output>) {
+        let watched: Vec<(Arc<str>, (String, Value))> = self
+            .phones
+            .iter()
+            .filter(|(_, phone)| matches!(phone.stage, Stage::In | Stage::Subscribing { .. }))
+            .map(|(device, phone)| (device.clone(), subscription(device, &phone.user)))
+            .collect();
+        for (device, (path, queue)) in watched {
+            outputs.push(Output::Write(self.resource("", Purpose::WatchQueue(device), Method::Put, &path, queue)));
+        }
+        outputs.push(self.watch_users());
+    }
+
+    pub(super) fn watch_users_soon(&mut self, now: Moment) {
+        let soon = now.after_ms(WATCH_AFTER_MS);
+        self.watch_at = Some(self.watch_at.map_or(soon, |at| at.min(soon)));
+    }
+
+    /// Subscribes to the statuses of all users who are watched.
+    pub(super) fn watch_users(&mut self) -> Output {
+        self.watch_at = None;
+        let body = json!({"userIds": self.watched_users()});
+        let path = "/messaging/subscriptions/status/user-statuses";
+        Output::Write(self.resource("", Purpose::WatchUsers, Method::Put, path, body))
+    }
+
+    pub(super) fn users_watched(&mut self, answer: &Arrival, now: Moment) {
+        if let Some(why) = fault(answer).filter(|_| !self.watched_users().is_empty()) {
+            self.warnings.push(format!("the users' statuses cannot be watched: {why}"));
+            self.watch_at.get_or_insert(now.after_ms(KEEP_ALIVE_MS));
+        }
+    }
+}
+
+/// Why a subscription was not granted.
+fn fault(answer: &Arrival) -> Option<String> {
+    match answer {
+        Arrival::Answer { status: status @ 300.., body } => Some(message_of(*status, body)),
+        Arrival::Failed { why } => Some(why.clone()),
+        _ => None,
+    }
+}
+
+/// The subscription to a user's calls, named after the phone. Its first message lists all of them.
+pub fn subscription(device: &str, user: &str) -> (String, Value) {
+    let queue = json!({"queueIds": [{"queueType": 1, "queueName": user}], "attributeNames": ATTRIBUTES});
+    (format!("/messaging/subscriptions/queues/{}", segment(device)), queue)
+}

@@ -1,0 +1,75 @@
+//! A link whose password is refused rests, so that its account is not locked.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use lyncpin::admin::{AdminCommand, Backend};
+use lyncpin::config::{Lines, check};
+use lyncpin::directory::DirectoryWatch;
+use lyncpin::gateway::{Gateway, Options, block_on};
+use lyncpin::lab::pbx::{PbxLab, PbxOptions};
+
+use super::rig::{Files, PATIENCE, until};
+
+/// Waits until each link has made this many attempts. Returns the time until the next one, and the trouble.
+async fn after_attempts(gateway: &Gateway, attempts: u64) -> Vec<(u64, String)> {
+    let refused = async {
+        loop {
+            let links = gateway.backend().links().await;
+            if links.iter().all(|link| link.generation >= attempts && link.next_try_in_ms.is_some()) {
+                assert!(links.iter().all(|link| link.generation == attempts), "{links:?}");
+                return links.into_iter().filter_map(|link| link.next_try_in_ms.zip(link.last_error)).collect();
+            }
+            tokio::time::sleep(Duration::from_millis(10)).await;
+        }
+    };
+    tokio::time::timeout(PATIENCE, refused).await.expect("the links try")
+}
+
+/// Two links have one account, and its password is wrong.
+fn rests_until_the_administrator_acts(scheme: &str, keys: &str) {
+    block_on(async {
+        let mut options = PbxOptions::default();
+        options.icws = options.links.clone();
+        options.credentials = Some(("lyncpin".into(), "secret".into()));
+        let pbx = PbxLab::start(options).await.unwrap();
+        let address = if scheme == "icws" { pbx.icws_addresses()[0] } else { pbx.addresses()[0] };
+        let files = Files::new();
+        std::fs::write(files.path("password"), "wrong\n").unwrap();
+        std::fs::write(files.path("accounts.csv"), "device,user,password\n").unwrap();
+        let mut text = "[sip]\nlisten = [\"tcp://127.0.0.1:0\"]\n".to_owned();
+        for host in ["127.0.0.1", "localhost"] {
+            text += &format!(
+                "[[cti]]\nname = \"{}\"\naddress = \"{scheme}://lyncpin@{host}:{}\"\n\
+                 password_file = \"FOLDER/password\"\n{keys}\n",
+                host.replace('.', "-"),
+                address.port()
+            );
+        }
+        let config = check(&text.replace("FOLDER", files.folder.path().to_str().unwrap())).unwrap();
+        let (directory, _) = DirectoryWatch::open(&config, &Lines::default()).unwrap();
+        let gateway = Gateway::start(config, Arc::new(directory), Options::default()).await.unwrap();
+
+        for (next_try_in_ms, trouble) in after_attempts(&gateway, 1).await {
+            assert!(next_try_in_ms > 30 * 60_000, "{next_try_in_ms} ms");
+            assert!(trouble.starts_with("login refused") && trouble.contains("rests until 2"), "{trouble}");
+        }
+        // The account was corrected at the phone system, or so the administrator believes.
+        gateway.backend().execute(AdminCommand::Reload).await.unwrap();
+        after_attempts(&gateway, 2).await;
+        std::fs::write(files.path("password"), "secret\n").unwrap();
+        until("the new password is used", || gateway.node().links.iter().all(|link| link.is_up())).await;
+        gateway.stop().await;
+        pbx.stop().await;
+    });
+}
+
+#[test]
+fn an_aes_gets_a_wrong_password_once() {
+    rests_until_the_administrator_acts("dmcc", "switch_name = \"CM1\"");
+}
+
+#[test]
+fn a_contact_centre_gets_a_wrong_password_once() {
+    rests_until_the_administrator_acts("icws", "accounts_file = \"FOLDER/accounts.csv\"");
+}
