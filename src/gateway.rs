@@ -233,6 +233,7 @@ impl Gateway {
             name,
             users_config: config.users.clone(),
             began: membership.began(),
+            may_serve_alone: membership.may_serve_alone(),
             drain_state: Default::default(),
             accounts,
             domain,

@@ -34,6 +34,8 @@ faults! {
     CutOneWay = "voters cut off from each other, one way",
     Isolate = "node cut off from everything",
     CutWitness = "witness cut off",
+    VotersLost = "all voters but one node killed",
+    CutFromVoters = "cut off from the other voters only",
     CutPbx = "PBX cut off from one node",
     LinkRefused = "PBX closes and refuses one node's links",
     LinkSilent = "one node's links go silent",
@@ -191,6 +193,11 @@ impl Kind {
     /// Whether a voter gets another program. Such a fault ends when the pair is ready for the next one.
     pub fn replaces_program(self) -> bool {
         matches!(self, Self::Upgrade | Self::UpgradeCut | Self::RollBack)
+    }
+
+    /// Whether it leaves a node without a quorum for long enough to serve alone.
+    pub fn leaves_a_node_alone(self) -> bool {
+        matches!(self, Self::VotersLost | Self::CutFromVoters)
     }
 
     pub fn is_power_cut(self) -> bool {

@@ -1,5 +1,6 @@
 //! The recorded history of a run: one JSON object a line, and a seal at the end.
 
+mod alone;
 pub mod convert;
 mod faults;
 mod message;
@@ -12,6 +13,7 @@ use std::path::Path;
 
 use serde::{Deserialize, Serialize};
 
+pub use self::alone::{AloneSeen, Standing};
 pub use self::faults::FaultSeen;
 pub use self::message::Message;
 pub use self::presence::PresenceSeen;
@@ -185,6 +187,7 @@ pub enum What {
     Presence(PresenceSeen),
     /// Mediation Server and phone system: what became of a call between them.
     Trunk(TrunkSeen),
+    Alone(AloneSeen),
     /// The leader of the voters has changed; `None`: it is unknown.
     Leader {
         node: Option<u32>,

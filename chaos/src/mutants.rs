@@ -52,6 +52,10 @@ const fn stored(mutant: Mutant, breaks: &'static [&'static str], seeds: u64, kno
     Planted { profile: Profile::Stores, ..planted(mutant, breaks, seeds, known) }
 }
 
+const fn alone(mutant: Mutant, breaks: &'static [&'static str], seeds: u64, known: u64) -> Planted {
+    Planted { profile: Profile::Alone, ..planted(mutant, breaks, seeds, known) }
+}
+
 const ALL: &[Planted] = &[
     late(Mutant::NoFence, &["I5", "I14"], 300, 1),
     Planted { profile: Profile::Lease, ..planted(Mutant::FenceWithoutLease, &["I5"], 100, 5) },
@@ -84,6 +88,13 @@ const ALL: &[Planted] = &[
     Planted { profile: Profile::Churn, ..planted(Mutant::EndForgotten, &["I7"], 100, 70) },
     Planted { profile: Profile::Links, ..planted(Mutant::LinkLossIgnored, &["I21"], 50, 1) },
     Planted { profile: Profile::Links, ..planted(Mutant::HoldDownIgnored, &["I21"], 100, 14) },
+    alone(Mutant::NeverAlone, &["I22"], 40, 1),
+    alone(Mutant::AlonePassesHealthCheck, &["I23"], 100, 1),
+    alone(Mutant::AloneContinuesDialogs, &["I24"], 40, 1),
+    alone(Mutant::AloneEditsRecords, &["I25"], 5, 1),
+    alone(Mutant::SupersededKept, &["I26"], 100, 1),
+    alone(Mutant::LocalSessionsDropped, &["I26"], 40, 1),
+    alone(Mutant::MergesOldCopy, &["I2"], 300, 1),
     stored(Mutant::TruncateForgotten, &["I9", "I13"], 100, 1),
     stored(Mutant::VoteAfterEmptyStore, &["I9", "I13", "I14", "I1", "panic"], 300, 5),
 ];

@@ -170,6 +170,9 @@ fn too_little(history: &History, operations: &Operations, findings: &[Finding]) 
     if faults.iter().any(|fault| fault.kind == Kind::PlannedRestart) && uses < USES_MIN {
         why.push(format!("calls of the trunk were held, transferred or ended {uses} times, fewer than {USES_MIN}"));
     }
+    if check::alone::was_never_alone(history) {
+        why.push("no node served alone".to_owned());
+    }
     let has = |wanted: fn(&What) -> bool| history.entries.iter().any(|entry| wanted(&entry.what));
     if !has(|what| matches!(what, What::Asked(_))) {
         why.push("the PBX's account is empty".to_owned());

@@ -68,6 +68,20 @@ pub enum Mutant {
     LinkLossIgnored,
     /// Sessions move to a node whose link has only just returned.
     HoldDownIgnored,
+    /// A node without a quorum never serves alone.
+    NeverAlone,
+    /// A node that is alone passes the ordinary health check.
+    AlonePassesHealthCheck,
+    /// A node that is alone continues its replicated sessions.
+    AloneContinuesDialogs,
+    /// A node that is alone accepts changes of every record.
+    AloneEditsRecords,
+    /// A node that rejoins keeps the sessions that its own supersede.
+    SupersededKept,
+    /// A node that rejoins drops the sessions of its time alone.
+    LocalSessionsDropped,
+    /// A node that rejoins replicates its records as they were when the quorum returned, although it served on.
+    MergesOldCopy,
     /// Opening a store does not detect missing or damaged data.
     DamageIgnored,
     /// A failed disk write counts as done.

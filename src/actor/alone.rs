@@ -21,6 +21,7 @@ use self::merge::Merge;
 use crate::actor::node::Node;
 use crate::clock::Clock;
 use crate::machine::alone::{Mode, QuorumTimer};
+use crate::mutant::{Mutant, mutant};
 use crate::store::detached_store::DetachedStore;
 use crate::store::voter::LocalVoter;
 use crate::store::{CommitRefused, FencedStore, Records};
@@ -98,6 +99,9 @@ impl<V: LocalVoter> Modes<V> {
         // The node serves alone until a commit has succeeded.
         while joined.is_none() {
             until(Mode::Paired, timer, voter, *clock).await;
+            if mutant(Mutant::MergesOldCopy) {
+                *copy = copy.as_ref().map(|copy| Arc::new(copy.outdated()));
+            }
             tokio::select! {
                 biased;
                 records = voter.join() => *joined = Some(records),

@@ -66,6 +66,9 @@ pub struct ServiceView {
     /// It has no quorum and serves from its own copy of the records. It is not ready, except as the last resort.
     #[serde(default)]
     pub serves_alone: bool,
+    /// It is configured to serve alone without a quorum.
+    #[serde(default)]
+    pub may_serve_alone: bool,
     /// Sessions it serves.
     pub sessions: usize,
     /// Calls in those sessions. A call between two users of this node counts once.

@@ -150,7 +150,9 @@ fn against_upgrade(nodes: &[SeenNode], troubles: &[TroubleView], spare_failures:
     for node in nodes.iter().filter(|node| node.role != "data" && node.says.is_none()) {
         reasons.push(format!("{} does not answer", node.name));
     }
-    if spare_failures == 0 {
+    // Two machines never have a spare voter. They rely on the other node to serve alone.
+    let may_serve_alone = |node: &SeenNode| service(node).is_some_and(|service| service.may_serve_alone);
+    if spare_failures == 0 && !(nodes.len() == 2 && nodes.iter().all(may_serve_alone)) {
         reasons.push("no voter may be lost now: a node that is stopped for its upgrade would stop the pair".to_owned());
     }
     reasons
@@ -349,6 +351,16 @@ mod tests {
         let reasons = against_upgrade(&nodes, &[], 0);
         assert_eq!(reasons.len(), 2, "{reasons:?}");
         assert!(reasons[0].contains("node3 does not answer"), "{reasons:?}");
+    }
+
+    #[test]
+    fn two_machines_are_ready_for_an_upgrade_if_both_may_serve_alone() {
+        let mut nodes = [node(1, "data", Some(0), &[]), node(2, "data", Some(0), &[])];
+        for at in 0..2 {
+            assert_eq!(against_upgrade(&nodes, &[], 0).len(), 1);
+            nodes[at].says.as_mut().and_then(|says| says.service.as_mut()).unwrap().may_serve_alone = true;
+        }
+        assert_eq!(against_upgrade(&nodes, &[], 0), [""; 0]);
     }
 
     #[test]

@@ -32,6 +32,10 @@ impl Membership {
         self.modes.as_ref().map(Modes::voter)
     }
 
+    pub(super) fn may_serve_alone(&self) -> bool {
+        self.modes.is_some() && self.without_quorum == WithoutQuorum::ServeAlone
+    }
+
     pub(super) fn began(&self) -> Instant {
         self.began
     }

@@ -19,10 +19,6 @@ const ANSWER_MS: u64 = 250;
 /// How long a connection waits for a healthy node.
 const NO_BACKEND_MS: u64 = 2_000;
 
-const OPTIONS: &[u8] = b"OPTIONS sip:health@localhost SIP/2.0\r\nVia: SIP/2.0/TCP 127.0.0.1;branch=z9hG4bKhealth\r\n\
-    Max-Forwards: 70\r\nFrom: <sip:balancer@localhost>;tag=health\r\nTo: <sip:health@localhost>\r\nCall-ID: health\r\n\
-    CSeq: 1 OPTIONS\r\nContent-Length: 0\r\n\r\n";
-
 pub struct Balancer {
     address: SocketAddr,
     nodes: Arc<[Backend]>,
@@ -86,12 +82,26 @@ async fn check_health(nodes: Arc<[Backend]>, nth: usize) {
 
 /// Whether a node answers OPTIONS with 200 within `ANSWER_MS`.
 pub async fn serves(address: SocketAddr) -> bool {
-    matches!(tokio::time::timeout(Duration::from_millis(ANSWER_MS), ask(address)).await, Ok(Ok(true)))
+    passes(address, "health").await
 }
 
-async fn ask(address: SocketAddr) -> io::Result<bool> {
+/// Whether the node answers [`health_check`] with 200.
+pub async fn passes(address: SocketAddr, user: &str) -> bool {
+    matches!(tokio::time::timeout(Duration::from_millis(ANSWER_MS), ask(address, user)).await, Ok(Ok(true)))
+}
+
+/// An OPTIONS for this user of the node.
+pub fn health_check(user: &str) -> String {
+    format!(
+        "OPTIONS sip:{user}@localhost SIP/2.0\r\nVia: SIP/2.0/TCP 127.0.0.1;branch=z9hG4bKhealth\r\n\
+         Max-Forwards: 70\r\nFrom: <sip:balancer@localhost>;tag=health\r\nTo: <sip:{user}@localhost>\r\n\
+         Call-ID: health\r\nCSeq: 1 OPTIONS\r\nContent-Length: 0\r\n\r\n"
+    )
+}
+
+async fn ask(address: SocketAddr, user: &str) -> io::Result<bool> {
     let mut stream = TcpStream::connect(address).await?;
-    stream.write_all(OPTIONS).await?;
+    stream.write_all(health_check(user).as_bytes()).await?;
     let mut answer = [0; 12];
     stream.read_exact(&mut answer).await?;
     Ok(&answer == b"SIP/2.0 200 ")

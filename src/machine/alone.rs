@@ -3,12 +3,12 @@
 //!
 //! Invariants, which `chaos` checks:
 //!
-//! 1. A node without a quorum takes users within 15 s. It is not alone before [`ALONE_AFTER_MS`].
-//! 2. A node that is alone fails the ordinary health check. A load balancer uses it only as the last resort.
-//! 3. It continues no replicated dialog.
-//! 4. It changes no replicated record.
-//! 5. After the quorum has returned, each client has exactly one session.
-//! 6. No command is carried out twice.
+//! * I22: the last node takes users within 15 s.
+//! * I23: a node that is alone is the last resort. It fails the ordinary health check.
+//! * I24: it continues no replicated dialog.
+//! * I25: it changes no replicated record.
+//! * I26: after the quorum has returned, each client has exactly one session.
+//! * I2: no command is carried out twice.
 
 mod rivals;
 #[cfg(test)]
@@ -16,6 +16,7 @@ mod tests;
 
 pub(crate) use self::rivals::{Contender, superseded};
 use crate::id::Moment;
+use crate::mutant::{Mutant, mutant};
 use crate::sip::{Message, StartLine};
 
 /// Time without a quorum before a node serves alone. An election or a takeover takes much less. The rest of 15 s is
@@ -75,7 +76,7 @@ impl QuorumTimer {
         let is_contradicted = has_quorum == (self.mode == Mode::Alone);
         self.contradicted_ms = is_contradicted.then(|| self.contradicted_ms.map_or(0, |ms| ms + passed_ms));
         match (self.mode, self.contradicted_ms) {
-            (Mode::Paired, Some(ms)) if ms >= ALONE_AFTER_MS => {
+            (Mode::Paired, Some(ms)) if ms >= ALONE_AFTER_MS && !mutant(Mutant::NeverAlone) => {
                 self.is_unsteady = self.rejoined.is_some_and(|at| now.ms_from(at) < STEADY_AFTER_MS);
                 (self.mode, self.contradicted_ms) = (Mode::Alone, None);
             }
@@ -94,7 +95,8 @@ pub(crate) fn is_ordinary_health_check(request: &Message) -> bool {
     let StartLine::Request { uri, .. } = &request.start else { return false };
     let user = uri.split_once(':').and_then(|(_, rest)| rest.split_once('@')).map(|(user, _)| user);
     let is_in_dialog = request.headers.to().is_ok_and(|to| to.tag().is_some());
-    request.method() == Some("OPTIONS") && !is_in_dialog && user != Some(LAST_RESORT)
+    let is_for_last_resort = user == Some(LAST_RESORT) || mutant(Mutant::AlonePassesHealthCheck);
+    request.method() == Some("OPTIONS") && !is_in_dialog && !is_for_last_resort
 }
 
 /// How a node that is alone treats a record.
@@ -142,7 +144,7 @@ impl RecordKind {
     }
 
     pub fn may_be_written(self) -> bool {
-        self != Self::ReadOnly
+        self != Self::ReadOnly || mutant(Mutant::AloneEditsRecords)
     }
 
     /// Whether a change is written to the replicated store when the quorum returns.

@@ -7,6 +7,7 @@ use lyncpin_cluster::{Body, SITE, Snapshot};
 
 use super::{Change, Command, CommitError, FencedStore, Member, MemoryStore, Pending, Record, Reply, Watch};
 use crate::machine::alone::RecordKind;
+use crate::mutant::{Mutant, mutant};
 
 /// No change reaches the replicated store. [`RecordKind`] decides which ones the copy accepts. The others fail as they
 /// do without a quorum.
@@ -28,10 +29,19 @@ pub(crate) struct LocalRecord {
 
 impl DetachedStore {
     pub fn of(replicated: Snapshot) -> Self {
-        let memory = MemoryStore::restore(replicated.detached(|key| RecordKind::of(key).is_copied()));
+        let memory = MemoryStore::restore(match mutant(Mutant::AloneContinuesDialogs) {
+            false => replicated.detached(|key| RecordKind::of(key).is_copied()),
+            true => replicated,
+        });
         let merged = memory.scan(SITE).into_iter().filter(|record| RecordKind::of(&record.key).is_merged());
         let originals = merged.map(|record| (record.key, record.body)).collect();
         Self { memory, originals, is_closed: RwLock::new(false) }
+    }
+
+    /// A copy that misses all further changes. Only for [`Mutant::MergesOldCopy`].
+    pub fn outdated(&self) -> Self {
+        let memory = MemoryStore::restore(self.memory.snapshot());
+        Self { memory, originals: self.originals.clone(), is_closed: RwLock::new(false) }
     }
 
     /// Refuses all further changes, so no command is sent that the result lacks. Returns the records to merge.
@@ -41,7 +51,9 @@ impl DetachedStore {
         let is_local = |record: &Record| members.iter().any(|member| member.incarnation == record.owner);
         let records = self.memory.scan("").into_iter();
         let merged = records.filter(|record| is_local(record) && RecordKind::of(&record.key).is_merged());
-        merged.map(|record| LocalRecord { original: self.originals.get(&record.key).cloned(), record }).collect()
+        let local = merged.map(|record| LocalRecord { original: self.originals.get(&record.key).cloned(), record });
+        // A sign-in and its sign-out leave a record as it was.
+        local.filter(|local| local.original.as_ref() != Some(&local.record.body)).collect()
     }
 
     fn if_open<T>(&self, work: impl FnOnce() -> Pending<T>) -> Pending<T> {
@@ -93,5 +105,49 @@ impl FencedStore for DetachedStore {
 
     fn watch(&self) -> Watch {
         self.memory.watch()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde::{Deserialize, Serialize};
+
+    use super::*;
+    use crate::store::site::Edit;
+    use crate::store::{Claims, RecordBody, Records};
+
+    #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+    struct Number(u32);
+
+    impl RecordBody for Number {
+        const KIND: u8 = 203;
+    }
+
+    async fn put(records: &Records, key: &str, number: u32) -> bool {
+        records.edit(key, |_| Ok::<_, ()>(Edit::Put(Number(number)))).await.is_ok()
+    }
+
+    #[tokio::test]
+    async fn only_new_sessions_new_calls_and_changed_sign_ins_are_merged() {
+        let replicated = MemoryStore::new();
+        let pair = Records::join(Arc::new(replicated.clone()), "node1").await.unwrap();
+        for key in ["session/old", "trunk/old", "site/phones/a", "site/phones/b", "site/users/entered/a"] {
+            assert!(put(&pair, key, 1).await);
+        }
+        let before = replicated.snapshot();
+        let store = Arc::new(DetachedStore::of(before.clone()));
+        let alone = Records::join(store.clone(), "node1").await.unwrap();
+        assert_eq!(store.read("session/old"), None);
+        for key in ["trunk/old", "site/users/entered/a", "site/presence/node"] {
+            assert!(!put(&alone, key, 2).await, "{key}");
+        }
+        for key in ["session/new", "trunk/new", "site/phones/a", "site/phones/b", "site/users/file/a"] {
+            assert!(put(&alone, key, 2).await, "{key}");
+        }
+        assert!(put(&alone, "site/phones/b", 1).await);
+        let merged: Vec<_> = store.close().into_iter().map(|local| local.record.key.to_string()).collect();
+        assert_eq!(merged, ["session/new", "site/phones/a", "trunk/new"]);
+        assert!(alone.commit("session/late", 0, Claims::default(), &Number(1)).await.is_err());
+        assert_eq!(replicated.snapshot(), before);
     }
 }

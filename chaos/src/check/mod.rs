@@ -2,6 +2,7 @@
 
 mod actors;
 mod agreement;
+pub(crate) mod alone;
 mod bounds;
 mod calls;
 mod damage;
@@ -32,7 +33,7 @@ use crate::history::{History, What};
 /// The result of checking one invariant.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Finding {
-    /// `I1` to `I21`.
+    /// `I1` to `I26`.
     pub id: String,
     pub title: String,
     /// Number of observations checked; 0: this run does not test the invariant.
@@ -58,7 +59,7 @@ pub(crate) type Checked = (usize, Vec<Breach>);
 
 type Check = (&'static str, &'static str, fn(&History) -> Checked);
 
-const CHECKS: [Check; 21] = [
+const CHECKS: &[Check] = &[
     ("I1", "a session once acknowledged is never denied, ended or restarted from scratch", sessions::check),
     ("I2", "a call is made once when answered ok, never when refused, at most once when unknown", calls::check),
     ("I3", "each event of the PBX reaches its monitor once and in order, or a later one covers it", events::check),
@@ -80,6 +81,11 @@ const CHECKS: [Check; 21] = [
     ("I19", "no such call is placed twice", trunk::none_is_placed_twice),
     ("I20", "such a call in set-up may be lost with its node, not by a planned restart", trunk::no_set_up_is_lost),
     ("I21", "the node that reaches the PBX gets sessions and sign-ins in time, and none flaps", handover::check),
+    ("I22", "the last node serves every user within 15 s", alone::users_are_served),
+    ("I23", "a node that is alone is the last resort, and of two only one is used", alone::is_last_resort),
+    ("I24", "a node that is alone continues no replicated dialog", alone::no_dialog_continues),
+    ("I25", "a node that is alone changes no replicated record", alone::no_record_changes),
+    ("I26", "when the quorum is back, each client has exactly one session", alone::each_has_one_session),
 ];
 
 /// How long the machine itself was stalled between these two times. A stall is recorded at its end.
@@ -93,10 +99,11 @@ fn stalled_us(history: &History, from_us: u64, to_us: u64) -> u64 {
 
 /// Checks all of them, in order.
 pub fn all(history: &History) -> Vec<Finding> {
+    let excused = alone::with_lost_dialogs_excused(history);
     CHECKS
         .iter()
         .map(|(id, title, check)| {
-            let (observed, mut breaches) = check(history);
+            let (observed, mut breaches) = check(if alone::INVARIANTS.contains(id) { history } else { &excused });
             breaches.sort_by_key(|breach| breach.at_us);
             Finding { id: (*id).to_owned(), title: (*title).to_owned(), observed, breaches }
         })

@@ -36,6 +36,8 @@ pub enum Make {
     /// HAProxy if it is installed.
     Auto,
     Haproxy,
+    /// HAProxy with `deploy/haproxy/tcp.cfg`. Its health checks are slower. Scenarios with a node that is alone use it.
+    Example,
     BuiltIn,
 }
 
@@ -48,11 +50,18 @@ pub struct BalancerProcess {
 impl BalancerProcess {
     /// `Err`: also if the balancer does not listen. `balancer.log` has the reason.
     pub fn start(make: Make, folder: &Path, address: SocketAddr, nodes: &[SocketAddr]) -> io::Result<Self> {
-        let is_haproxy = make == Make::Haproxy || (make == Make::Auto && shell::has("haproxy"));
-        let (program, arguments) = match is_haproxy {
+        let make = match make {
+            Make::Auto if shell::has("haproxy") => Make::Haproxy,
+            Make::Auto => Make::BuiltIn,
+            chosen => chosen,
+        };
+        let (program, arguments) = match make != Make::BuiltIn {
             true => {
                 let file = folder.join("haproxy.cfg");
-                fs::write(&file, haproxy(address, nodes))?;
+                fs::write(
+                    &file,
+                    if make == Make::Example { example(address, nodes) } else { haproxy(address, nodes) },
+                )?;
                 ("haproxy".into(), vec!["-db".to_owned(), "-f".to_owned(), file.display().to_string()])
             }
             false => {
@@ -62,7 +71,6 @@ impl BalancerProcess {
             }
         };
         let launch = Launch { program, arguments, log: folder.join("balancer.log"), ..Launch::default() };
-        let make = if is_haproxy { Make::Haproxy } else { Make::BuiltIn };
         let mut balancer = Self { address, make, process: Process::new(launch) };
         balancer.process.start()?;
         balancer.until_it_listens()?;
@@ -87,8 +95,27 @@ impl BalancerProcess {
     }
 
     pub fn name(&self) -> &'static str {
-        if self.make == Make::Haproxy { "HAProxy" } else { "built in" }
+        match self.make {
+            Make::Haproxy => "HAProxy",
+            Make::Example => "HAProxy, as in the example",
+            Make::Auto | Make::BuiltIn => "built in",
+        }
     }
+}
+
+/// The example that users install, with the addresses of this run. It connects to the nodes from its own address.
+fn example(address: SocketAddr, nodes: &[SocketAddr]) -> String {
+    let own = [
+        ("192.0.2.20:5065", address.to_string()),
+        ("192.0.2.31:5065", nodes[0].to_string()),
+        ("192.0.2.32:5065", nodes[1].to_string()),
+        ("log /dev/log local0", "log stdout format raw local0".to_owned()),
+        ("maxconn 45000", "maxconn 4000".to_owned()),
+        ("stats socket", "# stats socket".to_owned()),
+        ("\ndefaults\n", format!("\ndefaults\n    source {}\n", address.ip())),
+    ];
+    let example = include_str!("../../../deploy/haproxy/tcp.cfg");
+    own.iter().fold(example.to_owned(), |text, (example, own)| text.replace(example, own))
 }
 
 /// HAProxy's configuration: checks each node with OPTIONS, and ends its connections if the check fails.

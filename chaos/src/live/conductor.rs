@@ -5,6 +5,7 @@ use std::io::{IsTerminal, Write};
 use std::path::Path;
 use std::time::{Duration, Instant};
 
+use super::balancer::Make;
 use super::inject::Injection;
 use super::options::Live;
 use super::plan::{Plan, Step, scenario};
@@ -14,7 +15,7 @@ use super::site::{Site, SiteOptions};
 use super::stalls::Stalls;
 use super::watch::Watch;
 use super::workload::Workload;
-use super::{LiveError, observer, shell};
+use super::{LiveError, alone, observer, shell};
 use crate::fault::Kind;
 use crate::history::{Bounds, DIGEST_START, OPERATOR, Phase, Run, What, digest};
 use crate::random::Rng;
@@ -46,6 +47,7 @@ impl Conductor {
     pub async fn lead(live: &Live, name: &str, seed: u64, folder: &Path) -> Result<Verdict, LiveError> {
         let scenario = scenario(name).ok_or_else(|| LiveError::NoScenario(name.to_owned()))?;
         let plan = Plan::draw(scenario, seed, (live.faults_s * 1000).max(scenario.length_min_ms()));
+        let serves_alone = scenario.serves_alone();
         std::fs::create_dir_all(folder)?;
         let folder = folder.canonicalize()?;
         let recorder = Recorder::new();
@@ -57,7 +59,9 @@ impl Conductor {
             slack: live.slack.unwrap_or(Live::SLACK),
             users: live.users as usize,
             seed,
-            balancer: live.balancer,
+            balancer: if serves_alone { Make::Example } else { live.balancer },
+            has_witness: scenario.has_witness(),
+            serves_alone,
             has_network: has_world,
             has_disks: has_world && shell::has("mkfs.xfs"),
             has_branch: scenario.has_branch(),
@@ -145,7 +149,10 @@ impl Conductor {
         let recorder = self.site.recorder.clone();
         recorder.phase(Phase::SignIn);
         self.during("sign-in", population.sign_in()).await??;
-        self.during("first calls", workload.start(plan.steps.len() as u64)).await?;
+        match self.site.addresses.serves_alone {
+            true => workload.sign_in_again_after_481(self.site.addresses.pair.sip),
+            false => self.during("first calls", workload.start(plan.steps.len() as u64)).await?,
+        }
         if let Some(lab) = &self.site.presence {
             workload.change_statuses(lab, self.rng.draw());
         }
@@ -168,6 +175,9 @@ impl Conductor {
         self.end_calls(workload, population).await?;
         self.until_agreed(population).await?;
         self.until_both_serve().await?;
+        if self.site.addresses.serves_alone {
+            alone::count_sessions(&self.site, &population.users)?;
+        }
         recorder.phase(Phase::Convergence);
         if !self.watch.serves(1) && !self.watch.serves(2) {
             // No node can answer requests, and the history shows it.

@@ -1,7 +1,7 @@
 //! The files of a run: a configuration for each voter, the users, and the voters' certificates.
 
 use std::fs;
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 
@@ -42,6 +42,10 @@ pub struct Addresses {
     /// The section of each data node for the trunk.
     pub trunk: Vec<String>,
     pub needs_tls: bool,
+    pub has_witness: bool,
+    pub serves_alone: bool,
+    /// The load balancer that sends a PROXY header.
+    pub proxy: Option<IpAddr>,
     /// Time limit of the nodes for the rest of a message.
     pub head_timeout_s: u64,
 }
@@ -80,11 +84,15 @@ pub fn write(folder: &Path, users: usize, addresses: &Addresses) -> Result<(), L
         }
         text
     };
+    // The previous version does not have this key.
+    let without_quorum = if addresses.serves_alone { "without_quorum = \"serve_alone\"" } else { "" };
+    let balancers = addresses.proxy.map(|proxy| format!("balancers = [\"{proxy}\"]\n")).unwrap_or_default();
     let settings = Settings {
         store: "/store",
-        cluster: format!("name = \"{CLUSTER}\""),
+        cluster: format!("name = \"{CLUSTER}\"\n{without_quorum}"),
+        has_witness: addresses.has_witness,
         sip: format!(
-            "trusted_peers = [{}]\n[sip.limits]\nhead_timeout_s = {}",
+            "{balancers}trusted_peers = [{}]\n[sip.limits]\nhead_timeout_s = {}",
             trusted.join(", "),
             addresses.head_timeout_s
         ),

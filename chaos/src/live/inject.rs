@@ -20,7 +20,7 @@ use super::storm::Storm;
 use super::switch::{Action, Match};
 use super::undo::{Undo, disk, network};
 use super::upgrade::{self, Replacement};
-use super::{LiveError, config, damage, hostile, link_faults, network, presence_faults, shell};
+use super::{LiveError, alone, config, damage, hostile, link_faults, network, presence_faults, shell};
 use crate::fault::Kind;
 use crate::history::{FaultTurn, What};
 use crate::random::Rng;
@@ -69,7 +69,7 @@ impl Injection {
         let synchroniser = if target == Target::Synchroniser { presence_faults::working_node(site) } else { None };
         let owner = synchroniser.unwrap_or_else(|| site.pbx_history.owner());
         let mut nodes = nodes_of(target, owner);
-        if kind == Kind::PowerCutTwo {
+        if kind == Kind::PowerCutTwo || (kind == Kind::VotersLost && site.addresses.has_witness) {
             nodes.push(WITNESS);
         }
         if target == Target::Next {
@@ -105,11 +105,12 @@ impl Injection {
         let all_of =
             |port| [Match { from: Some(port), ..Match::default() }, Match { to: Some(port), ..Match::default() }];
         match self.kind {
-            Kind::Kill | Kind::Restarts => {
-                let status = site.kill_node(node)?;
-                self.undo = Undo::Start(vec![node]);
-                return Ok(Some(format!("node {node}: {status}")));
+            Kind::Kill | Kind::Restarts | Kind::VotersLost => {
+                let kill = |node: &u32| site.kill_node(*node).map(|status| format!("node {node}: {status}"));
+                self.undo = Undo::Start(self.nodes.clone());
+                return Ok(Some(self.nodes.iter().map(kill).collect::<Result<Vec<_>, _>>()?.join(", ")));
             }
+            Kind::CutFromVoters => self.rules(site, alone::ways_to_voters(&self.nodes), &Action::Drop)?,
             Kind::Switchover => {
                 self.proof = Proof::Ends(node, site.node(node)?.pid());
                 site.node(node)?.signal("TERM")?;

@@ -4,6 +4,7 @@
 //! times, `inject` applies them. `workload` is the load meanwhile, `recorder` collects the events, and `conductor`
 //! leads through the phases. `runs` is the entry point.
 
+mod alone;
 mod balancer;
 mod branch_office;
 mod conductor;

@@ -105,6 +105,10 @@ scenarios! {
         (PoolRestart, NoNode), (PoolLoss, NoNode)];
     "trunk", "twelve calls between Lync and the phone system, some of them ringing; their nodes are killed, frozen, drained and restarted", [
         (Kill, Owner), (Restarts, Owner), (Pause, Owner), (PlannedRestart, Owner)];
+    "last-node", "the witness and the owner are killed; the other node serves alone", [(VotersLost, Owner)];
+    "two-machines", "the owner of a pair without a witness is killed; the other node serves alone", [(VotersLost, Owner)];
+    "cut-off", "the owner is cut off from the other voters; it is alone, and must get no users", [(CutFromVoters, Owner)];
+    "both-alone", "all voters are cut off from each other; both nodes are alone, and one must get all users", [(CutFromVoters, All)];
     "mixed", "six faults of any kind, drawn from the seed", [(Kill, Any)];
 }
 
@@ -163,10 +167,11 @@ impl Scenario {
         self.faults.iter().any(|(kind, _)| kind.tests_handover())
     }
 
-    /// The least time for its faults. Each lasts 45 % of its share or more, and must outlast the handover.
+    /// The least time for its faults. Each lasts 45 % of its share or more, and must outlast the time within which
+    /// users are served again.
     pub fn length_min_ms(&self) -> u64 {
         let share_ms = |(kind, _): &(Kind, Target)| match kind {
-            Kind::LinkSilent => 36_000,
+            Kind::LinkSilent | Kind::VotersLost | Kind::CutFromVoters => 36_000,
             Kind::LinksFlapInTurn => 24_000,
             kind if kind.tests_handover() => 16_000,
             _ => 0,
@@ -177,6 +182,15 @@ impl Scenario {
     /// Whether the users without a task sign out and in again.
     pub fn has_sign_ins(&self) -> bool {
         self.name == "link-sign-ins"
+    }
+
+    /// Whether a node without a quorum serves alone.
+    pub fn serves_alone(&self) -> bool {
+        self.faults.iter().any(|(kind, _)| kind.leaves_a_node_alone())
+    }
+
+    pub fn has_witness(&self) -> bool {
+        self.name != "two-machines"
     }
 
     /// Whether the pair also serves a branch office with an Asterisk.

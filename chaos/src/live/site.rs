@@ -41,6 +41,9 @@ pub struct SiteOptions {
     /// Use network namespaces and a switch. Only possible in separate namespaces.
     pub has_network: bool,
     pub has_disks: bool,
+    pub has_witness: bool,
+    /// A node without a quorum serves alone.
+    pub serves_alone: bool,
     /// Include a branch office whose phones are on a real Asterisk.
     pub has_branch: bool,
     /// Include a contact centre and a Lync pool, whose statuses are synchronised.
@@ -84,6 +87,9 @@ pub struct Site {
 impl Site {
     pub async fn start(options: SiteOptions, recorder: Arc<Recorder>) -> Result<Self, LiveError> {
         let SiteOptions { folder, products, slack, users, seed, balancer, has_network, has_disks, .. } = options;
+        if balancer == Make::Example && !has_network {
+            return Err(LiveError::Unavailable("the example for HAProxy: it needs root, /dev/net/tun and ip"));
+        }
         std::fs::create_dir_all(&folder)?;
         let network = if has_network { Some(Network::start(VOTERS, seed)?) } else { None };
         let pbx_address = |link: usize| match has_network {
@@ -128,6 +134,9 @@ impl Site {
             presence: presence.as_ref().map(|lab| lab.sections(&folder)).transpose()?,
             trunk: trunk.iter().flat_map(|lab| [0, 1].map(|node| lab.sides.section(node))).collect(),
             needs_tls: has_network,
+            has_witness: options.has_witness,
+            serves_alone: options.serves_alone,
+            proxy: (balancer == Make::Example).then_some(network::BALANCER.into()),
             head_timeout_s: options.head_timeout_s,
         };
         config::write(&folder, users, &addresses)?;
@@ -179,7 +188,7 @@ impl Site {
             users,
             _cellar: cellar,
         };
-        for node in 1..=VOTERS {
+        for node in (1..=VOTERS).filter(|node| *node != WITNESS || options.has_witness) {
             site.start_node(node)?;
         }
         site.until_both_serve().await?;

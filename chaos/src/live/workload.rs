@@ -1,5 +1,6 @@
 //! The load during a run: the laboratory's callers, people who change their status, and a branch office.
 
+use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -9,6 +10,7 @@ use lyncpin::lab::pbx_control::PbxControl;
 use lyncpin::lab::workload::{self, Mix};
 use tokio::task::JoinSet;
 
+use super::alone;
 use super::branch_office::BranchOffice;
 use super::population::{Population, sign_in};
 use super::presence::{PEOPLE, PresenceLab};
@@ -40,13 +42,23 @@ pub struct Workload {
     recorder: Arc<Recorder>,
     callers: workload::Workload,
     tasks: JoinSet<()>,
+    /// They continue after the users have stopped.
+    observers: JoinSet<()>,
 }
 
 impl Workload {
     pub fn new(population: &Population, ease: u32, recorder: Arc<Recorder>, pbx: PbxControl) -> Self {
         let (users, branch) = (population.users.clone(), population.branch.clone());
         let callers = workload::Workload::new(recorder.clone(), pbx, ease);
-        Self { mix: mix_of(users.len()), users, branch, recorder, callers, tasks: JoinSet::new() }
+        Self {
+            mix: mix_of(users.len()),
+            users,
+            branch,
+            recorder,
+            callers,
+            tasks: JoinSet::new(),
+            observers: JoinSet::new(),
+        }
     }
 
     /// The users without a task sign out and in again, too. Call it before the start.
@@ -63,6 +75,17 @@ impl Workload {
         self.callers.start(&self.users, self.mix, seed, &mut self.tasks).await;
         if let Some(branch) = &self.branch {
             branch.call_out(seed, &self.callers.shift, &mut self.tasks);
+        }
+    }
+
+    /// Instead of [`Workload::start`], for nodes that may serve alone. The other users are idle, and keep their dialogs.
+    pub fn sign_in_again_after_481(&mut self, nodes: [SocketAddr; 2]) {
+        for (n, user) in self.users[..self.mix.asking + self.mix.callers].iter().cloned().enumerate() {
+            let makes_calls = n >= self.mix.asking;
+            self.tasks.spawn(alone::keep_working(user, makes_calls, self.callers.clone(), self.recorder.clone()));
+        }
+        for (node, address) in (1..).zip(nodes) {
+            self.observers.spawn(alone::observe(node, address, self.recorder.clone()));
         }
     }
 

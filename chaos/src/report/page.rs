@@ -185,6 +185,7 @@ fn around(history: &History, finding: &Finding, breach: &Breach) -> String {
                 | What::Leader { .. }
                 | What::Fault { .. }
                 | What::Notice { .. }
+                | What::Alone(_)
         ),
     };
     let reported: Vec<&Entry> = history.entries.iter().filter(is_about).collect();
@@ -266,6 +267,7 @@ fn sentence(what: &What) -> (&'static str, String) {
             ("PBX", format!("node {} (incarnation {}) sent {}: {done}", asked.node, asked.incarnation, asked.service))
         }
         What::PbxEvent { user, event, call, .. } => ("PBX", format!("sent to {user}: {event} of call {call}")),
+        What::Alone(seen) => ("observer", seen.to_string()),
         other => ("", format!("{other:?}")),
     }
 }

@@ -3,6 +3,7 @@
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::io;
+use std::rc::Weak;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -16,6 +17,7 @@ use lyncpin::actor::peers::PeerReceiver;
 use lyncpin::actor::session;
 use lyncpin::clock::Clock;
 use lyncpin::id::Moment;
+use lyncpin::machine::alone::Mode;
 use lyncpin::machine::rules::Rules;
 use lyncpin::store::cluster_node::SEND_TIMEOUT_MS;
 use lyncpin::store::peers::{PeerHandler, Peers};
@@ -25,9 +27,10 @@ use lyncpin::supervision::dynamic::Executor;
 use lyncpin_cluster::node::LocalNode;
 use tokio::io::DuplexStream;
 use tokio::sync::{mpsc, oneshot};
-use tokio::task::spawn_local;
+use tokio::task::{LocalSet, spawn_local};
 use tokio::time::Instant;
 
+use super::alone;
 use super::host::{Running, voter};
 use super::link;
 use super::net::{Answer, Net, Question, machine_of};
@@ -41,17 +44,27 @@ const BEGINS_AT: Moment = Moment(1_700_000_000_000);
 /// The data nodes of one run.
 pub struct Gateways {
     rules: Arc<Rules>,
-    clock: Clock,
+    pub clock: Clock,
     net: Net,
     pbx: Pbx,
     pub hub: Hub,
     /// The current incarnation of each machine that serves.
     nodes: RefCell<BTreeMap<u64, Arc<Node>>>,
+    /// The tasks of each machine's present mode, if its node may serve alone. They end with that mode.
+    pub tasks: RefCell<BTreeMap<u64, Weak<LocalSet>>>,
 }
 
 impl Gateways {
     pub fn new(rules: Arc<Rules>, net: Net, pbx: Pbx, hub: Hub) -> Self {
-        Self { rules, clock: Clock::starting_at(BEGINS_AT), net, pbx, hub, nodes: RefCell::default() }
+        Self {
+            rules,
+            clock: Clock::starting_at(BEGINS_AT),
+            net,
+            pbx,
+            hub,
+            nodes: RefCell::default(),
+            tasks: RefCell::default(),
+        }
     }
 
     pub fn node(&self, machine: u64) -> Option<Arc<Node>> {
@@ -64,18 +77,23 @@ impl Gateways {
     }
 
     /// Serves on the machine's task set, from the node's join until its process must exit.
-    pub async fn run(&self, running: &Running, records: Records, notices: Watch) -> Stopped {
+    pub async fn run(&self, running: &Running, mode: Mode, records: Records, notices: Watch) -> Stopped {
         let machine = running.machine;
         let origin = Origin { machine, incarnation: records.incarnation().0 };
         let peers = Arc::new(SimulatedPeers { local: running.local.clone(), net: self.net.clone() });
         let links = Links::new([(link::NAME.to_owned(), None)]).expect("one link is allowed");
         let alone = Node::new(self.rules.clone(), self.clock, records, links, self.connect(machine));
-        let node = Arc::new(Node { peers: Some(peers.clone()), ..alone });
+        let node = Arc::new(alone::in_mode(mode, Node { peers: Some(peers.clone()), ..alone }));
         link::start(&node, self.pbx.port.clone(), origin);
-        spawn_local(handover::run(node.clone()));
+        if mode == Mode::Paired {
+            spawn_local(handover::run(node.clone()));
+        }
         let (_until_exit, stop) = StopSignal::new();
         spawn_local(session::supervisor::install(&node, vec![Executor::Local]).run(stop));
         self.nodes.borrow_mut().insert(machine, node.clone());
+        if mode == Mode::Alone {
+            return std::future::pending().await;
+        }
         takeover::take_over_soon(&node);
         takeover::run(&node, &*peers, notices).await
     }
@@ -83,14 +101,25 @@ impl Gateways {
     /// Runs a connection from the balancer until it closes.
     pub async fn accept(&self, machine: u64, stream: DuplexStream) {
         if let Some(node) = self.node(machine) {
-            connection::accept(node, stream.into(), ([10, 0, 0, 9], 5060).into(), false).await;
+            self.in_mode(machine, connection::accept(node, stream.into(), ([10, 0, 0, 9], 5060).into(), false)).await;
         }
     }
 
     /// Passes a message of another voter to the node. Returns its reply; empty while the node is starting.
     pub async fn receive(&self, to: u64, from: u64, message: Vec<u8>) -> Vec<u8> {
-        let node = self.node(machine_of(to)).map(|node| Arc::downgrade(&node)).unwrap_or_default();
-        PeerReceiver(node).handle(voter(machine_of(from)).name, message).await.unwrap_or_default()
+        let node = self.node(machine_of(to)).filter(|node| !node.serves_alone);
+        let receiver = PeerReceiver(node.map(|node| Arc::downgrade(&node)).unwrap_or_default());
+        let handling = receiver.handle(voter(machine_of(from)).name, message);
+        self.in_mode(machine_of(to), handling).await.and_then(Result::ok).unwrap_or_default()
+    }
+
+    /// Runs work among the tasks of the machine's present mode. `None`: the mode has ended meanwhile.
+    async fn in_mode<T: 'static>(&self, machine: u64, work: impl Future<Output = T> + 'static) -> Option<T> {
+        let tasks = self.tasks.borrow().get(&machine).and_then(Weak::upgrade);
+        let Some(tasks) = tasks else { return Some(work.await) };
+        let work = tasks.spawn_local(work);
+        drop(tasks);
+        work.await.ok()
     }
 
     /// Opens connections from this machine to the front end. A task does it, because the hub is not `Send`.

@@ -71,7 +71,9 @@ impl World {
         let Some(all) = all else { return false };
         let members = all[0].replica.members();
         let first = all[0].replica.records().machine();
+        let is_alone = |machine| self.gateways.node(machine).is_some_and(|node| node.serves_alone);
         members.len() == DATA.len()
+            && !DATA.into_iter().any(is_alone)
             && all[..2].iter().all(|running| {
                 members.iter().any(|member| Some(member.incarnation) == running.incarnation.get())
                     && running.replica.may_act()

@@ -12,8 +12,9 @@ use std::time::Duration;
 use futures_util::FutureExt;
 use futures_util::future::LocalBoxFuture;
 use lyncpin::actor::failover::takeover::Stopped;
+use lyncpin::machine::alone::Mode;
 use lyncpin::store::{CommitRefused, Records};
-use lyncpin_cluster::log::{Log, Mode};
+use lyncpin_cluster::log::{self, Log};
 use lyncpin_cluster::mutant::{Mutant, mutant};
 use lyncpin_cluster::node::{LocalNode, failure_detector, watchdog};
 use lyncpin_cluster::raft::{LogId, Role, Voter};
@@ -28,6 +29,7 @@ use tokio::sync::{mpsc, oneshot};
 use tokio::task::LocalSet;
 use tokio::time::sleep;
 
+use super::alone;
 use super::disk::{Handle, SimDisk};
 use super::gateway::Gateways;
 use super::net::Net;
@@ -53,6 +55,26 @@ pub struct Running {
     pub records: RefCell<Option<Records>>,
     pub stop_notices: mpsc::Sender<(u64, StopNotice)>,
     pub log: Log,
+}
+
+impl Running {
+    /// Joins with a new incarnation. Retries until a quorum accepts it.
+    pub(super) async fn join(&self, run_log: &RunLog) -> Result<Records, CommitRefused> {
+        let store: Arc<dyn FencedStore> = Arc::new(self.replica.clone());
+        let records = loop {
+            match Records::join(store.clone(), self.local.name()).await {
+                Ok(records) => break records,
+                Err(closed @ CommitRefused::Failed(CommitError::Closed)) => return Err(closed),
+                Err(_) => sleep(Duration::from_millis(20)).await,
+            }
+        };
+        let incarnation = records.incarnation();
+        self.local.set_incarnation(incarnation);
+        self.incarnation.set(Some(incarnation));
+        *self.records.borrow_mut() = Some(records.clone());
+        log_line!(run_log, "node {} has joined as {incarnation}", self.machine);
+        Ok(records)
+    }
 }
 
 /// Whether a node's tasks are polled.
@@ -108,6 +130,8 @@ pub struct Setting {
     pub feature_level: u32,
     /// Maximum delay of a disk write; 0: every write is durable at once.
     pub disk_us: u64,
+    /// A node without a quorum serves alone.
+    pub serves_alone: bool,
     /// Receives the number of each node whose process has ended by itself.
     pub ended: mpsc::UnboundedSender<u64>,
     pub(super) gateways: Rc<Gateways>,
@@ -230,7 +254,7 @@ impl Machine {
     /// Compares the node's log in memory with the one that a restart would find in its store. `None`: they are equal.
     pub fn forgets(&self) -> Option<String> {
         let running = self.running().filter(|running| running.log.is_written())?;
-        let found = match Log::open(Arc::new(self.disk.peek()), None, Mode::Inline) {
+        let found = match Log::open(Arc::new(self.disk.peek()), None, log::Mode::Inline) {
             Ok(log) => ends(log),
             Err(why) => return Some(format!("node {} could not read its store: {why}", self.number)),
         };
@@ -297,8 +321,8 @@ struct Begin {
 impl Begin {
     async fn run(self) {
         let Self { machine, id, disk, setting, initializes, running } = self;
-        let Setting { net, run_log, timers, feature_level, disk_us, ended, gateways } = setting;
-        let mode = if disk_us == 0 { Mode::Inline } else { Mode::Turns };
+        let Setting { net, run_log, timers, feature_level, disk_us, serves_alone, ended, gateways } = setting;
+        let mode = if disk_us == 0 { log::Mode::Inline } else { log::Mode::Turns };
         let log = match Log::open(Arc::new(disk), None, mode) {
             Ok(log) => log,
             Err(why) => return log_line!(run_log, "node {machine} does not start: {why}"),
@@ -345,22 +369,16 @@ impl Begin {
         if voter(machine).role == Role::Witness {
             return;
         }
-        // Before the join, so that the node also receives the notice of its own join.
-        let notices = own.replica.watch();
-        let store: Arc<dyn FencedStore> = Arc::new(own.replica.clone());
-        let records = loop {
-            match Records::join(store.clone(), own.local.name()).await {
-                Ok(records) => break records,
-                Err(CommitRefused::Failed(CommitError::Closed)) => return,
-                Err(_) => sleep(Duration::from_millis(20)).await,
+        let stopped = match serves_alone {
+            true => alone::serve(&own, &gateways, &run_log).await,
+            false => {
+                // Before the join, so that the node also receives the notice of its own join.
+                let notices = own.replica.watch();
+                let Ok(records) = own.join(&run_log).await else { return };
+                gateways.run(&own, Mode::Paired, records, notices).await
             }
         };
-        let incarnation = records.incarnation();
-        own.local.set_incarnation(incarnation);
-        own.incarnation.set(Some(incarnation));
-        *own.records.borrow_mut() = Some(records.clone());
-        log_line!(run_log, "node {machine} has joined as {incarnation}");
-        if gateways.run(&own, records, notices).await == Stopped::Fenced {
+        if let (Stopped::Fenced, Some(incarnation)) = (stopped, own.incarnation.get()) {
             log_line!(run_log, "node {machine} exits: {incarnation} was fenced");
             // Err: the run is over.
             let _ = ended.send(machine);

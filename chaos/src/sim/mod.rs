@@ -6,6 +6,7 @@
 //! above the cluster's replica, log, failure detector and watchdog. Network, disks, front end, the link's driver and
 //! the phone system are simulated.
 
+mod alone;
 pub mod batch;
 pub mod cli;
 pub mod disk;

@@ -25,10 +25,13 @@ pub enum Profile {
     Churn,
     /// The links of a node are refused, go silent or flap. Shows whether its sessions are handed over.
     Links,
+    /// The quorum is lost for many seconds, and the nodes serve alone.
+    Alone,
 }
 
 impl Profile {
-    pub const ALL: [Self; 6] = [Self::Mixed, Self::Fence, Self::Stores, Self::Lease, Self::Churn, Self::Links];
+    pub const ALL: [Self; 7] =
+        [Self::Mixed, Self::Fence, Self::Stores, Self::Lease, Self::Churn, Self::Links, Self::Alone];
 
     /// The name on the command line.
     pub fn name(self) -> &'static str {
@@ -39,6 +42,7 @@ impl Profile {
             Self::Lease => "lease",
             Self::Churn => "churn",
             Self::Links => "links",
+            Self::Alone => "alone",
         }
     }
 }
@@ -163,6 +167,7 @@ impl Plan {
             return Self::within_a_lease(seed);
         }
         let mut random = Random::new(match profile {
+            Profile::Alone => return Self::without_a_quorum(seed),
             Profile::Links => return Self::without_a_link(seed),
             Profile::Mixed | Profile::Lease => seed,
             Profile::Fence => seed ^ 0xfe_4ce,

@@ -1,6 +1,6 @@
 //! One run: faults, repair, convergence, checks.
 
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
@@ -88,12 +88,17 @@ pub(super) struct World {
     pub notes: Arc<Notes>,
     pub people: Vec<Rc<Person>>,
     pub gateways: Rc<Gateways>,
+    /// For each data node while it is alone: whether it passes the ordinary health check, and that for the last resort.
+    pub health_alone: [Cell<[bool; 2]>; 2],
     /// Violations found during the run.
     found: RefCell<Vec<Violation>>,
 }
 
 impl Machines for World {
     fn is_healthy(&self, machine: u64) -> bool {
+        if self.gateways.node(machine).is_some_and(|node| node.serves_alone) {
+            return self.is_used_alone(machine);
+        }
         let host = self.machine(machine).borrow();
         let may_act = host.running().is_some_and(|running| running.replica.may_act());
         may_act
@@ -130,6 +135,7 @@ impl World {
             timers,
             feature_level: if plan.raises_at_ms.is_some() { FIRST_RELEASED_LEVEL } else { FEATURE_LEVEL },
             disk_us: plan.disk_us,
+            serves_alone: plan.profile == Profile::Alone,
             ended,
             gateways: gateways.clone(),
         };
@@ -138,11 +144,20 @@ impl World {
         let people = (1..=plan.users).map(|number| {
             let (client, numbers) = (hub.user(number), numbers.clone());
             let (notes, run_log) = (notes.clone(), run_log.clone());
-            Rc::new(Person { number, client, numbers, leaves_permille: plan.leaves_permille, notes, run_log })
+            let may_lose_dialog = plan.profile == Profile::Alone;
+            Rc::new(Person {
+                number,
+                client,
+                numbers,
+                leaves_permille: plan.leaves_permille,
+                may_lose_dialog,
+                notes,
+                run_log,
+            })
         });
         let people: Vec<_> = people.collect();
-        let found = RefCell::default();
-        let world = Rc::new(Self { plan, run_log, net, pbx, machines, notes, people, gateways, found });
+        let (health_alone, found) = Default::default();
+        let world = Rc::new(Self { plan, run_log, net, pbx, machines, notes, people, gateways, health_alone, found });
         world.clone().go(restarts, start_hub).await
     }
 
@@ -157,6 +172,9 @@ impl World {
         spawn_local(self.clone().restart(restarts));
         if plan.profile == Profile::Stores {
             spawn_local(self.clone().look_at_stores());
+        }
+        if plan.profile == Profile::Alone {
+            DATA.into_iter().for_each(|machine| drop(spawn_local(self.clone().observe(machine))));
         }
         if let Some(at_ms) = plan.raises_at_ms {
             spawn_local(self.clone().raise_feature_level(at_ms));
@@ -181,6 +199,9 @@ impl World {
         for workload in workloads.into_iter().chain([agreeing]) {
             // Err: it panicked, and has reported that.
             let _ = workload.await;
+        }
+        if is_healthy && plan.profile == Profile::Alone {
+            self.count_sessions().await;
         }
         self.notes.phase(Phase::Convergence);
         if is_healthy {

@@ -5,7 +5,7 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
-use lyncpin::client::{FLOWS_MAX, FrontEnd, FrontEndOptions, RccUser, Spread, UserOptions};
+use lyncpin::client::{FLOWS_MAX, FrontEnd, FrontEndOptions, RccUser, Spread, Unanswered, UserOptions};
 use lyncpin::csta::{ConnectionId, LocalState, Service};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, DuplexStream, duplex, split};
 use tokio::sync::mpsc;
@@ -200,6 +200,8 @@ pub struct Person {
     pub numbers: Rc<Numbers>,
     /// As in the plan.
     pub leaves_permille: u64,
+    /// Signs in again after a 481. Every second such user makes no calls, so no event ends a superseded session.
+    pub may_lose_dialog: bool,
     pub notes: Arc<Notes>,
     pub run_log: RunLog,
 }
@@ -219,6 +221,9 @@ impl Person {
                 // Without sign-outs no random number is drawn for them, so that the other
                 // profiles' runs do not change.
                 _ if self.leaves_permille > 0 && random::happens(self.leaves_permille) => self.sign_out_and_in().await,
+                _ if self.may_lose_dialog && self.number.is_multiple_of(2) => {
+                    self.ask(Service::GetDoNotDisturb { device: self.client.line() }, "").await;
+                }
                 None if random::happens(850) => self.make_call().await,
                 Some((call, local)) => self.work_on(call, *local).await,
                 None => {
@@ -273,8 +278,11 @@ impl Person {
     /// Sends a service. The history records its outcome.
     async fn ask(&self, service: Service, about: &str) {
         let name = service.name();
-        let result = self.client.invoke(service).await.map(|reply| reply.is_done()).map_err(|why| why.to_string());
+        let answer = self.client.invoke(service).await;
+        let is_lost = self.may_lose_dialog && matches!(answer, Err(Unanswered::Sip { status: 481, .. }));
+        let result = answer.map(|reply| reply.is_done()).map_err(|why| why.to_string());
         log_line!(self.run_log, "user {} asks {name} {about}: {result:?}", self.number);
+        while is_lost && !self.sign_in().await {}
     }
 
     /// Sends one more request after all repairs. It must succeed.

@@ -12,6 +12,7 @@ use crate::actor::record;
 use crate::id::SessionId;
 use crate::machine::alone::{Contender, RecordKind, superseded};
 use crate::machine::session::Session;
+use crate::mutant::{Mutant, mutant};
 use crate::runtime;
 use crate::store::detached_store::LocalRecord;
 use crate::store::{Change, CommitError, CommitRefused, Record, Records, part_of};
@@ -40,7 +41,7 @@ impl Merge {
             }
             let session = part_of::<Session, Session>(&local.record).ok().filter(outlives_node);
             sessions.extend(session.as_ref().map(Contender::of));
-            session.is_some()
+            session.is_some() && !mutant(Mutant::LocalSessionsDropped)
         });
         info!(sessions = sessions.len(), records = local.len(), "replicating what this node has served alone");
         let merge = Self { sessions };
@@ -111,7 +112,7 @@ impl Merge {
 
     /// The keys of superseded sessions, local and replicated.
     async fn superseded(&self, records: &Records) -> BTreeSet<String> {
-        if self.sessions.is_empty() {
+        if self.sessions.is_empty() || mutant(Mutant::SupersededKept) {
             return BTreeSet::new();
         }
         let (local, records) = (self.sessions.clone(), records.clone());

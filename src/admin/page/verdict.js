@@ -12,6 +12,10 @@ const is_data = (node) => node.role === "data";
 const service = (node) => node.says?.service ?? null;
 /** @param {Api.SeenNode} node */
 const serves_alone = (node) => service(node)?.serves_alone === true;
+/** @param {Cluster} cluster */
+const may_serve_alone = (cluster) => cluster.nodes.some((node) => service(node)?.may_serve_alone);
+/** @param {Cluster} cluster */
+const next_loss = (cluster) => (may_serve_alone(cluster) ? "would leave a node to serve alone" : "would stop the pair");
 
 /**
  * A node alone is a pair of one.
@@ -67,7 +71,7 @@ function problems(cluster, own, links) {
     if (!node.says) {
       const remedy = is_data(node)
         ? "The other node has its users. Is its machine up? On it, systemctl status lyncpin shows why it ended."
-        : "Users are not affected, but the next loss stops the pair. Is its machine up? On it, systemctl status lyncpin-witness shows why it ended.";
+        : `Users are not affected, but the next loss ${next_loss(cluster)}. Is its machine up? On it, systemctl status lyncpin-witness shows why it ended.`;
       add("warn", `${node.name} does not answer`, remedy);
     } else if (service(node)?.is_starting) {
       add("warn", `${node.name} is starting`, "Until it serves, the pair cannot lose another machine.");
@@ -103,8 +107,10 @@ function problems(cluster, own, links) {
   if (!cluster.is_alone && !leader) {
     add("bad", "No leader", "Nothing can be committed. Two of the three must run and reach each other.");
   }
-  if (!cluster.is_alone && cluster.spare_failures === 0 && found.length === 0) {
-    add("warn", "Another failure would stop the pair", "A voter is far behind the others. Wait until it has caught up.");
+  // Two machines never have a spare voter.
+  const needs_spare = !cluster.is_alone && !(cluster.nodes.length === 2 && may_serve_alone(cluster));
+  if (needs_spare && cluster.spare_failures === 0 && found.length === 0) {
+    add("warn", `Another failure ${next_loss(cluster)}`, "A voter is far behind the others. Wait until it has caught up.");
   }
   return found;
 }
@@ -138,7 +144,7 @@ export function verdict(cluster, own, links) {
     return { level, title: title(level, found), says, problems: found };
   }
   const leads = leader ? `${leader.name} leads.` : "";
-  const spare = cluster.spare_failures > 0 ? `The pair survives the loss of ${cluster.spare_failures === 1 ? "any one machine" : `${cluster.spare_failures} machines`}.` : "Another loss would stop the pair.";
+  const spare = cluster.spare_failures > 0 ? `The pair survives the loss of ${cluster.spare_failures === 1 ? "any one machine" : `${cluster.spare_failures} machines`}.` : `Another loss ${next_loss(cluster)}.`;
   return { level, title: title(level, found), says: [serve, leads, spare].filter(Boolean).join(" "), problems: found };
 }
 

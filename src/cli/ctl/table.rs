@@ -92,9 +92,14 @@ pub fn status(out: &mut impl Write, node: &NodeView, cluster: Option<&ClusterVie
         let (ago, why) = (duration(seconds_since(ended.at_ms)), &ended.why);
         writeln!(out, "{} takes users again: its drain ended by itself {ago} ago, because {why}.", node.name)?;
     }
-    let serves_alone = answering().filter_map(|node| node.service.as_ref()).any(|service| service.serves_alone);
+    let services = || answering().filter_map(|node| node.service.as_ref());
     match cluster.spare_failures {
-        0 if serves_alone => writeln!(out, "There is no quorum: a node serves alone.")?,
+        0 if services().any(|service| service.serves_alone) => {
+            writeln!(out, "There is no quorum: a node serves alone.")?
+        }
+        0 if services().any(|service| service.may_serve_alone) => {
+            writeln!(out, "After the loss of another voter, the last node would serve alone: clients sign in again.")?;
+        }
         0 => writeln!(out, "The loss of another voter would stop the pair.")?,
         1 => writeln!(out, "The pair survives the loss of any one voter.")?,
         spare => writeln!(out, "The pair survives the loss of {spare} voters.")?,

@@ -187,6 +187,26 @@ pub async fn a_pair_without_a_pbx_is_shown_as_one_problem(browser: &Browser) {
     assert_eq!(browser.complaints().await, Vec::<String>::new());
 }
 
+pub async fn a_node_that_serves_alone_is_named(browser: &Browser) {
+    let rig = AdminRig::open("", None).await;
+    rig.backend.change(|views| {
+        let (cluster, alone) = (&mut views["cluster"], json!(["serves alone"]));
+        (1..3).for_each(|node| cluster["nodes"][node]["says"] = json!(null));
+        cluster["leader"] = json!(null);
+        let says = &mut cluster["nodes"][0]["says"];
+        says["voter"]["may_act"] = json!(false);
+        for (key, value) in [("serves_alone", json!(true)), ("is_ready", json!(false)), ("not_ready", alone)] {
+            says["service"][key] = value;
+        }
+    });
+    browser.open(&rig.url()).await;
+    browser.until_text("#verdict-title", "node1 serves alone").await;
+    browser.until_text("#verdict-says", "node1 serves 1 session without a quorum.").await;
+    assert_eq!(browser.is("/No node takes users|accepts no requests/.test(document.body.innerText)").await, false);
+    browser.pictures("serves-alone").await;
+    assert_eq!(browser.complaints().await, Vec::<String>::new());
+}
+
 /// Regression: the page showed "All is well" and "Ready for an upgrade" although the users file could not be read.
 pub async fn problems_are_shown_first(browser: &Browser) {
     let rig = AdminRig::open("", None).await;

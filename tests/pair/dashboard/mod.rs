@@ -32,6 +32,7 @@ fn the_page_shows_the_state_of_a_fake_node() {
         appearance::a_phone_shows_all_without_going_sideways(&browser).await;
         appearance::a_starting_node_shows_the_missing_voters(&browser).await;
         appearance::a_pair_without_a_pbx_is_shown_as_one_problem(&browser).await;
+        appearance::a_node_that_serves_alone_is_named(&browser).await;
         appearance::problems_are_shown_first(&browser).await;
         appearance::the_machine_that_may_be_stopped_is_named(&browser).await;
         appearance::a_witness_shows_the_pair_and_no_users(&browser).await;

@@ -1,0 +1,260 @@
+//! I22 to I26: a node without a quorum serves alone. I2 checks that no command is carried out twice meanwhile.
+
+use std::borrow::Cow;
+use std::collections::BTreeMap;
+
+use super::{Breach, Checked, stalled_us};
+use crate::history::{AloneSeen, Done, Entry, History, Phase, Standing, What};
+
+/// These judge the history as it is. The others judge [`with_lost_dialogs_excused`].
+pub const INVARIANTS: [&str; 5] = ["I22", "I23", "I24", "I25", "I26"];
+
+const SERVES_WITHIN_US: u64 = 15_000_000;
+/// A balancer has followed a change of the nodes after this time, and requests from before it are answered.
+const BALANCER_US: u64 = 2_500_000;
+/// A client finds out this late that its dialog was lost: its request may wait for a connection first.
+const FOUND_OUT_US: u64 = 5_000_000;
+
+/// A time in which neither node changed how it serves.
+#[derive(Clone, Copy)]
+struct Period {
+    from_us: u64,
+    to_us: u64,
+    nodes: [Standing; 2],
+}
+
+impl Period {
+    /// Whether users depend on a node that is alone.
+    fn is_last_resort(&self) -> bool {
+        self.nodes.contains(&Standing::Alone) && !self.nodes.contains(&Standing::Paired)
+    }
+}
+
+fn seen(history: &History) -> impl Iterator<Item = (u64, &AloneSeen)> {
+    history.entries.iter().filter_map(|entry| match &entry.what {
+        What::Alone(seen) => Some((entry.at_us, seen)),
+        _ => None,
+    })
+}
+
+/// Empty if the nodes of this run may not serve alone.
+fn periods(history: &History) -> Vec<Period> {
+    let mut periods: Vec<Period> = Vec::new();
+    for (at_us, seen) in seen(history) {
+        let AloneSeen::Node { node, standing } = seen else { continue };
+        let mut nodes = periods.last().map(|last| last.nodes).unwrap_or_default();
+        nodes[usize::from(*node == 2)] = *standing;
+        if let Some(last) = periods.last_mut() {
+            last.to_us = at_us;
+        }
+        periods.push(Period { from_us: at_us, to_us: u64::MAX, nodes });
+    }
+    periods
+}
+
+/// Whether the nodes of this run may serve alone, and none did.
+pub fn was_never_alone(history: &History) -> bool {
+    let periods = periods(history);
+    !periods.is_empty() && periods.iter().all(|period| !period.nodes.contains(&Standing::Alone))
+}
+
+/// The history for the other invariants. While users depend on a node that is alone, a lost dialog counts as a sign-out,
+/// and the outcome of its last request as unknown. If the other node has a quorum throughout, nothing is excused.
+pub fn with_lost_dialogs_excused(history: &History) -> Cow<'_, History> {
+    let periods = periods(history);
+    let first = periods.iter().find(|period| period.is_last_resort());
+    let last = periods.iter().rfind(|period| period.nodes.contains(&Standing::Alone));
+    let Some((first, last)) = first.zip(last) else { return Cow::Borrowed(history) };
+    let excused = first.from_us.saturating_sub(BALANCER_US)..last.to_us.saturating_add(FOUND_OUT_US);
+    let mut entries = Vec::with_capacity(history.entries.len());
+    for Entry { at_us, mut what } in history.entries.iter().cloned() {
+        let lost_by = match &mut what {
+            _ if !excused.contains(&at_us) => None,
+            What::Broke { user, rule, .. } if rule == "DialogDenied" => Some(user.clone()),
+            What::Operation(operation) if matches!(operation.result, Done::Failed(481, _)) => {
+                operation.result = Done::Unknown("the dialog is lost".to_owned());
+                Some(operation.user.clone())
+            }
+            What::Message(message) if message.status == Some(481) => continue,
+            // A replicated session resumes until the node that has its successor has rejoined. It only reads.
+            What::Asked(asked) if asked.session.is_none() && is_reading(&asked.service) => continue,
+            _ => None,
+        };
+        entries.extend(lost_by.map(|user| Entry { at_us, what: What::SignedOut { user } }));
+        entries.push(Entry { at_us, what });
+    }
+    Cow::Owned(History { run: history.run.clone(), entries })
+}
+
+fn is_reading(service: &str) -> bool {
+    ["Monitor", "Snapshot", "Get"].iter().any(|prefix| service.starts_with(prefix))
+}
+
+/// I22: a user who keeps trying is served within 15 s. In these runs one data node always runs.
+pub fn users_are_served(history: &History) -> Checked {
+    let Some(end_us) = history.phase_at(Phase::Healing).filter(|_| !periods(history).is_empty()) else {
+        return (0, Vec::new());
+    };
+    let mut served: BTreeMap<&str, Vec<u64>> = BTreeMap::new();
+    for (at_us, operation) in history.operations().filter(|(at_us, _)| *at_us < end_us) {
+        let is_prober = history.run.is_simulated || history.run.probers.contains(&operation.user);
+        // The gateway answers a sign-in without the phone system.
+        let has_reached_pbx = !matches!(operation.op.as_str(), "RequestSystemStatus" | "GetCSTAFeatures");
+        if is_prober && has_reached_pbx && operation.result == Done::Ok {
+            served.entry(&operation.user).or_default().push(at_us);
+        }
+    }
+    let mut breaches = Vec::new();
+    for (user, times) in &served {
+        for (from_us, to_us) in times.iter().zip(times.iter().skip(1).chain([&end_us])) {
+            if to_us - from_us > SERVES_WITHIN_US
+                && to_us - from_us > SERVES_WITHIN_US + stalled_us(history, *from_us, *to_us)
+            {
+                breaches.push(Breach::at(
+                    *to_us,
+                    format!("user {user} was not served for {} ms", (to_us - from_us) / 1000),
+                ));
+            }
+        }
+    }
+    (served.len(), breaches)
+}
+
+/// I23: no command passes a node that is alone while the other one has a quorum. If both are alone, node 1 has all.
+pub fn is_last_resort(history: &History) -> Checked {
+    let (mut observed, mut breaches) = (0, Vec::new());
+    for period in periods(history) {
+        let unused = match period.nodes {
+            [Standing::Alone, Standing::Paired] => 1,
+            [Standing::Paired | Standing::Alone, Standing::Alone] => 2,
+            _ => continue,
+        };
+        let settled = period.from_us + BALANCER_US..period.to_us;
+        for (at_us, asked) in history.asked().filter(|(at_us, asked)| settled.contains(at_us) && asked.number.is_some())
+        {
+            observed += 1;
+            if asked.node == unused {
+                let what =
+                    format!("{} came from node {unused}, while the nodes were {:?}", asked.service, period.nodes);
+                breaches.push(Breach::at(at_us, what));
+            }
+        }
+    }
+    (observed, breaches)
+}
+
+/// I24: a node that is alone accepts no request in a dialog that began while a node had a quorum.
+pub fn no_dialog_continues(history: &History) -> Checked {
+    let periods = periods(history);
+    let mut began: BTreeMap<&str, u64> = BTreeMap::new();
+    let (mut observed, mut breaches) = (0, Vec::new());
+    for entry in &history.entries {
+        let answer = match &entry.what {
+            What::SignedIn { call_id, .. } => {
+                began.insert(call_id, entry.at_us);
+                continue;
+            }
+            What::Message(message) if !message.is_from_client && message.status.is_some() => message,
+            _ => continue,
+        };
+        // The observer sees a node rejoin a little late.
+        let is_now =
+            |period: &&Period| (period.from_us..period.to_us.saturating_sub(BALANCER_US)).contains(&entry.at_us);
+        let Some(period) = periods.iter().find(is_now).filter(|period| period.is_last_resort()) else { continue };
+        let Some(began_us) = began.get(answer.call_id.as_str()) else { continue };
+        let is_then = |then: &&Period| then.from_us <= *began_us && *began_us < then.to_us;
+        let then = periods.iter().find(is_then).filter(|then| then.to_us <= period.from_us);
+        if then.is_some_and(|then| then.nodes == [Standing::Paired; 2]) {
+            observed += 1;
+            if answer.status.is_some_and(|status| (200..300).contains(&status)) {
+                let what = format!("{} of the replicated dialog {} was accepted", answer.method, answer.call_id);
+                breaches.push(Breach::at(entry.at_us, what));
+            }
+        }
+    }
+    (observed, breaches)
+}
+
+/// I25: a node that is alone refuses to change a replicated record.
+pub fn no_record_changes(history: &History) -> Checked {
+    judge(history, |seen| match seen {
+        AloneSeen::Edit { was_accepted, .. } => Some(!was_accepted),
+        _ => None,
+    })
+}
+
+/// I26: when the pair is whole again, each client has exactly one session: that of its dialog.
+pub fn each_has_one_session(history: &History) -> Checked {
+    judge(history, |seen| match seen {
+        AloneSeen::Sessions { dialog, sessions, .. } => Some(sessions == std::slice::from_ref(dialog)),
+        _ => None,
+    })
+}
+
+/// `is_good`: `None` for an observation of another invariant.
+fn judge(history: &History, is_good: impl Fn(&AloneSeen) -> Option<bool>) -> Checked {
+    let judged: Vec<_> = seen(history).filter_map(|(at_us, seen)| Some((at_us, seen, is_good(seen)?))).collect();
+    let bad = judged.iter().filter(|(.., is_good)| !is_good);
+    (judged.len(), bad.map(|(at_us, seen, _)| Breach::at(*at_us, seen.to_string())).collect())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Standing::{Alone, Out, Paired};
+    use super::*;
+    use crate::check::golden::{Golden, broken, holds};
+
+    fn with(golden: Golden, nodes: [Standing; 2]) -> Golden {
+        let standings = (1..).zip(nodes);
+        standings.fold(golden, |golden, (node, standing)| golden.add(What::Alone(AloneSeen::Node { node, standing })))
+    }
+
+    fn whole() -> Golden {
+        with(Golden::default(), [Paired; 2]).signed_in("10001", "a", "t1")
+    }
+
+    #[test]
+    fn a_lost_dialog_is_excused_only_while_no_node_has_a_quorum() {
+        let sessions = |history: &History| crate::check::sessions::check(&with_lost_dialogs_excused(history));
+        let lost = |nodes| with(whole(), nodes).refused("10001", 481).signed_in("10001", "b", "t2");
+        holds(sessions, &lost([Out, Alone]));
+        broken(sessions, &lost([Paired, Alone]), "answered 481");
+        let whole_again = with(with(whole(), [Alone, Out]), [Paired; 2]);
+        broken(sessions, &whole_again.wait_ms(6_000).refused("10001", 481), "answered 481");
+    }
+
+    #[test]
+    fn a_pause_of_more_than_15_s_is_seen() {
+        let paused = |ms| whole().prober("10001").asked_ok("10001").wait_ms(ms).phase(Phase::Healing);
+        holds(users_are_served, &paused(14_000));
+        broken(users_are_served, &paused(15_100), "was not served");
+    }
+
+    #[test]
+    fn a_command_through_the_wrong_node_is_seen() {
+        let dials = |nodes, node| with(whole(), nodes).wait_ms(3_000).pbx_dials(node, "10001", "19001");
+        holds(is_last_resort, &dials([Alone, Paired], 2));
+        holds(is_last_resort, &dials([Alone, Alone], 1));
+        broken(is_last_resort, &dials([Alone, Paired], 1), "came from node 1");
+        broken(is_last_resort, &dials([Alone, Alone], 2), "came from node 2");
+    }
+
+    #[test]
+    fn a_replicated_dialog_that_continues_is_seen() {
+        let answered = |status| with(whole(), [Out, Alone]).answer("a", 3, (status, 7));
+        holds(no_dialog_continues, &answered(481));
+        broken(no_dialog_continues, &answered(200), "was accepted");
+    }
+
+    #[test]
+    fn a_missing_session_and_a_second_one_are_seen() {
+        let has = |sessions: &[&str]| {
+            let sessions = sessions.iter().map(ToString::to_string).collect();
+            whole().add(What::Alone(AloneSeen::Sessions { user: "10001".into(), dialog: "t1".into(), sessions }))
+        };
+        holds(each_has_one_session, &has(&["t1"]));
+        for sessions in [&[][..], &["t0"], &["t0", "t1"]] {
+            broken(each_has_one_session, &has(sessions), "is in dialog t1");
+        }
+    }
+}
