@@ -33,7 +33,7 @@ metadata:
   labels: { app: lyncpin }
 spec:
   type: LoadBalancer
-  # The front ends' addresses stay what they are, so that trusted_peers can judge them.
+  # The front ends' addresses stay what they are, so that HAProxy can check them.
   externalTrafficPolicy: Local
   selector: { app: lyncpin-balancer }
   ports:
@@ -75,9 +75,8 @@ data:
     [sip]
     fqdn = "rccgw.contoso.com"
     listen = ["mtls://0.0.0.0:5065"]
-    # The network of the pods. HAProxy names the front end in a PROXY header; its certificate is checked here.
-    balancers = ["10.0.0.0/8"]
-    trusted_peers = ["192.0.2.10", "192.0.2.11"]
+    # The front ends, and the network of the HAProxy pods. HAProxy checks a front end's address, the node its certificate.
+    trusted_peers = ["192.0.2.10", "192.0.2.11", "10.0.0.0/8"]
     peer_names = ["pool01.contoso.com"]
     [sip.tls]
     cert = "/certs/sip.pem"
@@ -315,9 +314,11 @@ data:
         option srvtcpka
         retries 3
         option redispatch 1
-        default-server resolvers cluster init-addr libc,none send-proxy-v2 check port 8480 check-ssl ca-file /certs/sip-ca.pem verify required verifyhost rccgw.contoso.com inter 500ms fastinter 100ms fall 2 rise 1 on-marked-down shutdown-sessions
+        default-server resolvers cluster init-addr libc,none check port 8480 check-ssl ca-file /certs/sip-ca.pem verify required verifyhost rccgw.contoso.com inter 500ms fastinter 100ms fall 2 rise 1 on-marked-down shutdown-sessions
     frontend sip
         bind :5065
+        # The front ends.
+        tcp-request connection reject unless { src 192.0.2.10 192.0.2.11 }
         use_backend last_resort if { nbsrv(pair) eq 0 }
         default_backend pair
     frontend alive
