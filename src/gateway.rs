@@ -66,6 +66,7 @@ pub use self::links::link_tls;
 use self::listeners::{accept, listen, network};
 pub(crate) use self::membership::Membership;
 use self::peer_requests::PeerRequests;
+pub(crate) use self::phone_check::ANSWER;
 use self::phone_check::LinkTests;
 pub use self::phone_check::check_link;
 use self::phones::{InnerFrontEnd, Phones, phones_child};

@@ -10,6 +10,8 @@ use super::value::choice;
 
 /// Most CTI links of a node.
 pub const LINKS_MAX: usize = 8;
+/// The value of `dial_context` with which each phone's own context applies.
+const OWN_CONTEXT: &str = "auto";
 
 choice! {
     /// Whether a link opens an application session (ECMA-354).
@@ -25,6 +27,20 @@ choice! {
         Auto = "auto",
         Always = "always",
         Never = "never",
+    }
+}
+
+choice! {
+    /// A function that changes call records or queue logs when Asterisk does it for the client.
+    pub enum SideEffect {
+        /// Answer at a phone without remote control, by a second call to it.
+        Answer = "answer",
+        /// Resume a call that such a phone holds itself, by a second call to it.
+        Resume = "resume",
+        /// Redirect a call that rings for a group or a queue.
+        Redirect = "redirect",
+        /// Join a call whose queue entry or recording ends with the user's own channel.
+        Transfer = "transfer",
     }
 }
 
@@ -88,14 +104,23 @@ settings! {
         session_duration_s: u32 = 180, 10 to 86400;
         /// How long the call manager keeps a lost session's monitors (dmcc only).
         cleanup_delay_s: u32 = 60, 0 to 7200;
-        /// Dial-plan context in which the users' phones dial (ami only).
-        dial_context: String = "from-internal".to_owned();
+        /// Dial-plan context in which clients dial, transfer and forward (ami only). auto: each in the context of
+        /// its own phone. Any other context gives its rights to all users.
+        dial_context: String = OWN_CONTEXT.to_owned();
         /// Whether phones answer, hold and resume on a NOTIFY with Event talk or hold (ami only). auto: phones
-        /// that report it, and known models; for all others, Asterisk answers and holds.
+        /// that report it, and known models.
         talk_events: TalkEvents = TalkEvents::Auto;
         /// Where the dial plan stores forwarding and do-not-disturb (ami only): none, freepbx, or the names of
         /// its database families.
         astdb: AstDb = AstDb::default();
+        /// Which phone a client uses if several are registered at one endpoint (ami only): parts of their user
+        /// agents or addresses, the preferred one first. Known desk phones follow.
+        desk_phones: Vec<String> = Vec::new();
+        /// Functions that are carried out although they change call records or queue logs (ami only). PHONES.md
+        /// lists what each changes.
+        side_effects: Vec<SideEffect> = Vec::new();
+        /// Read the caller ID of every phone once an hour, for the company directory (ami only).
+        read_names: bool = true;
     }
 }
 
@@ -103,6 +128,11 @@ impl Cti {
     /// The user for the log-in, from `user` or from the address.
     pub fn user(&self) -> Option<&str> {
         self.user.as_deref().or(self.address.user.as_deref())
+    }
+
+    /// The context that replaces those of the phones.
+    pub(crate) fn context_for_all(&self) -> Option<&str> {
+        Some(self.dial_context.as_str()).filter(|context| *context != OWN_CONTEXT)
     }
 
     /// The address with the user, for status and logs.

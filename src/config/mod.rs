@@ -38,7 +38,7 @@ pub use address::{CtiAddress, HepAddress, Host, Invalid, ListenAddress, Network,
 pub use admin::Admin;
 pub use astdb::AstDb;
 pub use cluster::{Cluster, ClusterTls, Pace, Voter, VoterRole, WithoutQuorum};
-pub use cti::{ApplicationSession, Cti, LINKS_MAX, TalkEvents};
+pub use cti::{ApplicationSession, Cti, LINKS_MAX, SideEffect, TalkEvents};
 pub use dial_plan::{DIAL_RULES_MAX, DialPlan, DialRule, Direction};
 pub use history::{CallRecords, History};
 pub use last_good::{LastGood, create_private, write_private};

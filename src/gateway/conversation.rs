@@ -15,7 +15,7 @@ pub use crate::admin::Trouble;
 use crate::config::{Cti, Secret};
 use crate::csta::{Event, Failure, Features, MonitorObject, Outcome, Service};
 use crate::cti::icws::Refusal;
-use crate::cti::{LinkFailed, ServiceId, driver};
+use crate::cti::{Driver, LinkFailed, ServiceId, driver};
 use crate::id::SessionId;
 
 /// Extra time after the login: the phone system may still be starting, or the driver may still be identifying
@@ -64,6 +64,14 @@ impl Handler<FromLink> for Inbox {
 impl Conversation {
     /// Connects and logs in once. Returns the first error.
     pub async fn begin(config: &Cti) -> Result<Self, Trouble> {
+        Self::begin_with(config, |password| driver(config, password)).await
+    }
+
+    /// Like `begin`, with a driver that is made from the password.
+    pub(super) async fn begin_with(
+        config: &Cti,
+        driver: impl FnOnce(&Secret) -> Box<dyn Driver>,
+    ) -> Result<Self, Trouble> {
         let password = match config.password().map(|source| source.load()).transpose() {
             Ok(password) => password.unwrap_or_else(|| Secret::new("")),
             Err(why) => {
@@ -73,7 +81,7 @@ impl Conversation {
                 ));
             }
         };
-        let link = LinkActor::new(config.clone(), driver(config, &password), link_connector(config)).start();
+        let link = LinkActor::new(config.clone(), driver(&password), link_connector(config)).start();
         let patience = Duration::from_millis(config.connect_timeout_ms + config.request_timeout_ms) + SETTLES_WITHIN;
         let began = Instant::now();
         let advice = loop {
@@ -202,8 +210,9 @@ impl NotDone {
             "invalidDeviceID" | "invalidMonitorObject" | "objectNotKnown" | "invalidCallingDeviceID" => {
                 format!("it has no phone {phone}, or not for this user: compare the name with the phone system's list")
             }
-            "invalidCalledDeviceID" => {
-                "its dial plan has no such number; for Asterisk, compare dial_context in [[cti]]".to_owned()
+            "invalidCalledDeviceID" => "its dial plan has no such number, or not for this phone".to_owned(),
+            "requestIncompatibleWithDevice" => {
+                "the phone does not obey: allow remote control, auto-answer and call waiting in its settings".to_owned()
             }
             _ if value.starts_with("privilegeViolation") || value.starts_with("security") => {
                 "give the link's user the right to control this phone".to_owned()

@@ -1,5 +1,6 @@
 //! Tests phones over one link, with the same driver as a serving node: for `lyncpin check-phones` and the admin page.
 
+mod asterisk;
 mod function;
 mod trial;
 
@@ -8,8 +9,10 @@ use std::time::Instant;
 
 use tokio::sync::{Semaphore, oneshot};
 
+use self::asterisk::Findings;
+pub(crate) use self::function::ANSWER;
 use self::function::functions;
-use super::{Conversation, block_on};
+use super::block_on;
 use crate::admin::{self, LinkTestView, PhoneTestView};
 use crate::config::{Config, Cti};
 
@@ -30,15 +33,16 @@ pub async fn check_link(
         phones: Vec::new(),
     };
     let began = Instant::now();
-    let mut conversation = match Conversation::begin(link).await {
-        Ok(conversation) => conversation,
+    let (mut conversation, mut findings) = match Findings::begin(link).await {
+        Ok(begun) => begun,
         Err(trouble) => return LinkTestView { trouble: Some(trouble), ..found },
     };
     found.logged_in_ms = Some(began.elapsed().as_millis() as u64);
-    found.advice = conversation.advice.map(str::to_owned);
+    found.trouble = findings.of_link().await;
     let offered = conversation.features().await;
     for phone in phones {
         let mut functions = functions(&mut conversation, phone, offered.as_ref()).await;
+        findings.of_phone(&mut functions);
         if let Some(caller) =
             ring_from.filter(|caller| caller != phone && functions.iter().all(|one| one.is_possible()))
         {
@@ -46,6 +50,7 @@ pub async fn check_link(
         }
         found.phones.push(PhoneTestView { phone: phone.clone(), functions });
     }
+    found.advice = findings.advice(conversation.advice);
     conversation.end().await;
     found
 }

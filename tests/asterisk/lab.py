@@ -1,17 +1,22 @@
 #!/usr/bin/env python3
-"""Real Asterisk nodes with desk phones and an outside line, for the tests of `ami://` links, and to try things by hand.
+"""Real Asterisk nodes at an ordinary site (`conf/extensions.conf`), for the tests of `ami://` links, and to try things by hand.
 
 As root on Debian, with Python 3.11. Everything is on loopback, and ends when standard input does. A command a line, there or over
 the Unix socket that the first line of output names; its answer is a line of JSON:
 
   phones 5101 4           plug in four phones from number 5101 on; modes may follow, see phones.py
+  phone 5101~b plain      plug in one phone by name; this one is a further contact of the endpoint 5101
+  baresip 5101            start the softphone baresip as a phone
   5101 dial 5102          a person at a phone: dial, answer, hold, resume, hangup, digits 12, transfer 5103, join, state,
-                          mode busy, register, unregister
+                          mode busy, forward 5103, register, unregister
   outside dial 5101       a call from outside
+  outside:0301 dial 5101  the same from one person outside, who also gets the calls to that number
   storm 5100 100, calm    hundred phones call each other at the same moment, later they hang up
   dialled                 how often each outside number was called
   states                  what every phone's calls are doing
   channels                Asterisk's state of every call
+  variable DB(CF/5101)    the value of a dial plan function
+  unload res_pjsip_notify a module of Asterisk
   cli core show uptime    any command of Asterisk's own command line
   kill, stop, start, freeze, continue
   @2 5101 dial 5102       the same at the second node
@@ -66,7 +71,9 @@ async def folder_of_ours(root: Path) -> AsyncIterator[Path]:
     try:
         yield folder
     finally:
-        shutil.rmtree(folder)
+        # Without its file `lock`, a starting lab would take the folder for that of a crashed one.
+        with system.locked(root.with_suffix(".lock")):
+            shutil.rmtree(folder)
         held.close()
 
 
@@ -107,7 +114,7 @@ async def run(options: argparse.Namespace, version: int, root: Path) -> None:
         nodes = [Node(root, folder / host, host, numbers) for host in hosts]
         for node in nodes:
             node.configure()
-            stack.push_async_callback(node.stop)
+            stack.push_async_callback(node.close)
             await node.wire.open()
         await asyncio.gather(*(node.start() for node in nodes))
         lab, control = Lab(nodes), folder / "control"
@@ -128,7 +135,7 @@ def main() -> None:
     parser.add_argument("--installed", action="store_true", help="only show by the exit status whether a lab can start at once")
     parser.add_argument("--nodes", type=int, choices=range(1, NODES_MAX + 1), default=1)
     parser.add_argument("--first", type=int, default=5000, help="the first number that a phone may have")
-    parser.add_argument("--numbers", type=int, default=200, help="how many there are")
+    parser.add_argument("--numbers", type=int, default=400, help="how many there are")
     parser.add_argument("--network", help="addresses begin with this, in place of 127.1.B")
     parser.add_argument("--host", type=int, default=1, help="last part of the first node's address")
     options = parser.parse_args()

@@ -9,11 +9,14 @@ from typing import Any
 
 from manager import Manager
 from phones import Wire
+from softphone import Softphone
 
 CONF = Path(__file__).parent / "conf"
 PHONES_PORT = 4000
 BOOTS_WITHIN = 60.0
 STOPS_WITHIN = 5.0
+# The first numbers have a queue each.
+QUEUES_MAX = 400
 
 
 class Node:
@@ -23,12 +26,13 @@ class Node:
         self.inside = "/" + str(folder.relative_to(root))
         self.wire = Wire(host, PHONES_PORT)
         self.manager = Manager(host)
+        self.softphones: dict[str, Softphone] = {}
         self.process: asyncio.subprocess.Process | None = None
 
     def configure(self) -> None:
         """The lab's files on top of Debian's own."""
         etc = self.folder / "etc"
-        for name in ["var/keys", "spool", "run", "log/cdr-csv"]:
+        for name in ["var/keys", "spool/monitor", "run", "log/cdr-csv"]:
             (self.folder / name).mkdir(parents=True)
         shutil.copytree(self.root / "etc/asterisk", etc, symlinks=True)
         for file in CONF.iterdir():
@@ -41,12 +45,13 @@ class Node:
         name = f"pbx{self.host.rsplit('.', 1)[1]}"
         lines = ["[directories]", *kept, *moved, "[options]", f"systemname = {name}"]
         (etc / "asterisk.conf").write_text("\n".join(lines) + "\n")
-        phones, hints, mailboxes = [], [], ["[default]"]
+        phones, hints, mailboxes = [], [], ["[other]", "4104 => 1234,Named by MAC", "[default]"]
         for n in self.numbers:
             phones.append(f'[{n}](phone)\naors = {n}\ncallerid = "Phone {n}" <{n}>\n[{n}](place)\nmailboxes = {n}@default\n')
             hints.append(f"exten => {n},hint,PJSIP/{n}&Custom:DND{n}\n")
             mailboxes.append(f"{n} => 1234,Phone {n}")
         (etc / "phones.conf").write_text("".join(phones))
+        (etc / "each-queue.conf").write_text("".join(f"[q{n}](queue)\n" for n in self.numbers[:QUEUES_MAX]))
         (etc / "hints.conf").write_text("".join(hints))
         (etc / "voicemail.conf").write_text("\n".join(mailboxes) + "\n")
         key = ["req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes", "-days", "30"]
@@ -84,9 +89,14 @@ class Node:
                 await self.process.wait()
         self.process = None
 
-    async def plug_in(self, first: int, count: int, mode: set[str]) -> None:
+    async def close(self) -> None:
+        for softphone in self.softphones.values():
+            await softphone.stop()
+        await self.stop()
+
+    async def plug_in(self, names: list[str], mode: set[str]) -> None:
         """New phones, as soon as all are registered."""
-        phones = self.wire.plug_in(first, count, mode)
+        phones = self.wire.plug_in(names, mode)
         while not all(phone.is_registered for phone in phones):
             await asyncio.sleep(0.01)
 
@@ -102,7 +112,8 @@ class Node:
                 # Not as a variable of Status, which then holds a lock that a phone's next hold wants, and all of Asterisk hangs.
                 [answer] = await self.manager.ask("Getvar", ("Channel", one["Uniqueid"]), ("Variable", "CHANNEL(rtp,hold)"))
                 state = "Held" if ("Value", "1") in answer else state
-            found.append({"channel": one["Channel"], "id": one["Uniqueid"], "call": one["Linkedid"], "state": state, "bridge": one.get("BridgeID", "")})
+            shown = {"channel": "Channel", "id": "Uniqueid", "call": "Linkedid", "bridge": "BridgeID", "application": "Application"}
+            found.append({"state": state} | {name: one.get(field, "") for name, field in shown.items()})
         return found
 
     async def cli(self, command: str) -> list[str]:
@@ -113,7 +124,18 @@ class Node:
         """One command about Asterisk itself, or to a phone; an `Err` is returned as a text."""
         match word, arguments:
             case "phones", [first, count, *mode]:
-                return await self.plug_in(int(first), int(count), set(mode))
+                return await self.plug_in([str(int(first) + n) for n in range(int(count))], set(mode))
+            case "phone", [name, *mode]:
+                return await self.plug_in([name], set(mode))
+            case "baresip", [name]:
+                self.softphones[name] = Softphone(name, self.host, self.folder / f"baresip-{name}")
+                return await self.softphones[name].start()
+            case "unload", [module]:
+                [answer] = await self.manager.ask("ModuleLoad", ("Module", f"{module}.so"), ("LoadType", "unload"))
+                return None if ("Response", "Success") in answer else f"{module} is still loaded: {answer}"
+            case "variable", [name]:
+                [answer] = await self.manager.ask("Getvar", ("Variable", name))
+                return {"value": dict(answer).get("Value", "")}
             case "channels", []:
                 return await self.channels()
             case "states", []:
@@ -134,7 +156,9 @@ class Node:
                 return await self.start()
             case (("freeze" | "continue"), []) if self.process:
                 return self.process.send_signal(signal.SIGSTOP if word == "freeze" else signal.SIGCONT)
-        phone = self.wire.outside if word == "outside" else self.wire.phones.get(word)
+        if word in self.softphones and arguments:
+            return await self.softphones[word].do(arguments[0], arguments[1:])
+        phone = self.wire.named(word)
         if not phone or not arguments:
             raise ValueError(f"{word!r} is no command, and no phone that is plugged in")
         return phone.do(arguments[0], arguments[1:])

@@ -1,4 +1,4 @@
-"""Desk phones and the outside world for one Asterisk: SIP over UDP without audio, any number of phones behind one socket.
+"""Desk phones and the outside world for one Asterisk: SIP over UDP, any number of phones behind one socket.
 
 They answer, hold and resume when a NOTIFY inside the call requests it (`Event: talk`, `Event: hold`), as desk phones do, and pick up
 by themselves when the INVITE asks for it. `Phone.mode` plays phones that are older, busy or broken.
@@ -14,21 +14,29 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import Any
 
+from audio import Audio
+
 # RFC 3261 §17.1.1.1: first pause before a message is sent again, and the longest.
 T1, T2 = 0.5, 4.0
 # How long a phone that picks up by itself lets it ring.
 PICKS_UP_AFTER = 0.05
+# How long a `slow` phone or provider needs.
+SLOW = 1.3
 # Linux, since 2.6.14; Python does not name it.
 SO_RCVBUFFORCE = 33
 RECEIVE_BYTES = 8 * 1024 * 1024
+# The discard port, for calls without sound.
+NO_AUDIO_PORT = 9
 # Answers kept for requests that come again.
 ANSWERS_MAX = 20_000
 # The modes of a phone, several at a time: `auto` answers by itself, `busy` and `dnd` refuse, `deaf` sends no SIP answer,
 # `manual` ignores a request to pick up by itself; a NOTIFY gets 489 from `plain` and 481 from `brittle`, which ends the call.
-MODES = {"auto", "busy", "dnd", "deaf", "manual", "plain", "brittle"}
+# `slow` reacts late to both requests. `audio` sends and receives sound. `polite` holds its other calls when it picks up.
+# `withheld` calls with `Privacy: id`.
+MODES = {"auto", "busy", "dnd", "deaf", "manual", "plain", "brittle", "slow", "audio", "polite", "withheld"}
 REFUSALS = {"busy": "486 Busy Here", "dnd": "480 Temporarily Unavailable", "unknown": "404 Not Found", "full": "503 Service Unavailable"}
 # An outside number behaves according to its last digit; the others answer.
-OUTSIDE = {"1": "busy", "2": "ring", "3": "unknown", "4": "full"}
+OUTSIDE = {"1": "busy", "2": "ring", "3": "unknown", "4": "full", "5": "late", "6": "progress", "7": "late busy"}
 
 # As phones call themselves that understand `Event: talk`, and as others do.
 NEW_PHONE, OLD_PHONE = "Yealink SIP-T46U 108.86.0.118", "baresip v1.0.0"
@@ -114,13 +122,24 @@ class Call:
     cseq: int = 0
     invite_branch: str = ""
     reply: Callable[..., None] | None = None
+    audio: Audio | None = None
 
     def __post_init__(self) -> None:
+        if "audio" in self.phone.mode:
+            self.audio = Audio(self.phone.wire.host, lambda: self.state == "up" and not self.is_held)
         self.phone.calls.append(self)
         self.phone.wire.calls[self.call_id] = self
 
     def shown(self) -> dict[str, Any]:
-        return {"state": "held" if self.is_held else self.state, "party": self.party, "digits": self.digits}
+        hears = self.audio.hears() if self.audio else ""
+        return {"state": "held" if self.is_held else self.state, "party": self.party, "digits": self.digits, "hears": hears}
+
+    def sdp(self, direction: str = "sendrecv") -> str:
+        return self.phone.wire.sdp(direction, self.audio.port if self.audio else NO_AUDIO_PORT)
+
+    def received_sdp(self, body: str) -> None:
+        if self.audio and (found := re.search(r"m=audio (\d+)", body)):
+            self.audio.remote_port = int(found.group(1))
 
     def request(self, method: str, body: str = "", kind: str = "application/sdp", more: Headers | None = None) -> None:
         self.cseq += 1
@@ -135,16 +154,20 @@ class Call:
 
     def act(self, what: str) -> None:
         """`talk` answers a ringing call and resumes a held one, `hold` holds an active one."""
+        if self not in self.phone.calls:
+            return
         if what == "talk" and self.state == "ringing":
+            for other in self.phone.calls if "polite" in self.phone.mode else []:
+                other.act("hold")
             self.state = "up"
-            self.answer("200 OK", self.phone.wire.sdp())
+            self.answer("200 OK", self.sdp())
         elif self.state == "up" and self.is_held != (what == "hold"):
             self.is_held = what == "hold"
             self.offer()
 
     def offer(self) -> None:
         if self in self.phone.calls:
-            self.request("INVITE", self.phone.wire.sdp("sendonly" if self.is_held else "sendrecv"))
+            self.request("INVITE", self.sdp("sendonly" if self.is_held else "sendrecv"))
 
     def answer(self, status: str, body: str = "") -> None:
         """The final answer to the INVITE that began this call; the other side acknowledges it."""
@@ -168,6 +191,8 @@ class Call:
         if self in self.phone.calls:
             self.phone.calls.remove(self)
             self.phone.wire.calls.pop(self.call_id, None)
+            if self.audio:
+                self.audio.close()
 
 
 @dataclass(eq=False)
@@ -180,10 +205,18 @@ class Phone:
     has_messages: bool = False
     # When it began to ring last, since 1970.
     rang: float = 0.0
+    # Forwarding that is set in the phone's own menu.
+    forwards_to: str = ""
+    # Calls that have rung, those among them that asked to be picked up, and those that the phone lists as missed.
+    counts: Counter[str] = field(default_factory=Counter)
+
+    @property
+    def account(self) -> str:
+        return self.name.partition("~")[0]
 
     def register(self, seconds: int) -> None:
         host = self.wire.host
-        own = f"<sip:{self.name}@{host}>"
+        own = f"<sip:{self.account}@{host}>"
         headers = [("From", f"{own};tag=r"), ("To", own), ("Call-ID", f"register-{self.name}-{host}"), ("Expires", str(seconds))]
         headers.append(("CSeq", f"{next(_count)} REGISTER"))
         self.is_registered = False
@@ -192,16 +225,18 @@ class Phone:
     def dial(self, number: str, own: str) -> None:
         host = self.wire.host
         far = f"sip:{number}@{host}"
-        local = f"<sip:{own}@{host}>;tag={token()}"
-        call = Call(self, token(), local, f"<{far}>", far, "dialling", number)
-        call.request("INVITE", self.wire.sdp())
+        privacy: Headers = []
+        if "withheld" in self.mode:
+            privacy, own = [("Privacy", "id"), ("P-Asserted-Identity", f"<sip:{own}@{host}>")], "anonymous"
+        call = Call(self, token(), f"<sip:{own}@{host}>;tag={token()}", f"<{far}>", far, "dialling", number)
+        call.request("INVITE", call.sdp(), more=privacy)
 
     def join(self) -> None:
         """Attended transfer by the phone's own key: the first call's party gets the last call's."""
         first, last = self.calls[0], self.calls[-1]
         tags = [text.rsplit(";tag=", 1)[1] for text in (last.remote, last.local)]
         replaces = f"{last.call_id}%3Bto-tag%3D{tags[0]}%3Bfrom-tag%3D{tags[1]}"
-        more = [("Refer-To", f"<{last.target}?Replaces={replaces}>"), ("Referred-By", f"<sip:{self.name}@{self.wire.host}>")]
+        more = [("Refer-To", f"<{last.target}?Replaces={replaces}>"), ("Referred-By", f"<sip:{self.account}@{self.wire.host}>")]
         first.request("REFER", more=more)
 
     def do(self, command: str, arguments: list[str]) -> Any:
@@ -209,14 +244,16 @@ class Phone:
         ringing = next((call for call in self.calls if call.state == "ringing"), None)
         match command, arguments:
             case "dial", [number]:
-                self.dial(number, self.name)
+                self.dial(number, self.account)
             case "dial", [number, own]:
                 self.dial(number, own)
             case "mode", modes if set(modes) <= MODES:
                 self.mode = set(modes)
             case "state", []:
                 calls = [call.shown() for call in self.calls]
-                return {"calls": calls, "registered": self.is_registered, "messages": self.has_messages, "rang": self.rang}
+                return {"calls": calls, "registered": self.is_registered, "messages": self.has_messages, "rang": self.rang, **self.counts}
+            case "forward", [number]:
+                self.forwards_to = number
             case "forget", []:  # as after a power cut
                 for call in list(self.calls):
                     call.end()
@@ -254,6 +291,8 @@ class Wire(asyncio.DatagramProtocol):
         self.phones: dict[str, Phone] = {}
         # All callers that are not one of the phones.
         self.outside = Phone("outside", self)
+        # People outside who have a name in a command, by their numbers.
+        self.people_outside: dict[str, Phone] = {}
         # The callers of a storm.
         self.stormy: list[Phone] = []
         # How often each outside number was called.
@@ -272,9 +311,15 @@ class Wire(asyncio.DatagramProtocol):
         # Hundreds of calls may begin at once.
         self.transport.get_extra_info("socket").setsockopt(socket.SOL_SOCKET, SO_RCVBUFFORCE, RECEIVE_BYTES)
 
-    def plug_in(self, first: int, count: int, mode: set[str]) -> list[Phone]:
-        """New phones with these numbers, which register."""
-        phones = [Phone(str(number), self, set(mode)) for number in range(first, first + count)]
+    def named(self, name: str) -> Phone | None:
+        if name.startswith("outside:"):
+            number = name.removeprefix("outside:")
+            return self.people_outside.setdefault(number, Phone(number, self))
+        return self.outside if name == "outside" else self.phones.get(name)
+
+    def plug_in(self, names: list[str], mode: set[str]) -> list[Phone]:
+        """New phones, which register."""
+        phones = [Phone(name, self, set(mode)) for name in names]
         for phone in phones:
             self.phones[phone.name] = phone
             phone.register(3600)
@@ -292,10 +337,10 @@ class Wire(asyncio.DatagramProtocol):
                 call.hang_up()
         self.stormy.clear()
 
-    def sdp(self, direction: str = "sendrecv") -> str:
+    def sdp(self, direction: str, port: int) -> str:
         address = f"IN IP4 {self.host}"
         return (
-            f"v=0\r\no=- 1 {next(_count)} {address}\r\ns=-\r\nc={address}\r\nt=0 0\r\nm=audio 9 RTP/AVP 0 101\r\n"
+            f"v=0\r\no=- 1 {next(_count)} {address}\r\ns=-\r\nc={address}\r\nt=0 0\r\nm=audio {port} RTP/AVP 0 101\r\n"
             f"a=rtpmap:0 PCMU/8000\r\na=rtpmap:101 telephone-event/8000\r\na={direction}\r\n"
         )
 
@@ -331,9 +376,11 @@ class Wire(asyncio.DatagramProtocol):
                 del self.waiting[key]
         if method == "REGISTER" and status == 200:
             # The answer lists the contacts that are left.
-            self.phones[number_of(message.get("to"))].is_registered = bool(message.get("contact"))
+            name = message.get("call-id").removeprefix("register-").removesuffix(f"-{self.host}")
+            self.phones[name].is_registered = any(own == "contact" and number_of(uri) == name for own, uri in message.headers)
         if method != "INVITE" or not call or status < 200:
             return
+        call.received_sdp(message.body)
         call.remote = message.get("to")
         if status < 300 and message.get("contact"):
             call.target = target_of(message.get("contact"))
@@ -353,7 +400,7 @@ class Wire(asyncio.DatagramProtocol):
             if confirmed := self.unconfirmed.pop(message.get("call-id"), None):
                 confirmed.stop()
             return
-        phone = call.phone if call else self.phones.get(number_of(uri), self.outside)
+        phone = call.phone if call else self.phones.get(number_of(uri)) or self.people_outside.get(number_of(uri), self.outside)
         if "deaf" in phone.mode:
             return
         key = (branch_of(message), method)
@@ -363,10 +410,10 @@ class Wire(asyncio.DatagramProtocol):
         to = message.get("to")
         to = to if ";tag=" in to else f"{to};tag={phone.name}"
 
-        def reply(status: str, body: str = "") -> None:
+        def reply(status: str, body: str = "", contact: str = "") -> None:
             vias = [("Via", value) for name, value in message.headers if name == "via"]
             same = [("From", message.get("from")), ("To", to), ("Call-ID", message.get("call-id")), ("CSeq", message.get("cseq"))]
-            headers = [*vias, *same, *self.own_headers(phone, body, "application/sdp")]
+            headers = [*vias, *same, *([("Contact", contact)] if contact else self.own_headers(phone, body, "application/sdp"))]
             data = self.answers[key] = Message(f"SIP/2.0 {status}", headers, body).bytes()
             if len(self.answers) > ANSWERS_MAX:
                 del self.answers[next(iter(self.answers))]
@@ -383,36 +430,49 @@ class Wire(asyncio.DatagramProtocol):
             reply("200 OK")
 
     def ring(self, phone: Phone, message: Message, number: str, to: str, reply: Callable[..., None]) -> None:
-        mode = phone.mode
-        if phone is self.outside:
+        mode, is_outside = phone.mode, phone.name not in self.phones
+        if is_outside:
             self.dialled[number] += 1
-            mode = {OUTSIDE.get(number[-1], "auto")}
-        if refusal := next((REFUSALS[word] for word in mode if word in REFUSALS), None):
+            mode = set(OUTSIDE.get(number[-1], "auto").split())
+        if phone.forwards_to:
+            return reply("302 Moved Temporarily", contact=f"<sip:{phone.forwards_to}@{self.host}:{self.port}>")
+        later = asyncio.get_running_loop().call_later
+        refusal = next((REFUSALS[word] for word in mode if word in REFUSALS), None)
+        if refusal and "late" not in mode:
             return reply(refusal)
         call_id = message.get("call-id")
-        party = number if phone is self.outside else number_of(message.get("from"))
+        party = number if is_outside else number_of(message.get("from"))
         call = Call(phone, call_id, to, message.get("from"), target_of(message.get("contact")), "ringing", party, reply=reply)
+        call.received_sdp(message.body)
         phone.rang = time.time()
-        reply("180 Ringing")
-        asks = (message.get("call-info") + message.get("alert-info")).lower()
-        is_asked = re.search("answer-after=0|auto.?answer", asks) and "manual" not in mode
-        if "auto" in mode or is_asked:
-            asyncio.get_running_loop().call_later(PICKS_UP_AFTER, call.act, "talk")
+        asks = re.search("answer-after=0|auto.?answer", (message.get("call-info") + message.get("alert-info")).lower())
+        phone.counts.update(["rings", "asked_to_pick_up"] if asks else ["rings"])
+        if "late" in mode:
+            reply("100 Trying")
+            later(SLOW, call.hang_up if refusal else lambda: call.reply and call.reply("180 Ringing"))
+        elif "progress" in mode:
+            reply("183 Session Progress", call.sdp())
+        else:
+            reply("180 Ringing")
+        if "auto" in mode or (asks and "manual" not in mode):
+            later(SLOW if "slow" in mode else PICKS_UP_AFTER, call.act, "talk")
 
     def asked_in_call(self, call: Call, method: str, message: Message, reply: Callable[..., None]) -> None:
         event, mode = message.get("event"), call.phone.mode
         if method == "INVITE":
-            return reply("200 OK", self.sdp("recvonly" if "a=sendonly" in message.body else "sendrecv"))
+            call.received_sdp(message.body)
+            return reply("200 OK", call.sdp("sendonly" if call.is_held else "recvonly" if "a=sendonly" in message.body else "sendrecv"))
         if method == "NOTIFY" and event in ("talk", "hold") and mode & {"plain", "brittle"}:
             return reply("489 Bad Event" if "plain" in mode else "481 Call Does Not Exist")
         reply("200 OK")
-        if method == "CANCEL":
+        if method == "CANCEL" and call.state == "ringing":
+            call.phone.counts["missed"] += "cause=200" not in message.get("reason")
             call.answer("487 Request Terminated")
             call.end()
         elif method == "BYE":
             call.end()
         elif method == "NOTIFY" and event in ("talk", "hold"):
-            call.act(event)
+            asyncio.get_running_loop().call_later(SLOW if "slow" in mode else 0, call.act, event)
         elif method == "NOTIFY" and " 200 " in message.body:  # our transfer is done: leave
             call.hang_up()
         elif method == "INFO" and (found := re.search(r"Signal=\s*(\S)", message.body)):

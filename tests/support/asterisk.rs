@@ -11,7 +11,7 @@ use super::asterisk_lab::Lab;
 pub const PATIENCE: Duration = Duration::from_secs(20);
 const LOOK_EVERY: Duration = Duration::from_millis(5);
 /// Numbers for phones.
-const NUMBERS: std::ops::Range<usize> = 5_000..5_200;
+const NUMBERS: std::ops::Range<usize> = 5_000..5_400;
 
 /// Separate nodes for a test. `None`: Asterisk is not installed, and a message reports it.
 pub fn lab(arguments: &[&str]) -> Option<Lab> {

@@ -36,8 +36,8 @@ function tested({ phone, functions }) {
 /** @param {Api.LinkTestView} found */
 function result(found) {
   if (found.trouble) return [el("h3", { "data-level": "bad" }, `${found.link} cannot log in`), el("p", {}, ...trouble(found.trouble))];
-  const advice = found.advice ? el("p.remedy", {}, sentence(found.advice)) : null;
-  return [el("p", {}, `${found.link} logged in within ${gap(found.logged_in_ms ?? 0)}.`), advice, ...found.phones.flatMap(tested)];
+  const advice = (found.advice?.split("\n") ?? []).map((line) => el("p.remedy", {}, sentence(line)));
+  return [el("p", {}, `${found.link} logged in within ${gap(found.logged_in_ms ?? 0)}.`), ...advice, ...found.phones.flatMap(tested)];
 }
 
 async function test() {

@@ -32,7 +32,7 @@ pub struct LinkTestView {
     pub address: String,
     pub logged_in_ms: Option<u64>,
     pub trouble: Option<Trouble>,
-    /// A setting that should be changed, although the link serves.
+    /// Settings that should be changed, although the link serves: one on each line.
     pub advice: Option<String>,
     pub phones: Vec<PhoneTestView>,
 }

@@ -5,6 +5,7 @@ use std::fmt;
 use serde::Serialize;
 
 use crate::admin::{FunctionView, LinkTestView, Works};
+use crate::gateway::ANSWER;
 
 #[derive(Debug, Serialize)]
 pub struct Report {
@@ -37,7 +38,7 @@ impl fmt::Display for Report {
                 (Some(trouble), _) => writeln!(f, "  FAILED   log in: {trouble}")?,
                 (None, took) => writeln!(f, "  works    log in, in {} ms", took.unwrap_or_default())?,
             }
-            if let Some(advice) = &link.advice {
+            for advice in link.advice.iter().flat_map(|advice| advice.lines()) {
                 writeln!(f, "  advice   {advice}")?;
             }
             for phone in &link.phones {
@@ -60,7 +61,10 @@ impl fmt::Display for Report {
         for phone in &self.phones_unknown {
             writeln!(f, "phone {phone} was not tried: no link leads to its system -> name another one with --system")?;
         }
+        let mut functions = self.links.iter().flat_map(|link| &link.phones).flat_map(|phone| &phone.functions);
+        let lacks_answer = functions.any(|function| function.name == ANSWER && function.works == Works::No);
         let end = match (self.works, self.links.iter().any(|link| !link.phones.is_empty())) {
+            (true, true) if lacks_answer => "Ready: users can see, make and end calls. Some must answer at the phone.",
             (true, true) => "Ready: users can see, make, answer and end calls.",
             (true, false) => "Every link logs in. Try a phone with --phone.",
             (false, _) => "Not ready: fix what has FAILED.",

@@ -131,7 +131,7 @@ impl OwnPhones {
     fn link_keys(&self, address: &CtiAddress, err: &mut impl Write) -> io::Result<String> {
         let mut lines = String::new();
         for (key, value) in &self.keys {
-            let is_plain = value.parse::<u64>().is_ok() || value.parse::<bool>().is_ok();
+            let is_plain = value.parse::<u64>().is_ok() || value.parse::<bool>().is_ok() || value.starts_with('[');
             lines += &if is_plain { format!("{key} = {value}\n") } else { format!("{key} = {}\n", toml_text(value)) };
         }
         if !address.system.facts().needs.iter().any(|(key, _)| *key == "password_file") {

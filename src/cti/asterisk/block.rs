@@ -125,7 +125,7 @@ impl BlockReader {
 const END: &[u8] = b"\r\n\r\n";
 
 /// An encoded action. Control characters are removed, so a value cannot start another line.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Action(String);
 
 impl Action {

@@ -3,25 +3,21 @@
 use std::sync::Arc;
 
 use super::block::Block;
+use super::number::number;
+use super::own_channels::{Purpose, original};
+use super::route::Route;
 use crate::id::Moment;
 
-/// Prefix of the id of a channel that one of our services opened. The text of the service's correlator follows.
-pub const OURS: &str = "lyncpin-";
-/// Prefix of the id of a channel that replaces another one, whose id follows. The call keeps the old id.
-pub const IN_PLACE_OF: &str = "lyncpin-for-";
-/// Extensions of the run-time context to which the two ends of a call go while Asterisk holds it.
-pub const MUSIC: &str = "hold";
-pub const SILENCE: &str = "silence";
-/// Kinds of channels that are neither a phone nor an outside line.
-const INNER: [&str; 8] = ["Local", "Message", "Surrogate", "CBAnn", "CBRec", "Recorder", "Announcer", "Multicast"];
-/// An endpoint name of digits alone is an extension up to this length. A longer one is a provider's account.
-const EXTENSION_DIGITS_MAX: usize = 8;
+/// `Uniqueid` of a channel.
+pub type ChannelId = Arc<str>;
+
+/// Kinds of channels that belong to Asterisk itself.
+const INNER: [&str; 7] = ["Message", "Surrogate", "CBAnn", "CBRec", "Recorder", "Announcer", "Multicast"];
 
 /// Progress of a channel. Ordered as in a call, so a late event cannot set a channel back.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Stage {
     /// Neither calling nor ringing yet.
-    #[default]
     Down,
     /// It is calling.
     Calling,
@@ -45,120 +41,181 @@ impl Stage {
     }
 }
 
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Kind {
+    /// A phone or an outside line at this PJSIP endpoint.
+    Pjsip(Arc<str>),
+    /// A phone or an outside line of another channel driver.
+    Foreign,
+    /// One half of a Local pair, with the name of the other half.
+    Local(Arc<str>),
+    Inner,
+}
+
+impl Kind {
+    /// From a channel's name. The endpoint is the text between the first `/` and the last `-`.
+    pub fn of(name: &str) -> Self {
+        match name.split_once('/') {
+            Some(("PJSIP", rest)) => {
+                rest.rsplit_once('-').map_or(Self::Inner, |(device, _)| Self::Pjsip(device.into()))
+            }
+            Some(("Local", _)) => match name.rsplit_once(';') {
+                Some((pair, half)) => Self::Local(format!("{pair};{}", if half == "1" { 2 } else { 1 }).into()),
+                None => Self::Inner,
+            },
+            Some((kind, _)) if !INNER.contains(&kind) => Self::Foreign,
+            _ => Self::Inner,
+        }
+    }
+}
+
+/// Whether a number may be shown. No event has this, so it is asked for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Presentation {
+    Unknown,
+    Asked(Moment),
+    Allowed,
+    Withheld,
+}
+
+impl Presentation {
+    /// From `CALLERID(num-pres)`. Without the module func_callerid the value is empty, and nothing can be withheld.
+    pub fn of(value: &str) -> Self {
+        if value.starts_with("prohib") { Self::Withheld } else { Self::Allowed }
+    }
+}
+
+/// ```text
+/// Pending ──► Answered ──► Over      both channels are in bridges
+///    └──────► Cancelled              refused, given up, or answered by another channel
+/// ```
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum DialState {
+    Pending,
+    Answered,
+    Cancelled,
+    Over,
+}
+
+/// How a channel was called.
+#[derive(Clone, Debug)]
+pub struct Dial {
+    /// The calling channel; `None` after `Originate`, and when the dial is over.
+    pub by: Option<ChannelId>,
+    pub state: DialState,
+    /// The number that was passed to an outside line; `None` for a phone.
+    pub line_number: Option<Arc<str>>,
+    /// The number that the person dialled. It is known from the answer on.
+    pub dialled_as: Option<Arc<str>>,
+    /// Of the caller's number, as the called phone gets it.
+    pub presentation: Presentation,
+    /// Another channel has taken the first caller's place.
+    pub is_handed_on: bool,
+}
+
+impl Dial {
+    pub fn new(line_number: Option<&str>, state: DialState) -> Self {
+        let (line_number, presentation) = (line_number.map(Arc::from), Presentation::Unknown);
+        Self { by: None, state, line_number, dialled_as: None, presentation, is_handed_on: false }
+    }
+}
+
 #[derive(Clone, Debug)]
 pub struct Channel {
-    /// `Uniqueid`. Unlike the name, it never changes.
-    pub id: Arc<str>,
+    pub id: ChannelId,
     pub name: Arc<str>,
-    /// `5101` of `PJSIP/5101-0000002a`; `None` for an inner channel.
-    pub device: Option<Arc<str>>,
-    /// `Linkedid`, shared by all channels of a call. Joined calls get that of the older one.
+    pub kind: Kind,
+    /// The call id at its device: the id of the first of the channels that make up this call there.
+    pub call: ChannelId,
+    /// `Linkedid`, which the legs of one dial share.
     pub linked: Arc<str>,
-    pub bridge: Option<Arc<str>>,
     pub stage: Stage,
+    pub bridge: Option<Arc<str>>,
+    pub was_bridged: bool,
     /// `CallerIDNum`. On an outside line this is the number of the remote party.
     pub number: Arc<str>,
-    /// The number that this channel dialled, empty while unknown. `None` if the channel was called.
+    /// The number that the dial plan has shown to the other party instead.
+    pub alias: Option<Arc<str>>,
+    pub presentation: Presentation,
+    /// `ConnectedLineNum`: the number that its phone shows.
+    pub connected: Arc<str>,
+    /// The number with which its party began the call, empty while unknown. `None` if the party was called.
     pub dialled: Option<Arc<str>>,
+    pub route: Option<Route>,
+    pub dial: Option<Dial>,
+    /// Its call has rung at one of the device's contacts.
+    pub has_rung: bool,
     /// Its phone has put the call on hold.
     pub is_held: bool,
-    /// Another channel has been opened to take its place.
-    pub is_replaced: bool,
-    /// Asterisk holds the call, because the other phone cannot. This channel gets music on hold.
-    pub is_parked: bool,
-    /// Like `is_parked`, but set until the channel is connected again. The music stops before the channel ends.
-    pub was_parked: bool,
-    /// It has left its bridge and not entered another one.
-    pub is_apart: bool,
-    /// The called party refused: cause (Q.850) and time.
-    pub refused: Option<(u16, Moment)>,
-    /// When its state or its connection last changed.
-    pub since: Moment,
+    /// When it last gained or lost a neighbour.
+    pub moved_at: Option<Moment>,
 }
 
 impl Channel {
     /// From a `Newchannel` event or a row of `Status`.
-    pub fn begun(block: &Block, now: Moment) -> Self {
-        let name = block.get("Channel");
-        let id = block.get("Uniqueid");
-        let is_ours = id.starts_with(OURS) && !id.starts_with(IN_PLACE_OF);
+    pub fn begun(block: &Block) -> Self {
+        let (id, name) = (block.get("Uniqueid"), block.get("Channel"));
         let stage = Stage::of(block.get("ChannelState"));
-        let exten = block.get("Exten");
-        let dialled = match (is_ours, stage) {
-            (true, _) => Some(block.variable("LYNCPIN_DIALLED")),
-            (false, Stage::Calling) => Some(exten),
-            (false, _) => Some(block.get("DNID")).filter(|dialled| !dialled.is_empty()),
+        let dialled = match Purpose::of(id) {
+            Some(Purpose::Call(_)) => Some(block.variable("LYNCPIN_DIALLED")),
+            Some(_) => None,
+            None if !block.get("DNID").is_empty() => Some(block.get("DNID")),
+            None => Some(block.get("Exten")).filter(|_| stage == Stage::Calling),
         };
-        let bridge = Some(block.get("BridgeID")).filter(|bridge| !bridge.is_empty());
+        let dialled = dialled.map(|dialled| number(dialled).unwrap_or_default());
         Self {
             id: id.into(),
             name: name.into(),
-            device: device_of(name).map(Arc::from),
+            kind: Kind::of(name),
+            call: original(id).into(),
             linked: block.get("Linkedid").into(),
-            bridge: bridge.map(Arc::from),
             stage,
-            number: number(block.get("CallerIDNum")).into(),
+            bridge: None,
+            was_bridged: false,
+            number: given(block.get("CallerIDNum")).into(),
+            alias: None,
+            presentation: Presentation::Unknown,
+            connected: given(block.get("ConnectedLineNum")).into(),
             dialled: dialled.map(Arc::from),
+            route: dialled.map(Route::to),
+            dial: None,
+            has_rung: stage == Stage::Ringing,
             is_held: false,
-            is_replaced: false,
-            is_parked: bridge.is_none() && is_at(block, MUSIC),
-            was_parked: bridge.is_none() && is_at(block, MUSIC),
-            is_apart: bridge.is_none() && is_at(block, SILENCE),
-            refused: None,
-            since: now,
+            moved_at: None,
         }
     }
 
-    /// The call id at this device. It stays the same when another channel replaces the first one.
-    pub fn call(&self) -> &str {
-        call_of(&self.id)
+    pub fn device(&self) -> Option<&Arc<str>> {
+        if let Kind::Pjsip(device) = &self.kind { Some(device) } else { None }
     }
 
-    /// Whether Asterisk can report that the phone holds the call.
-    pub fn is_sip(&self) -> bool {
-        self.name.starts_with("PJSIP/")
+    /// Whether a person is at its end: a phone or an outside line.
+    pub fn is_party(&self) -> bool {
+        matches!(self.kind, Kind::Pjsip(_) | Kind::Foreign)
     }
 
-    /// It was opened to take the place of another one.
-    pub fn is_replacement(&self) -> bool {
-        self.id.starts_with(IN_PLACE_OF)
+    pub fn purpose(&self) -> Option<Purpose<'_>> {
+        Purpose::of(&self.id)
     }
 
-    /// The name that other parties see: an extension, or the number at an outside line. If that number is
-    /// withheld, the name of the line.
-    pub fn shown(&self) -> &str {
-        let device = self.device.as_deref().unwrap_or_default();
-        if is_extension(device) || self.number.is_empty() { device } else { &self.number }
+    /// Whether Asterisk has called an outside number on it.
+    pub fn is_called_line(&self) -> bool {
+        self.dial.as_ref().is_some_and(|dial| dial.line_number.is_some())
     }
 
-    /// Whether its name looks like a phone of this site.
-    pub fn is_phone(&self) -> bool {
-        self.device.as_deref().is_some_and(is_extension)
+    pub fn dial_is(&self, state: DialState) -> bool {
+        self.dial.as_ref().is_some_and(|dial| dial.state == state)
+    }
+
+    /// Whether it has a neighbour of its own: a bridge, or the channel that has called it.
+    pub fn is_attached(&self) -> bool {
+        self.bridge.is_some() || self.dial.as_ref().is_some_and(|dial| dial.by.is_some())
     }
 }
 
-pub fn call_of(id: &str) -> &str {
-    id.strip_prefix(IN_PLACE_OF).unwrap_or(id)
-}
-
-/// The number, or nothing for a placeholder such as `<unknown>`.
-pub fn number(text: &str) -> &str {
+/// The text, or nothing for a placeholder such as `<unknown>`.
+pub fn given(text: &str) -> &str {
     if text.starts_with('<') { "" } else { text }
-}
-
-pub fn is_extension(name: &str) -> bool {
-    name.len() <= EXTENSION_DIGITS_MAX && !name.is_empty() && name.bytes().all(|byte| byte.is_ascii_digit())
-}
-
-pub fn is_at(block: &Block, exten: &str) -> bool {
-    block.get("Context") == super::CONTEXT && block.get("Exten") == exten
-}
-
-/// The device in a channel's name: the text between the first `/` and the last `-`.
-fn device_of(channel: &str) -> Option<&str> {
-    let (kind, rest) = channel.split_once('/')?;
-    let (device, _) = rest.rsplit_once('-')?;
-    (!INNER.contains(&kind) && !device.is_empty()).then_some(device)
 }
 
 #[cfg(test)]
@@ -166,12 +223,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_channel_names_its_device() {
-        assert_eq!(device_of("PJSIP/5101-0000002a"), Some("5101"));
-        assert_eq!(device_of("PJSIP/my-trunk-0000002a"), Some("my-trunk"));
-        assert_eq!(device_of("SIP/5101-0000002a"), Some("5101"));
-        for inner in ["Local/5102@from-internal-00000001;2", "Message/ast_msg_queue", "none", ""] {
-            assert_eq!(device_of(inner), None, "{inner}");
+    fn a_channel_names_its_kind() {
+        assert_eq!(Kind::of("PJSIP/my-trunk-0000002a"), Kind::Pjsip("my-trunk".into()));
+        assert_eq!(Kind::of("Local/5102@a-00000001;2"), Kind::Local("Local/5102@a-00000001;1".into()));
+        for foreign in ["SIP/5101-0000002a", "DAHDI/7-1"] {
+            assert_eq!(Kind::of(foreign), Kind::Foreign, "{foreign}");
+        }
+        for inner in ["Message/ast_msg_queue", "none", ""] {
+            assert_eq!(Kind::of(inner), Kind::Inner, "{inner}");
         }
     }
 }

@@ -1,55 +1,61 @@
-//! A service that takes several exchanges: its steps, one after the other.
+//! A service that takes several exchanges: first the questions of its plan, then its steps.
 
-use std::collections::VecDeque;
-use std::sync::Arc;
+use std::collections::{BTreeMap, VecDeque};
 
 use super::block::Action;
-use super::channel::Stage;
+use super::channel::{ChannelId, DialState, Stage};
 use super::channels::Channels;
-use crate::csta::{Failure, Outcome};
+use super::monitors::Endpoint;
+use super::own_channels::Purpose;
+use super::refusal::Refusal;
+use crate::csta::{Failure, Outcome, Service};
 use crate::id::Moment;
 use crate::machine::link::Ticket;
 
 /// Time-out of a step that events must confirm. It must end before the time-out of the whole service (5 s by
 /// default).
-pub const PATIENCE_MS: u64 = 3_000;
-/// Time-out of a phone that was ordered to answer or hold, which normally takes milliseconds. After it, Asterisk
-/// answers or holds the call instead.
-pub const OBEDIENCE_MS: u64 = 1_000;
+pub const STEP_TIMEOUT_MS: u64 = 3_000;
+/// Time-out of a phone that is to answer, hold or resume. Most take milliseconds, a busy one more than a second.
+pub const PHONE_TIMEOUT_MS: u64 = 2_500;
+
+/// The steps that replace another one, or the reason why there are none.
+pub type Fallback = Result<Vec<Step>, Refusal>;
 
 #[derive(Clone, Debug)]
 pub enum Step {
-    /// Continues when Asterisk accepts the action. Most responses report no more than that.
-    Ask(Action),
-    /// Like `Ask`, but ignores a refusal.
-    Try(Action),
-    /// Stores the value from the response, or from the event that follows it.
-    Read(Action),
-    /// Fails unless the value in the response is 1.
-    Require(Action, Failure),
-    /// Records that the call of this channel is being sent to that number.
-    Sent(Arc<str>, String),
+    /// Sends the actions in one piece, so that a failing node sends all or none. Continues when Asterisk has accepted
+    /// them. Most responses report no more than that.
+    Send(Vec<Action>),
+    /// Like `Send`, but ignores refusals.
+    Try(Vec<Action>),
     /// Waits until events show that the goal is reached.
     Until(Goal),
-    /// Like `Until`, for a phone that was ordered to do it. If it does not, these steps replace this one.
-    Obeyed(Goal, Vec<Step>),
+    /// Sends the phone a request, then continues as `AwaitPhone`.
+    Command(Action, Goal, Fallback),
+    /// Like `Until`, for something that the phone has to do.
+    AwaitPhone(Goal, Fallback),
+    Pause(u64),
+    /// From here on, a failure sends these actions.
+    OnFailure(Vec<Action>),
+    /// Records that the call with this id is being sent to that number.
+    Sent(String, String),
+    /// Plans the service again.
+    Replan,
 }
 
 /// The state that a channel has to reach.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Goal {
-    Begun(Arc<str>),
-    Up(Arc<str>),
-    Held(Arc<str>),
-    Resumed(Arc<str>),
-    /// Out of its bridge, with music on hold.
-    Parked(Arc<str>),
-    /// No longer on hold with music.
-    Moved(Arc<str>),
-    Bridged(Arc<str>),
+    Begun(ChannelId),
+    Up(ChannelId),
+    Held(ChannelId),
+    Resumed(ChannelId),
+    Bridged(ChannelId),
     /// In the same bridge as the second channel.
-    Together(Arc<str>, Arc<str>),
-    Ended(Arc<str>),
+    Together(ChannelId, ChannelId),
+    /// This replacement has taken the call of the channel that it replaces.
+    Replaced(ChannelId),
+    Ended(ChannelId),
 }
 
 impl Goal {
@@ -58,38 +64,54 @@ impl Goal {
         | Self::Up(id)
         | Self::Held(id)
         | Self::Resumed(id)
-        | Self::Parked(id)
-        | Self::Moved(id)
         | Self::Bridged(id)
         | Self::Together(id, _)
+        | Self::Replaced(id)
         | Self::Ended(id)) = self;
         id
     }
 
+    /// The second channel on which it depends.
+    fn other(&self) -> Option<&str> {
+        match (self, Purpose::of(self.channel())) {
+            (Self::Together(_, other), _) => Some(other),
+            (Self::Replaced(_), Some(Purpose::Replaces(replaced))) => Some(replaced),
+            _ => None,
+        }
+    }
+
     /// Whether an event of this channel can reach the goal, or make it impossible.
     pub fn concerns(&self, channel: &str) -> bool {
-        self.channel() == channel || matches!(self, Self::Together(_, other) if **other == *channel)
+        self.channel() == channel || self.other() == Some(channel)
     }
 
     /// `None`: the goal cannot be reached any more.
     pub fn is_reached(&self, channels: &Channels) -> Option<bool> {
-        let channel = channels.get(self.channel());
-        match self {
-            Self::Begun(_) => return Some(channel.is_some()),
-            Self::Ended(_) => return Some(channel.is_none()),
-            _ => {}
-        }
-        let channel = channel?;
+        let (channel, other) = (channels.get(self.channel()), self.other().and_then(|other| channels.get(other)));
         Some(match self {
-            Self::Up(_) => channel.stage == Stage::Up,
-            Self::Held(_) => channel.is_held,
-            Self::Resumed(_) => !channel.is_held,
-            Self::Parked(_) => channel.is_parked,
-            Self::Moved(_) => !channel.is_parked,
-            Self::Bridged(_) => channel.bridge.is_some(),
-            Self::Together(_, other) => channel.bridge.is_some() && channel.bridge == channels.get(other)?.bridge,
-            Self::Begun(_) | Self::Ended(_) => true,
+            Self::Begun(_) => channel.is_some(),
+            Self::Ended(_) => channel.is_none(),
+            Self::Up(_) => channel?.stage == Stage::Up,
+            Self::Held(_) => channel?.is_held,
+            Self::Resumed(_) => !channel?.is_held,
+            Self::Bridged(_) => channel?.bridge.is_some(),
+            Self::Together(..) => channel?.bridge == other?.bridge && other?.bridge.is_some(),
+            Self::Replaced(_) if channel?.stage == Stage::Up => channel?.is_attached(),
+            Self::Replaced(_) => {
+                return other.filter(|replaced| !replaced.dial_is(DialState::Cancelled)).map(|_| false);
+            }
         })
+    }
+
+    /// Why it was not reached. `is_late`: it timed out.
+    pub fn refusal(&self, channels: &Channels, is_late: bool) -> Refusal {
+        let is_there = |id: &str| channels.get(id).is_some_and(|channel| !channel.dial_is(DialState::Cancelled));
+        match self {
+            Self::Replaced(_) if self.other().is_some_and(is_there) => Refusal::no_auto_answer(),
+            Self::Begun(_) => Refusal::no_events(),
+            _ if is_late => Failure::device_out_of_service().into(),
+            _ => Failure::invalid_connection_id().into(),
+        }
     }
 }
 
@@ -98,55 +120,79 @@ impl Goal {
 pub enum Finish {
     Is(Outcome),
     /// Starts a monitor on the device.
-    Monitor,
-    /// From the values read: always, busy, no answer, as far as the site has them.
-    Forwarding,
-    /// Also sends the event to the monitors, because Asterisk has none for it.
+    Monitor(Endpoint),
+    /// The outcome of a service for the user with this extension.
+    ForUser(String, Outcome),
+    /// Also reports the forwarding of this type to this number, because Asterisk has no event for it.
     Forwarded {
+        extension: String,
         forwarding_type: String,
-        to: Option<String>,
+        to: String,
     },
-    DoNotDisturb,
-    Messages,
 }
+
+/// Asterisk's answers to the questions of a plan.
+pub type Answers = BTreeMap<Action, String>;
 
 #[derive(Debug)]
 pub struct Job {
-    pub ticket: Ticket,
-    pub device: Arc<str>,
+    pub service: Service,
+    pub answers: Answers,
     pub steps: VecDeque<Step>,
-    pub finish: Finish,
-    pub values: Vec<String>,
+    /// `None` while the plan is not complete.
+    pub finish: Option<Finish>,
+    /// The actions without a response, by their numbers.
+    pub open: BTreeMap<u32, Action>,
+    /// The number of actions so far.
+    pub sent: u32,
+    /// The first refusal among the actions of this step.
+    pub refusal: Option<Refusal>,
     /// Deadline of the current step, if it has one.
     pub until: Option<Moment>,
-    /// Number of the last action. It matches a response to its action.
-    pub asked: u32,
-    /// An action awaits its response.
-    pub is_asking: bool,
+    pub on_failure: Vec<Action>,
 }
 
 impl Job {
-    pub fn new(ticket: Ticket, device: &str, steps: Vec<Step>, finish: Finish) -> Self {
+    pub fn new(service: Service) -> Self {
         Self {
-            ticket,
-            device: device.into(),
-            steps: steps.into(),
-            finish,
-            values: Vec::new(),
+            service,
+            answers: Answers::new(),
+            steps: [Step::Replan].into(),
+            finish: None,
+            open: BTreeMap::new(),
+            sent: 0,
+            refusal: None,
             until: None,
-            asked: 0,
-            is_asking: false,
+            on_failure: Vec::new(),
         }
     }
 
-    /// The ActionID of the open action.
-    pub fn action_id(&self) -> String {
-        format!("{}.{}", self.ticket.0, self.asked)
+    /// Encodes the actions, and waits for their responses.
+    pub fn send(&mut self, ticket: Ticket, actions: Vec<Action>) -> Vec<u8> {
+        let mut bytes = Vec::new();
+        for action in actions {
+            self.sent += 1;
+            bytes.extend(action.clone().written(&format!("{}.{}", ticket.0, self.sent)));
+            self.open.insert(self.sent, action);
+        }
+        bytes
+    }
+
+    pub fn insert(&mut self, steps: Vec<Step>) {
+        steps.into_iter().rev().for_each(|step| self.steps.push_front(step));
+    }
+
+    /// The goal that it waits for.
+    pub fn goal(&self) -> Option<&Goal> {
+        match self.steps.front()? {
+            Step::Until(goal) | Step::AwaitPhone(goal, _) => Some(goal),
+            _ => None,
+        }
     }
 }
 
 /// The ticket and the number of the action in an ActionID.
 pub fn ticket_of(action_id: &str) -> Option<(Ticket, u32)> {
-    let (ticket, asked) = action_id.split_once('.')?;
-    Some((Ticket(ticket.parse().ok()?), asked.parse().ok()?))
+    let (ticket, number) = action_id.split_once('.')?;
+    Some((Ticket(ticket.parse().ok()?), number.parse().ok()?))
 }

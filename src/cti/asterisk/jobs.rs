@@ -1,196 +1,197 @@
 //! Executes services step by step.
 
-use super::block::{Action, Block};
-use super::channel::IN_PLACE_OF;
-use super::job::{Finish, Goal, Job, OBEDIENCE_MS, PATIENCE_MS, Step};
-use super::plan::{self, Planner};
+use super::block::Block;
+use super::channel::ChannelId;
+use super::job::{Fallback, Finish, Goal, Job, PHONE_TIMEOUT_MS, STEP_TIMEOUT_MS, Step, ticket_of};
+use super::plan::{Planner, Stop, device_of};
+use super::refusal::Refusal;
+use super::watch::UNANSWERED;
 use super::{AsteriskDriver, Output, Received, Ticket};
-use crate::csta::{DeviceRef, EventBody, Failure, Outcome, Service};
+use crate::csta::{Event, Failure, Outcome, Service};
 use crate::id::Moment;
-
-/// The CSTA failure for the message of a refused action.
-fn refused(message: &str) -> Failure {
-    let mentions = |text: &str| message.contains(text);
-    if mentions("Extension does not exist") {
-        Failure::invalid_called_device_id()
-    } else if mentions("Unable to retrieve endpoint") {
-        Failure::invalid_device_id()
-    } else if mentions("No such channel") || mentions("not exist") || mentions("not found") {
-        Failure::invalid_connection_id()
-    } else if mentions("Permission denied") {
-        Failure::security_violation()
-    } else {
-        Failure::state_generic()
-    }
-}
 
 impl AsteriskDriver {
     pub(super) fn begin(&mut self, ticket: Ticket, service: &Service, now: Moment, outputs: &mut Vec<Output>) {
-        let planner = Planner { link: &self.link, channels: &self.channels, phones: &self.phones, ticket, now };
-        let (steps, finish) = match planner.plan(service) {
-            Ok(plan) => plan,
-            Err(failure) => {
-                let outcome = Outcome::Failed(failure);
-                return outputs.push(Output::Received(Received::Answer { ticket, outcome }));
-            }
-        };
-        if let (Finish::Is(outcome), Some(number)) = (&finish, plan::dialled(service))
-            && let Outcome::MakeCall { calling: begun } | Outcome::ConsultationCall { initiated: begun } = outcome
-        {
-            self.channels.will_dial(&begun.call, number);
-        }
-        let job = Job::new(ticket, plan::device_of(service), steps, finish);
-        self.jobs.insert(ticket, job);
+        self.jobs.insert(ticket, Job::new(service.clone()));
         self.advance(ticket, now, outputs);
     }
 
-    /// Continues the services that wait for a change of this channel.
-    pub(super) fn go_on(&mut self, channel: &str, now: Moment, outputs: &mut Vec<Output>) {
-        let waits = |job: &&Job| match job.steps.front() {
-            Some(Step::Until(goal) | Step::Obeyed(goal, _)) => goal.concerns(channel),
-            _ => false,
-        };
-        let waiting: Vec<Ticket> = self.jobs.values().filter(waits).map(|job| job.ticket).collect();
+    /// Continues the services that wait for a change of one of these channels.
+    pub(super) fn continue_jobs(&mut self, channels: &[ChannelId], now: Moment, outputs: &mut Vec<Output>) {
+        let waits = |job: &Job| job.goal().is_some_and(|goal| channels.iter().any(|channel| goal.concerns(channel)));
+        let waiting: Vec<Ticket> = self.jobs.iter().filter(|(_, job)| waits(job)).map(|(ticket, _)| *ticket).collect();
         waiting.into_iter().for_each(|ticket| self.advance(ticket, now, outputs));
     }
 
     /// Executes steps until one has to wait.
     fn advance(&mut self, ticket: Ticket, now: Moment, outputs: &mut Vec<Output>) {
-        while let Some(job) = self.jobs.get_mut(&ticket) {
-            let (goal, patience_ms) = match job.steps.front() {
-                None => return self.finish(ticket, now, outputs),
-                Some(Step::Sent(channel, to)) => {
-                    self.monitors.sends(channel, to);
-                    job.steps.pop_front();
+        while let Some(job) = self.jobs.get_mut(&ticket).filter(|job| job.open.is_empty()) {
+            let Some(step) = job.steps.front_mut() else { return self.finish(ticket, now, outputs) };
+            let timeout_ms = match step {
+                Step::Send(actions) | Step::Try(actions) if !actions.is_empty() => {
+                    let actions = std::mem::take(actions);
+                    return outputs.push(Output::WriteFor { ticket, bytes: job.send(ticket, actions) });
+                }
+                Step::Command(action, ..) => {
+                    let actions = vec![action.clone()];
+                    return outputs.push(Output::WriteFor { ticket, bytes: job.send(ticket, actions) });
+                }
+                Step::Replan => {
+                    self.plan(ticket, now, outputs);
                     continue;
                 }
-                Some(Step::Until(goal)) => (goal, PATIENCE_MS),
-                Some(Step::Obeyed(goal, _)) => (goal, OBEDIENCE_MS),
-                Some(Step::Ask(action) | Step::Try(action) | Step::Read(action) | Step::Require(action, _)) => {
-                    let action: Action = action.clone();
-                    job.asked += 1;
-                    job.is_asking = true;
-                    let bytes = action.written(&job.action_id());
-                    return outputs.push(Output::WriteFor { ticket, bytes });
-                }
-            };
-            match goal.is_reached(&self.channels) {
-                Some(true) => {
-                    job.steps.pop_front();
-                    job.until = None;
-                }
-                Some(false) => {
-                    job.until.get_or_insert(now.after_ms(patience_ms));
+                Step::Pause(ms) => {
+                    job.until.get_or_insert(now.after_ms(*ms));
                     return;
                 }
-                // The phone refused the second call, which was to answer the first one. The first one still rings.
-                None if matches!(goal, Goal::Bridged(id) if id.starts_with(IN_PLACE_OF)) => {
-                    return self.fail(ticket, Failure::request_incompatible_with_device(), outputs);
+                Step::Until(_) => STEP_TIMEOUT_MS,
+                Step::AwaitPhone(..) => PHONE_TIMEOUT_MS,
+                Step::Send(_) | Step::Try(_) | Step::OnFailure(_) | Step::Sent(..) => {
+                    match job.steps.pop_front() {
+                        Some(Step::OnFailure(actions)) => job.on_failure = actions,
+                        Some(Step::Sent(call, to)) => self.monitors.sends(device_of(&job.service), &call, &to),
+                        _ => {}
+                    }
+                    continue;
                 }
-                None => return self.fail(ticket, Failure::invalid_connection_id(), outputs),
+            };
+            let Some(goal) = job.goal() else { return };
+            match goal.is_reached(&self.channels) {
+                Some(true) => (_, job.until) = (job.steps.pop_front(), None),
+                Some(false) => {
+                    job.until.get_or_insert(now.after_ms(timeout_ms));
+                    return;
+                }
+                None => {
+                    let refusal = goal.refusal(&self.channels, false);
+                    return self.fail(ticket, refusal, outputs);
+                }
             }
         }
     }
 
+    /// Replaces the step `Replan`, which is the only one left, by the plan or by what the plan waits for.
+    fn plan(&mut self, ticket: Ticket, now: Moment, outputs: &mut Vec<Output>) {
+        let Some(job) = self.jobs.get(&ticket) else { return };
+        let (link, channels, phones, answers) = (&self.link, &self.channels, &self.phones, &job.answers);
+        let planner = Planner { link, channels, phones, missing: &self.login.missing_modules, answers, ticket, now };
+        let plan = planner.plan(&job.service).and_then(|plan| {
+            self.examination.as_ref().map_or(Ok(()), |examination| examination.of_service(&planner, &job.service))?;
+            Ok(plan)
+        });
+        let Some(job) = self.jobs.get_mut(&ticket) else { return };
+        match plan {
+            Ok((steps, finish)) => (job.steps, job.finish) = (steps.into(), Some(finish)),
+            Err(Stop::Ask(questions)) => job.insert(vec![Step::Send(questions)]),
+            Err(Stop::Await(goal)) => job.insert(vec![Step::Until(goal)]),
+            Err(Stop::Refuse(refusal)) => self.fail(ticket, refusal, outputs),
+        }
+    }
+
+    /// Handles the response to the action with this number: its value, or the message of its refusal.
     pub(super) fn job_answered(
         &mut self,
         ticket: Ticket,
-        asked: u32,
-        block: &Block,
+        number: u32,
+        value: Result<&str, &str>,
         now: Moment,
         outputs: &mut Vec<Output>,
     ) {
-        let Some(job) = self.jobs.get_mut(&ticket).filter(|job| job.is_asking && job.asked == asked) else { return };
-        let is_read = matches!(job.steps.front(), Some(Step::Read(_)));
-        if is_read && block.get("EventList") == "start" {
+        let Some(job) = self.jobs.get_mut(&ticket) else { return };
+        let Some(action) = job.open.remove(&number) else { return };
+        match value {
+            Ok(value) if job.finish.is_none() => drop(job.answers.insert(action, value.to_owned())),
+            Ok(_) => {}
+            Err(message) => drop(job.refusal.get_or_insert_with(|| Refusal::of_message(message))),
+        }
+        if !job.open.is_empty() {
             return;
         }
-        job.is_asking = false;
-        // A key that is missing in the database is an empty value, not a failure.
-        let is_row = block.get("Event") == "DBGetResponse" || (is_read && block.get("Message").starts_with("Database"));
-        let is_success = is_row || block.get("Response") == "Success";
-        let failure = match job.steps.pop_front() {
-            Some(Step::Try(_)) => None,
-            _ if !is_success => Some(refused(block.get("Message"))),
-            Some(Step::Require(_, failure)) if block.get("Value") != "1" => Some(failure),
-            Some(Step::Read(_)) => {
-                job.values.push([block.get("Val"), block.get("NewMessages")].concat());
-                None
+        match (job.steps.pop_front(), job.refusal.take()) {
+            (Some(Step::Command(_, goal, fallback)), None) => job.insert(vec![Step::AwaitPhone(goal, fallback)]),
+            (Some(Step::Command(_, goal, fallback)), Some(_)) if goal.is_reached(&self.channels).is_some() => {
+                return self.fall_back(ticket, fallback, now, outputs);
             }
-            _ => None,
-        };
-        match failure {
-            Some(failure) => self.fail(ticket, failure, outputs),
-            None => self.advance(ticket, now, outputs),
+            (Some(Step::Try(_)), _) | (_, None) => {}
+            (_, Some(refusal)) => return self.fail(ticket, refusal, outputs),
         }
+        self.advance(ticket, now, outputs);
     }
 
-    /// Handles `OriginateResponse`: the phone has picked up, or there is no call. If the channel exists
-    /// already, a refusal is ignored.
-    pub(super) fn originated(&mut self, block: &Block, now: Moment, outputs: &mut Vec<Output>) {
-        self.channels.dials(block.get("Uniqueid"), block.get("Exten"));
-        let Some((ticket, _)) = super::job::ticket_of(block.get("ActionID")) else { return };
-        let waits = |job: &Job| matches!(job.steps.front(), Some(Step::Until(Goal::Begun(_))));
-        let is_waiting = self.jobs.get(&ticket).is_some_and(waits);
-        if is_waiting && block.get("Response") != "Success" {
-            self.advance(ticket, now, outputs);
-            if self.jobs.get(&ticket).is_some_and(waits) {
-                self.fail(ticket, Failure::calling_device_out_of_service(), outputs);
-            }
+    /// Handles `OriginateResponse`. If it reports a failure and the channel does not exist, there is no call.
+    pub(super) fn originated(&mut self, block: &Block, outputs: &mut Vec<Output>) {
+        let Some((ticket, _)) = ticket_of(block.get("ActionID")) else { return };
+        let id = ChannelId::from(block.get("Uniqueid"));
+        let is_missing = block.get("Response") != "Success" && self.channels.get(&id).is_none();
+        // The event may come before the response to the action, and after the channel has begun and ended.
+        let waits = |step: &Step| matches!(step, Step::Until(Goal::Begun(awaited)) if *awaited == id);
+        if is_missing && self.jobs.get(&ticket).is_some_and(|job| job.steps.iter().any(waits)) {
+            self.fail(ticket, Failure::calling_device_out_of_service().into(), outputs);
         }
     }
 
     pub(super) fn jobs_overdue(&mut self, now: Moment, outputs: &mut Vec<Output>) {
-        let is_due = |job: &&Job| job.until.is_some_and(|until| until <= now);
-        let due: Vec<Ticket> = self.jobs.values().filter(is_due).map(|job| job.ticket).collect();
+        let is_due = |job: &Job| job.until.is_some_and(|until| until <= now);
+        let due: Vec<Ticket> = self.jobs.iter().filter(|(_, job)| is_due(job)).map(|(ticket, _)| *ticket).collect();
         for ticket in due {
             let Some(job) = self.jobs.get_mut(&ticket) else { continue };
             job.until = None;
             match job.steps.pop_front() {
-                Some(Step::Obeyed(_, otherwise)) => {
-                    self.phones.note_ignored_talk_event(&job.device);
-                    if otherwise.is_empty() {
-                        self.fail(ticket, Failure::request_incompatible_with_device(), outputs);
-                        continue;
-                    }
-                    for step in otherwise.into_iter().rev() {
-                        job.steps.push_front(step);
-                    }
-                    self.advance(ticket, now, outputs);
-                }
-                _ => self.fail(ticket, Failure::device_out_of_service(), outputs),
+                Some(Step::AwaitPhone(_, fallback)) => self.fall_back(ticket, fallback, now, outputs),
+                Some(Step::Until(goal)) => self.fail(ticket, goal.refusal(&self.channels, true), outputs),
+                _ => self.advance(ticket, now, outputs),
             }
         }
     }
 
-    fn fail(&mut self, ticket: Ticket, failure: Failure, outputs: &mut Vec<Output>) {
-        self.jobs.remove(&ticket);
-        let outcome = Outcome::Failed(failure);
-        outputs.push(Output::Received(Received::Answer { ticket, outcome }));
+    fn fall_back(&mut self, ticket: Ticket, fallback: Fallback, now: Moment, outputs: &mut Vec<Output>) {
+        match (fallback, self.jobs.get_mut(&ticket)) {
+            (Ok(steps), Some(job)) => job.insert(steps),
+            (Err(refusal), _) => self.fail(ticket, refusal, outputs),
+            (Ok(_), None) => {}
+        }
+        self.advance(ticket, now, outputs);
+    }
+
+    fn fail(&mut self, ticket: Ticket, refusal: Refusal, outputs: &mut Vec<Output>) {
+        let Some(job) = self.jobs.remove(&ticket) else { return };
+        outputs.extend(job.on_failure.into_iter().map(|action| Output::WriteToAct(action.written(UNANSWERED))));
+        outputs.extend(refusal.advice.map(Output::Advise));
+        outputs.push(Output::Received(Received::Answer { ticket, outcome: Outcome::Failed(refusal.failure) }));
     }
 
     fn finish(&mut self, ticket: Ticket, now: Moment, outputs: &mut Vec<Output>) {
-        let Some(job) = self.jobs.remove(&ticket) else { return };
-        let is_set = job.values.first().is_some_and(|value| !matches!(value.as_str(), "" | "0"));
-        let mut event = None;
-        let outcome = match job.finish {
-            Finish::Is(outcome) => outcome,
-            Finish::Monitor => {
-                let xref = self.monitors.start(&job.device, &self.channels, now);
-                Outcome::MonitorStart { xref, existing_calls: None }
+        let Some(Job { service, finish: Some(finish), .. }) = self.jobs.remove(&ticket) else { return };
+        let device = device_of(&service);
+        let mut answer = |outcome| outputs.push(Output::Received(Received::Answer { ticket, outcome }));
+        match finish {
+            Finish::Is(outcome) => answer(outcome),
+            Finish::Monitor(endpoint) => {
+                let xref = self.monitors.start(device, endpoint, &self.channels, now);
+                answer(Outcome::MonitorStart { xref: xref.clone(), existing_calls: None });
+                let first = self.monitors.first_event(device);
+                outputs.extend(first.map(|body| Output::Received(Received::Event(Event { xref, body }))));
             }
-            Finish::Forwarding => Outcome::GetForwarding { list: plan::forward_list(&self.link.astdb, &job.values) },
-            Finish::Forwarded { forwarding_type, to } => {
-                let (device, on) = (DeviceRef::device(&*job.device), to.is_some());
-                event = Some(EventBody::Forwarding { device, forwarding_type, on, to });
-                Outcome::SetForwarding
+            Finish::ForUser(extension, outcome) => {
+                answer(outcome);
+                self.monitors.set_extension(device, extension);
             }
-            Finish::DoNotDisturb => Outcome::GetDoNotDisturb { on: is_set },
-            Finish::Messages => Outcome::GetMessageWaitingIndicator { on: Some(is_set) },
-        };
-        outputs.push(Output::Received(Received::Answer { ticket, outcome }));
-        if let Some(event) = event {
-            self.monitors.report(&job.device, &event, outputs);
+            Finish::Forwarded { extension, forwarding_type, to } => {
+                answer(Outcome::SetForwarding);
+                self.monitors.set_extension(device, extension);
+                self.monitors.forwards(device, &forwarding_type, &to, outputs);
+            }
         }
+    }
+}
+
+/// The value in a response, or the message of a refusal. `None`: the value follows as an event.
+pub fn value_of(block: &Block) -> Option<Result<&str, &str>> {
+    let message = block.get("Message");
+    match block.get("Response") {
+        "Success" if block.get("EventList") == "start" => None,
+        // A key that is missing in the database is an empty value.
+        "Error" if !message.starts_with("Database entry") => Some(Err(message)),
+        _ => Some(Ok(["Value", "Val", "NewMessages"].map(|key| block.get(key)).into_iter().max().unwrap_or_default())),
     }
 }

@@ -1,9 +1,11 @@
-//! Log-in at the manager interface. It checks the user's permissions and lists the channels before the link
-//! may serve.
+//! Log-in at the manager interface. It checks the user's permissions and Asterisk's modules, and lists the channels
+//! before the link may serve.
 
-use std::sync::Arc;
+use std::collections::BTreeSet;
 
 use super::block::{Action, Block};
+use super::channels::VARIABLES;
+use super::modules::Module;
 use super::{LinkRequest, Output, Received, SystemStatus};
 use crate::id::Moment;
 use crate::machine::link::LoginRefusal;
@@ -11,24 +13,21 @@ use crate::machine::link::LoginRefusal;
 /// ActionIDs of the link's own actions.
 const LOGIN: &str = "login";
 pub const STATUS: &str = "status";
+pub const BRIDGES: &str = "bridges";
 const PING: &str = "ping";
 const LOGOFF: &str = "logoff";
 
 /// ActionID of the ping after all questions about the listed channels. Its answer completes the log-in.
 pub const LISTED: &str = "listed";
-/// Prefix of the ActionIDs that ask whether a channel's phone holds its call.
-pub const HOLDER: &str = "holder/";
-/// Variables in each row of the channel list. Never add a function of the channel driver, such as
-/// CHANNEL(rtp,hold): `Status` locks the channel while it waits for the value. If the phone holds or resumes
-/// at that moment, the whole Asterisk stops permanently.
-const VARIABLES: &str = "LYNCPIN_DIALLED,CHANNEL(onhold)";
+/// ActionID of the ping after all questions about modules.
+pub const MODULES_CHECKED: &str = "modules";
 
 /// Time-out of `FullyBooted`. An Asterisk that has started sends it at once, but only to users who may read `system`.
 const BOOTED_WITHIN_MS: u64 = 4_000;
 
 /// One action for each write permission. Its parameters are missing, so it does nothing. The refusal shows
 /// whether the user has the permission.
-const RIGHTS: [(&str, &str); 3] = [("Redirect", "call"), ("Originate", "originate"), ("PJSIPNotify", "system")];
+const RIGHTS: [(&str, &str); 3] = [("Redirect", "call"), ("Originate", "originate"), ("DBDel", "system")];
 
 const NO_BOOT_EVENT: &str = "Asterisk has not reported that it has started. If it has, the user lacks the right to read system: a \
     restart is then noticed late. In manager.conf, write read = system,call";
@@ -36,10 +35,13 @@ const NO_BOOT_EVENT: &str = "Asterisk has not reported that it has started. If i
 /// Progress of the log-in on one connection.
 #[derive(Debug, Default)]
 pub struct Login {
-    missing: Vec<&'static str>,
+    missing_rights: Vec<&'static str>,
+    pub missing_modules: BTreeSet<Module>,
     /// Asterisk has sent `FullyBooted` before. So while it sends none, it has not started yet.
     reports_boot: bool,
     is_booted: bool,
+    /// It has started, and its modules are known.
+    is_ready: bool,
     /// The link has requested the status and waits for the answer.
     is_awaited: bool,
     /// Deadline of `FullyBooted`.
@@ -73,7 +75,7 @@ impl Login {
             LOGIN if is_success => {
                 let rights = RIGHTS.iter().flat_map(|(action, right)| Action::new(action).written(right));
                 let list = Action::new("Status").with("Variables", VARIABLES).written(STATUS);
-                Some(Output::Write(rights.chain(list).collect()))
+                Some(Output::Write(rights.chain(Action::new("BridgeList").written(BRIDGES)).chain(list).collect()))
             }
             LOGIN => Some(Output::Received(Received::LoginRefused(match block.get("Message") {
                 "" => LoginRefusal::Unspecified,
@@ -83,49 +85,54 @@ impl Login {
             }))),
             STATUS if !is_success => Some(self.finished()),
             LISTED => Some(self.finished()),
-            PING if self.is_booted => Some(Output::Received(Received::Status(SystemStatus::Usable))),
+            MODULES_CHECKED => self.set_ready(),
+            PING if self.is_ready => Some(Output::Received(Received::Status(SystemStatus::Usable))),
             PING => {
                 self.is_awaited = true;
-                self.reports_boot.then_some(Output::Received(Received::Status(SystemStatus::Unusable)))
+                (self.reports_boot && !self.is_booted)
+                    .then_some(Output::Received(Received::Status(SystemStatus::Unusable)))
             }
             LOGOFF => Some(Output::Received(Received::LoggedOut)),
             id => {
                 let right = RIGHTS.iter().map(|(_, right)| *right).find(|right| *right == id);
                 if block.get("Message") == "Permission denied" {
-                    self.missing.extend(right);
+                    self.missing_rights.extend(right);
                 }
-                None
+                let module = Module::ALL.iter().find(|module| module.file() == id);
+                let module = *module.filter(|_| block.get("Message") == "Module not loaded")?;
+                self.missing_modules.insert(module);
+                Some(Output::Advise(module.advice()))
             }
         }
     }
 
-    /// Asks each of these channels whether its phone holds the call. The ping at the end completes the log-in.
-    pub fn listed(holders: &[Arc<str>]) -> Output {
-        let ask = |holder: &Arc<str>| {
-            let question = Action::new("Getvar").with("Channel", holder).with("Variable", "CHANNEL(rtp,hold)");
-            question.written(&format!("{HOLDER}{holder}"))
-        };
-        Output::Write(holders.iter().flat_map(ask).chain(Action::new("Ping").written(LISTED)).collect())
-    }
-
     /// Grants the log-in, or refuses it with the missing permissions.
     fn finished(&self) -> Output {
-        Output::Received(if self.missing.is_empty() {
+        Output::Received(if self.missing_rights.is_empty() {
             Received::Granted { duration_ms: 0, resumed: false }
         } else {
-            Received::LoginRefused(LoginRefusal::MissingRights(format!("write = {}", self.missing.join(",")).into()))
+            Received::LoginRefused(LoginRefusal::MissingRights(
+                format!("write = {}", self.missing_rights.join(",")).into(),
+            ))
         })
     }
 
     /// Handles the event `FullyBooted`.
-    pub fn booted(&mut self) -> Option<Output> {
-        self.reports_boot = true;
-        self.serves()
+    pub fn booted(&mut self) -> Output {
+        (self.reports_boot, self.is_booted) = (true, true);
+        self.check_modules()
     }
 
-    fn serves(&mut self) -> Option<Output> {
-        self.is_booted = true;
+    /// Asterisk has loaded its modules by now. A ping follows the questions about them.
+    fn check_modules(&mut self) -> Output {
         self.boots_until = None;
+        self.missing_modules.clear();
+        let check = |module: &Module| Action::new("ModuleCheck").with("Module", module.file()).written(module.file());
+        Output::Write(Module::ALL.iter().flat_map(check).chain(Action::new("Ping").written(MODULES_CHECKED)).collect())
+    }
+
+    fn set_ready(&mut self) -> Option<Output> {
+        self.is_ready = true;
         std::mem::take(&mut self.is_awaited).then_some(Output::Received(Received::Status(SystemStatus::Usable)))
     }
 
@@ -136,7 +143,7 @@ impl Login {
     pub fn tick(&mut self, now: Moment, outputs: &mut Vec<Output>) {
         if self.boots_until.is_some_and(|until| until <= now) {
             outputs.push(Output::Advise(NO_BOOT_EVENT));
-            outputs.extend(self.serves());
+            outputs.push(self.check_modules());
         }
     }
 }

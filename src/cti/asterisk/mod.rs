@@ -1,48 +1,73 @@
 //! Asterisk and FreePBX, through the manager interface (AMI) alone: no dial plan has to be changed.
 //!
 //! ```text
-//! bytes ─▶ block ─▶ channels ─▶ view (calls of a device) ─▶ report (CSTA events)
-//! service ─▶ plan (steps) ─▶ job: an action each, then the event that proves it ─▶ outcome
+//! bytes ─▶ block ─▶ channels (bridges, Local pairs, dials) ─▶ view (calls of a device) ─▶ report (CSTA events)
+//!                      └─▶ watch (asks for what no event reports)
+//! service ─▶ plan (questions, then steps) ─▶ job: actions, then the event that proves them ─▶ outcome
 //! ```
 //!
 //! `Response: Success` mostly means "queued". Only the channels show that a service has taken effect.
+//!
+//! A service does what the phone's own key would do, with the phone's rights. No channel of a caller leaves its
+//! application, because timers, fallbacks, logs and recordings would go with it. A function that cannot keep this is
+//! refused, unless the site has accepted its side effects.
 
+mod actions;
 pub mod block;
 mod channel;
 mod channels;
+mod dial_plan;
+mod examination;
 mod job;
 mod jobs;
 mod login;
+mod modules;
 mod monitors;
+mod number;
+mod own_channels;
+mod party;
 mod phones;
 mod plan;
+mod refusal;
 mod report;
+mod route;
 mod snapshot;
 mod survey;
 mod system;
 mod view;
+mod watch;
 
 #[cfg(test)]
 mod tests;
 
 use std::collections::BTreeMap;
 
+use tokio::sync::mpsc;
+
+use self::actions::read_on;
 use self::block::{Action, Block, BlockReader};
-use self::channels::Channels;
+use self::channel::{Kind, Stage};
+use self::channels::{Change, Channels};
+use self::examination::Examination;
+pub(crate) use self::examination::{Finding, effect};
 use self::job::Job;
 use self::login::Login;
 use self::monitors::Monitors;
+use self::own_channels::{Purpose, original};
 use self::phones::Phones;
 use self::survey::{SURVEY, Survey};
 pub use self::system::SYSTEM;
+use self::watch::{Checks, ask};
 use super::{Driver, EncodeError, LinkBroken, Output};
-use crate::config::{Cti, Secret};
-use crate::csta::{Failure, Outcome, Service};
+use crate::config::{Cti, Secret, TalkEvents};
+use crate::csta::{FORWARDING_TYPES, Failure, Outcome, Service};
 use crate::id::Moment;
 use crate::machine::link::{LinkRequest, Received, SystemStatus, Ticket};
 
-/// The dial plan context that we write at run time, for holding and conferences.
-const CONTEXT: &str = "lyncpin";
+/// Prefixes of the ActionIDs of the two questions about a calling phone. The second one has the first answer in it.
+const PHONE_EVENTS: &str = "events";
+const PHONE_OBEYS: &str = "obeys";
+const PHONE_IS_PLAIN: &str = "plain";
 
 #[derive(Debug)]
 pub struct AsteriskDriver {
@@ -51,11 +76,13 @@ pub struct AsteriskDriver {
     reader: BlockReader,
     login: Login,
     channels: Channels,
+    checks: Checks,
     monitors: Monitors,
     /// Kept across connections.
     phones: Phones,
     survey: Survey,
     jobs: BTreeMap<Ticket, Job>,
+    examination: Option<Examination>,
 }
 
 impl AsteriskDriver {
@@ -66,77 +93,92 @@ impl AsteriskDriver {
             reader: BlockReader::default(),
             login: Login::default(),
             channels: Channels::default(),
+            checks: Checks::default(),
             monitors: Monitors::default(),
-            phones: Phones::new(link.talk_events),
+            phones: Phones::default(),
             survey: Survey::default(),
             jobs: BTreeMap::new(),
+            examination: None,
         }
+    }
+
+    /// The driver also examines the link and each monitored phone.
+    pub(crate) fn examining(self, findings: mpsc::Sender<Finding>) -> Self {
+        Self { examination: Some(Examination::new(findings)), ..self }
     }
 
     fn interpret(&mut self, block: &Block, now: Moment, outputs: &mut Vec<Output>) {
-        let event = block.get("Event");
-        if event.is_empty() {
-            return self.answered(block, now, outputs);
+        let (event, id) = (block.get("Event"), block.get("ActionID"));
+        if let Some(examination) = &mut self.examination {
+            examination.received(event, block, now);
         }
         match event {
-            "FullyBooted" => outputs.extend(self.login.booted()),
+            "Status" if id == login::STATUS => self.channels.list_channel(block, now),
+            "StatusComplete" if id == login::STATUS => self.listed(now, outputs),
+            "" | "Status" | "DBGetResponse" => self.answered(id, block, now, outputs),
+            "BridgeListItem" => self.channels.list_bridge(block),
+            "FullyBooted" => outputs.push(self.login.booted()),
             "Shutdown" => outputs.push(Output::Received(Received::Status(SystemStatus::Unusable))),
-            "StatusComplete" => outputs.push(Login::listed(&self.channels.end_list())),
-            "DBGetResponse" => self.answered(block, now, outputs),
-            "OriginateResponse" => self.originated(block, now, outputs),
-            "EndpointDetail" => {
-                let device = block.get("ObjectName");
-                self.phones.described(device, block);
-                self.monitors.is_available(device, block.get("DeviceState"), outputs);
-            }
             "EndpointList" => self.survey.listed(block),
-            "EndpointListComplete" | "EndpointDetailComplete" if block.get("ActionID") == SURVEY => {
-                self.surveyed(now, outputs);
+            "EndpointListComplete" if id == SURVEY => self.surveyed(now, outputs),
+            "DeviceStateChange" => {
+                self.monitors.device_changed(&self.link.astdb, block.get("Device"), block.get("State"), outputs);
             }
-            "ContactStatusDetail" => self.phones.described(block.get("EndpointName"), block),
-            "DeviceStateChange" => self.monitors.device_changed(block.get("Device"), block.get("State"), outputs),
             "MessageWaiting" => self.monitors.messages(block.get("Mailbox"), block.get("New"), outputs),
+            _ => self.channel_event(event, block, now, outputs),
+        }
+    }
+
+    fn channel_event(&mut self, event: &str, block: &Block, now: Moment, outputs: &mut Vec<Output>) {
+        let Some(change) = self.channels.apply(event, block, now) else { return };
+        self.follow_up(event, block, &change, now, outputs);
+        match event {
+            "Newchannel" => self.channel_began(block, outputs),
             "BlindTransfer" if block.get("Result") == "Success" => {
-                self.monitors.sends(block.get("TransfererUniqueid"), block.get("Extension"));
+                let id = block.get("TransfererUniqueid");
+                let call = self.channels.get(id).map_or(original(id), |own| &own.call);
+                if let Kind::Pjsip(device) = Kind::of(block.get("TransfererChannel")) {
+                    self.monitors.sends(&device, call, block.get("Extension"));
+                }
             }
-            _ if !block.get("Uniqueid").is_empty() => self.moved(event, block, now, outputs),
             _ => {}
         }
+        self.changed(&change, now, outputs);
+        if event == "OriginateResponse" {
+            self.originated(block, outputs);
+        }
     }
 
-    /// Handles an event of a channel.
-    fn moved(&mut self, event: &str, block: &Block, now: Moment, outputs: &mut Vec<Output>) {
-        let change = self.channels.apply(event, block, now);
-        if event == "Newchannel" {
-            outputs.extend(self.ask_phone(block.get("Uniqueid")));
-            outputs.extend(self.name_caller(block));
-        }
-        let left = change.ended.as_ref().and_then(|(ended, _)| self.channels.held_with(ended));
-        outputs.extend(left.map(|left| Output::Write(plan::hang_up(left).written("left"))));
+    fn changed(&mut self, change: &Change, now: Moment, outputs: &mut Vec<Output>) {
         self.monitors.changed(&self.channels, change, now, outputs);
-        self.go_on(block.get("Uniqueid"), now, outputs);
+        self.continue_jobs(&change.channels, now, outputs);
     }
 
-    /// When a phone opens a channel, asks once which events the phone supports. They show whether it answers
-    /// and holds on command.
-    fn ask_phone(&mut self, id: &str) -> Option<Output> {
-        let channel = self.channels.get(id).filter(|channel| channel.stage == channel::Stage::Calling)?;
-        let device = channel.device.clone()?;
-        let is_phone = channel.is_phone() || self.monitors.has(&device);
-        if !is_phone || !self.phones.is_to_ask(&device) {
-            return None;
+    /// A phone's own call shows its name, and whether it has remote control.
+    fn channel_began(&mut self, block: &Block, outputs: &mut Vec<Output>) {
+        let Some(channel) = self.channels.get(block.get("Uniqueid")) else { return };
+        if let Some(Purpose::Call(_)) = channel.purpose() {
+            return self.monitors.initiated(channel, outputs);
         }
-        let question = Action::new("Getvar").with("Channel", id).with("Variable", "PJSIP_HEADER(read,Allow-Events)");
-        Some(Output::Write(question.written(&format!("{PHONE}{device}"))))
+        let Some(device) = channel.device().filter(|_| channel.stage == Stage::Calling) else { return };
+        // On an outside line, number and name are those of the caller. Anyone could be in the directory with them.
+        let is_phone = *channel.number == **device;
+        let is_wanted = self.monitors.has(device) || (is_phone && !self.phones.has_called(device));
+        if is_wanted && self.link.talk_events == TalkEvents::Auto {
+            outputs.push(ask(read_on(&channel.id, phones::ALLOW_EVENTS), PHONE_EVENTS, &channel.id));
+        }
+        if is_phone && let Some(named) = self.phones.calls_itself(device, block.get("CallerIDName")) {
+            outputs.push(Output::Phones { phones: vec![named], is_all: false });
+        }
     }
 
-    /// A phone without a caller ID of its own sends a name when it calls. The names that outside callers send are not
-    /// used: anyone could be in the company directory with them.
-    fn name_caller(&mut self, block: &Block) -> Option<Output> {
-        let channel = self.channels.get(block.get("Uniqueid")).filter(|channel| channel.is_phone())?;
-        let is_own = channel.stage == channel::Stage::Calling && !channel.id.starts_with(channel::OURS);
-        let named = self.phones.calls_itself(channel.device.as_ref().filter(|_| is_own)?, block.get("CallerIDName"))?;
-        Some(Output::Phones { phones: vec![named], is_all: false })
+    /// The first list of channels is complete. The ping after the questions about them completes the log-in.
+    fn listed(&mut self, now: Moment, outputs: &mut Vec<Output>) {
+        let listed = self.channels.end_list();
+        listed.channels.iter().for_each(|id| self.check_later(id, now));
+        outputs
+            .extend(listed.possible_holders.iter().map(|id| ask(read_on(id, "CHANNEL(rtp,hold)"), watch::HOLDER, id)));
+        outputs.push(Output::Write(Action::new("Ping").written(login::LISTED)));
     }
 
     /// A question of the survey is answered or refused.
@@ -148,44 +190,59 @@ impl AsteriskDriver {
         }
     }
 
-    fn answered(&mut self, block: &Block, now: Moment, outputs: &mut Vec<Output>) {
-        let id = block.get("ActionID");
-        if id == SURVEY {
-            // After a success, the answer follows as events.
-            return if block.get("Response") == "Error" {
-                self.surveyed(now, outputs)
-            };
+    fn answered(&mut self, id: &str, block: &Block, now: Moment, outputs: &mut Vec<Output>) {
+        if id == login::BRIDGES {
+            return self.channels.begin_list();
         }
-        if let Some(device) = id.strip_prefix(PHONE) {
-            return self.phones.allows(device, block.get("Value"));
-        }
-        if let Some(holder) = id.strip_prefix(login::HOLDER) {
-            if block.get("Value") == "1" {
-                self.channels.holds(holder);
+        let Some(value) = jobs::value_of(block) else { return };
+        match (id.split_once('/'), value) {
+            (Some((PHONE_EVENTS, channel)), Ok(events)) => {
+                let kind = if phones::allows_talk(events) { PHONE_OBEYS } else { PHONE_IS_PLAIN };
+                let device = self.channels.get(channel).and_then(|channel| channel.device());
+                outputs.extend(device.map(|device| ask(read_on(channel, phones::USER_AGENT), kind, device)));
             }
-            return;
+            (Some((kind @ (PHONE_OBEYS | PHONE_IS_PLAIN), device)), Ok(user_agent)) => {
+                self.phones.learn(device, user_agent, kind == PHONE_OBEYS);
+            }
+            (Some((monitors::FORWARDING, device)), Ok(to)) => {
+                self.monitors.forwards(device, FORWARDING_TYPES[0], to, outputs)
+            }
+            (Some((kind, channel)), _) => {
+                if let Some(change) = self.channel_answered(kind, channel, block, now) {
+                    self.changed(&change, now, outputs);
+                }
+            }
+            (None, _) if id == SURVEY => {
+                if let (Some(phone), Ok(caller_id)) = (self.survey.asked(), value) {
+                    self.phones.set_caller_id(phone, caller_id);
+                }
+                self.surveyed(now, outputs);
+            }
+            (None, _) => match job::ticket_of(id) {
+                Some((ticket, number)) => self.job_answered(ticket, number, value, now, outputs),
+                None => self.login_answered(id, block, now, outputs),
+            },
         }
-        if let Some((ticket, asked)) = job::ticket_of(id) {
-            return self.job_answered(ticket, asked, block, now, outputs);
-        }
-        if id == login::LISTED {
-            self.survey.begin(now);
-        }
-        if id == login::STATUS && block.get("Response") == "Success" {
-            self.channels.begin_list();
-        }
+    }
+
+    fn login_answered(&mut self, id: &str, block: &Block, now: Moment, outputs: &mut Vec<Output>) {
         outputs.extend(self.login.answered(id, block, now));
+        match (id, &mut self.examination) {
+            (login::LISTED, _) if self.link.read_names => self.survey.begin(now),
+            (login::MODULES_CHECKED, Some(examination)) => {
+                outputs.push(examination.begin(&self.login.missing_modules, &self.link.side_effects, now));
+            }
+            _ => {}
+        }
     }
 }
-
-/// Prefix of the ActionIDs of questions about a phone.
-const PHONE: &str = "phone/";
 
 impl Driver for AsteriskDriver {
     fn connected(&mut self) {
         self.reader = BlockReader::default();
         self.login = self.login.again();
         self.channels = Channels::default();
+        self.checks = Checks::default();
         self.monitors.clear();
         self.survey = Survey::default();
         self.jobs.clear();
@@ -196,7 +253,7 @@ impl Driver for AsteriskDriver {
         for block in self.reader.received(bytes)? {
             self.interpret(&block, now, &mut outputs);
         }
-        outputs.extend(self.survey.look(now));
+        outputs.extend(self.survey.begin_if_due(now));
         Ok(outputs)
     }
 
@@ -235,7 +292,9 @@ impl Driver for AsteriskDriver {
 
     fn deadline(&self) -> Option<Moment> {
         let of_jobs = self.jobs.values().filter_map(|job| job.until).min();
-        [of_jobs, self.monitors.deadline(), self.login.deadline(), self.survey.deadline()].into_iter().flatten().min()
+        let of_examination = self.examination.as_ref().and_then(Examination::deadline);
+        let of_calls = [of_jobs, self.monitors.deadline(), self.checks.deadline()];
+        of_calls.into_iter().chain([self.login.deadline(), self.survey.deadline(), of_examination]).flatten().min()
     }
 
     fn tick(&mut self, now: Moment) -> Result<Vec<Output>, LinkBroken> {
@@ -243,7 +302,11 @@ impl Driver for AsteriskDriver {
         self.login.tick(now, &mut outputs);
         outputs.extend(self.survey.tick(now));
         self.monitors.tick(&self.channels, now, &mut outputs);
+        self.check_channels(now, &mut outputs);
         self.jobs_overdue(now, &mut outputs);
+        if let Some(examination) = &mut self.examination {
+            examination.tick(now);
+        }
         Ok(outputs)
     }
 }

@@ -1,14 +1,19 @@
 //! The monitored devices: the calls last reported for each, and when to check them again.
 
+mod device_state;
+
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 
+pub use self::device_state::{Endpoint, FORWARDING};
+use super::channel::Channel;
 use super::channels::{Change, Channels};
-use super::report::{Ending, Endings, events};
-use super::view::{Legs, legs};
+use super::report::{Ending, Endings, events, initiated, only_party};
+use super::view::{ANONYMOUS, Leg, Legs, view};
 use super::{Output, Received};
 use crate::csta::{DeviceRef, Event, EventBody, LocalState};
 use crate::id::Moment;
+use crate::machine::call::{CALLS_MAX, Call};
 
 /// When calls are joined or end, several events arrive within a few milliseconds, in any order. After this
 /// time they are reported as one step.
@@ -20,8 +25,10 @@ struct Monitor {
     reported: Legs,
     endings: Endings,
     /// Until then the events of one step are collected.
-    settles_at: Option<Moment>,
-    is_unavailable: bool,
+    collects_until: Option<Moment>,
+    endpoint: Endpoint,
+    /// The target of the forwarding of all calls as last reported, empty if it is off.
+    forwarding: Option<String>,
 }
 
 #[derive(Debug, Default)]
@@ -31,8 +38,6 @@ pub struct Monitors {
     devices: HashMap<Box<str>, Arc<str>>,
     /// When to check which device, even without an event.
     due: BTreeSet<(Moment, Arc<str>)>,
-    /// Destinations of calls that are being sent to another number, by channel id.
-    sent_to: HashMap<Box<str>, Arc<str>>,
     last_xref: u64,
 }
 
@@ -46,15 +51,17 @@ impl Monitors {
         self.all.contains_key(device)
     }
 
-    pub fn start(&mut self, device: &str, channels: &Channels, now: Moment) -> String {
+    pub fn start(&mut self, device: &str, endpoint: Endpoint, channels: &Channels, now: Moment) -> String {
         self.last_xref += 1;
         let xref = self.last_xref.to_string();
         let device: Arc<str> = device.into();
         let monitor = self.all.entry(device.clone()).or_insert_with(|| {
-            let (reported, again_at) = legs(channels, &device, now);
-            self.due.extend(again_at.map(|at| (at, device.clone())));
-            Monitor { reported, ..Monitor::default() }
+            let mut view = view(channels, &device, now);
+            keep_names(&Legs::new(), &mut view.legs);
+            self.due.extend(view.settles_at.map(|at| (at, device.clone())));
+            Monitor { reported: view.legs, ..Monitor::default() }
         });
+        monitor.endpoint = endpoint;
         monitor.xrefs.push(xref.clone());
         self.devices.insert(xref.as_str().into(), device);
         xref
@@ -76,27 +83,46 @@ impl Monitors {
         self.all.get(device).map(|monitor| &monitor.reported)
     }
 
-    /// Records that the channel's call is sent to another number. The channel will end.
-    pub fn sends(&mut self, channel: &str, to: &str) {
-        self.sent_to.insert(channel.into(), to.into());
+    /// Records that the device has sent its call to another number.
+    pub fn sends(&mut self, device: &str, call: &str, to: &str) {
+        if let Some(monitor) = self.all.get_mut(device).filter(|monitor| monitor.reported.contains_key(call)) {
+            monitor.endings.entry(call.to_owned()).or_default().sent_to = Some(to.into());
+        }
     }
 
-    pub fn changed(&mut self, channels: &Channels, change: Change, now: Moment, outputs: &mut Vec<Output>) {
-        if let Some((channel, cause)) = change.ended {
-            let sent_to = self.sent_to.remove(&*channel.id);
-            if let Some(monitor) = channel.device.as_ref().and_then(|device| self.all.get_mut(device)) {
-                monitor.endings.insert(channel.call().to_owned(), Ending { cause, sent_to });
-            }
+    /// Reports a call from the client at once. The client gets its id in the response, so it must also get its
+    /// end, however short the call is.
+    pub fn initiated(&mut self, own: &Channel, outputs: &mut Vec<Output>) {
+        let Some((device, monitor)) = own.device().and_then(|device| Some((device, self.all.get_mut(device)?))) else {
+            return;
+        };
+        if monitor.reported.len() < CALLS_MAX && !monitor.reported.contains_key(&*own.call) {
+            let call = Call::new(LocalState::Initiated);
+            monitor
+                .reported
+                .insert(own.call.to_string(), Leg { own: own.id.clone(), call, far: Vec::new(), was_answered: false });
+            monitor.report(&initiated(&own.call, device, "makeCall"), outputs);
         }
-        let devices: BTreeSet<Arc<str>> = change.devices.into_iter().collect();
-        for device in devices {
-            let Some(monitor) = self.all.get_mut(&device) else { continue };
-            if change.is_partial && monitor.settles_at.is_none() {
+    }
+
+    pub fn changed(&mut self, channels: &Channels, change: &Change, now: Moment, outputs: &mut Vec<Output>) {
+        if let Some((channel, cause)) = &change.ended
+            && let Some(monitor) = channel.device().and_then(|device| self.all.get_mut(device))
+            && monitor.reported.get(&*channel.call).is_some_and(|leg| leg.own == channel.id)
+        {
+            let ending = monitor.endings.entry(channel.call.to_string()).or_default();
+            *ending = Ending { cause: *cause, sent_to: ending.sent_to.take(), at: channel.moved_at };
+        }
+        for device in &change.devices {
+            let Some(monitor) = self.all.get_mut(device).filter(|monitor| monitor.collects_until.is_none()) else {
+                continue;
+            };
+            if change.is_partial {
                 let at = now.after_ms(SETTLE_MS);
-                monitor.settles_at = Some(at);
-                self.due.insert((at, device));
-            } else if monitor.settles_at.is_none() {
-                self.look(&device, channels, now, outputs);
+                monitor.collects_until = Some(at);
+                self.due.insert((at, device.clone()));
+            } else {
+                self.check(device, channels, now, outputs);
             }
         }
     }
@@ -108,90 +134,73 @@ impl Monitors {
     pub fn tick(&mut self, channels: &Channels, now: Moment, outputs: &mut Vec<Output>) {
         while self.due.first().is_some_and(|(at, _)| *at <= now) {
             let Some((_, device)) = self.due.pop_first() else { return };
-            let is_settling = |monitor: &Monitor| monitor.settles_at.is_some_and(|at| at > now);
-            if self.all.get(&device).is_some_and(|monitor| !is_settling(monitor)) {
-                self.look(&device, channels, now, outputs);
+            if self.all.get(&device).is_some_and(|monitor| monitor.collects_until.is_none_or(|at| at <= now)) {
+                self.check(&device, channels, now, outputs);
             }
         }
     }
 
-    /// Sends the device's monitors the changes since the last report.
-    fn look(&mut self, device: &Arc<str>, channels: &Channels, now: Moment, outputs: &mut Vec<Output>) {
+    /// Sends the device's monitors the changes since the last report, unless Asterisk is in the middle of a step.
+    fn check(&mut self, device: &Arc<str>, channels: &Channels, now: Moment, outputs: &mut Vec<Output>) {
         let Some(monitor) = self.all.get_mut(device) else { return };
-        monitor.settles_at = None;
-        let (mut legs, again_at) = legs(channels, device, now);
-        self.due.extend(again_at.map(|at| (at, device.clone())));
-        keep_ends(&monitor.reported, &mut legs);
-        let endings = std::mem::take(&mut monitor.endings);
-        if legs == monitor.reported {
+        monitor.collects_until = None;
+        let mut view = view(channels, device, now);
+        if let Some(at) = view.settles_at {
+            self.due.insert((at, device.clone()));
             return;
         }
-        let before = std::mem::replace(&mut monitor.reported, legs);
-        for event in events(device, channels, &before, &mut monitor.reported, &endings) {
+        keep_names(&monitor.reported, &mut view.legs);
+        if view.legs == monitor.reported {
+            return;
+        }
+        let before = std::mem::replace(&mut monitor.reported, view.legs);
+        for event in events(device, channels, &before, &mut monitor.reported, &monitor.endings) {
             monitor.report(&event, outputs);
         }
-    }
-
-    pub fn report(&self, device: &str, event: &EventBody, outputs: &mut Vec<Output>) {
-        if let Some(monitor) = self.all.get(device) {
-            monitor.report(event, outputs);
-        }
-    }
-
-    /// `Custom:DND5101` is the do-not-disturb lamp of 5101, `PJSIP/5101` its phone.
-    pub fn device_changed(&mut self, device: &str, state: &str, outputs: &mut Vec<Output>) {
-        if let Some(device) = device.strip_prefix("Custom:DND") {
-            let on = !matches!(state, "NOT_INUSE" | "UNKNOWN" | "INVALID" | "UNAVAILABLE");
-            return self.report(device, &EventBody::DoNotDisturb { device: DeviceRef::device(device), on }, outputs);
-        }
-        if let Some((_, device)) = device.split_once('/') {
-            self.is_available(device, state, outputs);
-        }
-    }
-
-    /// A phone that is not registered is out of service.
-    pub fn is_available(&mut self, device: &str, state: &str, outputs: &mut Vec<Output>) {
-        let Some(monitor) = self.all.get_mut(device) else { return };
-        let is_unavailable = state.eq_ignore_ascii_case("unavailable") || state.eq_ignore_ascii_case("invalid");
-        if std::mem::replace(&mut monitor.is_unavailable, is_unavailable) == is_unavailable {
-            return;
-        }
-        let (device, cause) = (DeviceRef::device(device), None);
-        let event = match is_unavailable {
-            true => EventBody::OutOfService { device, cause },
-            false => EventBody::BackInService { device, cause },
-        };
-        monitor.report(&event, outputs);
-    }
-
-    pub fn messages(&self, mailbox: &str, new: &str, outputs: &mut Vec<Output>) {
-        let device = mailbox.split('@').next().unwrap_or_default();
-        let on = !matches!(new, "" | "0");
-        self.report(device, &EventBody::MessageWaiting { device: DeviceRef::device(device), on }, outputs);
+        monitor.endings.retain(|call, _| monitor.reported.contains_key(call));
     }
 }
 
-/// Caller and called device stay the same when others join the call. The channels only show the present parties.
-/// If the caller transfers the call to a phone that still rings, the transferred party is the caller from then on.
-fn keep_ends(reported: &Legs, legs: &mut Legs) {
+/// The channels only show the present. A client keeps the names that it was given.
+fn keep_names(reported: &Legs, legs: &mut Legs) {
+    for (id, leg) in legs {
+        let before = reported.get(id);
+        if let Some(before) = before {
+            keep_names_of(before, leg);
+        }
+        // The events of the own connection report the caller. An event for another one would look like an answer.
+        let is_nameless_caller = leg.call.calling.as_device().is_none()
+            && only_party(leg).is_some_and(|(party, _)| party == ANONYMOUS)
+            && before.is_none_or(|before| before.call.parties.is_empty());
+        if is_nameless_caller || leg.call.local == LocalState::Alerting {
+            let caller = leg.call.calling.as_device().map(|caller| (caller.to_owned(), LocalState::Connected));
+            leg.call.parties = caller.into_iter().collect();
+        }
+    }
+}
+
+fn keep_names_of(before: &Leg, leg: &mut Leg) {
     let keep = |before: &DeviceRef, now: &mut DeviceRef| {
         if *before != DeviceRef::NotKnown {
             now.clone_from(before);
         }
     };
-    for (id, leg) in legs {
-        if let Some(before) = reported.get(id) {
-            let is_there = |caller: &DeviceRef| caller.as_device().is_none_or(|one| leg.call.parties.contains_key(one));
-            let is_transferred = leg.call.local == LocalState::Alerting
-                && leg.call.calling.as_device().is_some()
-                && !is_there(&before.call.calling);
-            if !is_transferred {
-                keep(&before.call.calling, &mut leg.call.calling);
-            }
-            keep(&before.call.called, &mut leg.call.called);
-            leg.was_answered |= before.was_answered;
-        }
+    // The same party keeps its name, also if the dial plan changes its caller ID.
+    if let (Some((name, LocalState::Connected | LocalState::Hold)), Some((_, state))) =
+        (only_party(before), only_party(leg))
+        && name != ANONYMOUS
+        && leg.far.len() == 1
+        && leg.far == before.far
+    {
+        leg.call.parties = [(name.to_owned(), state)].into();
     }
+    // If the caller transfers the call to a phone that still rings, the transferred party is the caller from then on.
+    let is_transferred = leg.call.local == LocalState::Alerting && !leg.far.is_empty() && leg.far != before.far;
+    if !is_transferred {
+        keep(&before.call.calling, &mut leg.call.calling);
+    }
+    keep(&before.call.called, &mut leg.call.called);
+    leg.was_answered |= before.was_answered;
 }
 
 impl Monitor {

@@ -1,39 +1,67 @@
-//! Each phone's caller ID and name, and whether it answers and holds on command.
+//! What is known of the phones beyond their settings: their names, and whether they have remote control.
 
 use std::collections::HashMap;
 use std::sync::Arc;
 
-use super::block::Block;
-use super::channel::is_extension;
-use crate::config::TalkEvents;
+use super::number::{caller_id, is_extension};
 use crate::machine::phone_book::NamedPhone;
 use crate::machine::user_list::PERSON_CHARS_MAX;
 
-/// When this many phones are stored, no further phone is asked which events it supports.
+/// When this many phones are stored, nothing is learned of further ones.
 const PHONES_MAX: usize = 20_000;
+/// User agents of one endpoint whose abilities are stored. The oldest is dropped.
+const MODELS_MAX: usize = 8;
+
+/// Headers of the last request that the phone has sent on a channel.
+pub const ALLOW_EVENTS: &str = "PJSIP_HEADER(read,Allow-Events)";
+pub const USER_AGENT: &str = "PJSIP_HEADER(read,User-Agent)";
 
 /// User agents of phones that support `Event: talk` and `Event: hold` (BroadSoft's remote control), as their
 /// makers document.
-const OBEDIENT: [&str; 6] = ["polycom", "poly ", "yealink", "snom", "3pcc", "-mpp"];
+const WITH_REMOTE_CONTROL: [&str; 6] = ["polycom", "poly ", "yealink", "snom", "3pcc", "-mpp"];
+const OTHER_DESK_PHONES: [&str; 10] = [
+    "grandstream g",
+    "fanvil",
+    "aastra",
+    "mitel 6",
+    "sangoma s",
+    "sangoma p",
+    "cisco/spa",
+    "gigaset",
+    "panasonic",
+    "htek",
+];
+
+fn is_among(user_agent: &str, models: &[&str]) -> bool {
+    let user_agent = user_agent.to_ascii_lowercase();
+    models.iter().any(|model| user_agent.contains(model))
+}
+
+pub fn is_desk_phone(user_agent: &str) -> bool {
+    is_among(user_agent, &WITH_REMOTE_CONTROL) || is_among(user_agent, &OTHER_DESK_PHONES)
+}
+
+/// From the value of an `Allow-Events` header.
+pub fn allows_talk(events: &str) -> bool {
+    events.split(',').any(|event| event.trim().eq_ignore_ascii_case("talk"))
+}
 
 #[derive(Clone, Debug, Default)]
-pub struct Phone {
+struct Phone {
     /// `"Ann" <5101>`, as the called party sees it.
-    pub caller_id: Arc<str>,
+    caller_id: Box<str>,
     /// The name that the phone has sent with a call.
     calls_itself: Option<Box<str>>,
-    /// Whether it answers and holds on command; `None`: not known yet.
-    talks: Option<bool>,
-    is_asked: bool,
+    /// User agents that have called from this endpoint, and whether they offered remote control.
+    models: Vec<(Box<str>, bool)>,
 }
 
 impl Phone {
     /// `None`: it has no name, or is an outside line.
     fn named(&self, device: &str) -> Option<NamedPhone> {
-        let (name, number) = self.caller_id.split_once('<').unwrap_or_default();
-        let (name, number) = (name.trim().trim_matches('"').trim(), number.trim_end_matches('>').trim());
+        let (name, number) = caller_id(&self.caller_id);
         let is_name = |name: &str| name.contains(char::is_alphabetic) && !name.starts_with('<') && name != device;
-        let number = if is_extension(number) { number } else { device };
+        let number = number.filter(|number| is_extension(number)).unwrap_or(device);
         let name =
             [name, self.calls_itself.as_deref().unwrap_or_default().trim()].into_iter().find(|name| is_name(name));
         let name: String = name.filter(|_| is_extension(number))?.chars().take(PERSON_CHARS_MAX).collect();
@@ -41,28 +69,24 @@ impl Phone {
     }
 }
 
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub struct Phones {
     all: HashMap<Arc<str>, Phone>,
-    rule: TalkEvents,
 }
 
 impl Phones {
-    pub fn new(rule: TalkEvents) -> Self {
-        Self { all: HashMap::new(), rule }
-    }
-
-    pub fn caller_id(&self, device: &str) -> String {
-        let known = self.all.get(device).map(|phone| &phone.caller_id).filter(|caller_id| caller_id.contains('<'));
-        known.map_or_else(|| format!("<{device}>"), |caller_id| caller_id.to_string())
-    }
-
     /// The phones that have a name and for which this is true.
     pub fn named(&self, is_meant: impl Fn(&str) -> bool) -> Vec<NamedPhone> {
         let meant = self.all.iter().filter(|(device, _)| is_meant(device));
         let mut named: Vec<NamedPhone> = meant.filter_map(|(device, phone)| phone.named(device)).collect();
         named.sort_by(|one, other| one.device.cmp(&other.device));
         named
+    }
+
+    pub fn set_caller_id(&mut self, device: &str, caller_id: &str) {
+        if let Some(phone) = self.phone(device) {
+            phone.caller_id = caller_id.into();
+        }
     }
 
     /// The phone calls with this name. Returns the phone if that gives it another name.
@@ -73,35 +97,22 @@ impl Phones {
         phone.named(device).filter(|now| before.as_ref() != Some(now))
     }
 
-    /// Whether the phone answers, holds and resumes on a NOTIFY inside the call. A phone without support may
-    /// end the call instead. So `Auto` includes only phones that are known to support it.
-    pub fn takes_talk_events(&self, device: &str) -> bool {
-        match self.rule {
-            TalkEvents::Always => self.all.get(device).is_none_or(|phone| phone.talks != Some(false)),
-            TalkEvents::Never => false,
-            TalkEvents::Auto => self.all.get(device).is_some_and(|phone| phone.talks == Some(true)),
-        }
+    /// Whether the phone with this user agent has remote control: as its last own call said, else by its model.
+    pub fn obeys(&self, device: &str, user_agent: &str) -> bool {
+        let learned =
+            self.all.get(device).and_then(|phone| phone.models.iter().find(|(known, _)| **known == *user_agent));
+        learned.map_or_else(|| is_among(user_agent, &WITH_REMOTE_CONTROL), |(_, obeys)| *obeys)
     }
 
-    /// Returns whether to ask this phone's channel which events the phone supports: once for each phone.
-    pub fn is_to_ask(&mut self, device: &Arc<str>) -> bool {
-        if self.rule != TalkEvents::Auto {
-            return false;
-        }
-        self.phone(device).is_some_and(|phone| !std::mem::replace(&mut phone.is_asked, true))
+    pub fn has_called(&self, device: &str) -> bool {
+        self.all.get(device).is_some_and(|phone| !phone.models.is_empty())
     }
 
-    /// Stores whether the phone's `Allow-Events` header contains `talk`.
-    pub fn allows(&mut self, device: &str, events: &str) {
-        if let Some(phone) = self.all.get_mut(device) {
-            phone.talks = Some(events.split(',').any(|event| event.trim().eq_ignore_ascii_case("talk")));
-        }
-    }
-
-    /// The phone did not act on a command. It gets no more of them.
-    pub fn note_ignored_talk_event(&mut self, device: &str) {
-        if let Some(phone) = self.phone(device) {
-            phone.talks = Some(false);
+    pub fn learn(&mut self, device: &str, user_agent: &str, obeys: bool) {
+        if let Some(Phone { models, .. }) = self.phone(device) {
+            models.retain(|(known, _)| **known != *user_agent);
+            models.insert(0, (user_agent.into(), obeys));
+            models.truncate(MODELS_MAX);
         }
     }
 
@@ -109,18 +120,5 @@ impl Phones {
     fn phone(&mut self, device: &str) -> Option<&mut Phone> {
         let has_room = self.all.len() < PHONES_MAX || self.all.contains_key(device);
         has_room.then(|| self.all.entry(device.into()).or_default())
-    }
-
-    /// Reads the events `EndpointDetail` and `ContactStatusDetail`, which answer `PJSIPShowEndpoint`.
-    pub fn described(&mut self, device: &str, block: &Block) {
-        let Some(phone) = self.phone(device) else { return };
-        match block.get("Event") {
-            "EndpointDetail" => phone.caller_id = block.get("Callerid").into(),
-            "ContactStatusDetail" if phone.talks.is_none() => {
-                let agent = block.get("UserAgent").to_ascii_lowercase();
-                phone.talks = OBEDIENT.iter().any(|known| agent.contains(known)).then_some(true);
-            }
-            _ => {}
-        }
     }
 }

@@ -1,50 +1,71 @@
 //! The actions that carry out a service, and the events that prove it.
+//!
+//! A plan is a pure function of the channels and of Asterisk's answers. If it needs an answer that it does not have,
+//! it stops with the question, and is made again when the answer has come. Nothing is remembered between services,
+//! so a changed context or another phone counts at once.
 
+mod answering;
+mod calls;
+mod contacts;
+mod destination;
 mod features;
+mod holding;
 mod joining;
-mod talking;
 
-use std::sync::Arc;
+use std::collections::BTreeSet;
 
+pub use self::features::offered;
+use super::actions::read;
 use super::block::Action;
-use super::channel::{Channel, OURS};
+use super::channel::{Channel, DialState};
 use super::channels::Channels;
-use super::job::{Finish, Goal, Step};
+use super::job::{Answers, Fallback, Finish, Goal, Step};
+use super::modules::Module;
 use super::phones::Phones;
-use super::view::{Leg, Legs, legs};
-use crate::config::Cti;
+use super::refusal::Refusal;
+use super::view::{Leg, view};
+use crate::config::{Cti, SideEffect};
 use crate::csta::{ConnectionId, Failure, LocalState, MonitorObject, Outcome, Service};
 use crate::id::Moment;
 use crate::machine::link::Ticket;
-pub use features::{forward_list, offered};
-pub use talking::hang_up;
 
 /// The data from which a plan is made.
 pub struct Planner<'a> {
     pub link: &'a Cti,
     pub channels: &'a Channels,
     pub phones: &'a Phones,
+    pub missing: &'a BTreeSet<Module>,
+    pub answers: &'a Answers,
     pub ticket: Ticket,
     pub now: Moment,
 }
 
-pub type Plan = Result<(Vec<Step>, Finish), Failure>;
-type Steps = Result<Vec<Step>, Failure>;
+/// Why there is no plan.
+#[derive(Debug)]
+pub enum Stop {
+    /// Asterisk must answer these questions first.
+    Ask(Vec<Action>),
+    /// A channel is in the middle of a step.
+    Await(Goal),
+    Refuse(Refusal),
+}
 
-/// Headers that make phones of several makers answer by themselves.
-const PICK_UP: [&str; 2] = [
-    "PJSIP_HEADER(add,Alert-Info)=<http://lyncpin>;info=alert-autoanswer;delay=0",
-    "PJSIP_HEADER(add,Call-Info)=<sip:lyncpin>;answer-after=0",
-];
-/// How long the user's own phone rings before the call is given up.
-const PROMPT_MS: u64 = 20_000;
+impl<R: Into<Refusal>> From<R> for Stop {
+    fn from(refusal: R) -> Self {
+        Self::Refuse(refusal.into())
+    }
+}
 
-impl Planner<'_> {
+pub type Planned<T> = Result<T, Stop>;
+type Plan = Planned<(Vec<Step>, Finish)>;
+type Steps = Planned<Vec<Step>>;
+
+impl<'a> Planner<'a> {
     pub fn plan(&self, service: &Service) -> Plan {
         let is = |steps: Steps, outcome: Outcome| Ok((steps?, Finish::Is(outcome)));
         match service {
             Service::MonitorStart { object: MonitorObject::Device(device), .. } => {
-                Ok((vec![Step::Ask(Action::new("PJSIPShowEndpoint").with("Endpoint", device))], Finish::Monitor))
+                Ok((Vec::new(), Finish::Monitor(self.endpoint(device)?)))
             }
             Service::MakeCall { calling, called, auto_originate, correlator } => {
                 let prompts = auto_originate.as_deref() == Some("prompt");
@@ -52,25 +73,24 @@ impl Planner<'_> {
                 Ok((steps, Finish::Is(Outcome::MakeCall { calling: ConnectionId::new(id, calling.as_str()) })))
             }
             Service::ConsultationCall { existing, consulted, correlator } => {
-                let mut steps = self.hold_if_active(existing)?;
+                let is_held = self.leg(existing)?.0.call.local == LocalState::Hold;
+                let hold = if is_held { Vec::new() } else { self.hold(existing)? };
                 let (dial, id) = self.dial(&existing.device, consulted, correlator.as_deref(), false)?;
-                steps.extend(dial);
                 let initiated = ConnectionId::new(id, existing.device.as_str());
-                Ok((steps, Finish::Is(Outcome::ConsultationCall { initiated })))
+                is(Ok([hold, dial].concat()), Outcome::ConsultationCall { initiated })
             }
             Service::AnswerCall { call } => is(self.answer(call), Outcome::AnswerCall),
             Service::ClearConnection { connection, .. } => is(self.clear(connection), Outcome::ClearConnection),
             Service::ClearCall { call } => is(self.clear_all(call), Outcome::ClearCall),
             Service::HoldCall { call } => is(self.hold(call), Outcome::HoldCall),
-            Service::RetrieveCall { call } => is(self.retrieve(call), Outcome::RetrieveCall),
+            Service::RetrieveCall { call } => is(self.retrieve(call, false), Outcome::RetrieveCall),
             Service::AlternateCall { held, active } => {
-                let retrieve = self.retrieve(held)?;
-                let steps = self.hold(active).map(|hold| [hold, retrieve].concat());
-                is(steps, Outcome::AlternateCall)
+                let retrieve = self.retrieve(held, false)?;
+                is(Ok([self.hold(active)?, retrieve].concat()), Outcome::AlternateCall)
             }
             Service::ReconnectCall { active, held } => {
-                let retrieve = self.retrieve(held)?;
-                is(self.clear(active).map(|clear| [clear, retrieve].concat()), Outcome::ReconnectCall)
+                let retrieve = self.retrieve(held, true)?;
+                is(Ok([self.clear(active)?, retrieve].concat()), Outcome::ReconnectCall)
             }
             Service::GenerateDigits { connection, characters } => {
                 is(self.digits(connection, characters), Outcome::GenerateDigits)
@@ -80,113 +100,90 @@ impl Planner<'_> {
             Service::DeflectCall { call, to } => is(self.deflect(call, to), Outcome::DeflectCall),
             Service::ConferenceCall { held, active } => self.conference(held, active),
             Service::SetForwarding { device, forwarding_type, activate, to } => {
-                self.set_forwarding(device, forwarding_type, to.as_deref().filter(|_| *activate), *activate)
+                self.set_forwarding(device, forwarding_type, activate.then(|| to.as_deref().unwrap_or_default()))
             }
             Service::GetForwarding { device } => self.forwarding(device),
-            Service::SetDoNotDisturb { device, on } => {
-                is(self.set_do_not_disturb(device, *on), Outcome::SetDoNotDisturb)
-            }
+            Service::SetDoNotDisturb { device, on } => self.set_do_not_disturb(device, *on),
             Service::GetDoNotDisturb { device } => self.do_not_disturb(device),
-            Service::GetMessageWaitingIndicator { device } => {
-                let count = Action::new("MailboxCount").with("Mailbox", &format!("{device}@default"));
-                Ok((vec![Step::Read(count)], Finish::Messages))
-            }
-            _ => Err(Failure::service_not_supported()),
+            Service::GetMessageWaitingIndicator { device } => self.messages(device),
+            _ => Err(Failure::service_not_supported().into()),
         }
     }
 
-    fn legs(&self, device: &str) -> Legs {
-        legs(self.channels, device, self.now).0
+    /// Asterisk's answers, which are asked for together.
+    fn ask_all(&self, questions: Vec<Action>) -> Planned<Vec<&'a str>> {
+        let answers = questions.iter().map(|question| self.answers.get(question).map(String::as_str));
+        answers.collect::<Option<_>>().ok_or_else(|| {
+            Stop::Ask(questions.into_iter().filter(|question| !self.answers.contains_key(question)).collect())
+        })
     }
 
-    fn leg(&self, connection: &ConnectionId) -> Result<Leg, Failure> {
-        self.legs(&connection.device).remove(&connection.call).ok_or_else(Failure::invalid_connection_id)
+    fn ask<const N: usize>(&self, questions: [Action; N]) -> Planned<[&'a str; N]> {
+        let answers = self.ask_all(questions.into())?;
+        Ok(std::array::from_fn(|at| answers[at]))
     }
 
-    fn own(&self, leg: &Leg) -> Result<&Channel, Failure> {
-        self.channels.get(&leg.own).ok_or_else(Failure::invalid_connection_id)
+    /// A call with the device's own channel.
+    fn leg(&self, connection: &ConnectionId) -> Planned<(Leg, &'a Channel)> {
+        let leg = view(self.channels, &connection.device, self.now).legs.remove(&connection.call);
+        let own = leg.as_ref().and_then(|leg| self.channels.get(&leg.own));
+        Ok(leg.zip(own).ok_or_else(Failure::invalid_connection_id)?)
     }
 
-    /// The only other party of a call.
-    fn far(&self, leg: &Leg) -> Result<&Channel, Failure> {
-        let [far] = &leg.far[..] else { return Err(Failure::request_incompatible_with_connection()) };
-        self.channels.get(far).ok_or_else(Failure::invalid_connection_id)
-    }
-
-    /// Calls the device's phone, which dials when it picks up. The channel id is made from the service's
-    /// correlator. Asterisk refuses a second channel with the same id, so no call is made twice.
-    fn dial(
-        &self,
-        device: &str,
-        number: &str,
-        correlator: Option<&str>,
-        prompts: bool,
-    ) -> Result<(Vec<Step>, String), Failure> {
-        let intent = correlator.and_then(text_of_hex).unwrap_or_else(|| format!("{}.{}", self.now.0, self.ticket.0));
-        let id = format!("{OURS}{intent}");
-        if self.channels.get(&id).is_some() {
-            return Ok((Vec::new(), id));
+    /// Waits for the bridges of a call that was answered a moment ago.
+    fn settled(&self, own: &Channel) -> Planned<()> {
+        let answered = self.channels.called_by(own).chain([own]).filter(|one| one.dial_is(DialState::Answered));
+        let mut both = answered.filter_map(|called| Some([called, self.channels.caller_of(called)?])).flatten();
+        match both.find(|channel| channel.bridge.is_none()) {
+            Some(channel) => Err(Stop::Await(Goal::Bridged(channel.id.clone()))),
+            None => Ok(()),
         }
-        let mut originate = Action::new("Originate")
-            .with("Channel", &format!("PJSIP/{device}"))
-            .with("Context", &self.link.dial_context)
-            .with("Exten", number)
-            .with("Priority", "1")
-            .with("CallerID", &self.phones.caller_id(device))
-            .with("Timeout", &PROMPT_MS.to_string())
-            .with("Async", "true")
-            .with("ChannelId", &id)
-            .with("Variable", &format!("LYNCPIN_DIALLED={number}"));
-        if !prompts {
-            originate = picking_up(originate);
+    }
+
+    fn allowed(&self, side_effect: SideEffect) -> Planned<()> {
+        if self.link.side_effects.contains(&side_effect) {
+            Ok(())
+        } else {
+            Err(Refusal::of_side_effect(side_effect).into())
         }
-        Ok((vec![Step::Ask(originate), Step::Until(Goal::Begun(Arc::from(&*id)))], id))
+    }
+
+    fn loaded(&self, module: Module) -> Planned<()> {
+        let refusal = || Refusal { failure: Failure::service_not_supported(), advice: Some(module.advice()) };
+        if self.missing.contains(&module) { Err(refusal().into()) } else { Ok(()) }
     }
 }
 
-fn picking_up(originate: Action) -> Action {
-    PICK_UP.iter().fold(originate, |action, header| action.with("Variable", header))
-}
-
-fn set(channel: &str, variable: &str, value: &str) -> Action {
-    Action::new("Setvar").with("Channel", channel).with("Variable", variable).with("Value", value)
-}
-
-fn is_connected(leg: &Leg) -> bool {
-    leg.call.local == LocalState::Connected
-}
-
-/// Decodes the text in a correlator; `None` if it is not one of ours.
-pub fn text_of_hex(hex: &str) -> Option<String> {
-    let digits: Option<Vec<u8>> = hex.chars().map(|c| c.to_digit(16).map(|digit| digit as u8)).collect();
-    let digits = digits.filter(|digits| !digits.is_empty() && digits.len() % 2 == 0)?;
-    let text: String = digits.chunks(2).map(|pair| char::from(pair[0] << 4 | pair[1])).collect();
-    text.chars().all(|c| c.is_ascii_alphanumeric() || c == '-').then_some(text)
-}
-
-/// The number that a service dials.
-pub fn dialled(service: &Service) -> Option<&str> {
-    match service {
-        Service::MakeCall { called: number, .. } | Service::ConsultationCall { consulted: number, .. } => Some(number),
-        _ => None,
+/// Keeps a refusal for the case that these steps are needed.
+fn fallback(steps: Steps) -> Planned<Fallback> {
+    match steps {
+        Ok(steps) => Ok(Ok(steps)),
+        Err(Stop::Refuse(refusal)) => Ok(Err(refusal)),
+        Err(stop) => Err(stop),
     }
+}
+
+/// The question for a setting of an endpoint. Unlike `PJSIPShowEndpoint`, its answer has no password.
+pub fn setting(device: &str, name: &str) -> Action {
+    read(&format!("PJSIP_ENDPOINT({device},{name})"))
+}
+
+/// Whether the text can be one argument of a dial plan function.
+fn is_plain(text: &str) -> bool {
+    !text.is_empty() && text.chars().all(|c| c.is_alphanumeric() || "+*#_-.@".contains(c))
 }
 
 /// The device that requests the service.
 pub fn device_of(service: &Service) -> &str {
     match service {
         Service::MonitorStart { object: MonitorObject::Device(device), .. }
-        | Service::MakeCall { calling: device, .. }
         | Service::SetForwarding { device, .. }
         | Service::GetForwarding { device }
         | Service::SetDoNotDisturb { device, .. }
         | Service::GetDoNotDisturb { device }
-        | Service::GetMessageWaitingIndicator { device } => device,
-        Service::AnswerCall { call: ConnectionId { device, .. } }
-        | Service::HoldCall { call: ConnectionId { device, .. } }
-        | Service::RetrieveCall { call: ConnectionId { device, .. } }
-        | Service::AlternateCall { held: ConnectionId { device, .. }, .. }
-        | Service::ConsultationCall { existing: ConnectionId { device, .. }, .. } => device,
+        | Service::DeflectCall { call: ConnectionId { device, .. }, .. }
+        | Service::TransferCall { held: ConnectionId { device, .. }, .. }
+        | Service::SingleStepTransferCall { active: ConnectionId { device, .. }, .. } => device,
         _ => "",
     }
 }

@@ -7,10 +7,13 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use super::channel::{Channel, Stage};
-use super::channels::{Channels, is_refusal};
-use super::view::{Leg, Legs};
+use super::channel::Channel;
+use super::channels::{Channels, End};
+use super::number::number;
+use super::route::{ANSWERED_ELSEWHERE, USER_BUSY, is_refusal};
+use super::view::{ANONYMOUS, Leg, Legs};
 use crate::csta::{ConnectionId, ConnectionListItem, DeviceRef, EventBody, LocalState, RedirectionRef};
+use crate::id::Moment;
 use crate::machine::call::Calls;
 use crate::machine::reconcile::reconcile;
 
@@ -23,6 +26,8 @@ pub struct Ending {
     pub cause: u16,
     /// The number to which the call was sent instead.
     pub sent_to: Option<Arc<str>>,
+    /// When the phone stopped ringing.
+    pub at: Option<Moment>,
 }
 
 struct Report<'a> {
@@ -49,12 +54,13 @@ pub fn events(device: &str, channels: &Channels, before: &Legs, after: &mut Legs
         match before.get(id) {
             Some(old) if report.reported.contains(id) => {
                 report.retrieved_by_others(id, old, leg);
+                report.answered_by_other(id, old, leg);
                 if joined.as_ref() != Some(id) {
                     report.joined_by_others(id, old, leg);
                 }
             }
-            None if leg.call.local == LocalState::Initiated => report.initiated(id, "makeCall"),
-            None if leg.call.calling.as_device() == Some(device) => report.initiated(id, "newCall"),
+            None if leg.call.local == LocalState::Initiated => report.report(initiated(id, device, "makeCall")),
+            None if leg.call.calling.as_device() == Some(device) => report.report(initiated(id, device, "newCall")),
             _ => {}
         }
     }
@@ -64,15 +70,29 @@ pub fn events(device: &str, channels: &Channels, before: &Legs, after: &mut Legs
     {
         (leg.call.calling, leg.call.called) = (call.calling.clone(), call.called.clone());
     }
-    events.extend(reconcile(device, &reported, &calls(after)));
+    let mut rest = reconcile(device, &reported, &calls(after));
+    // A party leaves after its successor has come. A client may end a call that has no other party.
+    rest.sort_by_key(
+        |event| matches!(event, EventBody::ConnectionCleared { connection, .. } if connection.device != device),
+    );
+    events.extend(rest);
     for event in &mut events {
         name_refusal(event, channels, after);
-        name_late_ringing(event, before);
+        name_late_ringing(event, after);
     }
     events
 }
 
-pub fn calls(legs: &Legs) -> Calls {
+pub fn initiated(call: &str, device: &str, cause: &str) -> EventBody {
+    EventBody::ServiceInitiated {
+        connection: ConnectionId::new(call, device),
+        device: DeviceRef::device(device),
+        local: Some(LocalState::Initiated),
+        cause: cause.into(),
+    }
+}
+
+fn calls(legs: &Legs) -> Calls {
     Calls(legs.iter().map(|(id, leg)| (id.clone(), leg.call.clone())).collect())
 }
 
@@ -86,21 +106,13 @@ impl Report<'_> {
         ConnectionId::new(id, self.device)
     }
 
-    fn initiated(&mut self, id: &str, cause: &str) {
-        self.report(EventBody::ServiceInitiated {
-            connection: self.own(id),
-            device: DeviceRef::device(self.device),
-            local: Some(LocalState::Initiated),
-            cause: cause.into(),
-        });
-    }
-
     /// Reports that this device has joined two of its calls. It has left both (transfer), or is in one with
     /// the parties of both (conference). Returns the call that has become a conference.
     fn joined_by_device(&mut self, gone: &[(&String, &Leg)], after: &Legs) -> Option<String> {
-        let linked_id = |leg: &Leg| leg.far.iter().find_map(|far| self.channels.get(far)).map(|far| far.linked.clone());
+        let far = |leg: &Leg| leg.far.iter().find_map(|far| self.channels.get(far));
         if let [(first, one), (second, other)] = gone {
-            let is_joined = linked_id(one).is_some_and(|linked| Some(linked) == linked_id(other));
+            let is_joined =
+                far(one).zip(far(other)).is_some_and(|(one, other)| self.channels.are_connected(one, other));
             if is_joined {
                 let one_held = one.call.local == LocalState::Hold;
                 let ((held, old), (active, new)) =
@@ -145,10 +157,14 @@ impl Report<'_> {
         let is_answered = matches!(leg.call.local, LocalState::Connected | LocalState::Hold);
         let far = leg.far.iter().find_map(|far| self.channels.get(far));
         let rings_elsewhere = || {
-            let far = far.filter(|_| !is_answered && ending.cause != ANSWERED_ELSEWHERE)?;
-            let others =
-                self.channels.linked(&far.linked).filter(|other| other.stage == Stage::Ringing && other.id != far.id);
-            others.map(|other| Arc::from(other.shown())).next()
+            let far = far.filter(|_| leg.call.local == LocalState::Alerting && ending.cause != ANSWERED_ELSEWHERE)?;
+            let is_next = |other: &&Channel| other.moved_at >= ending.at && !other.is_called_line();
+            self.channels
+                .ringing_for(far)
+                .into_iter()
+                .find(is_next)
+                .and_then(|next| number(&next.number))
+                .map(Arc::from)
         };
         let sent_to = ending.sent_to.clone().or_else(rings_elsewhere);
         if let (Some(to), true) = (&sent_to, is_answered) {
@@ -213,18 +229,39 @@ impl Report<'_> {
         }
     }
 
+    /// Reports that another number has answered than the one that was dialled: a member of a group, or the target
+    /// of a forwarding.
+    fn answered_by_other(&mut self, id: &str, old: &Leg, new: &Leg) {
+        let (Some((dialled, LocalState::Alerting)), Some((other, _))) = (only_party(old), only_party(new)) else {
+            return;
+        };
+        if dialled != other {
+            self.report(EventBody::Diverted {
+                connection: ConnectionId::new(id, dialled),
+                diverting: device_ref(dialled),
+                new_destination: device_ref(other),
+                calling: Some(old.call.calling.clone()),
+                called: Some(old.call.called.clone()),
+                last_redirection: RedirectionRef::NotRequired,
+                local: Some(old.call.local),
+                cause: "redirected".into(),
+            });
+        }
+    }
+
     /// Reports that another party has replaced the other end (transfer), or has joined it (conference).
     fn joined_by_others(&mut self, id: &str, old: &Leg, new: &Leg) {
         let is_up = |leg: &Leg| matches!(leg.call.local, LocalState::Connected | LocalState::Hold);
-        let (1, true, true) = (old.far.len(), is_up(old), is_up(new)) else { return };
-        let Some((party, LocalState::Connected | LocalState::Hold)) = old.call.parties.iter().next() else { return };
-        let added: Vec<&String> = new.call.parties.keys().filter(|other| *other != party).collect();
-        let (Some(first), false) = (added.first(), new.far.is_empty()) else { return };
+        let Some((party, LocalState::Connected | LocalState::Hold)) = only_party(old) else { return };
+        let Some((first, state)) = new.call.parties.iter().find(|(other, _)| *other != party) else { return };
+        // Without a channel and without ringing, the new party is only the application that was dialled.
+        if !is_up(old) || !is_up(new) || (new.far.is_empty() && *state != LocalState::Alerting) {
+            return;
+        }
         let own = self.device;
         let connections = rows(id, std::iter::once(own).chain(new.call.parties.keys().map(String::as_str)));
-        let primary = ConnectionId::new(id, party.as_str());
-        let (by, local) = (DeviceRef::device(party.as_str()), Some(new.call.local));
-        let added = DeviceRef::device(first.as_str());
+        let primary = ConnectionId::new(id, party);
+        let (by, added, local) = (device_ref(party), device_ref(first), Some(new.call.local));
         self.report(if new.call.parties.contains_key(party) {
             let (secondary, cause) = (None, "conference".into());
             EventBody::Conferenced { primary, secondary, conferencing: by, added, connections, local, cause }
@@ -243,8 +280,17 @@ impl Report<'_> {
     }
 }
 
+pub fn only_party(leg: &Leg) -> Option<(&str, LocalState)> {
+    let (party, state) = leg.call.parties.first_key_value().filter(|_| leg.call.parties.len() == 1)?;
+    Some((party, *state))
+}
+
 fn first_party(leg: &Leg) -> DeviceRef {
-    leg.call.parties.keys().next().map_or(DeviceRef::NotKnown, DeviceRef::device)
+    leg.call.parties.keys().next().map_or(DeviceRef::NotKnown, |party| device_ref(party))
+}
+
+fn device_ref(party: &str) -> DeviceRef {
+    if party == ANONYMOUS { DeviceRef::NotKnown } else { DeviceRef::device(party) }
 }
 
 /// The connections of a call that has been joined.
@@ -252,34 +298,27 @@ pub fn rows<'a>(id: &str, parties: impl Iterator<Item = &'a str>) -> Vec<Connect
     let row = |party: &str| ConnectionListItem {
         new: Some(ConnectionId::new(id, party)),
         old: None,
-        endpoint: Some(DeviceRef::device(party)),
+        endpoint: Some(device_ref(party)),
     };
     parties.map(row).collect()
 }
 
 /// Adds the cause of a refusal, which `reconcile` does not have.
 fn name_refusal(event: &mut EventBody, channels: &Channels, after: &Legs) {
-    let EventBody::Failed { connection, cause: why, .. } = event else { return };
-    let own = after.get(&connection.call).and_then(|leg| channels.get(&leg.own));
-    match own {
-        Some(Channel { refused: Some((code, _)), .. }) => *why = cause(*code).into(),
-        Some(Channel { stage: Stage::Busy, .. }) => *why = cause(USER_BUSY).into(),
-        _ => {}
-    }
+    let EventBody::Failed { connection, cause: reason, .. } = event else { return };
+    let Some(own) = after.get(&connection.call).and_then(|leg| channels.get(&leg.own)) else { return };
+    let refusal = |end: &End| if let End::DialPlan(channel) = end { channel.route.as_ref()?.refusal } else { None };
+    *reason = cause(channels.reach(own).ends.iter().find_map(refusal).unwrap_or(USER_BUSY)).into();
 }
 
 /// Sets the cause when a phone rings in a call that was answered before.
-fn name_late_ringing(event: &mut EventBody, before: &Legs) {
-    let EventBody::Delivered { connection, cause, .. } = event else { return };
-    if let Some(leg) = before.get(&connection.call).filter(|leg| leg.was_answered) {
-        // A caller without another party was in a queue or a menu.
-        let was_waiting = leg.far.is_empty() && !leg.call.parties.is_empty();
-        *cause = if was_waiting { "distributed" } else { "transfer" }.into();
+fn name_late_ringing(event: &mut EventBody, after: &Legs) {
+    if let EventBody::Delivered { connection, cause, .. } = event
+        && after.get(&connection.call).is_some_and(|leg| leg.was_answered)
+    {
+        *cause = "transfer".into();
     }
 }
-
-const USER_BUSY: u16 = 17;
-const ANSWERED_ELSEWHERE: u16 = 26;
 
 /// The CSTA EventCause for a Q.850 cause.
 fn cause(code: u16) -> &'static str {

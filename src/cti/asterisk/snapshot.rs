@@ -1,15 +1,15 @@
 //! Snapshots of devices and calls, computed from the channels without a request to Asterisk.
 
 use super::AsteriskDriver;
-use super::channel::{OURS, call_of};
-use super::view::{Legs, legs};
+use super::own_channels::Purpose;
+use super::view::{Legs, view};
 use crate::csta::{CallInSnapshot, ConnectionId, DeviceRef, Failure, Outcome, PartyInSnapshot};
 use crate::id::Moment;
 
 impl AsteriskDriver {
     /// The calls as last reported to the device's monitors, so that the next event continues from there.
     fn legs_of(&self, device: &str, now: Moment) -> Legs {
-        self.monitors.reported(device).cloned().unwrap_or_else(|| legs(&self.channels, device, now).0)
+        self.monitors.reported(device).cloned().unwrap_or_else(|| view(&self.channels, device, now).legs)
     }
 
     pub(super) fn snapshot_device(&self, device: &str, now: Moment) -> Outcome {
@@ -31,7 +31,7 @@ impl AsteriskDriver {
             device: DeviceRef::Device(device),
             state: Some(state),
         };
-        let intent = call_of(&leg.own).strip_prefix(OURS);
+        let intent = if let Some(Purpose::Call(intent)) = Purpose::of(&call.call) { Some(intent) } else { None };
         Outcome::SnapshotCall {
             parties: own.chain(leg.call.parties).map(party).collect(),
             calling: Some(leg.call.calling),

@@ -1,11 +1,12 @@
 //! Asks for the caller ID of each phone, one phone after the other. So the company directory also has people without
-//! Lync. Asterisk has no list of caller IDs.
+//! Lync. Asterisk has no list of caller IDs, and the details of an endpoint would include its password.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use super::Output;
 use super::block::{Action, Block};
+use super::plan::setting;
 use crate::id::Moment;
 
 /// ActionID of all questions.
@@ -28,6 +29,8 @@ pub struct Survey {
     is_asking: bool,
     until: Option<Moment>,
     waiting: Vec<Arc<str>>,
+    /// The phone of the open question.
+    asked: Option<Arc<str>>,
     /// The phones of this round.
     listed: BTreeSet<Arc<str>>,
 }
@@ -39,9 +42,9 @@ impl Survey {
     }
 
     /// Called for everything that Asterisk sends. Begins a round if it is due.
-    pub fn look(&mut self, now: Moment) -> Option<Output> {
+    pub fn begin_if_due(&mut self, now: Moment) -> Option<Output> {
         self.due.filter(|due| *due <= now)?;
-        self.due = None;
+        (self.due, self.asked) = (None, None);
         Some(self.ask(Action::new("PJSIPShowEndpoints"), now))
     }
 
@@ -52,7 +55,7 @@ impl Survey {
 
     /// Handles a row of the list of phones.
     pub fn listed(&mut self, block: &Block) {
-        if block.get("ActionID") == SURVEY && self.waiting.len() < PHONES_MAX {
+        if block.get("ActionID") == SURVEY && self.waiting.len() < PHONES_MAX && !is_trunk(block) {
             let phone: Arc<str> = block.get("ObjectName").into();
             self.waiting.push(phone.clone());
             self.listed.insert(phone);
@@ -83,6 +86,19 @@ impl Survey {
             (self.is_asking, self.due) = (false, Some(now.after_ms(AGAIN_AFTER_MS)));
         }
         let phone = self.waiting.pop()?;
-        Some(self.ask(Action::new("PJSIPShowEndpoint").with("Endpoint", &phone), now))
+        self.asked = Some(phone.clone());
+        Some(self.ask(setting(&phone, "callerid"), now))
     }
+
+    /// The phone that an answer is about.
+    pub fn asked(&self) -> Option<&str> {
+        self.asked.as_deref()
+    }
+}
+
+/// A trunk has a password only for its own calls, or a fixed address without a user. FreePBX gives phones the same
+/// password for both directions.
+fn is_trunk(row: &Block) -> bool {
+    let (outbound, contacts) = (row.get("OutboundAuths"), row.get("Contacts"));
+    (!outbound.is_empty() && outbound != row.get("Auths")) || (!contacts.is_empty() && !contacts.contains('@'))
 }

@@ -1,8 +1,9 @@
-//! The driver's output for bytes recorded from an Asterisk 22.
+//! The driver's output for given bytes. Its services meet a real Asterisk in `tests/node/asterisk`.
 
 mod replay;
+mod site;
 
-use super::job::Goal;
+use self::site::Site;
 use super::*;
 use crate::csta::{ConnectionId, DeviceRef, Event, EventBody, MonitorObject};
 use crate::machine::link::LoginRefusal;
@@ -10,6 +11,7 @@ use crate::machine::phone_book::NamedPhone;
 
 const NOW: Moment = Moment(1_000_000);
 const BANNER: &str = "Asterisk Call Manager/11.0.0\r\n";
+const MODULES_CHECKED: &str = "Response: Success\nActionID: modules\nPing: Pong\n\n";
 
 fn driver() -> AsteriskDriver {
     let link = Cti { address: "ami://lyncpin@pbx".parse().unwrap(), ..Cti::default() };
@@ -90,10 +92,9 @@ fn an_asterisk_without_fully_booted_is_used_after_a_warning() {
     driver.send_own(LinkRequest::AskStatus, NOW).unwrap();
     assert_eq!(receive(&mut driver, "Response: Success\nActionID: ping\nPing: Pong\n\n"), []);
     let outputs = driver.tick(driver.deadline().unwrap()).unwrap();
-    let [Output::Advise(advice), Output::Received(Received::Status(SystemStatus::Usable))] = &outputs[..] else {
-        panic!("{outputs:?}")
-    };
+    let [Output::Advise(advice), Output::Write(_)] = &outputs[..] else { panic!("{outputs:?}") };
     assert!(advice.contains("read = system,call"));
+    assert_eq!(receive(&mut driver, MODULES_CHECKED), [Output::Received(Received::Status(SystemStatus::Usable))]);
     assert_eq!(driver.deadline(), None);
 }
 
@@ -102,7 +103,7 @@ fn an_asterisk_that_starts_again_is_waited_for() {
     let mut driver = driver();
     driver.send_own(LinkRequest::Login, NOW).unwrap();
     driver.received(BANNER.as_bytes(), NOW).unwrap();
-    receive(&mut driver, "Event: FullyBooted\nStatus: Fully Booted\n\n");
+    receive(&mut driver, &format!("Event: FullyBooted\nStatus: Fully Booted\n\n{MODULES_CHECKED}"));
     let pong = "Response: Success\nActionID: ping\nPing: Pong\n\n";
     let status = |status| vec![Output::Received(Received::Status(status))];
     assert_eq!(receive(&mut driver, pong), status(SystemStatus::Usable));
@@ -112,7 +113,8 @@ fn an_asterisk_that_starts_again_is_waited_for() {
     driver.received(BANNER.as_bytes(), NOW).unwrap();
     assert_eq!(receive(&mut driver, pong), status(SystemStatus::Unusable));
     assert_eq!(driver.deadline(), None);
-    assert_eq!(receive(&mut driver, "Event: FullyBooted\nStatus: Fully Booted\n\n"), status(SystemStatus::Usable));
+    assert!(written(&receive(&mut driver, "Event: FullyBooted\nStatus: Fully Booted\n\n")).contains("ModuleCheck"));
+    assert_eq!(receive(&mut driver, MODULES_CHECKED), status(SystemStatus::Usable));
 }
 
 #[test]
@@ -122,48 +124,129 @@ fn another_server_than_an_asterisk_is_known_by_its_first_bytes() {
     assert!(driver().received(b"Asterisk Call", NOW).is_ok());
 }
 
+fn monitor(device: &str) -> Service {
+    Service::MonitorStart { object: MonitorObject::Device(device.into()), line: None }
+}
+
+fn answer(ticket: u64, outcome: Outcome) -> Output {
+    Output::Received(Received::Answer { ticket: Ticket(ticket), outcome })
+}
+
+/// An event of a call from 5101 to 5102.
+fn event(name: &str, device: &str, state: &str, more: &str) -> String {
+    let exten = if device == "5101" { "5102" } else { "s" };
+    format!(
+        "Event: {name}\nChannel: PJSIP/{device}-1\nChannelState: {state}\nCallerIDNum: {device}\n\
+         Exten: {exten}\nUniqueid: {device}.1\nLinkedid: 5101.1\n{more}\n"
+    )
+}
+
+/// 5102 has answered 5101, and neither is in a bridge yet.
+fn answered_call() -> Site {
+    let mut site = Site::new(NOW);
+    site.receive(
+        &[
+            event("Newchannel", "5101", "4", ""),
+            event("Newchannel", "5102", "0", ""),
+            event("DialBegin", "5101", "4", "DestUniqueid: 5102.1\nDialString: 5102\n"),
+            event("Newstate", "5102", "6", ""),
+            event("DialEnd", "5101", "4", "DestUniqueid: 5102.1\nDialStatus: ANSWER\n"),
+            event("Newstate", "5101", "6", ""),
+        ]
+        .concat(),
+    );
+    site.take_commands();
+    site
+}
+
+fn enter_bridge(site: &mut Site, device: &str) {
+    site.receive(&event("BridgeEnter", device, "6", "BridgeUniqueid: b1\n"));
+}
+
 #[test]
-fn a_name_cannot_begin_another_action() {
-    let call = ConnectionId::new("1", "5101\r\n\r\nAction: Command\r\nCommand: core stop now");
-    let device = call.device.clone();
-    let monitor = Service::MonitorStart { object: MonitorObject::Device(device), line: None };
-    let sent = written(&driver().send(Ticket(1), &monitor, NOW).unwrap());
-    assert_eq!(sent.matches("\r\n\r\n").count(), 1, "{sent}");
-    assert_eq!(sent.lines().filter(|line| line.starts_with("Action:")).count(), 1, "{sent}");
+fn a_name_that_could_change_a_function_or_an_action_is_no_device() {
+    for name in ["5101\r\n\r\nAction: Command", "5101,password", "5101)", ""] {
+        let mut site = Site::new(NOW);
+        site.actions.clear();
+        assert_eq!(site.ask(1, &monitor(name)), [answer(1, Outcome::Failed(Failure::invalid_device_id()))]);
+        assert_eq!(site.actions, []);
+    }
 }
 
 #[test]
 fn a_call_answered_a_moment_ago_is_transferred_once_its_ends_are_joined() {
-    let mut driver = driver();
-    let channel = |event: &str, device: &str, state: &str, more: &str| {
-        let exten = if device == "5101" { "5102" } else { "s" };
-        format!(
-            "Event: {event}\nChannel: PJSIP/{device}-1\nChannelState: {state}\nCallerIDNum: {device}\n\
-             Exten: {exten}\nUniqueid: {device}.1\nLinkedid: 5101.1\n{more}\n"
-        )
-    };
-    driver.send_own(LinkRequest::Login, NOW).unwrap();
-    driver.received(BANNER.as_bytes(), NOW).unwrap();
-    receive(&mut driver, "Event: FullyBooted\nStatus: Fully Booted\n\n");
-    for (event, device, state) in [
-        ("Newchannel", "5101", "4"),
-        ("Newchannel", "5102", "0"),
-        ("Newstate", "5102", "5"),
-        ("Newstate", "5102", "6"),
-        ("Newstate", "5101", "6"),
+    let mut site = answered_call();
+    site.set("DIALPLAN_EXISTS(from-internal,5103,1)", "1");
+    site.ask(1, &Service::SingleStepTransferCall { active: ConnectionId::new("5101.1", "5101"), to: "5103".into() });
+    enter_bridge(&mut site, "5102");
+    assert_eq!(site.take_commands(), [""; 0]);
+    enter_bridge(&mut site, "5101");
+    assert_eq!(site.take_commands()[0], "BlindTransfer");
+}
+
+#[test]
+fn a_number_is_refused_only_if_a_catch_all_rejects_it() {
+    for (priorities, is_refused) in [
+        (&["", "", "1", "silence/1&cannot-complete-as-dialed,noanswer"][..], true),
+        (&["Wrong number NUMBER", "pbx-invalid"], true),
+        (&["CDR(userfield)=barred", "20"], true),
+        (&["PJSIP/NUMBER@trunk,60"], false),
+        (&["CALLERID(num)=0301", "dial-out,s,1(NUMBER)"], false),
+        (&["route.agi", "pbx-invalid"], false),
+        (&["", "NUMBER"], false),
     ] {
-        receive(&mut driver, &channel(event, device, state, ""));
+        let mut site = answered_call();
+        ["5101", "5102"].iter().for_each(|device| enter_bridge(&mut site, device));
+        site.set("DIALPLAN_EXISTS(from-internal", "1");
+        for number in ["4444", "4444lyncpin"] {
+            for (priority, data) in (1..).zip(priorities) {
+                site.set(&format!("EVAL_EXTEN(from-internal,{number},{priority})"), &data.replace("NUMBER", number));
+            }
+        }
+        let transfer =
+            Service::SingleStepTransferCall { active: ConnectionId::new("5101.1", "5101"), to: "4444".into() };
+        let refusal = [answer(1, Outcome::Failed(Failure::invalid_destination()))];
+        assert_eq!(site.ask(1, &transfer) == refusal, is_refused, "{priorities:?}");
     }
-    let active = ConnectionId::new("5101.1", "5101");
-    let transfer = Service::SingleStepTransferCall { active, to: "5103".into() };
-    let asked = written(&driver.send(Ticket(1), &transfer, NOW).unwrap());
-    assert!(asked.contains("DIALPLAN_EXISTS(from-internal,5103,1)"), "{asked}");
-    let exists = "Response: Success\nActionID: 1.1\nVariable: DIALPLAN_EXISTS\nValue: 1\n\n";
-    assert_eq!(receive(&mut driver, exists), []);
-    let bridge = "BridgeUniqueid: b1\n";
-    assert_eq!(written(&receive(&mut driver, &channel("BridgeEnter", "5102", "6", bridge))), "");
-    let transferred = written(&receive(&mut driver, &channel("BridgeEnter", "5101", "6", bridge)));
-    assert!(transferred.contains("Action: BlindTransfer\r\nChannel: 5101.1\r\n"), "{transferred}");
+}
+
+#[test]
+fn a_hold_whose_channel_does_not_begin_leaves_the_phone_unmuted() {
+    let mut site = answered_call();
+    ["5101", "5102"].iter().for_each(|device| enter_bridge(&mut site, device));
+    site.ask(1, &Service::HoldCall { call: ConnectionId::new("5101.1", "5101") });
+    assert!(site.take_commands().ends_with(&["MuteAudio".to_owned(), "Originate".to_owned()]));
+    let outputs = site.wait_until(NOW.after_ms(4_000));
+    assert_eq!(outputs.last(), Some(&answer(1, Outcome::Failed(Failure::device_out_of_service()))));
+    assert_eq!(site.actions.last().map(|unmute| unmute.get("State")), Some("off"));
+}
+
+#[test]
+fn a_call_that_the_previous_release_holds_is_resumed() {
+    let mut site = answered_call();
+    ["5101", "5102"].iter().for_each(|device| enter_bridge(&mut site, device));
+    site.receive(&["5101", "5102"].map(|device| event("BridgeLeave", device, "6", "BridgeUniqueid: b1\n")).concat());
+    site.receive("Event: MusicOnHoldStart\nUniqueid: 5102.1\nContext: lyncpin\nExten: hold\n\n");
+    site.ask(1, &Service::RetrieveCall { call: ConnectionId::new("5101.1", "5101") });
+    assert_eq!(site.take_commands(), ["Setvar", "Setvar", "Bridge"]);
+    enter_bridge(&mut site, "5102");
+    assert_eq!(
+        site.receive(&event("BridgeEnter", "5101", "6", "BridgeUniqueid: b1\n")),
+        [answer(1, Outcome::RetrieveCall)]
+    );
+}
+
+#[test]
+fn other_channel_drivers_and_voicemail_contexts_do_not_count_for_a_phone() {
+    let mut site = Site::new(NOW);
+    site.ask(1, &monitor("5101"));
+    let others = "Event: DeviceStateChange\nDevice: SIP/5101\nState: UNAVAILABLE\n\n\
+                  Event: MessageWaiting\nMailbox: 5101@other\nNew: 1\n\n\
+                  Event: Newchannel\nChannel: DAHDI/5101-1\nChannelState: 4\nExten: 5102\nUniqueid: 7\n\n";
+    assert_eq!(site.receive(others), []);
+    let own = "Event: DeviceStateChange\nDevice: PJSIP/5101\nState: UNAVAILABLE\n\n\
+               Event: MessageWaiting\nMailbox: 5101@default\nNew: 1\n\n";
+    assert_eq!(site.receive(own).len(), 2);
 }
 
 /// Answers the questions of the survey until it ends. `caller_ids`: of the phones in the list.
@@ -171,22 +254,20 @@ fn survey(driver: &mut AsteriskDriver, caller_ids: &[(&str, &str)], mut now: Mom
     let mut outputs = driver.received(b"Event: Reload\r\n\r\n", now).unwrap();
     for _ in 0..20 {
         let asked = written(&outputs);
-        let answer = match asked.split("Endpoint: ").nth(1).and_then(|rest| rest.lines().next()) {
+        let answer = match asked.split("PJSIP_ENDPOINT(").nth(1).and_then(|rest| rest.split(',').next()) {
             Some(phone) => {
                 let caller_id = caller_ids.iter().find(|(known, _)| *known == phone).unwrap().1;
-                format!(
-                    "Response: Success\nActionID: survey\nEventList: start\n\nEvent: EndpointDetail\nActionID: survey\n\
-                     ObjectName: {phone}\nCallerid: {caller_id}\n\nEvent: EndpointDetailComplete\nActionID: survey\n\n"
-                )
+                format!("Response: Success\nActionID: survey\nValue: {caller_id}\n\n")
             }
             None => {
                 assert_eq!(asked, "Action: PJSIPShowEndpoints\r\nActionID: survey\r\n\r\n");
                 let row = |(phone, _): &(&str, &str)| {
-                    format!("Event: EndpointList\nActionID: survey\nObjectType: endpoint\nObjectName: {phone}\n\n")
+                    format!("Event: EndpointList\nActionID: survey\nObjectName: {phone}\n\n")
                 };
                 let rows: String = caller_ids.iter().map(row).collect();
                 format!(
-                    "Response: Success\nActionID: survey\n\n{rows}Event: EndpointListComplete\nActionID: survey\n\n"
+                    "Response: Success\nActionID: survey\nEventList: start\n\n{rows}\
+                     Event: EndpointListComplete\nActionID: survey\n\n"
                 )
             }
         };
@@ -196,6 +277,16 @@ fn survey(driver: &mut AsteriskDriver, caller_ids: &[(&str, &str)], mut now: Mom
         outputs = driver.tick(now).unwrap();
     }
     panic!("the survey ends")
+}
+
+#[test]
+fn the_site_can_switch_the_survey_off() {
+    let mut site = Site::new(NOW);
+    site.receive("Event: StatusComplete\nActionID: status\n\n");
+    site.take_commands();
+    site.wait_until(NOW.after_ms(4_000_000));
+    site.receive("Event: Reload\n\n");
+    assert_eq!(site.actions, []);
 }
 
 #[test]
@@ -260,27 +351,15 @@ fn a_survey_that_is_refused_or_not_answered_ends() {
 
 #[test]
 fn each_monitor_of_a_phone_stops_by_itself() {
-    let mut driver = driver();
-    driver.received(BANNER.as_bytes(), NOW).unwrap();
-    let answer = |ticket, outcome| Output::Received(Received::Answer { ticket, outcome });
+    let mut site = Site::new(NOW);
     for (ticket, xref) in [(1, "1"), (2, "2")] {
-        let monitor = Service::MonitorStart { object: MonitorObject::Device("5101".into()), line: None };
-        driver.send(Ticket(ticket), &monitor, NOW).unwrap();
-        let outputs = receive(&mut driver, &format!("Response: Success\nActionID: {ticket}.1\nEventList: start\n\n"));
         let started = Outcome::MonitorStart { xref: xref.into(), existing_calls: None };
-        assert_eq!(outputs, [answer(Ticket(ticket), started)]);
+        assert_eq!(site.ask(ticket, &monitor("5101")), [answer(ticket, started)]);
     }
     let stop = Service::MonitorStop { xref: "1".into() };
-    assert_eq!(driver.send(Ticket(3), &stop, NOW).unwrap(), [answer(Ticket(3), Outcome::MonitorStop)]);
-    let unknown = Outcome::Failed(Failure::invalid_monitor_cross_ref_id());
-    assert_eq!(driver.send(Ticket(4), &stop, NOW).unwrap(), [answer(Ticket(4), unknown)]);
-    let outputs = receive(&mut driver, "Event: DeviceStateChange\nDevice: Custom:DND5101\nState: BUSY\n\n");
+    assert_eq!(site.ask(3, &stop), [answer(3, Outcome::MonitorStop)]);
+    assert_eq!(site.ask(4, &stop), [answer(4, Outcome::Failed(Failure::invalid_monitor_cross_ref_id()))]);
+    let outputs = site.receive("Event: DeviceStateChange\nDevice: Custom:DND5101\nState: BUSY\n\n");
     let body = EventBody::DoNotDisturb { device: DeviceRef::device("5101"), on: true };
     assert_eq!(outputs, [Output::Received(Received::Event(Event { xref: "2".into(), body }))]);
-}
-
-#[test]
-fn a_service_that_joins_two_channels_continues_with_an_event_of_either() {
-    let goal = Goal::Together("1".into(), "2".into());
-    assert_eq!(["1", "2", "3"].map(|channel| goal.concerns(channel)), [true, true, false]);
 }

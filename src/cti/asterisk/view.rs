@@ -2,27 +2,31 @@
 //! ids, however it learned of the channels.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
 
-use super::channel::{Channel, IN_PLACE_OF, Stage};
-use super::channels::Channels;
+use super::channel::{Channel, ChannelId, DialState, Presentation, Stage};
+use super::channels::{Channels, End};
+use super::own_channels::Purpose;
+use super::party::{name_of, named, sent_to};
+use super::route::Progress;
 use crate::csta::{DeviceRef, LocalState};
 use crate::id::Moment;
 use crate::machine::call::{CALLS_MAX, Call, PARTIES_MAX};
 
-/// Delay before a refusal is shown. The dial plan may call another phone first, or end the call.
-const REFUSED_AFTER_MS: u64 = 100;
-/// After this time, an answered caller without another party is shown as connected to a menu, queue or voicemail.
-const ALONE_AFTER_MS: u64 = 1_000;
+/// A channel that has lost its neighbour usually ends or gets a new one within this time.
+const MOVES_WITHIN_MS: u64 = 300;
+/// Longest wait for an event or an answer that is certain to come.
+const FOLLOWS_WITHIN_MS: u64 = 2_000;
+/// Stands for a party without a number where CSTA needs a device id.
+pub const ANONYMOUS: &str = "anonymous";
 
 /// One call as a device sees it.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Leg {
     /// The device's own channel.
-    pub own: Arc<str>,
+    pub own: ChannelId,
     pub call: Call,
-    /// The channels behind `call.parties`, in the same order.
-    pub far: Vec<Arc<str>>,
+    /// The channels of the other parties: those who talk, else those who ring.
+    pub far: Vec<ChannelId>,
     /// The call was answered before: a phone that rings now was added later.
     pub was_answered: bool,
 }
@@ -30,116 +34,155 @@ pub struct Leg {
 /// By call id.
 pub type Legs = BTreeMap<String, Leg>;
 
-/// The calls of a device, and when they will change without another event.
-pub fn legs(channels: &Channels, device: &str, now: Moment) -> (Legs, Option<Moment>) {
-    let mut legs = Legs::new();
-    let mut again_at = None;
-    for own in channels.of_device(device).filter(|own| !is_shadowed(channels, own)).take(CALLS_MAX) {
-        let Some(local) = local_state(channels, own) else { continue };
-        let (parties, later) = parties(channels, own, now);
-        again_at = [again_at, later].into_iter().flatten().min();
-        let mut call = Call::new(local);
-        let far: Vec<Arc<str>> = parties.iter().filter_map(|(_, _, channel)| channel.clone()).collect();
-        call.parties = parties.into_iter().map(|(shown, state, _)| (shown, state)).collect();
-        if local != LocalState::Initiated {
-            (call.calling, call.called) = ends(channels, own, &far);
+/// The calls of a device.
+#[derive(Debug, Default)]
+pub struct View {
+    pub legs: Legs,
+    /// Asterisk is in the middle of a step. Unless an event completes it, the calls count from this moment on.
+    pub settles_at: Option<Moment>,
+}
+
+pub fn view(channels: &Channels, device: &str, now: Moment) -> View {
+    let mut viewer = Viewer { channels, device, now, settles_at: None };
+    let mut own: BTreeMap<&str, &Channel> = BTreeMap::new();
+    for channel in channels.of_device(device) {
+        if !viewer.is_shown(channel) {
+            continue;
         }
-        legs.insert(own.call().to_owned(), Leg { own: own.id.clone(), was_answered: is_up(&call), call, far });
+        if own.len() < CALLS_MAX || own.contains_key(&*channel.call) {
+            let best = own.entry(&channel.call).or_insert(channel);
+            *best = std::cmp::max_by_key(channel, *best, |one| precedence(one));
+        }
     }
-    (legs, again_at)
+    let legs = own.into_iter().map(|(id, own)| (id.to_owned(), viewer.leg(own))).collect();
+    View { legs, settles_at: viewer.settles_at }
 }
 
-fn is_up(call: &Call) -> bool {
-    let talks = |state: LocalState| matches!(state, LocalState::Connected | LocalState::Hold);
-    talks(call.local) && call.parties.values().any(|state| talks(*state))
+/// Which channel represents a call that has several at the device.
+fn precedence(channel: &Channel) -> (usize, bool, bool) {
+    let replacements = if matches!(channel.purpose(), Some(Purpose::Replaces(_))) { channel.id.len() } else { 0 };
+    (replacements, !channel.dial_is(DialState::Cancelled), channel.stage == Stage::Up)
 }
 
-/// Two channels may represent one call at a device. The replacement counts from the moment it is connected.
-fn is_shadowed(channels: &Channels, own: &Channel) -> bool {
-    if own.is_replacement() {
-        return own.bridge.is_none() && channels.get(own.call()).is_some();
-    }
-    let replacement = || channels.get(&format!("{IN_PLACE_OF}{}", own.id));
-    own.is_replaced && replacement().is_some_and(|new| new.bridge.is_some())
+struct Viewer<'a> {
+    channels: &'a Channels,
+    device: &'a str,
+    now: Moment,
+    settles_at: Option<Moment>,
 }
 
-/// `None`: the call has not reached the phone yet.
-fn local_state(channels: &Channels, own: &Channel) -> Option<LocalState> {
-    Some(match own.stage {
-        Stage::Down | Stage::Ringing if own.dialled.is_some() && !own.is_replacement() => LocalState::Initiated,
-        Stage::Down => return None,
-        Stage::Ringing => LocalState::Alerting,
-        Stage::Up if own.is_held || channels.is_silent(own) => LocalState::Hold,
-        Stage::Calling | Stage::Up | Stage::Busy => LocalState::Connected,
-    })
-}
-
-/// Caller and called device. Unknown if a number is withheld, or if any of several parties may have called.
-fn ends(channels: &Channels, own: &Channel, far: &[Arc<str>]) -> (DeviceRef, DeviceRef) {
-    let named = |text: &str| if text.is_empty() { DeviceRef::NotKnown } else { DeviceRef::device(text) };
-    let own_name = named(own.device.as_deref().unwrap_or_default());
-    let caller = || match far {
-        [caller] => channels.get(caller).filter(|caller| caller.is_phone() || !caller.number.is_empty()),
-        _ => None,
-    };
-    match &own.dialled {
-        Some(dialled) => (own_name, named(dialled)),
-        None => (named(caller().map_or("", Channel::shown)), own_name),
+impl<'a> Viewer<'a> {
+    fn wait(&mut self, since: Option<Moment>, ms: u64) {
+        self.settles_at = self.settles_at.max(since.map(|since| since.after_ms(ms)).filter(|at| *at > self.now));
     }
-}
 
-type Party = (String, LocalState, Option<Arc<str>>);
+    fn wait_for(&mut self, presentation: Presentation) {
+        if let Presentation::Asked(at) = presentation {
+            self.wait(Some(at), FOLLOWS_WITHIN_MS);
+        }
+    }
 
-/// The other parties of a call: those who talk, else those who ring, else the one that refused, else the
-/// system itself.
-fn parties(channels: &Channels, own: &Channel, now: Moment) -> (Vec<Party>, Option<Moment>) {
-    let is_other = |other: &&Channel| {
-        other.device.is_some()
-            && other.device != own.device
-            && !is_shadowed(channels, other)
-            && other.stage > Stage::Down
-    };
-    let others: Vec<&Channel> = channels.linked(&own.linked).filter(is_other).collect();
-    let mut talking: Vec<&Channel> = others.iter().copied().filter(|other| other.stage != Stage::Ringing).collect();
-    if own.stage == Stage::Ringing {
-        // Other phones that are being called are not parties of this ringing phone.
-        talking.sort_by_key(|other| (other.dialled.is_none(), other.id != own.linked));
-        talking.truncate(1);
-    } else if own.bridge.is_some() && talking.iter().any(|other| other.bridge == own.bridge) {
-        talking.retain(|other| other.bridge == own.bridge);
+    /// Whether the call has reached the phone. A replacement counts from the moment it is connected.
+    fn is_shown(&mut self, own: &Channel) -> bool {
+        match own.purpose() {
+            Some(Purpose::Replaces(replaced)) if !own.is_attached() && !own.was_bridged => {
+                let is_alone = own.stage == Stage::Up && self.channels.get(replaced).is_none();
+                self.wait(own.moved_at.filter(|_| is_alone), FOLLOWS_WITHIN_MS);
+                is_alone
+            }
+            _ => own.dialled.is_some() || own.stage == Stage::Up || (own.dial.is_some() && own.has_rung),
+        }
     }
-    let found = match (talking.is_empty(), own.stage) {
-        (false, _) | (true, Stage::Ringing) => talking,
-        (true, _) => others,
-    };
-    if !found.is_empty() {
-        let mut parties: Vec<Party> = found.iter().map(|other| party(channels, own, other)).take(PARTIES_MAX).collect();
-        parties.sort_by(|one, other| one.0.cmp(&other.0));
-        parties.dedup_by(|one, other| one.0 == other.0);
-        return (parties, None);
-    }
-    let Some(dialled) = own.dialled.as_deref().filter(|dialled| !dialled.is_empty()) else { return (Vec::new(), None) };
-    let (state, at) = match (own.refused, own.stage) {
-        (Some((_, at)), Stage::Calling | Stage::Up) => (LocalState::Fail, at.after_ms(REFUSED_AFTER_MS)),
-        (_, Stage::Busy) => (LocalState::Fail, now),
-        (None, Stage::Up) => (LocalState::Connected, own.since.after_ms(ALONE_AFTER_MS)),
-        _ => return (Vec::new(), None),
-    };
-    if at > now {
-        return (Vec::new(), Some(at));
-    }
-    (vec![(dialled.to_owned(), state, None)], None)
-}
 
-fn party(channels: &Channels, own: &Channel, other: &Channel) -> Party {
-    let state = match other.stage {
-        Stage::Ringing => LocalState::Alerting,
-        _ if other.is_held || channels.is_silent(other) => LocalState::Hold,
-        _ => LocalState::Connected,
-    };
-    // The digits that reach a provider may lack a prefix: the user sees the number that was dialled.
-    let is_dialled =
-        |dialled: &&Arc<str>| !other.is_phone() && !other.number.is_empty() && dialled.ends_with(&*other.number);
-    let shown = own.dialled.as_ref().filter(is_dialled).map_or(other.shown(), |dialled| dialled);
-    (shown.to_owned(), state, Some(other.id.clone()))
+    fn leg(&mut self, own: &'a Channel) -> Leg {
+        let local = match own.stage {
+            Stage::Down | Stage::Ringing if own.dialled.is_some() => LocalState::Initiated,
+            Stage::Down | Stage::Ringing => LocalState::Alerting,
+            Stage::Up if self.channels.is_holding(own) => LocalState::Hold,
+            Stage::Calling | Stage::Up | Stage::Busy => LocalState::Connected,
+        };
+        let mut leg = Leg { own: own.id.clone(), call: Call::new(local), far: Vec::new(), was_answered: false };
+        if local == LocalState::Initiated {
+            return leg;
+        }
+        if own.dial_is(DialState::Cancelled) {
+            self.wait(own.moved_at, MOVES_WITHIN_MS);
+        }
+        let parties = self.parties(own, &mut leg.far);
+        let device = DeviceRef::device(self.device);
+        (leg.call.calling, leg.call.called) = match (&own.dialled, &parties[..]) {
+            (Some(dialled), _) => (device, named(dialled)),
+            (None, [(caller, _)]) => (caller.clone(), device),
+            (None, _) => (DeviceRef::NotKnown, device),
+        };
+        if own.dialled.as_deref() == Some("") && matches!(own.purpose(), Some(Purpose::Call(_))) {
+            self.wait(own.moved_at, FOLLOWS_WITHIN_MS);
+        }
+        let key = |(name, state): (DeviceRef, _)| (name.as_device().unwrap_or(ANONYMOUS).to_owned(), state);
+        leg.call.parties = parties.into_iter().take(PARTIES_MAX).map(key).collect();
+        let talks = |state: &LocalState| matches!(state, LocalState::Connected | LocalState::Hold);
+        leg.was_answered = talks(&local) && (own.dialled.is_none() || leg.call.parties.values().any(talks));
+        leg
+    }
+
+    /// The other parties of a call. Their channels are added to `far`.
+    fn parties(&mut self, own: &'a Channel, far: &mut Vec<ChannelId>) -> Vec<(DeviceRef, LocalState)> {
+        let ends = self.channels.reach(own).ends;
+        let is_alone = ends.len() == 1;
+        let mut parties = Vec::new();
+        for end in ends {
+            parties.extend(match end {
+                // Two calls of this device are being joined. One of its channels is about to end.
+                End::Party(other) if other.device() == own.device() && !is_alone => {
+                    let joins = self.channels.bridged_with(own).filter_map(|member| member.moved_at).max();
+                    self.wait(joins, FOLLOWS_WITHIN_MS);
+                    None
+                }
+                End::Party(other) => {
+                    far.push(other.id.clone());
+                    self.wait_for(other.presentation);
+                    let state = if self.channels.is_holding(other) { LocalState::Hold } else { LocalState::Connected };
+                    Some((name_of(own, other), state))
+                }
+                End::DialPlan(channel) => {
+                    far.extend(self.channels.ringing_for(channel).iter().map(|ringing| ringing.id.clone()));
+                    self.in_dial_plan(own, channel).filter(|(name, _)| is_alone || name.as_device().is_some())
+                }
+            });
+        }
+        if own.stage < Stage::Up
+            && own.dialled.is_none()
+            && let Some(dial) = &own.dial
+        {
+            self.wait_for(dial.presentation);
+            if let Some(caller) = sent_to(self.channels, own) {
+                parties = vec![(caller, LocalState::Connected)];
+            }
+        }
+        for (name, _) in &mut parties {
+            if name.as_device() == Some(self.device) {
+                *name = DeviceRef::NotKnown;
+            }
+        }
+        parties
+    }
+
+    /// The party for a channel that dials, or that an application has answered: the number that was dialled.
+    fn in_dial_plan(&mut self, own: &Channel, channel: &Channel) -> Option<(DeviceRef, LocalState)> {
+        let progress = channel.route.as_ref().map(|route| route.progress);
+        if matches!(progress, None | Some(Progress::Answered)) {
+            self.wait(channel.moved_at, MOVES_WITHIN_MS);
+        }
+        let state = match progress {
+            // Another program has originated the call.
+            None if own.dialled.is_none() && channel.dial.as_ref().is_some_and(|dial| dial.dialled_as.is_none()) => {
+                return Some((sent_to(self.channels, own).unwrap_or_default(), LocalState::Connected));
+            }
+            None | Some(Progress::Dialling) => return None,
+            Some(Progress::Ringing) => LocalState::Alerting,
+            Some(Progress::Answered) => LocalState::Connected,
+            Some(Progress::Failed) => LocalState::Fail,
+        };
+        Some((named(&self.channels.number_dialled(channel).unwrap_or_default()), state))
+    }
 }

@@ -17,6 +17,9 @@ pub async fn run(link: &mut Conversation, caller: &str, phone: &str, functions: 
     let mut placed = None;
     let mut rung = None;
     for step in [MAKE, ANSWER, HOLD, RESUME, END] {
+        if functions.iter().any(|function| function.name == step && function.works == Works::No && step == ANSWER) {
+            break;
+        }
         let result = match step {
             MAKE => ring(link, caller, phone, &mut placed).await.map(|call| rung = Some(call)),
             _ => control(link, step, rung.clone().unwrap_or_default()).await,

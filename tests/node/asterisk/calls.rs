@@ -3,6 +3,7 @@
 use lyncpin::client::Phase::{Alerting, Held, Ringing, Talking};
 
 use super::rig::{done, talk, with};
+use super::site::until_stored;
 
 #[test]
 fn a_call_placed_in_lync_makes_the_own_phone_pick_up_and_the_other_one_ring() {
@@ -142,20 +143,28 @@ fn digits_reach_the_other_phone_in_their_order() {
     });
 }
 
-/// Phones without remote talk and hold: the gateway uses other methods. `brittle` phones lose the call on a NOTIFY.
 #[test]
-fn phones_without_remote_control_are_answered_held_and_resumed_all_the_same() {
-    for mode in ["plain", "brittle"] {
-        with(mode, async |_, [ann, bob]| {
-            let (call, theirs) = talk(ann, bob).await;
-            bob.phone_has(&["up"]).await;
-            done(ann.hold(&call).await);
-            ann.shows_one(Held).await;
-            ann.phone_has(&["up"]).await;
-            done(ann.retrieve(&call).await);
-            ann.shows_one(Talking).await;
-            bob.shows_one(Talking).await;
-            done(bob.hang_up(&theirs).await);
-        });
-    }
+fn digits_reach_a_menu_which_can_be_held_for_a_second_call() {
+    with("", async |site, [ann, bob]| {
+        let menu = done(ann.make_call(&format!("tel:66{}", ann.phone)).await);
+        ann.shows_call(&menu, Talking).await;
+        done(ann.send_digits(&menu, "1123").await);
+        until_stored(site.lab, &format!("PIN {}", ann.phone), "1123").await;
+
+        bob.at_phone(&format!("dial {}", ann.phone));
+        let second = ann.shows(&[Talking, Alerting]).await.remove(1);
+        done(ann.answer(&second).await);
+        assert_eq!(ann.shows(&[Held, Talking]).await, [menu.clone(), second.clone()]);
+        done(ann.reconnect(&second, &menu).await);
+        done(ann.hang_up(&ann.shows_one(Talking).await).await);
+    });
+}
+
+#[test]
+fn to_clear_a_call_in_a_room_ends_it_for_the_user_alone() {
+    with("", async |_, [ann, bob]| {
+        [ann, bob].iter().for_each(|one| one.at_phone(&format!("dial 65{}", ann.phone)));
+        done(ann.clear_call(&ann.talks_to(&[bob]).await).await);
+        done(bob.hang_up(&bob.talks_to_numbers(&[format!("65{}", ann.phone)]).await).await);
+    });
 }

@@ -3,7 +3,7 @@
 use std::process::Command;
 
 use super::rig::{Wanted, block_on, link, until, user};
-use crate::support::asterisk::{lab_command, numbers, shared};
+use crate::support::asterisk::{lab, lab_command, numbers, shared};
 use crate::support::asterisk_lab::Lab;
 
 /// Returns whether everything needed works, and the report.
@@ -27,6 +27,7 @@ fn a_test_call_checks_each_function_of_a_phone() {
     let (works, report) = check(lab, Wanted::default(), phones.start, &format!("--ring-from {}", phones.start + 1));
     let proven = "see calls, make calls, answer calls, end calls, hold calls, resume calls";
     assert!(works && report.lines().any(|line| line.contains("works") && line.contains(proven)), "{report}");
+    assert!(!report.contains("advice"), "{report}");
     let is_free = |phone: usize| lab.calls_of(&phone.to_string()).unwrap().is_empty();
     block_on(until("nothing is left of the call", || phones.clone().all(is_free)));
 }
@@ -38,5 +39,50 @@ fn a_missing_permission_and_an_unknown_phone_are_named() {
     let (works, report) = check(lab, Wanted { account: "without-originate", ..Wanted::default() }, phone, "");
     assert!(!works && report.contains("write = originate"), "{report}");
     let (works, report) = check(lab, Wanted::default(), phone, "--phone 5999");
-    assert!(!works && report.contains("it has no phone 5999"), "{report}");
+    assert!(!works && report.contains("it has no phone 5999") && report.contains("chan_sip"), "{report}");
+}
+
+#[test]
+fn a_missing_read_right_and_an_event_filter_are_named() {
+    let Some(lab) = shared() else { return };
+    for (account, events) in
+        [("without-call-events", "BridgeEnter, BridgeLeave, DialBegin"), ("filtered", "events Newchannel,")]
+    {
+        let (works, report) = check(lab, Wanted { account, ..Wanted::default() }, numbers(1).start, "");
+        assert!(
+            !works && report.contains(events) && report.contains("read = system,call and no eventfilter"),
+            "{report}"
+        );
+    }
+}
+
+#[test]
+fn missing_modules_are_named() {
+    let Some(lab) = lab(&["--numbers", "1"]) else { return };
+    let modules = ["res_pjsip_notify", "res_manager_devicestate"];
+    modules.iter().for_each(|module| drop(lab_command(&lab, &format!("unload {module}"))));
+    let (_, report) = check(&lab, Wanted::default(), 5000, "");
+    assert!(modules.iter().all(|module| report.contains(&format!("has not loaded the module {module}"))), "{report}");
+}
+
+#[test]
+fn a_context_that_widens_a_phones_rights_is_named() {
+    let Some(lab) = shared() else { return };
+    let (works, report) = check(lab, Wanted { cti: "dial_context = \"from-internal\"", ..Wanted::default() }, 4101, "");
+    assert!(
+        works && report.contains("phone 4101: dial_context widens its rights") && report.contains("lobby"),
+        "{report}"
+    );
+}
+
+#[test]
+fn what_a_phone_without_remote_control_changes_is_named() {
+    let Some(lab) = shared() else { return };
+    let phone = numbers(1).start;
+    lab_command(lab, &format!("phone {phone} plain"));
+    for (cti, can_answer) in [("", false), ("side_effects = [\"answer\"]", true)] {
+        let (works, report) = check(lab, Wanted { cti, ..Wanted::default() }, phone, "");
+        assert!(works && report.contains("adds call records with NO ANSWER"), "{report}");
+        assert_eq!(report.contains("missing  answer calls"), !can_answer, "{report}");
+    }
 }

@@ -1,9 +1,10 @@
-//! Forwarding, do-not-disturb, and failed calls.
+//! Forwarding, do-not-disturb, messages, and failed calls.
 
 use lyncpin::client::Phase::{Alerting, Ringing, Talking};
 use lyncpin::csta::Outcome;
 
-use super::rig::{done, until, with};
+use super::rig::{Wanted, done, until, with, with_all};
+use super::site::{until_stored, until_value};
 use crate::support::asterisk::{PATIENCE, lab_command};
 
 #[test]
@@ -70,5 +71,57 @@ fn a_caller_who_gives_up_leaves_nothing_behind() {
         done(bob.make_call(&ann.line()).await);
         done(ann.answer(&ann.shows_one(Alerting).await).await);
         done(ann.hang_up(&ann.shows_one(Talking).await).await);
+    });
+}
+
+#[test]
+fn the_settings_of_a_phone_that_is_named_after_its_address_are_those_of_its_user() {
+    with_all(Wanted { special: &[("0004f2aabbcc", 4104)], ..Wanted::default() }, async |site, [ann, bob]| {
+        done(ann.set_do_not_disturb(true).await);
+        until_stored(site.lab, "DND 4104", "YES").await;
+        ann.until(PATIENCE, |view| view.do_not_disturb.then_some(())).await.expect("the lamp of 4104 is hers");
+        done(ann.forward(Some(&bob.line())).await);
+        until_stored(site.lab, "CF 4104", &bob.phone).await;
+        assert_eq!(
+            ann.message_waiting().await.unwrap().outcome,
+            Outcome::GetMessageWaitingIndicator { on: Some(false) }
+        );
+        let inbox = site.lab.folders[0].join("spool/voicemail/other/4104/INBOX");
+        std::fs::create_dir_all(&inbox).unwrap();
+        std::fs::write(inbox.join("msg0000.txt"), "[message]\n").unwrap();
+        assert_eq!(
+            ann.message_waiting().await.unwrap().outcome,
+            Outcome::GetMessageWaitingIndicator { on: Some(true) }
+        );
+    });
+}
+
+#[test]
+fn in_device_and_user_mode_the_settings_are_those_of_the_user_at_the_device() {
+    with("", async |site, [device, user]| {
+        lab_command(site.lab, &format!("cli database put DEVICE {}/user {}", device.phone, user.phone));
+        done(device.set_do_not_disturb(true).await);
+        until_stored(site.lab, &format!("DND {}", user.phone), "YES").await;
+    });
+}
+
+#[test]
+fn the_client_follows_the_feature_codes_and_switches_all_lamps_off() {
+    with("", async |site, [ann, bob]| {
+        let lamp = |name: &str| format!("DEVICE_STATE(Custom:{name}{})", ann.phone);
+        for (code, last_lamp) in [(format!("*72{}", bob.phone), "DEVCF"), ("*78".to_owned(), "DEVDND")] {
+            ann.at_phone(&format!("dial {code}"));
+            until_value(site.lab, &lamp(last_lamp), "BUSY").await;
+        }
+        let forwarded = Some(("forwardImmediate".to_owned(), Some(bob.line())));
+        let are_on = ann.until(PATIENCE, |view| (view.do_not_disturb && view.forwarding == forwarded).then_some(()));
+        are_on.await.expect("both events come");
+        done(ann.forward(None).await);
+        done(ann.set_do_not_disturb(false).await);
+        for (name, state) in
+            [("CF", "NOT_INUSE"), ("DEVCF", "NOT_INUSE"), ("DND", "UNAVAILABLE"), ("DEVDND", "UNAVAILABLE")]
+        {
+            until_value(site.lab, &lamp(name), state).await;
+        }
     });
 }

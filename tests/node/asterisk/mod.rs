@@ -1,16 +1,25 @@
 //! Calls on a real Asterisk through an `ami://` link: the view in the Lync client, and the state of the
 //! phone. The lab is `tests/asterisk/lab.py`.
 
+mod answering;
 mod calls;
 mod check_phones;
+mod contacts;
 mod features;
 mod first_phone;
 mod gateway;
 mod groups;
+mod holding;
 mod link;
 mod names;
+mod parties;
 mod phones;
+mod progress;
+mod random;
 mod rig;
+mod rights;
+mod site;
+mod softphone;
 mod systems;
 mod transfers;
 mod trunk;

@@ -8,6 +8,7 @@ use lyncpin::lab::accounts::{account, line_of};
 use lyncpin::lab::workload;
 
 use super::gateway::Gateway;
+use super::site::Phone;
 use crate::support::asterisk::{PATIENCE, lab_command, numbers, shared, until_so};
 use crate::support::asterisk_lab::{Lab, PhoneCall};
 
@@ -24,11 +25,13 @@ pub struct Wanted<'a> {
     pub secret: &'a str,
     /// Further lines of `[[cti]]`.
     pub cti: &'a str,
+    /// Endpoints of `pjsip.conf` with the extensions of their users. They come before the other phones.
+    pub special: &'a [(&'a str, usize)],
 }
 
 impl Default for Wanted<'_> {
     fn default() -> Self {
-        Self { phones: 2, mode: "", scheme: "ami", account: "lyncpin", secret: "lab", cti: "" }
+        Self { phones: 2, mode: "", scheme: "ami", account: "lyncpin", secret: "lab", cti: "", special: &[] }
     }
 }
 
@@ -36,6 +39,8 @@ pub struct Site<'a> {
     pub lab: &'a Lab,
     pub gateway: Gateway,
     pub people: Vec<Person<'a>>,
+    /// The gateway's configuration.
+    tables: String,
 }
 
 /// A user with a client and a phone.
@@ -56,8 +61,13 @@ impl Deref for Person<'_> {
 /// Runs a test on the shared node. All persons are signed in. At the end no call may be left, and no client may
 /// have seen a violation.
 pub fn with<const N: usize>(mode: &str, test: impl AsyncFnOnce(&Site<'_>, &[Person<'_>; N])) {
+    with_all(Wanted { mode, ..Wanted::default() }, test);
+}
+
+/// Like `with`, for any set-up.
+pub fn with_all<const N: usize>(wanted: Wanted<'_>, test: impl AsyncFnOnce(&Site<'_>, &[Person<'_>; N])) {
     let Some(lab) = shared() else { return };
-    with_wanted(lab, Wanted { phones: N, mode, ..Wanted::default() }, async |site| {
+    with_wanted(lab, Wanted { phones: N - wanted.special.len(), ..wanted }, async |site| {
         site.sign_in().await;
         let people = site.people.as_slice().try_into().expect("as many as wanted");
         test(site, people).await;
@@ -68,13 +78,18 @@ pub fn with<const N: usize>(mode: &str, test: impl AsyncFnOnce(&Site<'_>, &[Pers
 /// Runs a test with a separate gateway. The link need not come up.
 pub fn with_wanted(lab: &Lab, wanted: Wanted<'_>, test: impl AsyncFnOnce(&Site<'_>)) {
     block_on(async {
-        let phones = numbers(wanted.phones);
-        lab_command(lab, &format!("phones {} {} {}", phones.start, phones.len(), wanted.mode));
-        let tables = link("pbx", lab, wanted) + &phones.clone().map(|phone| user(phone, "")).collect::<String>();
+        let special = wanted.special.iter().map(|(device, extension)| ((*device).to_owned(), *extension));
+        let phones: Vec<_> = special.chain(numbers(wanted.phones).map(|phone| (phone.to_string(), phone))).collect();
+        let mut tables = link("pbx", lab, wanted);
+        for (device, extension) in &phones {
+            lab_command(lab, &format!("phone {device} {}", wanted.mode));
+            tables += &user(*extension, "").replace(&format!("\"{extension}\""), &format!("\"{device}\""));
+        }
         let gateway = Gateway::start(&tables, wanted.secret);
         let front_end = gateway.front_end().await;
-        let people = phones.map(|phone| Person::new(lab, phone, &front_end)).collect();
-        test(&Site { lab, gateway, people }).await;
+        let person = |(phone, extension)| Person { phone, ..Person::new(lab, extension, &front_end) };
+        let people = phones.into_iter().map(person).collect();
+        test(&Site { lab, gateway, people, tables }).await;
     });
 }
 
@@ -88,6 +103,15 @@ impl Site<'_> {
         for person in &self.people {
             person.sign_in().await.unwrap();
         }
+    }
+
+    /// Another gateway with the same users, which has seen none of the calls so far, and its client for this person.
+    pub async fn second_gateway<'a>(&self, person: &Person<'a>) -> (Gateway, Person<'a>) {
+        let gateway = Gateway::start(&self.tables, "lab");
+        let again = Person::new(person.lab, person.phone.parse().unwrap(), &gateway.front_end().await);
+        until("the link is up", || gateway.is_up()).await;
+        again.sign_in().await.unwrap();
+        (gateway, again)
     }
 
     /// Sends a command to the simulated outside line.
@@ -139,12 +163,33 @@ impl<'a> Person<'a> {
         self.lab.calls_of(&self.phone).unwrap()
     }
 
+    pub fn desk(&self) -> Phone<'a> {
+        Phone::named(self.lab, &self.phone)
+    }
+
     /// Waits until the phone has calls in these states, in any order.
     pub async fn phone_has(&self, states: &[&str]) {
-        let wanted = sorted(states.iter().map(|state| (*state).to_owned()));
-        let now = || sorted(self.phone_calls().into_iter().map(|call| call.state));
-        let what = || format!("phone {} has {:?}, not {states:?}", self.phone, self.phone_calls());
-        until_so(what, || now() == wanted).await;
+        self.desk().has(states).await;
+    }
+
+    /// A person outside, with a number that no other test has. Calls to it are answered.
+    pub fn customer(&self) -> Phone<'a> {
+        Phone::outside(self.lab, &format!("030{}0", self.extension()))
+    }
+
+    pub fn extension(&self) -> String {
+        number_in(&self.line())
+    }
+
+    /// Lets the customer call `prefix` and this person's extension, and answers at the phone.
+    pub async fn takes_call(&self, prefix: &str) -> (Phone<'a>, String) {
+        let customer = self.customer();
+        customer.act("mode audio");
+        customer.dial(&format!("{prefix}{}", self.extension()));
+        let call = self.shows_one(Phase::Alerting).await;
+        self.at_phone("answer");
+        self.shows_call(&call, Phase::Talking).await;
+        (customer, call)
     }
 
     /// Waits until Asterisk has joined the ends of all calls of this phone. Clients show a call as connected a moment
@@ -196,7 +241,11 @@ impl<'a> Person<'a> {
 
     /// Waits until the client shows one call, with exactly these parties.
     pub async fn talks_to(&self, others: &[&Self]) -> String {
-        let others: BTreeSet<String> = others.iter().map(|other| other.phone.clone()).collect();
+        self.talks_to_numbers(&others.iter().map(|other| other.extension()).collect::<Vec<_>>()).await
+    }
+
+    pub async fn talks_to_numbers(&self, numbers: &[impl AsRef<str>]) -> String {
+        let others: BTreeSet<String> = numbers.iter().map(|number| number.as_ref().to_owned()).collect();
         let found = self.until(PATIENCE, |view| match view.calls() {
             [call] if call.phase() == Phase::Talking && numbers_in(call) == others => Some(call.id.clone()),
             _ => None,
@@ -216,11 +265,19 @@ impl<'a> Person<'a> {
 }
 
 fn numbers_in(call: &Call) -> BTreeSet<String> {
-    let number = |device: &str| match device.split_once(";ext=") {
+    call.parties.iter().map(|party| number_in(&party.device)).collect()
+}
+
+pub fn number_in(device: &str) -> String {
+    match device.split_once(";ext=") {
         Some((_, extension)) => extension.to_owned(),
         None => device.trim_start_matches("tel:").split(';').next().unwrap_or_default().to_owned(),
-    };
-    call.parties.iter().map(|party| number(&party.device)).collect()
+    }
+}
+
+/// Asserts that the service was refused. Returns the reason.
+pub fn refused(answer: Result<Reply, lyncpin::client::Unanswered>) -> String {
+    answer.unwrap().refusal().expect("a refusal").value().unwrap_or_default().to_owned()
 }
 
 /// Asserts that the service was carried out. Returns the id of its call, if any.
@@ -228,12 +285,6 @@ pub fn done(answer: Result<Reply, lyncpin::client::Unanswered>) -> String {
     let reply = answer.unwrap();
     assert!(reply.is_done(), "{:?}", reply.refusal());
     reply.call().map(|call| call.call.clone()).unwrap_or_default()
-}
-
-fn sorted(states: impl Iterator<Item = String>) -> Vec<String> {
-    let mut states: Vec<String> = states.collect();
-    states.sort();
-    states
 }
 
 pub async fn until(what: &str, is_so: impl Fn() -> bool) {

@@ -2,7 +2,9 @@
 
 use lyncpin::client::Phase::{Alerting, Held, Ringing, Talking};
 
-use super::rig::{Person, done, talk, with};
+use super::rig::{Person, Wanted, done, number_in, refused, talk, with, with_all};
+use super::site::{call_records, queue_log, until_queue_log, until_stored};
+use crate::support::asterisk::{PATIENCE, lab_command};
 
 /// Ann holds a call with Bob and consults Carol.
 async fn consult(ann: &Person<'_>, bob: &Person<'_>, carol: &Person<'_>) -> [String; 2] {
@@ -11,6 +13,14 @@ async fn consult(ann: &Person<'_>, bob: &Person<'_>, carol: &Person<'_>) -> [Str
     assert_eq!(ann.shows(&[Held, Ringing]).await, [first.clone(), second.clone()]);
     carol.shows_one(Alerting).await;
     [first, second]
+}
+
+/// Waits for a ringing call from this number.
+async fn rings_from(person: &Person<'_>, number: &str) -> String {
+    let is_from =
+        |call: &&lyncpin::client::Call| call.calling.as_device().is_some_and(|caller| number_in(caller) == number);
+    let found = person.until(PATIENCE, |view| Some(view.calls().iter().find(is_from)?.id.clone())).await;
+    found.unwrap_or_else(|| panic!("{:#?} has no call from {number}", person.view().calls()))
 }
 
 #[test]
@@ -37,8 +47,7 @@ fn a_call_is_transferred_to_a_phone_that_still_rings() {
         done(ann.transfer(&held, &active).await);
         ann.shows(&[]).await;
         ann.phone_has(&[]).await;
-        carol.phone_has(&["ringing"]).await;
-        done(carol.answer(&carol.shows_one(Alerting).await).await);
+        done(carol.answer(&rings_from(carol, &bob.phone).await).await);
         bob.talks_to(&[carol]).await;
         done(carol.hang_up(&carol.talks_to(&[bob]).await).await);
     });
@@ -115,13 +124,12 @@ fn a_ringing_call_is_deflected() {
     });
 }
 
-/// Otherwise Asterisk would drop the caller, although `Redirect` reports success.
+/// Only the catch-all matches the number. The caller would get its announcement, and be lost.
 #[test]
 fn a_call_is_not_lost_to_a_number_that_does_not_exist() {
     with("", async |_, [ann, bob]| {
         let (call, theirs) = talk(ann, bob).await;
         assert!(!ann.blind_transfer(&call, "tel:4999").await.unwrap().is_done());
-        assert!(!ann.make_call("tel:4999").await.unwrap().is_done());
         ann.shows_one(Talking).await;
         bob.phone_has(&["up"]).await;
         done(bob.hang_up(&theirs).await);
@@ -132,5 +140,178 @@ fn a_call_is_not_lost_to_a_number_that_does_not_exist() {
         bob.phone_has(&["ringing"]).await;
         done(bob.answer(&rings).await);
         done(bob.hang_up(&bob.shows_one(Talking).await).await);
+    });
+}
+
+#[test]
+fn a_caller_who_is_transferred_before_the_answer_reaches_voicemail() {
+    with("", async |site, [ann, bob, carol]| {
+        for (colleague, declines) in [(bob, false), (carol, true)] {
+            lab_command(site.lab, &format!("cli database put AMPUSER {}/ringtimer 3", colleague.phone));
+            let (customer, held) = ann.takes_call("").await;
+            let active = done(ann.consult(&held, &colleague.line()).await);
+            ann.shows(&[Held, Ringing]).await;
+            done(ann.transfer(&held, &active).await);
+            if declines {
+                done(colleague.hang_up(&rings_from(colleague, &customer.number).await).await);
+            }
+            until_stored(site.lab, &format!("VOICEMAIL {}", colleague.phone), &customer.number).await;
+            colleague.phone_has(&[]).await;
+            customer.has(&["up"]).await;
+            customer.act("hangup");
+            ann.shows(&[]).await;
+        }
+    });
+}
+
+#[test]
+fn a_caller_is_transferred_to_a_group_that_rings_and_to_a_queue_that_waits() {
+    with("", async |site, [ann, bob, carol]| {
+        let (customer, held) = ann.takes_call("").await;
+        let active = done(ann.consult(&held, &format!("tel:*1{}", bob.phone)).await);
+        carol.shows_one(Alerting).await;
+        bob.shows_one(Alerting).await;
+        done(ann.transfer(&held, &active).await);
+        done(carol.answer(&rings_from(carol, &customer.number).await).await);
+        assert_eq!(bob.desk().count("missed"), 0);
+
+        let held = carol.talks_to_numbers(&[&customer.number]).await;
+        let active = done(carol.consult(&held, &format!("tel:64{}", ann.phone)).await);
+        carol.shows(&[Held, Talking]).await;
+        done(carol.transfer(&held, &active).await);
+        until_queue_log(site.lab, &ann.phone, &["ENTERQUEUE", "ABANDON", "ENTERQUEUE"]).await;
+        carol.shows(&[]).await;
+        customer.has(&["up"]).await;
+        customer.act("hangup");
+    });
+}
+
+#[test]
+fn a_transferred_queue_call_stays_in_its_queue_and_keeps_its_records() {
+    with("audio", async |site, [ann, bob]| {
+        let (customer, held) = ann.takes_call("62").await;
+        let active = done(ann.consult(&held, &bob.line()).await);
+        done(bob.answer(&bob.shows_one(Alerting).await).await);
+        ann.shows(&[Held, Talking]).await;
+        done(ann.transfer(&held, &active).await);
+        let call = bob.talks_to_numbers(&[&customer.number]).await;
+        customer.hears("voice").await;
+        assert_eq!(queue_log(site.lab, &ann.phone), ["ENTERQUEUE", "CONNECT"]);
+        done(bob.hang_up(&call).await);
+        customer.has(&[]).await;
+        until_queue_log(site.lab, &ann.phone, &["ENTERQUEUE", "CONNECT", "COMPLETEAGENT"]).await;
+        let queue = format!("62{}", ann.phone);
+        assert_eq!(
+            call_records(site.lab, &customer.number, 3).await,
+            [&*ann.phone, &*ann.phone, &*queue].map(|to| format!("{to} ANSWERED"))
+        );
+    });
+}
+
+#[test]
+fn a_queue_without_local_channels_is_only_transferred_if_the_site_accepts_its_log() {
+    for cti in ["", "side_effects = [\"transfer\"]"] {
+        with_all(Wanted { cti, ..Wanted::default() }, async |_, [ann, bob]| {
+            let (customer, held) = ann.takes_call("63").await;
+            let active = done(ann.consult(&held, &bob.line()).await);
+            done(bob.answer(&bob.shows_one(Alerting).await).await);
+            ann.shows(&[Held, Talking]).await;
+            if cti.is_empty() {
+                assert_eq!(refused(ann.transfer(&held, &active).await), "requestIncompatibleWithConnection");
+                done(ann.hang_up(&active).await);
+            } else {
+                done(ann.transfer(&held, &active).await);
+                bob.talks_to_numbers(&[&customer.number]).await;
+            }
+            customer.act("hangup");
+        });
+    }
+}
+
+#[test]
+fn an_agent_behind_a_local_pair_sees_the_caller_who_was_transferred_at_the_phone() {
+    with("", async |_, [ann, agent]| {
+        let (customer, _) = ann.takes_call("").await;
+        ann.at_phone("hold");
+        ann.shows_one(Held).await;
+        ann.at_phone(&format!("dial 62{}", agent.phone));
+        done(agent.answer(&agent.shows_one(Alerting).await).await);
+        agent.talks_to(&[ann]).await;
+        ann.is_joined().await;
+        ann.at_phone("join");
+        let call = agent.talks_to_numbers(&[&customer.number]).await;
+        done(agent.hold(&call).await);
+        done(agent.hang_up(&agent.shows_one(Held).await).await);
+    });
+}
+
+#[test]
+fn a_conference_gets_a_fourth_party() {
+    for mode in ["audio", "audio plain"] {
+        with(mode, async |_, [ann, bob, carol]| {
+            let (customer, mut call) = ann.takes_call("").await;
+            let mut parties = vec![customer.number.clone()];
+            for added in [bob, carol] {
+                let active = done(ann.consult(&call, &added.line()).await);
+                added.shows_one(Alerting).await;
+                added.at_phone("answer");
+                ann.shows(&[Held, Talking]).await;
+                done(ann.conference(&call, &active).await);
+                parties.push(added.phone.clone());
+                call = ann.talks_to_numbers(&parties).await;
+            }
+            bob.talks_to_numbers(&[&customer.number, &ann.phone, &carol.phone]).await;
+            customer.hears("voice").await;
+            done(ann.clear_call(&call).await);
+            customer.has(&[]).await;
+        });
+    }
+}
+
+#[test]
+fn the_last_guest_of_a_conference_is_transferred() {
+    with("", async |_, [ann, bob, carol]| {
+        let (customer, held) = ann.takes_call("").await;
+        let active = done(ann.consult(&held, &bob.line()).await);
+        done(bob.answer(&bob.shows_one(Alerting).await).await);
+        ann.shows(&[Held, Talking]).await;
+        done(ann.conference(&held, &active).await);
+        done(bob.hang_up(&bob.talks_to_numbers(&[&customer.number, &ann.phone]).await).await);
+        done(ann.blind_transfer(&ann.talks_to_numbers(&[&customer.number]).await, &carol.line()).await);
+        done(carol.answer(&carol.shows_one(Alerting).await).await);
+        done(carol.hang_up(&carol.talks_to_numbers(&[&customer.number]).await).await);
+        customer.has(&[]).await;
+    });
+}
+
+#[test]
+fn a_redirect_takes_no_caller_from_a_group_unless_the_site_accepts_it() {
+    for cti in ["", "side_effects = [\"redirect\"]"] {
+        with_all(Wanted { cti, ..Wanted::default() }, async |_, [ann, bob, carol]| {
+            let customer = ann.customer();
+            customer.dial(&format!("*1{}", ann.phone));
+            let call = ann.shows_one(Alerting).await;
+            bob.shows_one(Alerting).await;
+            if cti.is_empty() {
+                assert_eq!(refused(ann.deflect(&call, &carol.line()).await), "requestIncompatibleWithConnection");
+                bob.phone_has(&["ringing"]).await;
+            } else {
+                done(ann.deflect(&call, &carol.line()).await);
+                carol.shows_one(Alerting).await;
+            }
+            customer.act("hangup");
+        });
+    }
+}
+
+#[test]
+fn an_agent_redirects_a_call_without_taking_it_from_the_queue() {
+    with("", async |site, [agent, bob]| {
+        let customer = agent.customer();
+        customer.dial(&format!("62{}", agent.phone));
+        done(agent.deflect(&agent.shows_one(Alerting).await, &bob.line()).await);
+        done(bob.answer(&rings_from(bob, &customer.number).await).await);
+        until_queue_log(site.lab, &agent.phone, &["ENTERQUEUE", "CONNECT"]).await;
+        customer.act("hangup");
     });
 }

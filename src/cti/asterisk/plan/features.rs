@@ -1,25 +1,19 @@
-//! Forwarding and do-not-disturb. Asterisk has neither: the site's dial plan provides them and stores them in
-//! Asterisk's database.
+//! Forwarding, do-not-disturb and messages. Asterisk has neither of the first two: the site's dial plan provides them,
+//! and stores them in Asterisk's database under the extension of the user.
 
-use super::{Finish, Plan, Planner, Step, Steps};
+use super::{Finish, Plan, Planned, Planner, Step, is_plain, setting};
 use crate::config::AstDb;
-use crate::csta::{FORWARDING_TYPES, Failure, Features, ForwardItem};
+use crate::csta::{FORWARDING_TYPES, Failure, Features, ForwardItem, Outcome};
+use crate::cti::asterisk::actions::{read, read_database};
 use crate::cti::asterisk::block::Action;
+use crate::cti::asterisk::monitors::Endpoint;
+use crate::cti::asterisk::number::{caller_id, is_extension};
 
-/// forwardImmediate, forwardBusy and forwardNoAns with their database families, if the site has them.
-fn kinds(astdb: &AstDb) -> impl Iterator<Item = (&'static str, &str)> {
-    let families = [astdb.always.as_str(), astdb.busy.as_str(), astdb.no_answer.as_str()];
-    FORWARDING_TYPES.iter().copied().zip(families).filter(|(_, family)| !family.is_empty())
-}
-
-/// The list for GetForwarding. `numbers` are in the order in which they were requested.
-pub fn forward_list(astdb: &AstDb, numbers: &[String]) -> Vec<ForwardItem> {
-    let item = |((kind, _), number): ((&str, &str), &String)| ForwardItem {
-        forwarding_type: kind.to_owned(),
-        on: !number.is_empty(),
-        to: Some(number.clone()).filter(|number| !number.is_empty()),
-    };
-    kinds(astdb).zip(numbers).map(item).collect()
+/// forwardImmediate, forwardBusy and forwardNoAns with their database families and FreePBX's lamps, if the site has them.
+fn kinds(astdb: &AstDb) -> impl Iterator<Item = (&'static str, &str, &'static str)> {
+    let families = [(&astdb.always, "CF"), (&astdb.busy, "CFB"), (&astdb.no_answer, "CFU")];
+    let kinds = FORWARDING_TYPES.iter().zip(families).map(|(kind, (family, lamp))| (*kind, family.as_str(), lamp));
+    kinds.filter(|(_, family, _)| !family.is_empty())
 }
 
 /// The features of this link: without those that Asterisk lacks, and those without a database family at this site.
@@ -46,50 +40,142 @@ pub fn offered(astdb: &AstDb) -> Features {
     Features::standard().without(&missing.join(" "))
 }
 
-fn put(family: &str, key: &str, value: &str) -> Step {
-    Step::Ask(Action::new("DBPut").with("Family", family).with("Key", key).with("Val", value))
+/// An empty value deletes the key. Asterisk refuses that for a missing key.
+fn store(family: &str, key: &str, value: &str) -> Step {
+    let action = |name| Action::new(name).with("Family", family).with("Key", key);
+    if value.is_empty() {
+        Step::Try(vec![action("DBDel")])
+    } else {
+        Step::Send(vec![action("DBPut").with("Val", value)])
+    }
 }
 
-/// `Try`, because Asterisk refuses to delete a missing key.
-fn delete(family: &str, key: &str) -> Step {
-    Step::Try(Action::new("DBDel").with("Family", family).with("Key", key))
-}
+impl<'a> Planner<'a> {
+    fn is_freepbx(&self) -> bool {
+        self.link.astdb == AstDb::freepbx()
+    }
 
-fn read(family: &str, key: &str) -> Step {
-    Step::Read(Action::new("DBGet").with("Family", family).with("Key", key))
-}
+    pub(super) fn endpoint(&self, device: &str) -> Planned<Endpoint> {
+        if !is_plain(device) {
+            return Err(Failure::invalid_device_id().into());
+        }
+        let state = read(&format!("DEVICE_STATE(PJSIP/{device})"));
+        let settings = ["context", "callerid", "mailboxes", "aors"].map(|name| setting(device, name));
+        let state = self.ask_all([state].into_iter().chain(settings).collect())?[0];
+        self.own_context(device)?;
+        let (extension, mailboxes) = (self.extension(device)?.map(str::to_owned), self.mailboxes(device)?);
+        Ok(Endpoint { extension, mailboxes, is_unavailable: Endpoint::is_unavailable(state) })
+    }
 
-impl Planner<'_> {
-    pub(super) fn set_forwarding(&self, device: &str, kind: &str, to: Option<&str>, activate: bool) -> Plan {
-        let known = kinds(&self.link.astdb).find(|(known, _)| *known == kind);
-        let (_, family) = known.ok_or_else(Failure::invalid_forwarding_type)?;
-        let step = match to.filter(|to| !to.is_empty()) {
-            Some(to) => put(family, device, to),
-            None if activate => return Err(Failure::invalid_forwarding_destination()),
-            None => delete(family, device),
+    /// The extension of the device's user. It is the endpoint's name at simple sites only. A caller ID may be the
+    /// extension, but also the number of the switchboard.
+    pub fn extension<'d>(&self, device: &'d str) -> Planned<Option<&'d str>>
+    where
+        'a: 'd,
+    {
+        if self.is_freepbx() {
+            let [user] = self.ask([read_database("DEVICE", &format!("{device}/user"))])?;
+            if !user.is_empty() {
+                return Ok(Some(user).filter(|user| is_extension(user)));
+            }
+        }
+        let [own_id] = self.ask([setting(device, "callerid")])?;
+        let shown = caller_id(own_id).1.filter(|number| is_extension(number));
+        let shown = shown.filter(|number| !is_extension(device) || device.ends_with(number));
+        Ok(shown.or(Some(device).filter(|device| is_extension(device))))
+    }
+
+    fn user(&self, device: &str) -> Planned<String> {
+        Ok(self.extension(device)?.ok_or_else(Failure::request_incompatible_with_device)?.to_owned())
+    }
+
+    fn mailboxes(&self, device: &str) -> Planned<Vec<String>> {
+        let [own, aors] = self.ask(["mailboxes", "aors"].map(|name| setting(device, name)))?;
+        let of_aor = |aor: &str| read(&format!("PJSIP_AOR({},mailboxes)", aor.trim()));
+        let lists = if own.is_empty() { self.ask_all(aors.split(',').map(of_aor).collect())? } else { vec![own] };
+        let mut names: Vec<&str> = lists.iter().flat_map(|list| list.split(',')).map(str::trim).collect();
+        names.retain(|name| !name.is_empty());
+        if names.is_empty() {
+            names.extend(self.extension(device)?);
+        }
+        Ok(names
+            .iter()
+            .map(|name| if name.contains('@') { (*name).to_owned() } else { format!("{name}@default") })
+            .collect())
+    }
+
+    pub(super) fn messages(&self, device: &str) -> Plan {
+        let count = |mailbox: &String| Action::new("MailboxCount").with("Mailbox", mailbox);
+        let counts = self.ask_all(self.mailboxes(device)?.iter().map(count).collect())?;
+        let on = Some(counts.iter().any(|count| !matches!(*count, "" | "0")));
+        Ok((Vec::new(), Finish::Is(Outcome::GetMessageWaitingIndicator { on })))
+    }
+
+    /// Sets the device states that lamps and hints show. Their change is also the event that informs all nodes.
+    /// FreePBX has one for the user, and one for each of the user's devices.
+    fn lamps(&self, lamp: &str, device: &str, extension: &str, state: &str) -> Planned<Step> {
+        let mut names = vec![format!("{lamp}{extension}")];
+        if self.is_freepbx() {
+            let [devices] = self.ask([read_database("AMPUSER", &format!("{extension}/device"))])?;
+            let devices = devices.split('&').filter(|other| is_plain(other) && *other != device);
+            names.extend(devices.chain([device]).map(|device| format!("DEV{lamp}{device}")));
+        }
+        let set = |name: &String| {
+            Action::new("Setvar").with("Variable", &format!("DEVICE_STATE(Custom:{name})")).with("Value", state)
         };
-        Ok((vec![step], Finish::Forwarded { forwarding_type: kind.to_owned(), to: to.map(str::to_owned) }))
+        Ok(Step::Try(names.iter().map(set).collect()))
+    }
+
+    /// `to`: `None` switches the forwarding off. The dial plan forwards with its own rights, so the phone must be
+    /// allowed to call the number.
+    pub(super) fn set_forwarding(&self, device: &str, kind: &str, to: Option<&str>) -> Plan {
+        let known = kinds(&self.link.astdb).find(|(known, ..)| *known == kind);
+        let (_, family, lamp) = known.ok_or_else(Failure::invalid_forwarding_type)?;
+        let extension = self.user(device)?;
+        if let Some(to) = to
+            && !self.leads_somewhere(self.context(device)?, to, None)?
+        {
+            return Err(Failure::invalid_forwarding_destination().into());
+        }
+        let lamps = self.lamps(lamp, device, &extension, if to.is_some() { "BUSY" } else { "NOT_INUSE" })?;
+        let to = to.unwrap_or_default().to_owned();
+        let steps = vec![store(family, &extension, &to), lamps];
+        Ok((steps, Finish::Forwarded { extension, forwarding_type: kind.to_owned(), to }))
     }
 
     pub(super) fn forwarding(&self, device: &str) -> Plan {
-        let steps: Vec<Step> = kinds(&self.link.astdb).map(|(_, family)| read(family, device)).collect();
-        if steps.is_empty() { Err(Failure::service_not_supported()) } else { Ok((steps, Finish::Forwarding)) }
+        let kinds: Vec<_> = kinds(&self.link.astdb).collect();
+        if kinds.is_empty() {
+            return Err(Failure::service_not_supported().into());
+        }
+        let extension = self.user(device)?;
+        let numbers = self.ask_all(kinds.iter().map(|(_, family, _)| read_database(family, &extension)).collect())?;
+        let item = |((kind, ..), number): (&(&str, _, _), &str)| ForwardItem {
+            forwarding_type: (*kind).to_owned(),
+            on: !number.is_empty(),
+            to: Some(number.to_owned()).filter(|number| !number.is_empty()),
+        };
+        let list = kinds.iter().zip(numbers).map(item).collect();
+        Ok((Vec::new(), Finish::ForUser(extension, Outcome::GetForwarding { list })))
     }
 
-    pub(super) fn set_do_not_disturb(&self, device: &str, on: bool) -> Steps {
-        let family = self.family_of_do_not_disturb()?;
-        // Lamps on other phones show this device state. Its change is also the event that informs all nodes.
-        let lamp = Action::new("Setvar").with("Variable", &format!("DEVICE_STATE(Custom:DND{device})"));
-        let lamp = Step::Try(lamp.with("Value", if on { "BUSY" } else { "NOT_INUSE" }));
-        Ok(vec![if on { put(family, device, "YES") } else { delete(family, device) }, lamp])
+    pub(super) fn set_do_not_disturb(&self, device: &str, on: bool) -> Plan {
+        let (family, extension) = (self.family_of_do_not_disturb()?, self.user(device)?);
+        // The lamp is part of the phone's hint. With NOT_INUSE, an unplugged phone would count as free.
+        let lamps = self.lamps("DND", device, &extension, if on { "BUSY" } else { "UNAVAILABLE" })?;
+        let steps = vec![store(family, &extension, if on { "YES" } else { "" }), lamps];
+        Ok((steps, Finish::ForUser(extension, Outcome::SetDoNotDisturb)))
     }
 
     pub(super) fn do_not_disturb(&self, device: &str) -> Plan {
-        Ok((vec![read(self.family_of_do_not_disturb()?, device)], Finish::DoNotDisturb))
+        let (family, extension) = (self.family_of_do_not_disturb()?, self.user(device)?);
+        let [value] = self.ask([read_database(family, &extension)])?;
+        let on = !matches!(value, "" | "0");
+        Ok((Vec::new(), Finish::ForUser(extension, Outcome::GetDoNotDisturb { on })))
     }
 
-    fn family_of_do_not_disturb(&self) -> Result<&str, Failure> {
+    fn family_of_do_not_disturb(&self) -> Planned<&'a str> {
         let family = &self.link.astdb.do_not_disturb;
-        if family.is_empty() { Err(Failure::service_not_supported()) } else { Ok(family) }
+        if family.is_empty() { Err(Failure::service_not_supported().into()) } else { Ok(family) }
     }
 }

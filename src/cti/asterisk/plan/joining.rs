@@ -1,113 +1,184 @@
 //! Transfer, deflection, conference.
+//!
+//! Only the user's direct neighbours are moved, also if they are halves of Local pairs. Everything behind them, such
+//! as a queue or a recording, continues as after a transfer with the phone's own key.
 
-use super::talking::{CONNECT, PEER, adding, connecting, hang_up, settled};
-use super::{Finish, Goal, Plan, Planner, Step, Steps, is_connected, set};
+use super::calls::end;
+use super::{Finish, Goal, Plan, Planned, Planner, Step, Steps, setting};
+use crate::config::SideEffect;
 use crate::csta::{ConnectionId, Failure, LocalState, Outcome};
-use crate::cti::asterisk::CONTEXT;
+use crate::cti::asterisk::actions::{NORMAL_CLEARING, bridge, read_on, set_on};
 use crate::cti::asterisk::block::Action;
+use crate::cti::asterisk::channel::{Channel, ChannelId, DialState};
+use crate::cti::asterisk::channels::BridgeKind;
+use crate::cti::asterisk::dial_plan::joining_pair;
+use crate::cti::asterisk::modules::Module;
+use crate::cti::asterisk::own_channels::{hold_id, join_id, second_half};
 use crate::cti::asterisk::report::rows;
+use crate::cti::asterisk::route::ANSWERED_ELSEWHERE;
 use crate::cti::asterisk::view::Leg;
 
-impl Planner<'_> {
-    /// Connects the two other parties with each other, then ends the phone's own channels.
-    pub(super) fn transfer(&self, held: &ConnectionId, active: &ConnectionId) -> Plan {
-        let (first, second) = (self.leg(held)?, self.leg(active)?);
-        if !matches!(first.call.local, LocalState::Connected | LocalState::Hold) {
-            return Err(Failure::invalid_held_connection_state());
+/// Time for a phone that has stopped ringing to be free for the next call.
+const FREE_AFTER_MS: u64 = 150;
+
+/// One of the two calls that are joined.
+struct Side<'a> {
+    leg: Leg,
+    own: &'a Channel,
+    /// The other channels in its bridge. Empty if it rings, waits, or is in a room.
+    peers: Vec<&'a Channel>,
+}
+
+impl<'a> Planner<'a> {
+    fn side(&self, call: &ConnectionId, failure: fn() -> Failure) -> Planned<Side<'a>> {
+        let (leg, own) = self.leg(call)?;
+        let has_failed = leg.call.parties.values().any(|state| *state == LocalState::Fail);
+        if !matches!(leg.call.local, LocalState::Connected | LocalState::Hold) || has_failed {
+            return Err(failure().into());
         }
-        let (one, other) = (self.far(&first)?, self.far(&second)?);
-        let mut steps = settled(self.own(&second)?, other);
-        steps.extend([self.part(&first), self.part(&second)].concat());
-        let connect = Action::new("Redirect").with("Channel", &one.id).with("Context", CONTEXT).with("Exten", CONNECT);
-        steps.extend([
-            connecting(),
-            Step::Ask(set(&one.id, PEER, &other.id)),
-            Step::Ask(connect.with("Priority", "1")),
-            Step::Until(Goal::Together(one.id.clone(), other.id.clone())),
-        ]);
-        steps.extend(self.leave(&first)?);
-        steps.extend(self.leave(&second)?);
+        self.settled(own)?;
+        let (own_hold, is_call) = (hold_id(&own.id), self.channels.bridge_kind(own) == Some(BridgeKind::Call));
+        let peers = self.channels.bridged_with(own).filter(|peer| is_call && *peer.id != own_hold).collect();
+        Ok(Side { leg, own, peers })
+    }
+
+    /// Two calls that lead to each other cannot be joined: that would close a loop.
+    fn sides(&self, held: &ConnectionId, active: &ConnectionId) -> Planned<(Side<'a>, Side<'a>)> {
+        let first = self.side(held, Failure::invalid_held_connection_state)?;
+        let second = self.side(active, Failure::invalid_active_connection_state)?;
+        if held.call == active.call || self.channels.are_connected(first.own, second.own) {
+            return Err(Failure::request_incompatible_with_connection().into());
+        }
+        Ok((first, second))
+    }
+
+    pub(super) fn transfer(&self, held: &ConnectionId, active: &ConnectionId) -> Plan {
+        let (first, second) = self.sides(held, active)?;
+        let steps = match (&first.peers[..], &second.peers[..]) {
+            (_, []) => self.send_again(&first, &second, &held.device)?,
+            ([], _) => self.send_again(&second, &first, &held.device)?,
+            (one, other) => {
+                self.may_leave(first.own).and_then(|()| self.may_leave(second.own))?;
+                let join = if let ([one], [other]) = (one, other) {
+                    connect(one, other)
+                } else {
+                    self.join(second.own, first.own)?
+                };
+                [join, end([first.own, second.own], NORMAL_CLEARING)].concat()
+            }
+        };
         let parties: Vec<&str> =
-            first.call.parties.keys().chain(second.call.parties.keys()).map(String::as_str).collect();
+            [&first, &second].iter().flat_map(|side| side.leg.call.parties.keys()).map(String::as_str).collect();
         let transferred = ConnectionId::new(active.call.as_str(), parties.last().copied().unwrap_or_default());
         let connections = rows(&active.call, parties.into_iter());
         Ok((steps, Finish::Is(Outcome::TransferCall { transferred, connections })))
     }
 
-    /// Ends the phone's own channel after it has lost its party. Some end by themselves, others continue in
-    /// the dial plan.
-    fn leave(&self, leg: &Leg) -> Steps {
-        let own = self.own(leg)?;
-        Ok(vec![Step::Try(hang_up(own)), Step::Until(Goal::Ended(own.id.clone()))])
+    /// Transfers to a number that still rings, or that an application has answered. No action can put the caller into
+    /// the running `Dial` or `Queue`. So that call ends, and the caller is sent to the same number: ring time,
+    /// voicemail and fallbacks apply as for any call.
+    fn send_again(&self, caller: &Side<'a>, target: &Side<'a>, device: &str) -> Steps {
+        let number = target.own.route.as_ref().map(|route| &*route.number).filter(|number| !number.is_empty());
+        let (Some(number), false) = (number, caller.peers.is_empty()) else {
+            return Err(Failure::request_incompatible_with_connection().into());
+        };
+        let send = self.send_to(caller, self.context(device)?, number)?;
+        let mut steps = end([target.own], ANSWERED_ELSEWHERE);
+        let ringing = self.channels.ringing_for(target.own);
+        steps.extend(ringing.iter().map(|phone| Step::Until(Goal::Ended(phone.id.clone()))));
+        steps.extend((!ringing.is_empty()).then_some(Step::Pause(FREE_AFTER_MS)));
+        Ok([steps, send].concat())
     }
 
-    /// Fails unless the dial plan has this number. Otherwise the caller would be disconnected.
-    fn exists(&self, number: &str) -> Step {
-        let question = format!("DIALPLAN_EXISTS({},{number},1)", self.link.dial_context);
-        Step::Require(Action::new("Getvar").with("Variable", &question), Failure::invalid_destination())
-    }
-
-    fn to(&self, action: Action, number: &str) -> Step {
-        Step::Ask(action.with("Context", &self.link.dial_context).with("Exten", number).with("Priority", "1"))
+    fn send_to(&self, side: &Side<'a>, context: &str, number: &str) -> Steps {
+        let Some(peer) = side.peers.first() else { return Err(Failure::request_incompatible_with_connection().into()) };
+        if !self.leads_somewhere(context, number, Some(peer))? {
+            return Err(Failure::invalid_destination().into());
+        }
+        let transfer =
+            Action::new("BlindTransfer").with("Channel", &side.own.id).with("Context", context).with("Exten", number);
+        let sent = Step::Sent(side.own.call.to_string(), number.to_owned());
+        // With the channel that plays the music, Asterisk would transfer the call as a conference.
+        Ok([self.release(side.own), vec![Step::Send(vec![transfer]), sent], end([side.own], NORMAL_CLEARING)].concat())
     }
 
     pub(super) fn single_step_transfer(&self, active: &ConnectionId, to: &str) -> Plan {
-        let leg = self.leg(active)?;
-        let own = self.own(&leg)?;
-        if !matches!(leg.call.local, LocalState::Connected | LocalState::Hold) {
-            return Err(Failure::invalid_active_connection_state());
-        }
-        let far = self.far(&leg)?;
-        let mut steps = vec![self.exists(to)];
-        if far.is_parked {
-            steps.extend(self.part(&leg));
-            steps.push(self.to(Action::new("Redirect").with("Channel", &far.id), to));
-            // If the phone's channel ended earlier, it would end the other one, too.
-            steps.push(Step::Until(Goal::Moved(far.id.clone())));
-            steps.extend(self.leave(&leg)?);
-        } else {
-            steps.extend(settled(own, far));
-            steps.push(self.to(Action::new("BlindTransfer").with("Channel", &own.id), to));
-            steps.push(Step::Until(Goal::Ended(own.id.clone())));
-        }
+        let side = self.side(active, Failure::invalid_active_connection_state)?;
+        let steps = self.send_to(&side, self.context_of_call(side.own, "TRANSFER_CONTEXT")?, to)?;
         let transferred = ConnectionId::new(active.call.as_str(), to);
-        let parties = leg.call.parties.keys().map(String::as_str).chain([to]);
-        let connections = rows(&active.call, parties);
+        let connections = rows(&active.call, side.leg.call.parties.keys().map(String::as_str).chain([to]));
         Ok((steps, Finish::Is(Outcome::SingleStepTransferCall { transferred, connections })))
     }
 
-    /// Redirects the caller. To redirect the ringing phone would answer the call.
+    /// Redirects the channel that calls the phone. To redirect the ringing phone would answer the call.
     pub(super) fn deflect(&self, call: &ConnectionId, to: &str) -> Steps {
-        let leg = self.leg(call)?;
-        if leg.call.local != LocalState::Alerting {
-            return Err(Failure::invalid_connection_state());
+        let (leg, own) = self.leg(call)?;
+        let caller = self.channels.caller_of(own).filter(|_| own.dial_is(DialState::Pending));
+        let (LocalState::Alerting, Some(caller)) = (leg.call.local, caller) else {
+            return Err(Failure::invalid_connection_state().into());
+        };
+        let [application] = self.ask([read_on(&caller.id, "CHANNEL(appname)")])?;
+        let is_for_others = |called: &Channel| called.dial_is(DialState::Pending) && called.device() != own.device();
+        if application.eq_ignore_ascii_case("Queue") || self.channels.called_by(caller).any(is_for_others) {
+            self.allowed(SideEffect::Redirect)?;
         }
-        let caller = self.far(&leg)?;
-        let redirect = self.to(Action::new("Redirect").with("Channel", &caller.id), to);
-        let sent = Step::Sent(leg.own.clone(), to.to_owned());
-        Ok(vec![self.exists(to), redirect, sent, Step::Until(Goal::Ended(leg.own.clone()))])
+        let context = self.context_of_call(own, "FORWARD_CONTEXT")?;
+        if !self.leads_somewhere(context, to, Some(caller))? {
+            return Err(Failure::invalid_destination().into());
+        }
+        let redirect = Action::new("Redirect").with("Channel", &caller.id).with("Context", context).with("Exten", to);
+        let sent = Step::Sent(call.call.clone(), to.to_owned());
+        Ok(vec![Step::Send(vec![redirect.with("Priority", "1")]), sent, Step::Until(Goal::Ended(own.id.clone()))])
     }
 
-    /// Moves the held party into the bridge of the active call.
+    /// Connects the two bridges. The phone keeps the active call.
     pub(super) fn conference(&self, held: &ConnectionId, active: &ConnectionId) -> Plan {
-        let (first, second) = (self.leg(held)?, self.leg(active)?);
-        if !is_connected(&second) || second.far.is_empty() {
-            return Err(Failure::invalid_active_connection_state());
+        let (first, second) = self.sides(held, active)?;
+        if second.leg.call.local != LocalState::Connected || !second.leg.was_answered {
+            return Err(Failure::invalid_active_connection_state().into());
         }
-        let (added, own) = (self.far(&first)?, self.own(&second)?);
-        let redirect = Action::new("Redirect").with("Channel", &added.id).with("Context", CONTEXT).with("Exten", "add");
-        let far = second.far.first().and_then(|far| self.channels.get(far));
-        let mut steps = far.map_or_else(Vec::new, |far| settled(own, far));
-        steps.extend(self.part(&first));
-        steps.extend([
-            adding(),
-            Step::Ask(set(&added.id, PEER, &own.name)),
-            Step::Ask(redirect.with("Priority", "1")),
-            Step::Until(Goal::Together(added.id.clone(), own.id.clone())),
-        ]);
-        steps.extend(self.leave(&first)?);
-        let parties = first.call.parties.keys().chain(second.call.parties.keys()).map(String::as_str);
+        if first.peers.is_empty() || second.peers.is_empty() {
+            return Err(Failure::request_incompatible_with_connection().into());
+        }
+        self.may_leave(first.own)?;
+        let [ends, stays] = self.ask([first.own, second.own].map(|own| read_on(&own.id, "MIXMONITOR_FILENAME")))?;
+        if !ends.is_empty() && stays.is_empty() {
+            self.allowed(SideEffect::Transfer)?;
+        }
+        let steps = [self.join(second.own, first.own)?, end([first.own], NORMAL_CLEARING)].concat();
+        let parties = first.leg.call.parties.keys().chain(second.leg.call.parties.keys()).map(String::as_str);
         let connections = rows(&active.call, std::iter::once(&*active.device).chain(parties));
         Ok((steps, Finish::Is(Outcome::ConferenceCall { conference: active.clone(), connections })))
     }
+
+    /// A queue that has called the phone without a Local channel logs the end of that channel as the end of the call.
+    fn may_leave(&self, own: &Channel) -> Planned<()> {
+        if self.is_queue_member(own)? { self.allowed(SideEffect::Transfer) } else { Ok(()) }
+    }
+
+    /// Puts one half of a Local pair into the bridge of each channel.
+    fn join(&self, host: &Channel, added: &Channel) -> Steps {
+        self.loaded(Module::BridgeAdd)?;
+        let device = host.device().ok_or_else(Failure::invalid_connection_id)?;
+        let [caller_id] = self.ask([setting(device, "callerid")])?;
+        let id: ChannelId = join_id(&host.id, &added.id).into();
+        let (writes, originate) = joining_pair(&id, &host.name, &added.name);
+        Ok(vec![
+            Step::Send(writes),
+            Step::Send(vec![originate.with("CallerID", caller_id)]),
+            Step::Until(Goal::Begun(id.clone())),
+            Step::Until(Goal::Together(id.clone(), host.id.clone())),
+            Step::Until(Goal::Together(second_half(&id).into(), added.id.clone())),
+        ])
+    }
+}
+
+/// Moves two channels from their bridges into a new one. Both stay in their applications. After `Bridge` they would
+/// continue in the dial plan when the call ends, for example to voicemail.
+fn connect(one: &Channel, other: &Channel) -> Vec<Step> {
+    let ends_with_call = |channel: &Channel| set_on(&channel.id, "CHANNEL(after_bridge_goto)", "");
+    vec![
+        Step::Send(vec![bridge(one, other), ends_with_call(one), ends_with_call(other)]),
+        Step::Until(Goal::Together(one.id.clone(), other.id.clone())),
+    ]
 }

@@ -1,23 +1,22 @@
-//! Conversations recorded from an Asterisk 22 with four phones and an outside line, in `tests/samples/asterisk/`.
+//! Events recorded from an Asterisk 22 with four phones and an outside line, in `tests/samples/asterisk/`. The commands
+//! came from a node of the previous release. So this is also what a node reports during an upgrade.
 //!
 //! ```text
-//! <<< 276      bytes from Asterisk, 276 ms after the beginning (lines end with CR LF on the wire)
-//! >>> 276      what the driver wrote
-//! ask 4 …      a service, with its ticket
+//! <<< 276      events from Asterisk, 276 ms after the beginning (lines end with CR LF on the wire)
+//! ask 4 …      a monitor or a snapshot, with its ticket
 //! told …       an answer or an event, as its session got it
-//! ping 208     the link asks for the status; "again" is a new connection
+//! again 208    a new connection
 //! ```
 //!
-//! The test replays the services and Asterisk's lines. The driver must write exactly the recorded bytes and
-//! outputs. After an intended change, `LYNCPIN_RECORD=1` writes the new output into the files; review the
-//! difference.
+//! The driver must report exactly the recorded outputs. After an intended change, `LYNCPIN_RECORD=1` writes the new
+//! ones into the files; review the difference.
 
 use std::fmt::Write;
 use std::fs;
 use std::path::Path;
 
+use super::site::Site;
 use super::*;
-use crate::config::AstDb;
 
 const BEGAN: Moment = Moment(1_700_000_000_000);
 
@@ -41,83 +40,48 @@ fn shown(output: &Output) -> String {
     text
 }
 
-/// The same conversation with the driver's present output.
+/// The same events with the driver's present output.
 fn replayed(recorded: &str) -> String {
-    let link = Cti { address: "ami://lyncpin@pbx".parse().unwrap(), astdb: AstDb::freepbx(), ..Cti::default() };
-    let mut driver = AsteriskDriver::new(&link, &Secret::new("lab"));
-    driver.connected();
-    let (mut text, mut now) = (String::new(), BEGAN);
-    let request = |text: &mut String, outputs: Vec<Output>, now: Moment| {
-        for output in outputs {
-            match output {
-                Output::Write(bytes) | Output::WriteFor { bytes, .. } => {
-                    let bytes = String::from_utf8(bytes).unwrap().replace("\r\n", "\n");
-                    write!(text, ">>> {}\n{bytes}", now.ms_from(BEGAN)).unwrap();
-                }
-                other => writeln!(text, "{}", shown(&other)).unwrap(),
-            }
-        }
-    };
-    let outputs = driver.send_own(LinkRequest::Login, now).unwrap();
-    request(&mut text, outputs, now);
+    let mut site = Site::new(BEGAN);
+    let mut text = String::new();
     let mut lines = recorded.lines().peekable();
+    let tell = |text: &mut String, outputs: Vec<Output>| {
+        outputs.iter().for_each(|output| writeln!(text, "{}", shown(output)).unwrap());
+    };
     while let Some(line) = lines.next() {
         let (kind, rest) = line.split_once(' ').unwrap_or((line, ""));
-        let until = match kind {
-            "<<<" | "at" | "ping" | "again" => BEGAN.after_ms(rest.parse().unwrap()),
-            _ => now,
-        };
-        while let Some(at) = driver.deadline().filter(|at| *at <= until) {
-            now = at.max(now);
-            let outputs = driver.tick(now).unwrap();
-            request(&mut text, outputs, now);
+        if matches!(kind, "<<<" | "again") {
+            tell(&mut text, site.wait_until(BEGAN.after_ms(rest.parse().unwrap())));
         }
-        now = until;
+        if kind != "told" {
+            writeln!(text, "{line}").unwrap();
+        }
         let outputs = match kind {
             "<<<" => {
-                let mut bytes = String::new();
-                while let Some(line) = lines.next_if(|line| !is_head(line)) {
-                    bytes.push_str(line);
-                    bytes.push_str("\r\n");
-                }
-                write!(text, "{line}\n{}", bytes.replace("\r\n", "\n")).unwrap();
-                driver.received(bytes.as_bytes(), now).unwrap()
+                let events: String =
+                    std::iter::from_fn(|| lines.next_if(|line| !is_head(line))).flat_map(|line| [line, "\n"]).collect();
+                text.push_str(&events);
+                site.receive(&events)
             }
             "ask" => {
                 let (ticket, service) = rest.split_once(' ').unwrap();
-                writeln!(text, "{line}").unwrap();
-                let service: Service = serde_json::from_str(service).unwrap();
-                driver.send(Ticket(ticket.parse().unwrap()), &service, now).unwrap()
+                site.ask(ticket.parse().unwrap(), &serde_json::from_str(service).unwrap())
             }
-            "ping" | "again" => {
-                writeln!(text, "{line}").unwrap();
-                if kind == "again" {
-                    driver.connected();
-                }
-                driver.send_own(if kind == "again" { LinkRequest::Login } else { LinkRequest::AskStatus }, now).unwrap()
-            }
-            "at" | "#" => {
-                writeln!(text, "{line}").unwrap();
-                Vec::new()
-            }
+            "again" => site.log_in(),
             _ => Vec::new(),
         };
-        request(&mut text, outputs, now);
+        tell(&mut text, outputs);
     }
-    // Services and events end within seconds. The survey of the phones goes on.
-    while let Some(at) = driver.deadline().filter(|at| *at < now.after_ms(9_000)) {
-        let outputs = driver.tick(at).unwrap();
-        request(&mut text, outputs, at);
-    }
+    tell(&mut text, site.wait_until(site.now.after_ms(3_000)));
     text
 }
 
 fn is_head(line: &str) -> bool {
-    ["<<< ", ">>> ", "ask ", "told ", "at ", "ping ", "again ", "# "].iter().any(|head| line.starts_with(head))
+    ["<<< ", "ask ", "told ", "again ", "# "].iter().any(|head| line.starts_with(head))
 }
 
 #[test]
-fn recorded_conversations_are_understood_as_they_were() {
+fn recorded_events_give_the_recorded_reports() {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/samples/asterisk");
     let mut files: Vec<_> = fs::read_dir(folder).unwrap().map(|file| file.unwrap().path()).collect();
     files.sort();

@@ -1,0 +1,306 @@
+//! Applies Asterisk's events to the channels.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use super::{BridgeKind, Channels};
+use crate::cti::asterisk::block::Block;
+use crate::cti::asterisk::channel::{Channel, ChannelId, Dial, DialState, Presentation, Stage, given};
+use crate::cti::asterisk::number::{number, passed_to_line};
+use crate::cti::asterisk::own_channels::Purpose;
+use crate::cti::asterisk::route::{NO_CIRCUIT, Progress, Route, USER_BUSY, is_refusal};
+use crate::id::Moment;
+
+/// Effect of an event on the calls.
+#[derive(Debug, Default)]
+pub struct Change {
+    /// The channels that the event is about.
+    pub channels: Vec<ChannelId>,
+    /// Devices whose calls may have changed.
+    pub devices: BTreeSet<Arc<str>>,
+    /// More events of the same step follow at once. Only all of them together give a valid state.
+    pub is_partial: bool,
+    /// The channel that ended, and its cause (Q.850).
+    pub ended: Option<(Channel, u16)>,
+}
+
+impl Channels {
+    /// `None`: this kind of event changes no channel.
+    pub fn apply(&mut self, event: &str, block: &Block, now: Moment) -> Option<Change> {
+        let id = block.get("Uniqueid");
+        let apply: fn(&mut Self, &str, &Block, Moment) = match event {
+            "Newchannel" => |channels, _, block, _| channels.begin(block),
+            "Hangup" => return Some(self.end(id, block.get("Cause").parse().unwrap_or(0))),
+            "Newstate" | "NewCallerid" | "NewConnectedLine" => Self::describe,
+            "DialBegin" => Self::dial_began,
+            "DialState" => Self::dial_progressed,
+            "DialEnd" => Self::dial_ended,
+            "BridgeEnter" => Self::entered,
+            "BridgeLeave" => Self::left,
+            "Hold" | "Unhold" => |channels, id, block, _| channels.set_held(id, block.get("Event") == "Hold"),
+            "BlindTransfer" => Self::transferred,
+            "OriginateResponse" => |channels, id, block, _| channels.set_dialled(id, block.get("Exten")),
+            "SoftHangupRequest" => |channels, id, _, _| channels.is_ending(id),
+            "MusicOnHoldStart" => |channels, _, block, _| channels.note_if_parked(block),
+            _ => return None,
+        };
+        let ids = [id, block.get("DestUniqueid"), block.get("TransfereeUniqueid")];
+        let mut change = self.change(&ids, |channels| apply(channels, id, block, now));
+        change.is_partial = matches!(event, "BridgeLeave" | "SoftHangupRequest");
+        Some(change)
+    }
+
+    /// Makes a change to these channels, and finds the devices around them before and after it.
+    pub fn change(&mut self, ids: &[&str], apply: impl FnOnce(&mut Self)) -> Change {
+        let mut devices = BTreeSet::new();
+        ids.iter().for_each(|id| self.add_devices_around(id, &mut devices));
+        apply(self);
+        ids.iter().for_each(|id| self.add_devices_around(id, &mut devices));
+        let channels = ids.iter().filter(|id| !id.is_empty()).map(|id| ChannelId::from(*id)).collect();
+        Change { channels, devices, ..Change::default() }
+    }
+
+    pub(super) fn begin(&mut self, block: &Block) {
+        let mut channel = Channel::begun(block);
+        if channel.id.is_empty() || self.all.contains_key(&channel.id) {
+            return;
+        }
+        if let Some(Purpose::Replaces(replaced)) = Purpose::of(block.get("Uniqueid")) {
+            if let Some(replaced) = self.all.get(replaced) {
+                (channel.call, channel.dialled) = (replaced.call.clone(), replaced.dialled.clone());
+            }
+        } else if let Some(sibling) = self.sibling_of(&channel) {
+            (channel.call, channel.has_rung) = (sibling.call.clone(), channel.has_rung || sibling.has_rung);
+        }
+        self.insert(channel);
+    }
+
+    /// A channel on which the same call is being offered to another contact of the device.
+    fn sibling_of(&self, channel: &Channel) -> Option<&Channel> {
+        let is_offered = |one: &Channel| {
+            one.dialled.is_none()
+                && matches!(one.stage, Stage::Down | Stage::Ringing)
+                && !one.dial_is(DialState::Cancelled)
+                && one.linked == channel.linked
+        };
+        self.of_device(channel.device().filter(|_| is_offered(channel))?).find(|other| is_offered(other))
+    }
+
+    fn end(&mut self, id: &str, cause: u16) -> Change {
+        if let Some(list) = &mut self.list {
+            list.ended.insert(id.into());
+        }
+        let refused = self.get(id).filter(|channel| channel.stage < Stage::Up && is_refusal(cause));
+        let caller = refused.and_then(|refused| Some(self.caller_of(refused)?.id.clone()));
+        if let Some(route) = caller.and_then(|caller| self.route_mut(&caller)) {
+            route.refusal = Some(cause);
+        }
+        let mut ended = None;
+        let change = self.change(&[id], |channels| ended = channels.remove(id));
+        Change { is_partial: true, ended: ended.map(|channel| (channel, cause)), ..change }
+    }
+
+    /// Reads the fields that every event of a channel has.
+    fn describe(&mut self, id: &str, block: &Block, now: Moment) {
+        let Some(channel) = self.all.get_mut(id) else { return };
+        let number = given(block.get("CallerIDNum"));
+        if *channel.number != *number {
+            (channel.number, channel.alias) = (number.into(), None);
+        }
+        for (known, field) in [(&mut channel.connected, "ConnectedLineNum"), (&mut channel.linked, "Linkedid")] {
+            if **known != *given(block.get(field)) {
+                *known = given(block.get(field)).into();
+            }
+        }
+        let stage = Stage::of(block.get("ChannelState"));
+        if stage <= channel.stage {
+            return;
+        }
+        let was_calling = std::mem::replace(&mut channel.stage, stage) == Stage::Calling;
+        match (stage, &mut channel.route) {
+            (Stage::Up, Some(route)) if was_calling => {
+                route.reaches(Progress::Answered);
+                channel.moved_at = Some(now);
+            }
+            (Stage::Up, None) => channel.moved_at = Some(now),
+            (Stage::Busy, Some(route)) => route.fails(USER_BUSY),
+            (Stage::Ringing, _) => self.rings(id),
+            _ => {}
+        }
+    }
+
+    pub(super) fn rings(&mut self, id: &str) {
+        let Some(channel) = self.get(id) else { return };
+        let caller = self.caller_of(channel).map(|caller| caller.id.clone());
+        let siblings = channel.device().into_iter().flat_map(|device| self.of_device(device));
+        let siblings = siblings.filter(|other| other.call == channel.call).map(|other| other.id.clone());
+        for id in siblings.chain([channel.id.clone()]).collect::<Vec<_>>() {
+            self.all.entry(id).and_modify(|sibling| sibling.has_rung = true);
+        }
+        if let Some(route) = caller.and_then(|caller| self.route_mut(&caller)) {
+            route.reaches(Progress::Ringing);
+        }
+    }
+
+    fn dial_began(&mut self, id: &str, block: &Block, now: Moment) {
+        self.describe(id, block, now);
+        let (called_id, shown) = (block.get("DestUniqueid"), given(block.get("DestConnectedLineNum")));
+        let Some(called) = self.all.get_mut(called_id) else { return };
+        let line_number = passed_to_line(block.get("DialString")).filter(|_| called.is_party());
+        match &mut called.dial {
+            Some(dial) => (dial.state, dial.is_handed_on) = (DialState::Pending, true),
+            None => called.dial = Some(Dial::new(line_number, DialState::Pending)),
+        }
+        if !shown.is_empty() {
+            called.connected = shown.into();
+        }
+        called.moved_at = Some(now);
+        let (has_rung, is_own_number) = (called.has_rung, *called.number == *shown);
+        // The phone of a call from the client shows the number that it will call.
+        self.set_dialled(called_id, if is_own_number { "" } else { shown });
+        let Some(caller) = self.all.get_mut(id) else { return };
+        match &mut caller.route {
+            Some(route) if !route.is_over => route.dials(),
+            route => {
+                let numbers = [number(block.get("Exten")), line_number, number(block.get("DestCallerIDNum"))];
+                *route = Some(Route::transferred_to(numbers.into_iter().flatten().next().unwrap_or_default()));
+            }
+        }
+        self.set_caller(called_id, Some(id.into()));
+        if has_rung {
+            self.rings(called_id);
+        }
+    }
+
+    fn dial_progressed(&mut self, _: &str, block: &Block, _: Moment) {
+        if matches!(block.get("DialStatus"), "RINGING" | "PROGRESS") {
+            self.rings(block.get("DestUniqueid"));
+        }
+    }
+
+    fn dial_ended(&mut self, id: &str, block: &Block, now: Moment) {
+        let (called_id, status) = (block.get("DestUniqueid"), block.get("DialStatus"));
+        let is_known = self.all.contains_key(id);
+        let Some(called) = self.all.get_mut(called_id) else { return };
+        // A channel that picks up a call has no DialBegin.
+        let dial = called.dial.get_or_insert_with(|| Dial::new(None, DialState::Pending));
+        if status == "ANSWER" {
+            called.stage = called.stage.max(Stage::Up);
+            dial.state = if is_known { DialState::Answered } else { DialState::Over };
+            if is_known {
+                self.set_caller(called_id, Some(id.into()));
+                self.answered(id, called_id, block.get("ConnectedLineNum"));
+            }
+        } else if dial.state == DialState::Pending && dial.by.as_deref().unwrap_or_default() == id {
+            (dial.state, called.moved_at) = (DialState::Cancelled, Some(now));
+            let cause = [("BUSY", USER_BUSY), ("CONGESTION", NO_CIRCUIT)].into_iter().find(|(name, _)| *name == status);
+            if let (Some(route), Some((_, cause))) = (self.route_mut(id), cause) {
+                route.refusal = Some(cause);
+            }
+        }
+    }
+
+    /// Keeps the numbers that both phones show at the answer. `shown`: the one at the caller's phone.
+    fn answered(&mut self, caller_id: &str, called_id: &str, shown: &str) {
+        let (Some(caller), Some(called)) = (self.get(caller_id), self.get(called_id)) else { return };
+        let dialled_as = self.number_dialled(caller);
+        let is_phone = called.is_party() && !called.is_called_line() && called.dialled.is_none();
+        let alias = number(shown).filter(|shown| is_phone && **shown != *caller.number).map(Arc::from);
+        let is_withheld = called.dial.as_ref().is_some_and(|dial| dial.presentation == Presentation::Withheld);
+        let first = self.first_caller(called).filter(|first| is_phone && first.is_party());
+        let first = first.map(|first| (first.id.clone(), called.connected.clone()));
+        if let Some((first, connected)) = first.and_then(|(id, connected)| Some((self.all.get_mut(&id)?, connected))) {
+            first.alias = Some(connected).filter(|connected| !connected.is_empty());
+            if is_withheld {
+                first.presentation = Presentation::Withheld;
+            }
+        }
+        if let Some(Channel { dial: Some(dial), alias: known, .. }) = self.all.get_mut(called_id) {
+            (dial.dialled_as, *known) = (dialled_as, alias);
+        }
+        if let Some(route) = self.route_mut(caller_id) {
+            route.reaches(Progress::Answered);
+        }
+        self.close_dials(called_id, false);
+    }
+
+    fn entered(&mut self, id: &str, block: &Block, now: Moment) {
+        self.describe(id, block, now);
+        self.unpark(id, now);
+        self.set_bridge(id, Some((block.get("BridgeUniqueid"), BridgeKind::of(block))));
+        let Some(channel) = self.all.get_mut(id) else { return };
+        channel.moved_at = Some(now);
+        if let Some(route) = &mut channel.route {
+            route.reaches(Progress::Answered);
+        }
+        self.close_dials(id, false);
+    }
+
+    fn left(&mut self, id: &str, block: &Block, now: Moment) {
+        let is_in = |channel: &&mut Channel| channel.bridge.as_deref() == Some(block.get("BridgeUniqueid"));
+        let Some(channel) = self.all.get_mut(id).filter(is_in) else { return };
+        channel.linked = block.get("Linkedid").into();
+        if let Some(route) = channel.route.as_mut().filter(|route| !route.is_open()) {
+            route.is_over = true;
+        }
+        let moved = self.get(id).into_iter().flat_map(|channel| self.bridged_with(channel).chain([channel]));
+        for id in moved.map(|channel| channel.id.clone()).collect::<Vec<_>>() {
+            self.all.entry(id).and_modify(|channel| channel.moved_at = Some(now));
+        }
+        self.set_bridge(id, None);
+        self.close_dials(id, true);
+    }
+
+    /// An answered dial connects two channels until both are in bridges, or one has left its bridge.
+    fn close_dials(&mut self, id: &str, has_left: bool) {
+        let Some(channel) = self.get(id) else { return };
+        let is_over = |called: &&Channel| {
+            let are_bridged =
+                || called.bridge.is_some() && self.caller_of(called).is_some_and(|by| by.bridge.is_some());
+            called.dial_is(DialState::Answered) && (has_left || are_bridged())
+        };
+        let over: Vec<_> = self.called_by(channel).chain([channel]).filter(is_over).map(|one| one.id.clone()).collect();
+        for called in over {
+            self.set_caller(&called, None);
+            if let Some(dial) = self.all.get_mut(&called).and_then(|called| called.dial.as_mut()) {
+                dial.state = DialState::Over;
+            }
+        }
+    }
+
+    fn transferred(&mut self, _: &str, block: &Block, _: Moment) {
+        // With several transferred parties, a Local channel takes the call and they stay in their bridge.
+        let is_sent = block.get("Result") == "Success" && block.get("ReplaceUniqueid").is_empty();
+        if let Some(transferee) = self.all.get_mut(block.get("TransfereeUniqueid")).filter(|_| is_sent) {
+            transferee.route = Some(Route::transferred_to(number(block.get("Extension")).unwrap_or_default()));
+        }
+    }
+
+    pub fn set_held(&mut self, id: &str, is_held: bool) {
+        if let Some(channel) = self.all.get_mut(id) {
+            channel.is_held = is_held;
+        }
+    }
+
+    /// Stores the number of a call from the client. `Newchannel` lacks it.
+    fn set_dialled(&mut self, id: &str, text: &str) {
+        let is_open = |channel: &&mut Channel| {
+            matches!(channel.purpose(), Some(Purpose::Call(_))) && channel.dialled.as_deref() == Some("")
+        };
+        if let Some(Channel { dialled, route: Some(route), .. }) = self.all.get_mut(id).filter(is_open) {
+            route.number = text.into();
+            *dialled = Some(text.into());
+        }
+    }
+
+    /// The channel runs its `h` extension, which is no conversation.
+    fn is_ending(&mut self, id: &str) {
+        if let Some(channel) = self.all.get_mut(id) {
+            channel.route.take_if(|route| route.is_over);
+        }
+    }
+
+    pub fn route_mut(&mut self, id: &str) -> Option<&mut Route> {
+        self.all.get_mut(id)?.route.as_mut()
+    }
+}

@@ -1,0 +1,148 @@
+//! The channels that exist when the link comes up, from the actions `BridgeList` and `Status`.
+//!
+//! The list has no dials. They are found again from `Linkedid`, the running applications and their arguments.
+
+use std::collections::{BTreeSet, HashMap, HashSet};
+use std::sync::Arc;
+
+use super::{BridgeKind, Channels};
+use crate::cti::asterisk::block::Block;
+use crate::cti::asterisk::channel::{Channel, ChannelId, Dial, DialState, Presentation, Stage};
+use crate::cti::asterisk::number::passed_to_line;
+use crate::cti::asterisk::own_channels::Purpose;
+use crate::cti::asterisk::route::{Progress, Route, USER_BUSY, is_dialling};
+use crate::id::Moment;
+
+/// Variables in each row. Never add a function of the channel driver, such as CHANNEL(rtp,hold): `Status` locks the
+/// channel while it waits for the value. If the phone holds or resumes at that moment, the whole Asterisk stops
+/// permanently.
+pub const VARIABLES: &str =
+    "LYNCPIN_DIALLED,DIALEDPEERNUMBER,CHANNEL(onhold),CALLERID(num-pres),CONNECTEDLINE(num-pres)";
+
+#[derive(Debug, Default)]
+pub(super) struct FirstList {
+    /// Channels that ended meanwhile and may still be on the list.
+    pub ended: HashSet<ChannelId>,
+    bridges: HashMap<Box<str>, BridgeKind>,
+    /// Channels that another party has put on hold.
+    on_hold: Vec<ChannelId>,
+    /// Channels that run a dialling application, with its arguments, by `Linkedid`.
+    callers: HashMap<Box<str>, Vec<(ChannelId, Box<str>)>>,
+    /// Channels that another one has called.
+    called: Vec<ChannelId>,
+    /// The channels in the list.
+    rows: Vec<ChannelId>,
+}
+
+/// What is left to find out about the listed channels.
+#[derive(Debug, Default)]
+pub struct Listed {
+    pub channels: Vec<ChannelId>,
+    /// Channels whose phones may hold a call. The list does not show it.
+    pub possible_holders: BTreeSet<ChannelId>,
+}
+
+impl Channels {
+    pub fn begin_list(&mut self) {
+        self.list = Some(FirstList::default());
+    }
+
+    pub fn list_bridge(&mut self, block: &Block) {
+        if let Some(list) = &mut self.list {
+            list.bridges.insert(block.get("BridgeUniqueid").into(), BridgeKind::of(block));
+        }
+    }
+
+    pub fn list_channel(&mut self, block: &Block, now: Moment) {
+        let id = block.get("Uniqueid");
+        let Some(mut list) = self.list.take() else { return };
+        if !list.ended.contains(id) && !self.all.contains_key(id) {
+            self.begin(block);
+            let bridge = Some(block.get("BridgeID")).filter(|bridge| !bridge.is_empty());
+            self.set_bridge(id, bridge.map(|bridge| (bridge, list.bridges.get(bridge).copied().unwrap_or_default())));
+            self.note_if_parked(block);
+            if let Some(channel) = self.all.get_mut(id) {
+                list.read(channel, block, now);
+            }
+        }
+        self.list = Some(list);
+    }
+
+    pub fn end_list(&mut self) -> Listed {
+        let list = self.list.take().unwrap_or_default();
+        let callers: Vec<_> =
+            list.called.iter().filter_map(|id| Some((id, list.caller_of(self, self.get(id)?)?))).collect();
+        for (id, caller) in &callers {
+            self.set_caller(id, Some(caller.clone()));
+        }
+        for (id, caller) in callers {
+            let dialled_as = self.get(&caller).and_then(|caller| self.number_dialled(caller));
+            let is_bridged = self.get(&caller).is_some_and(|caller| caller.bridge.is_some());
+            let Some(Channel { dial: Some(dial), bridge, .. }) = self.all.get_mut(id) else { continue };
+            if dial.state == DialState::Pending {
+                self.rings(id);
+                continue;
+            }
+            dial.dialled_as = dialled_as;
+            if is_bridged && bridge.is_some() {
+                dial.state = DialState::Over;
+            }
+        }
+        for id in &list.called {
+            if self.get(id).is_some_and(|called| called.dial_is(DialState::Over)) {
+                self.set_caller(id, None);
+            }
+        }
+        let held = list.on_hold.iter().filter_map(|id| self.all.get(id));
+        let holders = held.flat_map(|held| self.bridged_with(held)).filter(|other| other.device().is_some());
+        Listed { possible_holders: holders.map(|holder| holder.id.clone()).collect(), channels: list.rows }
+    }
+}
+
+impl FirstList {
+    fn read(&mut self, channel: &mut Channel, block: &Block, now: Moment) {
+        let (application, data) = (block.get("Application"), block.get("Data"));
+        self.rows.push(channel.id.clone());
+        channel.presentation = Presentation::of(block.variable("CALLERID(num-pres)"));
+        if block.variable("CHANNEL(onhold)") == "1" {
+            self.on_hold.push(channel.id.clone());
+        }
+        if application.starts_with("App") && !matches!(channel.purpose(), Some(Purpose::Call(_))) {
+            let line_number = passed_to_line(block.variable("DIALEDPEERNUMBER")).filter(|_| channel.is_party());
+            let state = if channel.stage == Stage::Up { DialState::Answered } else { DialState::Pending };
+            let presentation = Presentation::of(block.variable("CONNECTEDLINE(num-pres)"));
+            channel.dial = Some(Dial { presentation, ..Dial::new(line_number, state) });
+            (channel.dialled, channel.route) = (None, None);
+            return self.called.push(channel.id.clone());
+        }
+        if is_dialling(application) {
+            self.callers.entry(block.get("Linkedid").into()).or_default().push((channel.id.clone(), data.into()));
+        }
+        let is_from_client = matches!(channel.purpose(), Some(Purpose::Call(_)));
+        let route = channel.route.get_or_insert_with(|| Route::to(""));
+        match channel.stage {
+            Stage::Up if is_from_client && channel.bridge.is_none() => {
+                let age_ms = block.get("Seconds").parse::<u64>().unwrap_or(0).saturating_mul(1_000);
+                route.began(Moment(now.0.saturating_sub(age_ms)));
+                route.runs(application, data, now);
+            }
+            Stage::Up => route.reaches(Progress::Answered),
+            Stage::Busy => route.fails(USER_BUSY),
+            _ => {}
+        }
+    }
+
+    /// Of the channels with its `Linkedid`, the one in its bridge, or the one whose arguments name it. A queue does
+    /// not name its members.
+    fn caller_of(&self, channels: &Channels, called: &Channel) -> Option<Arc<str>> {
+        let (resource, _) = called.name.rsplit_once('-')?;
+        let half = channels.other_half(called).map(|half| &half.id);
+        let is_possible = |(id, _): &&(ChannelId, Box<str>)| {
+            Some(id) != half && channels.get(id).is_some_and(|caller| caller.bridge == called.bridge)
+        };
+        let rank = |(id, data): &&(ChannelId, Box<str>)| {
+            (!data.contains(resource), !channels.get(id).is_some_and(Channel::is_party))
+        };
+        self.callers.get(&*called.linked)?.iter().filter(is_possible).min_by_key(rank).map(|(id, _)| id.clone())
+    }
+}

@@ -1,0 +1,52 @@
+//! Calls that a node of an earlier release holds, so that they can be resumed after an upgrade.
+//!
+//! That release takes both channels out of their bridge. The other party is parked in the extension `hold` of the
+//! run-time context, and the user's channel waits. Only their `Linkedid` connects them.
+
+use super::Channels;
+use crate::cti::asterisk::block::Block;
+use crate::cti::asterisk::channel::{Channel, Stage};
+use crate::cti::asterisk::dial_plan::CONTEXT;
+use crate::id::Moment;
+
+impl Channels {
+    pub(super) fn note_if_parked(&mut self, block: &Block) {
+        if block.get("Context") == CONTEXT
+            && block.get("Exten") == "hold"
+            && let Some(parked) = self.all.get(block.get("Uniqueid")).filter(|parked| parked.bridge.is_none())
+        {
+            self.parked.insert(parked.id.clone());
+        }
+    }
+
+    /// The channel enters a bridge. If it was parked, the one that waits for it is alone from now on.
+    pub(super) fn unpark(&mut self, id: &str, now: Moment) {
+        let waiting = self.get(id).and_then(|parked| self.held_with(parked)).map(|own| own.id.clone());
+        if self.parked.remove(id)
+            && let Some(own) = waiting.and_then(|own| self.all.get_mut(&own))
+        {
+            own.moved_at = Some(now);
+        }
+    }
+
+    /// The channel that is parked for this one.
+    pub fn parked_by(&self, own: &Channel) -> Option<&Channel> {
+        self.parked.iter().filter_map(|id| self.all.get(id)).find(|parked| waits_for(own, parked))
+    }
+
+    /// The other end of such a call.
+    pub(super) fn held_with(&self, channel: &Channel) -> Option<&Channel> {
+        if !self.parked.contains(&channel.id) {
+            return self.parked_by(channel);
+        }
+        self.all.values().filter(|own| waits_for(own, channel)).min_by_key(|own| &own.id)
+    }
+}
+
+fn waits_for(own: &Channel, parked: &Channel) -> bool {
+    own.id != parked.id
+        && own.is_party()
+        && own.stage == Stage::Up
+        && own.bridge.is_none()
+        && own.linked == parked.linked
+}

@@ -1,0 +1,142 @@
+//! Follows a call from a channel to the other parties.
+//!
+//! ```text
+//! trunk ═ Local;1 ─ Local;2 ═ phone       answered: ═ is a bridge, ─ a Local pair
+//! trunk → Local;1 ─ Local;2 → phone       ringing:  → is a dial
+//! ```
+//!
+//! `Linkedid` is no guide: it does not cross a Local pair after a transfer, and all legs of a ring group share it.
+
+use std::collections::{BTreeSet, HashSet};
+use std::sync::Arc;
+
+use super::{BridgeKind, Channels};
+use crate::cti::asterisk::channel::{Channel, DialState};
+use crate::cti::asterisk::own_channels::Purpose;
+
+/// Most Local pairs between a caller and a called channel. Asterisk stops after 20 forwards.
+const HOPS_MAX: usize = 32;
+
+/// Where a call leads.
+#[derive(Clone, Copy, Debug)]
+pub enum End<'a> {
+    /// A phone or an outside line.
+    Party(&'a Channel),
+    /// This channel is alone in the dial plan: it dials, waits, or talks to an application.
+    DialPlan(&'a Channel),
+}
+
+#[derive(Debug, Default)]
+pub struct Reach<'a> {
+    pub ends: Vec<End<'a>>,
+    /// The call passes through a conference room.
+    pub has_room: bool,
+}
+
+impl<'a> Reach<'a> {
+    pub fn parties(&self) -> impl Iterator<Item = &'a Channel> {
+        self.ends.iter().filter_map(|end| if let End::Party(party) = end { Some(*party) } else { None })
+    }
+}
+
+impl Channels {
+    /// The ends of this channel's call. A ringing channel reaches its caller, but a caller does not reach ringing
+    /// channels.
+    pub fn reach<'a>(&'a self, own: &'a Channel) -> Reach<'a> {
+        let mut reach = Reach::default();
+        let mut visited = HashSet::from([&*own.id]);
+        let mut open = vec![own];
+        while let Some(channel) = open.pop() {
+            reach.has_room |= self.bridge_kind(channel) == Some(BridgeKind::Room);
+            let mut neighbours = self.connected_with(channel).peekable();
+            if neighbours.peek().is_none() {
+                reach.ends.push(End::DialPlan(channel));
+            }
+            for neighbour in neighbours {
+                if !visited.insert(&*neighbour.id) {
+                    continue;
+                }
+                if neighbour.is_party() {
+                    reach.ends.push(End::Party(neighbour));
+                }
+                open.extend(self.other_half(neighbour).filter(|half| visited.insert(&*half.id)));
+            }
+        }
+        reach
+    }
+
+    fn connected_with<'a>(&'a self, channel: &'a Channel) -> impl Iterator<Item = &'a Channel> {
+        let bridged = self.bridged_with(channel).filter(|other| !matches!(other.purpose(), Some(Purpose::Holds(_))));
+        let answered = self.called_by(channel).filter(|called| called.dial_is(DialState::Answered));
+        bridged.chain(answered).chain(self.caller_of(channel)).chain(self.held_with(channel))
+    }
+
+    /// The phones and lines that this channel is calling, also through Local pairs.
+    pub fn ringing_for<'a>(&'a self, caller: &'a Channel) -> Vec<&'a Channel> {
+        let (mut ringing, mut open) = (Vec::new(), vec![(caller, 0)]);
+        while let Some((caller, hops)) = open.pop() {
+            for called in self.called_by(caller).filter(|called| called.dial_is(DialState::Pending)) {
+                match self.other_half(called) {
+                    Some(half) if hops < HOPS_MAX => open.push((half, hops + 1)),
+                    _ => ringing.extend(Some(called).filter(|called| called.is_party())),
+                }
+            }
+        }
+        ringing
+    }
+
+    /// The channel whose dial has led to this one. `None`: the call has been transferred since.
+    pub fn first_caller<'a>(&'a self, mut called: &'a Channel) -> Option<&'a Channel> {
+        for _ in 0..HOPS_MAX {
+            if called.dial.as_ref().is_some_and(|dial| dial.is_handed_on) {
+                return None;
+            }
+            let Some(caller) = self.caller_of(called) else { return Some(called) };
+            let Some(half) = self.other_half(caller) else { return Some(caller) };
+            called = Some(half).filter(|half| half.bridge.is_none())?;
+        }
+        None
+    }
+
+    /// The number for which this channel is in the dial plan. Behind a Local pair, that is the number which the
+    /// person has dialled, and not the one to which the dial plan has passed the call.
+    pub fn number_dialled(&self, channel: &Channel) -> Option<Arc<str>> {
+        let mut channel = self.get(&channel.id)?;
+        for _ in 0..HOPS_MAX {
+            let is_transfer = channel.route.as_ref().is_some_and(|route| route.is_transfer);
+            let Some(half) = self.other_half(channel).filter(|_| !is_transfer) else { break };
+            if let Some(number) = half.dial.as_ref().and_then(|dial| dial.dialled_as.clone()) {
+                return Some(number);
+            }
+            let Some(caller) = self.caller_of(half) else { break };
+            channel = caller;
+        }
+        Some(channel.route.as_ref()?.number.clone()).filter(|number| !number.is_empty())
+    }
+
+    /// Whether both are in one call, which may still ring at one of them.
+    pub fn are_connected(&self, one: &Channel, other: &Channel) -> bool {
+        let reaches = |from: &Channel, to: &Channel| self.reach(from).parties().any(|party| party.id == to.id);
+        reaches(one, other) || reaches(other, one)
+    }
+
+    /// Adds the devices whose calls may look different when this channel changes.
+    pub fn add_devices_around(&self, id: &str, devices: &mut BTreeSet<Arc<str>>) {
+        let Some(channel) = self.get(id) else { return };
+        let channel = match channel.purpose() {
+            Some(Purpose::Holds(held)) => self.get(held).unwrap_or(channel),
+            _ => channel,
+        };
+        devices.extend(channel.device().cloned());
+        let mut visited = HashSet::from([&*channel.id]);
+        let mut open = vec![channel];
+        while let Some(channel) = open.pop() {
+            for next in self.connected_with(channel).chain(self.called_by(channel)).chain(self.other_half(channel)) {
+                if visited.insert(&*next.id) {
+                    devices.extend(next.device().cloned());
+                    open.extend(Some(next).filter(|next| !next.is_party()));
+                }
+            }
+        }
+    }
+}

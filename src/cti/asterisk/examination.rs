@@ -1,0 +1,134 @@
+//! Finds what is wrong with a site's settings before a user does, for `lyncpin check-phones` and the admin page.
+//!
+//! Asterisk does not report which events a manager user gets. So a call between Local channels shows which arrive.
+
+use std::collections::BTreeSet;
+
+use tokio::sync::mpsc;
+
+use super::Output;
+use super::block::Block;
+use super::dial_plan::{local_channel, local_pair};
+use super::modules::Module;
+use super::own_channels::check_id;
+use super::plan::{Planned, Planner};
+use super::watch::UNANSWERED;
+use crate::config::SideEffect;
+use crate::csta::{MonitorObject, Service};
+use crate::id::Moment;
+
+/// The events that the test call causes and that the driver needs.
+const EVENTS: [&str; 8] =
+    ["Newchannel", "Newstate", "DialBegin", "DialState", "DialEnd", "BridgeEnter", "BridgeLeave", "Hangup"];
+/// Time-out of the test call, which takes 200 ms.
+const CALL_TIMEOUT_MS: u64 = 3_000;
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Finding {
+    /// The test call is over, and these of its events have not arrived. This is the last finding about the link.
+    MissingEvents(Vec<&'static str>),
+    /// A setting that should be changed, or its effect.
+    Advice(String),
+    /// Clients cannot answer at the phone with this user agent.
+    CannotAnswer(String),
+}
+
+#[derive(Debug)]
+pub struct Examination {
+    findings: mpsc::Sender<Finding>,
+    /// The id of the test call, its time-out, and the events that have not arrived yet.
+    call: Option<(String, Moment, BTreeSet<&'static str>)>,
+}
+
+impl Examination {
+    pub fn new(findings: mpsc::Sender<Finding>) -> Self {
+        Self { findings, call: None }
+    }
+
+    fn report(&self, finding: Finding) {
+        // Err: the check is over, or has more findings than anyone reads.
+        let _ = self.findings.try_send(finding);
+    }
+
+    /// The link has logged in.
+    pub fn begin(&mut self, missing: &BTreeSet<Module>, side_effects: &[SideEffect], now: Moment) -> Output {
+        missing.iter().for_each(|module| self.report(Finding::Advice(module.advice().to_owned())));
+        for side_effect in side_effects {
+            self.report(Finding::Advice(format!(
+                "side_effects has \"{}\": {}",
+                side_effect.keyword(),
+                effect(*side_effect)
+            )));
+        }
+        let id = check_id(now.0);
+        let steps = [("Ringing", ""), ("Answer", ""), ("Wait", "0.1")];
+        let (writes, originate) = local_pair(&id, ("Dial", &local_channel("check")), "check", &steps);
+        self.call = Some((id, now.after_ms(CALL_TIMEOUT_MS), EVENTS.into()));
+        Output::Write(writes.into_iter().chain([originate]).flat_map(|action| action.written(UNANSWERED)).collect())
+    }
+
+    pub fn received(&mut self, event: &str, block: &Block, now: Moment) {
+        if let Some((id, until, missing)) = &mut self.call
+            && [block.get("Linkedid"), block.get("DestLinkedid")].contains(&id.as_str())
+            && missing.remove(event)
+            && missing.is_empty()
+        {
+            *until = now;
+            self.tick(now);
+        }
+    }
+
+    pub fn deadline(&self) -> Option<Moment> {
+        self.call.as_ref().map(|(_, until, _)| *until)
+    }
+
+    pub fn tick(&mut self, now: Moment) {
+        if let Some((.., missing)) = self.call.take_if(|(_, until, _)| *until <= now) {
+            self.report(Finding::MissingEvents(missing.into_iter().collect()));
+        }
+    }
+
+    /// Examines the phone of a monitor that is about to start.
+    pub fn of_service(&self, planner: &Planner<'_>, service: &Service) -> Planned<()> {
+        let Service::MonitorStart { object: MonitorObject::Device(device), .. } = service else { return Ok(()) };
+        let (own, contacts) = (planner.own_context(device)?, planner.contacts(device)?);
+        let advise = |text: String| self.report(Finding::Advice(format!("phone {device}: {text}")));
+        if let Some(context) = planner.link.context_for_all().filter(|context| *context != own) {
+            advise(format!(
+                "dial_context widens its rights if {context} allows more than its own context {own}. Its user can then \
+                 dial, transfer and forward to numbers that the phone may not call. Remove dial_context"
+            ));
+        }
+        if !planner.is_first_certain(&contacts) {
+            advise("several phones are registered, and none is the desk phone beyond doubt. So none picks up by itself. Name it in desk_phones".to_owned());
+        }
+        if let Some(plain) = contacts.first().filter(|contact| !planner.contact_obeys(device, contact.user_agent)) {
+            advise(
+                "it is not known to have remote control. While the client holds a call, the phone shows it as active"
+                    .to_owned(),
+            );
+            if !planner.link.side_effects.contains(&SideEffect::Answer) {
+                self.report(Finding::CannotAnswer(plain.user_agent.to_owned()));
+            }
+        }
+        Ok(())
+    }
+}
+
+/// What a function changes at the site.
+pub fn effect(side_effect: SideEffect) -> &'static str {
+    match side_effect {
+        SideEffect::Answer => {
+            "an answer on a phone without remote control adds call records with NO ANSWER, as a call pickup does"
+        }
+        SideEffect::Resume => {
+            "resuming a call that such a phone holds itself splits the call record, and ends a recording or a queue \
+             log's entry that belongs to the phone's channel"
+        }
+        SideEffect::Redirect => "a redirect takes the caller from the whole group, and a queue logs it as ABANDON",
+        SideEffect::Transfer => {
+            "a queue without Local channels logs a transfer after consultation or a conference as a completed call, and \
+             a conference ends a recording on the phone's held channel"
+        }
+    }
+}

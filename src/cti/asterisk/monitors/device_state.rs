@@ -1,0 +1,94 @@
+//! The state of a monitored device besides its calls: registration, do-not-disturb, forwarding, messages.
+
+use std::sync::Arc;
+
+use super::{Monitor, Monitors};
+use crate::config::AstDb;
+use crate::csta::{DeviceRef, EventBody, FORWARDING_TYPES};
+use crate::cti::Output;
+use crate::cti::asterisk::actions::read_database;
+use crate::cti::asterisk::watch::ask;
+
+/// Prefix of the ActionIDs that read a device's forwarding after its lamp has changed.
+pub const FORWARDING: &str = "forwarding";
+
+/// What a monitor needs to know of its PJSIP endpoint.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct Endpoint {
+    /// The extension of its user, under which the dial plan keeps forwarding and do-not-disturb.
+    pub extension: Option<String>,
+    /// Each with its voicemail context.
+    pub mailboxes: Vec<String>,
+    pub is_unavailable: bool,
+}
+
+impl Endpoint {
+    /// Whether a device state means that no phone is registered.
+    pub fn is_unavailable(state: &str) -> bool {
+        state.eq_ignore_ascii_case("unavailable") || state.eq_ignore_ascii_case("invalid")
+    }
+}
+
+impl Monitors {
+    /// Handles `DeviceStateChange`. `Custom:DND5101` and `Custom:CF5101` are lamps of the user 5101, `Custom:DEVDND7`
+    /// is a lamp of the device 7, and `PJSIP/7` is its phone.
+    pub fn device_changed(&mut self, astdb: &AstDb, name: &str, state: &str, outputs: &mut Vec<Output>) {
+        if let Some(extension) = name.strip_prefix("Custom:DND") {
+            let on = !matches!(state, "NOT_INUSE" | "UNKNOWN" | "INVALID" | "UNAVAILABLE");
+            for (device, monitor) in self.of_user(extension) {
+                monitor.report(&EventBody::DoNotDisturb { device: DeviceRef::device(&**device), on }, outputs);
+            }
+        } else if let Some(extension) = name.strip_prefix("Custom:CF").filter(|_| !astdb.always.is_empty()) {
+            let read = |(device, _): (&Arc<str>, _)| ask(read_database(&astdb.always, extension), FORWARDING, device);
+            outputs.extend(self.of_user(extension).map(read));
+        } else if let Some(device) = name.strip_prefix("PJSIP/")
+            && let Some(monitor) = self.all.get_mut(device)
+            && monitor.endpoint.is_unavailable != Endpoint::is_unavailable(state)
+        {
+            monitor.endpoint.is_unavailable ^= true;
+            monitor.report(&service_event(device, monitor.endpoint.is_unavailable), outputs);
+        }
+    }
+
+    fn of_user(&self, extension: &str) -> impl Iterator<Item = (&Arc<str>, &Monitor)> {
+        self.all.iter().filter(move |(_, monitor)| monitor.endpoint.extension.as_deref() == Some(extension))
+    }
+
+    /// In FreePBX's device-and-user mode, a device changes its user.
+    pub fn set_extension(&mut self, device: &str, extension: String) {
+        if let Some(monitor) = self.all.get_mut(device) {
+            monitor.endpoint.extension = Some(extension);
+        }
+    }
+
+    /// Reports a forwarding, which is off if `to` is empty. The service and the lamp that it changes give one event.
+    pub fn forwards(&mut self, device: &str, forwarding_type: &str, to: &str, outputs: &mut Vec<Output>) {
+        let Some(monitor) = self.all.get_mut(device) else { return };
+        if forwarding_type == FORWARDING_TYPES[0] && monitor.forwarding.replace(to.to_owned()).as_deref() == Some(to) {
+            return;
+        }
+        let (device, forwarding_type) = (DeviceRef::device(device), forwarding_type.to_owned());
+        let to = Some(to.to_owned()).filter(|to| !to.is_empty());
+        monitor.report(&EventBody::Forwarding { device, forwarding_type, on: to.is_some(), to }, outputs);
+    }
+
+    /// Handles `MessageWaiting`.
+    pub fn messages(&self, mailbox: &str, new: &str, outputs: &mut Vec<Output>) {
+        let on = !matches!(new, "" | "0");
+        for (device, monitor) in &self.all {
+            if monitor.endpoint.mailboxes.iter().any(|own| own == mailbox) {
+                monitor.report(&EventBody::MessageWaiting { device: DeviceRef::device(&**device), on }, outputs);
+            }
+        }
+    }
+
+    /// The event for a new monitor of a phone that is not registered.
+    pub fn first_event(&self, device: &str) -> Option<EventBody> {
+        self.all.get(device).filter(|monitor| monitor.endpoint.is_unavailable).map(|_| service_event(device, true))
+    }
+}
+
+fn service_event(device: &str, is_unavailable: bool) -> EventBody {
+    let (device, cause) = (DeviceRef::device(device), None);
+    if is_unavailable { EventBody::OutOfService { device, cause } } else { EventBody::BackInService { device, cause } }
+}

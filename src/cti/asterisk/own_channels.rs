@@ -1,0 +1,80 @@
+//! The channels that the gateway opens. Their ids state their purpose, so every node recognises them.
+
+const CALL: &str = "lyncpin-";
+const REPLACEMENT: &str = "lyncpin-for-";
+const HOLD: &str = "lyncpin-hold-";
+const JOIN: &str = "lyncpin-join-";
+const BRIEF: &str = "lyncpin-brief-";
+/// Follows another channel's id. Asterisk refuses an id that is the beginning of one in use.
+const END: char = '~';
+/// Asterisk appends this to the id of a Local channel for its second half.
+const SECOND_HALF: &str = ";2";
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Purpose<'a> {
+    /// A call from the client, with the text of its correlator. Asterisk calls the phone first.
+    Call(&'a str),
+    /// A second call to a phone, which takes the place of the channel with this id.
+    Replaces(&'a str),
+    /// Exists while Asterisk holds the call of the channel with this id, and plays the music.
+    Holds(&'a str),
+    /// Connects the bridges of two calls.
+    Joins,
+    /// The other half of such a Local channel, or one that ends in a moment.
+    Other,
+}
+
+impl<'a> Purpose<'a> {
+    /// `None`: the gateway has not opened this channel.
+    pub fn of(id: &'a str) -> Option<Self> {
+        let intent = id.strip_prefix(CALL)?;
+        Some(if id.ends_with(SECOND_HALF) || id.starts_with(BRIEF) {
+            Self::Other
+        } else if let Some(replaced) = id.strip_prefix(REPLACEMENT) {
+            Self::Replaces(replaced.strip_suffix(END).unwrap_or(replaced))
+        } else if let Some(held) = id.strip_prefix(HOLD) {
+            Self::Holds(held.strip_suffix(END).unwrap_or(held))
+        } else if id.starts_with(JOIN) {
+            Self::Joins
+        } else {
+            Self::Call(intent)
+        })
+    }
+}
+
+pub fn call_id(intent: &str) -> String {
+    format!("{CALL}{intent}")
+}
+
+pub fn replacement_id(replaced: &str) -> String {
+    format!("{REPLACEMENT}{replaced}{END}")
+}
+
+pub fn hold_id(held: &str) -> String {
+    format!("{HOLD}{held}{END}")
+}
+
+pub fn join_id(host: &str, added: &str) -> String {
+    format!("{JOIN}{host}{END}{added}{END}")
+}
+
+pub fn is_join_of(host: &str, id: &str) -> bool {
+    id.starts_with(&format!("{JOIN}{host}{END}"))
+}
+
+pub fn check_id(mark: u64) -> String {
+    format!("{BRIEF}{mark}{END}")
+}
+
+pub fn hang_up_id(ended: &str) -> String {
+    format!("{BRIEF}{ended}{END}")
+}
+
+pub fn second_half(id: &str) -> String {
+    format!("{id}{SECOND_HALF}")
+}
+
+/// The id of the first channel in a chain of replacements.
+pub fn original(id: &str) -> &str {
+    id.trim_start_matches(REPLACEMENT).trim_end_matches(END)
+}

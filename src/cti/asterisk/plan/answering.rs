@@ -1,0 +1,65 @@
+//! Answering. A phone with remote control gets a NOTIFY inside the call. Any other phone is called a second time, and
+//! picks up its own ringing call as with a pickup key. So `Dial` and `Queue` get their answer, or a colleague was first.
+
+use super::{Goal, Planner, Step, Steps, fallback};
+use crate::config::SideEffect;
+use crate::csta::{ConnectionId, DeviceRef, Failure, LocalState};
+use crate::cti::asterisk::actions::{NORMAL_CLEARING, hang_up};
+use crate::cti::asterisk::block::Action;
+use crate::cti::asterisk::channel::{Channel, ChannelId, DialState, Stage};
+use crate::cti::asterisk::job::STEP_TIMEOUT_MS;
+use crate::cti::asterisk::modules::Module;
+use crate::cti::asterisk::own_channels::replacement_id;
+use crate::cti::asterisk::view::{Leg, view};
+
+/// `event`: `talk` answers a ringing call and resumes a held one, `hold` holds it.
+pub(super) fn notify(channel: &Channel, event: &str) -> Action {
+    Action::new("PJSIPNotify").with("Channel", &channel.id).with("Variable", &format!("Event={event}"))
+}
+
+impl Planner<'_> {
+    pub(super) fn answer(&self, call: &ConnectionId) -> Steps {
+        let (leg, _) = self.leg(call)?;
+        let rings = |channel: &&Channel| channel.stage < Stage::Up && channel.dial_is(DialState::Pending);
+        let ringing = self.preferred(self.channels_of(call).filter(rings).collect())?;
+        let (own, by_asterisk) = match (leg.call.local, ringing) {
+            (LocalState::Alerting, Some(own)) => (own, fallback(self.pick_up(&leg, own, &call.device))?),
+            (LocalState::Initiated, Some(own)) => (own, Err(Failure::request_incompatible_with_device().into())),
+            _ => return Err(Failure::no_call_to_answer().into()),
+        };
+        let answer = match self.obeys(own)? {
+            true => vec![Step::Command(notify(own, "talk"), Goal::Up(own.id.clone()), by_asterisk)],
+            false => by_asterisk?,
+        };
+        let mut steps = Vec::new();
+        for (id, other) in view(self.channels, &call.device, self.now).legs {
+            if other.call.local == LocalState::Connected {
+                steps.extend(self.hold(&ConnectionId::new(id, call.device.as_str()))?);
+            }
+        }
+        Ok([steps, answer].concat())
+    }
+
+    fn pick_up(&self, leg: &Leg, own: &Channel, device: &str) -> Steps {
+        self.allowed(SideEffect::Answer)?;
+        self.loaded(Module::Pickup)?;
+        let originate = self.call_phone(device, Some(own), true)?;
+        Ok(second_call(originate.with("Application", "PickupChan").with("Data", &own.name), own, &leg.call.calling))
+    }
+}
+
+/// Completes a call to the phone of `own` that takes the place of that channel. `shown`: the other party.
+pub(super) fn second_call(originate: Action, own: &Channel, shown: &DeviceRef) -> Vec<Step> {
+    let id: ChannelId = replacement_id(&own.id).into();
+    let mut originate = originate.with("Timeout", &STEP_TIMEOUT_MS.to_string()).with("ChannelId", &id);
+    if let Some(number) = shown.as_device() {
+        originate = originate.with("Variable", &format!("CONNECTEDLINE(num,i)={number}"));
+    }
+    vec![
+        Step::Send(vec![originate]),
+        Step::OnFailure(vec![hang_up(&id, NORMAL_CLEARING)]),
+        Step::Until(Goal::Begun(id.clone())),
+        Step::Until(Goal::Replaced(id)),
+        Step::OnFailure(Vec::new()),
+    ]
+}

@@ -1,0 +1,128 @@
+//! The phones that are registered at one endpoint: which of them to use, and whether it obeys remote control.
+
+use super::{Planned, Planner, is_plain, setting};
+use crate::config::TalkEvents;
+use crate::csta::Failure;
+use crate::cti::asterisk::actions::{read, read_on};
+use crate::cti::asterisk::block::Action;
+use crate::cti::asterisk::channel::{Channel, Stage};
+use crate::cti::asterisk::modules::Module;
+use crate::cti::asterisk::phones::{ALLOW_EVENTS, USER_AGENT, allows_talk, is_desk_phone};
+
+/// Contacts of one endpoint that are considered. FreePBX allows 100, and sites use a handful.
+const CONTACTS_MAX: usize = 16;
+/// Headers that make phones of several makers answer by themselves.
+const PICK_UP: [&str; 2] = [
+    "PJSIP_HEADER(add,Alert-Info)=<http://lyncpin>;info=alert-autoanswer;delay=0",
+    "PJSIP_HEADER(add,Call-Info)=<sip:lyncpin>;answer-after=0",
+];
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Contact<'a> {
+    /// Lower is preferred.
+    rank: usize,
+    pub user_agent: &'a str,
+    uri: &'a str,
+}
+
+impl<'a> Planner<'a> {
+    /// The reachable contacts, the preferred one first.
+    pub fn contacts(&self, device: &str) -> Planned<Vec<Contact<'a>>> {
+        let list = |text: &'a str| text.split(',').map(str::trim).filter(|name| !name.is_empty());
+        let [aors] = self.ask([setting(device, "aors")])?;
+        let ids = self.ask_all(list(aors).map(|aor| read(&format!("PJSIP_AOR({aor},contact)"))).collect())?;
+        let fields =
+            |id: &str| ["uri", "user_agent", "status"].map(|field| read(&format!("PJSIP_CONTACT({id},{field})")));
+        let answers = self.ask_all(ids.into_iter().flat_map(list).take(CONTACTS_MAX).flat_map(fields).collect())?;
+        let reachable =
+            answers.as_chunks().0.iter().filter(|[uri, _, status]| !uri.is_empty() && *status != "Unreachable");
+        let mut contacts: Vec<_> = reachable
+            .map(|&[uri, user_agent, _]| Contact { rank: self.rank(user_agent, uri), user_agent, uri })
+            .collect();
+        contacts.sort();
+        Ok(contacts)
+    }
+
+    fn rank(&self, user_agent: &str, uri: &str) -> usize {
+        let (text, wanted) = (format!("{user_agent} {uri}").to_lowercase(), &self.link.desk_phones);
+        let named = wanted.iter().position(|part| text.contains(&part.to_lowercase()));
+        named.unwrap_or(wanted.len() + usize::from(!is_desk_phone(user_agent)))
+    }
+
+    /// The contact at the other end of a channel. `None`: the addresses do not show it.
+    fn contact_of(&self, channel: &Channel) -> Planned<Option<Contact<'a>>> {
+        let device = channel.device().ok_or_else(Failure::invalid_connection_id)?;
+        let [target, _] = self.ask([read_on(&channel.id, "CHANNEL(pjsip,target_uri)"), setting(device, "aors")])?;
+        let contacts = self.contacts(device)?;
+        let address = |uri: &'a str| uri.split([';', '>']).next().unwrap_or_default().trim_start_matches('<');
+        let host = |uri: &'a str| address(uri).rsplit(['@']).next().unwrap_or_default();
+        let only = |is_it: &dyn Fn(&Contact<'a>) -> bool| {
+            let mut found = contacts.iter().copied().filter(|contact| is_it(contact));
+            found.next().filter(|_| found.next().is_none())
+        };
+        Ok(only(&|contact| address(contact.uri) == address(target))
+            .or_else(|| only(&|contact| host(contact.uri) == host(target)))
+            .or_else(|| only(&|_| channel.stage < Stage::Up || channel.dial.is_some())))
+    }
+
+    /// Of the channels on which one call rings at a device, the one at the preferred phone.
+    pub(super) fn preferred(&self, ringing: Vec<&'a Channel>) -> Planned<Option<&'a Channel>> {
+        let contacts: Vec<_> = ringing.iter().map(|channel| self.contact_of(channel)).collect::<Planned<_>>()?;
+        let ranked = contacts.into_iter().zip(ringing).min_by_key(|(contact, _)| (contact.is_none(), *contact));
+        Ok(ranked.map(|(_, channel)| channel))
+    }
+
+    /// Whether the phone of this channel answers, holds and resumes on a NOTIFY inside the call. A phone without
+    /// support may end the call instead, so an unknown phone does not count.
+    pub(super) fn obeys(&self, own: &Channel) -> Planned<bool> {
+        if self.link.talk_events != TalkEvents::Auto || self.missing.contains(&Module::Notify) {
+            return Ok(self.contact_obeys("", ""));
+        }
+        let device = own.device().ok_or_else(Failure::invalid_connection_id)?;
+        let [events, user_agent] = self.ask([read_on(&own.id, ALLOW_EVENTS), read_on(&own.id, USER_AGENT)])?;
+        if !events.is_empty() {
+            return Ok(allows_talk(events));
+        }
+        if !user_agent.is_empty() {
+            return Ok(self.contact_obeys(device, user_agent));
+        }
+        Ok(self.contact_of(own)?.is_some_and(|contact| self.contact_obeys(device, contact.user_agent)))
+    }
+
+    pub fn contact_obeys(&self, device: &str, user_agent: &str) -> bool {
+        !self.missing.contains(&Module::Notify)
+            && match self.link.talk_events {
+                TalkEvents::Always => true,
+                TalkEvents::Never => false,
+                TalkEvents::Auto => self.phones.obeys(device, user_agent),
+            }
+    }
+
+    /// Whether the first of these contacts is the desk phone beyond doubt.
+    pub fn is_first_certain(&self, contacts: &[Contact<'_>]) -> bool {
+        match contacts {
+            [first, second, ..] => first.rank < second.rank,
+            _ => true,
+        }
+    }
+
+    /// Calls one phone of the device: the one that has the channel `in_use`, else the preferred one. It picks up by
+    /// itself only if `picks_up`, and if it is certain to be the user's. A microphone must not open somewhere else.
+    pub(super) fn call_phone(&self, device: &str, in_use: Option<&Channel>, picks_up: bool) -> Planned<Action> {
+        if !is_plain(device) {
+            return Err(Failure::invalid_calling_device_id().into());
+        }
+        let contacts = self.contacts(device)?;
+        let (mut address, mut is_certain) = (format!("PJSIP/{device}"), true);
+        if let [first, _, ..] = contacts[..] {
+            let in_use = in_use.map_or(Ok(None), |channel| self.contact_of(channel))?;
+            address = format!("{address}/{}", in_use.unwrap_or(first).uri);
+            is_certain = in_use.is_some() || self.is_first_certain(&contacts);
+        }
+        // A forwarding in the phone's own menu leads into a context that does not exist.
+        let originate = Action::new("Originate").with("Channel", &address).with("Async", "true");
+        let originate = originate.with("Variable", "FORWARD_CONTEXT=lyncpin-no-forwarding");
+        let headers = PICK_UP.iter().filter(|_| picks_up && is_certain);
+        Ok(headers.fold(originate, |action, header| action.with("Variable", header)))
+    }
+}

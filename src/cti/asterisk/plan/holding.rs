@@ -1,0 +1,115 @@
+//! Holding and resuming. A phone with remote control gets a NOTIFY inside the call.
+//!
+//! For any other phone, Asterisk mutes its channel, and a Local channel joins the bridge and plays the music. No
+//! channel leaves its application, so queue logs, call records and recordings continue as in a hold at the phone.
+
+use super::answering::{notify, second_call};
+use super::calls::end;
+use super::{Goal, Planner, Step, Steps, fallback, is_plain, setting};
+use crate::config::SideEffect;
+use crate::csta::{ConnectionId, DeviceRef, Failure, LocalState};
+use crate::cti::asterisk::actions::{NORMAL_CLEARING, bridge, hang_up, mute, read_on, set_on};
+use crate::cti::asterisk::channel::{Channel, ChannelId, Stage};
+use crate::cti::asterisk::channels::{BridgeKind, End};
+use crate::cti::asterisk::dial_plan::{entering, local_pair};
+use crate::cti::asterisk::modules::Module;
+use crate::cti::asterisk::own_channels::{hold_id, second_half};
+use crate::cti::asterisk::party::named;
+use crate::cti::asterisk::view::Leg;
+
+const WAIT: (&str, &str) = ("Wait", "86400");
+
+impl Planner<'_> {
+    pub(super) fn hold(&self, call: &ConnectionId) -> Steps {
+        let (leg, own) = self.leg(call)?;
+        if leg.call.local != LocalState::Connected || own.stage != Stage::Up {
+            return Err(Failure::invalid_connection_state().into());
+        }
+        self.settled(own)?;
+        if !self.obeys(own)? {
+            return self.hold_in_asterisk(own, &call.device);
+        }
+        let by_asterisk = fallback(self.hold_in_asterisk(own, &call.device))?;
+        Ok(vec![Step::Command(notify(own, "hold"), Goal::Held(own.id.clone()), by_asterisk)])
+    }
+
+    fn hold_in_asterisk(&self, own: &Channel, device: &str) -> Steps {
+        self.loaded(Module::Mute)?;
+        let id: ChannelId = hold_id(&own.id).into();
+        let reach = self.channels.reach(own);
+        // In a conference the others go on talking, and an application needs no music.
+        let can_play = self.loaded(Module::BridgeAdd).and(self.loaded(Module::Music)).is_ok();
+        let listener = match reach.ends[..] {
+            [End::Party(far)] if !reach.has_room && can_play => Some(far),
+            _ => None,
+        };
+        let (writes, originate, goal) = if let Some(listener) = listener.filter(|_| own.bridge.is_some()) {
+            let classes = self.ask([read_on(&listener.id, "CHANNEL(musicclass)"), setting(device, "moh_suggest")])?;
+            let class = classes.into_iter().find(|class| is_plain(class)).unwrap_or_default();
+            // `MusicOnHold` returns at once if the class has no music.
+            let music = [("Answer", ""), ("MusicOnHold", "${LYNCPIN_MUSIC}"), WAIT];
+            let (writes, originate) = local_pair(&id, ("BridgeAdd", &own.name), "music", &music);
+            // As the first party of each pair in the bridge, it takes their call records with it.
+            let originate = originate.with("Variable", "CDR_PROP(party_a)=1");
+            (writes, originate.with("Variable", &format!("_LYNCPIN_MUSIC={class}")), Goal::Bridged(id.clone()))
+        } else {
+            let (writes, originate) = local_pair(&id, WAIT, "quiet", &[("Answer", ""), WAIT]);
+            (writes, originate, Goal::Up(id.clone()))
+        };
+        Ok(vec![
+            Step::Send(writes),
+            Step::OnFailure(vec![hang_up(&id, NORMAL_CLEARING), mute(&own.id, false)]),
+            Step::Send(vec![mute(&own.id, true), originate]),
+            Step::Until(Goal::Begun(id)),
+            Step::Until(goal),
+            Step::OnFailure(Vec::new()),
+        ])
+    }
+
+    /// Ends the hold that Asterisk makes for this channel, if there is one.
+    pub(super) fn release(&self, own: &Channel) -> Vec<Step> {
+        if let Some(parked) = self.channels.parked_by(own) {
+            let parted = [own, parked].map(|channel| set_on(&channel.id, "LYNCPIN_HELD", ""));
+            let together = Goal::Together(own.id.clone(), parked.id.clone());
+            return vec![Step::Try(parted.into()), Step::Send(vec![bridge(parked, own)]), Step::Until(together)];
+        }
+        let Some(hold) = self.channels.hold_of(own) else { return Vec::new() };
+        vec![
+            Step::Try(vec![hang_up(&hold.id, NORMAL_CLEARING), mute(&own.id, false)]),
+            // The next hold has the same ids.
+            Step::Until(Goal::Ended(hold.id.clone())),
+            Step::Until(Goal::Ended(second_half(&hold.id).into())),
+        ]
+    }
+
+    /// `follows_clear`: the phone's other call ends first. Many phones then resume this one by themselves.
+    pub(super) fn retrieve(&self, call: &ConnectionId, follows_clear: bool) -> Steps {
+        let (leg, own) = self.leg(call)?;
+        if leg.call.local != LocalState::Hold {
+            return Err(Failure::no_held_call().into());
+        }
+        let mut steps = self.release(own);
+        if own.is_held {
+            let (resumed, by_asterisk) =
+                (Goal::Resumed(own.id.clone()), fallback(self.replace_held(&leg, own, &call.device))?);
+            match self.obeys(own)? {
+                true => steps.push(Step::Command(notify(own, "talk"), resumed, by_asterisk)),
+                false if follows_clear => steps.push(Step::AwaitPhone(resumed, by_asterisk)),
+                false => steps.extend(by_asterisk?),
+            }
+        }
+        Ok(steps)
+    }
+
+    /// Only the phone can end its own hold. So a second call joins the bridge, and the held channel ends.
+    fn replace_held(&self, leg: &Leg, own: &Channel, device: &str) -> Steps {
+        self.allowed(SideEffect::Resume)?;
+        self.loaded(Module::BridgeAdd)?;
+        if self.channels.bridge_kind(own) != Some(BridgeKind::Call) {
+            return Err(Failure::request_incompatible_with_connection().into());
+        }
+        let shown = leg.call.parties.keys().next().map_or(DeviceRef::NotKnown, |party| named(party));
+        let (writes, originate) = entering(self.call_phone(device, Some(own), true)?, &own.name);
+        Ok([vec![Step::Send(writes)], second_call(originate, own, &shown), end([own], NORMAL_CLEARING)].concat())
+    }
+}

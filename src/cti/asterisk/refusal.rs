@@ -1,0 +1,75 @@
+//! Why the driver refuses a service: the failure for the client, and what the administrator can do about it.
+
+use crate::config::SideEffect;
+use crate::csta::Failure;
+
+#[derive(Clone, Debug)]
+pub struct Refusal {
+    pub failure: Failure,
+    /// For the journal.
+    pub advice: Option<&'static str>,
+}
+
+impl From<Failure> for Refusal {
+    fn from(failure: Failure) -> Self {
+        Self { failure, advice: None }
+    }
+}
+
+impl Refusal {
+    /// From the message of a refused action.
+    pub fn of_message(message: &str) -> Self {
+        let mentions = |text: &str| message.contains(text);
+        Self::from(if mentions("Extension does not exist") {
+            Failure::invalid_called_device_id()
+        } else if mentions("No such channel") || mentions("not exist") || mentions("not found") {
+            Failure::invalid_connection_id()
+        } else if mentions("Permission denied") {
+            Failure::security_violation()
+        } else if mentions("unknown command") {
+            Failure::service_not_supported()
+        } else {
+            Failure::state_generic()
+        })
+    }
+
+    /// The site has not accepted what this function changes.
+    pub fn of_side_effect(side_effect: SideEffect) -> Self {
+        let (failure, advice) = match side_effect {
+            SideEffect::Answer => (
+                Failure::request_incompatible_with_device(),
+                "a client could not answer, because its phone did not obey remote control. Switch that on at the \
+                 phone, or add \"answer\" to side_effects; PHONES.md lists what that changes",
+            ),
+            SideEffect::Resume => (
+                Failure::request_incompatible_with_device(),
+                "a client could not resume a call that its phone holds, because the phone did not obey remote \
+                 control. Switch that on at the phone, or add \"resume\" to side_effects; PHONES.md lists what that \
+                 changes",
+            ),
+            SideEffect::Redirect => (
+                Failure::request_incompatible_with_connection(),
+                "a client could not redirect a call, because that takes the caller from a group or a queue. To allow \
+                 it, add \"redirect\" to side_effects",
+            ),
+            SideEffect::Transfer => (
+                Failure::request_incompatible_with_connection(),
+                "a client could not join two calls, because that ends the queue log's entry or the recording of one \
+                 of them. To allow it, add \"transfer\" to side_effects",
+            ),
+        };
+        Self { failure, advice: Some(advice) }
+    }
+
+    pub fn no_auto_answer() -> Self {
+        let advice = "a phone did not pick up the call that was to answer for it. Allow auto-answer by SIP header and \
+                      call waiting at the phone";
+        Self { failure: Failure::request_incompatible_with_device(), advice: Some(advice) }
+    }
+
+    pub fn no_events() -> Self {
+        let advice = "Asterisk has accepted a call and reported no event for it. `lyncpin check-phones` finds a missing \
+                      read right or an eventfilter in manager.conf";
+        Self { failure: Failure::device_out_of_service(), advice: Some(advice) }
+    }
+}

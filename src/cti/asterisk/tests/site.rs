@@ -1,0 +1,94 @@
+//! Answers the driver's questions as an Asterisk with simple settings does. Tests supply the events.
+
+use std::collections::BTreeMap;
+
+use super::*;
+
+pub struct Site {
+    pub driver: AsteriskDriver,
+    pub now: Moment,
+    /// Values of `Getvar` by the beginning of the variable. Every other one is empty.
+    pub values: BTreeMap<String, String>,
+    /// Every action so far.
+    pub actions: Vec<Block>,
+}
+
+impl Site {
+    pub fn new(now: Moment) -> Self {
+        let mut site = Self { driver: driver(), now, values: BTreeMap::new(), actions: Vec::new() };
+        site.driver.link.read_names = false;
+        for device in 5101..=5104 {
+            site.set(&format!("PJSIP_ENDPOINT({device},context)"), "from-internal");
+        }
+        site.log_in();
+        site
+    }
+
+    pub fn set(&mut self, variable: &str, value: &str) {
+        self.values.insert(variable.to_owned(), value.to_owned());
+    }
+
+    /// The list of channels is left to the test.
+    pub fn log_in(&mut self) -> Vec<Output> {
+        self.driver.connected();
+        self.driver.received(BANNER.as_bytes(), self.now).unwrap();
+        let outputs = self.driver.send_own(LinkRequest::Login, self.now).unwrap();
+        let mut outputs = self.respond(outputs);
+        outputs.extend(self.receive("Event: FullyBooted\n\n"));
+        outputs
+    }
+
+    pub fn ask(&mut self, ticket: u64, service: &Service) -> Vec<Output> {
+        let outputs = self.driver.send(Ticket(ticket), service, self.now).unwrap();
+        self.respond(outputs)
+    }
+
+    /// `text` has one field a line. An empty line ends a block.
+    pub fn receive(&mut self, text: &str) -> Vec<Output> {
+        let outputs = self.driver.received(text.replace('\n', "\r\n").as_bytes(), self.now).unwrap();
+        self.respond(outputs)
+    }
+
+    pub fn wait_until(&mut self, until: Moment) -> Vec<Output> {
+        let mut all = Vec::new();
+        while let Some(at) = self.driver.deadline().filter(|at| *at <= until) {
+            self.now = self.now.max(at);
+            let outputs = self.driver.tick(self.now).unwrap();
+            all.extend(self.respond(outputs));
+        }
+        self.now = until;
+        all
+    }
+
+    /// The names of the actions since the last call, without questions.
+    pub fn take_commands(&mut self) -> Vec<String> {
+        let names = self.actions.drain(..).map(|action| action.get("Action").to_owned());
+        names.filter(|name| !matches!(name.as_str(), "Getvar" | "Status" | "DBGet")).collect()
+    }
+
+    /// Responds to the actions among the outputs. Returns all other outputs, and those that follow.
+    fn respond(&mut self, mut outputs: Vec<Output>) -> Vec<Output> {
+        let bytes = [BANNER, &written(&outputs)].concat();
+        outputs.retain(|output| !matches!(output, Output::Write(_) | Output::WriteFor { .. } | Output::WriteToAct(_)));
+        let actions = BlockReader::default().received(bytes.as_bytes()).unwrap();
+        let responses: String = actions.iter().filter_map(|action| self.response(action)).collect();
+        self.actions.extend(actions);
+        if !responses.is_empty() {
+            outputs.extend(self.receive(&responses));
+        }
+        outputs
+    }
+
+    fn response(&self, action: &Block) -> Option<String> {
+        let (id, variable) = (action.get("ActionID"), action.get("Variable"));
+        let known = self.values.iter().rev().find(|(known, _)| variable.starts_with(*known));
+        let rest = match action.get("Action") {
+            "Status" if id == login::STATUS => return None,
+            "Getvar" if id.starts_with(watch::HOLDER) => return None,
+            "Status" => format!("EventList: start\n\nEvent: Status\nActionID: {id}\nApplication: Dial\n"),
+            "Getvar" => format!("Value: {}\n", known.map_or("", |(_, value)| value)),
+            _ => String::new(),
+        };
+        Some(format!("Response: Success\nActionID: {id}\n{rest}\n"))
+    }
+}

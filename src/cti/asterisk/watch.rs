@@ -1,0 +1,195 @@
+//! Follows up on channel events without a service: asks for what no event reports, and ends what is left over.
+
+use std::collections::{BTreeSet, HashSet};
+
+use super::actions::{NORMAL_CLEARING, hang_up, mute, read_on};
+use super::block::{Action, Block};
+use super::channel::{Channel, ChannelId, DialState, Presentation, Stage};
+use super::channels::Change;
+use super::own_channels::Purpose;
+use super::{AsteriskDriver, Output};
+use crate::id::Moment;
+
+/// Delay of the first check of a channel, so that the events of one step can arrive.
+const FIRST_CHECK_MS: u64 = 50;
+/// Interval between two questions for the application that a channel runs.
+const CHECK_EVERY_MS: u64 = 200;
+
+/// Prefixes of ActionIDs. The id of the channel follows.
+const OWN_NUMBER: &str = "own-number";
+const SENT_NUMBER: &str = "sent-number";
+const APPLICATION: &str = "application";
+pub const HOLDER: &str = "holder";
+/// ActionID of actions whose response is ignored.
+pub const UNANSWERED: &str = "tidy";
+
+/// The channels to check later. Each is either due or being asked about.
+#[derive(Debug, Default)]
+pub struct Checks {
+    due: BTreeSet<(Moment, ChannelId)>,
+    open: HashSet<ChannelId>,
+}
+
+impl Checks {
+    fn add(&mut self, id: &ChannelId, at: Moment) {
+        if self.open.insert(id.clone()) {
+            self.due.insert((at, id.clone()));
+        }
+    }
+
+    pub fn deadline(&self) -> Option<Moment> {
+        self.due.first().map(|(at, _)| *at)
+    }
+}
+
+pub fn ask(question: Action, kind: &str, id: &str) -> Output {
+    Output::Write(question.written(&format!("{kind}/{id}")))
+}
+
+fn act(action: Action) -> Output {
+    Output::WriteToAct(action.written(UNANSWERED))
+}
+
+/// Whether only its application can show that the call is answered or has failed.
+fn is_progress_hidden(channel: &Channel) -> bool {
+    channel.stage == Stage::Up
+        && channel.bridge.is_none()
+        && channel.route.as_ref().is_some_and(|route| route.is_open())
+}
+
+impl AsteriskDriver {
+    pub(super) fn follow_up(
+        &mut self,
+        event: &str,
+        block: &Block,
+        change: &Change,
+        now: Moment,
+        out: &mut Vec<Output>,
+    ) {
+        for id in &change.channels {
+            if matches!(event, "DialBegin" | "DialEnd" | "BridgeEnter") {
+                self.ask_presentation(id, now, out);
+            }
+            self.check_later(id, now);
+        }
+        match (event, &change.ended) {
+            ("BridgeLeave" | "Hangup", _) => {
+                for device in &change.devices {
+                    let holds = self.channels.of_device(device).filter_map(|own| self.channels.hold_of(own));
+                    holds.for_each(|hold| self.checks.add(&hold.id, now.after_ms(FIRST_CHECK_MS)));
+                }
+            }
+            // The phone's own key takes over, so that the call is never held twice.
+            ("Hold" | "Unhold", _) => {
+                let own = self.channels.get(block.get("Uniqueid")).filter(|own| self.is_monitored(own));
+                out.extend(
+                    own.and_then(|own| self.channels.hold_of(own)).map(|hold| act(hang_up(&hold.id, NORMAL_CLEARING))),
+                );
+            }
+            ("DialEnd", _) if block.get("Uniqueid").is_empty() => out.extend(self.stop_forward(block)),
+            _ => {}
+        }
+        let Some((ended, _)) = &change.ended else { return };
+        out.extend(self.channels.hold_of(ended).map(|hold| act(hang_up(&hold.id, NORMAL_CLEARING))));
+        // Only the node that serves the phone does this. A late action of another one could undo the next hold.
+        if let Some(Purpose::Holds(held)) = ended.purpose()
+            && self.channels.get(held).is_some_and(|own| self.is_monitored(own))
+        {
+            out.push(act(mute(held, false)));
+        }
+    }
+
+    fn is_monitored(&self, channel: &Channel) -> bool {
+        channel.device().is_some_and(|device| self.monitors.has(device))
+    }
+
+    pub(super) fn check_later(&mut self, id: &ChannelId, now: Moment) {
+        let is_due =
+            |channel: &Channel| is_progress_hidden(channel) || matches!(channel.purpose(), Some(Purpose::Holds(_)));
+        if self.channels.get(id).is_some_and(is_due) {
+            self.checks.add(id, now.after_ms(FIRST_CHECK_MS));
+        }
+    }
+
+    fn ask_presentation(&mut self, id: &str, now: Moment, outputs: &mut Vec<Output>) {
+        let is_shown = |channel: &&mut Channel| {
+            let is_prompt = matches!(channel.purpose(), Some(Purpose::Call(_))) && channel.stage < Stage::Up;
+            channel.is_party() && !channel.is_called_line() && !is_prompt
+        };
+        let Some(channel) = self.channels.get_mut(id).filter(is_shown) else { return };
+        let ringing =
+            channel.dial.as_mut().filter(|dial| dial.state == DialState::Pending && channel.dialled.is_none());
+        let questions = [
+            ringing.map(|dial| (&mut dial.presentation, SENT_NUMBER, "CONNECTEDLINE(num-pres)")),
+            Some((&mut channel.presentation, OWN_NUMBER, "CALLERID(num-pres)")),
+        ];
+        for (presentation, kind, function) in questions.into_iter().flatten() {
+            if *presentation == Presentation::Unknown {
+                *presentation = Presentation::Asked(now);
+                outputs.push(ask(read_on(id, function), kind, id));
+            }
+        }
+    }
+
+    /// A phone that forwards its calls has redirected the call from its own client. With `redirect_method = uri_core`,
+    /// Asterisk has called the new address already.
+    fn stop_forward(&self, block: &Block) -> Option<Output> {
+        let forwarder = self.channels.get(block.get("DestUniqueid")).filter(|own| own.purpose().is_some())?;
+        let is_forwarded =
+            |other: &&Channel| other.purpose().is_none() && other.dial_is(DialState::Pending) && !other.is_attached();
+        let device = forwarder.device().filter(|_| block.get("Forward").starts_with("PJSIP/"))?;
+        Some(act(hang_up(&self.channels.of_device(device).filter(is_forwarded).last()?.id, NORMAL_CLEARING)))
+    }
+
+    pub(super) fn check_channels(&mut self, now: Moment, outputs: &mut Vec<Output>) {
+        while self.checks.deadline().is_some_and(|at| at <= now) {
+            let Some((_, id)) = self.checks.due.pop_first() else { return };
+            match self.channels.get(&id) {
+                Some(channel) if is_progress_hidden(channel) => {
+                    outputs.push(ask(Action::new("Status").with("Channel", &id), APPLICATION, &id));
+                    continue;
+                }
+                Some(hold) if self.is_left_over(hold) => outputs.push(act(hang_up(&id, NORMAL_CLEARING))),
+                _ => {}
+            }
+            self.checks.open.remove(&id);
+        }
+    }
+
+    /// Whether a hold has lost one of its parties. Its channel would keep the other one connected.
+    fn is_left_over(&self, hold: &Channel) -> bool {
+        let Some(Purpose::Holds(held)) = hold.purpose() else { return false };
+        let Some(own) = self.channels.get(held) else { return true };
+        let is_hold = |member: &Channel| matches!(member.purpose(), Some(Purpose::Holds(_)));
+        hold.bridge.is_some() && (own.bridge != hold.bridge || self.channels.bridged_with(own).all(is_hold))
+    }
+
+    /// Handles an answer to a question about a channel. `None`: it is none, or it changes nothing.
+    pub(super) fn channel_answered(&mut self, kind: &str, id: &str, block: &Block, now: Moment) -> Option<Change> {
+        // The channel has ended meanwhile. If not, its number stays hidden.
+        let is_error = block.get("Response") == "Error";
+        let presentation = if is_error { Presentation::Unknown } else { Presentation::of(block.get("Value")) };
+        let is_row = block.get("Event") == "Status";
+        if kind == APPLICATION && (is_row || is_error) {
+            self.checks.open.remove(id);
+        }
+        let change = self.channels.change(&[id], |channels| match (kind, channels.get_mut(id)) {
+            (OWN_NUMBER, Some(channel)) if channel.presentation != Presentation::Withheld => {
+                channel.presentation = presentation;
+            }
+            (SENT_NUMBER, Some(Channel { dial: Some(dial), .. })) => dial.presentation = presentation,
+            (HOLDER, Some(channel)) => channel.is_held |= block.get("Value") == "1",
+            (APPLICATION, Some(Channel { route: Some(route), .. })) if is_row => {
+                route.runs(block.get("Application"), block.get("Data"), now);
+            }
+            _ => {}
+        });
+        // While it dials, events report the progress.
+        let channel = self.channels.get(id)?;
+        let is_dialling = self.channels.called_by(channel).any(|called| called.dial_is(DialState::Pending));
+        if kind == APPLICATION && is_row && is_progress_hidden(channel) && !is_dialling {
+            self.checks.add(&channel.id, now.after_ms(CHECK_EVERY_MS));
+        }
+        Some(change)
+    }
+}

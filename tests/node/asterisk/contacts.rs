@@ -1,0 +1,99 @@
+//! Several phones at one endpoint, phones that are replaced, and a forwarding in the phone's own menu.
+
+use lyncpin::client::Phase::{Alerting, Held, Initiated, Talking};
+
+use super::rig::{Wanted, done, with, with_all};
+
+#[test]
+fn a_call_that_rings_at_two_phones_is_one_call() {
+    with("", async |_, [ann]| {
+        let (softphone, customer) = (ann.desk().with_other("soft", "brittle"), ann.customer());
+        customer.dial(&ann.phone);
+        softphone.has(&["ringing"]).await;
+        ann.phone_has(&["ringing"]).await;
+        let call = ann.shows_one(Alerting).await;
+        done(ann.answer(&call).await);
+        ann.phone_has(&["up"]).await;
+        softphone.has(&[]).await;
+        assert_eq!(ann.events_of(&ann.shows_one(Talking).await), ["DeliveredEvent", "EstablishedEvent"]);
+        done(ann.hang_up(&call).await);
+
+        ann.shows(&[]).await;
+        customer.dial(&ann.phone);
+        softphone.has(&["ringing"]).await;
+        done(ann.hang_up(&ann.shows_one(Alerting).await).await);
+        softphone.has(&[]).await;
+    });
+}
+
+#[test]
+fn remote_control_is_decided_for_the_phone_that_has_the_call() {
+    with("", async |_, [ann]| {
+        let (softphone, customer) = (ann.desk().with_other("soft", "brittle"), ann.customer());
+        for is_replaced in [false, true] {
+            if is_replaced {
+                ann.desk().unregister().await;
+            }
+            customer.dial(&ann.phone);
+            softphone.has(&["ringing"]).await;
+            let call = ann.shows_one(Alerting).await;
+            softphone.act("answer");
+            assert_eq!(ann.shows_one(Talking).await, call);
+            done(ann.hold(&call).await);
+            ann.shows_one(Held).await;
+            done(ann.retrieve(&call).await);
+            ann.talks_to_numbers(&[&customer.number]).await;
+            softphone.act("hangup");
+            ann.shows(&[]).await;
+            customer.has(&[]).await;
+        }
+    });
+}
+
+#[test]
+fn a_call_from_the_client_begins_at_the_desk_phone_or_at_the_one_that_the_site_names() {
+    for cti in ["", "desk_phones = [\"~B@\"]"] {
+        with_all(Wanted { cti, mode: "plain", ..Wanted::default() }, async |_, [ann]| {
+            let phones = [ann.desk(), ann.desk().with_other("a", ""), ann.desk().with_other("b", "plain")];
+            let number = ann.customer().number;
+            for _ in 0..3 {
+                done(ann.make_call(&format!("tel:{number}")).await);
+                done(ann.hang_up(&ann.shows_one(Talking).await).await);
+                ann.shows(&[]).await;
+            }
+            assert_eq!(phones.map(|phone| phone.count("rings")), if cti.is_empty() { [0, 3, 0] } else { [0, 0, 3] });
+        });
+    }
+}
+
+#[test]
+fn of_two_equal_phones_none_picks_up_by_itself_and_the_ringing_one_shows_the_number() {
+    with("", async |_, [ann, bob]| {
+        let at_home = ann.desk().with_other("home", "");
+        let call = done(ann.make_call(&bob.line()).await);
+        ann.phone_has(&["ringing"]).await;
+        assert_eq!(ann.desk().calls("party"), std::slice::from_ref(&bob.phone));
+        assert_eq!((ann.desk().count("asked_to_pick_up"), at_home.count("rings")), (0, 0));
+        ann.shows_call(&call, Initiated).await;
+        done(ann.hang_up(&call).await);
+    });
+}
+
+#[test]
+fn a_call_from_the_client_does_not_follow_the_phones_own_forwarding() {
+    with_all(Wanted { special: &[("4108", 4108)], ..Wanted::default() }, async |site, [by_uri, ann, bob]| {
+        bob.at_phone("mode auto");
+        for user in [ann, by_uri] {
+            user.at_phone(&format!("forward {}", bob.phone));
+            let number = user.customer().number;
+            let call = done(user.make_call(&format!("tel:{number}")).await);
+            super::rig::until("the call has ended", || user.view().has_ended(&call)).await;
+            // This call is later than any that the forwarding could have caused.
+            let probe = done(bob.make_call(&format!("tel:{}", bob.customer().number)).await);
+            bob.shows_one(Talking).await;
+            done(bob.hang_up(&probe).await);
+            bob.shows(&[]).await;
+            assert_eq!(site.dialled(&number), 0);
+        }
+    });
+}

@@ -1,0 +1,170 @@
+//! Users and phones act in a random order. After each action every client must show what Asterisk has, and no party
+//! may be gone that had no reason to. `SEED=7` runs another sequence, `STEPS=500` a longer one.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use lyncpin::client::Phase::{self, Alerting, Held, Ringing, Talking};
+use lyncpin::lab::random::Rng;
+use serde_json::Value;
+
+use super::rig::{Person, Site, Wanted, with_wanted};
+use super::site::channels;
+use crate::support::asterisk::{lab, lab_command, until_so};
+
+/// Calls of one person, beyond which only ending calls is drawn.
+const CALLS_MAX: usize = 2;
+
+fn setting(name: &str, default: u64) -> u64 {
+    std::env::var(name).map_or(default, |value| value.parse().unwrap())
+}
+
+fn text<'a>(channel: &'a Value, field: &str) -> &'a str {
+    channel[field].as_str().unwrap_or_default()
+}
+
+/// The phases that the client must show, from Asterisk's channels alone.
+fn expected(all: &[Value], person: &Person<'_>) -> Vec<&'static str> {
+    let has_hold =
+        |own: &Value| all.iter().any(|other| text(other, "id") == format!("lyncpin-hold-{}~", text(own, "id")));
+    let own = all.iter().filter(|channel| text(channel, "channel").starts_with(&format!("PJSIP/{}-", person.phone)));
+    let phase = |own: &Value| match text(own, "state") {
+        "Held" => "held",
+        "Up" if has_hold(own) => "held",
+        "Up" if !text(own, "bridge").is_empty() => "talking",
+        "Up" | "Ring" if matches!(text(own, "application"), "Dial" | "Queue") => "calling",
+        "Ringing" if text(own, "application") != "AppDial2" => "ringing",
+        _ => "between two states",
+    };
+    let mut phases: Vec<_> = own.map(phase).collect();
+    phases.sort_unstable();
+    phases
+}
+
+fn shown(person: &Person<'_>) -> Vec<&'static str> {
+    let phase = |call: &lyncpin::client::Call| match call.phase() {
+        Held => "held",
+        Talking => "talking",
+        Ringing => "calling",
+        Alerting => "ringing",
+        _ => "in another phase",
+    };
+    let mut phases: Vec<_> = person.view().calls().iter().map(phase).collect();
+    phases.sort_unstable();
+    phases
+}
+
+/// Waits until clients, phones and Asterisk agree twice in a row. Returns the parties' channels, and whether each rings.
+async fn settled(site: &Site<'_>, log: &[String]) -> BTreeMap<String, bool> {
+    let last = std::cell::RefCell::new(Vec::new());
+    let agree = || {
+        let all = channels(site.lab, "");
+        let agrees = |person: &Person<'_>| {
+            let (phases, at_phone) = (shown(person), person.desk().calls("state"));
+            let held_at_phone = at_phone.iter().filter(|state| *state == "held").count();
+            let own = format!("PJSIP/{}-", person.phone);
+            let held =
+                all.iter().filter(|one| text(one, "channel").starts_with(&own) && one["state"] == "Held").count();
+            expected(&all, person) == phases && at_phone.len() == phases.len() && held_at_phone == held
+        };
+        let is_same = *last.borrow() == all;
+        let is_so = is_same && site.people.iter().all(agrees);
+        last.replace(all);
+        is_so
+    };
+    let what = || {
+        let views: Vec<_> = site.people.iter().map(|person| (&person.phone, person.view().calls().to_vec())).collect();
+        format!("after {log:#?}\nAsterisk has {:#?}\nthe clients show {views:?}", last.borrow())
+    };
+    until_so(what, agree).await;
+    let parties = last.take().into_iter().filter(|one| text(one, "channel").starts_with("PJSIP/"));
+    parties.map(|one| (text(&one, "channel").to_owned(), one["state"] == "Ringing")).collect()
+}
+
+/// Carries out one action. Returns its name, and how many channels of other parties that do not ring may end by it.
+async fn act(random: &mut Rng, site: &Site<'_>, person: &Person<'_>) -> (&'static str, usize) {
+    let other =
+        random.pick(&site.people).filter(|other| other.phone != person.phone && other.view().calls().len() < CALLS_MAX);
+    let [alerting, talking, held, ringing] =
+        [Alerting, Talking, Held, Ringing].map(|phase: Phase| person.view().in_phase(phase));
+    let count = person.view().calls().len();
+    let (active, may_call) = (talking.clone().or(ringing), count < CALLS_MAX);
+    // The client may be refused: a phone without remote control cannot resume what it holds itself.
+    let (name, answer) = match (random.between(0, 14), other, &alerting, &talking, &held, &active) {
+        (0 | 1, Some(other), None, _, _, None) if may_call => ("call", person.make_call(&other.line()).await),
+        (2, _, None, _, _, None) if may_call => {
+            ("call outside", person.make_call(&format!("tel:{}", person.customer().number)).await)
+        }
+        (3, Some(other), None, _, None, None) => {
+            person.at_phone(&format!("dial {}", other.phone));
+            person.shows_one(Ringing).await;
+            return ("dial at the phone", 0);
+        }
+        (4, _, None, ..) if may_call => {
+            person.customer().dial(&format!("{}{}", random.pick(&["", "67", "68"]).unwrap(), person.phone));
+            super::rig::until("it rings", || person.view().in_phase(Alerting).is_some()).await;
+            return ("is called from outside", 0);
+        }
+        (0..=6, _, Some(call), ..) => ("answer", person.answer(call).await),
+        (7, Some(other), Some(call), ..) => ("deflect", person.deflect(call, &other.line()).await),
+        (5 | 6, _, _, Some(call), None, _) => ("hold", person.hold(call).await),
+        (5 | 6, _, _, None, Some(call), None) => ("retrieve", person.retrieve(call).await),
+        (5, _, _, Some(active), Some(held), _) => ("alternate", person.alternate(held, active).await),
+        (7..=9, Some(other), _, Some(call), ..) if may_call => ("consult", person.consult(call, &other.line()).await),
+        (6..=8, _, _, _, Some(held), Some(active)) => ("transfer", person.transfer(held, active).await),
+        (9 | 10, _, _, Some(active), Some(held), _) => ("conference", person.conference(held, active).await),
+        (10, Some(other), _, Some(call), ..) => ("blind transfer", person.blind_transfer(call, &other.line()).await),
+        (11, _, None, Some(_), None, _) if count == 1 => {
+            person.at_phone("hold");
+            person.shows_one(Held).await;
+            return ("hold at the phone", 0);
+        }
+        (11 | 12, _, None, None, Some(_), None) if count == 1 && person.desk().calls("state") == ["held"] => {
+            person.at_phone("resume");
+            person.shows_one(Talking).await;
+            return ("resume at the phone", 0);
+        }
+        (13, _, None, ..) if count > 0 => {
+            let call = person.view().calls()[0].id.clone();
+            super::rig::done(person.hang_up(&call).await);
+            return ("hang up", 1);
+        }
+        _ => return ("", 0),
+    };
+    let reply = answer.unwrap();
+    println!("{} {name}: {:?}", person.phone, reply.refusal());
+    (if reply.is_done() { name } else { "refused" }, 0)
+}
+
+#[test]
+fn clients_show_what_asterisk_has_and_no_party_is_dropped() {
+    let Some(lab) = lab(&[]) else { return };
+    let (seed, steps) = (setting("SEED", 1), setting("STEPS", 120) as usize);
+    with_wanted(&lab, Wanted { phones: 6, cti: "side_effects = [\"answer\"]", ..Wanted::default() }, async |site| {
+        for person in &site.people[3..] {
+            lab_command(&lab, &format!("phone {} brittle", person.phone));
+        }
+        site.sign_in().await;
+        let (mut random, mut log, mut names) = (Rng::new(seed), vec![format!("SEED={seed}")], BTreeSet::new());
+        let mut before = settled(site, &log).await;
+        while log.len() <= steps {
+            let person = random.pick(&site.people).unwrap();
+            let (name, may_end) = act(&mut random, site, person).await;
+            if name.is_empty() {
+                continue;
+            }
+            log.push(format!("{} {name}", person.phone));
+            names.insert(name);
+            let after = settled(site, &log).await;
+            let own = format!("PJSIP/{}-", person.phone);
+            let may_leave = matches!(name, "hang up" | "transfer" | "blind transfer" | "conference");
+            let is_dropped = |(channel, rings): &(&String, &bool)| {
+                !after.contains_key(*channel) && !**rings && !(may_leave && channel.starts_with(&own))
+            };
+            let dropped: Vec<_> = before.iter().filter(is_dropped).collect();
+            assert!(dropped.len() <= may_end, "{dropped:?} ended after {log:#?}");
+            before = after;
+        }
+        assert!(names.len() >= 12, "only {names:?} were drawn");
+        site.people.iter().for_each(|person| assert_eq!(person.violations(), [], "{} after {log:#?}", person.phone));
+    });
+}

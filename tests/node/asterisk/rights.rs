@@ -1,0 +1,59 @@
+//! The client can do what its phone may do, and no more.
+
+use lyncpin::client::Phase::{Alerting, Failed, Talking};
+
+use super::rig::{Wanted, done, refused, with_all};
+
+fn at<'a>(special: &'a [(&'a str, usize)]) -> Wanted<'a> {
+    Wanted { special, ..Wanted::default() }
+}
+
+#[test]
+fn a_phone_that_may_only_call_inside_reaches_the_provider_in_no_way() {
+    for special in [("4101", 4101), ("4102", 4102)] {
+        with_all(at(&[special]), async |site, [ann, bob]| {
+            let number = format!("0088{}0", ann.phone);
+            let barred = format!("tel:{number}");
+            ann.shows_call(&done(ann.make_call(&barred).await), Failed).await;
+            ann.shows(&[]).await;
+            assert_eq!(refused(ann.forward(Some(&barred)).await), "invalidForwardingDestination");
+
+            bob.at_phone(&format!("dial {}", ann.phone));
+            let call = ann.shows_one(Alerting).await;
+            assert_eq!(refused(ann.deflect(&call, &barred).await), "invalidDestination");
+            done(ann.answer(&call).await);
+            assert_eq!(refused(ann.blind_transfer(&call, &barred).await), "invalidDestination");
+            done(bob.hang_up(&bob.talks_to(&[ann]).await).await);
+            assert_eq!(site.dialled(&number), 0);
+            done(ann.forward(Some(&bob.line())).await);
+        });
+    }
+}
+
+#[test]
+fn a_transfer_uses_the_transfer_context_of_the_channel() {
+    with_all(at(&[("4103", 4103)]), async |_, [ann, bob]| {
+        let (customer, call) = ann.takes_call("").await;
+        assert_eq!(refused(ann.blind_transfer(&call, "tel:008841030").await), "invalidDestination");
+        done(ann.blind_transfer(&call, &bob.line()).await);
+        bob.shows_one(Alerting).await;
+        customer.act("hangup");
+    });
+}
+
+#[test]
+fn a_rule_for_the_phones_caller_id_applies_and_an_unknown_number_is_refused() {
+    with_all(at(&[("4107", 4107)]), async |_, [ann]| {
+        assert_eq!(refused(ann.make_call("tel:4999").await), "invalidCalledDeviceID");
+        done(ann.make_call("tel:03041070").await);
+        done(ann.hang_up(&ann.talks_to_numbers(&["03041070"]).await).await);
+    });
+}
+
+#[test]
+fn a_configured_context_overrides_that_of_the_phone() {
+    with_all(Wanted { cti: "dial_context = \"from-internal\"", ..at(&[("4110", 4110)]) }, async |_, [ann]| {
+        done(ann.make_call("tel:03041100").await);
+        done(ann.hang_up(&ann.shows_one(Talking).await).await);
+    });
+}
