@@ -84,6 +84,7 @@ faults! {
     Slowloris = "requests that never end",
     Torture = "torture messages",
     Flood = "flood of requests",
+    SlowReader = "front ends that read slowly",
 }
 
 impl Kind {

@@ -4,6 +4,7 @@ mod alone;
 pub mod convert;
 mod faults;
 mod message;
+mod page;
 mod presence;
 mod trunk;
 
@@ -16,6 +17,7 @@ use serde::{Deserialize, Serialize};
 pub use self::alone::{AloneSeen, Standing};
 pub use self::faults::FaultSeen;
 pub use self::message::Message;
+pub use self::page::{PAGE_CALL, PageSeen};
 pub use self::presence::PresenceSeen;
 pub use self::trunk::TrunkSeen;
 use crate::fault::Kind;
@@ -183,6 +185,12 @@ pub enum What {
         ms: u64,
         bytes: u64,
     },
+    /// A front end that read slowly: how many requests it had, and how many answers it received.
+    SlowReader {
+        requests: u64,
+        answers: u64,
+    },
+    Page(PageSeen),
     /// Contact centre and Lync pool: what they show of a person.
     Presence(PresenceSeen),
     /// Mediation Server and phone system: what became of a call between them.

@@ -173,6 +173,9 @@ fn too_little(history: &History, operations: &Operations, findings: &[Finding]) 
     if check::alone::was_never_alone(history) {
         why.push("no node served alone".to_owned());
     }
+    if history.run.scenario == "phone-page" && observed("I27") < check::page::OBSERVED_MIN {
+        why.push(format!("the phone page was observed only {} times", observed("I27")));
+    }
     let has = |wanted: fn(&What) -> bool| history.entries.iter().any(|entry| wanted(&entry.what));
     if !has(|what| matches!(what, What::Asked(_))) {
         why.push("the PBX's account is empty".to_owned());

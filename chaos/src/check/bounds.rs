@@ -1,4 +1,5 @@
 //! I11: under flood a node's resources stay bounded, endless requests are cut off, and legitimate users are served.
+//! A front end that reads slowly receives all its answers.
 
 use super::{Breach, Checked};
 use crate::fault::Kind;
@@ -19,6 +20,11 @@ pub fn check(history: &History) -> Checked {
                 }
             }
         }
+        if let What::SlowReader { requests, answers } = &entry.what
+            && answers != requests
+        {
+            breaches.push(Breach::at(entry.at_us, format!("a slow reader received {answers} of {requests} answers")));
+        }
         let What::Sample { node, rss_bytes, files, threads, log_bytes } = &entry.what else { continue };
         observed += 1;
         for (what, is, max) in [
@@ -36,7 +42,7 @@ pub fn check(history: &History) -> Checked {
         return (0, breaches);
     }
     for fault in history.faults() {
-        if !matches!(fault.kind, Kind::Flood | Kind::Slowloris | Kind::Torture | Kind::Intruders) {
+        if !matches!(fault.kind, Kind::Flood | Kind::SlowReader | Kind::Slowloris | Kind::Torture | Kind::Intruders) {
             continue;
         }
         let meanwhile = history.operations().filter(|(at_us, _)| fault.contains(*at_us, 0, 0));
@@ -73,6 +79,13 @@ mod tests {
         holds(check, &endless(10_100, 200_000));
         broken(check, &endless(14_000, 200_000), "accepted for 14000 ms");
         broken(check, &endless(900, 64 << 20), "bytes; at most");
+    }
+
+    #[test]
+    fn a_slow_reader_that_misses_answers_is_seen() {
+        let read = |answers| Golden::default().sample(1, 1 << 20, 90).add(What::SlowReader { requests: 9, answers });
+        holds(check, &read(9));
+        broken(check, &read(4), "4 of 9 answers");
     }
 
     #[test]

@@ -14,6 +14,7 @@ pub(crate) mod intruders;
 mod linear;
 mod live;
 mod notices;
+pub(crate) mod page;
 pub(crate) mod presence;
 mod questions;
 mod recovery;
@@ -33,7 +34,7 @@ use crate::history::{History, What};
 /// The result of checking one invariant.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Finding {
-    /// `I1` to `I26`.
+    /// `I1` to `I27`.
     pub id: String,
     pub title: String,
     /// Number of observations checked; 0: this run does not test the invariant.
@@ -86,6 +87,7 @@ const CHECKS: &[Check] = &[
     ("I24", "a node that is alone continues no replicated dialog", alone::no_dialog_continues),
     ("I25", "a node that is alone changes no replicated record", alone::no_record_changes),
     ("I26", "when the quorum is back, each client has exactly one session", alone::each_has_one_session),
+    ("I27", "the phone page has one session, leaves a lost node within 5 s, dials nothing after 10 s", page::check),
 ];
 
 /// How long the machine itself was stalled between these two times. A stall is recorded at its end.

@@ -8,6 +8,8 @@ use std::time::{Duration, Instant};
 use super::balancer::Make;
 use super::inject::Injection;
 use super::options::Live;
+use super::page::{self, PageWay};
+use super::page_user::PageUser;
 use super::plan::{Plan, Step, scenario};
 use super::population::{Population, Way};
 use super::recorder::{Recorder, seal};
@@ -15,7 +17,7 @@ use super::site::{Site, SiteOptions};
 use super::stalls::Stalls;
 use super::watch::Watch;
 use super::workload::Workload;
-use super::{LiveError, alone, observer, shell};
+use super::{LiveError, alone, observer, shell, upgrade};
 use crate::fault::Kind;
 use crate::history::{Bounds, DIGEST_START, OPERATOR, Phase, Run, What, digest};
 use crate::random::Rng;
@@ -68,6 +70,7 @@ impl Conductor {
             has_presence: scenario.has_presence(),
             has_trunk: scenario.has_trunk(),
             has_default_heartbeat: scenario.tests_handover(),
+            has_page: scenario.has_page(),
             needs_shim: plan.has(&[Kind::DiskSlow, Kind::FsyncLies]),
             needs_clock: plan.has(&[Kind::ClockJump, Kind::ClockRate]),
             head_timeout_s,
@@ -159,6 +162,9 @@ impl Conductor {
         if let Some(lab) = &self.site.trunk {
             workload.use_trunk(lab, self.rng.draw());
         }
+        if let Some(way) = self.site.page.as_ref().map(|lab| lab.way.clone()) {
+            self.open_pages(way, workload).await?;
+        }
         recorder.phase(Phase::Calm);
         self.during("calm", tokio::time::sleep(calm)).await?;
         recorder.phase(Phase::Faults);
@@ -186,6 +192,21 @@ impl Conductor {
         self.during("all must work", workload.prove()).await?;
         self.until_agreed(population).await?;
         self.until_both_serve().await
+    }
+
+    async fn open_pages(&mut self, way: PageWay, workload: &mut Workload) -> Result<(), LiveError> {
+        let mut people = Vec::new();
+        for extension in page::PEOPLE {
+            let ctl = upgrade::ctl(&self.site, 1, &[])?;
+            let adding = tokio::task::spawn_blocking(move || page::add_account(ctl, extension));
+            self.during("accounts", adding).await?.map_err(std::io::Error::other)??;
+            let signing_in = PageUser::sign_in(way.clone(), extension, self.site.recorder.clone());
+            let person = self.during("sign-in to the page", tokio::time::timeout(AGREE_WITHIN, signing_in)).await?;
+            people.push(person.map_err(std::io::Error::from)?);
+        }
+        let lists = [1, 2].into_iter().map(|node| upgrade::ctl(&self.site, node, &["--json", "sessions"]));
+        workload.use_page(people, lists.collect::<Result<_, _>>()?);
+        Ok(())
     }
 
     /// Continues all other tasks of the run until `work` is done.

@@ -10,7 +10,7 @@ pub use lyncpin::lab::pair::WITNESS;
 use lyncpin::lab::pair::{self, Settings, csta_links};
 use rcgen::{BasicConstraints, CertificateParams, ExtendedKeyUsagePurpose, IsCa, Issuer, KeyPair, date_time_ymd};
 
-use super::{LiveError, presence};
+use super::{LiveError, page, presence};
 
 /// The first user's extension and device.
 pub const FIRST: usize = 10_001;
@@ -41,6 +41,7 @@ pub struct Addresses {
     pub presence: Option<String>,
     /// The section of each data node for the trunk.
     pub trunk: Vec<String>,
+    pub has_page: bool,
     pub needs_tls: bool,
     pub has_witness: bool,
     pub serves_alone: bool,
@@ -80,6 +81,7 @@ pub fn write(folder: &Path, users: usize, addresses: &Addresses) -> Result<(), L
             };
             text += &addresses.asterisk.as_deref().map(branch_link).unwrap_or_default();
             text += addresses.presence.as_deref().unwrap_or_default();
+            text += if addresses.has_page { page::SECTION } else { "" };
             text += addresses.trunk.get(node as usize - 1).map_or("", String::as_str);
         }
         text
@@ -113,6 +115,9 @@ fn branch_link(host: &str) -> String {
 /// The users file. With further phone systems it includes their users, and names each user's phone system.
 fn all_users(users: usize, addresses: &Addresses) -> String {
     let main = FIRST..FIRST + users;
+    if addresses.has_page {
+        return page::PEOPLE.fold(users_csv(main), |csv, extension| csv + &row(extension, &extension.to_string()));
+    }
     if addresses.asterisk.is_none() && addresses.presence.is_none() {
         return users_csv(main);
     }

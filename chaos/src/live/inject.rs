@@ -16,6 +16,7 @@ use super::preload::control_file;
 use super::process::{Version, ended_how, starve, tight_limit};
 use super::proof::Proof;
 use super::site::Site;
+use super::slow_reader::read_slowly;
 use super::storm::Storm;
 use super::switch::{Action, Match};
 use super::undo::{Undo, disk, network};
@@ -258,6 +259,10 @@ impl Injection {
             Kind::Flood => {
                 let printed = self.counts("requests were sent so far");
                 self.undo = Undo::Task(tokio::spawn(hostile::flood(site.addresses.pair.sip.to_vec(), printed)));
+            }
+            Kind::SlowReader => {
+                let (answers, recorder) = (self.counts("answers were read slowly so far"), site.recorder.clone());
+                self.undo = Undo::Await(tokio::spawn(read_slowly(site.balancer.address, recorder, answers)));
             }
             Kind::Wipe => {
                 site.kill_node(node)?;

@@ -98,6 +98,9 @@ scenarios! {
     "pbx", "the PBX answers late, drops answers, answers twice, freezes, restarts", [
         (PbxSlow, NoNode), (PbxDrops, NoNode), (PbxTwice, NoNode), (PbxFreeze, NoNode), (PbxRestart, NoNode)];
     "flood", "OPTIONS as fast as four connections take them", [(Flood, NoNode)];
+    "slow-reader", "one front end reads slowly, another one only after it has written 10 MB", [(SlowReader, NoNode)];
+    "phone-page", "six people dial on the phone page, behind the example HAProxy; the owner is killed, frozen and stopped", [
+        (Kill, Owner), (Pause, Owner), (Switchover, Owner)];
     "asterisk", "twenty calls on a real Asterisk, some held, some ringing; the owner is killed, frozen, switched over and cut off from it", [
         (Kill, Owner), (Pause, Owner), (Switchover, Owner), (CutPbx, Owner)];
     "presence", "fifty people change their status in the contact centre and in Lync; the node that synchronises them, both systems and the connections fail", [
@@ -203,6 +206,11 @@ impl Scenario {
         self.name == "presence"
     }
 
+    /// Whether people also use the phone page.
+    pub fn has_page(&self) -> bool {
+        self.name == "phone-page"
+    }
+
     /// Whether the pair also has a trunk between a Mediation Server and a phone system.
     pub fn has_trunk(&self) -> bool {
         self.name == "trunk"
@@ -225,6 +233,7 @@ impl Plan {
         let step = |(n, (kind, target)): (usize, (Kind, Target))| {
             let lasts_ms = match kind {
                 Kind::FsyncLies => length_ms,
+                Kind::Pause if scenario.has_page() => share_ms * 80 / 100,
                 Kind::Pause => rng.between(PAUSE_MS.0, PAUSE_MS.1.min(share_ms * 60 / 100)),
                 Kind::Reset | Kind::Switchover | Kind::CertRotated => 200,
                 _ => (share_ms * rng.between(45, 60) / 100).max(500),

@@ -19,6 +19,7 @@ use super::config::{self, Addresses, FIRST, VOTERS, WITNESS};
 use super::disk::{Disk, ImageStore};
 use super::network::{self, Network};
 use super::observer::Observers;
+use super::page::{self, PageLab};
 use super::pbx_history::PbxHistory;
 use super::presence::PresenceLab;
 use super::process::{Process, Products, Version, Voter, ended_how};
@@ -52,6 +53,8 @@ pub struct SiteOptions {
     pub has_trunk: bool,
     /// The links to the PBX have the default heartbeat, not one of a second.
     pub has_default_heartbeat: bool,
+    /// Include the phone page, with a balancer of its own.
+    pub has_page: bool,
     /// Preload an fsync that can lie or be slow.
     pub needs_shim: bool,
     /// Preload a clock that can be changed.
@@ -67,6 +70,7 @@ pub struct Site {
     pub asterisk: Option<Arc<Exchange>>,
     pub presence: Option<Arc<PresenceLab>>,
     pub trunk: Option<Arc<TrunkLab>>,
+    pub page: Option<PageLab>,
     pub balancer: BalancerProcess,
     /// Checks the health of the nodes. No client uses it.
     pub doctor: Balancer,
@@ -106,6 +110,9 @@ impl Site {
             history_has_events: true,
             ..PbxOptions::default()
         };
+        let page = options.has_page.then(|| PageLab::start(&folder, has_network)).transpose()?;
+        let people = DeviceRange { first: page::PEOPLE.start.to_string(), count: page::PEOPLE.len() };
+        pbx.devices.extend(page.as_ref().map(|_| people));
         pbx.model.ring_timeout_ms = None;
         pbx.model.outside_answer_after_ms = Some(40);
         let pbx = PbxLab::start(pbx).await?;
@@ -133,6 +140,7 @@ impl Site {
             asterisk: asterisk.as_ref().map(|asterisk| asterisk.host().to_owned()),
             presence: presence.as_ref().map(|lab| lab.sections(&folder)).transpose()?,
             trunk: trunk.iter().flat_map(|lab| [0, 1].map(|node| lab.sides.section(node))).collect(),
+            has_page: page.is_some(),
             needs_tls: has_network,
             has_witness: options.has_witness,
             serves_alone: options.serves_alone,
@@ -174,6 +182,7 @@ impl Site {
             asterisk,
             presence,
             trunk,
+            page,
             balancer,
             doctor,
             network,

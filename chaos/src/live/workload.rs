@@ -1,6 +1,7 @@
 //! The load during a run: the laboratory's callers, people who change their status, and a branch office.
 
 use std::net::SocketAddr;
+use std::process::Command;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -12,6 +13,8 @@ use tokio::task::JoinSet;
 
 use super::alone;
 use super::branch_office::BranchOffice;
+use super::page::count_sessions;
+use super::page_user::PageUser;
 use super::population::{Population, sign_in};
 use super::presence::{PEOPLE, PresenceLab};
 use super::recorder::{Recorder, device_of};
@@ -105,6 +108,14 @@ impl Workload {
             let rng = Rng::new(seed ^ (0x7256 + nth as u64));
             self.tasks.spawn(TrunkCaller { lab, nth, recorder, rng, shift }.go_on());
         }
+    }
+
+    /// People dial on the phone page, and their sessions are counted with `lists`, until the workload stops.
+    pub fn use_page(&mut self, people: Vec<PageUser>, lists: Vec<Command>) {
+        for person in people {
+            self.tasks.spawn(person.go_on(self.callers.shift.clone()));
+        }
+        self.tasks.spawn(count_sessions(lists, self.recorder.clone(), self.callers.shift.clone()));
     }
 
     /// Users start nothing new. Waits for requests in progress, at most for `STOPS_WITHIN`.

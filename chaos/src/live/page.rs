@@ -1,0 +1,137 @@
+//! The phone page of both nodes, behind HAProxy with `deploy/haproxy/phone.cfg`.
+
+use std::collections::BTreeMap;
+use std::io::{self, Write};
+use std::net::SocketAddr;
+use std::ops::Range;
+use std::path::Path;
+use std::process::{Command, Stdio};
+use std::sync::Arc;
+use std::time::Duration;
+
+use lyncpin::lab::accounts::account;
+use lyncpin::lab::process::{Launch, Process};
+use lyncpin::lab::workload::Shift;
+use rcgen::{BasicConstraints, CertificateParams, DnType, IsCa, Issuer, KeyPair};
+use serde_json::Value;
+use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
+use tokio::net::TcpStream;
+use tokio::time::{sleep, timeout};
+use tokio_rustls::TlsConnector;
+use tokio_rustls::client::TlsStream;
+use tokio_rustls::rustls::pki_types::ServerName;
+use tokio_rustls::rustls::{ClientConfig, RootCertStore, crypto};
+
+use super::recorder::Recorder;
+use super::{LiveError, network};
+use crate::history::{PageSeen, What};
+
+/// The extensions of the people who use the page.
+pub const PEOPLE: Range<usize> = 20_001..20_007;
+pub const PASSWORD: &str = "correct horse battery staple";
+/// The section of each data node.
+pub const SECTION: &str =
+    "[phone_page]\nlisten = [\"tls://0.0.0.0:8443\"]\ncert = \"phone.pem\"\nkey = \"phone.key\"\n";
+const EXAMPLE: &str = include_str!("../../../deploy/haproxy/phone.cfg");
+const NAME: &str = "phone.contoso.com";
+const PORT: u16 = 8443;
+/// Interval between two readings of the sessions, and the time-out of each.
+const COUNT_EVERY: Duration = Duration::from_millis(600);
+
+pub struct PageLab {
+    pub way: PageWay,
+    _balancer: Process,
+}
+
+/// The way to the page through the balancer.
+#[derive(Clone)]
+pub struct PageWay(TlsConnector);
+
+/// The status of a response, and its body, which ends with the connection.
+pub type Answer = (u16, BufReader<TlsStream<TcpStream>>);
+
+impl PageLab {
+    /// Writes the page's certificate, and starts the balancer.
+    pub fn start(folder: &Path, has_network: bool) -> Result<Self, LiveError> {
+        if !has_network || !super::shell::has("haproxy") {
+            return Err(LiveError::Unavailable("the phone page: it needs HAProxy, root, /dev/net/tun and ip"));
+        }
+        let (mut authority, ca_key, key) = (CertificateParams::default(), KeyPair::generate()?, KeyPair::generate()?);
+        authority.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
+        authority.distinguished_name.push(DnType::CommonName, "Contoso");
+        let ca = authority.self_signed(&ca_key)?;
+        let leaf = CertificateParams::new([NAME.to_owned()])?.signed_by(&key, &Issuer::new(authority, ca_key))?;
+        let file = |name: &str| folder.join(name).display().to_string();
+        let text = [
+            ("192.0.2.20", network::BALANCER.to_string()),
+            ("192.0.2.31", network::node(1).to_string()),
+            ("192.0.2.32", network::node(2).to_string()),
+            ("/etc/haproxy/phone-ca.pem", file("phone-ca.pem")),
+            ("log /dev/log", "log stdout format raw".to_owned()),
+            ("maxconn 10000", "maxconn 400".to_owned()),
+        ];
+        let text = text.iter().fold(EXAMPLE.to_owned(), |text, (example, own)| text.replace(example, own));
+        for (name, text) in [
+            ("phone-ca.pem", ca.pem()),
+            ("phone.pem", leaf.pem()),
+            ("phone.key", key.serialize_pem()),
+            ("phone.cfg", text),
+        ] {
+            std::fs::write(file(name), text)?;
+        }
+        let (arguments, log) = (vec!["-db".into(), "-f".into(), file("phone.cfg")], folder.join("phone-balancer.log"));
+        let mut balancer = Process::new(Launch { program: "haproxy".into(), arguments, log, ..Launch::default() });
+        balancer.start()?;
+        let mut roots = RootCertStore::empty();
+        roots.add(ca.der().clone()).map_err(io::Error::other)?;
+        let config = ClientConfig::builder_with_provider(Arc::new(crypto::ring::default_provider()));
+        let config = config.with_safe_default_protocol_versions().map_err(io::Error::other)?;
+        let config = config.with_root_certificates(roots).with_no_client_auth();
+        Ok(Self { way: PageWay(Arc::new(config).into()), _balancer: balancer })
+    }
+}
+
+impl PageWay {
+    /// Sends one request. `line`: method and path. `headers`: complete lines.
+    pub async fn send(&self, line: &str, headers: &str, body: &str) -> io::Result<Answer> {
+        let socket = TcpStream::connect(SocketAddr::from((network::BALANCER, PORT))).await?;
+        socket.set_nodelay(true)?;
+        let mut stream = self.0.connect(ServerName::try_from(NAME).map_err(io::Error::other)?, socket).await?;
+        let request = format!("{line} HTTP/1.0\r\n{headers}Content-Length: {}\r\n\r\n{body}", body.len());
+        stream.write_all(request.as_bytes()).await?;
+        stream.flush().await?;
+        let (mut stream, mut head) = (BufReader::new(stream), String::new());
+        while !head.ends_with("\r\n\r\n") && stream.read_line(&mut head).await? > 0 {}
+        let status = head.split(' ').nth(1).and_then(|status| status.parse().ok());
+        Ok((status.ok_or(io::ErrorKind::UnexpectedEof)?, stream))
+    }
+}
+
+/// Adds a person's account, whose name is the extension. `ctl`: `lyncpin ctl` without a command.
+pub fn add_account(mut ctl: Command, extension: usize) -> Result<(), LiveError> {
+    ctl.args(["account", "add", &format!("u{extension}"), "--role", "user", "--user", &account(extension).user]);
+    let mut child = ctl.stdin(Stdio::piped()).spawn()?;
+    child.stdin.take().map(|mut input| writeln!(input, "{PASSWORD}")).transpose()?;
+    let output = child.wait_with_output()?;
+    let output_text = String::from_utf8_lossy(&output.stderr).into_owned();
+    output.status.success().then_some(()).ok_or(LiveError::Command { command: "ctl account add".into(), output_text })
+}
+
+/// Records each person's number of sessions, until the shift ends. `lists`: for each node, a command that prints the
+/// sessions as JSON.
+pub async fn count_sessions(lists: Vec<Command>, recorder: Arc<Recorder>, shift: Shift) {
+    let mut lists: Vec<tokio::process::Command> = lists.into_iter().map(Into::into).collect();
+    for turn in (0..lists.len()).cycle().take_while(|_| shift.goes_on()) {
+        sleep(COUNT_EVERY).await;
+        let Ok(Ok(output)) = timeout(COUNT_EVERY, lists[turn].kill_on_drop(true).output()).await else { continue };
+        let Ok(listed) = serde_json::from_slice::<Value>(&output.stdout) else { continue };
+        let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
+        let sessions = listed.get("sessions").unwrap_or(&listed).as_array().into_iter().flatten();
+        for session in sessions.filter(|session| session["client"] == "phone_page") {
+            *counts.entry(session["device"].as_str().unwrap_or_default()).or_default() += 1;
+        }
+        for (user, count) in counts {
+            recorder.add(What::Page(PageSeen::Sessions { user: user.to_owned(), count }));
+        }
+    }
+}
