@@ -1,8 +1,11 @@
-//! A flow: reads messages from one connection and writes messages to it. One task handles both directions. So a
-//! peer that stops reading does not stop us from reading, and an idle flow needs no buffers.
+//! A flow: reads messages from one connection and writes messages to it. One task handles both directions, and
+//! an idle flow needs no buffers. If the peer reads slowly, `throttle` makes the flow read as slowly.
 
 pub mod connection;
 pub mod outbound;
+#[cfg(test)]
+mod tests;
+mod throttle;
 
 use std::future::poll_fn;
 use std::io;
@@ -13,8 +16,10 @@ use std::time::Duration;
 use bytes::{Buf, Bytes, BytesMut};
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::time::{Sleep, sleep};
+use tracing::warn;
 
-use crate::actor::node::flows::{FlowHandle, FlowOptions};
+use self::throttle::Throttle;
+use crate::actor::node::flows::{FlowHandle, FlowOptions, WAITING_BYTES_MAX};
 use crate::mutant::{Mutant, mutant};
 use crate::sip::Message;
 use crate::sip::stream::{Frame, Framer};
@@ -38,8 +43,9 @@ pub enum FlowEnd {
     ClosedByUs,
     Malformed,
     HeadTimeout,
+    /// The peer has read nothing for `WRITE_TIMEOUT_MS`.
     WriteTimeout,
-    /// The queue of messages for this peer was full.
+    /// The queue of messages for this peer was full, although its requests were no longer read.
     TooSlow,
     Broken,
 }
@@ -93,6 +99,9 @@ where
         write_timer: None,
         strange: 0,
         pause: None,
+        throttle: Throttle::default(),
+        is_throttled: false,
+        was_behind: false,
     };
     let end = poll_fn(|cx| flow.poll(cx)).await;
     let _ =
@@ -118,6 +127,10 @@ struct Flow<'a, S, F> {
     /// Requests in a row that belong to no session.
     strange: usize,
     pause: Option<Pin<Box<Sleep>>>,
+    throttle: Throttle,
+    is_throttled: bool,
+    /// The log says already that this peer reads slowly.
+    was_behind: bool,
 }
 
 /// Whether this is a request outside a dialog that does not begin one, such as OPTIONS.
@@ -144,6 +157,10 @@ impl<S: AsyncRead + AsyncWrite + Unpin, F: FnMut(Box<Message>)> Flow<'_, S, F> {
         if self.ending == Some(FlowEnd::Broken) {
             return Poll::Ready(FlowEnd::Broken);
         }
+        // The write may have made room.
+        if self.is_throttled && self.poll_throttle(cx).is_ready() {
+            cx.waker().wake_by_ref();
+        }
         if let Some(timer) = &mut self.head_timer
             && timer.as_mut().poll(cx).is_ready()
         {
@@ -165,6 +182,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin, F: FnMut(Box<Message>)> Flow<'_, S, F> {
         }
         let mut left = MESSAGES_IN_A_ROW_MAX;
         loop {
+            ready!(self.poll_throttle(cx));
             // Frames of the last read, or those left over from the previous turn.
             if let Err(end) = self.take_frames(&mut left) {
                 return Poll::Ready(end);
@@ -191,6 +209,21 @@ impl<S: AsyncRead + AsyncWrite + Unpin, F: FnMut(Box<Message>)> Flow<'_, S, F> {
         }
     }
 
+    /// Ready: the flow may read.
+    fn poll_throttle(&mut self, cx: &mut Context<'_>) -> Poll<()> {
+        let backlog = self.handle.outgoing.backlog();
+        if backlog.bytes > WAITING_BYTES_MAX && !std::mem::replace(&mut self.was_behind, true) {
+            warn!(peer = %self.handle.peer, "this peer reads slowly; its requests are read more slowly, too");
+        }
+        let polled = self.throttle.poll(cx, backlog);
+        self.is_throttled = polled.is_pending();
+        if self.is_throttled {
+            // The rest of the message is late because of us.
+            self.head_timer = None;
+        }
+        polled
+    }
+
     /// Handles up to `left` complete frames.
     fn take_frames(&mut self, left: &mut usize) -> Result<(), FlowEnd> {
         while *left > 0 {
@@ -201,6 +234,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin, F: FnMut(Box<Message>)> Flow<'_, S, F> {
                     self.head_timer = None;
                     self.tap.received(|| self.handle.ends(), &message);
                     self.strange = if is_out_of_dialog_query(&message) { self.strange + 1 } else { 0 };
+                    self.throttle.received(&message);
                     (self.on_message)(message);
                 }
                 Ok(Some(Frame::Ping)) => {
@@ -234,6 +268,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin, F: FnMut(Box<Message>)> Flow<'_, S, F> {
 
     /// Writes until the queue is empty or the kernel's buffer is full. Ready: the flow has ended.
     fn poll_write(&mut self, cx: &mut Context<'_>) -> Poll<Result<(), FlowEnd>> {
+        self.handle.outgoing.wake_on_change(cx);
         loop {
             let mut is_last = false;
             while self.writing.len() < WRITE_BYTES_MAX {
@@ -252,9 +287,10 @@ impl<S: AsyncRead + AsyncWrite + Unpin, F: FnMut(Box<Message>)> Flow<'_, S, F> {
             if self.writing.is_empty() {
                 self.writing = BytesMut::new();
                 if self.needs_flush {
-                    match ready!(Pin::new(&mut self.stream).poll_flush(cx)) {
-                        Ok(()) => self.needs_flush = false,
-                        Err(_) => return Poll::Ready(Err(FlowEnd::Broken)),
+                    match Pin::new(&mut self.stream).poll_flush(cx) {
+                        Poll::Ready(Ok(())) => self.needs_flush = false,
+                        Poll::Ready(Err(_)) => return Poll::Ready(Err(FlowEnd::Broken)),
+                        Poll::Pending => return self.blocked(),
                     }
                 }
                 self.write_timer = None;
@@ -264,51 +300,17 @@ impl<S: AsyncRead + AsyncWrite + Unpin, F: FnMut(Box<Message>)> Flow<'_, S, F> {
                 Poll::Ready(Ok(0) | Err(_)) => return Poll::Ready(Err(FlowEnd::Broken)),
                 Poll::Ready(Ok(written)) => {
                     self.writing.advance(written);
+                    self.throttle.written(written);
                     self.needs_flush = true;
                     self.write_timer = None;
                 }
-                Poll::Pending => {
-                    if self.write_timer.is_none() {
-                        self.write_timer = Some(Box::pin(sleep(Duration::from_millis(WRITE_TIMEOUT_MS))));
-                    }
-                    return Poll::Pending;
-                }
+                Poll::Pending => return self.blocked(),
             }
         }
     }
-}
 
-#[cfg(test)]
-mod tests {
-    use tokio::io::AsyncWriteExt;
-    use tokio::time::Instant;
-
-    use super::*;
-    use crate::actor::node::flows::Flows;
-
-    /// The time for 160 such requests that arrive at once.
-    async fn takes(method: &str, tag: &str) -> Duration {
-        let (mut peer, stream) = tokio::io::duplex(1 << 20);
-        let handle = Flows::default().open(None, ([127, 0, 0, 1], 5060).into(), false);
-        let one = format!(
-            "{method} sip:gateway SIP/2.0\r\nVia: SIP/2.0/TCP a;branch=z9hG4bK1\r\nFrom: <sip:a>;tag=1\r\nTo: <sip:gateway>{tag}\r\n\
-             Call-ID: a\r\nCSeq: 1 {method}\r\nMax-Forwards: 70\r\nContent-Length: 0\r\n\r\n"
-        );
-        let many = one.repeat(160);
-        peer.write_all(many.as_bytes()).await.unwrap();
-        drop(peer);
-        let (began, mut received) = (Instant::now(), 0);
-        let tap = Tap::new(0, None);
-        run(stream, &handle, FlowOptions::default(), &tap, |_| received += 1).await;
-        assert_eq!(received, 160);
-        began.elapsed()
-    }
-
-    #[tokio::test(start_paused = true)]
-    async fn a_flood_of_requests_without_a_session_is_rate_limited() {
-        let options = takes("OPTIONS", "").await;
-        assert!((160..=220).contains(&options.as_millis()), "{options:?}");
-        assert_eq!(takes("INFO", ";tag=2").await, Duration::ZERO);
-        assert_eq!(takes("INVITE", "").await, Duration::ZERO);
+    fn blocked<T>(&mut self) -> Poll<T> {
+        self.write_timer.get_or_insert_with(|| Box::pin(sleep(Duration::from_millis(WRITE_TIMEOUT_MS))));
+        Poll::Pending
     }
 }

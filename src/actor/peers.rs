@@ -119,6 +119,9 @@ fn far_flow(node: &Arc<Node>, from: String, flow: u64, peer: SocketAddr, secure:
     let (node, carried) = (node.clone(), handle.clone());
     tasks::spawn("flow of another node", async move {
         has_panicked("flow of another node", carry(&node, &from, flow, &carried)).await;
+        if carried.outgoing.is_cut() {
+            tracing::warn!(peer = %carried.peer, node = from, "messages dropped: the node with this connection is too slow");
+        }
         node.far_flows.lock().remove(&(from, flow));
         if node.flows.closed(carried.id) {
             // The message that the other node did not accept is lost.

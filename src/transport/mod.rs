@@ -24,6 +24,7 @@ mod proxy;
 mod refused;
 mod rustls_engine;
 mod slot;
+mod slow_peer;
 mod stream;
 mod tls;
 mod verifier;
@@ -47,6 +48,7 @@ pub use peer::{BadName, NamePattern, Peer};
 pub use proxy::{Announced, read_header as read_proxy_header};
 pub use refused::{Counters, Refused};
 pub use rustls_engine::RustlsEngine;
+pub(crate) use slow_peer::Patient;
 pub use stream::{Stream, poll_read_with, read_with};
 pub use tls::{
     ClientCertificates, Reloaded, Secured, TlsClient, TlsEngine, TlsError, TlsFiles, TlsOptions, TlsRefused,

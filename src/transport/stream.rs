@@ -146,7 +146,7 @@ pub fn poll_read_with<R: AsyncRead + Unpin, T>(
 
 /// If sent data is not acknowledged within this time, the connection fails. A load balancer that has lost its
 /// power closes nothing. Events would be sent into its connection, by default for a quarter of an hour.
-const UNACKNOWLEDGED_MAX: Duration = Duration::from_secs(5);
+pub(super) const UNACKNOWLEDGED_MAX: Duration = Duration::from_secs(5);
 
 /// Disables Nagle's algorithm and detects a lost peer: after `keepalive_s` of silence the kernel sends a probe,
 /// then one every 10 s.

@@ -3,17 +3,20 @@
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
+use std::time::Duration;
 
-use tokio::io::{AsyncRead, AsyncWrite};
 use tracing::{debug, warn};
 
-use crate::actor::flow::{self, FlowEnd};
+use crate::actor::flow::{self, FlowEnd, WRITE_TIMEOUT_MS};
 use crate::actor::node::Node;
 use crate::actor::node::flows::FlowHandle;
 use crate::actor::router;
 use crate::actor::router::relay;
 use crate::machine::input::FlowId;
-use crate::transport::Stream;
+use crate::transport::{Patient, Stream};
+
+/// The kernel's time-out for a slow peer. The flow's own one comes first.
+const KERNEL_PATIENCE: Duration = Duration::from_millis(WRITE_TIMEOUT_MS + 5_000);
 
 /// Runs an accepted connection on this thread until it closes.
 pub async fn accept(node: Arc<Node>, stream: Stream, peer: SocketAddr, secure: bool) {
@@ -21,10 +24,7 @@ pub async fn accept(node: Arc<Node>, stream: Stream, peer: SocketAddr, secure: b
     carry(node, stream, handle).await;
 }
 
-pub(super) async fn carry<S>(node: Arc<Node>, stream: S, handle: FlowHandle)
-where
-    S: AsyncRead + AsyncWrite + Unpin,
-{
+pub(super) async fn carry(node: Arc<Node>, stream: Stream, handle: FlowHandle) {
     /// Notifies the sessions that this flow has closed, even after a panic.
     struct CloseGuard<'a>(&'a Arc<Node>, FlowId);
     impl Drop for CloseGuard<'_> {
@@ -34,7 +34,8 @@ where
     }
     debug!(peer = %handle.peer, flow = handle.id.0, "flow opened");
     let carried = CloseGuard(&node, handle.id);
-    let end = flow::run(stream, &handle, node.flow_options, &node.tap, |message| {
+    let mut stream = Patient::new(stream, KERNEL_PATIENCE);
+    let end = flow::run(&mut stream, &handle, node.flow_options, &node.tap, |message| {
         let counter = if message.method().is_some() { &node.counters.requests } else { &node.counters.responses };
         counter.fetch_add(1, Ordering::Relaxed);
         router::receive(&node, handle.id, message);
@@ -42,8 +43,16 @@ where
     .await;
     relay::flow_closed(&node, handle.id, end.is_broken());
     drop(carried);
-    if end == FlowEnd::TooSlow {
-        warn!(peer = %handle.peer, "connection closed: more than 1 MiB was queued for it, because its peer reads too slowly");
+    let peer = handle.peer;
+    match end {
+        FlowEnd::TooSlow => {
+            warn!(%peer, "connection closed: too much was queued for it, because its peer reads too slowly")
+        }
+        FlowEnd::WriteTimeout => {
+            warn!(%peer, "connection closed: its peer has read nothing for {} s", WRITE_TIMEOUT_MS / 1000)
+        }
+        _ if stream.has_timed_out() => warn!(%peer, "connection closed: its peer is unreachable, or accepts nothing"),
+        _ => {}
     }
     node.counters.count("flow_end", end.name());
     debug!(peer = %handle.peer, flow = handle.id.0, reason = end.name(), "flow closed");

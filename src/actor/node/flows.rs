@@ -2,7 +2,7 @@
 
 use std::collections::{HashMap, VecDeque};
 use std::net::SocketAddr;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::task::{Context, Poll};
 
@@ -16,9 +16,14 @@ use crate::trace::Ends;
 
 /// Time-out for a message, from its first byte to its last, unless configured otherwise.
 pub const HEAD_TIMEOUT_MS: u64 = 10_000;
-/// Bytes queued for one flow. If there are more, the peer reads too slowly, and its connection is closed. The peer
-/// then requests again what it has missed.
+/// If more is queued for one flow, its peer reads slowly, and its requests are not read.
 pub const WAITING_BYTES_MAX: usize = 1024 * 1024;
+/// The same for a peer that reads nothing: it may read only after it has written all its requests.
+pub(crate) const RESERVE_BYTES_MAX: usize = 32 * 1024 * 1024;
+/// If more is queued, the flow is closed. Events and the answers to requests in progress cannot be held back.
+const FLOW_BYTES_MAX: usize = 64 * 1024 * 1024;
+/// The same for all flows together. It closes only flows with more than [`WAITING_BYTES_MAX`]. Reserves end at half of it.
+const ALL_BYTES_MAX: usize = 256 * 1024 * 1024;
 /// Memory for a queued message in addition to its bytes. An answer to a ping has only two bytes.
 const ENTRY_BYTES: usize = 96;
 
@@ -42,15 +47,34 @@ pub struct Outgoing {
     waker: AtomicWaker,
     /// A session has sent a message here, not only the router.
     is_used: AtomicBool,
+    /// Bytes queued for all flows of this node.
+    all_bytes: Arc<AtomicUsize>,
+}
+
+/// The state of one flow's queue.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Backlog {
+    pub bytes: usize,
+    /// Final responses that were ever queued.
+    pub answers: u64,
+    /// Whether the queue may grow for a peer that reads nothing.
+    pub has_reserve: bool,
 }
 
 #[derive(Debug, Default)]
 struct Queue {
     messages: VecDeque<Bytes>,
     bytes: usize,
+    answers: u64,
     is_closed: bool,
     /// Closed because the peer reads too slowly. The messages still queued are dropped.
     is_cut: bool,
+}
+
+impl Drop for Outgoing {
+    fn drop(&mut self) {
+        self.all_bytes.fetch_sub(self.lock().bytes, Ordering::Relaxed);
+    }
 }
 
 impl Outgoing {
@@ -60,8 +84,12 @@ impl Outgoing {
         if queue.is_closed {
             return false;
         }
-        queue.bytes += message.len() + ENTRY_BYTES;
-        if queue.bytes > WAITING_BYTES_MAX {
+        let bytes = message.len() + ENTRY_BYTES;
+        let all_bytes = self.all_bytes.fetch_add(bytes, Ordering::Relaxed) + bytes;
+        queue.bytes += bytes;
+        queue.answers += u64::from(message.starts_with(b"SIP/2.0 ") && !message.starts_with(b"SIP/2.0 1"));
+        if queue.bytes > FLOW_BYTES_MAX || (queue.bytes > WAITING_BYTES_MAX && all_bytes > ALL_BYTES_MAX) {
+            self.all_bytes.fetch_sub(queue.bytes, Ordering::Relaxed);
             *queue = Queue { is_closed: true, is_cut: true, ..Queue::default() };
         } else {
             queue.messages.push_back(message);
@@ -83,13 +111,25 @@ impl Outgoing {
         self.lock().is_cut
     }
 
+    pub(crate) fn backlog(&self) -> Backlog {
+        let Queue { bytes, answers, .. } = *self.lock();
+        let has_reserve = bytes < RESERVE_BYTES_MAX && self.all_bytes.load(Ordering::Relaxed) < ALL_BYTES_MAX / 2;
+        Backlog { bytes, answers, has_reserve }
+    }
+
+    /// Wakes this task once, when a message is queued or the flow is closed.
+    pub(crate) fn wake_on_change(&self, cx: &Context<'_>) {
+        self.waker.register(cx.waker());
+    }
+
     /// The next message. `None`: the flow must end.
     pub fn poll_next(&self, cx: &mut Context<'_>) -> Poll<Option<Bytes>> {
-        self.waker.register(cx.waker());
+        self.wake_on_change(cx);
         let mut queue = self.lock();
         match queue.messages.pop_front() {
             Some(message) => {
                 queue.bytes -= message.len() + ENTRY_BYTES;
+                self.all_bytes.fetch_sub(message.len() + ENTRY_BYTES, Ordering::Relaxed);
                 if queue.messages.is_empty() {
                     queue.messages = VecDeque::new();
                 }
@@ -127,6 +167,7 @@ impl FlowHandle {
 pub struct Flows {
     next: AtomicU64,
     table: Mutex<Table>,
+    all_bytes: Arc<AtomicUsize>,
 }
 
 #[derive(Debug, Default)]
@@ -138,7 +179,7 @@ struct Table {
 impl Flows {
     /// Numbers new flows from `first`. This way no number in a record of another incarnation is one of ours.
     pub fn starting_at(first: u64) -> Self {
-        Self { next: AtomicU64::new(first), table: Mutex::default() }
+        Self { next: AtomicU64::new(first), ..Self::default() }
     }
 
     /// The peer's address, and whether the flow is secure.
@@ -161,7 +202,9 @@ impl Flows {
 
     pub fn open(&self, local: Option<SocketAddr>, peer: SocketAddr, secure: bool) -> FlowHandle {
         let id = FlowId(self.next.fetch_add(1, Ordering::Relaxed) + 1);
-        let handle = FlowHandle { id, local, peer, secure, outgoing: Arc::default() };
+        let (queue, waker, is_used) = Default::default();
+        let outgoing = Arc::new(Outgoing { queue, waker, is_used, all_bytes: self.all_bytes.clone() });
+        let handle = FlowHandle { id, local, peer, secure, outgoing };
         self.lock().flows.insert(id, handle.clone());
         handle
     }
@@ -231,9 +274,24 @@ mod tests {
         let outgoing = Outgoing::default();
         let pong = || Bytes::from_static(b"\r\n");
         let taken = (0..1_000_000).take_while(|_| outgoing.push(pong())).count();
-        assert_eq!(taken, WAITING_BYTES_MAX / (2 + ENTRY_BYTES));
+        assert_eq!(taken, FLOW_BYTES_MAX / (2 + ENTRY_BYTES));
         assert!(outgoing.is_cut() && !outgoing.push(pong()));
         assert_eq!(outgoing.lock().messages.capacity(), 0);
+    }
+
+    #[test]
+    fn all_queues_together_are_bounded_and_a_short_one_is_never_cut() {
+        let (flows, mib) = (Flows::default(), Bytes::from(vec![0; WAITING_BYTES_MAX - ENTRY_BYTES]));
+        let open = || flows.open(None, SocketAddr::from(([127, 0, 0, 1], 5060)), false);
+        let full: Vec<FlowHandle> = (0..ALL_BYTES_MAX / FLOW_BYTES_MAX).map(|_| open()).collect();
+        for flow in &full {
+            assert!((0..FLOW_BYTES_MAX / WAITING_BYTES_MAX).all(|_| flow.outgoing.push(mib.clone())));
+        }
+        let last = open().outgoing;
+        assert!(last.push(mib.clone()) && !last.backlog().has_reserve);
+        assert!(!last.push(mib) && last.is_cut());
+        full.into_iter().for_each(|flow| assert!(!flows.closed(flow.id)));
+        assert_eq!(flows.all_bytes.load(Ordering::Relaxed), 0);
     }
 
     #[test]

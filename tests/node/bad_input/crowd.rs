@@ -74,9 +74,7 @@ fn a_peer_that_reads_nothing_loses_its_connection_not_our_memory() {
                 bytes += flood.len();
             }
             assert!(bytes < 200 * 1024 * 1024, "the flow is still open");
-            // On a slow machine the kernel is faster: it closes a connection whose peer accepts nothing for 5 s.
-            let ends = || rig.counted("flow_end", "too_slow") + rig.counted("flow_end", "broken");
-            until("it is counted", || ends() == 1).await;
+            until("it is counted", || rig.counted("flow_end", "write_timeout") == 1).await;
         })
         .await;
     });

@@ -11,6 +11,7 @@ mod operator;
 mod presence;
 mod questions;
 mod released;
+mod slow_front_end;
 mod stages;
 mod switchover;
 mod systems;
