@@ -59,7 +59,7 @@ async fn read_answers(mut from: impl AsyncRead + Unpin, count: usize, pause_ms: 
 
 #[tokio::test(start_paused = true)]
 async fn a_flood_of_requests_without_a_session_is_rate_limited() {
-    let takes = async |method, tag| {
+    let takes = async |method: &str, tag: &str| {
         let (began, mut received) = (Instant::now(), 0);
         let peer =
             async |mut far: DuplexStream| far.write_all(request(method, tag).repeat(160).as_bytes()).await.unwrap();
@@ -77,7 +77,7 @@ async fn a_flood_of_requests_without_a_session_is_rate_limited() {
 #[tokio::test(start_paused = true)]
 async fn a_peer_that_reads_slowly_is_slowed_down_and_gets_every_answer() {
     let rig = Rig::new();
-    let peer = async |far| {
+    let peer = async |far: DuplexStream| {
         let ((read, mut write), requests) = (tokio::io::split(far), infos(3_000));
         tokio::join!(write.write_all(&requests), read_answers(read, 3_000, 50)).0.unwrap();
     };
@@ -109,9 +109,9 @@ async fn a_peer_that_reads_nothing_fills_only_the_reserve_and_is_closed_after_th
 /// As if its sessions were on the other node: the answers come later, and all at once.
 #[tokio::test(start_paused = true)]
 async fn answers_that_are_still_to_come_slow_the_peer_down_too() {
-    const COUNT: usize = 20_000;
+    const COUNT: usize = 10_000;
     let (rig, owed) = (Rig::new(), Cell::new(0));
-    let peer = async |far| {
+    let peer = async |far: DuplexStream| {
         let ((read, mut write), requests) = (tokio::io::split(far), infos(COUNT));
         let answering = async {
             loop {

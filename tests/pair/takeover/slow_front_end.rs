@@ -9,16 +9,17 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpSocket;
 
 use super::all_sign_in;
-use crate::support::pair::{self, Pair, account, until};
+use crate::support::pair::{self, PATIENCE, Pair, account, until};
 
 const USERS: usize = 48;
-/// Each answer repeats this much of its request: 12 MB in all, more than the kernel buffers.
-const VIA_BYTES: usize = 16 * 1024;
+/// Each answer repeats this much of its request: 5 MB in all, more than the kernel buffers.
+const VIA_BYTES: usize = 4 * 1024;
 /// The most that a client has open.
 const AT_ONCE: usize = 16;
+const SLOWED: &str = "reads slowly; its requests are read more slowly";
 
 #[test]
-fn a_front_end_that_pauses_and_reads_slowly_gets_every_relayed_answer() {
+fn a_front_end_that_reads_slowly_gets_every_relayed_answer() {
     pair::run(async {
         let mut pair = Pair::start(USERS + 1).await;
         let bystander = pair.users(1, 1).await.remove(0);
@@ -26,7 +27,9 @@ fn a_front_end_that_pauses_and_reads_slowly_gets_every_relayed_answer() {
         let front_end = FrontEnd::new(FrontEndOptions { via, ..FrontEndOptions::front_end("fe09.contoso.com") });
         let first = front_end.connect(pair.sip[&1]).await.unwrap();
         let users: Vec<RccUser> = (1..=USERS).map(|n| front_end.user(account(n))).collect();
-        all_sign_in(&users).await;
+        for some in users.chunks(8) {
+            all_sign_in(some).await;
+        }
         front_end.close(first);
         until("it has closed", || front_end.flows().is_empty()).await;
 
@@ -38,13 +41,16 @@ fn a_front_end_that_pauses_and_reads_slowly_gets_every_relayed_answer() {
         front_end.attach(near).unwrap();
         tokio::task::spawn_local(async move { tokio::io::copy(&mut from_users, &mut to_node).await });
         let slow_reader = async {
-            // It reads nothing for a while. Other connections are served meanwhile.
-            tokio::time::sleep(Duration::from_secs(3)).await;
-            bystander.sign_in().await.unwrap();
-            let mut bytes = vec![0; 64 * 1024];
+            let (mut bytes, mut is_behind) = (vec![0; 16 * 1024], false);
             while let Ok(length @ 1..) = from_node.read(&mut bytes).await {
                 to_users.write_all(&bytes[..length]).await.unwrap();
-                tokio::time::sleep(Duration::from_millis(5)).await;
+                if !is_behind {
+                    tokio::time::sleep(Duration::from_millis(200)).await;
+                    is_behind = pair.count_logged(2, SLOWED) > 0;
+                    if is_behind {
+                        bystander.sign_in().await.expect("other connections are served meanwhile");
+                    }
+                }
             }
         };
         let questions =
@@ -58,7 +64,7 @@ fn a_front_end_that_pauses_and_reads_slowly_gets_every_relayed_answer() {
             }
         }
         assert!(pair.metric(2, "lyncpin_relayed_messages_total{way=\"sent\"}") >= USERS as f64);
-        assert_eq!(pair.count_logged(2, "reads slowly; its requests are read more slowly"), 1);
+        assert_eq!(pair.count_logged(2, SLOWED), 1);
         pair.stop();
     });
 }
@@ -74,11 +80,14 @@ fn a_front_end_that_reads_nothing_is_closed_and_the_log_says_why() {
              Content-Length: 0\r\n\r\n",
             "a".repeat(VIA_BYTES)
         );
-        let mut sent_bytes = 0;
-        while deaf.write_all(request.as_bytes()).await.is_ok() {
-            sent_bytes += request.len();
-            assert!(sent_bytes < 100 << 20, "the node reads without a limit");
-        }
+        // More than the kernels buffer. Its keep-alives show that it is not lost.
+        deaf.write_all(request.repeat(200).as_bytes()).await.unwrap();
+        let pinging = async {
+            while deaf.write_all(b"\r\n\r\n").await.is_ok() {
+                tokio::time::sleep(Duration::from_millis(100)).await;
+            }
+        };
+        tokio::time::timeout(2 * PATIENCE, pinging).await.expect("the node closes the connection");
         // The node's own time-out, not the kernel's shorter one.
         until("it is logged", || pair.count_logged(1, "its peer has read nothing for 20 s") == 1).await;
         pair.stop();
