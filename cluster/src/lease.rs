@@ -1,8 +1,8 @@
 //! The lease within which this node may act, renewed by a quorum or by the leader.
 //!
 //! A leader counts from the time at which it *sent* what a quorum acknowledged. A follower counts from the time at
-//! which it accepted the leader's message. The other nodes start counting later, so this node stops before they
-//! elect a leader or fence it.
+//! which the leader's message arrived. The other nodes start counting later, so this node stops before they
+//! elect a leader or fence it. No disk takes part: `replica/appends.rs` gives the reason why that is safe.
 //!
 //! The next message of a leader does not renew an expired lease: the node may have been fenced meanwhile. It first
 //! applies everything that was committed.
@@ -54,11 +54,23 @@ impl Lease {
     /// Accepted a message of the leader. `Some`: the lease had expired. It is valid again after [`Lease::close_gap`]
     /// with this number, when the node has caught up.
     pub fn renew_from_leader(&self) -> Option<u64> {
-        let now = self.micros(Instant::now());
+        self.renew_from(Instant::now())
+    }
+
+    /// As [`Lease::renew_from_leader`], for a message that arrived at this time and may have waited for the disk since.
+    pub(crate) fn renew_from(&self, arrived: Instant) -> Option<u64> {
+        let (arrived, now) = (self.micros(arrived), self.micros(Instant::now()));
         let length = u64::try_from(self.length.as_micros()).unwrap_or(u64::MAX);
-        let led = self.led.load(Ordering::Relaxed);
-        let before = self.last_from_leader.fetch_max(now, Ordering::AcqRel).max(led);
-        (before == 0 || now.saturating_sub(before) >= length).then(|| self.gaps.fetch_add(1, Ordering::AcqRel) + 1)
+        let last = self.last_from_leader.load(Ordering::Acquire);
+        if arrived <= last {
+            return None;
+        }
+        let before = last.max(self.led.load(Ordering::Relaxed));
+        // The gap is counted first. Otherwise another thread could find the new time without it.
+        let is_expired = before == 0 || now.saturating_sub(before) >= length;
+        let gap = is_expired.then(|| self.gaps.fetch_add(1, Ordering::AcqRel) + 1);
+        self.last_from_leader.fetch_max(arrived, Ordering::AcqRel);
+        gap
     }
 
     /// This node has applied everything that was committed before this renewal.
@@ -105,7 +117,7 @@ impl Lease {
             self.led.fetch_max(self.micros(sent), Ordering::AcqRel);
             return true;
         }
-        // `last_from_leader` and `led` are read before the gaps: a gap is counted after the message that ended it. `led` still
+        // `last_from_leader` and `led` are read before the gaps: a gap is counted before its message is stored. `led` still
         // counts after a hand-over: no other node fences a former leader before its lease has expired.
         let last = self.last_from_leader.load(Ordering::Acquire).max(self.led.load(Ordering::Acquire));
         let is_recent = last > 0 && self.began.elapsed().saturating_sub(Duration::from_micros(last - 1)) < self.length;
@@ -166,6 +178,20 @@ mod tests {
         assert!(!lease.is_valid(None), "caught up with too little");
         lease.close_gap(second);
         assert!(lease.is_valid(None));
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_message_that_waited_for_the_disk_counts_from_its_arrival() {
+        let lease = Lease::new(Duration::from_millis(300));
+        lease.close_gap(lease.renew_from_leader().expect("a gap"));
+        tokio::time::advance(Duration::from_millis(50)).await;
+        let arrived = Instant::now();
+        tokio::time::advance(Duration::from_millis(200)).await;
+        assert_eq!(lease.renew_from(arrived), None);
+        tokio::time::advance(Duration::from_millis(99)).await;
+        assert!(lease.is_valid(None));
+        tokio::time::advance(Duration::from_millis(1)).await;
+        assert!(!lease.is_valid(None));
     }
 
     #[tokio::test(start_paused = true)]

@@ -51,9 +51,9 @@ pub use self::error::OpenError;
 pub use self::identity::Identity;
 pub use self::writer::Mode;
 
-/// A disk that works on one batch for 3 s hangs. Shorter pauses are normal on a busy disk.
-const HUNG_LOOKS: u32 = 30;
-const LOOK_MS: u64 = 100;
+/// A disk that works on one batch for this long hangs. Shorter pauses are normal on a busy disk.
+const HUNG: Duration = Duration::from_secs(3);
+const LOOK: Duration = Duration::from_millis(100);
 
 /// Clones are the same log.
 #[derive(Clone)]
@@ -96,15 +96,20 @@ impl Log {
         self.0.failed.clone()
     }
 
-    /// Resolves when the disk hangs. The process must exit then, because every acknowledgement waits for that disk.
-    /// Checks are counted instead of time, so that a frozen process does not blame its disk.
+    /// Resolves when the disk hangs: this voter acknowledges no further entry.
     pub async fn hangs(&self) {
+        self.hangs_for(HUNG).await;
+    }
+
+    /// Resolves when one batch has taken this long. Checks are counted instead of time, so that a frozen process does
+    /// not blame its disk.
+    pub(crate) async fn hangs_for(&self, time: Duration) {
         if !self.0.queue.has_thread() {
             return std::future::pending().await;
         }
         let (mut seen, mut looks) = (None, 0);
-        while looks < HUNG_LOOKS {
-            tokio::time::sleep(Duration::from_millis(LOOK_MS)).await;
+        while LOOK * looks < time {
+            tokio::time::sleep(LOOK).await;
             let now = self.0.queue.under_way();
             looks = if now.is_some() && now == seen { looks + 1 } else { 0 };
             seen = now;
@@ -203,11 +208,16 @@ impl RaftLogStorage<Types> for Log {
     async fn save_vote(&mut self, vote: &Vote) -> Result<(), io::Error> {
         let mut writes = Vec::new();
         put(&mut writes, Name::Vote, &codec::encode(vote)?);
-        let promises = {
+        let (former, promises) = {
             let mut tail = self.tail();
-            tail.vote = Some(*vote);
-            Self::promises(&tail)
+            (tail.vote.replace(*vote), Self::promises(&tail))
         };
+        // The candidate has won. That is no new promise, and no entry was written since the vote for it. Consensus stands
+        // still while this call waits, and the new leader's lease would expire.
+        if former.is_some_and(|former| former.leader_id == vote.leader_id && !former.committed) {
+            self.0.queue.push(Job { writes, promises: None, done: Done::Nothing });
+            return Ok(());
+        }
         self.durable(writes, Some(promises)).await
     }
 
@@ -276,11 +286,10 @@ impl RaftLogStorage<Types> for Log {
             (gone, removals(&tail.segments.forget(upto.index())), Self::promises(&tail))
         };
         self.0.queue.free(gone);
-        // The purge index first. If the purge is interrupted, the rest is removed at the next open.
-        self.durable(writes, Some(promises)).await?;
-        for writes in removals {
-            self.0.queue.push_later(Job { writes, promises: None, done: Done::Nothing });
-        }
+        // The purge index first. If the purge is interrupted, the rest is removed at the next open. Not awaited: the
+        // snapshot is durable, and consensus would answer no heartbeat meanwhile.
+        let removals = removals.into_iter().map(|writes| Job { writes, promises: None, done: Done::Nothing }).collect();
+        self.0.queue.push(Job { writes, promises: Some(promises), done: Done::Then(removals) });
         Ok(())
     }
 }

@@ -68,6 +68,14 @@ impl fmt::Display for Command {
     }
 }
 
+/// Entries in one message of the leader.
+pub(crate) const APPEND_ENTRIES_MAX: u64 = 512;
+
+/// Whether this voter campaigns when its election time-out has passed.
+pub(crate) fn campaigns(role: Role) -> bool {
+    role == Role::Data && !mutant(Mutant::StuckElection)
+}
+
 /// openraft's settings for this voter.
 pub(crate) fn config(role: Role, timers: Timers) -> io::Result<Config> {
     let config = Config {
@@ -75,7 +83,7 @@ pub(crate) fn config(role: Role, timers: Timers) -> io::Result<Config> {
         heartbeat_interval: timers.heartbeat_ms,
         election_timeout_min: timers.election_min_ms,
         election_timeout_max: timers.election_max_ms,
-        enable_elect: role == Role::Data && !mutant(Mutant::StuckElection),
+        enable_elect: campaigns(role),
         enable_pre_vote: Some(true),
         // A restarted leader may have lost entries that others have: its messages are not durable here yet. In the
         // same term it would give their ids to other entries, and the copies would differ unnoticed.
@@ -83,7 +91,7 @@ pub(crate) fn config(role: Role, timers: Timers) -> io::Result<Config> {
         // The node itself takes snapshots and cuts the log, by size; see `node/housekeeping.rs`.
         snapshot_policy: SnapshotPolicy::Never,
         max_in_snapshot_log_to_keep: u64::MAX,
-        max_payload_entries: 512,
+        max_payload_entries: APPEND_ENTRIES_MAX,
         install_snapshot_timeout: 60_000,
         ..Config::default()
     };

@@ -1,6 +1,8 @@
 //! One voter: its copy of the records, its part in consensus, and the forwarding of commands to the leader.
 
+mod appends;
 mod group_commit;
+mod votes;
 
 use std::io;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
@@ -19,6 +21,7 @@ use tokio::sync::oneshot;
 use tokio::time::Instant;
 
 use self::group_commit::Queue;
+use self::votes::Votes;
 use crate::apply::{Applier, Opened, Raft};
 use crate::lease::Lease;
 use crate::machine::{Command, Reply};
@@ -97,6 +100,7 @@ struct Inner {
     changing: tokio::sync::Mutex<()>,
     rounds: Rounds,
     queue: Mutex<Queue>,
+    votes: Votes,
 }
 
 /// Requests to the leader for its commit index. Callers that arrive during one request share the next one.
@@ -121,9 +125,9 @@ impl Replica {
         let raft = Raft::build(id, config, network, log, applier).await.map_err(io::Error::other)?;
         let lease = Lease::new(timers.lease());
         let (under_way, changing, rounds) = (AtomicUsize::new(0), Default::default(), Rounds::default());
-        let queue = Mutex::default();
+        let (queue, votes) = (Mutex::default(), Votes::default());
         let inner =
-            Inner { id, role, timers, raft, records, peers, runtime, lease, under_way, changing, rounds, queue };
+            Inner { id, role, timers, raft, records, peers, runtime, lease, under_way, changing, rounds, queue, votes };
         Ok(Self(Arc::new(inner)))
     }
 
@@ -183,25 +187,6 @@ impl Replica {
             if is_quorum { Some(Duration::ZERO) } else { metrics.last_quorum_acked.map(|at| at.elapsed()) }
         };
         self.0.lease.is_valid(acked)
-    }
-
-    /// The leader's append was accepted. If the lease had expired, this node first applies what it has missed.
-    pub fn renew_from_leader(&self) {
-        let Some(gap) = self.0.lease.renew_from_leader() else { return };
-        let replica = self.clone();
-        let catching_up = move || {
-            let replica = replica.clone();
-            async move {
-                while let Err(error) = replica.follow_up().await {
-                    if error == CommitError::Closed {
-                        return;
-                    }
-                    tokio::time::sleep(Duration::from_millis(NO_LEADER_PAUSE_MS)).await;
-                }
-                replica.0.lease.close_gap(gap);
-            }
-        };
-        runtime::spawn_on(&self.0.runtime, runtime::again_after_panic("catching up", catching_up));
     }
 
     pub fn leader(&self) -> Option<u64> {

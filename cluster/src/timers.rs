@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-/// With values below the LAN profile, a short pause of an idle disk looks like a failed node.
+/// With values below the LAN profile, a short pause of a busy machine looks like a failed node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Timers {
     pub heartbeat_ms: u64,
@@ -17,6 +17,10 @@ impl Timers {
     /// For voters far apart, or on busy machines.
     pub const WAN: Self = Self { heartbeat_ms: 150, election_min_ms: 500, election_max_ms: 1_000 };
     pub const LAN: Self = Self { heartbeat_ms: 30, election_min_ms: 90, election_max_ms: 150 };
+
+    pub(crate) fn heartbeat(self) -> Duration {
+        Duration::from_millis(self.heartbeat_ms)
+    }
 
     pub fn lease(self) -> Duration {
         Duration::from_millis(self.election_max_ms)

@@ -3,7 +3,6 @@
 use std::rc::Rc;
 
 use lyncpin_cluster::replica::Replica;
-use openraft::raft::AppendEntriesResponse;
 use tokio::sync::mpsc;
 
 use super::gateway::Gateways;
@@ -27,14 +26,10 @@ async fn answer(replica: &Replica, gateways: &Gateways, from: u64, question: Que
     let raft = replica.raft();
     match question {
         Question::Append(request) | Question::Heartbeat(request) => {
-            let response = raft.append_entries(request).await.ok()?;
-            if !matches!(response, AppendEntriesResponse::HigherVote(_)) {
-                replica.renew_from_leader();
-            }
-            Some(Answer::Append(response))
+            replica.answer_append(request).await.ok().map(Answer::Append)
         }
-        Question::Vote(request) => raft.vote(request).await.ok().map(Answer::Vote),
-        Question::PreVote(request) => raft.pre_vote(request).await.ok().map(Answer::Vote),
+        Question::Vote(request) => replica.answer_vote(request).await.ok().map(Answer::Vote),
+        Question::PreVote(request) => replica.answer_pre_vote(request).await.ok().map(Answer::Vote),
         Question::Snapshot(vote, snapshot) => {
             raft.install_full_snapshot(vote, snapshot).await.ok().map(Answer::Snapshot)
         }

@@ -18,6 +18,8 @@ const SLOT_BYTES: usize = 64;
 const VERSION: u8 = 1;
 /// Synced only now and then: if a power cut loses the newest mark, only damage of that moment is not detected.
 const SYNC_EVERY: Duration = Duration::from_millis(100);
+/// On a slow disk the pause is this many times the last sync. Otherwise every batch would wait for two syncs.
+const PAUSE_SYNCS: u32 = 20;
 
 /// The highest state that the store has acknowledged.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -47,7 +49,7 @@ struct State {
     file: File,
     turn: u64,
     now: Promises,
-    synced: Instant,
+    next_sync: Instant,
 }
 
 impl HighWaterMark {
@@ -64,7 +66,9 @@ impl HighWaterMark {
         let mut slots = Vec::new();
         (&file).take(2 * SLOT_BYTES as u64).read_to_end(&mut slots)?;
         match slots.chunks_exact(SLOT_BYTES).filter_map(decode).max_by_key(|(turn, _)| *turn) {
-            Some((turn, now)) => Ok(Self(Mutex::new(State { file, turn, now, synced: Instant::now() }))),
+            Some((turn, now)) => {
+                Ok(Self(Mutex::new(State { file, turn, now, next_sync: Instant::now() + SYNC_EVERY })))
+            }
             None => Err(OpenError::Damaged("the mark file cannot be read".to_owned())),
         }
     }
@@ -111,7 +115,7 @@ impl HighWaterMark {
         if next != state.now {
             state.write(next)?;
         }
-        if state.synced.elapsed() >= SYNC_EVERY { state.sync() } else { Ok(()) }
+        if Instant::now() >= state.next_sync { state.sync() } else { Ok(()) }
     }
 
     pub fn sync(&self) -> io::Result<()> {
@@ -132,8 +136,10 @@ impl State {
     }
 
     fn sync(&mut self) -> io::Result<()> {
-        self.synced = Instant::now();
-        self.file.sync_data()
+        let began = Instant::now();
+        self.file.sync_data()?;
+        self.next_sync = began + SYNC_EVERY.max(began.elapsed() * PAUSE_SYNCS);
+        Ok(())
     }
 }
 

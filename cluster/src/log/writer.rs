@@ -37,12 +37,22 @@ pub enum Done {
     Nothing,
     Reply(oneshot::Sender<io::Result<()>>),
     Flushed(IOFlushed<Types>),
+    /// Jobs that can wait, for later batches. Each batch includes at least one of them, and about as many of their
+    /// writes as it has of its own.
+    Then(Vec<Job>),
 }
 
 impl Done {
+    fn take_followers(&mut self) -> Vec<Job> {
+        match self {
+            Self::Then(jobs) => std::mem::take(jobs),
+            _ => Vec::new(),
+        }
+    }
+
     fn complete(self, result: io::Result<()>) {
         match self {
-            Self::Nothing => {}
+            Self::Nothing | Self::Then(_) => {}
             // Err: the caller is gone.
             Self::Reply(failure_sender) => drop(failure_sender.send(result)),
             Self::Flushed(callback) => callback.io_completed(result),
@@ -90,6 +100,7 @@ impl Waiting {
             later += job.writes.len();
             batch.push(job);
         }
+        self.later.extend(batch.iter_mut().flat_map(|job| job.done.take_followers()));
         // Never before a job that was queued earlier.
         if self.jobs.is_empty() && (!batch.is_empty() || self.is_closed) {
             batch.extend(self.with_next.take());
@@ -135,16 +146,6 @@ impl Queue {
         }
     }
 
-    pub fn push(&self, job: Job) {
-        self.put(job, |waiting| &mut waiting.jobs);
-    }
-
-    /// Queues a job that can wait. Each batch includes at least one of these, and about as many of their
-    /// writes as it has of its own.
-    pub fn push_later(&self, job: Job) {
-        self.put(job, |waiting| &mut waiting.later);
-    }
-
     /// Queues a job that needs no sync of its own: it is written with the next batch, or when the queue closes. It
     /// replaces the one before.
     pub fn push_with_next(&self, job: Job) {
@@ -154,16 +155,18 @@ impl Queue {
         }
     }
 
-    fn put(&self, job: Job, place: impl FnOnce(&mut Waiting) -> &mut VecDeque<Job>) {
+    pub fn push(&self, mut job: Job) {
         if let Some(writer) = self.writer.as_ref().filter(|_| self.is_inline) {
-            return writer.lock().unwrap_or_else(PoisonError::into_inner).write(vec![job]);
+            let (followers, mut writer) =
+                (job.done.take_followers(), writer.lock().unwrap_or_else(PoisonError::into_inner));
+            return std::iter::once(job).chain(followers).for_each(|job| writer.write(vec![job]));
         }
         let mut waiting = self.lock();
         if waiting.is_closed {
             drop(waiting);
             return job.done.complete(Err(gone()));
         }
-        place(&mut waiting).push_back(job);
+        waiting.jobs.push_back(job);
         self.wake.notify_one();
         self.turn.notify_one();
     }
@@ -295,6 +298,14 @@ mod tests {
         assert_eq!(taken(&[100, 50]), [100, 50, 64, 64, 64]);
         assert_eq!(taken(&[1_000]), [1_000, 64, 64, 64, 64, 64]);
         assert_eq!(taken(&[1]), [1]);
+    }
+
+    #[test]
+    fn a_job_is_durable_before_those_that_follow_it_are_written() {
+        let mut waiting = Waiting::default();
+        waiting.jobs.push_back(Job { done: Done::Then(vec![job(7)]), ..job(1) });
+        let mut taken = || waiting.batch().iter().map(|job| job.writes.len()).collect::<Vec<_>>();
+        assert_eq!([taken(), taken(), taken()], [vec![1], vec![7], vec![]]);
     }
 
     #[test]

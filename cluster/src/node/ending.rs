@@ -1,12 +1,16 @@
 //! Stopping a voter: in order with a stop notice, at once, or after a failure.
 
 use std::sync::PoisonError;
+use std::time::Duration;
 
 use super::Node;
 use crate::log::store_folder;
 use crate::raft::Role;
 use crate::stop_notice::{self, ExitMessage};
 use crate::wire::StopNotice;
+
+/// After this time on one write the node exits, even if no other disk is faster.
+const HUNG_WITH_OTHERS: Duration = Duration::from_secs(30);
 
 impl Node {
     /// Hands over the leadership if this node has it, stops, and sends a stop notice: the others need
@@ -59,6 +63,25 @@ impl Node {
     }
 }
 
+/// Resolves when this node's disk hangs and the other voters' disks do not: the other node serves better. If all disks
+/// are slow, an exit only adds a takeover, so the node waits much longer.
+async fn disk_hangs(node: &Node) {
+    let alone = async {
+        loop {
+            node.0.log.hangs().await;
+            if node.replica().commits_promptly().await {
+                return;
+            }
+            tracing::warn!("a write to the record store takes seconds, and no quorum is faster; commands wait");
+        }
+    };
+    tokio::select! {
+        biased;
+        () = alone => {}
+        () = node.0.log.hangs_for(HUNG_WITH_OTHERS) => {}
+    }
+}
+
 /// Makes the process exit if the store or consensus has failed, or if the cluster was recovered without this node.
 pub(super) async fn end_when_it_must(node: Node) {
     let (mut failed, mut epochs) = (node.0.log.failed(), node.0.links.epochs());
@@ -66,7 +89,7 @@ pub(super) async fn end_when_it_must(node: Node) {
     let why = tokio::select! {
         biased;
         Ok(why) = failed.wait_for(Option::is_some) => why.clone(),
-        () = node.0.log.hangs() => Some("the disk of the record store hangs".to_owned()),
+        () = disk_hangs(&node) => Some("the disk of the record store hangs".to_owned()),
         why = node.0.local.replica().ended() => Some(why),
         Ok(epoch) = epochs.wait_for(|epoch| *epoch > own) => {
             let epoch = *epoch;

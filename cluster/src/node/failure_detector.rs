@@ -16,7 +16,7 @@ use tokio::time::{Instant, timeout};
 use super::LocalNode;
 use crate::machine::{Command, Reply};
 use crate::mutant::{Mutant, mutant};
-use crate::raft::Role;
+use crate::raft::{self, Role};
 use crate::record::Incarnation;
 use crate::replica::{PROPOSAL_MS, Proposed};
 use crate::store::{FencedStore, Member};
@@ -111,6 +111,10 @@ impl FailureDetector {
     /// election time-out, which is meant for clusters in which many voters would campaign at once.
     async fn follow(&mut self) {
         let replica = self.local.replica();
+        let is_supporting = replica.supports_a_candidate();
+        if raft::campaigns(replica.role()) {
+            replica.raft().runtime_config().elect(!is_supporting);
+        }
         let Some(silence) = replica.lease().silence() else { return };
         let (leader, is_follower) = {
             let metrics = replica.raft().metrics();
@@ -121,7 +125,7 @@ impl FailureDetector {
         if let (Some(leader), Some(received)) = (leader, now.checked_sub(silence)) {
             self.led.insert(leader, received);
         }
-        if self.local.replica().role() == Role::Witness || !is_follower {
+        if self.local.replica().role() == Role::Witness || !is_follower || is_supporting {
             return;
         }
         let voters = self.local.voters();

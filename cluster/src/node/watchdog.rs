@@ -42,6 +42,9 @@ pub async fn watch(local: Arc<LocalNode>) {
             () = local.replica().lease().older_log() => be_elected(&local).await,
         }
         if local.replica().is_leader() {
+            if std::mem::take(&mut campaigns) {
+                raft.runtime_config().elect(false);
+            }
             reign.get_or_insert_with(Leadership::begin).look(&local);
             let successor = up_to_date(&local).filter(|_| !mutant(Mutant::WitnessKeepsLeading));
             if let Some(successor) = successor {
@@ -55,7 +58,8 @@ pub async fn watch(local: Arc<LocalNode>) {
             tracing::info!(led_ms = reign.since.elapsed().as_millis(), "the witness is no longer the leader");
         }
         let silence = local.replica().lease().silence().unwrap_or_else(|| began.elapsed());
-        let is_silent = silence > local.replica().timers().lease() * SILENCE_LEASES;
+        let is_silent =
+            silence > local.replica().timers().lease() * SILENCE_LEASES && !local.replica().supports_a_candidate();
         if is_silent != campaigns {
             campaigns = is_silent;
             raft.runtime_config().elect(is_silent);

@@ -5,13 +5,14 @@ use std::io;
 use std::sync::Arc;
 
 use futures_util::future::BoxFuture;
+use serde::Serialize;
 use tokio::io::AsyncWrite;
 use tokio::sync::{Semaphore, mpsc};
 use tokio::task::JoinSet;
 
 use super::network::Links;
 use crate::membership::{self, Change};
-use crate::raft::{SnapshotMeta, Types, Vote};
+use crate::raft::{SnapshotMeta, Vote};
 use crate::replica::Replica;
 use crate::snapshot_format::{SnapshotDecoder, SnapshotImage};
 use crate::snapshot_transfer::SnapshotTransfer;
@@ -140,36 +141,28 @@ async fn install(service: &Service, id: u64, vote: Vote, meta: SnapshotMeta, ima
     }
 }
 
+fn encoded(response: Result<impl Serialize, impl ToString>) -> Result<Vec<u8>, String> {
+    response.map(|response| wire::encode(&response)).map_err(|why| why.to_string())
+}
+
 async fn answer(service: &Service, from: u64, frame: Frame) -> Vec<u8> {
     let raft = service.replica.raft();
     let body = &frame.body;
     let worked: Result<Vec<u8>, String> = match Kind::of(frame.kind) {
-        Some(Kind::Append) => match wire::decode::<openraft::raft::AppendEntriesRequest<Types>>(body) {
-            Ok(request) => {
-                let answered = raft.append_entries(request).await;
-                if matches!(&answered, Ok(response) if !matches!(response, openraft::raft::AppendEntriesResponse::HigherVote(_)))
-                {
-                    service.replica.renew_from_leader();
-                }
-                answered.map(|response| wire::encode(&response)).map_err(|why| why.to_string())
-            }
+        Some(Kind::Append) => match wire::decode(body) {
+            Ok(request) => encoded(service.replica.answer_append(request).await),
             Err(why) => Err(why.to_string()),
         },
-        Some(kind @ (Kind::Vote | Kind::PreVote)) => match wire::decode::<openraft::raft::VoteRequest<Types>>(body) {
-            Ok(request) => {
-                let candidate_s = request.last_log_id;
-                let answered = if kind == Kind::Vote { raft.vote(request).await } else { raft.pre_vote(request).await };
-                if answered.as_ref().is_ok_and(|own| !own.vote_granted && own.last_log_id > candidate_s) {
-                    service.replica.lease().notify_older_log();
-                }
-                answered.map(|response| wire::encode(&response)).map_err(|why| why.to_string())
-            }
+        Some(Kind::Vote) => match wire::decode(body) {
+            Ok(request) => encoded(service.replica.answer_vote(request).await),
+            Err(why) => Err(why.to_string()),
+        },
+        Some(Kind::PreVote) => match wire::decode(body) {
+            Ok(request) => encoded(service.replica.answer_pre_vote(request).await),
             Err(why) => Err(why.to_string()),
         },
         Some(Kind::TransferLeader) => match wire::decode(body) {
-            Ok(request) => {
-                raft.handle_transfer_leader(request).await.map(|r| wire::encode(&r)).map_err(|why| why.to_string())
-            }
+            Ok(request) => encoded(raft.handle_transfer_leader(request).await),
             Err(why) => Err(why.to_string()),
         },
         Some(Kind::Propose) => match wire::decode(body) {

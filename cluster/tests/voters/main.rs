@@ -8,4 +8,5 @@ mod lab;
 mod linearizable;
 mod membership;
 mod peer;
+mod slow_disks;
 mod upgrade;

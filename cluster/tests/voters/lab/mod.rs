@@ -2,6 +2,7 @@
 // No test file uses everything here.
 #![allow(dead_code)]
 
+pub mod simulated;
 pub mod wire;
 
 use std::collections::BTreeMap;

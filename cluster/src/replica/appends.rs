@@ -1,0 +1,117 @@
+//! A follower's answer to its leader: in time for the lease, however long its disk takes.
+//!
+//! openraft answers an append, even an empty one, only after every earlier entry is durable. On a slow disk the leader
+//! would count that as silence. So the follower answers earlier, with the part of the log that *is* durable.
+//!
+//! An answer means two things, and both still hold:
+//!
+//! * "These entries are durable." An early answer names only entries that were synced under this leader.
+//! * "I follow you, and grant no vote for one lease." This promise was never on disk. openraft makes it in memory,
+//!   when it accepts the append. An early answer is sent only after that.
+//!
+//! The leader counts its lease from the sending, the follower from the arrival. Neither includes a sync.
+//! The answers are those of every released version, so an older leader understands them.
+
+use std::time::Duration;
+
+use openraft::errors::RaftError;
+use openraft::raft::{AppendEntriesRequest, AppendEntriesResponse};
+use openraft::type_config::TypeConfigExt;
+use openraft::type_config::alias::InstantOf;
+use tokio::time::{Instant, sleep};
+
+use super::{NO_LEADER_PAUSE_MS, Proposed, Replica};
+use crate::machine::Command;
+use crate::raft::{APPEND_ENTRIES_MAX, LogId, Types, Vote};
+use crate::runtime;
+use crate::store::CommitError;
+
+impl Replica {
+    /// Answers the leader's entries or heartbeat, and renews the lease.
+    pub async fn answer_append(
+        &self,
+        request: AppendEntriesRequest<Types>,
+    ) -> Result<AppendEntriesResponse<Types>, RaftError<Types>> {
+        let (arrived, offered) = (Instant::now(), Types::now());
+        let (vote, previous) = (request.vote, request.prev_log_id);
+        let last = request.entries.last().map(|entry| entry.log_id);
+        let response = tokio::select! {
+            biased;
+            response = self.0.raft.append_entries(request) => response?,
+            Some(response) = self.answer_early(vote, previous, last, offered) => response,
+        };
+        if !matches!(response, AppendEntriesResponse::HigherVote(_)) {
+            self.renew_from(arrived);
+        }
+        Ok(response)
+    }
+
+    /// The answer before the sync. `None`: there is none, and the leader must wait. `last`: of the new entries.
+    ///
+    /// After a partial answer the leader sends the rest again, with its newer entries. So this node applies what the
+    /// other two have committed, and its own users do not wait for its disk.
+    async fn answer_early(
+        &self,
+        vote: Vote,
+        previous: Option<LogId>,
+        last: Option<LogId>,
+        offered: InstantOf<Types>,
+    ) -> Option<AppendEntriesResponse<Types>> {
+        if last.is_some() {
+            sleep(self.0.timers.heartbeat()).await;
+            self.0.votes.note_slow_disk();
+        }
+        let following = self.0.raft.with_raft_state(move |state| {
+            let is_accepted = *state.vote_ref() == vote && state.vote_last_modified() >= Some(offered);
+            is_accepted.then(|| state.cluster_committed().map_or(0, |id| id.index()))
+        });
+        let committed = following.await.ok()??;
+        let durable = self.0.raft.watch_log_progress().get().filter(|flushed| flushed.vote == vote)?.last_log_id;
+        // One message cannot carry more. This node gets no newer entry, so it cannot serve and must lose its lease.
+        let is_left_behind = committed > durable.map_or(0, |id| id.index()) + APPEND_ENTRIES_MAX;
+        if durable < previous || is_left_behind {
+            return None;
+        }
+        Some(if durable >= last {
+            AppendEntriesResponse::Success
+        } else {
+            AppendEntriesResponse::PartialSuccess(durable)
+        })
+    }
+
+    /// The leader's append was accepted. If the lease had expired, this node first applies what it has missed.
+    pub fn renew_from_leader(&self) {
+        self.renew_from(Instant::now());
+    }
+
+    fn renew_from(&self, arrived: Instant) {
+        let Some(gap) = self.0.lease.renew_from(arrived) else { return };
+        let replica = self.clone();
+        let catching_up = move || {
+            let replica = replica.clone();
+            async move {
+                while let Err(error) = replica.follow_up().await {
+                    if error == CommitError::Closed {
+                        return;
+                    }
+                    sleep(Duration::from_millis(NO_LEADER_PAUSE_MS)).await;
+                }
+                replica.0.lease.close_gap(gap);
+            }
+        };
+        runtime::spawn_on(&self.0.runtime, runtime::again_after_panic("catching up", catching_up));
+    }
+
+    /// Whether the cluster commits an entry within one lease. The entry changes nothing.
+    pub(crate) async fn commits_promptly(&self) -> bool {
+        let Some(leader) = self.leader() else { return false };
+        let nothing = Command::Raise { level: 0 };
+        let committing = async {
+            match leader == self.0.id {
+                true => self.propose_here(nothing).await,
+                false => self.0.peers.propose(leader, nothing).await,
+            }
+        };
+        matches!(tokio::time::timeout(self.0.timers.lease(), committing).await, Ok(Proposed::Reply { .. }))
+    }
+}

@@ -1,0 +1,268 @@
+//! Three voters on tokio's paused clock, with disks whose syncs take as long as the test wants.
+
+use std::collections::BTreeMap;
+use std::io;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use futures_util::future::BoxFuture;
+use lyncpin_cluster::log::memory::MemoryDisk;
+use lyncpin_cluster::log::{Log, Mode};
+use lyncpin_cluster::node::{FEATURE_LEVEL, LocalNode, failure_detector, watchdog};
+use lyncpin_cluster::raft::{LeaderId, Types, Vote, Voter};
+use lyncpin_cluster::replica::{Parts, Peers, Proposed, Replica};
+use lyncpin_cluster::snapshot_transfer::SnapshotTransfer;
+use lyncpin_cluster::timers::Timers;
+use lyncpin_cluster::{Change, Claims, Command, CommitError, FencedStore};
+use openraft::async_runtime::WatchReceiver;
+use openraft::errors::{RPCError, ReplicationClosed, StreamingError, Unreachable};
+use openraft::network::{Backoff, RPCOption, RaftNetworkFactory, RaftNetworkV2};
+use openraft::raft::{
+    AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, TransferLeaderRequest, TransferLeaderResponse,
+    VoteRequest, VoteResponse,
+};
+use openraft::storage::Snapshot;
+use tokio::sync::mpsc;
+use tokio::task::JoinSet;
+use tokio::time::{Instant, sleep, timeout};
+
+use super::voter;
+
+pub const ALL: [u64; 3] = [1, 2, 3];
+const STEP: Duration = Duration::from_millis(1);
+const PATIENCE: Duration = Duration::from_secs(120);
+
+/// Voters 1 and 2 have joined and own a record each. Voter 1 leads.
+pub struct Simulated {
+    network: Network,
+    nodes: BTreeMap<u64, Arc<LocalNode>>,
+    syncs: Arc<Mutex<BTreeMap<u64, Duration>>>,
+    keys: AtomicU64,
+    _tasks: JoinSet<()>,
+}
+
+impl Simulated {
+    pub async fn start() -> Self {
+        let (network, mut nodes, mut tasks) = (Network::default(), BTreeMap::new(), JoinSet::new());
+        let syncs = Arc::new(Mutex::new(BTreeMap::from(ALL.map(|id| (id, STEP)))));
+        let voters = BTreeMap::from(ALL.map(|id| (id, voter(id))));
+        for (id, Voter { name, role, .. }) in voters.clone() {
+            let log = Log::open(Arc::new(MemoryDisk::default()), None, Mode::Turns).unwrap();
+            let (writer, syncs) = (log.clone(), syncs.clone());
+            tasks.spawn(async move {
+                loop {
+                    writer.waits().await;
+                    let sync = syncs.lock().unwrap()[&id];
+                    sleep(sync).await;
+                    writer.write_waiting();
+                }
+            });
+            let (snapshots, peers) = (Arc::new(log.snapshots()), Arc::new(network.clone()));
+            let (timers, runtime) = (Timers::DEFAULT, tokio::runtime::Handle::current());
+            let parts = Parts { id, role, timers, log, network: network.clone(), snapshots, peers, runtime };
+            let replica = Replica::build(parts).await.unwrap();
+            network.voters.lock().unwrap().insert(id, replica.clone());
+            replica.run();
+            let local = Arc::new(LocalNode::new(replica, name));
+            tasks.spawn(failure_detector::watch(local.clone(), mpsc::channel(1).1));
+            tasks.spawn(watchdog::watch(local.clone()));
+            nodes.insert(id, local);
+        }
+        let lab = Self { network, nodes, syncs, keys: AtomicU64::new(0), _tasks: tasks };
+        lab.replica(1).raft().initialize(voters).await.unwrap();
+        lab.replica(1).propose(Command::Raise { level: FEATURE_LEVEL }).await.unwrap();
+        for id in [1, 2] {
+            lab.nodes[&id].join().await.unwrap();
+            lab.put(id, format!("session/{id}")).await.unwrap();
+        }
+        lab.until("both serve", || lab.replica(1).is_leader() && lab.may_act(1) && lab.may_act(2)).await;
+        lab
+    }
+
+    pub fn replica(&self, id: u64) -> &Replica {
+        self.nodes[&id].replica()
+    }
+
+    pub fn may_act(&self, id: u64) -> bool {
+        self.nodes[&id].may_act()
+    }
+
+    pub fn slow(&self, ids: &[u64], sync: Duration) {
+        self.syncs.lock().unwrap().extend(ids.iter().map(|id| (*id, sync)));
+    }
+
+    /// The voter ends without a stop notice.
+    pub async fn fail(&self, id: u64) {
+        self.network.voters.lock().unwrap().remove(&id);
+        self.replica(id).stop().await;
+    }
+
+    async fn put(&self, id: u64, key: String) -> Result<(), CommitError> {
+        let (writer, body) = (self.nodes[&id].incarnation().unwrap(), vec![7].into());
+        let change = Change::Put { writer, key: key.into(), expected: 0, claims: Claims::default(), body };
+        self.replica(id).propose(Command::Batch { changes: vec![change] }).await.map(drop)
+    }
+
+    /// Creates a record with the prefix `load/`.
+    pub async fn write(&self, id: u64) -> Result<(), CommitError> {
+        self.put(id, format!("load/{}", self.keys.fetch_add(1, Ordering::Relaxed))).await
+    }
+
+    /// Writes one record after the other. Returns the duration of each successful commit.
+    pub async fn write_for(&self, id: u64, time: Duration) -> Vec<Duration> {
+        let (began, mut commits) = (Instant::now(), Vec::new());
+        while began.elapsed() < time {
+            let asked = Instant::now();
+            commits.extend(self.write(id).await.ok().map(|()| asked.elapsed()));
+            sleep(STEP * 20).await;
+        }
+        commits
+    }
+
+    /// Runs `work`. Panics if meanwhile a lease expires, a node is fenced or an election begins.
+    pub async fn undisturbed<T>(&self, work: impl Future<Output = T>) -> T {
+        let terms = || ALL.map(|id| self.replica(id).raft().metrics().borrow_watched().current_term);
+        let (began, before) = (Instant::now(), terms());
+        let watching = async {
+            while self.may_act(1) && self.may_act(2) && terms() == before {
+                sleep(STEP * 5).await;
+            }
+        };
+        tokio::select! {
+            biased;
+            () = watching => panic!("after {:?}: leases {:?}, terms {:?}", began.elapsed(), [1, 2].map(|id| self.may_act(id)), terms()),
+            done = work => done,
+        }
+    }
+
+    pub async fn until(&self, what: &str, is_so: impl Fn() -> bool) {
+        let began = Instant::now();
+        let mut seen = String::new();
+        while !is_so() {
+            let now = ALL.map(|id| self.state(id)).join("; ");
+            if now != seen {
+                // Shown if the test fails.
+                println!("{:?}: {now}", began.elapsed());
+                seen = now;
+            }
+            assert!(began.elapsed() < PATIENCE, "{what}: {:?}", self.syncs);
+            sleep(STEP * 5).await;
+        }
+    }
+
+    fn state(&self, id: u64) -> String {
+        let metrics = self.replica(id).raft().metrics();
+        let metrics = metrics.borrow_watched();
+        format!(
+            "{:?} in term {}, vote {}, entries to {:?}",
+            metrics.state, metrics.current_term, metrics.vote, metrics.last_log_index
+        )
+    }
+}
+
+impl Drop for Simulated {
+    fn drop(&mut self) {
+        // The clock of the next cluster in this test advances faster without their timers.
+        for replica in std::mem::take(&mut *self.network.voters.lock().unwrap()).into_values() {
+            tokio::spawn(async move { replica.stop().await });
+        }
+    }
+}
+
+/// Clones reach the same voters.
+#[derive(Clone, Default)]
+struct Network {
+    voters: Arc<Mutex<BTreeMap<u64, Replica>>>,
+    to: u64,
+}
+
+impl Network {
+    /// The request is answered, even if its sender stops waiting.
+    async fn ask<T: Send + 'static, F>(&self, answer: impl FnOnce(Replica) -> F) -> Result<T, RPCError<Types>>
+    where
+        F: Future<Output = Option<T>> + Send + 'static,
+    {
+        sleep(STEP).await;
+        let gone = || RPCError::Unreachable(Unreachable::new(&io::Error::from(io::ErrorKind::NotConnected)));
+        let replica = self.voters.lock().unwrap().get(&self.to).cloned().ok_or_else(gone)?;
+        let answered = timeout(Duration::from_secs(2), tokio::spawn(answer(replica))).await;
+        sleep(STEP).await;
+        answered.ok().and_then(Result::unwrap).ok_or_else(gone)
+    }
+}
+
+impl Peers for Network {
+    fn propose(&self, to: u64, command: Command) -> BoxFuture<'static, Proposed> {
+        let leader = self.voters.lock().unwrap().get(&to).cloned();
+        Box::pin(async move {
+            match leader {
+                Some(leader) => leader.propose_here(command).await,
+                None => Proposed::Failed(CommitError::NoQuorum),
+            }
+        })
+    }
+
+    fn read_index(&self, to: u64) -> BoxFuture<'static, Result<Option<u64>, CommitError>> {
+        let leader = self.voters.lock().unwrap().get(&to).cloned();
+        Box::pin(async move { leader.ok_or(CommitError::NoQuorum)?.read_index_here().await })
+    }
+}
+
+impl RaftNetworkFactory<Types> for Network {
+    type Network = Self;
+
+    async fn new_client(&mut self, to: u64, _: &Voter) -> Self {
+        Self { to, ..self.clone() }
+    }
+}
+
+impl RaftNetworkV2<Types> for Network {
+    type SnapshotData = SnapshotTransfer;
+
+    async fn append_entries(
+        &mut self,
+        request: AppendEntriesRequest<Types>,
+        _: RPCOption,
+    ) -> Result<AppendEntriesResponse<Types>, RPCError<Types>> {
+        self.ask(|voter| async move { voter.answer_append(request).await.ok() }).await
+    }
+
+    async fn vote(
+        &mut self,
+        request: VoteRequest<Types>,
+        _: RPCOption,
+    ) -> Result<VoteResponse<Types>, RPCError<Types>> {
+        self.ask(|voter| async move { voter.answer_vote(request).await.ok() }).await
+    }
+
+    async fn pre_vote(
+        &mut self,
+        request: VoteRequest<Types>,
+        _: RPCOption,
+    ) -> Result<VoteResponse<Types>, RPCError<Types>> {
+        self.ask(|voter| async move { voter.answer_pre_vote(request).await.ok() }).await
+    }
+
+    async fn transfer_leader(
+        &mut self,
+        request: TransferLeaderRequest<Types>,
+        _: RPCOption,
+    ) -> Result<TransferLeaderResponse<Types>, RPCError<Types>> {
+        self.ask(|voter| async move { voter.raft().handle_transfer_leader(request).await.ok() }).await
+    }
+
+    async fn full_snapshot(
+        &mut self,
+        _: Vote,
+        _: Snapshot<LeaderId, u64, Voter, SnapshotTransfer>,
+        _: impl Future<Output = ReplicationClosed> + Send + 'static,
+        _: RPCOption,
+    ) -> Result<SnapshotResponse<Types>, StreamingError<Types>> {
+        panic!("no voter of these tests lags behind a purge")
+    }
+
+    fn backoff(&self) -> Option<Backoff> {
+        Some(Backoff::new(std::iter::repeat(Duration::from_millis(20))))
+    }
+}
