@@ -268,7 +268,7 @@ impl Gateway {
             .into_iter()
             .map(|listener| actix_rt::spawn(accept(listener, node.clone(), threads.clone(), closing.subscribe())))
             .collect();
-        accepting.extend(trunk_listeners.into_iter().flat_map(|all| all.accept(&closing)));
+        accepting.extend(trunk_listeners.into_iter().flat_map(|all| all.accept(&node, &closing)));
         let linger = Duration::from_secs(u64::from(config.node.stop_linger_s));
         let (stop, signal) = StopSignal::new();
         let supervisor = actix_rt::spawn(supervisor.run(signal.clone()));

@@ -37,6 +37,7 @@ use self::prepared::Prepared;
 use self::services::{OnSent, Owner, Pending};
 use self::sessions::Sessions;
 use crate::actor::messages::FromLink;
+use crate::actor::node::gates::QueuedCommands;
 use crate::actor::node::links::LinkEntry;
 use crate::clock::Clock;
 use crate::config::{Cti, Secret};
@@ -81,6 +82,7 @@ pub struct LinkActor {
     times_up: Arc<AtomicU64>,
     tap: Arc<Tap>,
     may_act: Arc<dyn Fn() -> bool + Send + Sync>,
+    queued: QueuedCommands,
     /// Texts of decoding errors, each logged once.
     unreadable: HashSet<Box<str>>,
     last_unreadable: Option<Box<str>>,
@@ -121,6 +123,7 @@ impl LinkActor {
             times_up: Arc::default(),
             tap: Arc::new(Tap::new(0, None)),
             may_act: Arc::new(|| true),
+            queued: QueuedCommands::default(),
             unreadable: HashSet::new(),
             last_unreadable: None,
             on_unreadable: Arc::new(|| {}),
@@ -146,6 +149,11 @@ impl LinkActor {
     /// frozen, another node may have taken the session over.
     pub fn while_it_may(self, may_act: Arc<dyn Fn() -> bool + Send + Sync>) -> Self {
         Self { may_act, ..self }
+    }
+
+    /// Lets the gate of its streams check the lease again, when the bytes leave.
+    pub(crate) fn reporting(self, queued: QueuedCommands) -> Self {
+        Self { queued, ..self }
     }
 
     /// Copies the messages of sessions to `tap`.

@@ -3,6 +3,7 @@
 pub mod dialog_services;
 pub mod far_flows;
 pub mod flows;
+pub(crate) mod gates;
 pub mod hops;
 pub mod last_takeover;
 pub mod link_status;

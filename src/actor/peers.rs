@@ -38,6 +38,8 @@ impl PeerHandler for PeerReceiver {
             }
             let (peer_message, text) = PeerMessage::read(&peer_message)?;
             let answer = match peer_message {
+                // It was sent before the fence, or after a freeze between the check of the lease and the write.
+                _ if !node.is_member(&from) => PeerReply::NotNow,
                 PeerMessage::Message { flow, peer, secure } => take(&node, from, flow, peer, secure, &text),
                 PeerMessage::Outgoing { flow } => {
                     let flow = FlowId(flow);
@@ -133,12 +135,12 @@ fn far_flow(node: &Arc<Node>, from: String, flow: u64, peer: SocketAddr, secure:
 
 /// Sends the messages of sessions here to the node that has the connection, in order, until the connection
 /// closes.
-async fn carry(node: &Node, to: &str, flow: u64, handle: &FlowHandle) {
+async fn carry(node: &Arc<Node>, to: &str, flow: u64, handle: &FlowHandle) {
     while let Some(bytes) = std::future::poll_fn(|cx| handle.outgoing.poll_next(cx)).await {
-        let Some(peers) = &node.peers else { break };
         node.tap.sent(|| handle.ends(), &bytes);
         let Some(peer_message) = (PeerMessage::Outgoing { flow }).with(&bytes) else { break };
-        let answer = peers.send(to, peer_message).await.ok().and_then(|answer| serde_json::from_slice(&answer).ok());
+        let answer =
+            node.send_to_peer(to, peer_message).await.ok().and_then(|answer| serde_json::from_slice(&answer).ok());
         if answer != Some(PeerReply::Taken) {
             break;
         }

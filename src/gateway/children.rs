@@ -12,6 +12,7 @@ use super::users::use_list;
 use crate::actor::failover::takeover::{self, Stopped, take_over_soon};
 use crate::actor::link::LinkActor;
 use crate::actor::node::Node;
+use crate::actor::node::gates::QueuedCommands;
 use crate::config::{Config, Cti, SecretError};
 use crate::directory::{DirectoryWatch, Reload};
 use crate::machine::phone_book::{NamedPhone, uri_of_number};
@@ -30,12 +31,13 @@ pub(super) fn link_child(
     at: usize,
     link: Cti,
     node: Arc<Node>,
-    connector: Arc<dyn crate::cti::Connector>,
+    (connector, queued): (Arc<dyn crate::cti::Connector>, QueuedCommands),
     troubles: Arc<Troubles>,
     users: Arc<UserList>,
 ) -> ChildSpec {
     ChildSpec::new(child, move |starter| {
         let (config, node, connector, troubles) = (link.clone(), node.clone(), connector.clone(), troubles.clone());
+        let queued = queued.clone();
         let on_phones = phone_names(&config, node.clone(), users.clone());
         async move {
             let password = match link_password(&config) {
@@ -49,7 +51,7 @@ pub(super) fn link_child(
             let driver = crate::cti::driver(&config, &password);
             let links = node.links.iter().filter(|other| other.system == entry.system).count();
             let link = LinkActor::new(config, driver, connector).with_password(password, links).on_phones(on_phones);
-            link.start_in(&node, entry, |link| starter.actor(|_, _| link));
+            link.reporting(queued).start_in(&node, entry, |link| starter.actor(|_, _| link));
             Ok(())
         }
     })

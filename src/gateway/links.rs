@@ -12,13 +12,14 @@ use super::children::{certificates_child, link_child};
 use super::troubles::Troubles;
 use crate::actor::failover::handover;
 use crate::actor::node::Node;
+use crate::actor::node::gates::QueuedCommands;
 use crate::config::{Config, Cti, LINKS_MAX};
 use crate::cti::{self, BoxedStream, Connecting, CtiAddress};
 use crate::supervision::child::Exit;
 use crate::supervision::spec::ChildSpec;
 use crate::supervision::supervisor::Supervisor;
 use crate::transport::{
-    ClientTls, ClientTlsOptions, ConnectOptions, Connector, Reloaded, Secured, TlsClient, TlsError, chain,
+    ClientTls, ClientTlsOptions, ConnectOptions, Connector, Gate, Reloaded, Secured, Stream, TlsClient, TlsError, chain,
 };
 use crate::users::UserList;
 
@@ -51,14 +52,23 @@ pub(super) fn add_links(
 ) -> (Supervisor, Vec<Arc<dyn TlsClient>>) {
     let mut in_use = Vec::new();
     for (at, link) in config.cti.iter().enumerate() {
-        let network = LinkConnector::new(link);
+        let queued = QueuedCommands::default();
+        let network = LinkConnector::new(link).behind(queued.gate(node.gate()));
         if let Some(tls) = network.tls.clone() {
             in_use.push(tls.clone());
             plan = plan.child(certificates_child(LINK_CERTIFICATES[at], config, tls));
         }
         let connector = cti::connector(link, given.clone().unwrap_or_else(|| Arc::new(network)));
         let (troubles, users) = (troubles.clone(), users.clone());
-        plan = plan.child(link_child(LINK_CHILDREN[at], at, link.clone(), node.clone(), connector, troubles, users));
+        plan = plan.child(link_child(
+            LINK_CHILDREN[at],
+            at,
+            link.clone(),
+            node.clone(),
+            (connector, queued),
+            troubles,
+            users,
+        ));
     }
     if node.peers.is_some() {
         plan = plan.child(handover_child(node.clone()));
@@ -163,6 +173,10 @@ impl LinkConnector {
             ConnectOptions { timeout_ms: link.connect_timeout_ms, discards_unsent: true, ..ConnectOptions::default() };
         Self { connector: Connector::to_server(options, tls.clone()), tls }
     }
+
+    fn behind(self, gate: Gate) -> Self {
+        Self { connector: self.connector.behind(gate), ..self }
+    }
 }
 
 impl cti::Connector for LinkConnector {
@@ -170,7 +184,8 @@ impl cti::Connector for LinkConnector {
         let (connector, address) = (self.connector.clone(), address.clone());
         Box::pin(async move {
             if let Some(socket) = &address.socket {
-                return Ok(Box::new(connector.connect_local(socket).await?) as BoxedStream);
+                let stream = Stream::local(connector.connect_local(socket).await?);
+                return Ok(Box::new(connector.guarded(stream)) as BoxedStream);
             }
             let stream = connector.connect(&address.host, address.port, address.secure).await?;
             Ok(Box::new(stream) as BoxedStream)

@@ -50,7 +50,11 @@ pub(super) struct PeerRequests {
 impl PeerHandler for PeerRequests {
     fn handle(&self, from: String, message: Vec<u8>) -> BoxFuture<'static, Result<Vec<u8>, String>> {
         if message.starts_with(trunk::BEGIN) {
-            let trunk = self.backend.upgrade().and_then(|backend| backend.trunk.clone());
+            let backend = self.backend.upgrade();
+            if backend.as_ref().is_some_and(|backend| !backend.node.is_member(&from)) {
+                return Box::pin(async { Err("the sender was fenced".to_owned()) });
+            }
+            let trunk = backend.and_then(|backend| backend.trunk.clone());
             return match trunk {
                 Some(trunk) => trunk.handle(&message),
                 None => Box::pin(async { Err("this node has no trunk".to_owned()) }),

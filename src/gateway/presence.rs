@@ -18,7 +18,7 @@ use crate::presence::pool::{PoolEvent, PoolRequest, connect};
 use crate::presence::{ConnectPool, PresenceState, RulesFile, Setup, run};
 use crate::supervision::child::Exit;
 use crate::supervision::spec::ChildSpec;
-use crate::transport::{ConnectOptions, Connector, TlsClient, TlsEngine, TlsError, chain, watch};
+use crate::transport::{ConnectOptions, Connector, Gate, TlsClient, TlsEngine, TlsError, chain, watch};
 
 /// Pause before a pool's certificate is loaded again.
 const CERTIFICATE_PAUSE: Duration = Duration::from_secs(5);
@@ -154,7 +154,7 @@ fn setup(config: &Arc<Config>, node: &Arc<Node>, presence: &Presence, engine: Op
                 let _ = mail.centre.try_send(AskCentre(ask.clone()));
             }
         }),
-        connect: connect_pool(config.clone(), engine),
+        connect: connect_pool(config.clone(), engine, node.gate()),
         may_act: Box::new(move || acting.may_act()),
         is_leaving: Box::new(move || leaving.is_draining() && leaving.records.store().members().len() > 1),
         count: Box::new(move |way| counting.counters.count("presence", way)),
@@ -162,13 +162,16 @@ fn setup(config: &Arc<Config>, node: &Arc<Node>, presence: &Presence, engine: Op
     }
 }
 
-fn connect_pool(config: Arc<Config>, shared: Option<Arc<dyn TlsEngine>>) -> ConnectPool {
-    Box::new(move |pool, requests, events| Box::pin(serve(config.clone(), shared.clone(), pool, requests, events)))
+fn connect_pool(config: Arc<Config>, shared: Option<Arc<dyn TlsEngine>>, gate: Gate) -> ConnectPool {
+    Box::new(move |pool, requests, events| {
+        Box::pin(serve(config.clone(), shared.clone(), gate.clone(), pool, requests, events))
+    })
 }
 
 async fn serve(
     config: Arc<Config>,
     shared: Option<Arc<dyn TlsEngine>>,
+    gate: Gate,
     pool: PresencePool,
     requests: Receiver<PoolRequest>,
     events: Sender<PoolEvent>,
@@ -203,7 +206,7 @@ async fn serve(
         }
     };
     tokio::select! {
-        () = connect(&pool, Connector::new(ConnectOptions::default(), engine), requests, events) => {}
+        () = connect(&pool, Connector::new(ConnectOptions::default(), engine).behind(gate), requests, events) => {}
         () = renewing => {}
     }
 }

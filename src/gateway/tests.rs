@@ -1,6 +1,8 @@
 //! A node whose parts panic, and one that handles other dialogs than sessions. Its cluster has one voter, which is a
 //! quorum.
 
+mod freeze;
+
 use std::sync::Arc;
 use std::time::Duration;
 

@@ -53,14 +53,15 @@ pub(super) struct Listeners {
 
 impl Listeners {
     /// Accepts connections until `closing` changes.
-    pub fn accept(self, closing: &watch::Sender<bool>) -> Vec<tokio::task::JoinHandle<()>> {
+    pub fn accept(self, node: &Arc<Node>, closing: &watch::Sender<bool>) -> Vec<tokio::task::JoinHandle<()>> {
         let accept = |mut listener: Listener| {
-            let (accepted, mut closing) = (self.accepted.clone(), closing.subscribe());
+            let (accepted, gate, mut closing) = (self.accepted.clone(), node.sip_gate(), closing.subscribe());
             tokio::spawn(async move {
                 loop {
                     tokio::select! {
                         next = listener.accept() => {
-                            let Some(next) = next else { return };
+                            let Some(Accepted { stream, peer }) = next else { return };
+                            let next = Accepted { stream: stream.behind(gate.clone()), peer };
                             // Err: the node has ended.
                             let _ = accepted.send(next).await;
                         }
@@ -244,7 +245,7 @@ fn setup(config: &Config, node: &Arc<Node>, trunk: &Trunk, name: &str, phones: O
     let shared = || node.clone();
     let (rules, acting, leaving, others, asking, counting) =
         (shared(), shared(), shared(), shared(), shared(), shared());
-    let connector = Connector::new(ConnectOptions::default(), trunk.0.engines.client());
+    let connector = Connector::new(ConnectOptions::default(), trunk.0.engines.client()).behind(node.sip_gate());
     let reading = flow_options(config);
     let peers = config.trunk.clone();
     let answered_in_lync = move |call: AnsweredInLync| {
@@ -269,10 +270,7 @@ fn setup(config: &Config, node: &Arc<Node>, trunk: &Trunk, name: &str, phones: O
         may_act: Box::new(move || acting.may_act()),
         is_leaving: Box::new(move || leaving.is_draining()),
         others: Box::new(move || others.peers.as_ref().map(|peers| peers.other_data_nodes()).unwrap_or_default()),
-        ask: Box::new(move |to, message| match &asking.peers {
-            Some(peers) => peers.send(to, message),
-            None => Box::pin(async { Err("this node is alone".to_owned()) }),
-        }),
+        ask: Box::new(move |to, message| asking.send_to_peer(to, message)),
         count: Box::new(move |what| counting.counters.count("trunk", what)),
         answered_in_lync: Box::new(answered_in_lync),
         state: trunk.0.state.clone(),

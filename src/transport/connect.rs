@@ -11,7 +11,7 @@ use tokio::net::{TcpStream, UnixStream, lookup_host};
 use tokio::time::{Instant, timeout, timeout_at};
 
 use super::stream::tune;
-use super::{Stream, TlsClient, TlsEngine};
+use super::{Gate, Stream, TlsClient, TlsEngine};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ConnectOptions {
@@ -35,16 +35,30 @@ impl Default for ConnectOptions {
 pub struct Connector {
     options: ConnectOptions,
     tls: Option<Arc<dyn TlsClient>>,
+    gate: Option<Gate>,
 }
 
 impl Connector {
     pub fn new(options: ConnectOptions, tls: Option<Arc<dyn TlsEngine>>) -> Self {
-        Self { options, tls: tls.map(|engine| engine as Arc<dyn TlsClient>) }
+        Self { options, tls: tls.map(|engine| engine as Arc<dyn TlsClient>), gate: None }
     }
 
     /// For one server with its own TLS settings.
     pub fn to_server(options: ConnectOptions, tls: Option<Arc<dyn TlsClient>>) -> Self {
-        Self { options, tls }
+        Self { options, tls, gate: None }
+    }
+
+    /// Puts every stream that it opens behind this gate.
+    pub(crate) fn behind(self, gate: Gate) -> Self {
+        Self { gate: Some(gate), ..self }
+    }
+
+    /// Puts a stream behind this connector's gate, if it has one.
+    pub(crate) fn guarded(&self, stream: Stream) -> Stream {
+        match &self.gate {
+            Some(gate) => stream.behind(gate.clone()),
+            None => stream,
+        }
     }
 
     /// Tries each address of the name in the resolver's order, including the TLS handshake. Returns the first
@@ -74,7 +88,7 @@ impl Connector {
                 found.map_err(unknown)?.collect()
             }
         };
-        self.first_of(host, &in_turn(addresses, turn), engine, deadline).await
+        self.first_of(host, &in_turn(addresses, turn), engine, deadline).await.map(|stream| self.guarded(stream))
     }
 
     /// Connects to the Unix socket of a program on this machine. The error names the usual cause.

@@ -14,6 +14,7 @@ mod client_tls;
 mod connect;
 mod descriptors;
 mod file_form;
+mod gate;
 mod kept;
 #[cfg(feature = "legacy-tls")]
 mod legacy;
@@ -39,6 +40,7 @@ pub use client_tls::{ClientTls, ClientTlsOptions};
 pub use connect::{ConnectOptions, Connector};
 pub use descriptors::{OpenFiles, RESERVE_MAX, are_short, raise_limit};
 pub use file_form::FileForm;
+pub(crate) use gate::{Gate, LeaseState};
 pub use kept::{Copies, KeptEngine, chain};
 #[cfg(feature = "legacy-tls")]
 pub use legacy::LegacyEngine;

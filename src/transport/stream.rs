@@ -11,17 +11,19 @@ use std::time::Duration;
 
 use socket2::{SockRef, TcpKeepalive};
 use tokio::io::{AsyncRead, AsyncWrite, DuplexStream, ReadBuf};
-use tokio::net::TcpStream;
+use tokio::net::{TcpStream, UnixStream};
 
+use super::gate::{Gate, Guard};
 use super::proxy::{FirstBytes, FirstVerdict};
 use super::slot::Slot;
 use super::{Counters, Refused};
 
-/// A connected byte stream: TCP, TLS, or memory for tests. Dropping it closes it. `shutdown` first ends it in
+/// A connected byte stream: TCP, TLS, a Unix socket, or memory. Dropping it closes it. `shutdown` first ends it in
 /// good order (close_notify over TLS).
 #[derive(Debug)]
 pub struct Stream {
     io: Io,
+    guard: Option<Box<Guard>>,
     _slot: Option<Slot>,
 }
 
@@ -33,6 +35,7 @@ enum Io {
     Tls(Box<tokio_rustls::TlsStream<TcpStream>>),
     #[cfg(feature = "legacy-tls")]
     Legacy(Box<super::legacy::LegacyStream>),
+    Local(UnixStream),
     Memory(Box<DuplexStream>),
 }
 
@@ -50,7 +53,7 @@ impl From<DuplexStream> for Stream {
 
 impl Stream {
     fn of(io: Io) -> Self {
-        Self { io, _slot: None }
+        Self { io, guard: None, _slot: None }
     }
 
     pub(super) fn tcp(socket: TcpStream) -> Self {
@@ -70,6 +73,15 @@ impl Stream {
         Self::of(Io::Legacy(Box::new(tls)))
     }
 
+    pub(crate) fn local(socket: UnixStream) -> Self {
+        Self::of(Io::Local(socket))
+    }
+
+    /// From now on bytes leave only through this gate. Flush after writing: until then all bytes need the lease.
+    pub(crate) fn behind(self, gate: Gate) -> Self {
+        Self { guard: Some(Box::new(Guard::new(gate))), ..self }
+    }
+
     /// The stream keeps its place in the listener's limits until it is dropped.
     pub(super) fn holding(mut self, slot: Slot) -> Self {
         self._slot = Some(slot);
@@ -84,7 +96,7 @@ impl Stream {
 
     pub fn is_secure(&self) -> bool {
         match &self.io {
-            Io::Tcp(_) | Io::Unproven(..) | Io::Memory(_) => false,
+            Io::Tcp(_) | Io::Unproven(..) | Io::Local(_) | Io::Memory(_) => false,
             Io::Tls(_) => true,
             #[cfg(feature = "legacy-tls")]
             Io::Legacy(_) => true,
@@ -97,7 +109,7 @@ impl Stream {
             Io::Tls(tls) => Some(tls.get_ref().0),
             #[cfg(feature = "legacy-tls")]
             Io::Legacy(tls) => Some(tls.get_ref()),
-            Io::Memory(_) => None,
+            Io::Local(_) | Io::Memory(_) => None,
         }
     }
 
@@ -191,6 +203,7 @@ impl AsyncRead for Stream {
             Io::Tls(tls) => Pin::new(tls).poll_read(context, buffer),
             #[cfg(feature = "legacy-tls")]
             Io::Legacy(tls) => Pin::new(tls).poll_read(context, buffer),
+            Io::Local(socket) => Pin::new(socket).poll_read(context, buffer),
             Io::Memory(memory) => Pin::new(memory).poll_read(context, buffer),
         }
     }
@@ -207,34 +220,42 @@ impl Stream {
     }
 }
 
+impl Io {
+    fn writer(&mut self) -> Pin<&mut (dyn AsyncWrite + Unpin)> {
+        Pin::new(match self {
+            Self::Tcp(socket) | Self::Unproven(socket, _) => socket,
+            Self::Tls(tls) => tls,
+            #[cfg(feature = "legacy-tls")]
+            Self::Legacy(tls) => tls,
+            Self::Local(socket) => socket,
+            Self::Memory(memory) => memory,
+        })
+    }
+}
+
 impl AsyncWrite for Stream {
-    fn poll_write(mut self: Pin<&mut Self>, context: &mut Context<'_>, bytes: &[u8]) -> Poll<io::Result<usize>> {
-        match &mut self.io {
-            Io::Tcp(socket) | Io::Unproven(socket, _) => Pin::new(socket).poll_write(context, bytes),
-            Io::Tls(tls) => Pin::new(tls).poll_write(context, bytes),
-            #[cfg(feature = "legacy-tls")]
-            Io::Legacy(tls) => Pin::new(tls).poll_write(context, bytes),
-            Io::Memory(memory) => Pin::new(memory).poll_write(context, bytes),
+    fn poll_write(self: Pin<&mut Self>, context: &mut Context<'_>, bytes: &[u8]) -> Poll<io::Result<usize>> {
+        let Self { io, guard, .. } = self.get_mut();
+        match guard {
+            Some(guard) => guard.poll_write(context, bytes, |context| io.writer().poll_write(context, bytes)),
+            None => io.writer().poll_write(context, bytes),
         }
     }
 
-    fn poll_flush(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
-        match &mut self.io {
-            Io::Tcp(socket) | Io::Unproven(socket, _) => Pin::new(socket).poll_flush(context),
-            Io::Tls(tls) => Pin::new(tls).poll_flush(context),
-            #[cfg(feature = "legacy-tls")]
-            Io::Legacy(tls) => Pin::new(tls).poll_flush(context),
-            Io::Memory(memory) => Pin::new(memory).poll_flush(context),
+    fn poll_flush(self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
+        let Self { io, guard, .. } = self.get_mut();
+        match guard {
+            Some(guard) => guard.poll_flush(context, |context| io.writer().poll_flush(context)),
+            None => io.writer().poll_flush(context),
         }
     }
 
-    fn poll_shutdown(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
-        match &mut self.io {
-            Io::Tcp(socket) | Io::Unproven(socket, _) => Pin::new(socket).poll_shutdown(context),
-            Io::Tls(tls) => Pin::new(tls).poll_shutdown(context),
-            #[cfg(feature = "legacy-tls")]
-            Io::Legacy(tls) => Pin::new(tls).poll_shutdown(context),
-            Io::Memory(memory) => Pin::new(memory).poll_shutdown(context),
+    /// TLS flushes its buffer first.
+    fn poll_shutdown(self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
+        let Self { io, guard, .. } = self.get_mut();
+        match guard {
+            Some(guard) => guard.poll_flush(context, |context| io.writer().poll_shutdown(context)),
+            None => io.writer().poll_shutdown(context),
         }
     }
 }

@@ -34,7 +34,7 @@ pub(super) async fn carry(node: Arc<Node>, stream: Stream, handle: FlowHandle) {
     }
     debug!(peer = %handle.peer, flow = handle.id.0, "flow opened");
     let carried = CloseGuard(&node, handle.id);
-    let mut stream = Patient::new(stream, KERNEL_PATIENCE);
+    let mut stream = Patient::new(stream.behind(node.sip_gate()), KERNEL_PATIENCE);
     let end = flow::run(&mut stream, &handle, node.flow_options, &node.tap, |message| {
         let counter = if message.method().is_some() { &node.counters.requests } else { &node.counters.responses };
         counter.fetch_add(1, Ordering::Relaxed);

@@ -131,9 +131,13 @@ impl Handler<Lease> for LinkActor {
         let generation = self.machine.generation();
         let open: Vec<Ticket> = self.asks.keys().copied().collect();
         ctx.run_later(Duration::from_millis(LAST_ANSWERS_MS), move |link, ctx| {
-            if !(link.may_act)() && open.iter().any(|ticket| link.asks.contains_key(ticket)) {
+            if (link.may_act)() {
+                return;
+            }
+            if open.iter().any(|ticket| link.asks.contains_key(ticket)) {
                 link.step(Input::Closed { generation, trouble: Trouble::CutOff }, ctx);
             }
+            link.queued.set(false);
         });
     }
 }
@@ -142,7 +146,7 @@ impl Handler<AskCentre> for LinkActor {
     type Result = ();
 
     fn handle(&mut self, AskCentre(ask): AskCentre, ctx: &mut Self::Context) {
-        if matches!(ask, CentreAsk::SetStatus { .. }) && !(self.may_act)() {
+        if matches!(ask, CentreAsk::SetStatus { .. }) && !self.may_command() {
             // Another node may already look after this person.
             return;
         }

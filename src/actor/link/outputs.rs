@@ -62,7 +62,7 @@ impl LinkActor {
             }
             Output::Write(bytes) => self.write(bytes),
             Output::WriteFor { ticket, bytes } => !self.may_serve(ticket) || self.write(bytes),
-            Output::WriteToAct(bytes) => !(self.may_act)() || self.write(bytes),
+            Output::WriteToAct(bytes) => !self.may_command() || self.write(bytes),
             Output::Phones { phones, is_all } => {
                 (self.on_phones)(phones, is_all);
                 return None;
@@ -91,7 +91,16 @@ impl LinkActor {
     /// are always sent.
     pub(super) fn may_serve(&self, ticket: Ticket) -> bool {
         let is_of_session = self.asks.get(&ticket).is_some_and(|ask| matches!(ask.owner, Owner::Session { .. }));
-        !is_of_session || (self.may_act)()
+        !is_of_session || self.may_command()
+    }
+
+    /// Whether a command may be queued now. If so, the link's bytes need the lease from now on.
+    pub(super) fn may_command(&self) -> bool {
+        let may_act = (self.may_act)();
+        if may_act {
+            self.queued.set(true);
+        }
+        may_act
     }
 
     fn write(&self, bytes: Vec<u8>) -> bool {

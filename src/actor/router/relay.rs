@@ -95,13 +95,12 @@ pub fn flow_closed(node: &Arc<Node>, flow: FlowId, is_broken: bool) {
 /// Relays a message to the node that owns its session. True: the owner has accepted it, or the client's
 /// connection has closed.
 pub async fn relay_to(node: &Arc<Node>, owner: &str, flow: FlowId, text: &[u8]) -> bool {
-    let Some(peers) = &node.peers else { return false };
     let Some((peer, secure)) = node.flows.peer_of(flow) else { return true };
     node.far_flows.known().insert(flow);
     let peer_message = PeerMessage::Message { flow: flow.0, peer, secure };
     let Some(bytes) = peer_message.with(&deadline::for_other_node(text, node.clock.now())) else { return false };
     node.counters.count("relay", "sent");
-    match peers.send(owner, bytes).await {
+    match node.send_to_peer(owner, bytes).await {
         Ok(answer) => serde_json::from_slice(&answer).is_ok_and(|answer: PeerReply| answer == PeerReply::Taken),
         Err(_) => false,
     }
@@ -124,7 +123,13 @@ pub async fn send_to_hop(node: &Arc<Node>, hop: &NextHop, message: &[u8]) -> boo
     let NextHop { host, port, secure } = hop.clone();
     let Some(bytes) = (PeerMessage::ToHop { host, port, secure }).with(message) else { return false };
     for name in peers.other_data_nodes() {
-        if send(node, &name, bytes.clone()).await == Ok(PeerReply::Taken) {
+        // A frozen node does not answer. The session's next messages would wait for the time-out.
+        let is_taken = tokio::select! {
+            biased;
+            () = node.fenced(&name) => false,
+            reply = send(node, &name, bytes.clone()) => reply == Ok(PeerReply::Taken),
+        };
+        if is_taken {
             node.counters.count("relay", "to_hop");
             return true;
         }
@@ -151,7 +156,6 @@ pub fn supersede_elsewhere(node: &Arc<Node>, endpoint: String, by: SessionId, be
 }
 
 async fn send(node: &Arc<Node>, to: &str, peer_message: Vec<u8>) -> Result<PeerReply, String> {
-    let peers = node.peers.as_ref().ok_or("this node is alone")?;
-    let answer = peers.send(to, peer_message).await?;
+    let answer = node.send_to_peer(to, peer_message).await?;
     serde_json::from_slice(&answer).map_err(|why| why.to_string())
 }

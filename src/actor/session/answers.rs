@@ -43,6 +43,12 @@ struct Rerouted {
     hops: VecDeque<NextHop>,
 }
 
+/// Whether both answer the same request of a dialog with the same status.
+fn is_copy(bytes: &Bytes, answer: &Message) -> bool {
+    let key = |message: &Message| (message.headers.cseq().ok(), message.status());
+    Message::parse(bytes).is_ok_and(|other| key(&other) == key(answer))
+}
+
 impl SessionActor {
     /// Answers over every connection on which the request arrived. Each connection gets one answer, from
     /// whichever node.
@@ -63,9 +69,24 @@ impl SessionActor {
         let bytes = message.to_bytes();
         if flows.send(flow, bytes.clone()) {
             self.answered_over(flow, bytes);
-        } else if !is_elsewhere {
+            self.drop_copies_of(message, ctx);
+        } else if !is_elsewhere && !self.is_answered(message) {
             self.answer_elsewhere(bytes, ctx);
         }
+    }
+
+    /// The client has repeated a request over a new connection, and has its answer now. The answer to the first copy
+    /// would arrive much later, and hold back the session's events until then.
+    fn drop_copies_of(&mut self, answer: &Message, ctx: &mut Context<Self>) {
+        self.answers.undelivered.retain(|(_, other)| !is_copy(other, answer));
+        self.answers.on_their_way.retain(|rerouted| !is_copy(&rerouted.answer, answer));
+        self.send_behind(ctx);
+    }
+
+    /// Whether another copy of the request has just been answered, over a connection that is still open.
+    fn is_answered(&self, answer: &Message) -> bool {
+        let is_open = |flow| self.node.flows.if_open(flow) != FlowId::GONE;
+        self.answers.recent.as_ref().is_some_and(|(_, flow, recent)| is_open(*flow) && is_copy(recent, answer))
     }
 
     /// The request's connection has closed, or belonged to the session's former owner. Tries the dialog's last

@@ -13,7 +13,7 @@ use crate::csta::Service;
 use crate::lab::load_generator::{LoadMix, LoadResults};
 use crate::lab::pbx::{Entry, Occurrence};
 
-/// How long the users are observed, before and after the fault.
+/// How long the users are observed, before and after the fault. Includes the time-out of a message to a frozen node.
 const WATCHED: Duration = Duration::from_secs(4);
 const KILLED_AFTER: Duration = Duration::from_secs(1);
 /// 100 users send requests all the time; the others are checked at the end. Only few give commands, so that
@@ -74,6 +74,12 @@ pub async fn run(site: &mut Site, fault: Fault, out: &mut Screen<'_>) -> io::Res
         back = Some(hit.elapsed());
     }
     tokio::time::sleep(WATCHED.saturating_sub(began.elapsed())).await;
+    if fault == Fault::Freeze {
+        // While the users still work: whatever the node sends now counts against it.
+        let continued = Instant::now();
+        site.pair.signal(node, "CONT")?;
+        back = site.until_both_serve().await.ok().map(|()| continued.elapsed());
+    }
     let LoadResults { asked, results } = site.users.rest().await?;
     let roll_call = site.users.roll_call().await?;
     let wrong_views = site.users.wrong_views(TRUE_WITHIN).await?;
@@ -84,11 +90,6 @@ pub async fn run(site: &mut Site, fault: Fault, out: &mut Screen<'_>) -> io::Res
     let (ghosts, users_lost) = (wrong_views.len(), roll_call.lost.len());
     breaches.extend(wrong_views.into_iter().chain(roll_call.lost));
     let restarted = Instant::now();
-    if fault == Fault::Freeze {
-        site.pair.signal(node, "CONT")?;
-        // The node needs this time to detect that it was fenced.
-        tokio::time::sleep(Duration::from_secs(1)).await;
-    }
     if back.is_none() && site.until_both_serve().await.is_ok() {
         back = Some(restarted.elapsed());
     }

@@ -121,7 +121,7 @@ impl LoadGenerator {
             let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await?;
             let dress = FrontEndOptions {
                 repeats_on_flow_loss: true,
-                via: Some(format!("fe{n:02}.contoso.com:58201")),
+                via: Some(format!("127.0.1.{}:58201", n % 250 + 1)),
                 tap: Some(wire.clone()),
                 ..FrontEndOptions::listening(listener.local_addr()?)
             };

@@ -5,6 +5,7 @@ mod certificates;
 mod client_tls;
 mod descriptors;
 mod flood;
+mod gate;
 mod intruders;
 mod kept;
 #[cfg(feature = "legacy-tls")]

@@ -23,6 +23,10 @@ struct Reachable {
     front_end: Arc<OnceLock<FrontEnd>>,
     /// The hosts at which it accepts connections.
     at: &'static [&'static str],
+    /// Its firewall drops attempts to connect.
+    hangs: bool,
+    /// It sends a request again if its connection is lost.
+    repeats: bool,
     dialled: Arc<Mutex<Vec<String>>>,
     /// CSeq and body of the received messages, in order.
     received: Arc<Mutex<Vec<(String, String)>>>,
@@ -50,6 +54,9 @@ impl Reachable {
         let connect: Connect = Arc::new(move |NextHop { host, .. }| {
             let is_there = own.at.contains(&host.as_str());
             own.dialled.lock().unwrap().push(host);
+            if own.hangs {
+                return Box::pin(std::future::pending());
+            }
             let (near, far) = Stream::memory(64 * 1024);
             let attached = match is_there {
                 true => own.front_end.get().expect("it is there").attach(far).map_err(Error::other),
@@ -67,6 +74,7 @@ impl Reachable {
         let options = FrontEndOptions {
             tap: Some(Arc::new(self.clone())),
             spread: Spread::ByMessage,
+            repeats_on_flow_loss: self.repeats,
             ..FrontEndOptions::front_end("fe01")
         };
         let front_end = rig.front_end(options).await;
@@ -83,17 +91,19 @@ impl Reachable {
 
     /// Alice dials, and her connection is cut before the PBX has responded.
     async fn cut_while_alice_dials(&self, rig: &Rig, alice: &RccUser) {
+        rig.ask_pbx(Request::Freeze { link: rig.pbx_link(0), on: true }).await;
+        let ((), reply) = join!(self.cut_before_the_pbx_responds(rig), alice.make_call("tel:+14165550199"));
+        assert!(reply.is_err(), "her front end sees only that the connection is lost");
+    }
+
+    /// Waits for the next request. The PBX must be frozen.
+    async fn cut_before_the_pbx_responds(&self, rig: &Rig) {
         let requests = &rig.gateway.node().counters.requests;
         let before = requests.load(Ordering::Relaxed);
-        rig.ask_pbx(Request::Freeze { link: rig.pbx_link(0), on: true }).await;
-        let cut = async {
-            until("the gateway has her request", || requests.load(Ordering::Relaxed) > before).await;
-            self.cut();
-            until("the gateway has seen it", || rig.gateway.node().flows.count() == 0).await;
-            rig.ask_pbx(Request::Freeze { link: rig.pbx_link(0), on: false }).await;
-        };
-        let (reply, ()) = join!(alice.make_call("tel:+14165550199"), cut);
-        assert!(reply.is_err(), "her front end sees only that the connection is lost");
+        until("the gateway has her request", || requests.load(Ordering::Relaxed) > before).await;
+        self.cut();
+        until("the gateway has seen it", || rig.gateway.node().flows.count() == 0).await;
+        rig.ask_pbx(Request::Freeze { link: rig.pbx_link(0), on: false }).await;
     }
 
     /// An outside call rings at Alice's phone. Returns the event that reported it.
@@ -180,6 +190,30 @@ fn an_answer_that_no_connection_takes_comes_over_the_dialogs_next_one() {
             front_end.front_end.get().unwrap().connect(rig.address(0)).await.unwrap();
             alice.options().await.unwrap();
             front_end.is_answered_once(rig).await;
+        },
+    );
+}
+
+/// Regression: the first answer still waited for a connection, held the events back, and then arrived a second time.
+#[test]
+fn an_answer_stops_waiting_for_a_connection_when_the_repeated_request_is_answered() {
+    let front_end = Reachable { hangs: true, repeats: true, ..Reachable::at(&[]) };
+    run(
+        front_end.wanted(),
+        |_| {},
+        Files::new(),
+        async |rig| {
+            let alice = front_end.alice(rig).await;
+            let returning = async {
+                front_end.cut_before_the_pbx_responds(rig).await;
+                until("the answer waits for a connection", || !front_end.dialled().is_empty()).await;
+                front_end.front_end.get().unwrap().connect(rig.address(0)).await.unwrap();
+            };
+            rig.ask_pbx(Request::Freeze { link: rig.pbx_link(0), on: true }).await;
+            let ((), reply) = join!(returning, alice.make_call("tel:+14165550199"));
+            assert!(reply.unwrap().is_done());
+            front_end.is_answered_once(rig).await;
+            assert_eq!(front_end.count("MakeCallResponse"), 1);
         },
     );
 }
