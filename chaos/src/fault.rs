@@ -57,6 +57,8 @@ faults! {
     DiskError = "disk answers EIO",
     DiskHang = "disk hangs",
     DiskSlow = "fsync slow",
+    DisksSlow = "every sync takes 400 ms longer",
+    DisksCrawl = "every sync takes 1 s longer",
     FsyncLies = "fsync lies",
     PowerCutOne = "power cut of one node",
     PowerCutTwo = "power cut of two nodes",
@@ -99,6 +101,8 @@ impl Kind {
                 Some(600)
             }
             Self::NoSpace | Self::DiskError | Self::DiskHang | Self::PowerCutOne => Some(600),
+            // For questions. They need the lease, and no disk.
+            Self::DisksSlow | Self::DisksCrawl => Some(600),
             Self::Intruders | Self::Slowloris | Self::Torture => Some(150),
             _ => self.handover_ms(),
         }
@@ -199,6 +203,20 @@ impl Kind {
     /// Whether it leaves a node without a quorum for long enough to serve alone.
     pub fn leaves_a_node_alone(self) -> bool {
         matches!(self, Self::VotersLost | Self::CutFromVoters)
+    }
+
+    /// By how much each sync of its nodes takes longer.
+    pub fn sync_delay_ms(self) -> Option<u64> {
+        match self {
+            Self::DiskSlow => Some(300),
+            Self::DisksSlow => Some(400),
+            Self::DisksCrawl => Some(1_000),
+            _ => None,
+        }
+    }
+
+    pub fn slows_disks(self) -> bool {
+        self.sync_delay_ms().is_some()
     }
 
     pub fn is_power_cut(self) -> bool {

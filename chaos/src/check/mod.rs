@@ -20,6 +20,7 @@ mod questions;
 mod recovery;
 mod repeats;
 mod sessions;
+mod slow_disks;
 pub(crate) mod trunk;
 
 #[cfg(test)]
@@ -27,6 +28,7 @@ pub(crate) mod golden;
 
 use serde::{Deserialize, Serialize};
 
+pub(crate) use recovery::SILENT_EXITS;
 pub use recovery::{Recovery, recoveries};
 
 use crate::history::{History, What};

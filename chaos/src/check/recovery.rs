@@ -4,12 +4,15 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use super::{Breach, Checked, stalled_us};
+use super::{Breach, Checked, slow_disks, stalled_us};
 use crate::fault::Kind;
 use crate::history::{Done, FaultSeen, History, Phase};
 
 /// A pause that ends within this time after the fault still counts for it.
 const AFTER_US: u64 = 5_000_000;
+/// An option of the run: the version before the upgrade has no stop notices.
+pub(crate) const SILENT_EXITS: &str = "previous version";
+const VOTERS: usize = 3;
 
 /// The effect of one fault on the users that send requests without pauses.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -76,6 +79,18 @@ fn usual_ms(history: &History) -> u64 {
     answers(history, true).values().filter_map(calm).max().unwrap_or(0) / 1000
 }
 
+/// The goal of a fault that follows these. While a voter runs a version without stop notices, a killed node is noticed
+/// only by its silence, as after a power cut.
+fn goal_ms(history: &History, before: &[FaultSeen], kind: Kind) -> Option<u64> {
+    let count = |kinds: &[Kind]| before.iter().filter(|fault| kinds.contains(&fault.kind)).count();
+    let is_upgraded = count(&[Kind::Upgrade, Kind::UpgradeCut]) >= VOTERS + count(&[Kind::RollBack]);
+    let is_silent = history.run.options.contains_key(SILENT_EXITS) && !is_upgraded;
+    match kind {
+        Kind::Kill | Kind::UpgradeCut if is_silent => Kind::PowerCutOne.goal_ms(),
+        _ => kind.goal_ms(),
+    }
+}
+
 /// One result for each fault, in the order of their start.
 pub fn recoveries(history: &History) -> Vec<Recovery> {
     let (answers, successes) = (answers(history, true), answers(history, false));
@@ -84,6 +99,7 @@ pub fn recoveries(history: &History) -> Vec<Recovery> {
     let end_us = history.phase_at(Phase::Healing).or(history.entries.last().map(|entry| entry.at_us)).unwrap_or(0);
     let (slack, usual_ms) = (history.run.slack.max(1), usual_ms(history));
     let of = |(n, fault): (usize, &FaultSeen)| {
+        let goal_ms = goal_ms(history, &faults[..n], fault.kind);
         let next_us = faults.get(n + 1).map_or(end_us, |next| next.began_us);
         let pause = |(user, times): (&&str, &Vec<u64>)| {
             longest_pause(times, fault, next_us, end_us).map(|(us, at)| (us, at, (*user).to_owned()))
@@ -98,7 +114,7 @@ pub fn recoveries(history: &History) -> Vec<Recovery> {
         };
         let stalled_ms =
             pauses.last().map_or(0, |(us, at_us, _)| stalled_us(history, at_us.saturating_sub(*us), *at_us) / 1000);
-        let with_slack = || fault.kind.goal_ms().map(|goal_ms| (goal_ms + usual_ms) * slack);
+        let with_slack = || goal_ms.map(|goal_ms| (goal_ms + usual_ms) * slack);
         Recovery {
             fault: fault.fault,
             kind: fault.kind,
@@ -108,7 +124,7 @@ pub fn recoveries(history: &History) -> Vec<Recovery> {
             p90_ms: at(90),
             p99_ms: at(99),
             max_ms: at(100),
-            goal_ms: fault.kind.goal_ms(),
+            goal_ms,
             limit_ms: fault.kind.handover_ms().or_else(with_slack).map(|limit_ms| limit_ms + stalled_ms),
             worst: pauses.last().map(|(_, at, user)| (user.clone(), *at)),
         }
@@ -117,7 +133,7 @@ pub fn recoveries(history: &History) -> Vec<Recovery> {
 }
 
 pub fn check(history: &History) -> Checked {
-    let (mut observed, mut breaches) = (0, Vec::new());
+    let (mut observed, mut breaches) = slow_disks::check(history);
     for recovery in recoveries(history) {
         let Some(limit_ms) = recovery.limit_ms else { continue };
         observed += recovery.users;
@@ -134,8 +150,9 @@ pub fn check(history: &History) -> Checked {
 
 #[cfg(test)]
 mod tests {
-    use super::{check, recoveries};
+    use super::{SILENT_EXITS, check, recoveries};
     use crate::check::golden::{Golden, broken, holds};
+    use crate::fault::Kind;
     use crate::history::Phase;
 
     #[test]
@@ -165,6 +182,17 @@ mod tests {
             &early.wait_ms(200).asked_ok("10001").wait_ms(5).asked_ok("10001"),
             "the limit of this run is 150 ms",
         );
+    }
+
+    #[test]
+    fn the_goal_of_a_kill_fits_the_versions_that_run() {
+        let goal_ms = |upgrades: u32, has_silent_exits: bool| {
+            let upgraded = (1..=upgrades).fold(Golden::default(), |golden, node| golden.fault(Kind::Upgrade, &[node]));
+            let mut history = upgraded.kill(1).history();
+            history.run.options.extend(has_silent_exits.then(|| (SILENT_EXITS.to_owned(), String::new())));
+            recoveries(&history).last().and_then(|kill| kill.goal_ms)
+        };
+        assert_eq!([goal_ms(2, true), goal_ms(3, true), goal_ms(2, false)], [Some(600), Some(150), Some(150)]);
     }
 
     fn asked_after_ms(ms: u64) -> Golden {

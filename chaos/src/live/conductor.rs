@@ -71,7 +71,7 @@ impl Conductor {
             has_trunk: scenario.has_trunk(),
             has_default_heartbeat: scenario.tests_handover(),
             has_page: scenario.has_page(),
-            needs_shim: plan.has(&[Kind::DiskSlow, Kind::FsyncLies]),
+            needs_shim: plan.has(&[Kind::DiskSlow, Kind::DisksSlow, Kind::DisksCrawl, Kind::FsyncLies]),
             needs_clock: plan.has(&[Kind::ClockJump, Kind::ClockRate]),
             head_timeout_s,
         };
@@ -99,6 +99,7 @@ impl Conductor {
         let slack = live.slack.unwrap_or(Live::SLACK);
         let mut options = options_of(&plan, conductor.site.balancer.name(), has_world);
         options.insert(PRODUCT.to_owned(), build);
+        options.extend(upgrade::silent_exits(&conductor.site));
         let run = Run {
             seed,
             scenario: name.to_owned(),

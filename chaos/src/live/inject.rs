@@ -199,14 +199,14 @@ impl Injection {
                 self.proof = Proof::WaitsForDisk(node);
             }
             Kind::PowerCutOne | Kind::PowerCutTwo | Kind::PowerCutAll => return self.cut_power(site),
-            Kind::DiskSlow | Kind::FsyncLies => {
-                let mode = if self.kind == Kind::DiskSlow { "slow" } else { "lie" };
+            Kind::DiskSlow | Kind::DisksSlow | Kind::DisksCrawl | Kind::FsyncLies => {
+                let mode = self.kind.sync_delay_ms().map_or("lie".to_owned(), |ms| format!("slow {ms}"));
                 for node in &self.nodes {
-                    std::fs::write(control_file(&site.folder, "fsync", *node), mode)?;
+                    std::fs::write(control_file(&site.folder, "fsync", *node), &mode)?;
                 }
                 self.undo = Undo::Shim(self.nodes.clone());
                 let did = |node: &u32| control_file(&site.folder, "fsync", *node).with_extension("did");
-                let what = if self.kind == Kind::DiskSlow { "syncs took 300 ms longer" } else { "syncs were not done" };
+                let what = if self.kind.slows_disks() { "syncs were delayed" } else { "syncs were not done" };
                 self.proof = Proof::Tallies(self.nodes.iter().map(did).collect(), what);
             }
             Kind::ClockJump | Kind::ClockRate => {

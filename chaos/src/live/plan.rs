@@ -85,6 +85,9 @@ scenarios! {
     "limits", "no file descriptors left, then no memory", [(NoFiles, Owner), (NoMemory, Owner)];
     "hung-disk", "a disk that hangs, at the owner and at the witness", [(DiskHang, Owner), (DiskHang, Witness)];
     "slow-disk", "fsync takes long", [(DiskSlow, Any)];
+    "slow-disks", "every sync on all three machines takes 400 ms longer, later 1 s: no takeover, no exit", [(DisksSlow, All), (DisksCrawl, All)];
+    "freezes", "the owner is frozen five times, for up to 3 s, while users ask all the time", [
+        (Pause, Owner), (Pause, Owner), (Pause, Owner), (Pause, Owner), (Pause, Owner)];
     "power-one", "the power of the owner is cut", [(PowerCutOne, Owner)];
     "power-two", "the power of owner and witness is cut", [(PowerCutTwo, Owner)];
     "lying-disk", "fsync lies, then the power of all is cut: sessions must be lost, and seen to be", [(FsyncLies, All), (PowerCutAll, All)];
@@ -175,6 +178,8 @@ impl Scenario {
     pub fn length_min_ms(&self) -> u64 {
         let share_ms = |(kind, _): &(Kind, Target)| match kind {
             Kind::LinkSilent | Kind::VotersLost | Kind::CutFromVoters => 36_000,
+            Kind::DisksSlow | Kind::DisksCrawl => 20_000,
+            Kind::Pause if self.name == "freezes" => 5_000,
             Kind::LinksFlapInTurn => 24_000,
             kind if kind.tests_handover() => 16_000,
             _ => 0,

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use super::LiveError;
 use super::shell::run;
 
-/// At each call it reads the file named by `LYNCPIN_CHAOS_FSYNC`: ok, lie, eio, or slow. For each lie and each
+/// At each call it reads the file named by `LYNCPIN_CHAOS_FSYNC`: ok, lie, eio, or slow and the ms. For each lie and each
 /// delay it appends a byte to the file with the suffix `.did`.
 const SHIM: &str = r#"#define _GNU_SOURCE
 #include <dlfcn.h>
@@ -29,17 +29,18 @@ static void tally(const char *path) {
 static int ask(const char *name, int fd) {
     int (*real)(int) = dlsym(RTLD_NEXT, name);
     const char *path = getenv("LYNCPIN_CHAOS_FSYNC");
-    char word = 'o';
+    char text[16] = "";
     int told = path ? open(path, O_RDONLY | O_CLOEXEC) : -1;
     if (told >= 0) {
-        if (read(told, &word, 1) != 1) word = 'o';
+        if (read(told, text, sizeof text - 1) < 0) text[0] = 0;
         close(told);
     }
+    char word = text[0];
     if (word == 'l' || word == 's') tally(path);
     switch (word) {
     case 'l': return 0;
     case 'e': errno = EIO; return -1;
-    case 's': usleep(300000); return real(fd);
+    case 's': usleep(1000 * atoi(text + 4)); return real(fd);
     default: return real(fd);
     }
 }

@@ -1,9 +1,10 @@
 //! A simulated disk that can lose power. Synced writes stay, all others are lost. It may also report
-//! syncs that it has not done.
+//! syncs that it has not done, or be slow.
 
 use std::collections::BTreeMap;
 use std::io;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
 
 use lyncpin_cluster::log::disk::{Disk, Visitor, Write};
 use lyncpin_cluster::mutant::{Mutant, mutant};
@@ -21,6 +22,8 @@ struct Platter {
     /// Undoes each write after the last real sync, in order of the writes.
     unsynced: Vec<Write>,
     lies: bool,
+    /// Added to the time of each sync.
+    delay: Duration,
     /// Counts the processes that have used the disk. The handle of an earlier process cannot write.
     boot: u64,
 }
@@ -29,6 +32,12 @@ struct Platter {
 pub struct Handle {
     disk: SimDisk,
     boot: u64,
+}
+
+impl Handle {
+    pub fn sync_delay(&self) -> Duration {
+        self.disk.lock().delay
+    }
 }
 
 impl SimDisk {
@@ -69,6 +78,11 @@ impl SimDisk {
         }
     }
 
+    /// From now on each sync takes this much longer.
+    pub fn delay_syncs(&self, delay: Duration) {
+        self.lock().delay = delay;
+    }
+
     pub fn unsynced(&self) -> usize {
         self.lock().unsynced.len()
     }
@@ -77,7 +91,7 @@ impl SimDisk {
     pub fn lose_all(&self) {
         let mut platter = self.lock();
         let boot = platter.boot + 1;
-        *platter = Platter { boot, ..Platter::default() };
+        *platter = Platter { boot, delay: platter.delay, ..Platter::default() };
     }
 
     fn lock(&self) -> MutexGuard<'_, Platter> {

@@ -31,6 +31,7 @@ impl Fault {
             Self::Hold { from, to } => (Kind::HoldOld, vec![from, to]),
             Self::HoldLeader => (Kind::HoldOld, DATA.to_vec()),
             Self::LyingDisk { node } => (Kind::FsyncLies, vec![node]),
+            Self::SlowDisks { only, .. } => (Kind::DiskSlow, only.map_or(ALL.to_vec(), |node| vec![node])),
             Self::LostDisk { node } => (Kind::Wipe, vec![node]),
             Self::Switchover => (Kind::Switchover, DATA.to_vec()),
             Self::LinkLost { node } => (Kind::LinkRefused, vec![node]),
@@ -83,6 +84,7 @@ impl World {
                 sleep(lasts).await;
                 self.cut_power(node);
             }
+            Fault::SlowDisks { only, sync_ms } => return self.slow_disks(only, sync_ms, lasts).await,
             Fault::LostDisk { node } => {
                 self.stop(node);
                 self.machine(node).borrow_mut().replace_store();

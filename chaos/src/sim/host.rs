@@ -293,10 +293,10 @@ impl Machine {
 }
 
 /// Writes the log's queue with simulated delays, until the node is dropped.
-async fn turns(log: Log, disk_us: u64) {
+async fn turns(log: Log, disk: Arc<Handle>, disk_us: u64) {
     loop {
         log.waits().await;
-        sleep(Duration::from_micros(random::within(0..disk_us))).await;
+        sleep(Duration::from_micros(random::within(0..disk_us)) + disk.sync_delay()).await;
         log.write_waiting();
     }
 }
@@ -323,12 +323,13 @@ impl Begin {
         let Self { machine, id, disk, setting, initializes, running } = self;
         let Setting { net, run_log, timers, feature_level, disk_us, serves_alone, ended, gateways } = setting;
         let mode = if disk_us == 0 { log::Mode::Inline } else { log::Mode::Turns };
-        let log = match Log::open(Arc::new(disk), None, mode) {
+        let disk = Arc::new(disk);
+        let log = match Log::open(disk.clone(), None, mode) {
             Ok(log) => log,
             Err(why) => return log_line!(run_log, "node {machine} does not start: {why}"),
         };
         if disk_us > 0 {
-            tokio::task::spawn_local(turns(log.clone(), disk_us));
+            tokio::task::spawn_local(turns(log.clone(), disk, disk_us));
         }
         let is_blank = log.is_blank();
         let parts = Parts {

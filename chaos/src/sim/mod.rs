@@ -10,6 +10,7 @@ mod alone;
 pub mod batch;
 pub mod cli;
 pub mod disk;
+mod disk_faults;
 mod faults;
 mod gateway;
 mod healing;

@@ -27,11 +27,13 @@ pub enum Profile {
     Links,
     /// The quorum is lost for many seconds, and the nodes serve alone.
     Alone,
+    /// Slow disks, alone or during the faults of `mixed`. Shows whether leases and elections wait for a disk.
+    Disks,
 }
 
 impl Profile {
-    pub const ALL: [Self; 7] =
-        [Self::Mixed, Self::Fence, Self::Stores, Self::Lease, Self::Churn, Self::Links, Self::Alone];
+    pub const ALL: [Self; 8] =
+        [Self::Mixed, Self::Fence, Self::Stores, Self::Lease, Self::Churn, Self::Links, Self::Alone, Self::Disks];
 
     /// The name on the command line.
     pub fn name(self) -> &'static str {
@@ -43,6 +45,7 @@ impl Profile {
             Self::Churn => "churn",
             Self::Links => "links",
             Self::Alone => "alone",
+            Self::Disks => "disks",
         }
     }
 }
@@ -66,6 +69,8 @@ pub enum Fault {
     Hold { from: u64, to: u64 },
     /// The disk reports syncs that it has not done. Then the power fails.
     LyingDisk { node: u64 },
+    /// Each sync takes this much longer, on `only` this node or on all.
+    SlowDisks { only: Option<u64>, sync_ms: u64 },
     /// The disk is lost.
     LostDisk { node: u64 },
     /// As `Hold`, from the data node that leads at that time to the other one.
@@ -109,6 +114,8 @@ impl fmt::Display for Fault {
             Self::Isolate { node } => write!(f, "node {node} is cut off"),
             Self::Hold { from, to } => write!(f, "packets from node {from} to node {to} are held back"),
             Self::LyingDisk { node } => write!(f, "node {node}'s disk lies, then its power goes"),
+            Self::SlowDisks { only: None, sync_ms } => write!(f, "every sync takes {sync_ms} ms longer"),
+            Self::SlowDisks { only: Some(node), sync_ms } => write!(f, "node {node}'s syncs take {sync_ms} ms longer"),
             Self::LostDisk { node } => write!(f, "node {node} loses its disk"),
             Self::HoldLeader => write!(f, "packets from the leader to the other data node are held back"),
             Self::Switchover => write!(f, "a planned switchover"),
@@ -168,6 +175,7 @@ impl Plan {
         }
         let mut random = Random::new(match profile {
             Profile::Alone => return Self::without_a_quorum(seed),
+            Profile::Disks => return Self::on_slow_disks(seed),
             Profile::Links => return Self::without_a_link(seed),
             Profile::Mixed | Profile::Lease => seed,
             Profile::Fence => seed ^ 0xfe_4ce,
