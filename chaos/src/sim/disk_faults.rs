@@ -5,13 +5,13 @@ use std::time::Duration;
 use tokio::time::sleep;
 
 use super::net::Conditions;
-use super::plan::{ALL, Fault, Plan, Planned, Profile};
+use super::plan::{ALL, DATA, Fault, Plan, Planned, Profile};
 use super::random::Random;
 use super::run::World;
 
 impl Plan {
     /// For even seeds the disks are the only fault, for ten seconds: no node may be fenced. For odd seeds they are slow
-    /// during the faults of [`Profile::Mixed`]: elections and takeovers must stay safe.
+    /// during a power cut and the faults of [`Profile::Mixed`]: elections and takeovers must stay safe.
     pub(super) fn on_slow_disks(seed: u64) -> Self {
         let mut random = Random::new(seed ^ 0xd1_5c5);
         let mut plan = Self { profile: Profile::Disks, ..Self::of(seed, Profile::Mixed) };
@@ -26,6 +26,8 @@ impl Plan {
             plan.faults = ALL.map(cut).to_vec();
             (1_500, random.within(300..1_000))
         } else {
+            let fault = Fault::PowerCut { node: *random.pick(&DATA) };
+            plan.faults.push(Planned { at_ms: random.within(1_500..2_500), lasts_ms: 600, fault });
             (random.within(0..1_500), random.within(60..500))
         };
         plan.faults.push(Planned { at_ms, lasts_ms: plan.faults_until_ms, fault: Fault::SlowDisks { only, sync_ms } });
