@@ -7,6 +7,11 @@ use super::tel::{NumberError, Tel};
 
 /// Longest field of an entry.
 pub const FIELD_BYTES_MAX: usize = 512;
+/// The phone that a user has chosen among those with their number, at Cisco CUCM: `5101;phone=CSFALICE`. The bridge
+/// uses it only while it has the number, and else the default. So a choice grants no right, and survives a swap.
+const PHONE: &str = ";phone=";
+/// CUCM's limit.
+const PHONE_NAME_BYTES_MAX: usize = 50;
 
 /// One user's right to one line on one device. A user may have several, a line may be on several devices.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, serde::Serialize, serde::Deserialize)]
@@ -45,6 +50,16 @@ impl Appearance {
             }
             _ => self.device.as_str().into(),
         }
+    }
+
+    /// This entry at one of the phones with its number. `*` requests their list.
+    pub(crate) fn at_phone(&self, phone: &str) -> Self {
+        Self { device: format!("{}{PHONE}{phone}", self.device), ..self.clone() }
+    }
+
+    /// The entry that [`Self::at_phone`] was called on.
+    pub(crate) fn without_phone(&self) -> Self {
+        Self { device: split_phone(&self.device).0.to_owned(), ..self.clone() }
     }
 
     pub fn borrowed(&self) -> AppearanceRef<'_> {
@@ -88,6 +103,20 @@ impl Appearance {
         }
         faults.into_iter()
     }
+}
+
+/// Splits a device into that of the user's entry and the chosen phone.
+pub(crate) fn split_phone(device: &str) -> (&str, Option<&str>) {
+    match device.rsplit_once(PHONE) {
+        Some((entry, phone)) if is_phone_name(phone) => (entry, Some(phone)),
+        _ => (device, None),
+    }
+}
+
+/// Whether CUCM allows this name for a phone. No such name can add a parameter to a device id.
+pub(crate) fn is_phone_name(name: &str) -> bool {
+    (1..=PHONE_NAME_BYTES_MAX).contains(&name.len())
+        && name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"._-".contains(&byte))
 }
 
 /// An [`Appearance`] borrowed from the directory.

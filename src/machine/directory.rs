@@ -169,9 +169,10 @@ impl Directory {
         }
     }
 
-    /// The user's licensed entry for this choice.
+    /// The user's licensed entry for this choice, at the chosen phone.
     pub fn entry_of(&self, sip_user: &str, chosen: &Choice) -> Option<Appearance> {
-        self.appearances_of(sip_user).find(|entry| entry.licensed && chosen.is(*entry)).map(Appearance::from)
+        let entry = self.appearances_of(sip_user).find(|entry| entry.licensed && chosen.is(*entry))?;
+        Some(Appearance { device: chosen.device.clone(), ..entry.into() })
     }
 
     /// Whether a user who is signed in may go on with this appearance.

@@ -6,7 +6,7 @@
 //! the counterpart for the connection to the PBX.
 
 pub mod alone;
-mod appearance;
+pub(crate) mod appearance;
 pub mod call;
 pub(crate) mod deadline;
 pub mod device;

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::appearance::{Appearance, AppearanceRef};
+use super::appearance::{Appearance, AppearanceRef, split_phone};
 
 /// Missed calls in the record. Of more, the oldest are removed.
 pub const MISSED_MAX: usize = 50;
@@ -60,9 +60,10 @@ impl Choice {
         Self { line, device, partition, system }
     }
 
+    /// Whether it is this entry, or this entry at one of the phones with its number.
     pub fn is(&self, entry: AppearanceRef<'_>) -> bool {
         self.line == entry.line
-            && self.device == entry.device
+            && (self.device == entry.device || split_phone(&self.device).0 == entry.device)
             && self.partition.as_deref() == entry.partition
             && self.system.as_deref() == entry.system
     }
@@ -224,6 +225,24 @@ mod tests {
 
     fn begin(phone: &mut PersonalPhone, id: &str, now_ms: u64) {
         phone.begin(PhoneSignIn::new(id.to_owned(), PhoneAccount::Domain("a".to_owned()), now_ms));
+    }
+
+    #[test]
+    fn a_choice_adds_a_phone_to_an_entry_and_nothing_else() {
+        let entry = Appearance::new("sip:alice@contoso.com", "tel:+14255550101;ext=5101", "5101");
+        for (device, is_it) in [
+            ("5101", true),
+            ("5101;phone=CSF.alice_2", true),
+            ("5102;phone=SEP1", false),
+            ("5101;device=SEP1", false),
+            ("5101;phone=SEP1;partition=South", false),
+            ("5101;partition=South;phone=SEP1", false),
+            ("5101;phone=*", false),
+            ("5101;phone=", false),
+        ] {
+            let choice = Choice { device: device.to_owned(), ..Choice::of(&entry) };
+            assert_eq!(choice.is(entry.borrowed()), is_it, "{device}");
+        }
     }
 
     #[test]

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use super::appearance::Appearance;
+use super::appearance::{Appearance, split_phone};
 use super::dial_plan::DialPlan;
 use super::directory::Directory;
 use super::number::Numbers;
@@ -71,7 +71,7 @@ impl Rules {
     pub fn device_id(&self, appearance: &Appearance) -> String {
         match self.partitioned_systems.contains(&appearance.system) {
             true => appearance.device_in_partition().into_owned(),
-            false => appearance.device.clone(),
+            false => split_phone(&appearance.device).0.to_owned(),
         }
     }
 

@@ -139,7 +139,7 @@ function ask_number(title, yes, then) {
 /** @param {Api.AppearanceView} one */
 function phone_row({ choice, is_chosen, is_registered }) {
   const state = is_registered === false ? "not connected" : is_chosen ? "you control this one" : is_registered ? "connected" : "";
-  const about = [choice.device === plain_number(choice.line) ? "" : choice.device, state].filter(Boolean).join(" · ");
+  const about = [choice.device === plain_number(choice.line) ? "" : choice.device.replace(/.*;phone=/, ""), state].filter(Boolean).join(" · ");
   const button = el(
     "button.person",
     { type: "button", "aria-pressed": String(is_chosen), "data-choice": JSON.stringify(choice) },

@@ -1,20 +1,26 @@
 //! Carries out the requests of the phone page.
 
+mod listing;
+
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use futures_util::future::BoxFuture;
+use actix::{Actor, Context};
+use futures_util::future::{BoxFuture, join_all};
 use serde::Deserialize;
 use tokio::sync::{oneshot, watch};
 
+use self::listing::{ListedPhone, Lister, Listing};
 use super::Phones;
 use crate::actor::link::phone_probe::{PhoneProbe, Registered};
+use crate::actor::node::links::LinkMail;
 use crate::actor::record;
 use crate::admin::{AppearanceView, DomainRefusal, Done, NotDone, PhoneBackend, PhoneChange, PhoneCommand, PhoneView};
 use crate::admin::{NodeTime, OrderError, PhoneAction, PhoneOrder};
 use crate::config::Secret;
 use crate::directory::active_directory::NotSignedIn;
 use crate::id::SessionId;
+use crate::machine::appearance::split_phone;
 use crate::machine::directory::Appearance;
 use crate::machine::personal_phone::{Choice, PersonalPhone};
 use crate::machine::session::Session;
@@ -65,28 +71,52 @@ impl PhoneBackend for Phones {
             let own = directory.appearances_of(&user).filter(|entry| entry.licensed).map(Appearance::from);
             let own: Vec<Appearance> = own.take(PROBED_MAX).collect();
             let present = self.own_phone(&user).ok();
-            let registered = self.registered(&own).await;
-            let device_id = |phone: &Appearance| self.node.rules.load().device_id(phone);
-            let view = |appearance: Appearance| AppearanceView {
-                is_chosen: present.as_ref() == Some(&appearance),
-                is_registered: registered.get(&(appearance.system.clone(), device_id(&appearance))).copied(),
-                choice: Choice::of(&appearance),
-            };
-            own.into_iter().map(view).collect()
+            let listings = join_all(own.iter().map(|entry| self.listing(entry))).await;
+            let listings: Vec<Listing> = listings.into_iter().map(Option::unwrap_or_default).collect();
+            let unlisted = own.iter().zip(&listings).filter(|(_, listing)| listing.0.is_empty());
+            let registered = self.registered(unlisted.map(|(entry, _)| entry.clone()).collect()).await;
+            let mut views = Vec::new();
+            for (entry, listing) in own.iter().zip(&listings) {
+                let present = present.as_ref().filter(|present| Choice::of(present).is(entry.borrowed()));
+                if listing.0.is_empty() {
+                    let device = self.node.rules.load().device_id(entry);
+                    let is_registered = registered.get(&(entry.system.clone(), device)).copied();
+                    views.push(AppearanceView {
+                        choice: Choice::of(entry),
+                        is_chosen: present.is_some(),
+                        is_registered,
+                    });
+                }
+                let in_use = present.and_then(|present| listing.phone_of(present));
+                views.extend(listing.0.iter().map(|ListedPhone { name, is_registered }| AppearanceView {
+                    choice: Choice::of(&entry.at_phone(name)),
+                    is_chosen: in_use.as_ref().is_some_and(|in_use| in_use.eq_ignore_ascii_case(name)),
+                    is_registered: Some(*is_registered),
+                }));
+            }
+            views
         })
     }
 
     fn choose(&self, user: String, choice: Choice) -> BoxFuture<'_, Result<Done, NotDone>> {
         Box::pin(async move {
+            let not_yours = || NotDone::Refused("this phone is not one of yours".to_owned());
             let directory = self.node.rules.load().directory.clone();
-            let Some(appearance) = directory.entry_of(&user, &choice) else {
-                return Err(NotDone::Refused("this phone is not one of yours".to_owned()));
+            let appearance = directory.entry_of(&user, &choice).ok_or_else(not_yours)?;
+            let (entry, phone) = (appearance.without_phone(), split_phone(&appearance.device).1);
+            let listing = match (self.listing(&entry).await, phone) {
+                (None, Some(_)) => return Err(NotDone::Failed("the phone system cannot be reached now".to_owned())),
+                (Some(listing), Some(phone)) if !listing.has(phone) => return Err(not_yours()),
+                (listing, _) => listing.unwrap_or_default(),
             };
-            if self.is_taken(&user, &appearance).await {
+            // The default is stored without its name. It stays the default after a swap, and has one claim.
+            let is_default = phone.is_some_and(|phone| listing.is_default(phone));
+            let stored = Choice::of(if is_default { &entry } else { &appearance });
+            if self.is_taken(&user, &appearance, listing).await {
                 return Err(NotDone::Refused("another person is signed in at this phone".to_owned()));
             }
-            self.change_record(&user, |phone| phone.chosen = Some(choice.clone())).await?;
-            Ok(Done::new(format!("you control {} now", choice.device)))
+            self.change_record(&user, |record| record.chosen = Some(stored.clone())).await?;
+            Ok(Done::new(format!("you control {} now", phone.unwrap_or(&choice.device))))
         })
     }
 
@@ -121,11 +151,12 @@ struct Controlled {
 
 impl Phones {
     /// Whether another person is signed in at this phone. Reads every session.
-    async fn is_taken(&self, user: &str, appearance: &Appearance) -> bool {
+    async fn is_taken(&self, user: &str, appearance: &Appearance, listing: Listing) -> bool {
         let (records, user, wanted) = (self.node.records.clone(), user.to_owned(), appearance.clone());
         let looking = tokio::task::spawn_blocking(move || {
             let is_same_phone = |other: &Appearance| {
                 (&other.device, &other.partition, &other.system) == (&wanted.device, &wanted.partition, &wanted.system)
+                    || (!listing.0.is_empty() && listing.is_same_phone(&wanted, other))
             };
             let mut sessions = records.load_partial::<Session, Controlled>(record::PREFIX).filter_map(Result::ok);
             sessions.any(|session| {
@@ -138,9 +169,9 @@ impl Phones {
     }
 
     /// Whether each phone is registered, by phone system and device id.
-    async fn registered(&self, phones: &[Appearance]) -> BTreeMap<(Option<String>, String), bool> {
+    async fn registered(&self, phones: Vec<Appearance>) -> BTreeMap<(Option<String>, String), bool> {
         let mut of_systems: BTreeMap<&Option<String>, Vec<String>> = BTreeMap::new();
-        for phone in phones {
+        for phone in &phones {
             of_systems.entry(&phone.system).or_default().push(self.node.rules.load().device_id(phone));
         }
         let mut found = BTreeMap::new();
@@ -152,14 +183,32 @@ impl Phones {
     }
 
     async fn probe(&self, system: Option<&str>, devices: Vec<String>) -> Option<Registered> {
+        self.ask_link(system, move |id, mail, answer| PhoneProbe::new(id, mail, devices, answer)).await
+    }
+
+    /// The phones with the number of this entry. `None`: the phone system does not answer now.
+    async fn listing(&self, entry: &Appearance) -> Option<Listing> {
+        let rules = self.node.rules.load_full();
+        if !rules.partitioned_systems.contains(&entry.system) {
+            return Some(Listing::default());
+        }
+        let device = rules.device_id(&entry.at_phone("*"));
+        self.ask_link(entry.system.as_deref(), |id, mail, answer| Lister { id, mail, device, answer: Some(answer) })
+            .await
+    }
+
+    /// Starts an actor that uses a link of this phone system as a session does, and waits for its answer.
+    async fn ask_link<A: Actor<Context = Context<A>>, T: Send + 'static>(
+        &self,
+        system: Option<&str>,
+        actor: impl FnOnce(SessionId, Arc<LinkMail>, oneshot::Sender<T>) -> A + Send + 'static,
+    ) -> Option<T> {
         let link = self.node.links.pick(system).filter(|link| link.is_up())?;
         let mail = link.mail()?;
         let id = SessionId::new(format!("phones@{:016x}", getrandom::u64().ok()?));
         let (answer, answered) = oneshot::channel();
-        let probe = move || {
-            actix::Actor::start(PhoneProbe::new(id, mail, devices, answer));
-        };
-        self.threads.arbiters.first().filter(|arbiter| arbiter.spawn_fn(probe))?;
+        let start = move || drop(actor(id, mail, answer).start());
+        self.threads.arbiters.first().filter(|arbiter| arbiter.spawn_fn(start))?;
         answered.await.ok()
     }
 }

@@ -37,7 +37,7 @@ impl Phones {
     ) -> PhoneView {
         let record = self.record(user);
         let (line, device) = match self.own_phone(user) {
-            Ok(appearance) => (appearance.line, appearance.device),
+            Ok(appearance) => (appearance.line.clone(), appearance.without_phone().device),
             Err(_) => Default::default(),
         };
         let call = |call: &Call| {

@@ -1,9 +1,11 @@
 //! A pair in front of Cisco CUCM: each node has the bridge of `deploy/cisco`, and a test double replaces CUCM. The
-//! bridge is killed during a call, then a node. The same dialogs continue with the same calls.
+//! bridge is killed during a call, then a node. The same dialogs continue with the same calls. A user
+//! chooses among the phones that CUCM lists.
 
 use std::cell::RefCell;
 use std::fs;
-use std::io::{BufRead, BufReader};
+use std::io::{BufRead, BufReader, Write};
+use std::net::{SocketAddr, TcpStream};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::rc::Rc;
@@ -11,10 +13,14 @@ use std::time::Duration;
 
 use lyncpin::client::{CallView, Phase, RccUser};
 use lyncpin::csta::{ConnectionId, Service};
+use lyncpin::lab::ports::free_address;
+use serde_json::{Value, json};
 use tempfile::TempDir;
 
 use super::{all_sign_in, identities, talk};
-use crate::support::pair::{self, PATIENCE, Pair, until};
+use crate::dashboard::fake_node::PASSWORD;
+use crate::dashboard::phone_site::ask;
+use crate::support::pair::{self, Beside, PATIENCE, Pair, until};
 
 const JARS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/target/cisco");
 
@@ -37,6 +43,7 @@ fn phone(n: usize) -> String {
 /// The CUCM double, and each node's bridge. A service manager restarts the bridges whenever they end.
 struct Cisco {
     cucm: Child,
+    port: String,
     bridges: Rc<RefCell<Vec<Child>>>,
     folder: TempDir,
 }
@@ -58,12 +65,19 @@ impl Drop for Cisco {
 }
 
 impl Cisco {
-    fn start(numbers: std::ops::Range<usize>) -> Self {
+    /// Each phone is its name, `=` and its lines. `None`: the bridge is not built.
+    fn start(phones: impl IntoIterator<Item = String>) -> Option<Self> {
+        if !Path::new(JARS).join("cucm-double.jar").exists() {
+            let required = std::env::var_os("LYNCPIN_REQUIRE_PARTS").is_some();
+            assert!(!required, "the connection to Cisco CUCM is required and not built: deploy/cisco/build.sh all");
+            eprintln!("\n*** NOT TESTED: the connection to Cisco CUCM is not built (deploy/cisco/build.sh all) ***\n");
+            return None;
+        }
         let folder = tempfile::tempdir().unwrap();
         fs::write(folder.path().join("password"), "secret\n").unwrap();
         let mut cucm = Command::new("java")
             .args(["-cp", &format!("{JARS}/cucm-double.jar"), "lyncpin.cucm.Cucm"])
-            .args(numbers.map(|n| format!("{}={}", phone(n), number(n))))
+            .args(phones)
             .stdout(Stdio::piped())
             .spawn()
             .unwrap();
@@ -79,8 +93,32 @@ impl Cisco {
             fs::write(folder.path().join(format!("cm{id}.conf")), text).unwrap();
         }
         let bridges = Rc::new(RefCell::new((1..=2).map(|id| bridge(folder.path(), id, &port)).collect()));
-        tokio::task::spawn_local(keep_running(folder.path().to_owned(), port, bridges.clone()));
-        Self { cucm, bridges, folder }
+        tokio::task::spawn_local(keep_running(folder.path().to_owned(), port.clone(), bridges.clone()));
+        Some(Self { cucm, port, bridges, folder })
+    }
+
+    /// A pair with four users, when both links are up.
+    async fn pair(&self, device: &dyn Fn(usize) -> String, beside: Beside) -> Pair {
+        let cti = |id: u32| {
+            format!(
+                "[[cti]]\nname = \"cm\"\naddress = \"csta+unix://{}\"\nbackoff_min_ms = 50\n\
+                 backoff_max_ms = 500\nrequest_timeout_ms = 15000\n",
+                socket(self.folder.path(), id).display()
+            )
+        };
+        let pair = Pair::start_beside("wan", 4, false, Some((&cti, device)), beside).await;
+        for id in 1..=2 {
+            until("the link is up", || pair.count_logged(id, "link up") > 0).await;
+        }
+        pair
+    }
+
+    /// Sends a command to the CUCM double, and returns its answer.
+    fn does(&self, command: &[&str]) -> String {
+        let mut desk = TcpStream::connect(format!("127.0.0.1:{}", self.port)).unwrap();
+        writeln!(desk, "0\t{}", command.join("\t")).unwrap();
+        let answer = BufReader::new(desk).lines().next().unwrap().unwrap();
+        answer.strip_prefix("0\tok\t").unwrap_or_else(|| panic!("{command:?}: {answer}")).to_owned()
     }
 
     /// `kill -9` to both bridges.
@@ -134,27 +172,10 @@ async fn does(user: &RccUser, service: Service) -> Option<ConnectionId> {
 
 #[test]
 fn a_cisco_call_outlives_the_bridge_and_the_node() {
-    if !Path::new(JARS).join("cucm-double.jar").exists() {
-        let required = std::env::var_os("LYNCPIN_REQUIRE_PARTS").is_some();
-        assert!(!required, "the connection to Cisco CUCM is required and not built: deploy/cisco/build.sh all");
-        eprintln!("\n*** NOT TESTED: the connection to Cisco CUCM is not built (deploy/cisco/build.sh all) ***\n");
-        return;
-    }
     pair::run(async {
-        let cisco = Cisco::start(10_001..10_005);
-        let folder = cisco.folder.path().to_owned();
-        let cti = |id: u32| {
-            let socket = socket(&folder, id);
-            format!(
-                "[[cti]]\nname = \"cm\"\naddress = \"csta+unix://{}\"\nbackoff_min_ms = 50\n\
-                 backoff_max_ms = 500\nrequest_timeout_ms = 15000\n",
-                socket.display()
-            )
-        };
-        let mut pair = Pair::start_with("wan", 4, false, Some((&cti, &device))).await;
-        for id in 1..=2 {
-            until("the link is up", || pair.count_logged(id, "link up") > 0).await;
-        }
+        let phones = (10_001..10_005).map(|n| format!("{}={}", phone(n), number(n)));
+        let Some(cisco) = Cisco::start(phones) else { return };
+        let mut pair = cisco.pair(&device, Beside::default()).await;
         let users = pair.users(4, 2).await;
         all_sign_in(&users).await;
         let were = identities(&users);
@@ -184,6 +205,16 @@ fn a_cisco_call_outlives_the_bridge_and_the_node() {
             until("the link is up again", || pair.count_logged(id, "link up") > 1).await;
         }
         sees(alice, &call, Some(Phase::Held)).await;
+
+        // So it is when CTIManager fails, although the library ends the call.
+        cisco.does(&["stop-ctimanager"]);
+        let cleared = alice.until(PATIENCE, |view| view.phase(&call).is_none().then_some(()));
+        let is_back = until("the links are up again", || (1..=2).all(|id| pair.count_logged(id, "link up") > 2));
+        tokio::select! {
+            biased;
+            _ = cleared => panic!("the client has lost the call"),
+            () = is_back => {}
+        }
         does(alice, Service::RetrieveCall { call: at(&call, alice) }).await;
         sees(alice, &call, Some(Phase::Talking)).await;
 
@@ -214,6 +245,98 @@ fn a_cisco_call_outlives_the_bridge_and_the_node() {
         for id in 1..=2 {
             assert_eq!(pair.count_logged(id, "cannot be read"), 0, "node {id} could not read an event");
         }
+        pair.stop();
+    });
+}
+
+/// The phone page of one person, at one node.
+struct Page {
+    at: SocketAddr,
+    token: String,
+}
+
+impl Page {
+    /// The offered phones; the one in use has a star.
+    async fn phones(&self) -> Vec<String> {
+        let (status, all) = ask(self.at, &self.token, "GET", "/api/v1/phone/appearances", Value::Null).await;
+        assert_eq!(status, 200, "{all}");
+        let name = |one: &Value| {
+            let star = if one["is_chosen"] == true { "*" } else { "" };
+            format!("{star}{}", one["choice"]["device"].as_str().unwrap())
+        };
+        all.as_array().unwrap().iter().map(name).collect()
+    }
+
+    async fn choose(&self, user: &RccUser, device: &str) -> (u16, Value) {
+        let choice = json!({ "line": user.line(), "device": device });
+        ask(self.at, &self.token, "PUT", "/api/v1/phone/appearance", choice).await
+    }
+}
+
+/// An outside call is answered at this phone of the number 10001. Returns when the client shows it as its own.
+async fn talks_at(cisco: &Cisco, user: &RccUser, phone: &str) -> String {
+    let call = cisco.does(&["call-from-outside", "96155550100", "+16155550100", "10001"]);
+    cisco.does(&["answer", &call, "10001;", phone]);
+    sees(user, &format!("1-{call}"), Some(Phase::Talking)).await;
+    format!("1-{call}")
+}
+
+async fn hangs_up(user: &RccUser, call: &str) {
+    let reply = user.hang_up(call).await.unwrap();
+    assert!(reply.is_done(), "{:?}", reply.refusal());
+    sees(user, call, None).await;
+}
+
+#[test]
+fn a_cisco_user_chooses_a_phone_of_their_number_and_keeps_it_through_a_takeover_and_a_swap() {
+    pair::run(async {
+        // Dave's phone has Alice's number on its second button.
+        let phones = ["CSFALICE=10001", "SEPDESK=10001", "SEPDAVE=10004,10001", "SEPBOB=10002"];
+        let Some(cisco) = Cisco::start(phones.map(str::to_owned)) else { return };
+        let pages = [1, 2].map(|id| (id, free_address().unwrap()));
+        let links = pages.map(|(id, at)| (id, format!("[phone_page]\nlisten = [\"tcp://{at}\"]\n"))).into();
+        let device = |n| if n == DAVE { "10001;device=SEPDAVE".to_owned() } else { n.to_string() };
+        let mut pair = cisco.pair(&device, Beside { links, ..Beside::default() }).await;
+        let users = pair.users(4, 1).await;
+        all_sign_in(&users).await;
+        let were = identities(&users);
+        let alice = &users[0];
+        let account = json!({ "name": "alice", "role": "user", "password": PASSWORD, "user": pair::account(0).user });
+        assert_eq!(ask(pair.admin_address(1), "", "POST", "/api/v1/accounts", account).await.0, 200);
+        let credentials = json!({ "name": "alice", "password": PASSWORD });
+        let (_, signed_in) = ask(pages[0].1, "", "POST", "/api/v1/phone/sign-in", credentials).await;
+        let mut page = Page { at: pages[0].1, token: signed_in["token"].as_str().unwrap().to_owned() };
+
+        // The number is enough, and means the desk phone.
+        assert_eq!(page.phones().await, ["*10001;phone=SEPDESK", "10001;phone=SEPDAVE", "10001;phone=CSFALICE"]);
+        hangs_up(alice, &talks_at(&cisco, alice, "SEPDESK").await).await;
+
+        for (device, reason) in [
+            ("10001;phone=SEPBOB", "not one of yours"),
+            ("10002;phone=SEPBOB", "not one of yours"),
+            ("10001;device=SEPBOB", "not one of yours"),
+            ("10001;phone=SEPDAVE", "another person is signed in"),
+        ] {
+            let (status, reply) = page.choose(alice, device).await;
+            assert!(status != 200 && reply.to_string().contains(reason), "{device}: {status} {reply}");
+        }
+        assert_eq!(page.choose(alice, "10001;phone=CSFALICE").await.0, 200);
+        let call = talks_at(&cisco, alice, "CSFALICE").await;
+
+        pair.kill(1);
+        page.at = pages[1].1;
+        alice.refresh().await.expect("the dialog answers");
+        hangs_up(alice, &call).await;
+        assert_eq!(page.phones().await, ["10001;phone=SEPDESK", "10001;phone=SEPDAVE", "*10001;phone=CSFALICE"]);
+
+        // The chosen phone is deleted, and the desk phone is swapped.
+        cisco.does(&["add-line", "SEPNEW", "10001;"]);
+        cisco.does(&["remove-phone", "SEPDESK"]);
+        cisco.does(&["remove-phone", "CSFALICE"]);
+        hangs_up(alice, &talks_at(&cisco, alice, "SEPNEW").await).await;
+        assert_eq!(page.phones().await, ["*10001;phone=SEPNEW", "10001;phone=SEPDAVE"]);
+
+        assert_eq!(identities(&users), were, "no user has signed in again");
         pair.stop();
     });
 }

@@ -1,0 +1,160 @@
+//! The phones that have a user's number, as Cisco CUCM lists them.
+//!
+//! The bridge answers SnapshotDevice for `5101;phone=*` with one connection without a call for each phone. An older
+//! bridge ignores the parameter and returns calls or a refusal, which gives an empty list.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use actix::{Actor, ActorContext, AsyncContext, Context, Handler};
+use tokio::sync::oneshot;
+
+use crate::actor::messages::{Bind, FromLink, Invoke, Recovered, Unbind};
+use crate::actor::node::links::LinkMail;
+use crate::csta::{CallInSnapshot, LocalState, Outcome, Service};
+use crate::cti::ServiceId;
+use crate::id::SessionId;
+use crate::machine::appearance::{Appearance, is_phone_name, split_phone};
+use crate::machine::device::{DeviceId, is_same_device};
+
+const ANSWER_TIMEOUT: Duration = Duration::from_secs(3);
+/// Phones of one number that are offered.
+const PHONES_MAX: usize = 64;
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct ListedPhone {
+    pub name: String,
+    pub is_registered: bool,
+}
+
+/// The default first. Empty: the phone system lists none, and the user's entry is all there is.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(super) struct Listing(pub Vec<ListedPhone>);
+
+impl Listing {
+    fn read(connections: Vec<CallInSnapshot>) -> Self {
+        let is_phone = |one: &CallInSnapshot| one.connection.call.is_empty() && is_phone_name(&one.connection.device);
+        let phone = |one: CallInSnapshot| ListedPhone {
+            is_registered: one.states.first() == Some(&LocalState::Connected),
+            name: one.connection.device,
+        };
+        Self(connections.into_iter().filter(is_phone).take(PHONES_MAX).map(phone).collect())
+    }
+
+    pub fn has(&self, phone: &str) -> bool {
+        self.0.iter().any(|listed| listed.name == phone)
+    }
+
+    pub fn is_default(&self, phone: &str) -> bool {
+        self.0.first().is_some_and(|listed| listed.name == phone)
+    }
+
+    /// The phone that the bridge uses for an appearance of the listed number.
+    pub fn phone_of(&self, appearance: &Appearance) -> Option<String> {
+        let (device, chosen) = split_phone(&appearance.device);
+        let chosen = chosen.filter(|phone| self.has(phone));
+        let listed = chosen.or(self.0.first().map(|phone| phone.name.as_str()));
+        DeviceId::read(device).device.or(listed.map(str::to_owned)).map(|name| name.to_ascii_uppercase())
+    }
+
+    /// Whether another appearance is the listed number at the same phone as `own`.
+    pub fn is_same_phone(&self, own: &Appearance, other: &Appearance) -> bool {
+        let [one, two] = [own, other].map(Appearance::without_phone);
+        let is_number =
+            one.system == two.system && is_same_device(&one.device_in_partition(), &two.device_in_partition());
+        is_number && self.phone_of(own) == self.phone_of(other)
+    }
+}
+
+/// Requests one listing from a link, and ends. It drops `answer` if the link does not answer.
+pub(super) struct Lister {
+    /// One that no session has.
+    pub id: SessionId,
+    pub mail: Arc<LinkMail>,
+    /// With `;phone=*`.
+    pub device: String,
+    pub answer: Option<oneshot::Sender<Listing>>,
+}
+
+impl Actor for Lister {
+    type Context = Context<Self>;
+
+    fn started(&mut self, ctx: &mut Self::Context) {
+        let inbox = ctx.address().recipient();
+        // Ignores the mailbox's bound: sent once per listing.
+        self.mail.bind.do_send(Bind { session: self.id.clone(), inbox, has_calls: false });
+        ctx.run_later(ANSWER_TIMEOUT, |_, ctx| ctx.stop());
+    }
+
+    fn stopped(&mut self, _: &mut Self::Context) {
+        // Ignores the mailbox's bound: sent once per listing.
+        self.mail.unbind.do_send(Unbind { session: self.id.clone() });
+    }
+}
+
+impl Handler<FromLink> for Lister {
+    type Result = ();
+
+    fn handle(&mut self, message: FromLink, ctx: &mut Self::Context) {
+        match message {
+            FromLink::Up { .. } => {
+                let service = Service::SnapshotDevice { device: self.device.clone() };
+                let (session, deadline_ms) = (self.id.clone(), ANSWER_TIMEOUT.as_millis() as u64);
+                // Err: the link's mailbox is full, and the listing times out.
+                let _ = self.mail.invoke.try_send(Invoke { session, ask: ServiceId(0), service, deadline_ms });
+                let _ = self.mail.recovered.try_send(Recovered { session: self.id.clone() });
+            }
+            FromLink::Settled { result: Ok(outcome), .. } => {
+                let listing = match outcome {
+                    Outcome::SnapshotDevice { calls, .. } => Listing::read(calls),
+                    _ => Listing::default(),
+                };
+                if let Some(answer) = self.answer.take() {
+                    // Err: the user no longer waits.
+                    let _ = answer.send(listing);
+                }
+                ctx.stop();
+            }
+            FromLink::Settled { result: Err(_), .. } | FromLink::Down => ctx.stop(),
+            FromLink::Event(_) | FromLink::Missed => {}
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::csta::ConnectionId;
+
+    fn listed(call: &str, device: &str, state: LocalState) -> CallInSnapshot {
+        CallInSnapshot { connection: ConnectionId::new(call, device), states: vec![state] }
+    }
+
+    fn at(device: &str) -> Appearance {
+        Appearance::new("sip:alice@contoso.com", "tel:+14255550101;ext=5101", device)
+    }
+
+    #[test]
+    fn the_calls_that_an_older_bridge_returns_are_no_phones() {
+        let calls = ["5101;phone=*", "SEP1"].map(|device| listed("1-1001", device, LocalState::Connected));
+        assert_eq!(Listing::read(calls.into()), Listing::default());
+        assert_eq!(Listing::read(vec![listed("", "SEP1;device=SEP2", LocalState::Null)]), Listing::default());
+    }
+
+    #[test]
+    fn one_phone_is_recognised_in_each_way_of_naming_it() {
+        let listing =
+            Listing::read(vec![listed("", "SEP1", LocalState::Null), listed("", "CSF2", LocalState::Connected)]);
+        for (own, other, is_same) in [
+            ("5101;phone=SEP1", "5101", true),
+            ("5101;phone=CSF2", "5101", false),
+            ("5101;phone=CSF2", "5101;device=csf2", true),
+            ("5101;phone=CSF2", "5101;device=SEP1", false),
+            ("5101;phone=SEP1", "5101;phone=SEPGONE", true),
+            ("5101;phone=SEP1", "5102;device=SEP1", false),
+            ("5101;partition=North;phone=SEP1", "5101;partition=South", false),
+        ] {
+            assert_eq!(listing.is_same_phone(&at(own), &at(other)), is_same, "{own} and {other}");
+        }
+    }
+}
