@@ -1,7 +1,9 @@
 //! The functions that users need in Lync, and the services that the phone system must offer for them.
 
+use std::time::Duration;
+
 use crate::admin::{FunctionView, Works};
-use crate::csta::{Features, Service};
+use crate::csta::{Event, EventBody, Features, Service};
 use crate::gateway::{Conversation, NotDone, Trouble};
 
 pub const SEE: &str = "see calls";
@@ -10,6 +12,9 @@ pub const ANSWER: &str = "answer calls";
 pub const END: &str = "end calls";
 pub const HOLD: &str = "hold calls";
 pub const RESUME: &str = "resume calls";
+
+/// A phone system reports a phone that is not registered this long after its monitor has started.
+const OUT_OF_SERVICE_WITHIN: Duration = Duration::from_millis(300);
 
 /// Functions with their services, named as in GetCSTAFeatures. One of the services is enough. The flag is
 /// `is_needed`.
@@ -35,11 +40,18 @@ pub async fn functions(link: &mut Conversation, phone: &str, offered: Option<&Fe
         let name = str::to_owned(name);
         FunctionView { name, works: if trouble.is_none() { Works::Yes } else { Works::No }, is_needed, trouble }
     };
-    let monitored = link.monitor(phone).await.map(drop);
-    let is_monitored = monitored.is_ok();
-    let mut functions = vec![done(SEE, true, monitored)];
-    if !is_monitored {
-        return functions;
+    let xref = match link.monitor(phone).await {
+        Ok(xref) => xref,
+        Err(reason) => return vec![done(SEE, true, Err(reason))],
+    };
+    let mut functions = vec![done(SEE, true, Ok(()))];
+    let is_out =
+        |event: &Event| (event.xref == xref && matches!(event.body, EventBody::OutOfService { .. })).then_some(());
+    if link.event(OUT_OF_SERVICE_WITHIN, is_out).await.is_some() {
+        let remedy = "connect the phone and check that it is registered. At Cisco CUCM, check that a phone of the \
+                      link's user has this number";
+        let trouble = Some(Trouble::new("the phone is out of service", remedy));
+        functions.push(FunctionView { name: "ring".to_owned(), works: Works::No, is_needed: false, trouble });
     }
     functions.extend(CALLS.iter().map(|(name, services, is_needed)| {
         let is_offered = offered.map(|offered| services.iter().any(|service| offered.offers(service)));

@@ -57,6 +57,13 @@ fn a_missing_read_right_and_an_event_filter_are_named() {
 }
 
 #[test]
+fn a_phone_that_is_not_registered_is_named() {
+    let Some(lab) = shared() else { return };
+    let (_, report) = check(lab, Wanted::default(), numbers(1).start, "");
+    assert!(report.contains("missing  ring: the phone is out of service"), "{report}");
+}
+
+#[test]
 fn missing_modules_are_named() {
     let Some(lab) = lab(&["--numbers", "1"]) else { return };
     let modules = ["res_pjsip_notify", "res_manager_devicestate"];
