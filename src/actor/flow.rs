@@ -191,7 +191,8 @@ impl<S: AsyncRead + AsyncWrite + Unpin, F: FnMut(Box<Message>)> Flow<'_, S, F> {
                 if self.strange >= MESSAGES_IN_A_ROW_MAX {
                     self.pause = Some(Box::pin(sleep(Duration::from_millis(STRANGER_PAUSE_MS))));
                 }
-                cx.waker().wake_by_ref();
+                // Unlike a wake-up, this lets tasks run that other threads have woken: sessions after a commit.
+                let _ = std::pin::pin!(tokio::task::yield_now()).poll(cx);
                 return Poll::Pending;
             }
             self.watch_head();

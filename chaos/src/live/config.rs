@@ -8,6 +8,7 @@ use std::path::{Path, PathBuf};
 use lyncpin::lab::accounts::{row, users_csv};
 pub use lyncpin::lab::pair::WITNESS;
 use lyncpin::lab::pair::{self, Settings, csta_links};
+use lyncpin::lab::workload::Mix;
 use rcgen::{BasicConstraints, CertificateParams, ExtendedKeyUsagePurpose, IsCa, Issuer, KeyPair, date_time_ymd};
 
 use super::{LiveError, page, presence};
@@ -26,6 +27,18 @@ pub const BRANCH_CALLERS: usize = 4;
 pub const BRANCH_PHONES: Range<usize> = 5_000..5_000 + 2 * BRANCH_CALLS + BRANCH_CALLERS;
 /// The name of its phone system in the nodes' files.
 const BRANCH_SYSTEM: &str = "branch";
+
+/// The tasks of this many users.
+pub fn mix_of(users: usize) -> Mix {
+    Mix {
+        asking: (users / 5).clamp(1, 16),
+        callers: (users / 5).max(1),
+        called: users / 5,
+        talkers: (users / 10) & !1,
+        churners: users / 20,
+        switchers: users / 15,
+    }
+}
 
 /// The addresses of all processes in a run.
 #[derive(Clone, Debug)]

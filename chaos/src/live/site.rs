@@ -15,7 +15,7 @@ use lyncpin::lab::views::{PhoneCalls, by_phone};
 
 use super::balancer::{BalancerProcess, Make};
 use super::branch_office::Exchange;
-use super::config::{self, Addresses, FIRST, VOTERS, WITNESS};
+use super::config::{self, Addresses, FIRST, VOTERS, WITNESS, mix_of};
 use super::disk::{Disk, ImageStore};
 use super::network::{self, Network};
 use super::observer::Observers;
@@ -25,7 +25,6 @@ use super::presence::PresenceLab;
 use super::process::{Process, Products, Version, Voter, ended_how};
 use super::recorder::Recorder;
 use super::trunk::TrunkLab;
-use super::workload::mix_of;
 use super::{LiveError, preload, shell};
 use crate::history::{ProcessTurn, What};
 

@@ -13,6 +13,7 @@ use tokio::task::JoinSet;
 
 use super::alone;
 use super::branch_office::BranchOffice;
+use super::config::mix_of;
 use super::page::count_sessions;
 use super::page_user::PageUser;
 use super::population::{Population, sign_in};
@@ -25,18 +26,6 @@ use crate::random::Rng;
 
 /// Longer than any single request of a user.
 const STOPS_WITHIN: Duration = Duration::from_secs(40);
-
-/// The tasks of this many users.
-pub fn mix_of(users: usize) -> Mix {
-    Mix {
-        asking: (users / 5).clamp(1, 16),
-        callers: (users / 5).max(1),
-        called: users / 5,
-        talkers: (users / 10) & !1,
-        churners: users / 20,
-        switchers: users / 15,
-    }
-}
 
 pub struct Workload {
     mix: Mix,

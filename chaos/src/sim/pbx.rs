@@ -288,7 +288,8 @@ impl State {
     }
 
     fn cut(&mut self, machine: u64, agenda: &mut Agenda) {
-        let cut: Vec<u64> = self.links.extract_if(.., |_, link| link.machine == machine).map(|(id, _)| id).collect();
+        let cut: Vec<u64> = self.links.iter().filter(|(_, link)| link.machine == machine).map(|(id, _)| *id).collect();
+        self.links.retain(|_, link| link.machine != machine);
         agenda.retain(|_, happens| match happens {
             Scheduled::Arrives(sent) => !cut.contains(&sent.link) || random::happens(500),
             Scheduled::Returns { .. } | Scheduled::Due(_) => true,

@@ -158,7 +158,7 @@ fn clients_show_what_asterisk_has_and_no_party_is_dropped() {
             let own = format!("PJSIP/{}-", person.phone);
             let may_leave = matches!(name, "hang up" | "transfer" | "blind transfer" | "conference");
             let is_dropped = |(channel, rings): &(&String, &bool)| {
-                !after.contains_key(*channel) && !**rings && !(may_leave && channel.starts_with(&own))
+                !(after.contains_key(*channel) || **rings || may_leave && channel.starts_with(&own))
             };
             let dropped: Vec<_> = before.iter().filter(is_dropped).collect();
             assert!(dropped.len() <= may_end, "{dropped:?} ended after {log:#?}");

@@ -295,7 +295,7 @@ fn a_cisco_user_chooses_a_phone_of_their_number_and_keeps_it_through_a_takeover_
         let Some(cisco) = Cisco::start(phones.map(str::to_owned)) else { return };
         let pages = [1, 2].map(|id| (id, free_address().unwrap()));
         let links = pages.map(|(id, at)| (id, format!("[phone_page]\nlisten = [\"tcp://{at}\"]\n"))).into();
-        let device = |n| if n == DAVE { "10001;device=SEPDAVE".to_owned() } else { n.to_string() };
+        let device = |n: usize| if n == DAVE { "10001;device=SEPDAVE".to_owned() } else { n.to_string() };
         let mut pair = cisco.pair(&device, Beside { links, ..Beside::default() }).await;
         let users = pair.users(4, 1).await;
         all_sign_in(&users).await;
