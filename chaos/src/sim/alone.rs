@@ -19,6 +19,7 @@ use tokio::time::{sleep, timeout};
 
 use super::gateway::Gateways;
 use super::host::Running;
+use super::lasting_store::LastingStore;
 use super::net::Conditions;
 use super::plan::{DATA, Fault, Plan, Planned, Profile};
 use super::random::Random;
@@ -85,7 +86,7 @@ impl Plan {
 }
 
 /// The voter of a simulated node.
-struct Voter(Rc<Running>, RunLog);
+struct Voter(Rc<Running>, Arc<LastingStore>, RunLog);
 
 impl LocalVoter for Voter {
     fn name(&self) -> String {
@@ -97,13 +98,14 @@ impl LocalVoter for Voter {
     }
 
     async fn join(&self) -> Result<Records, CommitRefused> {
-        self.0.join(&self.1).await
+        self.0.join(self.1.clone(), &self.2).await
     }
 }
 
 /// Serves in one mode after the other, as `lyncpin serve` does, until the process must exit.
 pub(super) async fn serve(running: &Rc<Running>, gateways: &Gateways, run_log: &RunLog) -> Stopped {
-    let (machine, mut modes) = (running.machine, Modes::new(Voter(running.clone(), run_log.clone()), gateways.clock));
+    let voter = Voter(running.clone(), Arc::new(LastingStore::new(running.replica.clone())), run_log.clone());
+    let (machine, mut modes) = (running.machine, Modes::new(voter, gateways.clock));
     loop {
         let Ok((mode, records)) = modes.begin().await else { return Stopped::StoreClosed };
         log_line!(run_log, "node {machine} serves: {mode:?}");

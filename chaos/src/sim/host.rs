@@ -59,8 +59,7 @@ pub struct Running {
 
 impl Running {
     /// Joins with a new incarnation. Retries until a quorum accepts it.
-    pub(super) async fn join(&self, run_log: &RunLog) -> Result<Records, CommitRefused> {
-        let store: Arc<dyn FencedStore> = Arc::new(self.replica.clone());
+    pub(super) async fn join(&self, store: Arc<dyn FencedStore>, run_log: &RunLog) -> Result<Records, CommitRefused> {
         let records = loop {
             match Records::join(store.clone(), self.local.name()).await {
                 Ok(records) => break records,
@@ -375,7 +374,7 @@ impl Begin {
             false => {
                 // Before the join, so that the node also receives the notice of its own join.
                 let notices = own.replica.watch();
-                let Ok(records) = own.join(&run_log).await else { return };
+                let Ok(records) = own.join(Arc::new(own.replica.clone()), &run_log).await else { return };
                 gateways.run(&own, Mode::Paired, records, notices).await
             }
         };

@@ -15,6 +15,7 @@ mod faults;
 mod gateway;
 mod healing;
 pub mod host;
+mod lasting_store;
 mod link;
 mod link_faults;
 pub mod net;

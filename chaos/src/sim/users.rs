@@ -29,6 +29,9 @@ const ILL_MAX: u32 = 4;
 /// Timer F (RFC 3261), shortened like all times in a run.
 pub const ANSWER_TIMEOUT_MS: u64 = 6_000;
 
+/// Attempts after a lost dialog. A run in which no node serves again must end, too.
+const SIGN_INS_MAX: u32 = 50;
+
 pub fn line(user: u64) -> String {
     format!("tel:+1425555{user:04};ext={user:04}", user = 5100 + user)
 }
@@ -282,7 +285,11 @@ impl Person {
         let is_lost = self.may_lose_dialog && matches!(answer, Err(Unanswered::Sip { status: 481, .. }));
         let result = answer.map(|reply| reply.is_done()).map_err(|why| why.to_string());
         log_line!(self.run_log, "user {} asks {name} {about}: {result:?}", self.number);
-        while is_lost && !self.sign_in().await {}
+        for _ in 0..if is_lost { SIGN_INS_MAX } else { 0 } {
+            if self.sign_in().await {
+                break;
+            }
+        }
     }
 
     /// Sends one more request after all repairs. It must succeed.
