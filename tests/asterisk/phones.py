@@ -389,7 +389,7 @@ class Wire(asyncio.DatagramProtocol):
         call.send("ACK", cseq, call.remote, token() if status < 300 else key[0])
         if status < 300:
             call.state = "up"
-        elif status == 491:  # both sides offered at once (RFC 3261 §14.1)
+        elif status == 491 or (status == 500 and call.state == "up"):  # another offer is under way (RFC 3261 §14)
             asyncio.get_running_loop().call_later(0.1, call.offer)
         elif call.state == "dialling":
             call.end()

@@ -79,8 +79,8 @@ impl AsteriskDriver {
                     holds.for_each(|hold| self.checks.add(&hold.id, now.after_ms(FIRST_CHECK_MS)));
                 }
             }
-            // The phone's own key takes over, so that the call is never held twice.
-            ("Hold" | "Unhold", _) => {
+            // The phone's own key ends both holds. Ours outlasts its `Hold`, for which a bridge of three plays no music.
+            ("Unhold", _) => {
                 let own = self.channels.get(block.get("Uniqueid")).filter(|own| self.is_monitored(own));
                 out.extend(
                     own.and_then(|own| self.channels.hold_of(own)).map(|hold| act(hang_up(&hold.id, NORMAL_CLEARING))),

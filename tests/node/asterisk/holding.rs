@@ -111,12 +111,16 @@ fn each_hold_lasts_until_its_owner_ends_it() {
 }
 
 #[test]
-fn the_phones_own_key_takes_a_hold_over() {
-    with("plain audio", async |_, [ann]| {
+fn the_phones_own_key_ends_a_hold_from_the_client_and_the_music_plays_until_then() {
+    with("plain audio", async |site, [ann]| {
         let (customer, call) = ann.takes_call("").await;
         done(ann.hold(&call).await);
         ann.at_phone("hold");
-        ann.phone_has(&["held"]).await;
+        let own = || channels(site.lab, &format!("PJSIP/{}-", ann.phone));
+        until("the phone holds the call", || own().iter().any(|channel| channel["state"] == "Held")).await;
+        // Long enough for music that has stopped to fade from what the customer has heard.
+        tokio::time::sleep(std::time::Duration::from_secs(1)).await;
+        customer.hears("music").await;
         ann.at_phone("resume");
         ann.shows_one(Talking).await;
         customer.hears("voice").await;
