@@ -13,6 +13,8 @@ CACHE = Path(os.environ.get("LYNCPIN_ASTERISK_CACHE", "/var/tmp/asterisk-lab"))
 # The long-term version that sites move to, and the one that old sites have.
 SUITES = {22: "sid", 16: "bullseye"}
 PACKAGES = ["asterisk", "asterisk-core-sounds-en"]
+# Later versions have voicemail in the main package.
+MORE_PACKAGES = {16: ["asterisk-voicemail"]}
 # Lines of the log that are shown if an installation fails.
 LOG_TAIL = 5
 
@@ -84,7 +86,7 @@ def _install(version: int, root: Path, log: int) -> None:
     no_services.write_text("#!/bin/sh\nexit 101\n")
     no_services.chmod(0o755)
     shutil.copytree("/etc/apt/apt.conf.d", new / "etc/apt/apt.conf.d", dirs_exist_ok=True)
-    run("chroot", new, "apt-get", "install", "-qy", "--no-install-recommends", *PACKAGES)
+    run("chroot", new, "apt-get", "install", "-qy", "--no-install-recommends", *PACKAGES, *MORE_PACKAGES.get(version, []))
     run("chroot", new, "asterisk", "-V")
     for folder in ["var/cache/apt", "var/lib/apt/lists", "usr/share/doc", "usr/share/man"]:
         shutil.rmtree(new / folder, ignore_errors=True)
