@@ -7,6 +7,7 @@ use super::address::{Invalid, host_and_port, is_loopback};
 
 const PORT: u16 = 389;
 const TLS_PORT: u16 = 636;
+const GLOBAL_CATALOG_PORTS: [u16; 2] = [3268, 3269];
 
 /// `ldaps://dc1.contoso.com`, `ldap://10.0.0.5:3268`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
@@ -24,6 +25,11 @@ impl LdapAddress {
 
     pub fn is_loopback(&self) -> bool {
         is_loopback(&self.host)
+    }
+
+    /// Whether it answers for all domains of the forest.
+    pub(crate) fn is_global_catalog(&self) -> bool {
+        GLOBAL_CATALOG_PORTS.contains(&self.port)
     }
 
     fn scheme(&self) -> (&'static str, u16) {

@@ -15,6 +15,7 @@ use tokio::time::timeout;
 
 use super::cause::{Cause, LogOn};
 use super::entry::{Entry, Guid};
+use super::forest::{DOMAINS, Domain};
 use super::reader::{Controller, State};
 use crate::config::{ActiveDirectory, LdapAddress, Secret};
 
@@ -42,6 +43,7 @@ pub(super) struct Connection {
 struct Open {
     ldap: Ldap,
     invocation_id: Vec<u8>,
+    is_global_catalog: bool,
 }
 
 impl Connection {
@@ -63,7 +65,7 @@ impl Connection {
         let bound = within(REQUEST_TIMEOUT, ldap.simple_bind(&user, password.reveal())).await?;
         self.password = Some(password);
         succeeded(&bound)?;
-        Ok(Open { ldap, invocation_id: Vec::new() })
+        Ok(Open { ldap, invocation_id: Vec::new(), is_global_catalog: server.is_global_catalog() })
     }
 
     fn ldap(&mut self) -> Result<&mut Ldap, Cause> {
@@ -83,6 +85,11 @@ impl Connection {
     pub async fn domain(&mut self) -> Result<String, Cause> {
         let root = self.object("", &["defaultNamingContext"]).await?;
         root.text("defaultNamingContext").map(str::to_owned).ok_or(Cause::Unreadable)
+    }
+
+    /// The base of a search for everything that the server has: `domain`, or the whole forest in a global catalogue.
+    pub fn root(&self, domain: &str) -> String {
+        if self.open.as_ref().is_some_and(|open| open.is_global_catalog) { String::new() } else { domain.to_owned() }
     }
 
     /// The objects below `base` that match, at most one page of them.
@@ -107,7 +114,7 @@ impl Connection {
                 open.invocation_id.clone_from(&invocation_id);
             }
         }
-        Ok(State { invocation_id, usn, domain: domain.to_owned() })
+        Ok(State { invocation_id, usn, domain: domain.to_owned(), root: self.root(domain) })
     }
 
     /// `more`: controls of every page.
@@ -175,6 +182,13 @@ impl Controller for Connection {
         let read = self.read_pages(&[], base, filter, attributes, found).await;
         self.open.take_if(|_| read.is_err());
         read
+    }
+
+    async fn domains(&mut self) -> Result<Vec<Domain>, Cause> {
+        let root = self.object("", &["configurationNamingContext"]).await?;
+        let partitions = format!("CN=Partitions,{}", root.text("configurationNamingContext").ok_or(Cause::Unreadable)?);
+        let found = self.find(&partitions, DOMAINS, &Domain::ATTRIBUTES).await?;
+        Ok(found.iter().filter_map(Domain::of).collect())
     }
 
     async fn sees_deleted(&mut self, domain: &str) -> Result<bool, Cause> {
@@ -259,7 +273,10 @@ fn next_page(result: &LdapResult) -> Vec<u8> {
 /// Reads an entry of an answer: its name, then each attribute with its values. `None`: it has another form.
 fn entry(answer: ldap3::ResultEntry) -> Option<Entry> {
     let mut entry = Entry::default();
-    for attribute in answer.0.expect_constructed()?.into_iter().nth(1)?.expect_constructed()? {
+    let mut parts = answer.0.expect_constructed()?.into_iter();
+    // Unlike the attribute, the name needs no right.
+    entry.add("distinguishedName", parts.next()?.expect_primitive()?);
+    for attribute in parts.next()?.expect_constructed()? {
         let mut parts = attribute.expect_constructed()?.into_iter();
         let name = String::from_utf8(parts.next()?.expect_primitive()?).ok()?;
         for value in parts.next()?.expect_constructed()? {

@@ -8,6 +8,8 @@ mod attributes;
 mod cause;
 mod connection;
 mod entry;
+mod forest;
+mod groups;
 mod left_out;
 mod reader;
 mod sign_in;

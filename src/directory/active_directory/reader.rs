@@ -15,6 +15,7 @@ use super::account::{LeftOut, Mapping};
 use super::attributes::Field;
 use super::cause::{Cause, LogOn, NotRead};
 use super::entry::{Entry, Guid};
+use super::forest::Domain;
 use crate::config::{self, Config, LastGood, LdapAddress};
 use crate::machine::directory::USERS_MAX;
 use crate::machine::phone_book::Contact;
@@ -53,6 +54,8 @@ pub(super) struct State {
     pub usn: u64,
     /// The domain's distinguished name.
     pub domain: String,
+    /// The base of a search for everything that it has: the domain, or the whole forest in a global catalogue.
+    pub root: String,
 }
 
 /// The questions to a domain controller. After an `Err` the connection may be unusable.
@@ -73,6 +76,9 @@ pub(super) trait Controller {
         attributes: &[&str],
         found: &mut dyn FnMut(Entry),
     ) -> Result<(), Cause>;
+
+    /// All domains of the forest, also those that this server does not have.
+    async fn domains(&mut self) -> Result<Vec<Domain>, Cause>;
 
     /// Whether this account may see deleted accounts. That needs a right of its own.
     async fn sees_deleted(&mut self, domain: &str) -> Result<bool, Cause>;

@@ -110,7 +110,8 @@ impl Controller for Fake {
         self.fault()?;
         let domain = self.domain.borrow();
         let invocation_id = format!("{} {}", self.server, domain.restored).into_bytes();
-        Ok(State { invocation_id, usn: domain.usn, domain: "DC=contoso,DC=com".to_owned() })
+        let name = "DC=contoso,DC=com".to_owned();
+        Ok(State { invocation_id, usn: domain.usn, domain: name.clone(), root: name })
     }
 
     async fn search(
@@ -163,6 +164,10 @@ impl Controller for Fake {
         }
         domain.rows += rows;
         if domain.cut_after.is_some() { Err(Cause::Lost) } else { Ok(()) }
+    }
+
+    async fn domains(&mut self) -> Result<Vec<super::Domain>, Cause> {
+        self.fault().map(|()| Vec::new())
     }
 
     async fn sees_deleted(&mut self, domain: &str) -> Result<bool, Cause> {
