@@ -7,6 +7,7 @@ mod accounts;
 mod active_directory;
 mod alone;
 mod backend;
+mod backup;
 mod certificates;
 mod children;
 mod cluster_status;
@@ -54,6 +55,7 @@ pub use self::accounts::SiteAccounts;
 pub use self::active_directory::active_directory;
 use self::active_directory::active_directory_child;
 pub use self::backend::NodeBackend;
+use self::backup::{NightlyBackups, backup_child};
 use self::certificates::Certificates;
 use self::children::{certificates_child, reload_child, takeover_child};
 use self::cluster_status::NodeStatusSource;
@@ -202,6 +204,8 @@ impl Gateway {
         plan = plan.child(reload_child(&config, directory.clone(), node.clone(), users.clone()));
         plan = plan.child(user_list_child(node.clone(), users.clone()));
         plan = plan.child(history_child(node.clone()));
+        let backups = NightlyBackups::of(&config, directory.copies().is_some());
+        plan = plan.child(backup_child(node.records.clone(), backups.clone()));
         let contacts = Contacts::new(&config, dial_plan.clone(), users.clone(), troubles.clone());
         plan = plan.child(contacts_child(&config, contacts.clone()));
         let accounts = Arc::new(SiteAccounts::new(node.records.clone()).sign_ins_only(serves_alone));
@@ -237,6 +241,8 @@ impl Gateway {
             may_serve_alone: membership.may_serve_alone(),
             drain_state: Default::default(),
             accounts,
+            backups,
+            restoring: Default::default(),
             domain,
             phones: Default::default(),
             nearest: Default::default(),

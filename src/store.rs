@@ -1,10 +1,12 @@
 //! Typed records in the cluster's store. Only this module uses both the machines' state and the cluster crate.
 
+pub(crate) mod backup;
 pub mod cluster_node;
 pub(crate) mod detached_store;
 pub mod lone_store;
 mod parts;
 pub mod peers;
+pub(crate) mod removals;
 pub mod site;
 pub mod voter;
 

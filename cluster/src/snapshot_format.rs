@@ -82,6 +82,8 @@ impl SnapshotImage {
 pub struct SnapshotDecoder {
     head: Option<Head>,
     records: Vec<Record>,
+    /// Records that have arrived, including those that were taken out.
+    received: u64,
 }
 
 impl SnapshotDecoder {
@@ -91,8 +93,9 @@ impl SnapshotDecoder {
         match (chunk, &self.head) {
             (Chunk::Head(head), None) => self.head = Some(head),
             (Chunk::Records(mut records), Some(head)) => {
+                self.received += records.len() as u64;
                 self.records.append(&mut records);
-                if self.records.len() as u64 > head.records {
+                if self.received > head.records {
                     return Err(invalid("more records than the head announces"));
                 }
             }
@@ -101,11 +104,16 @@ impl SnapshotDecoder {
         Ok(())
     }
 
+    /// The records so far. They are left out of the finished snapshot.
+    pub(crate) fn take_records(&mut self) -> Vec<Record> {
+        std::mem::take(&mut self.records)
+    }
+
     /// `InvalidData`: chunks are missing.
     pub fn finish(self) -> io::Result<SnapshotImage> {
         let head = self.head.ok_or_else(|| invalid("there is no head"))?;
-        if self.records.len() as u64 != head.records {
-            return Err(invalid(&format!("{} records of {}", self.records.len(), head.records)));
+        if self.received != head.records {
+            return Err(invalid(&format!("{} records of {}", self.received, head.records)));
         }
         Ok(SnapshotImage::new(Snapshot {
             revision: head.revision,

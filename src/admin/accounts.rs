@@ -71,6 +71,11 @@ fn phone_user(text: &str) -> Result<Option<String>, NotDone> {
     Ok(Some(format!("sip:{user}@{host}")))
 }
 
+fn check_user(account: &Account) -> Result<(), NotDone> {
+    let why = "an account with the role user needs the SIP address of its user: \"user\": \"sip:alice@contoso.com\"";
+    if account.role == Role::User && account.user.is_none() { Err(NotDone::Refused(why.to_owned())) } else { Ok(()) }
+}
+
 /// Off the thread that answers health checks, because it is slow on purpose.
 pub(super) async fn hashed(password: String) -> Result<String, NotDone> {
     if password.chars().count() < PASSWORD_CHARS_MIN || password.len() > PASSWORD_BYTES_MAX {
@@ -104,12 +109,8 @@ pub(super) async fn add(State(state): Shared, JsonBody(new): JsonBody<NewAccount
         let NewAccount { name, role, password, user } = new;
         let name = account_name(&name)?;
         let user = phone_user(&user.unwrap_or_default())?;
-        if role == Role::User && user.is_none() {
-            let why =
-                "an account with the role user needs the SIP address of its user: \"user\": \"sip:alice@contoso.com\"";
-            return Err(NotDone::Refused(why.to_owned()));
-        }
         let account = Account { name: name.clone(), role, password: hashed(password).await?, user };
+        check_user(&account)?;
         store.change(Box::new(move |book| book.add(account.clone()))).await?;
         Ok(Done::new(format!("{name} may sign in as {role}")))
     };
@@ -147,7 +148,8 @@ pub(super) async fn change(
         let keeps_administrator = !state.authenticator.has_secret();
         let change = move |book: &mut AccountBook| {
             book.change(&name, role, password.clone(), keeps_administrator)?;
-            user.clone().map_or(Ok(()), |user| book.change_user(&name, user))
+            user.clone().map_or(Ok(()), |user| book.change_user(&name, user))?;
+            book.account(&name).map_or(Ok(()), check_user)
         };
         store.change(Box::new(change)).await?;
         Ok(Done::new(details.join("; ")))

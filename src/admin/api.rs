@@ -2,17 +2,18 @@
 
 use std::sync::Arc;
 
-use axum::body::Bytes;
 use axum::extract::{DefaultBodyLimit, Path, Query, State};
-use axum::http::{HeaderMap, StatusCode, Uri, header};
+use axum::http::{StatusCode, Uri, header};
 use axum::middleware;
 use axum::response::{IntoResponse, Response};
 use axum::routing::{delete, get, post, put};
-use axum::{Json, Router};
+use axum::{Extension, Json, Router};
 use serde::{Deserialize, Serialize};
 
 use super::accounts;
 use super::backend::{AdminCommand, Backend, NotDone};
+use super::backup;
+use super::changes::AuditDetail;
 use super::directory;
 use super::guard::guard;
 use super::history;
@@ -36,9 +37,8 @@ use crate::machine::alone::LAST_RESORT;
 use crate::machine::order::Order;
 use crate::transport::{OpenFiles, TlsClient};
 
-/// Limit for the body of a request. A backup to restore may be larger.
+/// Limit for the body of a request. A backup and an import have limits of their own.
 const BODY_BYTES_MAX: usize = 64 * 1024;
-const BACKUP_BYTES_MAX: usize = 1024 * 1024 * 1024;
 /// Sessions in one answer.
 const SESSIONS_MAX: usize = 10_000;
 
@@ -51,7 +51,7 @@ pub fn routes(state: Arc<AdminState>) -> Router {
         .route("/api/v1/sessions", get(sessions))
         .route("/api/v1/links", get(links))
         .route("/api/v1/refusals", get(refusals))
-        .route("/api/v1/events", get(events))
+        .route("/api/v1/events", get(stream::events))
         .route("/api/v1/sign-in", post(sign_in::sign_in).delete(sign_in::sign_out))
         .route("/api/v1/me", get(sign_in::me))
         .route("/api/v1/me/password", put(own_password::change))
@@ -63,7 +63,8 @@ pub fn routes(state: Arc<AdminState>) -> Router {
         .route("/api/v1/feature-level", post(raise))
         .route("/api/v1/voters", post(add_voter))
         .route("/api/v1/voters/{id}", delete(remove_voter))
-        .route("/api/v1/backup", get(backup))
+        .route("/api/v1/backup", get(backup::download))
+        .route("/api/v1/restore", post(backup::restore))
         .route("/api/v1/trace", post(trace::begin))
         .route("/api/v1/log-level", get(log_level::show).put(log_level::change))
         .route("/api/v1/links/{link}/test", post(link_test::test))
@@ -72,7 +73,6 @@ pub fn routes(state: Arc<AdminState>) -> Router {
         .merge(history::routes())
         .merge(nodes::routes())
         .layer(DefaultBodyLimit::max(BODY_BYTES_MAX))
-        .route("/api/v1/restore", post(restore).layer(DefaultBodyLimit::max(BACKUP_BYTES_MAX)))
         .layer(middleware::from_fn_with_state(state.clone(), guard));
     let phone = phone::routes(PhoneState::new(state.slot()));
     let app = open.merge(page::routes()).merge(openapi::routes()).merge(kept).with_state(state);
@@ -157,14 +157,9 @@ async fn refusals(State(state): Shared) -> Response {
     Json(state.backend().refusals_everywhere().await).into_response()
 }
 
-async fn events(State(state): Shared, headers: HeaderMap) -> Response {
-    stream::events(&state.backend(), &state.journal, &headers)
-        .unwrap_or_else(|why| stream::full(problem(StatusCode::SERVICE_UNAVAILABLE, why)))
-}
-
 pub(super) fn answer(outcome: Result<Done, NotDone>) -> Response {
     match outcome {
-        Ok(done) => Json(done).into_response(),
+        Ok(done) => (Extension(AuditDetail(done.done.clone())), Json(done)).into_response(),
         Err(NotDone::Refused(why)) => problem(StatusCode::CONFLICT, why),
         Err(NotDone::Failed(why)) => problem(StatusCode::SERVICE_UNAVAILABLE, why),
     }
@@ -216,15 +211,4 @@ async fn add_voter(State(state): Shared, JsonBody(voter): JsonBody<NewVoter>) ->
 
 async fn remove_voter(State(state): Shared, Path(id): Path<u64>) -> Response {
     answer(state.backend().execute(AdminCommand::RemoveVoter { id }).await)
-}
-
-async fn backup(State(state): Shared) -> Response {
-    match state.backend().backup().await {
-        Ok(bytes) => ([(header::CONTENT_TYPE, "application/octet-stream")], bytes).into_response(),
-        Err(why) => answer(Err(why)),
-    }
-}
-
-async fn restore(State(state): Shared, body: Bytes) -> Response {
-    answer(state.backend().execute(AdminCommand::Restore { bytes: body.to_vec() }).await)
 }

@@ -6,9 +6,11 @@ use futures_util::future::BoxFuture;
 use serde::{Deserialize, Serialize};
 
 use super::account_store::AccountStore;
+use super::backup::{BackupParts, restore_whole};
 use super::domain_check::DomainCheck;
 use super::metrics::Figures;
 use super::phone::PhoneBackend;
+use super::view::backup::RestoredView;
 use super::view::directory::{DirectoryColumn, DirectoryEntryView};
 use super::view::history::{HistoryFiguresView, HistoryView};
 use super::view::link_test::LinkTestView;
@@ -38,7 +40,7 @@ pub enum AdminCommand {
     RemoveVoter { id: u64 },
     /// Enable the newest features that all nodes support.
     RaiseFeatureLevel,
-    /// Write the records of a backup into an empty cluster.
+    /// As [`Backend::restore`], for a file in one piece.
     Restore { bytes: Vec<u8> },
     /// Enter a user, or change one. `expected` is the version that the administrator saw; 0: the user is new.
     SaveUser { user: Box<ListedUser>, expected: u64 },
@@ -257,6 +259,12 @@ pub trait Backend: Send + Sync + 'static {
 
     /// All records at one moment, for a backup file.
     fn backup(&self) -> BoxFuture<'_, Result<Vec<u8>, NotDone>>;
+
+    /// Adds what a backup has and this site lacks. `also_removed`: including accounts and users that were removed
+    /// after the backup.
+    fn restore(&self, file: BackupParts, _also_removed: bool) -> BoxFuture<'_, Result<RestoredView, NotDone>> {
+        Box::pin(restore_whole(self, file))
+    }
 
     /// Traces the messages of one user until the result is dropped. Reads every record, like `sessions`.
     fn trace(&self, wish: TraceRequest) -> Result<Tracing, NotDone> {

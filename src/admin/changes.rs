@@ -1,13 +1,28 @@
-//! Names the change that a request makes, for the history.
+//! Names the change that a request makes, or the data that it downloads, for the log and the history.
 
 use axum::extract::{FromRequestParts, MatchedPath, RawPathParams, Request};
 use axum::http::Method;
+use axum::response::Response;
 
+use super::dry_run::is_preview;
 use crate::history::{Entry, Kind};
 
 /// The user whom a request concerned. Its handler adds it to the response, because the address has only an id.
 #[derive(Clone, Debug)]
 pub(super) struct AuditTarget(pub String);
+
+/// The result of a request in words. Its handler adds it to the response.
+#[derive(Clone, Debug)]
+pub(super) struct AuditDetail(pub String);
+
+/// Routes whose entry in the history has the [`AuditDetail`]: their address alone does not show who gained a right.
+const DETAILED: [&str; 3] = ["/api/v1/accounts", "/api/v1/restore", "/api/v1/voters"];
+
+/// Routes that change nothing and are audited nevertheless.
+const DOWNLOADS: [(&str, &str); 2] = [
+    ("/api/v1/backup", "downloaded a backup, which has the hashes of passwords"),
+    ("/api/v1/history.csv", "downloaded the history, which has call data"),
+];
 
 /// Each route that changes something, in plain words. Empty: it is no change, or is recorded by the node that carries
 /// it out.
@@ -48,8 +63,8 @@ fn description(method: &Method, path: &str) -> Option<&'static str> {
 /// The entry for a request, if it is carried out. `None`: it changes nothing.
 pub(super) async fn change_of(request: Request) -> (Request, Option<Entry>) {
     let path = request.extensions().get::<MatchedPath>().map_or("", MatchedPath::as_str);
-    let is_preview = request.uri().query().is_some_and(|query| query.contains("dry_run=true"));
-    let Some(text) = description(request.method(), path).filter(|_| !is_preview) else { return (request, None) };
+    let text = description(request.method(), path).filter(|_| !is_preview(request.uri()));
+    let Some(text) = text else { return (request, None) };
     let (mut parts, body) = request.into_parts();
     let parameters = RawPathParams::from_request_parts(&mut parts, &()).await;
     // The id of a user means nothing to people.
@@ -59,6 +74,28 @@ pub(super) async fn change_of(request: Request) -> (Request, Option<Entry>) {
     });
     let entry = Entry::new(Kind::Change, named.unwrap_or_else(|| text.to_owned()));
     (Request::from_parts(parts, body), Some(entry))
+}
+
+/// Completes the entry of [`change_of`] with the answer to the request. `None`: the request was refused.
+pub(super) fn with_outcome(entry: Entry, path: &str, response: &Response) -> Option<Entry> {
+    if response.status().is_server_error() {
+        let says = format!("{}: this failed, and may have been done in part", entry.says);
+        return Some(Entry { says, is_problem: true, ..entry });
+    }
+    let user = response.extensions().get::<AuditTarget>().map(|AuditTarget(user)| user.clone()).unwrap_or_default();
+    let says = match response.extensions().get::<AuditDetail>() {
+        Some(AuditDetail(detail)) if DETAILED.iter().any(|route| path.starts_with(route)) => {
+            format!("{}: {detail}", entry.says)
+        }
+        _ => entry.says.clone(),
+    };
+    response.status().is_success().then_some(Entry { user, says, ..entry })
+}
+
+/// The entry for a request that downloads secrets or personal data as a file.
+pub(super) fn download_of(request: &Request) -> Option<Entry> {
+    let known = DOWNLOADS.iter().find(|(path, _)| request.method() == Method::GET && request.uri().path() == *path);
+    known.map(|(_, text)| Entry::new(Kind::Change, *text))
 }
 
 #[cfg(test)]

@@ -13,15 +13,16 @@ use axum::response::Response;
 use futures_util::StreamExt;
 use tracing::info;
 
-use super::changes::{AuditTarget, change_of};
-use super::identity::{Identity, identify, signed_in};
+use super::changes::{change_of, download_of, with_outcome};
+use super::identity::{Identity, hashed_token, identify, signed_in};
 use super::masking::masked_answer;
 use super::problem::problem;
-use super::rate_limit::RateLimit;
+use super::rate_limit::{RateLimit, Sender};
 use super::role::{Role, least_role};
 use super::state::{AdminState, Caller, OPERATOR_HEADER, Shared};
 use crate::history::Entry;
 use crate::logging::AUDIT;
+use crate::machine::transaction::fingerprint;
 
 /// The answer to a client that has sent too many requests.
 pub(in crate::admin) fn too_fast<K: Copy + Eq + std::hash::Hash>(limit: &RateLimit<K>, from: K) -> Option<Response> {
@@ -31,13 +32,20 @@ pub(in crate::admin) fn too_fast<K: Copy + Eq + std::hash::Hash>(limit: &RateLim
     Some(refused)
 }
 
+/// The key of the rate limit. Behind a balancer all people have one address, so a signed-in person counts alone.
+fn sender(state: &AdminState, from: IpAddr, headers: &HeaderMap) -> Sender {
+    let token = headers.get(header::AUTHORIZATION).and_then(|value| value.to_str().ok()?.strip_prefix("Bearer "));
+    let person = token.and_then(|token| signed_in(state, &hashed_token(token)).ok()?);
+    person.map_or(Sender::Address(from), |person| Sender::Person(fingerprint(person.name.as_bytes())))
+}
+
 pub async fn guard(
     State(state): Shared,
     ConnectInfo(Caller(from)): ConnectInfo<Caller>,
     mut request: Request,
     next: Next,
 ) -> Response {
-    if let Some(refused) = too_fast(&state.rate_limit, from.ip()) {
+    if let Some(refused) = too_fast(&state.rate_limit, sender(&state, from.ip(), request.headers())) {
         return refused;
     }
     let route = request.extensions().get::<MatchedPath>().map_or("", MatchedPath::as_str);
@@ -68,8 +76,16 @@ pub async fn guard(
     let Some(identity) = identity else { return next.run(request).await };
     request.extensions_mut().insert(identity.clone());
     if !is_changing {
+        // The viewer's own name may have digits.
+        let is_masked = identity.role == Role::Viewer && request.uri().path() != "/api/v1/me";
+        let download = download_of(&request);
         let answer = while_signed_in(&state, &identity, next.run(request).await);
-        return if identity.role == Role::Viewer { masked_answer(answer).await } else { answer };
+        if let Some(entry) = download.filter(|_| answer.status().is_success()) {
+            let (operator, proof) = (identity.name, identity.proof.name());
+            info!(target: AUDIT, operator, proof, peer = %from, change = entry.says, "audit: an operator downloaded a file");
+            state.backend().record(Entry { by: operator, ..entry });
+        }
+        return if is_masked { masked_answer(answer).await } else { answer };
     }
     let (request, entry) = change_of(request).await;
     let (backend, Identity { name: operator, proof, .. }) = (state.backend(), identity.clone());
@@ -78,12 +94,13 @@ pub async fn guard(
     // service.
     let change = tokio::spawn(async move {
         info!(target: AUDIT, operator, proof, peer = %from, what, "audit: an operator begins to change something");
+        let path = request.uri().path().to_owned();
         let response = next.run(request).await;
-        info!(target: AUDIT, operator, proof, peer = %from, what, status = response.status().as_u16(), "audit: an operator changed something");
-        if let Some(entry) = entry.filter(|_| response.status().is_success()) {
-            let user =
-                response.extensions().get::<AuditTarget>().map(|AuditTarget(user)| user.clone()).unwrap_or_default();
-            backend.record(Entry { by: operator, user, ..entry });
+        let entry = entry.and_then(|entry| with_outcome(entry, &path, &response));
+        let (status, change) = (response.status().as_u16(), entry.as_ref().map(|entry| entry.says.as_str()));
+        info!(target: AUDIT, operator, proof, peer = %from, what, status, change, "audit: an operator changed something");
+        if let Some(entry) = entry {
+            backend.record(Entry { by: operator, ..entry });
         }
         response
     });

@@ -16,7 +16,7 @@ use super::event::Event;
 const KEPT_MAX: usize = 1_024;
 const KEPT_BYTES_MAX: usize = 1024 * 1024;
 /// Readers at the same time.
-pub const READERS_MAX: usize = 32;
+pub const READERS_MAX: usize = 64;
 /// Events that can wait for one reader.
 const WAITING_MAX: usize = 256;
 /// After this time without an event, a comment is sent. A reader that receives nothing for three intervals has

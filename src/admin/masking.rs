@@ -1,4 +1,7 @@
-//! Masks phone numbers in the answers to viewers. It covers every route, so that a new one cannot forget it.
+//! Masks phone numbers in the answers to viewers. It covers every route and every member, so that a new one cannot
+//! forget it.
+
+mod text;
 
 use axum::body::{Body, Bytes, to_bytes};
 use axum::http::{StatusCode, header};
@@ -6,11 +9,22 @@ use axum::response::Response;
 use futures_util::StreamExt;
 use serde_json::Value;
 
+use self::text::{masked_message, masked_text};
 use super::problem::problem;
-use crate::trace::{strictly_masked, strictly_masked_head};
+use crate::machine::transaction::fingerprint;
+use crate::trace::strictly_masked;
 
-/// Members that are a number or a device named after one, or a list of them.
+/// Members that are a number or a device named after one, or a list of them. All their digits count as one number.
 const NUMBERS: &[&str] = &["line", "device", "number", "extension", "numbers", "with"];
+/// Members that the node words itself. Their counts, dates and network addresses stay.
+const MESSAGES: &[&str] =
+    &["says", "remedy", "problem", "error", "last_error", "why", "reasons", "not_ready", "done", "unreadable"];
+/// Members that name a machine, a program or an administrator.
+const KEPT: &[&str] =
+    &["address", "node", "link", "links_down", "version", "digest", "client", "by", "filter", "configured"];
+
+/// Begins an id that stands for one with a number in it.
+const MASKED_ID: &str = "masked-";
 
 /// The same answer with all digits of each number masked but the last two. Only JSON and event streams are
 /// masked; viewers have no route with another format that contains numbers.
@@ -39,7 +53,7 @@ pub async fn masked_answer(answer: Response) -> Response {
 
 fn masked_json(json: &[u8]) -> Option<Vec<u8>> {
     let mut value = serde_json::from_slice(json).ok()?;
-    mask(&mut value);
+    mask(&mut value, "");
     serde_json::to_vec(&value).ok()
 }
 
@@ -59,25 +73,41 @@ fn masked_frame(frame: &Bytes) -> Bytes {
     out.into()
 }
 
-fn mask(value: &mut Value) {
+/// `member`: the name of the member that has this value, or the list that has it.
+fn mask(value: &mut Value, member: &str) {
     match value {
         Value::Object(members) => {
-            for (name, member) in members {
-                if NUMBERS.contains(&name.as_str()) { mask_number(member) } else { mask(member) }
+            // The name beside a network address is that of a machine or a link.
+            let is_machine = members.contains_key("address");
+            members
+                .iter_mut()
+                .filter(|(name, _)| !is_machine || *name != "name")
+                .for_each(|(name, one)| mask(one, name));
+        }
+        Value::Array(elements) => elements.iter_mut().for_each(|element| mask(element, member)),
+        Value::String(text) if !KEPT.contains(&member) && text.contains(char::is_numeric) => {
+            *text = match member {
+                // The ids of sessions and of Active Directory are random. Other ids of users contain the address.
+                "id" if text.contains('@') && masked_text(text) != *text => masked_id(text),
+                "id" => return,
+                _ if NUMBERS.contains(&member) && !text.contains("tel:") => strictly_masked(text),
+                _ if MESSAGES.contains(&member) => masked_message(text),
+                _ => masked_text(text),
             }
         }
-        Value::Array(elements) => elements.iter_mut().for_each(mask),
-        Value::String(text) if text.contains("tel:") => *text = strictly_masked_head(text),
         _ => {}
     }
 }
 
-fn mask_number(member: &mut Value) {
-    match member {
-        Value::String(text) if !text.contains("tel:") => *text = strictly_masked(text),
-        Value::Array(elements) => elements.iter_mut().for_each(mask_number),
-        member => mask(member),
-    }
+/// Letters only, so that it resembles no number.
+fn masked_id(id: &str) -> String {
+    let hash = fingerprint(id.as_bytes());
+    MASKED_ID.chars().chain((0..16).map(|n| char::from(b'a' + (hash >> (4 * n)) as u8 % 16))).collect()
+}
+
+/// Whether a viewer received `shown` in place of a user's `id`.
+pub(crate) fn is_masked_id(shown: &str, id: &str) -> bool {
+    shown.starts_with(MASKED_ID) && shown == masked_id(id)
 }
 
 #[cfg(test)]
@@ -95,13 +125,26 @@ mod tests {
             }] })
         };
         let mut answer = session("tel:+14255550101;ext=10101", "SEP10101");
-        mask(&mut answer);
+        mask(&mut answer, "");
         assert_eq!(answer, session("tel:+xxxxxxxxx01;ext=xxx01", "SEPxxx01"));
         let mut person =
             json!({ "numbers": ["tel:+14255550102;ext=5102", "0170 5550102"], "with": ["5102"], "line": 7 });
-        mask(&mut person);
+        mask(&mut person, "");
         let masked = json!({ "numbers": ["tel:+xxxxxxxxx02;ext=xx02", "xxxx xxxxx02"], "with": ["xx02"], "line": 7 });
         assert_eq!(person, masked, "also extensions, and each number of a list");
+    }
+
+    #[test]
+    fn a_member_that_is_not_listed_is_masked_and_an_id_stays_usable() {
+        let id = "+14255550106@contoso.com";
+        let mut answer =
+            json!([{ "id": id, "new_member": ["Phone 5103"] }, { "name": "cm2019", "address": "pbx:5038" }]);
+        mask(&mut answer, "");
+        let alias = answer[0]["id"].as_str().unwrap().to_owned();
+        assert!(is_masked_id(&alias, id) && !is_masked_id(&alias, "+14255550206@contoso.com"), "{alias}");
+        let masked =
+            json!([{ "id": alias, "new_member": ["Phone xx03"] }, { "name": "cm2019", "address": "pbx:5038" }]);
+        assert_eq!(answer, masked);
     }
 
     #[test]

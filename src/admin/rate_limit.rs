@@ -13,6 +13,14 @@ const REFILL: Duration = Duration::from_millis(10);
 /// If the table is full, the address with the fewest recent requests is removed.
 const ADDRESSES_MAX: usize = 1_024;
 
+/// The sender of a request to the admin API.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub enum Sender {
+    Address(IpAddr),
+    /// By a hash of the account's name.
+    Person(u64),
+}
+
 /// The time at which the bucket of an address is full again. Full buckets are not stored.
 pub struct RateLimit<K = IpAddr>(Mutex<HashMap<K, Instant>>);
 

@@ -7,22 +7,22 @@ use std::sync::Arc;
 use std::thread::JoinHandle;
 use std::time::Duration;
 
-use axum::Router;
-use tokio::sync::{mpsc, oneshot, watch};
+use tokio::sync::{oneshot, watch};
 use tracing::{error, info};
 
 use super::api;
 use super::auth::Authenticator;
 use super::backend::{Backend, TroubleSource};
 use super::backend_slot::BackendSlot;
+use super::connections::SURPLUS_MAX;
+use super::http::serve;
 use super::journal::Journal;
 use super::reporter::Reporter;
-use super::state::{AdminState, Caller};
-use super::write_timeout::WriteTimeout;
+use super::state::AdminState;
 use crate::config::{Admin, LastGood, Secret, SecretError, SecretSource};
 use crate::transport::{
-    Accepted, ClientCertificates, Copies, KeptEngine, ListenOptions, Listener, RustlsEngine, Stream, TlsEngine,
-    TlsError, TlsFiles, TlsOptions,
+    ClientCertificates, Copies, KeptEngine, ListenOptions, Listener, RustlsEngine, TlsEngine, TlsError, TlsFiles,
+    TlsOptions,
 };
 
 /// Interval between two checks of the certificate files. The same as the default of `[sip.tls] reload_s`.
@@ -109,8 +109,8 @@ impl AdminServer {
                 // Ends with the runtime.
                 certificate.map(|engine| tokio::spawn(crate::transport::watch(engine, RELOAD_EVERY, reloaded)));
                 let app = api::routes(state);
-                let serving = listeners.into_iter().map(|listener| serve(listener, app.clone(), closed.clone()));
-                futures_util::future::join_all(serving).await;
+                let serving = |listener| serve(listener, app.clone(), config.connections_max, closed.clone());
+                futures_util::future::join_all(listeners.into_iter().map(serving)).await;
                 reporting.abort();
             });
         };
@@ -156,12 +156,16 @@ pub(super) async fn bind(config: &Admin, certificate: Option<&Arc<KeptEngine>>) 
         let target = format!("{}:{}", address.host, address.port);
         let socket = tokio::net::lookup_host(target).await.map_err(failed)?.next();
         let socket = socket.ok_or_else(|| failed(io::ErrorKind::AddrNotAvailable.into()))?;
+        let usual = ListenOptions::new(socket);
+        // `Connections` enforces the configured limit. It can only choose among connections that the listener accepts.
+        let arriving = usual.handshakes_pending_max + 2 * usual.accepted_queue_max;
+        let connections_max = config.connections_max + 2 * SURPLUS_MAX + arriving;
         let options = ListenOptions {
             peers_allowed: config.trusted_peers.clone(),
-            connections_max: config.connections_max,
-            connections_per_peer_max: config.connections_max,
+            connections_max,
+            connections_per_peer_max: connections_max,
             spare_descriptors: SPARE_DESCRIPTORS,
-            ..ListenOptions::new(socket)
+            ..usual
         };
         let engine = certificate.filter(|_| address.security.is_secure()).cloned();
         let engine = engine.map(|engine| -> Arc<dyn TlsEngine> { engine });
@@ -207,21 +211,6 @@ fn reloaded(outcome: Result<(), TlsError>) {
     }
 }
 
-pub(super) async fn serve(listener: Listener, app: Router, mut closed: watch::Receiver<bool>) {
-    let (give, taken) = mpsc::channel(16);
-    let address = listener.address();
-    let accepting = tokio::spawn(accept(listener, give, closed.clone()));
-    let app = app.into_make_service_with_connect_info::<Caller>();
-    let closing = async move {
-        // Err: the server was dropped.
-        let _ = closed.wait_for(|closed| *closed).await;
-    };
-    let connections = Accepting { address, taken };
-    // Err: never, because `Accepting` returns no errors.
-    let _ = axum::serve(connections, app).with_graceful_shutdown(closing).await;
-    accepting.abort();
-}
-
 /// Reports changes until the server closes; then every event stream ends.
 async fn report(reporter: Reporter, journal: Arc<Journal>, mut closed: watch::Receiver<bool>) {
     tokio::select! {
@@ -230,49 +219,4 @@ async fn report(reporter: Reporter, journal: Arc<Journal>, mut closed: watch::Re
         _ = closed.wait_for(|closed| *closed) => {}
     }
     journal.close();
-}
-
-async fn accept(mut listener: Listener, give: mpsc::Sender<Accepted>, mut closed: watch::Receiver<bool>) {
-    loop {
-        tokio::select! {
-            accepted = listener.accept() => match accepted {
-                Some(accepted) => {
-                    if give.send(accepted).await.is_err() {
-                        return;
-                    }
-                }
-                None => return,
-            },
-            // Err: the server was dropped.
-            _ = closed.changed() => return listener.close().await,
-        }
-    }
-}
-
-/// Accepted connections, in the form that axum needs.
-struct Accepting {
-    address: SocketAddr,
-    taken: mpsc::Receiver<Accepted>,
-}
-
-impl axum::serve::Listener for Accepting {
-    type Io = WriteTimeout<Stream>;
-    type Addr = SocketAddr;
-
-    async fn accept(&mut self) -> (WriteTimeout<Stream>, SocketAddr) {
-        match self.taken.recv().await {
-            Some(Accepted { stream, peer }) => (WriteTimeout::new(stream), peer.address),
-            None => std::future::pending().await,
-        }
-    }
-
-    fn local_addr(&self) -> io::Result<SocketAddr> {
-        Ok(self.address)
-    }
-}
-
-impl axum::extract::connect_info::Connected<axum::serve::IncomingStream<'_, Accepting>> for Caller {
-    fn connect_info(stream: axum::serve::IncomingStream<'_, Accepting>) -> Self {
-        Self(*stream.remote_addr())
-    }
 }

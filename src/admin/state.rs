@@ -10,7 +10,7 @@ use super::backend::Backend;
 use super::backend_slot::BackendSlot;
 use super::journal::Journal;
 use super::password::PasswordCheck;
-use super::rate_limit::RateLimit;
+use super::rate_limit::{RateLimit, Sender};
 use super::scan_queue::ScanQueue;
 use super::view::TroubleView;
 use crate::transport::KeptEngine;
@@ -23,7 +23,7 @@ pub struct AdminState {
     pub(super) authenticator: Authenticator,
     /// For the passwords of accounts.
     pub(super) passwords: PasswordCheck,
-    pub(super) rate_limit: RateLimit,
+    pub(super) rate_limit: RateLimit<Sender>,
     pub(super) journal: Arc<Journal>,
     /// The certificate of the listeners that use TLS.
     pub(super) certificate: Option<Arc<KeptEngine>>,

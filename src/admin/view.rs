@@ -1,5 +1,6 @@
 //! The data that administrators see, with the same names in the API, in `lyncpin ctl --json` and on the page.
 
+pub mod backup;
 pub mod directory;
 pub mod history;
 pub mod link_test;
@@ -11,6 +12,7 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
+use self::backup::BackupView;
 use self::presence::PresenceView;
 use self::trunk::TrunkView;
 use crate::machine::user_list::Source;
@@ -92,6 +94,9 @@ pub struct ServiceView {
     /// `None`: no trunk is configured.
     #[serde(default)]
     pub trunk: Option<TrunkView>,
+    /// `None`: the node writes no nightly backups.
+    #[serde(default)]
+    pub backup: Option<BackupView>,
 }
 
 /// A node's list of users, for comparison with another node.

@@ -4,6 +4,7 @@ mod account;
 mod call;
 mod history;
 mod recover;
+mod restore;
 mod table;
 mod trace;
 
@@ -95,9 +96,12 @@ pub enum What {
     Backup {
         file: PathBuf,
     },
-    /// Restore the records of a backup into a new pair that has none.
+    /// Add the accounts, entered users and chosen phones of a backup. Nothing that is here is changed.
     Restore {
         file: PathBuf,
+        /// Also those that were removed after the backup.
+        #[arg(long)]
+        also_removed: bool,
     },
     /// Remove a voter permanently; `status` shows its id.
     Remove {
@@ -193,11 +197,7 @@ impl Ctl {
                 let done = Done::new(format!("{} bytes in {}", bytes.len(), file.display()));
                 self.done(&done, out)?;
             }
-            What::Restore { file } => {
-                let bytes = std::fs::read(file).map_err(|why| Failed::Reason(format!("{}: {why}", file.display())))?;
-                let done = read::<Done>(call.send(Method::Post, "/api/v1/restore", &bytes)?)?;
-                self.done(&done, out)?;
-            }
+            What::Restore { file, also_removed } => restore::run(&call, file, *also_removed, self.json, out)?,
             What::Account(account) => account.run(self, &call, out)?,
             What::Hash | What::Recover(_) => {}
         }

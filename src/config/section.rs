@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use super::active_directory::ActiveDirectory;
 use super::address::HepAddress;
 use super::admin::Admin;
+use super::backup::Backup;
 use super::cluster::{Cluster, VoterRole};
 use super::cti::Cti;
 use super::dial_plan::DialPlan;
@@ -36,6 +37,7 @@ settings! {
         log: Log = Log::default();
         trace: Trace = Trace::default();
         history: History = History::default();
+        backup: Backup = Backup::default();
         lab: Lab = Lab::default();
     }
 }
@@ -217,7 +219,7 @@ impl Config {
         let optional = optional.chain([&mut self.dial_plan.address_book_rules]);
         let domain = &mut self.active_directory;
         let optional = optional.chain([&mut domain.password_file, &mut domain.authorities, &mut domain.attribute_file]);
-        let optional = optional.chain([&mut self.phone_page.cert, &mut self.phone_page.key]);
+        let optional = optional.chain([&mut self.phone_page.cert, &mut self.phone_page.key, &mut self.backup.folder]);
         let links = self.cti.iter_mut();
         let of_links = links.flat_map(|link| {
             let tls = [&mut link.tls_ca, &mut link.tls_cert, &mut link.tls_key];

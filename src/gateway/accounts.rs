@@ -4,11 +4,13 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use futures_util::future::BoxFuture;
 
+use super::backup::right_of;
 use crate::admin::{AccountBook, AccountStore, AccountsChange, NotDone};
+use crate::history::now_ms;
 use crate::store::site::{Edit, EditError};
 use crate::store::{RecordBody, Records};
 
-const KEY: &str = "site/accounts/all";
+pub(super) const KEY: &str = "site/accounts/all";
 
 impl RecordBody for AccountBook {
     const KIND: u8 = 10;
@@ -47,19 +49,35 @@ impl AccountStore for SiteAccounts {
 
     fn change(&self, change: AccountsChange) -> BoxFuture<'_, Result<(), NotDone>> {
         Box::pin(async move {
-            let edit = |book: Option<&AccountBook>| {
-                let before = book.cloned().unwrap_or_default();
-                let mut book = before.clone();
-                change(&mut book)?;
-                if self.is_sign_ins_only && book.accounts() != before.accounts() {
-                    return Err(NotDone::Failed("accounts cannot be changed while this node serves alone".to_owned()));
+            let failed =
+                |why: &dyn std::fmt::Display| NotDone::Failed(format!("the accounts cannot be changed now: {why}"));
+            // A removal is noted before it is made, so that no restore undoes it.
+            let mut noted: Vec<String> = Vec::new();
+            loop {
+                let mut removed: Vec<String> = Vec::new();
+                let edit = |book: Option<&AccountBook>| {
+                    let before = book.cloned().unwrap_or_default();
+                    let mut book = before.clone();
+                    change(&mut book)?;
+                    if self.is_sign_ins_only && book.accounts() != before.accounts() {
+                        return Err(NotDone::Failed(
+                            "accounts cannot be changed while this node serves alone".to_owned(),
+                        ));
+                    }
+                    let gone = before.accounts().iter().filter(|account| book.account(&account.name).is_none());
+                    removed = gone.map(right_of).filter(|right| !noted.contains(right)).collect();
+                    Ok(if removed.is_empty() { Edit::Put(book) } else { Edit::Keep })
+                };
+                self.records.edit(KEY, edit).await.map_err(|why| match why {
+                    EditError::Rejected(why) => why,
+                    why => failed(&why),
+                })?;
+                if removed.is_empty() {
+                    return Ok(());
                 }
-                Ok(Edit::Put(book))
-            };
-            self.records.edit(KEY, edit).await.map_err(|why| match why {
-                EditError::Rejected(why) => why,
-                why => NotDone::Failed(format!("the accounts cannot be changed now: {why}")),
-            })
+                self.records.note_removed(&removed, now_ms()).await.map_err(|why| failed(&why))?;
+                noted.extend(removed);
+            }
         })
     }
 }

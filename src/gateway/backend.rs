@@ -6,11 +6,13 @@ use std::time::{Duration, Instant};
 
 use actix_rt::ArbiterHandle;
 use futures_util::future::{BoxFuture, join_all};
+use futures_util::stream;
 use tokio::sync::oneshot;
 use tokio::time::timeout;
 
 use super::accounts::SiteAccounts;
 use super::alone;
+use super::backup::NightlyBackups;
 use super::certificates::Certificates;
 use super::cluster_status::{self, cluster_view, takeover_view};
 use super::contacts::Contacts;
@@ -27,16 +29,15 @@ use super::trace_target::follow;
 use super::troubles::{Troubles, users_view};
 use super::trunk::Trunk;
 use super::users;
-use crate::actor::failover::takeover::take_over_soon;
 use crate::actor::node::Node;
 use crate::actor::node::last_takeover::Takeover;
 use crate::actor::node::link_status::{AskStatus, LinkStatus};
 use crate::actor::node::links::LinkEntry;
 use crate::admin::{
-    AccountStore, AdminCommand, Author, Backend, ClusterView, DirectoryColumn, DirectoryEntryView, DomainCheck, Done,
-    Figures, HistoryFiguresView, HistoryView, LinkTestView, LinkView, ListedUserView, NodeCommand, NodeView, NotDone,
-    PhoneBackend, RefusalView, SERVES_ALONE, ServiceView, SessionColumn, SessionView, TakeoverView, TraceRequest,
-    TroubleSource, UserColumn, UserSourceView,
+    AccountStore, AdminCommand, Author, Backend, BackupParts, ClusterView, DirectoryColumn, DirectoryEntryView,
+    DomainCheck, Done, Figures, HistoryFiguresView, HistoryView, LinkTestView, LinkView, ListedUserView, NodeCommand,
+    NodeView, NotDone, PhoneBackend, RefusalView, RestoredView, SERVES_ALONE, ServiceView, SessionColumn, SessionView,
+    TakeoverView, TraceRequest, TroubleSource, UserColumn, UserSourceView,
 };
 use crate::config::Users;
 use crate::directory::DirectoryWatch;
@@ -70,6 +71,10 @@ pub struct NodeBackend {
     pub(super) may_serve_alone: bool,
     pub(super) drain_state: Arc<DrainState>,
     pub(super) accounts: Arc<SiteAccounts>,
+    /// `None`: the node writes no nightly backups.
+    pub(super) backups: Option<Arc<NightlyBackups>>,
+    /// Locked during a restore, which holds the records of a backup in memory.
+    pub(super) restoring: tokio::sync::Mutex<()>,
     pub(super) domain: Option<Arc<DomainGroups>>,
     pub(super) phones: PhoneStates,
     pub(super) nearest: Arc<NearestEntries>,
@@ -154,11 +159,13 @@ impl Backend for NodeBackend {
             users: Some(users_view(&self.directory, &self.users)),
             presence: self.presence_view(),
             trunk: self.trunk_view(),
+            backup: self.backups.as_ref().map(|backups| backups.view()),
         };
         let mut troubles = self.troubles.all(&self.directory);
         troubles.extend(alone::trouble(node));
         troubles.extend(users::troubles(&self.users));
         troubles.extend(history::trouble(&self.node));
+        troubles.extend(self.backups.as_ref().and_then(|backups| backups.trouble()));
         troubles.extend(self.presence_troubles());
         troubles.extend(self.trunk_troubles());
         NodeView { troubles, ..cluster_status::node_view(&self.name, self.began, node.pair.as_ref(), Some(service)) }
@@ -378,7 +385,11 @@ impl Backend for NodeBackend {
     }
 
     fn backup(&self) -> BoxFuture<'_, Result<Vec<u8>, NotDone>> {
-        Box::pin(async move { cluster_status::backup(self.pair()?).await })
+        Box::pin(self.backup_file())
+    }
+
+    fn restore(&self, file: BackupParts, also_removed: bool) -> BoxFuture<'_, Result<RestoredView, NotDone>> {
+        Box::pin(self.restore_file(file, also_removed))
     }
 
     fn trace(&self, wish: TraceRequest) -> Result<Tracing, NotDone> {
@@ -395,14 +406,8 @@ impl Backend for NodeBackend {
                 AdminCommand::SaveUser { user, expected } => self.save_user(*user, expected).await,
                 AdminCommand::RemoveUser { id, expected } => self.remove_user(id, expected).await,
                 AdminCommand::ImportUsers { users, replaces } => self.import_users(users, replaces).await,
-                AdminCommand::Restore { .. } => {
-                    let done = cluster_status::execute(self.pair()?, self.node(), command).await?;
-                    // Starts the restored sessions, so that their users receive call events without a new
-                    // request.
-                    take_over_soon(&self.node);
-                    // The backup may have users whom the file has no more.
-                    self.users.write_file_again().await.map_err(|why| NotDone::Failed(why.to_string()))?;
-                    Ok(done)
+                AdminCommand::Restore { bytes } => {
+                    Ok(self.restore_file(Box::pin(stream::iter([Ok(bytes.into())])), false).await?.done)
                 }
                 command => cluster_status::execute(self.pair()?, self.node(), command).await,
             }

@@ -227,9 +227,8 @@ pub(super) async fn execute(pair: &ClusterNode, own: NodeView, command: AdminCom
             let level = pair.raise(common).await.map_err(failed)?;
             Ok(Done::new(format!("the cluster is at feature level {level}")))
         }
-        AdminCommand::Restore { bytes } => {
-            let records = pair.restore(&bytes).await.map_err(|why| NotDone::Refused(why.to_string()))?;
-            Ok(Done::new(format!("{records} records restored")))
+        AdminCommand::Restore { .. } => {
+            Err(NotDone::Refused("a witness owns no records; send the backup to a node".to_owned()))
         }
         AdminCommand::Drain | AdminCommand::Undrain | AdminCommand::Switchover | AdminCommand::Reload => {
             Err(NotDone::Refused("a witness serves no users".to_owned()))

@@ -14,9 +14,14 @@ const SEARCHES_MAX: usize = 16;
 /// Results that are kept.
 const KNOWN_MAX: usize = 1_024;
 
+/// The remedy for `bad_request`.
+const NO_SIGN_IN: &str = "the request is no sign-in for remote call control. If it is a chat, a call or a conference, \
+    the static route is too wide: give it a -MatchUri that only the gateway uses (LYNC.md). Otherwise look at the \
+    client's product and version";
+
 pub(super) fn remedy_of(reason: &str) -> &'static str {
     let refusal = Refusal::ALL.into_iter().find(|refusal| refusal.name() == reason);
-    refusal.map_or("the request was not one a client signs in with; look at its product and version", Refusal::remedy)
+    refusal.map_or(NO_SIGN_IN, Refusal::remedy)
 }
 
 /// The result for each refused user and line, so that repeated requests cost nothing.

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use super::NodeBackend;
 use super::troubles::of_users;
 use crate::actor::node::Node;
-use crate::admin::{Done, ListedUserView, NotDone, TroubleView, UserColumn, UserSourceView};
+use crate::admin::{Done, ListedUserView, NotDone, TroubleView, UserColumn, UserSourceView, is_masked_id};
 use crate::machine::order::Order;
 use crate::machine::phone_book::{Search, sort_key};
 use crate::machine::rules::Rules;
@@ -134,7 +134,7 @@ impl NodeBackend {
     }
 
     pub(super) fn listed_user(&self, id: &str) -> Option<ListedUserView> {
-        let found = self.users.entries().find(|entry| entry.user.id == id)?;
+        let found = self.users.entries().find(|entry| entry.user.id == id || is_masked_id(id, &entry.user.id))?;
         Some(view(found, &self.users.in_use()))
     }
 

@@ -31,6 +31,7 @@ pub mod profile;
 pub mod reconcile;
 pub mod recovery;
 pub mod refusal;
+pub(crate) mod restore;
 pub mod routing;
 pub mod rules;
 pub mod selection;

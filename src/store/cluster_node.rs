@@ -255,7 +255,7 @@ impl ClusterNode {
 
     /// Writes the records of a backup into this cluster. The cluster must be empty, except for records of the
     /// same backup that an interrupted restore has written, and for users and accounts, which stay as they are.
-    /// This node becomes the owner. Returns the number of records.
+    /// This node becomes the owner. Returns the number of records. It also copies sign-ins: a gateway merges instead.
     pub async fn restore(&self, file: &[u8]) -> io::Result<usize> {
         let invalid = |why: String| io::Error::new(io::ErrorKind::InvalidInput, why);
         let snapshot = backup::read(file)?;

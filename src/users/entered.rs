@@ -13,7 +13,7 @@ use crate::store::site::Edit;
 
 pub const ID_BYTES_MAX: usize = 200;
 /// Users in one change of an import.
-const BATCH: usize = 256;
+pub(super) const BATCH: usize = 256;
 
 /// The result of an import.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -56,7 +56,11 @@ impl UserList {
             None if expected == 0 => Ok(Edit::Put(self.entry(user.clone(), 0))),
             None => Err(UserRefused::Removed),
         };
-        Ok(self.records().edit(&entered_key(&user.id), decide).await?)
+        let key = entered_key(&user.id).into();
+        if expected != 0 {
+            self.note_replaced([(&key, Some(user))]).await?;
+        }
+        Ok(self.records().edit(&key, decide).await?)
     }
 
     /// Removes an entry. Removing it twice is no error.
@@ -69,7 +73,9 @@ impl UserList {
             }
             _ => Ok(Edit::Remove),
         };
-        Ok(self.records().edit(&entered_key(id), decide).await?)
+        let key = entered_key(id).into();
+        self.note_replaced([(&key, None)]).await?;
+        Ok(self.records().edit(&key, decide).await?)
     }
 
     /// Enters many users. The entries of a user replace all that the user had. `replaces`: entered users who are not
@@ -107,6 +113,7 @@ impl UserList {
         if kept + done.changed + done.added > USERS_MAX {
             return Err(UserRefused::TooMany);
         }
+        self.note_replaced(plan.iter().map(|(key, user)| (key, user.as_ref())).collect::<Vec<_>>()).await?;
         plan.extend(wanted.into_iter().map(|(id, user)| (entered_key(&id).into(), Some(user))));
         let keys: Vec<Arc<str>> = plan.keys().cloned().collect();
         let decide = |key: &str, stored: Option<&EnteredUser>| match plan.get(key) {
@@ -119,7 +126,7 @@ impl UserList {
     }
 
     /// A revision is a time, so that an entry that was removed and added again gets a new one.
-    fn entry(&self, user: ListedUser, former: u64) -> EnteredUser {
+    pub(super) fn entry(&self, user: ListedUser, former: u64) -> EnteredUser {
         EnteredUser { user, revision: self.now_ms().max(former + 1), node: self.node().to_owned() }
     }
 
@@ -157,12 +164,12 @@ fn changed(stored: &EnteredUser, sent: &ListedUser) -> UserRefused {
 }
 
 /// The user of an address, the same for each way to write it.
-fn user_of(sip: &str) -> Option<String> {
+pub(super) fn user_of(sip: &str) -> Option<String> {
     address_of_record(sip).map(|(user, host)| format!("{user}@{host}").to_lowercase())
 }
 
 /// `alice@contoso.com`, then `alice@contoso.com#2`.
-fn nth_id(sip: &str, n: usize) -> String {
+pub(super) fn nth_id(sip: &str, n: usize) -> String {
     let user = user_of(sip).unwrap_or_default();
     let user = if user.len() > ID_BYTES_MAX - 8 { format!("{:016x}", stable_hash(&user)) } else { user };
     if n == 1 { user } else { format!("{user}#{n}") }
@@ -186,12 +193,12 @@ fn with_ids(users: Vec<ListedUser>, owners: &BTreeMap<String, Option<String>>) -
     all
 }
 
-fn check_id(id: &str) -> Result<(), UserRefused> {
+pub(super) fn check_id(id: &str) -> Result<(), UserRefused> {
     let is_good = (1..=ID_BYTES_MAX).contains(&id.len()) && !id.contains(char::is_control);
     if is_good { Ok(()) } else { Err(UserRefused::Id) }
 }
 
-fn fault_of(user: &ListedUser) -> Option<Fault> {
+pub(super) fn fault_of(user: &ListedUser) -> Option<Fault> {
     let person = &user.person;
     let fields = [
         ("name", &person.name),

@@ -23,6 +23,7 @@ mod phone_book;
 mod phone_names;
 mod records;
 mod refused;
+mod restore;
 mod sources;
 #[cfg(test)]
 mod tests;

@@ -401,6 +401,7 @@ const INPUTS: &[&str] = &[
     "admin_certificate",
     "admin_secret",
     "history",
+    "backup",
     "presence_rules",
 ];
 

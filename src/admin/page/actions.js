@@ -105,12 +105,13 @@ let after = () => {};
  */
 let current = new Map();
 
-/** @param {Api.Done} done */
+/** @param {Api.Done | Api.RestoredView} done */
 function done_words(done) {
   const moved = done.moved > 0 ? ` ${count(done.moved, "session")} moved.` : "";
   const stayed = done.stayed > 0 ? ` ${count(done.stayed, "session")} stayed.` : "";
   const pause = done.pause_max_ms !== null && done.moved > 0 ? ` The longest pause was ${gap(done.pause_max_ms)}.` : "";
-  return `${sentence(done.done)}${moved}${stayed}${pause}`;
+  const skipped = "skipped" in done ? done.skipped.map(({ says }) => ` Skipped ${says}.`).join("") : "";
+  return `${sentence(done.done)}${moved}${stayed}${pause}${skipped}`;
 }
 
 /**

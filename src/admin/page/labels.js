@@ -19,7 +19,7 @@ const REASONS = {
   line_not_allowed: "This line is not one of the user's.",
   user_unknown: "This user is not known here.",
   user_ambiguous: "More than one entry fits this user.",
-  bad_request: "The request was not one a client signs in with.",
+  bad_request: "The request was no sign-in for remote call control.",
 };
 
 /** @type {Record<string, string>} */

@@ -3,12 +3,14 @@
 import * as actions from "./actions.js";
 import { Refused, ask, ask_for_blob } from "./api.js";
 import { by, el, fill, save, set_text } from "./dom.js";
-import { count, duration, moment, sentence } from "./labels.js";
+import { ago, count, duration, moment, sentence } from "./labels.js";
 import * as views from "./views.js";
 
 const DAY_S = 86400;
 /** A certificate that expires earlier than this is marked. */
 const SOON_S = 30 * DAY_S;
+/** A nightly backup that is older than this is marked. */
+const BACKUP_LATE_MS = (DAY_S + 3600) * 1000;
 
 /** @type {Record<string, string>} */
 const USES = { sip: "Clients (SIP)", cluster: "Between the nodes", admin: "This page and the API" };
@@ -121,12 +123,26 @@ async function back_up() {
 let pair = null;
 
 /**
- * A button for each node that has files of its own.
+ * The age of a node's newest nightly backup.
+ * @param {string} name
+ * @param {Api.BackupView | null | undefined} backup
+ */
+function newest_backup(name, backup) {
+  if (!backup) return fact(name, "writes no nightly backups");
+  const { newest_at_ms, files, folder } = backup;
+  if (newest_at_ms === null) return fact(name, "none yet; the first is written tonight to ", el("code", {}, folder));
+  const state = Date.now() - newest_at_ms < BACKUP_LATE_MS ? "ok" : "warn";
+  return fact(name, el("span.mark", { "data-level": state }, `newest written ${ago(newest_at_ms)}`), `, ${count(files, "file")} in `, el("code", {}, folder));
+}
+
+/**
+ * The backups of each node that has files of its own, and a button to read those files.
  * @param {import("./verdict.js").Cluster} cluster
  */
 export function show(cluster) {
   pair = cluster;
   const nodes = cluster.nodes.filter((node) => node.says?.service);
+  fill(by("backups"), nodes.map(({ name, says }) => newest_backup(name, says?.service?.backup)));
   fill(by("reloads"), nodes.map(({ name }) => el("button", { type: "button", "data-node": name }, `Read the files of ${name} …`)));
 }
 
@@ -142,9 +158,9 @@ function restore() {
   if (!file) return;
   const says = [
     { text: `${file.name}, ${(file.size / 1e6).toFixed(1)} MB, saved ${moment(file.lastModified)}.` },
-    { text: "The sessions in the backup are served again at once. Their clients notice nothing if they are still there." },
-    { text: "Entered users and accounts that are missing here are added. Those that are here stay as they are." },
-    { text: "It is refused while any user is signed in: no present session is overwritten." },
+    { text: "Accounts, entered users and chosen phones that are missing here are added. Those that are here stay as they are." },
+    { text: "Accounts and users that were removed here after the backup stay removed. No sign-in to a page comes back." },
+    { text: "If the pair has lost its records, the sessions of Lync clients continue, unless they have signed in again." },
   ];
   actions.open({ id: "restore", method: "POST", path: "/api/v1/restore", button: "Restore", title: "Restore this backup?", yes: "Restore it", says, body: file }, () => {});
   // The same file may be chosen again.

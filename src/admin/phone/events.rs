@@ -10,8 +10,7 @@ use std::time::Duration;
 use axum::Extension;
 use axum::body::Body;
 use axum::extract::State;
-use axum::http::{HeaderValue, header};
-use axum::response::{IntoResponse, Response};
+use axum::response::Response;
 use futures_util::stream::unfold;
 use tokio::sync::watch;
 use tokio::time::timeout;
@@ -20,6 +19,8 @@ use super::identity::Owner;
 use super::state::{PhoneState, Shared};
 use super::view::PhoneView;
 use crate::admin::api::answer;
+use crate::admin::stream::{event_stream, too_many};
+use crate::admin::stream_limit::{Reader, StreamLimit};
 
 /// Sent after this time without a change, so that a page notices a frozen node.
 const SILENCE: Duration = Duration::from_secs(1);
@@ -63,17 +64,19 @@ impl Following {
     }
 }
 
-pub(super) async fn events(State(state): Shared, Extension(owner): Extension<Arc<Owner>>) -> Response {
+pub(super) async fn events(
+    State(state): Shared,
+    Extension(owner): Extension<Arc<Owner>>,
+    Extension(streams): Extension<Arc<StreamLimit>>,
+) -> Response {
+    let open = match streams.open(Reader::Person(owner.user.to_lowercase())) {
+        Ok(open) => open,
+        Err(why) => return too_many(&why),
+    };
     let phone = match state.backend().phone().and_then(|backend| backend.watch(&owner.user)) {
         Ok(phone) => phone,
         Err(why) => return answer(Err(why)),
     };
     let following = Following { state, owner, phone, silence: None };
-    let mut response = Body::from_stream(unfold(following, Following::next)).into_response();
-    let headers = response.headers_mut();
-    headers.insert(header::CONTENT_TYPE, HeaderValue::from_static("text/event-stream"));
-    headers.insert(header::CACHE_CONTROL, HeaderValue::from_static("no-store"));
-    // Otherwise nginx and similar proxies would buffer the stream.
-    headers.insert("x-accel-buffering", HeaderValue::from_static("no"));
-    response
+    event_stream(Body::from_stream(unfold(following, Following::next)), open)
 }

@@ -9,8 +9,9 @@ use tracing::{error, info};
 
 use super::state::Shared;
 use super::{PhoneState, other_nodes, routes};
+use crate::admin::http::serve;
 use crate::admin::page;
-use crate::admin::server::{AdminServer, RELOAD_EVERY, StartError, bind, engine, serve};
+use crate::admin::server::{AdminServer, RELOAD_EVERY, StartError, bind, engine};
 use crate::config::{LastGood, PhonePage};
 use crate::machine::alone::LAST_RESORT;
 use crate::transport::{Listener, TlsError};
@@ -30,7 +31,8 @@ impl AdminServer {
             return Ok(());
         }
         let state = PhoneState::new(self.slot.clone());
-        let app = Router::new().route("/readyz", get(readyz)).with_state(state.clone());
+        let app = Router::new().route("/livez", get(|| async { "ok\n" })).route("/readyz", get(readyz));
+        let app = app.with_state(state.clone());
         let app = other_nodes::permit(app.merge(page::phone_routes()).merge(routes(state)), &config.nodes);
         let config = config.listeners();
         let reloaded = |outcome: Result<(), TlsError>| match outcome {
@@ -54,8 +56,8 @@ impl AdminServer {
                 let _ = reply.send(Ok(listeners.iter().map(Listener::address).collect()));
                 // Ends with the runtime.
                 certificate.map(|engine| tokio::spawn(crate::transport::watch(engine, RELOAD_EVERY, reloaded)));
-                let all = listeners.into_iter().map(|listener| serve(listener, app.clone(), closed.clone()));
-                futures_util::future::join_all(all).await;
+                let serving = |listener| serve(listener, app.clone(), config.connections_max, closed.clone());
+                futures_util::future::join_all(listeners.into_iter().map(serving)).await;
             });
         };
         // Not joined: it ends with its connections.

@@ -1,5 +1,6 @@
 //! One HTTP request to a node's admin listener.
 
+use std::fs::File;
 use std::io::{BufRead, BufReader, ErrorKind};
 use std::path::PathBuf;
 use std::time::Duration;
@@ -7,7 +8,8 @@ use std::time::Duration;
 use clap::Args;
 use serde_json::{Value, json};
 use ureq::tls::{Certificate, RootCerts, TlsConfig};
-use ureq::{Agent, Body, http::Response};
+use ureq::typestate::WithBody;
+use ureq::{Agent, Body, RequestBuilder, SendBody, http::Response};
 
 use super::Failed;
 use crate::admin::{OPERATOR_HEADER, SignedInView};
@@ -19,6 +21,7 @@ const DEFAULT: &str = "http://127.0.0.1:8480";
 const CONFIGS: [&str; 2] = ["/etc/lyncpin/lyncpin.toml", "/etc/lyncpin/witness.toml"];
 /// Time-out of a request. A drain waits for answers of the PBX, and a new voter may need a whole snapshot.
 const WITHIN: Duration = Duration::from_secs(180);
+const UPLOAD_WITHIN: Duration = Duration::from_secs(1_800);
 const ANSWER_BYTES_MAX: u64 = 2 * 1024 * 1024 * 1024;
 
 // The node that a command asks. No doc comment: it would become the help of each command that has these options.
@@ -186,13 +189,30 @@ impl Call {
         self.value(&mut sent.map_err(|why| self.unreachable(&why))?)
     }
 
+    fn post(&self, path: &str) -> RequestBuilder<WithBody> {
+        let operator = std::env::var("USER").unwrap_or_else(|_| "lyncpin ctl".to_owned());
+        let request = self.agent.post(format!("{}{path}", self.base)).header(OPERATOR_HEADER, &operator);
+        match &self.token {
+            Some(token) => request.header("authorization", format!("Bearer {token}")),
+            None => request,
+        }
+    }
+
+    /// Sends a file or a pipe without holding it in memory. The node can refuse before the first byte.
+    pub fn upload(&self, path: &str, mut file: File) -> Result<Value, Failed> {
+        let request = self.post(path).header("expect", "100-continue");
+        let request = request.config().timeout_global(None).timeout_connect(Some(WITHIN));
+        let request = request.timeout_send_body(Some(UPLOAD_WITHIN)).timeout_recv_response(Some(UPLOAD_WITHIN)).build();
+        let sent = match file.metadata().is_ok_and(|found| found.is_file()) {
+            true => request.send(&file),
+            false => request.send(SendBody::from_reader(&mut file)),
+        };
+        self.value(&mut sent.map_err(|why| self.unreachable(&why))?)
+    }
+
     /// Sends a request whose response is an endless stream of lines.
     pub fn stream(&self, path: &str, body: &[u8]) -> Result<impl BufRead + use<>, Failed> {
-        let operator = std::env::var("USER").unwrap_or_else(|_| "lyncpin ctl".to_owned());
-        let mut request = self.agent.post(format!("{}{path}", self.base)).header(OPERATOR_HEADER, &operator);
-        if let Some(token) = &self.token {
-            request = request.header("authorization", format!("Bearer {token}"));
-        }
+        let request = self.post(path);
         let request = request.config().timeout_global(None).timeout_recv_response(Some(WITHIN)).build();
         let mut response = request.send(body).map_err(|why| self.unreachable(&why))?;
         if !response.status().is_success() {

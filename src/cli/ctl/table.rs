@@ -32,6 +32,7 @@ pub fn status(out: &mut impl Write, node: &NodeView, cluster: Option<&ClusterVie
         table(out, HEAD_ALONE, &[alone(node)])?;
         presence(out, node)?;
         trunk(out, node)?;
+        backup(out, node)?;
         return troubles(out, &node.name, &node.troubles);
     };
     writeln!(
@@ -87,6 +88,7 @@ pub fn status(out: &mut impl Write, node: &NodeView, cluster: Option<&ClusterVie
     let answering = || cluster.nodes.iter().filter_map(|node| node.says.as_ref());
     answering().try_for_each(|node| presence(out, node))?;
     answering().try_for_each(|node| trunk(out, node))?;
+    answering().try_for_each(|node| backup(out, node))?;
     for node in answering() {
         let Some(ended) = node.service.as_ref().and_then(|service| service.drain_ended.as_ref()) else { continue };
         let (ago, why) = (duration(seconds_since(ended.at_ms)), &ended.why);
@@ -134,6 +136,15 @@ fn trunk(out: &mut impl Write, node: &NodeView) -> io::Result<()> {
 }
 
 /// Lists the problems that an administrator must fix, with their remedies.
+fn backup(out: &mut impl Write, node: &NodeView) -> io::Result<()> {
+    let Some(backups) = node.service.as_ref().and_then(|service| service.backup.as_ref()) else { return Ok(()) };
+    let (name, folder) = (&node.name, &backups.folder);
+    match backups.newest_at_ms.map(|at_ms| duration(seconds_since(at_ms))) {
+        Some(age) => writeln!(out, "The newest backup of {name} is {age} old, in {folder}."),
+        None => writeln!(out, "{name} has no backup yet; it writes one each night to {folder}."),
+    }
+}
+
 fn troubles(out: &mut impl Write, whose: &str, troubles: &[TroubleView]) -> io::Result<()> {
     let reported =
         |trouble: &TroubleView| writeln!(out, "\nTO FIX at {whose}: {}\n  -> {}", trouble.says, trouble.remedy);

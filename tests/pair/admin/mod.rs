@@ -1,9 +1,14 @@
 //! The admin API over real sockets: who has access, what others can see, and how its load is limited.
 
 mod accounts;
+mod backups;
+mod connections;
 mod events;
 mod openapi;
+mod promises;
 mod real;
+mod restore;
+mod single_node;
 mod users;
 
 use std::io::{Read, Write};
@@ -211,30 +216,6 @@ async fn invalid_requests_are_explained_and_oversized_ones_are_not_read() {
     assert!(status == 404 && body.contains("/api/v1"), "{status} {body}");
     assert_eq!(rig.ask("GET /api/v1/cluster HTTP/1.1\r\nHost: localhost").0, 404, "this node is alone");
     assert_eq!(rig.send("no HTTP at all\r\n\r\n").0, 400);
-}
-
-/// `connections_max`: further connections wait, and are served when there is room.
-#[tokio::test]
-async fn idle_connections_are_bounded_by_connections_max() {
-    let rig = AdminRig::open(|config, _| config.connections_max = 8).await;
-    let idle: Vec<TcpStream> = (0..8).map(|_| TcpStream::connect(rig.address()).unwrap()).collect();
-    tokio::time::sleep(Duration::from_millis(300)).await;
-    let ninth = || {
-        let mut stream = TcpStream::connect(rig.address()).unwrap();
-        stream.set_read_timeout(Some(Duration::from_millis(500))).unwrap();
-        stream.write_all(b"GET /livez HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n").ok()?;
-        let mut answer = [0; 12];
-        stream.read_exact(&mut answer).ok()?;
-        Some(answer)
-    };
-    assert_eq!(ninth(), None);
-    drop(idle);
-    // A refusal takes no time, and the node needs some to notice that the others have closed.
-    let served = (0..200).find_map(|_| {
-        std::thread::sleep(Duration::from_millis(50));
-        ninth()
-    });
-    assert_eq!(served.as_ref(), Some(b"HTTP/1.1 200"));
 }
 
 /// A self-signed certificate and its key, as PEM.

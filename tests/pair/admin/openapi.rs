@@ -6,8 +6,8 @@ use std::net::TcpStream;
 use std::time::Duration;
 
 use lyncpin::admin::{
-    Account, AccountStore, CallView, Done, DrainEndedView, DrainedView, Event, LinkView, NodeEvent, Readiness,
-    RefusalView, Role, SessionView, TakeoverView, TroubleView, hash_of,
+    Account, AccountStore, BackupView, CallView, Done, DrainEndedView, DrainedView, Event, LinkView, NodeEvent,
+    Readiness, RefusalView, RestoredView, Role, SessionView, SkippedView, TakeoverView, TroubleView, hash_of,
 };
 use serde_json::{Value, json};
 
@@ -230,7 +230,11 @@ async fn every_command_result_matches_the_document() {
         Done { done: "drained".into(), moved: 2, pause_max_ms: Some(3), drained: Some(drained), ..Done::default() };
     let ended = DrainEndedView { at_ms: 1, why: "node1 does not answer".into() };
     let trouble = TroubleView { what: "users_file".into(), says: "x".into(), remedy: "y".into() };
+    let (what, reason, names) = ("accounts".into(), "removed".into(), vec!["anna".into()]);
+    let skipped = SkippedView { what, reason, count: 1, names, says: "x".into(), is_problem: false };
     for (name, value) in [
+        ("RestoredView", serde_json::to_value(RestoredView { skipped: vec![skipped], ..RestoredView::default() })),
+        ("BackupView", serde_json::to_value(BackupView::default())),
         ("Done", serde_json::to_value(done)),
         ("DrainEndedView", serde_json::to_value(ended)),
         ("TroubleView", serde_json::to_value(trouble)),

@@ -259,7 +259,7 @@ pub fn well(word: &str) -> Value {
     };
     let service = json!({
         "is_ready": true, "not_ready": [], "is_draining": false, "is_starting": false, "sessions": 1, "calls": 1, "flows": 1, "links_up": 2,
-        "links": 2, "links_down": [],
+        "links": 2, "links_down": [], "backup": { "folder": format!("/backups{word}"), "files": 7, "newest_at_ms": 1 },
         "last_takeover": {
             "at_ms": 1, "is_planned": false, "from": format!("node2{word}"), "to": "node1", "moved": 1, "stayed": 1,
             "gap_ms": 41,

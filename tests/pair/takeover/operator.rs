@@ -52,7 +52,8 @@ fn a_backup_put_into_an_empty_cluster_brings_every_dialog_back() {
         talk(&users[0], &users[1]).await;
         let (is_done, reply) = pair.ctl(1, &["backup", &file]).await;
         assert!(is_done, "{reply:#}");
-        is_refused(pair.ctl(2, &["restore", &old]).await, "2 records already that are not the backup's");
+        let (is_done, reply) = pair.ctl(2, &["restore", &old]).await;
+        assert!(is_done && reply["sessions"] == 0 && reply["skipped"][0]["reason"] == "present", "{reply:#}");
         for id in 1..=3 {
             pair.kill(id);
             pair.wipe(id);
@@ -63,9 +64,9 @@ fn a_backup_put_into_an_empty_cluster_brings_every_dialog_back() {
         is_refused(pair.ctl(2, &["restore", &broken]).await, "not a whole backup");
         // An interrupted restore, and then a second attempt.
         fs::write(&half, first_of(&bytes, 5)).unwrap();
-        for (file, count) in [(half, 5), (file, 8)] {
+        for (file, count) in [(half, 5), (file, 3)] {
             let (is_done, reply) = pair.ctl(2, &["restore", &file]).await;
-            assert!(is_done && reply["done"] == format!("{count} records restored"), "{reply:#}");
+            assert!(is_done && reply["sessions"] == count, "{reply:#}");
         }
         // Regression: sessions were served only after a request of their client, so idle users received no calls.
         let serving = async {

@@ -1,0 +1,33 @@
+//! `lyncpin ctl restore`: sends a backup to a node, and shows what came back.
+
+use std::fs::File;
+use std::io::Write;
+use std::path::Path;
+
+use super::{Call, Failed, read, shown};
+use crate::admin::RestoredView;
+
+pub(super) fn run(
+    call: &Call,
+    path: &Path,
+    also_removed: bool,
+    as_json: bool,
+    out: &mut impl Write,
+) -> Result<(), Failed> {
+    let failed = |why: &dyn std::fmt::Display| Failed::Reason(format!("{}: {why}", path.display()));
+    if path.is_dir() {
+        return Err(failed(&"this is a folder; name one of its files"));
+    }
+    let file = File::open(path).map_err(|why| failed(&why))?;
+    let answer =
+        call.upload(if also_removed { "/api/v1/restore?also_removed=true" } else { "/api/v1/restore" }, file)?;
+    let RestoredView { done, skipped, .. } = read(answer.clone())?;
+    if as_json {
+        shown(out, &answer)?;
+    } else {
+        writeln!(out, "{}", done.done)?;
+        skipped.iter().try_for_each(|skipped| writeln!(out, "  skipped {}", skipped.says))?;
+        writeln!(out, "Sign-ins at the pages are not restored. The users file and Active Directory are read again.")?;
+    }
+    if skipped.iter().any(|skipped| skipped.is_problem) { Err(Failed::Shown) } else { Ok(()) }
+}

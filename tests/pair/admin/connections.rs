@@ -1,0 +1,97 @@
+//! One client cannot shut others out, at the admin port or at the phone page.
+
+use std::cell::RefCell;
+use std::io::{ErrorKind, Read};
+use std::net::TcpStream;
+
+use super::single_node::{SingleNode, get_from, head_of, send_from, token_of};
+use crate::support::pair::{run, until};
+
+const HALF_A_HEAD: &str = "GET /livez HTTP/1.1\r\nHost: loc";
+
+fn half_a_body(path: &str) -> String {
+    format!("POST {path} HTTP/1.1\r\nHost: localhost\r\nlyncpin-operator: x\r\nContent-Length: 900\r\n\r\n{{")
+}
+
+#[test]
+fn connections_without_a_whole_request_make_way_and_are_closed() {
+    run(async {
+        let node = SingleNode::start("connections_max = 8", "").await;
+        let ports = [(node.admin, "/api/v1/sign-in", "/api/v1/node"), (node.page, "/api/v1/phone/sign-in", "/")];
+        let mut stalled: Vec<TcpStream> = Vec::new();
+        for (at, sign_in, usual) in ports {
+            for text in ["", HALF_A_HEAD, &half_a_body(sign_in)] {
+                stalled.extend((0..100).map(|_| send_from(2, at, text)));
+                // Behind a balancer, the other clients have the same address.
+                for from in [2, 3] {
+                    assert_eq!(get_from(from, at, "", "/livez").0, 200, "{text:?} from {from}");
+                    until("another client is served", || get_from(from, at, "", usual).0 == 200).await;
+                }
+            }
+        }
+        // These are within the limit, so only the time-outs end them.
+        let mut slow_body = send_from(4, node.admin, &half_a_body("/api/v1/sign-in"));
+        stalled.extend(ports.map(|(at, ..)| send_from(4, at, "")));
+        assert!(head_of(&mut slow_body).starts_with("http/1.1 408 "));
+        for mut stream in stalled {
+            let ended = stream.read_to_end(&mut Vec::new()).map_err(|why| why.kind());
+            assert!(matches!(ended, Ok(_) | Err(ErrorKind::ConnectionReset)), "{ended:?}");
+        }
+    });
+}
+
+#[test]
+fn a_person_has_a_limit_of_streams_and_a_full_port_answers_health_checks() {
+    run(async {
+        let node = SingleNode::start("connections_max = 8", "").await;
+        let names = ["anna", "bert", "carl", "dora"];
+        for (n, name) in names.into_iter().enumerate() {
+            node.enter_user(name, &format!("520{n}")).await;
+            node.add_account(name, "viewer").await;
+        }
+        for (at, api) in [(node.page, "/api/v1/phone"), (node.admin, "/api/v1")] {
+            let (events, mut streams, mut tokens) = (format!("{api}/events"), Vec::new(), Vec::new());
+            for name in names {
+                tokens.push(token_of(at, &format!("{api}/sign-in"), name).await);
+            }
+            for token in &tokens {
+                let opened = [(); 2].map(|()| get_from(2, at, token, &events));
+                assert_eq!(opened.each_ref().map(|(status, _)| *status), [200, 200], "{events}");
+                streams.extend(opened);
+                if streams.len() == 2 {
+                    let (status, mut refused) = get_from(3, at, token, &events);
+                    let mut why = [0; 60];
+                    refused.read_exact(&mut why).unwrap();
+                    assert_eq!(status, 429, "{events}");
+                    assert!(String::from_utf8_lossy(&why).contains("you have 2 pages or event streams open"));
+                    streams.pop();
+                    let room = RefCell::new(None);
+                    until("a closed stream makes room", || {
+                        let opened = get_from(2, at, token, &events);
+                        room.borrow_mut().insert(opened).0 == 200
+                    })
+                    .await;
+                    streams.extend(room.into_inner());
+                }
+            }
+            // One address has all connections now, and each of them is in use.
+            assert_eq!(["/", "/livez"].map(|path| get_from(2, at, "", path).0), [503, 200], "{events}");
+            assert_eq!(get_from(3, at, "", "/").0, 200, "another address gets its share");
+        }
+    });
+}
+
+#[test]
+fn a_flood_of_requests_does_not_count_against_a_signed_in_person_at_that_address() {
+    run(async {
+        let node = SingleNode::start("", "").await;
+        node.add_account("anna", "viewer").await;
+        let token = token_of(node.admin, "/api/v1/sign-in", "anna").await;
+        let me = |token: &str| get_from(2, node.admin, token, "/api/v1/me").0;
+        assert!((0..20_000).any(|_| me("") == 429));
+        for _ in 0..20 {
+            assert!((0..1_000).any(|_| me("") == 429));
+            assert_eq!(me(&token), 200);
+        }
+    });
+}
