@@ -4,7 +4,8 @@ use std::path::PathBuf;
 use std::sync::LazyLock;
 
 use lyncpin::config::{self, Config, Lines, Problem};
-use lyncpin::directory::{self, PROBLEMS_MAX, Refusal};
+use lyncpin::directory::{self, PROBLEMS_MAX, Refusal, workbook};
+use lyncpin::machine::dial_plan::DialPlan;
 use lyncpin::machine::presence::rules::{self, Person};
 use lyncpin::machine::presence::{CentreStatus, LyncPresence};
 use lyncpin::machine::tel::{DIGITS_MAX, TEXT_BYTES_MAX, Tel};
@@ -57,6 +58,34 @@ pub fn users_csv(data: &[u8]) {
 
 pub fn users_toml(data: &[u8]) {
     users(data, "users.toml");
+}
+
+/// Each person of a contacts file has a number.
+pub fn contacts(data: &[u8]) {
+    let path = FOLDER.join("contacts.csv");
+    std::fs::write(&path, data).expect("written");
+    let mut config = Config::embedded();
+    config.users.contacts_file = Some(path);
+    match directory::contacts(&config, &DialPlan::default()) {
+        Ok(loaded) => {
+            are_reported(&loaded.warnings, data);
+            assert!(loaded.people.iter().all(|(_, contact)| !contact.numbers.is_empty()));
+        }
+        Err(problems) => are_reported(&problems, data),
+    }
+}
+
+/// The sheets of LibreOffice: whatever their cells hold, each row becomes one line with closed quotes.
+pub fn open_document(data: &[u8]) {
+    let Ok(users) = workbook::users_of_open_document(data) else { return };
+    assert!(users.table.split('\n').filter(|line| !line.is_empty()).all(|line| line.matches('"').count() % 2 == 0));
+}
+
+/// Each line as the format of a cell. It may add to a number, and never changes its digits.
+pub fn number_formats(data: &[u8]) {
+    for format in lines(data) {
+        assert!(workbook::shown_number(5101.0, format).contains("5101"), "{format}");
+    }
 }
 
 pub fn config(data: &[u8]) {

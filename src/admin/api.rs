@@ -177,14 +177,24 @@ async fn switchover(State(state): Shared) -> Response {
     answer(state.backend().execute(AdminCommand::Switchover).await)
 }
 
-async fn reload(State(state): Shared) -> Response {
+#[derive(Deserialize)]
+struct ReloadOptions {
+    /// Also use a file that loses most of its people.
+    #[serde(default)]
+    accept_loss: bool,
+}
+
+async fn reload(State(state): Shared, Query(how): Query<ReloadOptions>) -> Response {
     if let Some(engine) = state.certificate.clone()
         && let Ok(Err(why)) = tokio::task::spawn_blocking(move || engine.reload()).await
     {
         let why = format!("the certificate of the admin API is rejected, the old one stays in use: {why}");
         return answer(Err(NotDone::Failed(why)));
     }
-    answer(state.backend().execute(AdminCommand::Reload).await)
+    match how.accept_loss {
+        true => answer(state.backend().reload_with_loss().await),
+        false => answer(state.backend().execute(AdminCommand::Reload).await),
+    }
 }
 
 async fn raise(State(state): Shared) -> Response {

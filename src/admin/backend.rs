@@ -174,6 +174,24 @@ pub trait Backend: Send + Sync + 'static {
         self.users("", None, None, usize::MAX).0.into_iter().find(|user| user.id == id)
     }
 
+    /// Passes the entries of the list to `visit`, one at a time, so that they are not all in memory. The entries of a
+    /// user come in the order in which their sources count. Reads every record, like `sessions`.
+    fn visit_users(&self, visit: &mut dyn FnMut(Source, ListedUser)) {
+        let (mut users, _) = self.users("", None, None, usize::MAX);
+        users.sort_by_key(|user| user.source);
+        users.into_iter().for_each(|user| visit(user.source, super::users::entry_of(user)));
+    }
+
+    /// A warning if no link leads to this phone system.
+    fn unlinked_system(&self, _system: &str) -> Option<crate::config::Problem> {
+        None
+    }
+
+    /// As [`AdminCommand::Reload`], also of files that lose most of their people.
+    fn reload_with_loss(&self) -> BoxFuture<'_, Result<Done, NotDone>> {
+        self.execute(AdminCommand::Reload)
+    }
+
     /// `[users]` of the configuration. Its limits also apply to users that are entered.
     fn users_config(&self) -> Users {
         Users::default()

@@ -12,6 +12,7 @@ use super::journal::Journal;
 use super::password::PasswordCheck;
 use super::rate_limit::{RateLimit, Sender};
 use super::scan_queue::ScanQueue;
+use super::user_import::ImportQueue;
 use super::view::TroubleView;
 use crate::transport::KeptEngine;
 
@@ -28,6 +29,7 @@ pub struct AdminState {
     /// The certificate of the listeners that use TLS.
     pub(super) certificate: Option<Arc<KeptEngine>>,
     pub(super) scans: ScanQueue,
+    pub(super) imports: ImportQueue,
 }
 
 impl AdminState {
@@ -45,6 +47,7 @@ impl AdminState {
             journal,
             certificate,
             scans: ScanQueue::default(),
+            imports: ImportQueue::default(),
         }
     }
 

@@ -111,7 +111,7 @@ async fn change(
 
 async fn save(state: &AdminState, id: String, expected: u64, user: EnteredUser) -> Response {
     let user = listed(id.clone(), user);
-    let faults = field_problems(&user);
+    let faults = field_problems(&user, &*state.backend());
     if !faults.is_empty() {
         return unfit(faults);
     }
@@ -186,8 +186,9 @@ fn listed(id: String, entered: EnteredUser) -> ListedUser {
     ListedUser { id, appearance, person }
 }
 
-fn field_problems(user: &ListedUser) -> Vec<FieldProblemView> {
-    let faults = faults_of(&user.appearance).into_iter().map(|fault| FieldProblemView {
+fn field_problems(user: &ListedUser, backend: &dyn Backend) -> Vec<FieldProblemView> {
+    let unlinked = user.appearance.system.as_deref().and_then(|system| backend.unlinked_system(system));
+    let faults = faults_of(&user.appearance).into_iter().chain(unlinked).map(|fault| FieldProblemView {
         field: if fault.key == "sip" { "user".to_owned() } else { fault.key },
         says: fault.allowed,
         remedy: fault.remedy,

@@ -9,9 +9,9 @@ use std::process::ExitCode;
 use clap::Args;
 use serde::Serialize;
 
-use crate::config::{Config, Problem, load, reference, sort};
+use crate::config::{Config, LastGood, NO_NAME, Problem, Severity, load, reference, sort};
 use crate::directory::active_directory::{attribute_faults, filter_fault};
-use crate::directory::{DirectoryWatch, contacts, dial_plan};
+use crate::directory::{DirectoryWatch, contacts, dial_plan, unknown_groups};
 use crate::presence;
 
 #[derive(Debug, Args)]
@@ -46,7 +46,7 @@ impl CheckConfig {
             out.write_all(reference().as_bytes())?;
             return Ok(ExitCode::SUCCESS);
         };
-        let report = Report::of_file(file);
+        let report = Report::strict(file);
         match (self.json, report.is_good()) {
             (true, _) => writeln!(out, "{}", serde_json::to_string_pretty(&report).map_err(io::Error::from)?)?,
             (false, true) => out.write_all(report.to_string().as_bytes())?,
@@ -60,6 +60,18 @@ impl Report {
     /// Checks the file and everything that it names.
     pub fn of_file(path: &Path) -> Self {
         Self::read(path).0
+    }
+
+    /// Like `of_file`, with the faults that do not prevent a start. A node without a name must still start after an
+    /// upgrade, and one whose users file is held back starts with its copy.
+    fn strict(path: &Path) -> Self {
+        let (Self { file, links, users, mut problems, .. }, config, directory) = Self::read(path);
+        for problem in problems.iter_mut().filter(|problem| problem.rule == NO_NAME) {
+            problem.severity = Severity::Fault;
+        }
+        problems.extend(directory.and_then(|directory| directory.loss_fault(&LastGood::of(&config))));
+        let report = Self::new(file, problems);
+        if report.is_good() { Self { links, users, ..report } } else { report }
     }
 
     /// Like `of_file`, but also returns what was read, because many users take long to load. The directory is
@@ -86,10 +98,14 @@ impl Report {
             problems.extend(more);
             match dial_plan(&checked.config) {
                 Ok(plan) => {
+                    problems.extend(unknown_groups(&checked.config, &plan));
                     problems.extend(contacts(&checked.config, &plan).map_or_else(|faults| faults, |read| read.warnings))
                 }
                 Err(faults) => problems.extend(faults),
             }
+            let is_name_checked =
+                checked.config.is_witness() || problems.iter().any(|one| one.key == "sip.fqdn" && one.is_fault());
+            problems.extend(checked.config.sip.unreachable_name().filter(|_| !is_name_checked));
             problems.extend(filter_fault(&checked.config));
             problems.extend(attribute_faults(&checked.config));
             problems.extend(presence::check(&checked.config.presence));

@@ -60,6 +60,9 @@ impl Test {
             writeln!(err, "no [[cti]] link has this name -> choose one of: {}", names.join(", "))?;
             return Ok(ExitCode::FAILURE);
         };
+        for warning in report.problems.iter().filter(|problem| problem.rule == crate::directory::UNKNOWN_GROUP) {
+            writeln!(err, "{warning}\n")?;
+        }
         let directory = directory.current();
         let mut status = ExitCode::SUCCESS;
         for number in &self.numbers {

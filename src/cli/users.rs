@@ -1,17 +1,19 @@
 //! `lyncpin users`: lists, enters, removes and imports users over a node's admin API.
 
-use std::fmt::Display;
+mod import;
+
 use std::io::{self, Write};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
 use serde::Deserialize;
 use serde_json::Value;
 
+use self::import::Import;
 use super::ctl::{Call, Failed, Method, NodeOptions, escaped, exit_status, read, shown, table};
 use super::workbook;
-use crate::admin::{EnteredUser, ImportView, ListedUserView};
+use crate::admin::{EnteredUser, ListedUserView};
 use crate::directory::{Appearance, csv_of};
 use crate::machine::user_list::{Person, Source};
 
@@ -66,6 +68,21 @@ pub enum What {
         /// Remove entered users that are not in the file.
         #[arg(long)]
         replace: bool,
+        /// Do so even if that removes more than half of them.
+        #[arg(long)]
+        accept_loss: bool,
+        /// The sheet of a workbook [default: the first visible one with users].
+        #[arg(long, value_name = "NAME")]
+        sheet: Option<String>,
+    },
+    /// Use this node's users file and contacts file although they have lost more than half of their people.
+    AcceptLoss,
+    /// Only `import` starts it.
+    #[command(hide = true)]
+    ReadWorkbook {
+        file: PathBuf,
+        #[arg(long)]
+        sheet: Option<String>,
     },
 }
 
@@ -105,12 +122,12 @@ impl Users {
     }
 
     fn ask(&self, out: &mut impl Write) -> Result<(), Failed> {
-        let call = Call::of(&self.node)?;
+        let call = || Call::of(&self.node);
         match &self.what {
             What::List { like, max, csv } => {
                 let like = escaped(like.as_deref().unwrap_or_default());
                 let max = if *csv { USERS_MAX } else { *max };
-                let found = call.get(&format!("/api/v1/users?like={like}&max={max}"))?;
+                let found = call()?.get(&format!("/api/v1/users?like={like}&max={max}"))?;
                 match (csv, self.json) {
                     (true, _) => Ok(out.write_all(csv_text(read::<Found>(found)?.users).as_bytes())?),
                     (false, true) => shown(out, &found),
@@ -119,14 +136,20 @@ impl Users {
             }
             What::Add(add) => {
                 let body = serde_json::to_vec(&add.entered()).unwrap_or_default();
-                self.done(&call.send(Method::Post, "/api/v1/users", &body)?, out)
+                self.done(&call()?.send(Method::Post, "/api/v1/users", &body)?, out)
             }
             What::Remove { who } => {
+                let call = call()?;
                 let user = entered(&call, who)?;
                 let path = format!("/api/v1/users/{}?version={}", escaped(&user.id), user.version);
                 self.done(&call.send(Method::Delete, &path, &[])?, out)
             }
-            What::Import { file, dry_run, replace } => self.import(&call, file, *dry_run, *replace, out),
+            &What::Import { ref file, dry_run, replace, accept_loss, ref sheet } => {
+                Import { file, sheet: sheet.as_deref(), dry_run, replace, accept_loss, json: self.json }
+                    .run(&call()?, out)
+            }
+            What::AcceptLoss => self.done(&call()?.send(Method::Post, "/api/v1/reload?accept_loss=true", &[])?, out),
+            What::ReadWorkbook { file, sheet } => Ok(workbook::print(file, sheet.as_deref(), out)?),
         }
     }
 
@@ -134,53 +157,6 @@ impl Users {
         match self.json {
             true => shown(out, done),
             false => Ok(writeln!(out, "{}", done["done"].as_str().unwrap_or_default())?),
-        }
-    }
-
-    /// Shows the changes before they are made. A refused import has printed its faulty rows.
-    fn import(
-        &self,
-        call: &Call,
-        file: &Path,
-        dry_run: bool,
-        replace: bool,
-        out: &mut impl Write,
-    ) -> Result<(), Failed> {
-        let failed = |why: &dyn Display| Failed::Reason(format!("{}: {why}", file.display()));
-        let bytes = std::fs::read(file).map_err(|why| failed(&why))?;
-        let (name, bytes) = match workbook::table_of(&bytes) {
-            None => (escaped(&file.file_name().unwrap_or_default().to_string_lossy()), bytes),
-            Some(Ok(table)) => ("users.csv".to_owned(), table.into_bytes()),
-            Some(Err(why)) => {
-                let why =
-                    format!("this workbook cannot be read: {why}; save it without a password, or as \"CSV UTF-8\"");
-                return Err(failed(&why));
-            }
-        };
-        let send = |dry_run: bool| {
-            let path = format!("/api/v1/users/import?name={name}&dry_run={dry_run}&replace={replace}");
-            call.send(Method::Post, &path, &bytes)
-        };
-        let mut answer = send(true)?;
-        if !self.json {
-            preview(out, &read(answer.clone())?)?;
-        }
-        if !dry_run {
-            answer = send(false)?;
-        }
-        let view: ImportView = read(answer.clone())?;
-        match (self.json, dry_run) {
-            (true, _) => shown(out, &answer)?,
-            (false, true) => writeln!(out, "\nNothing was changed.")?,
-            (false, false) => writeln!(out, "\nThe users were entered.")?,
-        }
-        match (view.faults, self.json) {
-            (0, _) => Ok(()),
-            (_, true) => Err(Failed::Shown),
-            (1, false) => Err(Failed::Reason("1 row is faulty; correct it and import the file again".to_owned())),
-            (faults, false) => {
-                Err(Failed::Reason(format!("{faults} rows are faulty; correct them and import the file again")))
-            }
         }
     }
 }
@@ -265,26 +241,4 @@ fn csv_text(users: Vec<ListedUserView>) -> String {
         })
         .collect();
     csv_of(rows.iter().map(|(appearance, person)| (appearance, person)))
-}
-
-fn preview(out: &mut impl Write, view: &ImportView) -> Result<(), Failed> {
-    let ImportView { users, new, changed, unchanged, removed, .. } = view;
-    writeln!(out, "{users} valid users: {new} new, {changed} changed, {unchanged} as before; {removed} to remove\n")?;
-    let row = |change: &crate::admin::ImportChangeView| {
-        vec![change.change.clone(), change.user.clone(), change.details.join(", ")]
-    };
-    if !view.changes.is_empty() {
-        table(out, &["CHANGE", "USER", "DETAILS"], &view.changes.iter().map(row).collect::<Vec<_>>())?;
-        let more = (new + changed + removed).saturating_sub(view.changes.len());
-        if more > 0 {
-            writeln!(out, "  and {more} more")?;
-        }
-    }
-    for problem in &view.problems {
-        let place = problem.line.map(|line| format!("line {line}, ")).unwrap_or_default();
-        let value = problem.value.as_ref().map(|value| format!(" = {value}")).unwrap_or_default();
-        let kind = if problem.is_warning { "warning" } else { "left out" };
-        writeln!(out, "\n{kind}: {place}{}{value}\n  {}\n  -> {}", problem.field, problem.says, problem.remedy)?;
-    }
-    Ok(())
 }

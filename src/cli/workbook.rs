@@ -1,63 +1,71 @@
-//! Turns a workbook of Excel or LibreOffice into the table that an import reads. The command does this and not the node,
-//! because a small workbook can need much memory.
+//! Reads a workbook in a process of its own, with limits on memory and time. The library for Excel's formats trusts the
+//! sizes that a file declares, so no check within this process could prevent an abort.
 
-use std::io::Cursor;
+use std::fs::File;
+use std::io::{self, BufReader, BufWriter, Write};
+use std::os::unix::process::ExitStatusExt;
+use std::path::Path;
+use std::process::{Command, Stdio};
 
-use calamine::{Reader, open_workbook_auto_from_rs};
+use rlimit::Resource;
+use serde::{Deserialize, Serialize};
 
-/// The first sheet with cells, as CSV. Its lines are the rows of the sheet, so that a report names the right one. `None`:
-/// this is no workbook. `Err`: why it cannot be read.
-pub fn table_of(bytes: &[u8]) -> Option<Result<String, String>> {
-    // A zip archive, or for old workbooks a compound file.
-    let is_workbook = bytes.starts_with(b"PK\x03\x04") || bytes.starts_with(b"\xd0\xcf\x11\xe0");
-    is_workbook.then(|| read(bytes))
+use super::ctl::Failed;
+use crate::directory::workbook::{UsersSheet, WorkbookError, users_of};
+
+const MEMORY_MB_MAX: u64 = 384;
+const PROCESSOR_S_MAX: u64 = 120;
+const SAVE_AGAIN: &str = "save it again without a password, or as \"CSV UTF-8\"";
+
+/// What the process prints.
+#[derive(Serialize, Deserialize)]
+enum Outcome {
+    Read(UsersSheet),
+    Refused { reason: String },
 }
 
-fn read(bytes: &[u8]) -> Result<String, String> {
-    let mut workbook = open_workbook_auto_from_rs(Cursor::new(bytes)).map_err(|why| why.to_string())?;
-    for name in workbook.sheet_names() {
-        let sheet = workbook.worksheet_range(&name).map_err(|why| why.to_string())?;
-        let Some((first, _)) = sheet.start() else { continue };
-        let mut text = "\n".repeat(first as usize);
-        for row in sheet.rows() {
-            let fields: Vec<String> = row.iter().map(|cell| field(&cell.to_string())).collect();
-            text += &fields.join(",");
-            text.push('\n');
+/// The users of a workbook. `sheet`: the name of the sheet that has them.
+pub(super) fn read(file: &Path, sheet: Option<&str>) -> Result<UsersSheet, Failed> {
+    let failed = |why: String| Failed::Reason(format!("{}: {why}", file.display()));
+    let run = |program| {
+        let mut command = Command::new(program);
+        command
+            .args(["users", "read-workbook"])
+            .args(sheet.map(|sheet| format!("--sheet={sheet}")))
+            .arg("--")
+            .arg(file);
+        command.stdin(Stdio::null()).stderr(Stdio::null()).output()
+    };
+    let output = std::env::current_exe().and_then(run).map_err(|why| failed(format!("it cannot be read: {why}")))?;
+    match serde_json::from_slice(&output.stdout) {
+        Ok(Outcome::Read(users)) => Ok(users),
+        Ok(Outcome::Refused { reason }) => Err(failed(reason)),
+        Err(_) if output.status.signal().is_some() => Err(failed(format!(
+            "this workbook needs more than {MEMORY_MB_MAX} MB or {PROCESSOR_S_MAX} s to read: it is damaged, far too \
+             large, or has a cell far from the others; copy the users into a new workbook, or save them as \"CSV UTF-8\""
+        ))),
+        Err(_) => Err(failed(format!("this workbook is damaged; {SAVE_AGAIN}"))),
+    }
+}
+
+/// The work of that process.
+pub(super) fn print(file: &Path, sheet: Option<&str>, out: &mut impl Write) -> io::Result<()> {
+    for (resource, limit) in
+        [(Resource::DATA, MEMORY_MB_MAX << 20), (Resource::CPU, PROCESSOR_S_MAX), (Resource::CORE, 0)]
+    {
+        // Err: a lower limit is in force.
+        let _ = resource.set(limit, limit);
+    }
+    let read = File::open(file).map_err(WorkbookError::from).and_then(|file| users_of(BufReader::new(file), sheet));
+    let outcome = match read {
+        Ok(users) => Outcome::Read(users),
+        Err(why) if why.is_damaged() => {
+            let why = why.to_string().replace(char::is_control, " ");
+            Outcome::Refused { reason: format!("this workbook cannot be read: {why}; {SAVE_AGAIN}") }
         }
-        return Ok(text);
-    }
-    Ok(String::new())
-}
-
-/// In quotes, and in one line.
-fn field(cell: &str) -> String {
-    match cell {
-        "" => String::new(),
-        cell => format!("\"{}\"", cell.replace(['\r', '\n'], " ").replace('"', "\"\"")),
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::directory::import;
-
-    #[test]
-    fn the_users_of_a_workbook_are_read_and_a_faulty_row_has_its_number() {
-        let text = table_of(include_bytes!("../../tests/samples/users/workbook.xlsx")).unwrap().unwrap();
-        let lines: Vec<&str> = text.lines().collect();
-        assert_eq!(lines[0], "\"Users of Berlin\",,,");
-        assert_eq!(lines[3], "\"sip:alice@contoso.com\",\"tel:+14255550101;ext=5101\",\"5101\",\"Weiß, \"\"Zoë\"\"\"");
-        let read = import("users.csv", text.as_bytes(), 100);
-        let [(alice, person)] = &read.users[..] else { panic!("{read:?}") };
-        assert_eq!((alice.device.as_str(), person.name.as_str()), ("5101", "Weiß, \"Zoë\""));
-        let faults: Vec<_> = read.problems.iter().map(|problem| (problem.line, problem.key.as_str())).collect();
-        assert_eq!(faults, [(Some(5), "sip")]);
-    }
-
-    #[test]
-    fn another_file_is_no_workbook_and_a_broken_one_has_its_reason() {
-        assert!(table_of(b"sip,line,device\n").is_none());
-        assert!(table_of(b"PK\x03\x04 and nothing more").unwrap().is_err());
-    }
+        Err(why) => Outcome::Refused { reason: why.to_string() },
+    };
+    let mut out = BufWriter::new(out);
+    serde_json::to_writer(&mut out, &outcome)?;
+    out.flush()
 }

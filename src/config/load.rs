@@ -6,7 +6,7 @@ use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
 use super::problem::{Problem, sort};
-use super::reader::{Input, Key, Lines, Setting};
+use super::reader::{Input, Key, Lines, PROBLEMS_MAX, Setting};
 use super::section::UsersFile;
 use super::text::{SAVE_AS_UTF8, Text};
 use super::{Config, UserEntry, cross};
@@ -70,7 +70,7 @@ fn read<T: Setting + Default>(file: &Text) -> (T, Vec<Problem>, Lines) {
     let known = T::keys("").into_iter().filter(|key| !key.is_table).map(|key| key.path).collect();
     let input = Input::new(text, known, file.is_guess);
     let (document, errors) = DeTable::parse_recoverable(text);
-    for error in &errors {
+    for error in errors.iter().take(PROBLEMS_MAX) {
         let span = error.span().unwrap_or_default();
         let problem = Problem::fault("syntax", "").at(Some(input.line(&span)));
         let problem = Problem { column: Some(input.column(&span)), ..problem };

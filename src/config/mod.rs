@@ -55,6 +55,7 @@ pub use profile::{PROFILES_MAX, Profile};
 pub use reader::{Key, Lines};
 pub use secret::{SECRET_BYTES_MAX, Secret, SecretError, SecretSource};
 pub use section::{Config, Lab, Log, LogFormat, LogLevel, Node, Trace, UserEntry, Users};
+pub(crate) use sip::NO_NAME;
 pub use sip::{Limits, Sip, Tls, TlsVersion, Transport};
 pub use text::{NotText, SAVE_AS_UTF8, Text, in_every_code_page, pem};
 pub use trunk::{Trunk, TrunkCode, TrunkPeer, TrunkSide};

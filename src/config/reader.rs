@@ -16,6 +16,12 @@ type Value<'t> = Spanned<DeValue<'t>>;
 /// Most keys and tables of a file together. The rest is not read.
 const KEYS_MAX: usize = 2_000_000;
 
+/// Most problems of a file. A list may have a wrong element in every second byte.
+pub(super) const PROBLEMS_MAX: usize = 1_000;
+
+/// Longest unknown key in a message.
+const KEY_CHARS_MAX: usize = 200;
+
 /// A key with its documentation.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Key {
@@ -104,7 +110,10 @@ impl<'i> Input<'i> {
     }
 
     pub fn report(&self, problem: Problem) {
-        self.problems.borrow_mut().push(problem);
+        let mut problems = self.problems.borrow_mut();
+        if problems.len() < PROBLEMS_MAX {
+            problems.push(problem);
+        }
     }
 
     /// From 1.
@@ -150,6 +159,8 @@ impl<'i> Input<'i> {
     }
 
     fn unknown(&self, key: &str, span: &Range<usize>, value: &Value<'_>, siblings: &[&'static str]) {
+        // The search for a similar key needs memory for each character.
+        let key = key.char_indices().nth(KEY_CHARS_MAX).map_or(key, |(end, _)| &key[..end]);
         let name = key.rsplit('.').next().unwrap_or(key);
         let is_secret = ["password", "secret", "token", "passwd"].iter().any(|word| name.contains(word));
         let problem = Problem::fault("unknown_key", key).at(Some(self.line(span)));

@@ -3,9 +3,13 @@
 use std::net::IpAddr;
 use std::path::PathBuf;
 
-use super::address::{Host, ListenAddress, Network, PeerName};
+use super::address::{Host, ListenAddress, Network, PeerName, is_loopback};
+use super::problem::Problem;
 use super::reader::settings;
 use super::value::choice;
+
+/// The rule of the problem that front ends cannot reach the gateway by its name.
+pub(crate) const NO_NAME: &str = "no_sip_name";
 
 choice! {
     /// A transport as written in SIP URIs.
@@ -130,6 +134,18 @@ impl Sip {
             false => Transport::Tcp,
         };
         self.contact_transport.unwrap_or_else(|| self.listen.first().map_or(Transport::Tcp, of_listener))
+    }
+
+    /// Warns if other machines connect, and our Contact names no address of ours. Front ends send the later requests of
+    /// a dialog there.
+    pub(crate) fn unreachable_name(&self) -> Option<Problem> {
+        let name = self.fqdn.as_str();
+        let is_no_name = is_loopback(name) || name.parse::<IpAddr>().is_ok_and(|address| address.is_unspecified());
+        let exposed = self.listen.iter().find(|address| is_no_name && !address.is_loopback())?;
+        let problem = Problem::warning(NO_NAME, "sip.fqdn").value(format!("{name:?}"));
+        let problem =
+            problem.allowed(format!("front ends connect to {exposed}, and would then look for the gateway at {name}"));
+        Some(problem.remedy("write the name by which they reach it: fqdn = \"rccgw.contoso.com\""))
     }
 
     /// Host and port of our Via and Contact. `bound_port` is the first listener's, which the file may leave open (0).

@@ -4,13 +4,35 @@
 //! it is valid. Any other file is in a Windows code page, and does not declare which one. Its characters beyond
 //! ASCII are a guess, which must not be used.
 
+use std::borrow::Cow;
+
 use encoding_rs::{
-    BIG5, EUC_KR, Encoding, GBK, SHIFT_JIS, UTF_16BE, UTF_16LE, WINDOWS_874, WINDOWS_1250, WINDOWS_1251, WINDOWS_1252,
-    WINDOWS_1253, WINDOWS_1254, WINDOWS_1255, WINDOWS_1256, WINDOWS_1257, WINDOWS_1258,
+    BIG5, EUC_KR, Encoding, GBK, SHIFT_JIS, UTF_8, UTF_16BE, UTF_16LE, WINDOWS_874, WINDOWS_1250, WINDOWS_1251,
+    WINDOWS_1252, WINDOWS_1253, WINDOWS_1254, WINDOWS_1255, WINDOWS_1256, WINDOWS_1257, WINDOWS_1258,
 };
 
 /// The remedy for a text whose encoding is not certain.
 pub const SAVE_AS_UTF8: &str = "save the file as UTF-8 (Excel: \"CSV UTF-8\"; Notepad: encoding UTF-8)";
+
+/// The code pages that Windows uses around the world.
+const PAGES: [&Encoding; 14] = [
+    WINDOWS_1250,
+    WINDOWS_1251,
+    WINDOWS_1252,
+    WINDOWS_1253,
+    WINDOWS_1254,
+    WINDOWS_1255,
+    WINDOWS_1256,
+    WINDOWS_1257,
+    WINDOWS_1258,
+    WINDOWS_874,
+    SHIFT_JIS,
+    GBK,
+    EUC_KR,
+    BIG5,
+];
+/// The part of a file from which its code page is concluded.
+const HEAD_CHARS_MAX: usize = 8 * 1024;
 
 /// A file's characters.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -32,36 +54,69 @@ pub enum NotText {
     Binary,
 }
 
+impl NotText {
+    /// A workbook is a zip archive, an old one a compound file.
+    pub(crate) fn is_workbook(bytes: &[u8]) -> bool {
+        bytes.starts_with(b"PK\x03\x04") || bytes.starts_with(b"\xd0\xcf\x11\xe0")
+    }
+}
+
 impl Text {
     pub fn of(bytes: &[u8]) -> Result<Self, NotText> {
-        // A workbook is a zip archive, an old one a compound file.
-        if bytes.starts_with(b"PK\x03\x04") || bytes.starts_with(b"\xd0\xcf\x11\xe0") {
+        Self::of_owned(bytes.to_vec())
+    }
+
+    /// As [`Text::of`], for large files: UTF-8 is not copied.
+    pub(crate) fn of_owned(mut bytes: Vec<u8>) -> Result<Self, NotText> {
+        if NotText::is_workbook(&bytes) {
             return Err(NotText::Workbook);
         }
         if bytes.starts_with(b"\xff\xfe\0\0") || bytes.starts_with(b"\0\0\xfe\xff") {
             return Err(NotText::Utf32);
         }
-        let (encoding, body) = match bytes {
-            [0xff, 0xfe, body @ ..] => (Some(UTF_16LE), body),
-            [0xfe, 0xff, body @ ..] => (Some(UTF_16BE), body),
-            [0xef, 0xbb, 0xbf, body @ ..] => (None, body),
+        let (encoding, mark) = match bytes[..] {
+            [0xff, 0xfe, ..] => (Some(UTF_16LE), 2),
+            [0xfe, 0xff, ..] => (Some(UTF_16BE), 2),
+            [0xef, 0xbb, 0xbf, ..] => (None, 3),
             // All files that are read here begin with an ASCII character.
-            [1..=0xff, 0, ..] => (Some(UTF_16LE), bytes),
-            [0, 1..=0xff, ..] => (Some(UTF_16BE), bytes),
-            _ => (None, bytes),
+            [1..=0xff, 0, ..] => (Some(UTF_16LE), 0),
+            [0, 1..=0xff, ..] => (Some(UTF_16BE), 0),
+            _ => (None, 0),
         };
-        let (text, is_guess) = match (encoding, std::str::from_utf8(body)) {
-            (Some(utf16), _) => utf16.decode_without_bom_handling(body),
-            (None, Ok(text)) => (text.into(), false),
-            (None, Err(_)) => (WINDOWS_1252.decode_without_bom_handling(body).0, true),
+        bytes.drain(..mark);
+        let (text, is_guess) = match encoding {
+            Some(utf16) => decoded(utf16, bytes),
+            None => match String::from_utf8(bytes) {
+                Ok(text) => (text, false),
+                Err(not_utf8) => (decoded(WINDOWS_1252, not_utf8.into_bytes()).0, true),
+            },
         };
         if encoding.is_some() && text.contains('\0') {
             return Err(NotText::Binary);
         }
-        // `copy a + b` of the Windows command line ends a file with Ctrl-Z.
-        let text = text.trim_end_matches('\u{1a}');
-        let text = if text.contains('\r') { text.replace("\r\n", "\n").replace('\r', "\n") } else { text.to_owned() };
-        Ok(Self { text, is_guess })
+        Ok(Self { text: with_plain_line_ends(text), is_guess })
+    }
+
+    /// Settles a guess by words that the caller expects, such as the names of columns. `found` counts them in the
+    /// beginning of a text. The text stays a guess if the same words are found without any letter beyond ASCII.
+    pub(crate) fn settled_by(self, found: impl Fn(&str) -> usize) -> Self {
+        if !self.is_guess {
+            return self;
+        }
+        let head: String = self.text.chars().take(HEAD_CHARS_MAX).collect();
+        let (bytes, _, is_no_code_page) = WINDOWS_1252.encode(&head);
+        let mut best = (found(&head.replace(|c: char| !c.is_ascii(), "")), None);
+        for page in [WINDOWS_1252, UTF_8].into_iter().chain(PAGES) {
+            let words = found(&page.decode_without_bom_handling(&bytes).0);
+            if words > best.0 {
+                best = (words, Some(page));
+            }
+        }
+        let Some(page) = best.1.filter(|_| !is_no_code_page) else { return self };
+        let bytes = WINDOWS_1252.encode(&self.text).0.into_owned();
+        drop(self);
+        let (text, is_guess) = decoded(page, bytes);
+        Self { text, is_guess }
     }
 
     /// As [`Text::of`], for XML. Its first line may name a code page: `<?xml version="1.0" encoding="windows-1250"?>`.
@@ -87,6 +142,33 @@ impl Text {
     }
 }
 
+/// The text, and whether some bytes are invalid in this encoding.
+fn decoded(encoding: &'static Encoding, bytes: Vec<u8>) -> (String, bool) {
+    let (text, is_damaged) = encoding.decode_without_bom_handling(&bytes);
+    let mut text = text.into_owned();
+    text.shrink_to_fit();
+    (text, is_damaged)
+}
+
+/// Ends each line with `\n`, without a second copy of the text.
+fn with_plain_line_ends(mut text: String) -> String {
+    // `copy a + b` of the Windows command line ends a file with Ctrl-Z.
+    text.truncate(text.trim_end_matches('\u{1a}').len());
+    if !text.contains('\r') {
+        return text;
+    }
+    let (mut bytes, mut is_after_return) = (text.into_bytes(), false);
+    bytes.retain_mut(|byte| {
+        let is_second_half = is_after_return && *byte == b'\n';
+        is_after_return = *byte == b'\r';
+        if is_after_return {
+            *byte = b'\n';
+        }
+        !is_second_half
+    });
+    String::from_utf8(bytes).expect("only ASCII was changed")
+}
+
 /// Converts a PEM file to UTF-8 without byte-order mark. PEM readers skip everything before a line of ASCII
 /// dashes: the whole file in UTF-16, and the first certificate after a byte-order mark.
 pub fn pem(bytes: Vec<u8>) -> Vec<u8> {
@@ -99,27 +181,11 @@ pub fn pem(bytes: Vec<u8>) -> Vec<u8> {
 
 /// A part of a guessed text, decoded with each code page that Windows uses around the world.
 pub fn in_every_code_page(part: &str) -> impl Iterator<Item = String> {
-    const PAGES: [&Encoding; 14] = [
-        WINDOWS_1250,
-        WINDOWS_1251,
-        WINDOWS_1252,
-        WINDOWS_1253,
-        WINDOWS_1254,
-        WINDOWS_1255,
-        WINDOWS_1256,
-        WINDOWS_1257,
-        WINDOWS_1258,
-        WINDOWS_874,
-        SHIFT_JIS,
-        GBK,
-        EUC_KR,
-        BIG5,
-    ];
     let (bytes, _, _) = WINDOWS_1252.encode(part);
     let bytes = bytes.into_owned();
-    PAGES.into_iter().filter_map(move |page| {
-        page.decode_without_bom_handling_and_without_replacement(&bytes).map(std::borrow::Cow::into_owned)
-    })
+    PAGES
+        .into_iter()
+        .filter_map(move |page| page.decode_without_bom_handling_and_without_replacement(&bytes).map(Cow::into_owned))
 }
 
 #[cfg(test)]

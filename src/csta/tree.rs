@@ -142,6 +142,12 @@ impl<'t, 'a> Element<'t, 'a> {
         }
     }
 
+    /// The names of the attributes, as written.
+    pub(crate) fn attribute_names(self) -> Vec<String> {
+        let mut attributes = Attributes::new(self.tree.nodes[self.index].attributes, 0);
+        attributes.with_checks(false).flatten().map(|attribute| attribute.key.as_ref().to_owned()).collect()
+    }
+
     /// The text, byte for byte. With child elements: theirs and its own, joined, blank pieces (layout) left out.
     pub fn text(self) -> Cow<'t, str> {
         let node = &self.tree.nodes[self.index];

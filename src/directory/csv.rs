@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use super::boolean::parse_boolean;
 use super::records::Record;
-use super::row::{Place, Row};
-use super::table::{Column, Table};
+use super::row::{Absent, Place, Row};
+use super::table::{Column, Table, uncertain_name};
 use crate::config::{Problem, SAVE_AS_UTF8, Text};
 use crate::machine::directory::Appearance;
 use crate::machine::tel::Tel;
@@ -20,7 +20,7 @@ pub const SIP_COLUMN: Column = column("sip", &["sipaddress", "msrtcsipprimaryuse
 pub const LINE_COLUMN: Column = column("line", &["lineuri", "msrtcsipline"], true);
 
 /// In the order of the constants below.
-const COLUMNS: [Column; 13] = [
+pub(super) const COLUMNS: [Column; 13] = [
     SIP_COLUMN,
     LINE_COLUMN,
     column("device", &["devicename"], false),
@@ -37,9 +37,9 @@ const COLUMNS: [Column; 13] = [
     // In an export of Lync, this is the name of the account.
     column("", &["name"], false),
 ];
-const SIP: usize = 0;
-const LINE: usize = 1;
-const DEVICE: usize = 2;
+pub(super) const SIP: usize = 0;
+pub(super) const LINE: usize = 1;
+pub(super) const DEVICE: usize = 2;
 const PARTITION: usize = 3;
 const LICENSED: usize = 4;
 const ENABLED: usize = 5;
@@ -71,27 +71,43 @@ pub(super) fn read(text: &Text, file: &Arc<str>, rows_max: usize, problems_max: 
     let places = COLUMNS.iter().enumerate().filter_map(|(n, column)| Some((column.name, table.field(n)? + 1)));
     let columns: Arc<[(&'static str, usize)]> = places.filter(|(name, _)| !name.is_empty()).collect();
     let mut rows = Vec::new();
-    let mut left_out = 0;
+    let (mut left_out, mut uncertain) = (0, None);
+    let lacks = |column: usize| table.field(column).is_none();
+    let absent = Absent { licensed: lacks(LICENSED), partition: lacks(PARTITION), system: lacks(SYSTEM) };
     while rows.len() < rows_max && problems.len() < problems_max {
         let Some(record) = table.next_row() else { break };
         let found = record.map_err(|problem| vec![problem]).and_then(|record| {
             let found = user(&record, &table, text);
             let place = || Place::Line { file: file.clone(), line: record.line, columns: columns.clone() };
-            let row = |appearance| Row { appearance, person: person(&record, &table), place: place() };
+            let row = |appearance| Row { appearance, person: person(&record, &table), absent, place: place() };
             found.map(|appearance| appearance.map(row))
         });
         match found {
-            Ok(Some(row)) => rows.push(row),
+            Ok(Some(row)) => {
+                uncertain = uncertain.or_else(|| uncertain_name(text, row.person.texts(), row.line()?));
+                rows.push(row);
+            }
             Ok(None) => left_out += 1,
             Err(faults) => problems.extend(faults.into_iter().map(in_file)),
         }
     }
-    if rows.is_empty() && left_out > 0 && problems.iter().all(|problem| !problem.is_fault()) {
-        let problem = Problem::warning("no_user", "entry").value(format!("{left_out} rows")).at(Some(table.line));
-        let problem = problem.allowed("none has a Line URI and is enabled for remote call control");
-        problems.push(in_file(problem.remedy("enable the users in Lync (LYNC.md), then export them again")));
+    problems.extend(uncertain.map(in_file));
+    if rows.is_empty() && rows_max > 0 && problems.iter().all(|problem| !problem.is_fault()) {
+        problems.push(in_file(no_user(left_out).at(Some(table.line))));
     }
     (rows, problems)
+}
+
+/// `left_out`: rows of an export whose users do not control a phone.
+fn no_user(left_out: usize) -> Problem {
+    let problem = Problem::warning("no_user", "entry");
+    match left_out {
+        0 => problem.allowed("there is no row below the header").remedy("if an export has failed, repeat it"),
+        _ => problem
+            .value(format!("{left_out} rows"))
+            .allowed("none has a Line URI and is enabled for remote call control")
+            .remedy("enable the users in Lync (LYNC.md), then export them again"),
+    }
 }
 
 /// An export of Lync has no column for phones, so the extensions of the lines name them. Our own table must have it.

@@ -9,6 +9,8 @@ use crate::machine::dial_plan::{DialPlan, Rule};
 
 /// Largest accepted file of address-book rules; Lync's sample has 10 KB.
 const FILE_BYTES_MAX: u64 = 1024 * 1024;
+/// The rule of the warning that a translation names no group.
+pub(crate) const UNKNOWN_GROUP: &str = "dial_group";
 /// Name of the copy of the last good address-book rules.
 const COPY: &str = "address-book-rules.txt";
 
@@ -79,6 +81,23 @@ pub fn dial_plan(config: &Config) -> Result<DialPlan, Vec<Problem>> {
         Ok(_) => Err(faults),
         Err(more) => Err(faults.into_iter().chain(more).collect()),
     }
+}
+
+/// Warns of translations that name a group which their pattern does not have. Their result is no number.
+pub(crate) fn unknown_groups(config: &Config, plan: &DialPlan) -> Vec<Problem> {
+    let warning = |rule: &Rule, key: String| {
+        let problem = Problem::warning(UNKNOWN_GROUP, key).value(rule.unknown_group()?);
+        let problem = problem.allowed("the pattern has no such group, so this rule gives no number");
+        Some(problem.remedy("write $1 for the first group, ${name} for (?<name>...), or $& for the whole number"))
+    };
+    let file = config.dial_plan.address_book_rules.as_deref().and_then(Path::file_name);
+    let file = file.map(|name| name.to_string_lossy().into_owned());
+    let (own, address_book) = plan.rules();
+    let own = own.iter().filter_map(|rule| warning(rule, format!("dial_plan.rule[{}].translation", rule.place - 1)));
+    let address_book = address_book.iter().filter_map(|rule| {
+        Some(Problem { file: file.clone(), ..warning(rule, "translation".to_owned())?.at(Some(rule.place)) })
+    });
+    own.chain(address_book).take(PROBLEMS_MAX).collect()
 }
 
 /// Whether a text is valid for a setting.

@@ -2,7 +2,7 @@
 
 use std::fmt::Write;
 
-use super::spreadsheet::FORMULA_SIGNS;
+use super::spreadsheet::formula_starts;
 use crate::machine::directory::Appearance;
 use crate::machine::user_list::Person;
 
@@ -20,16 +20,14 @@ pub fn csv_of<'u>(users: impl IntoIterator<Item = (&'u Appearance, &'u Person)>)
     table
 }
 
-/// A quoted cell, in which a quote before each formula sign makes it text. Where semicolons separate the cells, Excel
-/// begins a new cell at each of them, even within quotes.
+/// A quoted cell, in which an apostrophe before each formula makes it text.
 pub fn cell(text: &str) -> String {
     let mut made = "\"".to_owned();
-    let mut is_begin = true;
-    for c in text.chars().map(|c| if c.is_control() { ' ' } else { c }) {
-        if is_begin && FORMULA_SIGNS.contains(&c) {
+    for (c, is_formula) in formula_starts(text) {
+        if is_formula {
             made.push('\'');
         }
-        is_begin = c == ';' || (is_begin && (c.is_whitespace() || c == '"'));
+        let c = if c.is_control() { ' ' } else { c };
         made.push(c);
         if c == '"' {
             made.push(c);
@@ -42,6 +40,7 @@ pub fn cell(text: &str) -> String {
 mod tests {
     use super::*;
     use crate::directory::import;
+    use crate::directory::spreadsheet::FORMULA_SIGNS;
 
     fn person(name: &str) -> Person {
         Person { name: name.into(), department: "R&D, \"Lab\"".into(), title: "-".into(), mail: "@alice".into() }
@@ -57,6 +56,10 @@ mod tests {
         let read = import("export.csv", table.as_bytes(), 10);
         assert_eq!(read.problems, []);
         assert_eq!(read.users, users);
+        for name in ["a;=b", "a; \"-b;+c", "'=a", "a;'=b", "a;''@b", "O'Neil; 's-Hertogenbosch"] {
+            let table = csv_of([(&users[0].0, &person(name))]);
+            assert_eq!(import("export.csv", table.as_bytes(), 10).users[0].1.name, name);
+        }
     }
 
     #[test]

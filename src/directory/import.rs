@@ -5,14 +5,11 @@ use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::Arc;
 
-use super::load::{PROBLEMS_MAX, from_bytes, problem_of, whole};
-use super::row::{Place, Row};
+use super::load::{FAULTS_MAX, PROBLEMS_MAX, from_bytes, problem_of, whole};
+use super::row::{Absent, Place, Row};
 use crate::config::{Problem, Severity, sort};
 use crate::machine::directory::{Appearance, Directory};
-use crate::machine::user_list::Person;
-
-/// A file with more faults is no table of users, and none of its rows is used.
-const FAULTS_MAX: usize = 10_000;
+use crate::machine::user_list::{ListedUser, Person};
 
 /// The content of a file of users.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -23,44 +20,61 @@ pub struct Import {
     pub problems: Vec<Problem>,
 }
 
+/// A valid row of a file.
+#[derive(Debug)]
+pub(crate) struct ImportedRow {
+    /// Without an id.
+    pub user: ListedUser,
+    pub absent: Absent,
+    pub line: Option<usize>,
+}
+
 /// The end of `name` selects the format, as for a users file.
 pub fn import(name: &str, bytes: &[u8], users_max: usize) -> Import {
+    let (rows, problems) = import_rows(name, bytes.to_vec(), usize::MAX, users_max);
+    Import { users: rows.into_iter().map(|row| (row.user.appearance, row.user.person)).collect(), problems }
+}
+
+/// As [`import`]. It holds the text and the rows in memory once, and the text only while it reads.
+pub(crate) fn import_rows(
+    name: &str,
+    bytes: Vec<u8>,
+    bytes_max: usize,
+    users_max: usize,
+) -> (Vec<ImportedRow>, Vec<Problem>) {
     let path = Path::new(name);
-    let refused = |rule, allowed: String, remedy: &str| Import {
-        problems: whole(path, rule, allowed, remedy).1,
-        users: Vec::new(),
-    };
-    let (rows, mut problems) = from_bytes(path, bytes, users_max + 1, FAULTS_MAX);
+    let refused = |rule, allowed: String, remedy: &str| (Vec::new(), whole(path, rule, allowed, remedy).1);
+    let (mut rows, mut problems) = from_bytes(path, bytes, bytes_max, users_max.saturating_add(1), FAULTS_MAX);
     if rows.len() > users_max {
         let allowed = format!("the file has more than users_max = {users_max} users");
         return refused("too_many_users", allowed, "raise [users] users_max (up to 200000), or import fewer users");
     }
-    let mut good = Vec::with_capacity(rows.len());
-    for row in rows {
+    rows.retain(|row| {
         let before = problems.len();
-        problems.extend(row.appearance.faults().map(|fault| row.problem(&fault, None)));
-        if problems.len() == before {
-            good.push(row);
+        if before < FAULTS_MAX {
+            problems.extend(row.faults());
         }
-        if problems.len() >= FAULTS_MAX {
-            break;
-        }
-    }
+        problems.len() == before
+    });
     if problems.len() >= FAULTS_MAX {
         let allowed = format!("{FAULTS_MAX} rows or more are faulty, so none is used");
         return refused("too_many_faults", allowed, "check that this is a table of users");
     }
     // Only duplicates are left.
-    if let Err(twice) = Directory::new(good.iter().map(|row| row.appearance.clone())) {
-        let repeated = twice.iter().take(PROBLEMS_MAX).map(|entry| problem_of(entry, &good));
+    if let Err(twice) = Directory::new(rows.iter().map(|row| row.appearance.clone())) {
+        let repeated = twice.iter().take(PROBLEMS_MAX).map(|entry| problem_of(entry, &rows));
         problems.extend(repeated.map(|problem| Problem { severity: Severity::Warning, ..problem }));
-        let rows: BTreeSet<usize> = twice.iter().map(|entry| entry.row).collect();
-        let all = std::mem::take(&mut good).into_iter().enumerate();
-        good = all.filter(|(n, _)| !rows.contains(n)).map(|(_, row)| row).collect();
+        let (twice, mut places): (BTreeSet<usize>, _) = (twice.iter().map(|entry| entry.row).collect(), 0..);
+        rows.retain(|_| places.next().is_some_and(|n| !twice.contains(&n)));
     }
-    problems.extend(good.iter().filter_map(Row::damage).take(PROBLEMS_MAX));
+    problems.extend(rows.iter().filter_map(Row::damage).take(PROBLEMS_MAX));
     sort(&mut problems);
-    Import { users: good.into_iter().map(|row| (plain(row.appearance), row.person)).collect(), problems }
+    let imported = |row: Row| {
+        let (line, absent) = (row.line(), row.absent);
+        let user = ListedUser { id: String::new(), appearance: plain(row.appearance), person: row.person };
+        ImportedRow { user, absent, line }
+    };
+    (rows.into_iter().map(imported).collect(), problems)
 }
 
 /// An empty text means the same as none.
@@ -72,8 +86,7 @@ fn plain(appearance: Appearance) -> Appearance {
 /// The faults of one entry that is entered by hand. The key of each problem is its field.
 pub fn faults_of(appearance: &Appearance) -> Vec<Problem> {
     let place = Place::Line { file: "".into(), line: 0, columns: Arc::new([]) };
-    let row = Row { appearance: appearance.clone(), person: Person::default(), place };
-    appearance.faults().map(|fault| row.problem(&fault, None)).collect()
+    Row { appearance: appearance.clone(), person: Person::default(), absent: Absent::default(), place }.faults()
 }
 
 #[cfg(test)]

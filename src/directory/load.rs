@@ -5,18 +5,22 @@ use std::io::Read;
 use std::path::Path;
 use std::sync::Arc;
 
-use super::csv;
 use super::file_users::FileUsers;
-use super::row::{Place, Row};
-use crate::config::{Config, Lines, Problem, SAVE_AS_UTF8, Text, UserEntry, examine_users, sort};
-use crate::machine::directory::{Appearance, Directory, EntryFault, Fault};
-use crate::machine::user_list::{PERSON_CHARS_MAX, People, Person};
+use super::row::{Offset, Row};
+use super::table::empty_file;
+use super::{csv, user_tables};
+use crate::config::{Config, Lines, Problem, SAVE_AS_UTF8, Text, sort};
+use crate::machine::directory::{Directory, EntryFault, Fault};
+use crate::machine::user_list::People;
 
 /// The setting that names the users file.
-const KEY: &str = "users.file";
+pub(super) const KEY: &str = "users.file";
 
 /// Limit of reported problems. A damaged spreadsheet may have one in each line.
 pub const PROBLEMS_MAX: usize = 200;
+
+/// Faults that are counted. A file with more is no table of users.
+pub(super) const FAULTS_MAX: usize = 10_000;
 
 /// A valid directory, with warnings for the administrator.
 #[derive(Clone, Debug)]
@@ -30,12 +34,14 @@ pub struct Loaded {
 /// start.
 pub fn load(config: &Config, lines: &Lines) -> Result<Loaded, Vec<Problem>> {
     let users_max = config.users.users_max;
-    let lines = Arc::new(lines.clone());
-    let mut rows = from_tables(&config.user, None, &lines);
+    let mut rows = Row::of_tables(&config.user, None, lines, Offset::default());
     let (mut faults, mut warnings) = (Vec::new(), Vec::new());
     if let Some(path) = &config.users.file {
-        let (more, problems) = from_file(path, config.users.file_bytes_max, (users_max + 1).saturating_sub(rows.len()));
-        rows.extend(more);
+        let rows_max = (users_max + 1).saturating_sub(rows.len());
+        let (mut more, problems) = from_file(path, config.users.file_bytes_max, rows_max);
+        // The rows of the file are many, and are not copied.
+        more.splice(..0, rows);
+        rows = more;
         (faults, warnings) = problems.into_iter().partition(Problem::is_fault);
     }
     if rows.len() > users_max {
@@ -59,7 +65,7 @@ pub fn load(config: &Config, lines: &Lines) -> Result<Loaded, Vec<Problem>> {
         }
         Ok(_) => Err(shortened(faults)),
         Err(more) => {
-            faults.extend(more.iter().map(|entry| problem_of(entry, &rows)));
+            faults.extend(more.iter().take(FAULTS_MAX).map(|entry| problem_of(entry, &rows)));
             Err(shortened(faults))
         }
     }
@@ -74,7 +80,7 @@ pub(super) fn problem_of(entry: &EntryFault, rows: &[Row]) -> Problem {
 }
 
 fn shared_stations(directory: &Directory, rows: &[Row]) -> Vec<Problem> {
-    let shared = directory.shared_stations().into_iter();
+    let shared = directory.shared_stations().into_iter().take(FAULTS_MAX);
     let reported = shared.map(|shared| {
         let (first, row) = (&rows[shared.first_row], &rows[shared.row]);
         let problem = Problem::warning("station_shared", "").value(format!("{:?}", row.appearance.device));
@@ -91,18 +97,12 @@ fn shared_stations(directory: &Directory, rows: &[Row]) -> Vec<Problem> {
 fn systems(config: &Config, directory: &Directory, rows: &[Row]) -> Vec<Problem> {
     let linked: BTreeSet<Option<String>> = config.cti.iter().map(|link| config.system_of(link)).collect();
     let used = directory.systems();
-    let names: Vec<&str> = config.cti.iter().filter_map(|link| link.system.as_deref()).collect();
-    let remedy = match names.is_empty() {
-        true => "add system = \"...\" to the [[cti]] links of that system, or leave the user's empty".to_owned(),
-        false => format!("write a system that a link has: {}", names.join(", ")),
-    };
-    let is_unlinked = |row: &&Row| !config.cti.is_empty() && !linked.contains(&row.appearance.system);
-    let unlinked = rows.iter().filter(is_unlinked).take(PROBLEMS_MAX).map(|row| {
-        let problem = Problem::warning("system_unknown", "")
-            .value(format!("{:?}", row.appearance.system.as_deref().unwrap_or_default()))
-            .allowed(format!("no [[cti]] link leads to this phone system, so {} cannot sign in", row.appearance.sip));
-        row.locate(problem.remedy(remedy.clone()), Some("system"))
+    let unlinked = rows.iter().filter_map(|row| {
+        let problem = unlinked_system(config, row.appearance.system.as_deref())?;
+        let allowed = format!("{}, so {} cannot sign in", problem.allowed, row.appearance.sip);
+        Some(row.locate(problem.allowed(allowed), Some("system")))
     });
+    let unlinked = unlinked.take(PROBLEMS_MAX);
     let idle = config.cti.iter().enumerate().filter(|(_, link)| !used.contains(&config.system_of(link).as_deref()));
     let idle = idle.filter(|_| linked.len() > 1 && !directory.is_empty()).map(|(n, link)| {
         Problem::warning("system_without_users", format!("cti[{n}].system"))
@@ -111,6 +111,21 @@ fn systems(config: &Config, directory: &Directory, rows: &[Row]) -> Vec<Problem>
             .remedy("write the same name into the column `system` of its users")
     });
     unlinked.chain(idle).collect()
+}
+
+/// A warning if no link leads to the phone system that a user's entry names.
+pub(crate) fn unlinked_system(config: &Config, written: Option<&str>) -> Option<Problem> {
+    let system = config.system_named(written);
+    if config.cti.is_empty() || system.is_none() || config.cti.iter().any(|link| config.system_of(link) == system) {
+        return None;
+    }
+    let names: Vec<&str> = config.cti.iter().filter_map(|link| link.system.as_deref()).collect();
+    let remedy = match names.is_empty() {
+        true => "add system = \"...\" to the [[cti]] links of that system, or leave the user's empty".to_owned(),
+        false => format!("write a system that a link has: {}", names.join(", ")),
+    };
+    let problem = Problem::warning("system_unknown", "system").value(format!("{:?}", system.unwrap_or_default()));
+    Some(problem.allowed("no [[cti]] link leads to this phone system").remedy(remedy))
 }
 
 /// Keeps at most [`PROBLEMS_MAX`] problems. The last one has the number of the others.
@@ -124,32 +139,9 @@ pub(super) fn shortened(mut problems: Vec<Problem>) -> Vec<Problem> {
     problems
 }
 
-fn from_tables(users: &[UserEntry], file: Option<&Arc<str>>, lines: &Arc<Lines>) -> Vec<Row> {
-    let short =
-        |text: &Option<String>| text.iter().flat_map(|text| text.trim().chars()).take(PERSON_CHARS_MAX).collect();
-    let row = |(index, user): (usize, &UserEntry)| Row {
-        appearance: Appearance {
-            sip: user.sip.trim().to_owned(),
-            line: user.line.trim().to_owned(),
-            device: user.device.trim().to_owned(),
-            partition: user.partition.as_deref().map(|partition| partition.trim().to_owned()),
-            licensed: user.licensed,
-            system: user.system.clone(),
-        },
-        person: Person {
-            name: short(&user.name),
-            department: short(&user.department),
-            title: short(&user.title),
-            mail: short(&user.mail),
-        },
-        place: Place::Table { file: file.cloned(), index, lines: lines.clone() },
-    };
-    users.iter().enumerate().map(row).collect()
-}
-
 fn from_file(path: &Path, bytes_max: usize, rows_max: usize) -> (Vec<Row>, Vec<Problem>) {
     match content(path, KEY, bytes_max) {
-        Ok(bytes) => from_bytes(path, &bytes, rows_max, PROBLEMS_MAX + 1),
+        Ok(bytes) => from_bytes(path, bytes, bytes_max, rows_max, PROBLEMS_MAX + 1),
         Err(faults) => (Vec::new(), faults),
     }
 }
@@ -166,37 +158,57 @@ pub(super) fn content(path: &Path, key: &str, bytes_max: usize) -> Result<Vec<u8
         return Err(vec![fault_of_file(path, key, "unreadable", why, "check the path and its permissions")]);
     }
     if bytes.len() > bytes_max {
-        let allowed = format!("the file has more than file_bytes_max = {bytes_max} bytes");
-        let remedy = "raise [users] file_bytes_max, or check that this is the right file";
-        return Err(vec![fault_of_file(path, key, "too_long", allowed, remedy)]);
+        return Err(vec![too_long(path, key, bytes_max, "")]);
     }
     Ok(bytes)
 }
 
+fn too_long(path: &Path, key: &str, bytes_max: usize, how: &str) -> Problem {
+    let allowed = format!("the file has more than file_bytes_max = {bytes_max} bytes{how}");
+    fault_of_file(path, key, "too_long", allowed, "raise [users] file_bytes_max, or check that this is the right file")
+}
+
+/// Decodes the file that the setting `key` names. The limit applies to the result too, which may be three times as long.
+pub(super) fn text_of(path: &Path, key: &str, bytes: Vec<u8>, bytes_max: usize) -> Result<Text, Vec<Problem>> {
+    match Text::of_owned(bytes) {
+        Ok(text) if text.text.len() > bytes_max => Err(vec![too_long(path, key, bytes_max, " in UTF-8")]),
+        Ok(text) => Ok(text),
+        Err(why) => Err(vec![fault_of_file(path, key, "csv_text", why.to_string(), SAVE_AS_UTF8)]),
+    }
+}
+
 /// Reads the rows of a users file. The end of its name selects the format. Stops after `rows_max` rows or
 /// `problems_max` problems.
-pub(super) fn from_bytes(path: &Path, bytes: &[u8], rows_max: usize, problems_max: usize) -> (Vec<Row>, Vec<Problem>) {
+pub(super) fn from_bytes(
+    path: &Path,
+    bytes: Vec<u8>,
+    bytes_max: usize,
+    rows_max: usize,
+    problems_max: usize,
+) -> (Vec<Row>, Vec<Problem>) {
     let name: Arc<str> = path.file_name().unwrap_or_default().to_string_lossy().into();
-    let text = match Text::of(bytes) {
+    let text = match text_of(path, KEY, bytes, bytes_max) {
         Ok(text) => text,
-        Err(error) => return whole(path, "csv_text", error.to_string(), SAVE_AS_UTF8),
+        Err(faults) => return (Vec::new(), faults),
     };
     let extension = path.extension().map(|extension| extension.to_string_lossy().to_lowercase()).unwrap_or_default();
+    let wrong_kind = |allowed: &str, remedy: &str| whole(path, "users_file_kind", allowed.to_owned(), remedy);
     match extension.as_str() {
         "csv" | "txt" | "tsv" => csv::read(&text, &name, rows_max, problems_max),
-        "toml" => {
-            let (users, problems, lines) = examine_users(&text);
-            let problems: Vec<_> =
-                problems.into_iter().map(|problem| Problem { file: Some(name.to_string()), ..problem }).collect();
-            if !problems.is_empty() {
-                return (Vec::new(), problems);
-            }
-            (from_tables(&users, Some(&name), &Arc::new(lines)), problems)
+        "toml" => user_tables::read(&text, &name, rows_max, problems_max),
+        _ if text.text.trim().is_empty() => {
+            let (rows, faults) = wrong_kind("", "");
+            (rows, faults.into_iter().map(empty_file).collect())
         }
-        _ => {
-            let allowed = "a users file ends in .csv, .txt, .tsv or .toml".to_owned();
-            whole(path, "users_file_kind", allowed, "rename it")
-        }
+        // Reports of web applications are often HTML or CSV under the name of a workbook.
+        "xlsx" | "xlsm" | "xlsb" | "xls" | "ods" => wrong_kind(
+            "the file has the name of a workbook, but it is a text or a web page",
+            "open it in the spreadsheet, and save it as \"CSV UTF-8\"",
+        ),
+        _ => wrong_kind(
+            "a users file ends in .csv, .txt, .tsv or .toml",
+            "save it as \"CSV UTF-8\", or rename it if it is such a table already",
+        ),
     }
 }
 

@@ -1,7 +1,9 @@
 use std::path::PathBuf;
 
 use super::*;
+use crate::machine::directory::Appearance;
 use crate::machine::refusal::Refusal;
+use crate::machine::user_list::Person;
 
 /// A configuration with a users file of this text. The file is deleted when the first element is dropped.
 fn with_file(name: &str, text: impl AsRef<[u8]>) -> (tempfile::TempDir, Config) {

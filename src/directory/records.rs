@@ -8,6 +8,10 @@ use super::spreadsheet::{is_error_value, plain_value};
 /// Longest quoted field in bytes. A longer one lacks its closing quote: a cell of a spreadsheet has at most
 /// 32,767 characters.
 const QUOTED_BYTES_MAX: usize = 128 * 1024;
+/// Longest row in bytes.
+pub(super) const ROW_BYTES_MAX: usize = 1024 * 1024;
+/// Most fields of a row: the columns of a spreadsheet.
+pub(super) const FIELDS_MAX: usize = 16_384;
 
 /// One row, and the line on which it begins, counted from 1.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -16,10 +20,19 @@ pub struct Record {
     pub fields: Vec<String>,
 }
 
-/// A field on this line begins with a quote that is never closed. Only this line is skipped.
+/// A line that is no record. Only this line is skipped.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct OpenQuote {
+pub(super) struct BadLine {
     pub line: usize,
+    pub why: Malformed,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Malformed {
+    /// A field begins with a quote that is never closed.
+    OpenQuote,
+    /// More than [`ROW_BYTES_MAX`] or [`FIELDS_MAX`].
+    TooLong,
 }
 
 /// The records of a text whose lines end with `\n`, without empty rows and remarks.
@@ -35,9 +48,15 @@ impl<'t> Records<'t> {
         Self { rest: text, line: 1, separator }
     }
 
+    /// The records from this line on. The line must be the first one of a record.
+    pub fn starting_at(text: &'t str, separator: char, line: usize) -> Self {
+        let before: usize = text.split_inclusive('\n').take(line - 1).map(str::len).sum();
+        Self { rest: &text[before..], line, separator }
+    }
+
     fn skip(&mut self, bytes: usize) {
         let (skipped, rest) = self.rest.split_at(bytes);
-        self.line += skipped.matches('\n').count();
+        self.line += memchr::memchr_iter(b'\n', skipped.as_bytes()).count();
         self.rest = rest;
     }
 
@@ -50,7 +69,7 @@ impl<'t> Records<'t> {
 }
 
 impl Iterator for Records<'_> {
-    type Item = Result<Record, OpenQuote>;
+    type Item = Result<Record, BadLine>;
 
     fn next(&mut self) -> Option<Self::Item> {
         while !self.rest.is_empty() {
@@ -58,14 +77,19 @@ impl Iterator for Records<'_> {
                 Some(end) => (&self.rest[..end], end + 1),
                 None => (self.rest, self.rest.len()),
             };
-            if self.is_remark(line) {
+            let is_short = line.len() <= ROW_BYTES_MAX;
+            if is_short && (line.trim_start_matches(self.separator).is_empty() || self.is_remark(line)) {
                 self.skip(end);
                 continue;
             }
             let line = self.line;
-            let Some((fields, bytes)) = split(self.rest, self.separator) else {
-                self.skip(end);
-                return Some(Err(OpenQuote { line }));
+            let found = if is_short { split(self.rest, self.separator) } else { Err(Malformed::TooLong) };
+            let (fields, bytes) = match found {
+                Ok(found) => found,
+                Err(why) => {
+                    self.skip(end);
+                    return Some(Err(BadLine { line, why }));
+                }
             };
             self.skip(bytes);
             if fields.iter().any(|field| !field.is_empty()) {
@@ -76,27 +100,36 @@ impl Iterator for Records<'_> {
     }
 }
 
-/// The fields of the first record of a text, and its length in bytes; `None` if a quote is not closed.
-fn split(text: &str, separator: char) -> Option<(Vec<String>, usize)> {
+/// The fields of the first record of a text, and its length in bytes.
+fn split(text: &str, separator: char) -> Result<(Vec<String>, usize), Malformed> {
     let is_end = |c: char| c == separator || c == '\n';
     let mut fields = Vec::new();
     let mut rest = text;
-    loop {
+    while fields.len() < FIELDS_MAX {
+        if let Some(more) = rest.strip_prefix(separator) {
+            fields.push(String::new());
+            rest = more;
+            continue;
+        }
         let field = rest.trim_start_matches(|c: char| c.is_whitespace() && !is_end(c));
         let (quoted, after) = match field.strip_prefix('"') {
-            Some(inside) => quoted(inside)?,
+            Some(inside) => quoted(inside).ok_or(Malformed::OpenQuote)?,
             None => (String::new(), field),
         };
         let (plain, after) = after.split_at(after.find(is_end).unwrap_or(after.len()));
+        if text.len() - after.len() > ROW_BYTES_MAX {
+            break;
+        }
         fields.push(plain_value(&(quoted + plain)));
         match after.strip_prefix(separator) {
             Some(more) => rest = more,
             None => {
                 let after = after.strip_prefix('\n').unwrap_or(after);
-                return Some((fields, text.len() - after.len()));
+                return Ok((fields, text.len() - after.len()));
             }
         }
     }
+    Err(Malformed::TooLong)
 }
 
 /// Returns the text up to the closing quote, with `""` as a quote, and the text after it.
@@ -105,10 +138,10 @@ fn quoted(inside: &str) -> Option<(String, &str)> {
     let mut rest = inside;
     loop {
         let (before, after) = rest.split_once('"')?;
-        value.push_str(before);
-        if value.len() > QUOTED_BYTES_MAX {
+        if value.len() + before.len() > QUOTED_BYTES_MAX {
             return None;
         }
+        value.push_str(before);
         match after.strip_prefix('"') {
             Some(more) => {
                 value.push('"');
@@ -124,7 +157,7 @@ mod tests {
     use super::*;
 
     fn records(text: &str, separator: char) -> Vec<(usize, Vec<String>)> {
-        let record = |record: Result<Record, OpenQuote>| record.map(|record| (record.line, record.fields));
+        let record = |record: Result<Record, BadLine>| record.map(|record| (record.line, record.fields));
         Records::new(text, separator).map(record).collect::<Result<_, _>>().expect("closed quotes")
     }
 
@@ -151,6 +184,20 @@ mod tests {
     fn an_open_quote_costs_its_own_line_only() {
         let read: Vec<_> = Records::new("a,b\n\"c,d\ne,f\n", ',').collect();
         let record = |line, fields: [&str; 2]| Ok(Record { line, fields: fields.map(str::to_owned).to_vec() });
-        assert_eq!(read, [record(1, ["a", "b"]), Err(OpenQuote { line: 2 }), record(3, ["e", "f"])]);
+        assert_eq!(
+            read,
+            [record(1, ["a", "b"]), Err(BadLine { line: 2, why: Malformed::OpenQuote }), record(3, ["e", "f"])]
+        );
+    }
+
+    #[test]
+    fn a_row_beyond_a_limit_costs_its_own_line_only() {
+        let lines = |row: String| -> Vec<_> {
+            Records::new(&format!("{row}\nb\n"), ',').map(|record| record.map(|record| record.line)).collect()
+        };
+        let too_long = [Err(BadLine { line: 1, why: Malformed::TooLong }), Ok(2)];
+        assert_eq!(lines(",".repeat(FIELDS_MAX - 1) + "a"), [Ok(1), Ok(2)]);
+        assert_eq!(lines(",".repeat(FIELDS_MAX) + "a"), too_long);
+        assert_eq!(lines("a".repeat(ROW_BYTES_MAX + 1)), too_long);
     }
 }

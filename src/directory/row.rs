@@ -2,29 +2,92 @@
 
 use std::sync::Arc;
 
-use super::spreadsheet::{Damage, has_lost_zeros};
-use crate::config::{Lines, Problem};
+use super::spreadsheet::{Damage, has_lost_letters, has_lost_zeros};
+use crate::config::{Lines, Problem, Severity, UserEntry};
 use crate::machine::directory::{Appearance, Fault};
 use crate::machine::tel::Tel;
-use crate::machine::user_list::Person;
+use crate::machine::user_list::{PERSON_CHARS_MAX, Person};
+
+/// The fields of an entry that a problem can name.
+const FIELDS: [&str; 5] = ["sip", "line", "device", "partition", "system"];
 
 /// The place of an entry.
 #[derive(Clone, Debug)]
 pub(super) enum Place {
     /// A `[[user]]` table: of the configuration (`file` is `None`) or of a TOML file.
-    Table { file: Option<Arc<str>>, index: usize, lines: Arc<Lines> },
+    /// `lines`: that of the table, then those of [`FIELDS`]; 0: unknown.
+    Table { file: Option<Arc<str>>, index: u32, lines: [u32; 1 + FIELDS.len()] },
     /// A line of a CSV file, with the field number of each column.
     Line { file: Arc<str>, line: usize, columns: Arc<[(&'static str, usize)]> },
+}
+
+/// The optional columns that a file does not have. Their values in the entry are only defaults.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Absent {
+    pub licensed: bool,
+    pub partition: bool,
+    pub system: bool,
 }
 
 #[derive(Clone, Debug)]
 pub(super) struct Row {
     pub appearance: Appearance,
     pub person: Person,
+    pub absent: Absent,
     pub place: Place,
 }
 
+/// Tables and lines of a file before the part that was parsed.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Offset {
+    pub tables: usize,
+    pub lines: usize,
+}
+
 impl Row {
+    /// The `[[user]]` tables of a text, whose keys have these `lines`.
+    pub fn of_tables(users: &[UserEntry], file: Option<&Arc<str>>, lines: &Lines, offset: Offset) -> Vec<Self> {
+        let short =
+            |text: &Option<String>| text.iter().flat_map(|text| text.trim().chars()).take(PERSON_CHARS_MAX).collect();
+        let row = |(n, user): (usize, &UserEntry)| {
+            let key = |field: &str| format!("user[{n}].{field}");
+            let line = |at: usize| lines.of(&key(if at == 0 { "" } else { FIELDS[at - 1] }));
+            let own_lines = std::array::from_fn(|at| line(at).map_or(0, |line| (line + offset.lines) as u32));
+            let is_absent = |field: &str| !lines.has(&key(field));
+            Self {
+                appearance: Appearance {
+                    sip: user.sip.trim().to_owned(),
+                    line: user.line.trim().to_owned(),
+                    device: user.device.trim().to_owned(),
+                    partition: user.partition.as_deref().map(|partition| partition.trim().to_owned()),
+                    licensed: user.licensed,
+                    system: user.system.clone(),
+                },
+                person: Person {
+                    name: short(&user.name),
+                    department: short(&user.department),
+                    title: short(&user.title),
+                    mail: short(&user.mail),
+                },
+                absent: Absent {
+                    licensed: is_absent("licensed"),
+                    partition: user.partition.is_none(),
+                    system: user.system.is_none(),
+                },
+                place: Place::Table { file: file.cloned(), index: (n + offset.tables) as u32, lines: own_lines },
+            }
+        };
+        users.iter().enumerate().map(row).collect()
+    }
+
+    /// The line on which the entry begins.
+    pub fn line(&self) -> Option<usize> {
+        match &self.place {
+            Place::Table { lines, .. } => Some(lines[0] as usize).filter(|line| *line > 0),
+            Place::Line { line, .. } => Some(*line),
+        }
+    }
+
     /// Fills in the problem's key, file, line and column. `field` is `None` for the entry as a whole.
     pub fn locate(&self, problem: Problem, field: Option<&str>) -> Problem {
         match &self.place {
@@ -33,7 +96,9 @@ impl Row {
                     Some(field) => format!("user[{index}].{field}"),
                     None => format!("user[{index}]"),
                 };
-                Problem { file: file.as_deref().map(str::to_owned), line: lines.of(&key), key, ..problem }
+                let at = FIELDS.iter().position(|name| Some(*name) == field).map_or(0, |at| at + 1);
+                let line = Some(lines[at] as usize).filter(|line| *line > 0);
+                Problem { file: file.as_deref().map(str::to_owned), line, key, ..problem }
             }
             Place::Line { file, line, columns } => {
                 let column = columns.iter().find(|(name, _)| Some(*name) == field).map(|(_, column)| *column);
@@ -46,12 +111,11 @@ impl Row {
     /// `user[3]` or `users.csv line 17`, for the text of another entry's problem.
     pub fn name(&self) -> String {
         match &self.place {
-            Place::Table { file, index, lines } => {
-                let key = format!("user[{index}]");
+            Place::Table { file, index, .. } => {
                 let file = file.as_deref().map(|file| format!("{file} ")).unwrap_or_default();
-                match lines.of(&key) {
+                match self.line() {
                     Some(line) => format!("{file}line {line}"),
-                    None => format!("{file}{key}"),
+                    None => format!("{file}user[{index}]"),
                 }
             }
             Place::Line { file, line, .. } => format!("{file} line {line}"),
@@ -111,9 +175,45 @@ impl Row {
         self.locate(problem, fault.field())
     }
 
-    /// Warns if a spreadsheet has damaged the phone's name. A fault would reject the whole file, with the
-    /// changes of all other users.
+    /// The faults of an entry that is new to the list. A line break counts here, although stored entries may have one.
+    pub fn faults(&self) -> Vec<Problem> {
+        let faults: Vec<Fault> = self.appearance.faults().collect();
+        let is_reported = |field: &&str| faults.iter().any(|fault| fault.field() == Some(*field));
+        let controls = FIELDS.into_iter().filter(|field| !is_reported(field));
+        let controls = controls.filter_map(|field| self.control_character(field));
+        faults.iter().map(|fault| self.problem(fault, None)).chain(controls).collect()
+    }
+
+    fn control_character(&self, field: &str) -> Option<Problem> {
+        let value = Some(self.field(field)).filter(|value| value.contains(char::is_control))?;
+        let problem = Problem::fault("control_character", "").value(format!("{value:?}"));
+        let problem = problem.allowed("the text has a line break or another control character");
+        Some(self.locate(problem.remedy("write it in one line"), Some(field)))
+    }
+
+    /// Warns if a program has damaged a value. A fault would reject the whole file, with the changes of all other
+    /// users.
     pub fn damage(&self) -> Option<Problem> {
+        let control = || FIELDS.into_iter().find_map(|field| self.control_character(field));
+        let control = || control().map(|problem| Problem { severity: Severity::Warning, ..problem });
+        self.changed_number().or_else(|| self.lost_letters()).or_else(control)
+    }
+
+    fn lost_letters(&self) -> Option<Problem> {
+        // After the host, `?` begins the headers of a SIP URI.
+        let user = self.appearance.sip.split_inclusive('@').next().unwrap_or_default();
+        let texts = [("sip", user), ("device", self.field("device")), ("partition", self.field("partition"))];
+        let texts =
+            texts.into_iter().chain(["name", "department", "title", "mail"].into_iter().zip(self.person.texts()));
+        let (field, text) = texts.into_iter().find(|(_, text)| has_lost_letters(text))?;
+        let value = if field == "sip" { self.field(field) } else { text };
+        let problem = Problem::warning("letters_lost", "").value(format!("{value:?}"));
+        let problem = problem.allowed("letters such as ö were lost, because the file was saved in the wrong encoding");
+        let remedy = "export it again as UTF-8 (PowerShell: Export-Csv -Encoding UTF8; Excel: \"CSV UTF-8\")";
+        Some(self.locate(problem.remedy(remedy), Some(field)))
+    }
+
+    fn changed_number(&self) -> Option<Problem> {
         let device = self.appearance.device.as_str();
         let (rule, allowed, remedy) = match Damage::of_device(device) {
             Some(damage) => (damage.rule(), damage.to_string(), damage.remedy()),

@@ -42,6 +42,11 @@ impl SeenFile {
         }
     }
 
+    /// The next check reads the file, even if it has not changed.
+    pub fn forget(&mut self) {
+        self.read = None;
+    }
+
     /// Calls `read` now, whether the file has changed or not.
     pub fn read<T>(&mut self, path: Option<&Path>, read: impl FnOnce() -> T) -> Looked<T> {
         let now = print(path);

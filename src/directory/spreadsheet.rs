@@ -11,13 +11,27 @@ pub(super) fn plain_value(field: &str) -> String {
     if let Some(text) = value.strip_prefix("=\"").and_then(|value| value.strip_suffix('"')) {
         value = text.trim_matches(is_blank);
     }
-    if let Some(text) = value
-        .strip_prefix('\'')
-        .filter(|text| text.starts_with(|c: char| c.is_ascii_digit() || FORMULA_SIGNS.contains(&c)))
-    {
+    if let Some(text) = value.strip_prefix('\'').filter(|text| text.starts_with(|c: char| c.is_ascii_digit())) {
         value = text;
     }
-    value.chars().map(plain).collect()
+    if value.is_ascii() && !value.contains('\'') {
+        return value.to_owned();
+    }
+    let is_guard = |(c, guards): &(char, bool)| *c == '\'' && *guards;
+    formula_starts(value).filter(|found| !is_guard(found)).map(|(c, _)| plain(c)).collect()
+}
+
+/// Each character, and whether a spreadsheet may begin a formula there, apart from apostrophes in front of it. Where
+/// semicolons separate the cells, Excel begins a new cell at each of them, even within quotes.
+///
+/// An export puts an apostrophe at these places, and an import removes it.
+pub(super) fn formula_starts(text: &str) -> impl Iterator<Item = (char, bool)> {
+    let mut is_begin = true;
+    text.char_indices().map(move |(at, c)| {
+        let is_start = is_begin && text[at..].trim_start_matches('\'').starts_with(FORMULA_SIGNS);
+        is_begin = c == ';' || (is_begin && (c.is_whitespace() || c.is_control() || c == '"'));
+        (c, is_start)
+    })
 }
 
 /// Replaces blanks of other widths (from web pages) and full-width characters such as `５１０１` (from a Japanese
@@ -51,20 +65,22 @@ pub(super) enum Damage {
     Decimals,
     #[error("the spreadsheet put separators between the thousands of a number; zeros in front may be lost, too")]
     Thousands,
+    #[error("the spreadsheet made a date of it")]
+    Date,
 }
 
 impl Damage {
     pub fn rule(self) -> &'static str {
         match self {
             Self::ErrorValue | Self::Placeholder => "no_value",
-            Self::Exponent | Self::Decimals | Self::Thousands => "number_changed",
+            Self::Exponent | Self::Decimals | Self::Thousands | Self::Date => "number_changed",
         }
     }
 
     pub fn remedy(self) -> &'static str {
         match self {
             Self::ErrorValue | Self::Placeholder => "fill the value in, or remove the row",
-            Self::Exponent | Self::Decimals | Self::Thousands => {
+            Self::Exponent | Self::Decimals | Self::Thousands | Self::Date => {
                 "format the column as text in the spreadsheet, enter the value again, then save"
             }
         }
@@ -89,7 +105,7 @@ impl Damage {
         if PLACEHOLDERS.iter().any(|word| text.eq_ignore_ascii_case(word)) {
             return Some(Self::Placeholder);
         }
-        is_exponent(text).then_some(Self::Exponent)
+        is_exponent(text).then_some(Self::Exponent).or_else(|| is_date(text).then_some(Self::Date))
     }
 }
 
@@ -100,6 +116,23 @@ fn is_exponent(text: &str) -> bool {
     let is_digits = |text: &str| !text.is_empty() && text.bytes().all(|b| b.is_ascii_digit());
     let (whole, part) = number.split_once(['.', ',']).unwrap_or((number, "0"));
     is_digits(power) && is_digits(whole) && is_digits(part)
+}
+
+/// `2026-05-10`, `10.05.2026`, `5/10/2026`.
+fn is_date(text: &str) -> bool {
+    let Some(separator) = text.chars().find(|c| "-./".contains(*c)).filter(|_| text.len() <= 10) else { return false };
+    let parts: Option<Vec<u16>> = text.split(separator).map(|part| part.parse().ok()).collect();
+    matches!(parts.as_deref(), Some([1900..=2099, 1..=12, 1..=31] | [1..=31, 1..=31, 1900..=2099]))
+}
+
+/// Whether letters beyond ASCII were lost before the file was saved: `J?rg`, `J\u{fffd}rg`, or `JÃ¶rg`.
+pub(super) fn has_lost_letters(text: &str) -> bool {
+    let is_lost = |(one, next): (char, char)| match one {
+        '?' => next == '?' || next == '@' || next.is_alphabetic(),
+        'Ã' => ('\u{80}'..='\u{bf}').contains(&next),
+        _ => false,
+    };
+    text.contains('\u{fffd}') || text.chars().zip(text.chars().skip(1)).any(is_lost)
 }
 
 /// `5,103`, `5 103`, `5'103`, or `5.103` unless the text is an IP address.
@@ -136,7 +169,7 @@ mod tests {
 
     #[test]
     fn damage_is_reported_by_its_cause() {
-        use Damage::{Decimals, ErrorValue, Exponent, Placeholder, Thousands};
+        use Damage::{Date, Decimals, ErrorValue, Exponent, Placeholder, Thousands};
         for (device, damage) in [
             ("#N/A", ErrorValue),
             ("#NV", ErrorValue),
@@ -149,6 +182,8 @@ mod tests {
             ("5102.0", Decimals),
             ("5102,00", Decimals),
             ("5102.000", Decimals),
+            ("2026-05-10", Date),
+            ("10.05.2026", Date),
             ("5,103", Thousands),
             ("4.930.123", Thousands),
             ("5\u{202f}103", Thousands),

@@ -1,12 +1,20 @@
 //! A table whose header names the columns. They may have any order and any usual separator, below titles and remarks.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
-use super::records::{OpenQuote, Record, Records};
-use crate::config::Problem;
+use icu_normalizer::DecomposingNormalizerBorrowed;
+
+use super::records::{BadLine, FIELDS_MAX, Malformed, ROW_BYTES_MAX, Record, Records};
+use crate::config::{Problem, SAVE_AS_UTF8, Text};
 
 /// Rows in which the header is searched. A title or the date of an export may stand above it.
-const HEADER_ROWS_MAX: usize = 20;
+pub(super) const HEADER_ROWS_MAX: usize = 100;
+/// Bytes in which the header is searched.
+const HEAD_BYTES_MAX: usize = 256 * 1024;
+/// Most lines of a file: twice the rows of a spreadsheet.
+const LINES_MAX: usize = 2 * 1024 * 1024;
+/// Characters of a column's name that are compared.
+const NAME_CHARS_MAX: usize = 64;
 const SEPARATORS: [char; 4] = [',', ';', '\t', '|'];
 
 /// A column that a reader supports.
@@ -14,7 +22,7 @@ const SEPARATORS: [char; 4] = [',', ';', '\t', '|'];
 pub struct Column {
     /// Empty for a column that exists only in exports of other programs.
     pub name: &'static str,
-    /// Names in other programs, in lower case and without blanks, `-` and `_`.
+    /// Names in other programs, the best one first. Case, accents, blanks and punctuation do not count.
     pub aliases: &'static [&'static str],
     pub is_required: bool,
 }
@@ -24,7 +32,8 @@ pub struct Column {
 pub struct Table<'t> {
     /// For each column its field, counted from 0, and whether the header uses an alias.
     fields: Vec<Option<(usize, bool)>>,
-    width: usize,
+    /// The names in the header, supported or not.
+    pub(super) header: Vec<String>,
     /// The line of the header.
     pub line: usize,
     pub separator: char,
@@ -34,43 +43,59 @@ pub struct Table<'t> {
 impl<'t> Table<'t> {
     /// Finds the header, and with it the separator. An `Err` describes the row that is most like a header.
     pub fn open(text: &'t str, columns: &[Column]) -> Result<Self, Vec<Problem>> {
-        let named = text.lines().next().and_then(separator_named);
-        let mut best: Option<(usize, Self, Record)> = None;
-        for separator in named.into_iter().chain(SEPARATORS) {
-            let mut records = Records::new(text, separator);
-            for _ in 0..HEADER_ROWS_MAX {
-                let record = match records.next() {
-                    Some(Ok(record)) => record,
-                    Some(Err(_)) => continue,
-                    None => break,
-                };
-                let fields = known(&record, columns);
-                let known = fields.iter().flatten().count();
-                let is_complete = columns.iter().zip(&fields).all(|(column, at)| at.is_some() || !column.is_required);
-                let likeness = known + if is_complete { columns.len() } else { 0 };
-                if best.as_ref().is_none_or(|(most, ..)| likeness > *most) {
-                    let (width, line, records) = (record.fields.len(), record.line, records.clone());
-                    best = Some((likeness, Self { fields, width, line, separator, records }, record));
-                }
-            }
-        }
-        let Some((_, table, record)) = best else { return Err(vec![no_header(columns, 1)]) };
-        let faults = table.faults(&record, columns);
+        let table = Self::find(text, columns)?;
+        let faults = table.faults(columns);
         if faults.is_empty() { Ok(table) } else { Err(faults) }
     }
 
-    fn faults(&self, header: &Record, columns: &[Column]) -> Vec<Problem> {
-        if self.fields.iter().all(Option::is_none) {
-            let first = header.fields.iter().map(String::as_str).collect::<Vec<_>>().join(" ");
-            return vec![no_header(columns, header.line).value(format!("{first:?}"))];
+    /// The table below the row that is most like a header, even if columns are missing or misspelt.
+    pub(super) fn find(text: &'t str, columns: &[Column]) -> Result<Self, Vec<Problem>> {
+        if let Some(problem) = too_many_lines(text) {
+            return Err(vec![problem]);
         }
-        let at = |problem: Problem, n: usize| Problem { column: Some(n + 1), ..problem.at(Some(header.line)) };
+        let end = (0..=HEAD_BYTES_MAX.min(text.len())).rfind(|end| text.is_char_boundary(*end)).unwrap_or_default();
+        let (head, names) = (&text[..end], Names::of(columns));
+        let mut best: Option<(usize, char, usize)> = None;
+        for separator in head.lines().next().and_then(separator_named).into_iter().chain(SEPARATORS) {
+            for record in Records::new(head, separator).take(HEADER_ROWS_MAX).flatten() {
+                let fields = names.fields(&record);
+                let is_complete = columns.iter().zip(&fields).all(|(column, at)| at.is_some() || !column.is_required);
+                let likeness = fields.iter().flatten().count() + if is_complete { columns.len() } else { 0 };
+                if best.is_none_or(|(most, ..)| likeness > most) {
+                    best = Some((likeness, separator, record.line));
+                }
+            }
+        }
+        let Some((_, separator, line)) = best else {
+            let problem = no_header(columns, 1);
+            return Err(vec![if text.trim().is_empty() { empty_file(problem) } else { problem }]);
+        };
+        let mut records = Records::starting_at(text, separator, line);
+        match records.next() {
+            Some(Ok(header)) => {
+                Ok(Self { fields: names.fields(&header), header: header.fields, line, separator, records })
+            }
+            Some(Err(bad)) => Err(vec![problem_of(bad)]),
+            None => Err(vec![no_header(columns, line)]),
+        }
+    }
+
+    /// Number of supported columns in the header.
+    pub(super) fn known(&self) -> usize {
+        self.fields.iter().flatten().count()
+    }
+
+    fn faults(&self, columns: &[Column]) -> Vec<Problem> {
+        if self.known() == 0 {
+            return vec![no_header(columns, self.line).value(format!("{:?}", self.header.join(" ")))];
+        }
+        let at = |problem: Problem, n: usize| Problem { column: Some(n + 1), ..problem.at(Some(self.line)) };
         let is_missing = |(column, field): &(&Column, &Option<_>)| field.is_none() && !column.name.is_empty();
         let missing: Vec<&Column> =
             columns.iter().zip(&self.fields).filter(is_missing).map(|(column, _)| column).collect();
         let mut faults = Vec::new();
         let mut seen = BTreeSet::new();
-        for (n, name) in header.fields.iter().enumerate() {
+        for (n, name) in self.header.iter().enumerate() {
             let problem = |rule| Problem::fault(rule, "header").value(format!("{name:?}"));
             let folded = folded(name);
             if folded.is_empty() {
@@ -90,7 +115,7 @@ impl<'t> Table<'t> {
             }
         }
         for column in missing.into_iter().filter(|column| column.is_required) {
-            let problem = Problem::fault("csv_header", "header").at(Some(header.line));
+            let problem = Problem::fault("csv_header", "header").at(Some(self.line));
             let problem = problem.allowed(format!("the column `{}` is missing", column.name));
             faults.push(problem.remedy(format!("name it in this line; the columns are {}", names(columns))));
         }
@@ -109,7 +134,7 @@ impl<'t> Table<'t> {
 
     /// Number of columns in the header, supported or not.
     pub fn width(&self) -> usize {
-        self.width
+        self.header.len()
     }
 
     /// The value of a column; empty if there is none.
@@ -119,33 +144,84 @@ impl<'t> Table<'t> {
 
     /// The next row, or the problem of an unreadable line.
     pub fn next_row(&mut self) -> Option<Result<Record, Problem>> {
-        Some(self.records.next()?.map_err(|OpenQuote { line }| {
-            let problem = Problem::fault("csv_quote", "entry").at(Some(line));
-            problem.allowed("a quote is opened here and never closed").remedy("close it, or remove it")
-        }))
+        Some(self.records.next()?.map_err(problem_of))
     }
 }
 
 impl Column {
-    fn is_named(&self, folded: &str) -> bool {
-        self.name == folded || self.aliases.contains(&folded)
+    fn is_named(&self, name: &str) -> bool {
+        self.name == name || self.aliases.iter().any(|alias| folded(alias) == name)
     }
 }
 
-/// Finds the field of each column. Its own name has priority over an alias, and the first field over the second.
-fn known(record: &Record, columns: &[Column]) -> Vec<Option<(usize, bool)>> {
-    let names: Vec<String> = record.fields.iter().map(|name| folded(name)).collect();
-    let find = |column: &Column| {
-        let own = names.iter().position(|name| name == column.name && !name.is_empty()).map(|field| (field, false));
-        let alias = || names.iter().position(|name| column.aliases.contains(&name.as_str())).map(|field| (field, true));
-        own.or_else(alias)
-    };
-    columns.iter().map(find).collect()
+/// For each folded name its column, and its rank there: 0 is the column's own name.
+struct Names {
+    ranks: BTreeMap<String, (usize, usize)>,
+    columns: usize,
 }
 
-/// Reduces `SIP Address`, `sip_address` and `SipAddress` to the same name.
+impl Names {
+    fn of(columns: &[Column]) -> Self {
+        let mut ranks = BTreeMap::new();
+        for (n, column) in columns.iter().enumerate() {
+            let names = std::iter::once(&column.name).chain(column.aliases).enumerate();
+            ranks.extend(names.filter(|(_, name)| !name.is_empty()).map(|(rank, name)| (folded(name), (n, rank))));
+        }
+        Self { ranks, columns: columns.len() }
+    }
+
+    /// Finds the field of each column, and whether it has an alias. The best name counts, then the first field.
+    fn fields(&self, record: &Record) -> Vec<Option<(usize, bool)>> {
+        let mut best: Vec<Option<(usize, usize)>> = vec![None; self.columns];
+        for (field, name) in record.fields.iter().enumerate() {
+            if let Some(&(column, rank)) = self.ranks.get(&folded(name))
+                && best[column].is_none_or(|(_, first)| rank < first)
+            {
+                best[column] = Some((field, rank));
+            }
+        }
+        best.into_iter().map(|found| found.map(|(field, rank)| (field, rank > 0))).collect()
+    }
+}
+
+/// Reduces `SIP Address`, `sip_address` and `SipAddress` to the same name, and `Móvil` to `movil`.
 fn folded(name: &str) -> String {
-    name.chars().filter(|c| c.is_alphanumeric()).flat_map(char::to_lowercase).collect()
+    let name = name.chars().take(NAME_CHARS_MAX);
+    let letters = DecomposingNormalizerBorrowed::new_nfkd().normalize_iter(name);
+    letters.filter(|c| c.is_alphanumeric()).flat_map(char::to_lowercase).collect()
+}
+
+fn problem_of(BadLine { line, why }: BadLine) -> Problem {
+    let problem = match why {
+        Malformed::OpenQuote => Problem::fault("csv_quote", "entry")
+            .allowed("a quote is opened here and never closed")
+            .remedy("close it, or remove it"),
+        Malformed::TooLong => Problem::fault("csv_row_too_long", "entry")
+            .allowed(format!("a row has at most {FIELDS_MAX} fields and {ROW_BYTES_MAX} bytes"))
+            .remedy("check that this is the right file"),
+    };
+    problem.at(Some(line))
+}
+
+/// Empty lines cost time, but no other limit counts them.
+pub(super) fn too_many_lines(text: &str) -> Option<Problem> {
+    (memchr::memchr_iter(b'\n', text.as_bytes()).count() > LINES_MAX).then(|| {
+        Problem::fault("too_many_lines", "file")
+            .allowed(format!("the file has more than {LINES_MAX} lines"))
+            .remedy("remove the empty ones, or check that this is the right file")
+    })
+}
+
+/// Warns that a name may be misread. One warning stands for all names of the file.
+pub(super) fn uncertain_name(text: &Text, names: [&str; 4], line: usize) -> Option<Problem> {
+    let name = names.into_iter().find(|name| !text.is_certain(name))?;
+    let problem = Problem::warning("name_encoding", "name").at(Some(line)).value(format!("{name:?}"));
+    let allowed = "the file's encoding is unknown, so letters beyond ASCII may be wrong, here and in further rows";
+    Some(problem.allowed(allowed).remedy(SAVE_AS_UTF8))
+}
+
+pub(super) fn empty_file(problem: Problem) -> Problem {
+    problem.allowed("the file is empty").remedy("save or export it again")
 }
 
 /// Reads `sep=;`, with which a file declares its separator to Excel.

@@ -2,14 +2,15 @@
 
 use std::io;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use arc_swap::ArcSwap;
 
 use super::copy;
 use super::file_users::FileUsers;
-use super::load::{Loaded, load};
+use super::load::{KEY, Loaded, load};
+use super::loss::Loss;
 use super::seen_file::{Looked, SeenFile};
 use crate::config::{Config, LastGood, Lines, Problem};
 use crate::machine::directory::Directory;
@@ -25,7 +26,7 @@ pub enum Reload {
         users: usize,
         warnings: Vec<Problem>,
     },
-    /// The new file has faults. The present directory stays in use until the file is fixed.
+    /// The new file has faults, or loses most users. The present directory stays in use until the file is fixed.
     Kept {
         problems: Vec<Problem>,
     },
@@ -43,6 +44,12 @@ struct Seen {
     file: SeenFile,
     /// When the directory was last replaced while the node ran.
     replaced: Option<Instant>,
+    /// Number of users in the file, if it is held back for their loss.
+    held: Option<usize>,
+    /// Number of users in the file that all nodes use, if that is another node's.
+    shared: Option<usize>,
+    /// The next read may lose most users.
+    is_loss_accepted: bool,
 }
 
 /// Users' count and digest, for the comparison between two nodes.
@@ -95,8 +102,17 @@ impl DirectoryWatch {
     }
 
     /// Writes a copy of the users into this folder now and after each change. Returns a warning if that fails.
+    ///
+    /// If the file has lost most users of the copy, the copy is used instead, and the fault is returned.
     pub fn keeping(mut self, copies: LastGood) -> (Self, Option<Problem>) {
+        let lost = self.loss_since(&copies);
         self.copies = Some(copies);
+        if let Some((loss, copy)) = lost {
+            self.digest = AtomicU64::new(copy::digest(copy.directory.iter()));
+            self.current.store(Arc::new(copy));
+            let fault = self.hold_back(&mut self.seen(), loss);
+            return (self, Some(fault));
+        }
         let problem = self.keep_copy().err().map(|why| {
             Problem::warning(NO_COPY, "node.data_dir")
                 .value(format!("{:?}", self.config.node.data_dir.display().to_string()))
@@ -106,6 +122,46 @@ impl DirectoryWatch {
         (self, problem)
     }
 
+    /// The fault for which a node with these copies holds the file back.
+    pub(crate) fn loss_fault(&self, copies: &LastGood) -> Option<Problem> {
+        self.loss_since(copies).map(|(loss, _)| loss.fault(KEY, "users"))
+    }
+
+    /// The loss since the copy was written, and the copy. Removing `[users] file` is intent, not a loss.
+    fn loss_since(&self, copies: &LastGood) -> Option<(Loss, FileUsers)> {
+        let bytes = self.config.users.file.as_ref().and_then(|_| copies.read(COPY).ok())?;
+        let after = self.current().len();
+        // Each user has a line at least. Counting them keeps a start short.
+        Loss::of(memchr::memchr_iter(b'\n', &bytes).count(), after)?;
+        let copy = copy::read(&bytes)?;
+        Some((Loss::of(copy.directory.len(), after)?, copy))
+    }
+
+    fn hold_back(&self, seen: &mut Seen, loss: Loss) -> Problem {
+        let fault = loss.fault(KEY, "users");
+        seen.held = Some(loss.after);
+        self.problems.store(Arc::new(vec![fault.clone()]));
+        fault
+    }
+
+    /// An administrator has confirmed that the file may lose most users. It applies to the next read.
+    pub(crate) fn accept_loss(&self) {
+        self.seen().is_loss_accepted = true;
+    }
+
+    /// Sets the number of users against which a loss is measured, if all nodes use the file of another node.
+    pub(crate) fn expect(&self, shared: Option<usize>) {
+        self.seen().shared = shared;
+    }
+
+    fn loss(&self, seen: &Seen, after: usize) -> Option<Loss> {
+        Loss::of(seen.shared.unwrap_or_else(|| self.current().len()), after).filter(|_| !seen.is_loss_accepted)
+    }
+
+    fn seen(&self) -> MutexGuard<'_, Seen> {
+        self.seen.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
     fn of(config: &Config, file: SeenFile, users: FileUsers, problems: Vec<Problem>) -> Self {
         Self {
             digest: AtomicU64::new(copy::digest(users.directory.iter())),
@@ -113,7 +169,7 @@ impl DirectoryWatch {
             problems: ArcSwap::from_pointee(problems),
             copies: None,
             config: config.clone(),
-            seen: Mutex::new(Seen { file, replaced: None }),
+            seen: Mutex::new(Seen { file, ..Seen::default() }),
         }
     }
 
@@ -146,12 +202,11 @@ impl DirectoryWatch {
     /// When the file was changed last, in milliseconds since 1970. `None`: the configuration has users itself, or
     /// the time is unknown.
     pub fn modified_ms(&self) -> Option<u64> {
-        let seen = self.seen.lock().unwrap_or_else(PoisonError::into_inner);
-        seen.file.modified_ms().filter(|_| self.config.user.is_empty())
+        self.seen().file.modified_ms().filter(|_| self.config.user.is_empty())
     }
 
     pub fn list(&self) -> UsersList {
-        let replaced = self.seen.lock().unwrap_or_else(PoisonError::into_inner).replaced;
+        let replaced = self.seen().replaced;
         UsersList {
             count: self.current.load().directory.len(),
             digest: self.digest.load(Ordering::Relaxed),
@@ -161,14 +216,18 @@ impl DirectoryWatch {
 
     /// Checks the file once, and reads it if it has changed and is no longer being written. Blocks while it reads.
     pub fn look(&self) -> Reload {
-        let mut seen = self.seen.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut seen = self.seen();
+        if seen.held.is_some_and(|after| self.loss(&seen, after).is_none()) {
+            // The loss was accepted at another node.
+            seen.file.forget();
+        }
         let looked = seen.file.look(self.config.users.file.as_deref(), || load(&self.config, &Lines::default()));
         self.take(&mut seen, looked)
     }
 
     /// Reads the file now, changed or not, because an administrator asked for it. Blocks while it reads.
     pub fn reload(&self) -> Reload {
-        let mut seen = self.seen.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut seen = self.seen();
         let looked = seen.file.read(self.config.users.file.as_deref(), || load(&self.config, &Lines::default()));
         self.take(&mut seen, looked)
     }
@@ -179,9 +238,14 @@ impl DirectoryWatch {
             Looked::Settling => return Reload::Settling,
             Looked::Read(loaded) => loaded,
         };
+        let loss = loaded.as_ref().ok().and_then(|loaded| self.loss(seen, loaded.users.directory.len()));
+        (seen.held, seen.is_loss_accepted) = (None, false);
         match loaded {
             Ok(Loaded { users: read, warnings }) => {
                 let (users, digest) = (read.directory.len(), copy::digest(read.directory.iter()));
+                if let Some(loss) = loss.filter(|_| digest != self.digest.load(Ordering::Relaxed)) {
+                    return Reload::Kept { problems: vec![self.hold_back(seen, loss)] };
+                }
                 self.current.store(Arc::new(read));
                 self.problems.store(Arc::default());
                 if self.digest.swap(digest, Ordering::Relaxed) != digest {

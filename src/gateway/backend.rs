@@ -206,6 +206,18 @@ impl Backend for NodeBackend {
         self.listed_session(id)
     }
 
+    fn visit_users(&self, visit: &mut dyn FnMut(Source, crate::machine::user_list::ListedUser)) {
+        self.users.entries().for_each(|entry| visit(entry.source, entry.user));
+    }
+
+    fn unlinked_system(&self, system: &str) -> Option<crate::config::Problem> {
+        self.users.unlinked_system(system)
+    }
+
+    fn reload_with_loss(&self) -> BoxFuture<'_, Result<Done, NotDone>> {
+        Box::pin(self.accept_loss())
+    }
+
     fn users_config(&self) -> Users {
         self.users_config.clone()
     }

@@ -146,8 +146,12 @@ pub(super) fn reload_child(
                         () = stop.stopped() => return Exit::Normal,
                         () = pause => {}
                     }
-                    let looking = directory.clone();
-                    let Ok(looked) = tokio::task::spawn_blocking(move || looking.look()).await else { continue };
+                    let (looking, shared) = (directory.clone(), list.users_of_newer_file());
+                    let look = move || {
+                        looking.expect(shared);
+                        looking.look()
+                    };
+                    let Ok(looked) = tokio::task::spawn_blocking(look).await else { continue };
                     take_reload(&node, &directory, &list, looked).await;
                 }
             });

@@ -23,14 +23,29 @@ pub(super) struct Contacts {
     list: Arc<UserList>,
     troubles: Arc<Troubles>,
     file: Arc<std::sync::Mutex<ContactsFile>>,
-    /// The last valid content of this node's file.
-    own: Mutex<Option<OwnContacts>>,
+    own: Mutex<Own>,
+}
+
+/// The content of this node's file.
+#[derive(Default)]
+struct Own {
+    /// The last one that was valid and not held back.
+    used: Option<OwnContacts>,
+    /// A newer one, which loses most people.
+    held: Option<OwnContacts>,
+    /// The next read may lose most people.
+    is_loss_accepted: bool,
 }
 
 impl Contacts {
     pub fn new(config: &Config, plan: Arc<DialPlan>, list: Arc<UserList>, troubles: Arc<Troubles>) -> Arc<Self> {
         let file = Arc::new(std::sync::Mutex::new(ContactsFile::new(config, plan)));
         Arc::new(Self { list, troubles, file, own: Mutex::default() })
+    }
+
+    /// An administrator has confirmed that the file may lose most people. It applies to the next read.
+    pub async fn accept_loss(&self) {
+        self.own.lock().await.is_loss_accepted = true;
     }
 
     /// Reads the file if it has changed; `is_ordered`: in any case. Returns the number of people in it, or the faults
@@ -40,30 +55,46 @@ impl Contacts {
         let reading =
             tokio::task::spawn_blocking(move || file.lock().unwrap_or_else(PoisonError::into_inner).look(is_ordered));
         // Err: it has panicked. The people of before stay.
-        match reading.await.unwrap_or_default() {
-            None => {}
-            Some(Ok(NewContacts { loaded, modified_ms })) => {
-                self.troubles.set_file(WHAT, None);
-                let mut own = self.own.lock().await;
-                let next = OwnContacts::new(loaded.people, modified_ms, own.as_ref());
-                let unusable = loaded.warnings.len();
-                info!(people = next.len(), unusable, "contacts file read; check-config lists unusable numbers");
-                *own = Some(next);
+        let read = reading.await.unwrap_or_default();
+        let mut own = self.own.lock().await;
+        let is_new = read.is_some();
+        let is_loss_accepted = is_new && std::mem::take(&mut own.is_loss_accepted);
+        let next = match (read, own.held.take()) {
+            // Its loss may have been accepted at another node.
+            (None, held) => held,
+            (Some(Ok(NewContacts { loaded, modified_ms })), _) => {
+                let (people, warnings) = (loaded.people.len(), loaded.warnings.len());
+                info!(people, unusable = warnings, "contacts file read; check-config lists unusable numbers");
+                Some(OwnContacts::new(loaded.people, modified_ms, own.used.as_ref()))
             }
-            Some(Err(problems)) => {
-                let message = "the contacts file is rejected, the last good one stays in use";
-                self.troubles.set_file(WHAT, of_file(WHAT, message, &problems));
-                error!(faults = problems.len(), "{message}: run check-config and correct it");
-                return Err(problems);
+            (Some(Err(problems)), _) => return Err(self.reject(problems)),
+        };
+        if let Some(next) = next {
+            if let Some(loss) = self.list.loss_of_contacts(&next).filter(|_| !is_loss_accepted) {
+                own.held = Some(next);
+                if is_new {
+                    return Err(self.reject(vec![loss.fault("users.contacts_file", "contacts")]));
+                }
+            } else {
+                self.troubles.set_file(WHAT, None);
+                own.used = Some(next);
             }
         }
+        drop(own);
         Ok(self.send().await)
+    }
+
+    fn reject(&self, problems: Vec<Problem>) -> Vec<Problem> {
+        let message = "the contacts file is rejected, the last good one stays in use";
+        self.troubles.set_file(WHAT, of_file(WHAT, message, &problems));
+        error!(faults = problems.len(), "{message}: `lyncpin ctl status` names the fault");
+        problems
     }
 
     /// Sends the people to the other nodes, if that is still to do. Returns their number.
     async fn send(&self) -> usize {
         let mut own = self.own.lock().await;
-        let Some(own) = &mut *own else { return 0 };
+        let Some(own) = &mut own.used else { return 0 };
         if let Err(why) = self.list.publish_contacts(own).await {
             warn!(reason = %why, "the contacts are not sent to the other nodes yet");
         }

@@ -9,10 +9,22 @@ use crate::admin::{Done, NotDone};
 use crate::directory::Reload;
 
 impl NodeBackend {
+    /// Reloads, also files that lose most of their people.
+    pub(super) async fn accept_loss(&self) -> Result<Done, NotDone> {
+        let directory = self.directory.clone();
+        // It waits for a read in progress.
+        let accepting = tokio::task::spawn_blocking(move || directory.accept_loss());
+        accepting.await.map_err(|why| NotDone::Failed(why.to_string()))?;
+        self.contacts.accept_loss().await;
+        self.reload().await
+    }
+
     pub(super) async fn reload(&self) -> Result<Done, NotDone> {
         self.node.links.iter().for_each(|link| link.check_soon(LinkCheck::RetryPasswords));
         let (directory, engines, pair) = (self.directory.clone(), self.engines.clone(), self.node.pair.clone());
+        let shared = self.users.users_of_newer_file();
         let looking = tokio::task::spawn_blocking(move || {
+            directory.expect(shared);
             let looked = directory.reload();
             let certificates: Result<Vec<_>, _> = engines.iter().map(|engine| engine.reload()).collect();
             let between_voters = pair.map_or(Ok(()), |pair| pair.reload_certificates());

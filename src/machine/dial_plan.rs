@@ -2,10 +2,13 @@
 //!
 //! The configured rules apply first, then the Lync pool's address-book rules, then country, area and access code.
 
+mod translation;
+
 use std::fmt;
 
-use fancy_regex::{Captures, Regex, RegexBuilder};
+use fancy_regex::{Regex, RegexBuilder};
 
+use self::translation::Translation;
 use super::tel::Tel;
 use crate::config::{self, Direction};
 
@@ -45,7 +48,7 @@ pub struct Rule {
     direction: Option<Direction>,
     link: Option<String>,
     pattern: Regex,
-    translation: String,
+    translation: Translation,
 }
 
 /// The pattern is not a regular expression.
@@ -100,7 +103,12 @@ impl Rule {
             .backtrack_limit(BACKTRACK_MAX)
             .build()
             .map_err(|why| BadPattern(why.to_string()))?;
-        Ok(Self { place, direction: None, link: None, pattern, translation: translation.to_owned() })
+        Ok(Self { place, direction: None, link: None, translation: Translation::of(translation, &pattern), pattern })
+    }
+
+    /// The first `$name` of the translation for which the pattern has no group.
+    pub(crate) fn unknown_group(&self) -> Option<&str> {
+        self.translation.unknown.as_deref()
     }
 
     fn applies(&self, direction: Direction, link: &str) -> bool {
@@ -111,41 +119,8 @@ impl Rule {
     fn translate(&self, number: &str) -> Option<String> {
         // Err: more than `BACKTRACK_MAX` steps.
         let groups = self.pattern.captures(number).ok().flatten()?;
-        Some(expand(&self.translation, &groups))
+        Some(self.translation.expand(&groups))
     }
-}
-
-/// Expands `$1`, `${1}` and `$$`. As in .NET, `$12` is group 1 followed by a 2 if there is no group 12.
-fn expand(translation: &str, groups: &Captures<'_, str>) -> String {
-    let mut text = String::new();
-    let mut rest = translation;
-    while let Some(at) = rest.find('$') {
-        text.push_str(&rest[..at]);
-        rest = &rest[at + 1..];
-        if let Some(tail) = rest.strip_prefix('$') {
-            text.push('$');
-            rest = tail;
-            continue;
-        }
-        let is_braced = rest.starts_with('{');
-        let digits = rest.trim_start_matches('{').bytes().take_while(u8::is_ascii_digit).count();
-        let start = usize::from(is_braced);
-        let known = (1..=digits.min(3)).rev().find_map(|length| {
-            let group: usize = rest[start..start + length].parse().ok()?;
-            (group < groups.len()).then_some((group, length))
-        });
-        let Some((group, length)) = known else {
-            text.push('$');
-            continue;
-        };
-        text.push_str(groups.get(group).map_or("", |found| found.as_str()));
-        rest = &rest[start + length..];
-        if is_braced {
-            rest = rest.strip_prefix('}').unwrap_or(rest);
-        }
-    }
-    text.push_str(rest);
-    text
 }
 
 impl DialPlan {
@@ -167,6 +142,11 @@ impl DialPlan {
             rules,
             address_book,
         }
+    }
+
+    /// The rules of the configuration, and those of the address book.
+    pub(crate) fn rules(&self) -> (&[Rule], &[Rule]) {
+        (&self.rules, &self.address_book)
     }
 
     /// The access code for an outside line. Empty: there is none.
@@ -410,6 +390,14 @@ mod tests {
         assert_eq!(translate(r"(\d)(\d+)", "$10$2", "425").as_deref(), Some("4025"), "there is no group 10");
         assert_eq!(translate(r"(\d+)x?(\d*)", "$1;ext=${2}$$", "425").as_deref(), Some("425;ext=$"));
         assert_eq!(translate(r"(?!0)\d+", "9", "0425"), None, "look-ahead, as the pool's rules use it");
+        assert_eq!(translate(r"(?<ext>\d{4})", "+1425555${ext}", "5101").as_deref(), Some("+14255555101"));
+        assert_eq!(translate(r"\d{4}", "+1$&;ext=$0$`$'", "5101").as_deref(), Some("+15101;ext=5101"));
+        assert_eq!(translate(r"(?<area>\d)(\d)", "$1$2$+$_", "12").as_deref(), Some("21112"), "names come last");
+        let unknown = |translation| Rule::of(1, r"(?<ext>\d)", translation).unwrap().unknown_group().map(str::to_owned);
+        assert_eq!(
+            ["$1$$2", "$2", "${Ext}", "$ext"].map(unknown).map(Option::unwrap_or_default),
+            ["", "$2", "${Ext}", "$ext"]
+        );
         assert!(Rule::of(1, "(", "").is_err());
     }
 

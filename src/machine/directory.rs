@@ -261,7 +261,7 @@ impl Directory {
         faults
     }
 
-    fn view(&self, row: u32) -> AppearanceRef<'_> {
+    pub(crate) fn view(&self, row: u32) -> AppearanceRef<'_> {
         match row.checked_sub(self.base.len() as u32) {
             Some(row) => self.patch.view(row),
             None => self.base.view(row),

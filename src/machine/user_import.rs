@@ -61,14 +61,14 @@ fn completed(person: Person, before: &ListedUser) -> Person {
     }
 }
 
-/// The entry that each imported user replaces: the same one, else one of the same user with this line, else any of the
-/// same user. Second, for each entry whether the import has its user.
+/// The entry that each imported user replaces: the same one, else one of the same user with this line and device,
+/// else with this line, else any of the same user. Second, for each entry whether the import has its user.
 fn pairs(entered: &[ListedUser], imported: &[(Appearance, Person)]) -> (Vec<Option<usize>>, Vec<bool>) {
     let entered: Vec<Key<'_>> = entered.iter().map(|user| Key::of(&user.appearance)).collect();
     let imported: Vec<Key<'_>> = imported.iter().map(|(appearance, _)| Key::of(appearance)).collect();
     let mut found = vec![None; imported.len()];
     let mut is_free = vec![true; entered.len()];
-    for fields in [4, 1, 0] {
+    for fields in [4, 2, 1, 0] {
         let mut free: BTreeMap<_, Vec<usize>> = BTreeMap::new();
         for (at, key) in entered.iter().enumerate().rev().filter(|(at, _)| is_free[*at]) {
             free.entry(key.first(fields)).or_default().push(at);

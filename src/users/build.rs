@@ -91,7 +91,7 @@ impl UserList {
             index.put(record, &some);
             entries.extend(some);
         }
-        let of_file = own.iter().flat_map(|own| source_users(&own.users));
+        let of_file = own.iter().flat_map(|own| source_users(own.users.clone()));
         entries.extend(of_file.map(|one| self.source_entry(Source::File, one)));
         let (read, merged) = (entries.len(), merge(entries));
         let mut counts = BTreeMap::new();
@@ -195,7 +195,7 @@ impl UserList {
             readable(records.filter_map(|record| self.records().load::<Bucket>(&record.key).transpose()))
         };
         let in_store = own.is_none().then(|| buckets(Source::File)).into_iter().flatten();
-        let in_file = own.map(|own| source_users(&own.users)).into_iter().flatten();
+        let in_file = own.map(|own| source_users(own.users)).into_iter().flatten();
         let of_file = in_store.flat_map(|bucket| bucket.users).chain(in_file).map(of_source(Source::File));
         let of_active_directory = buckets(Source::ActiveDirectory).flat_map(|bucket| bucket.users);
         entered

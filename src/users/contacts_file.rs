@@ -4,6 +4,7 @@ use serde::Serialize;
 
 use super::records::{CONTACTS_FILE, Head, contacts_head_key, stable_hash};
 use super::{UserList, UserRefused};
+use crate::directory::Loss;
 use crate::machine::phone_book::Contact;
 use crate::store::site::Edit;
 
@@ -49,6 +50,12 @@ fn json(people: &impl Serialize) -> String {
 }
 
 impl UserList {
+    /// The loss if this node's contacts file replaced the one in use.
+    pub(crate) fn loss_of_contacts(&self, own: &OwnContacts) -> Option<Loss> {
+        let head = self.records().load::<Head>(&contacts_head_key()).ok()??.value;
+        Loss::of(head.count, own.len()).filter(|_| own.is_to_write(Some(&head)))
+    }
+
     /// Sends the people of this node's contacts file to all nodes, if no other node has a newer file. Returns whether
     /// something was written. Call it again from time to time: another node may have been interrupted.
     pub async fn publish_contacts(&self, own: &mut OwnContacts) -> Result<bool, UserRefused> {

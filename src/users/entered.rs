@@ -4,16 +4,20 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use super::records::{ENTERED, EnteredUser, entered_key, stable_hash};
+use super::records::{ENTERED, EnteredUser, OutlineOfEntered, entered_key, stable_hash};
 use super::{Difference, FaultyUser, UserList, UserRefused};
-use crate::machine::directory::{FIELD_BYTES_MAX, Fault, USERS_MAX, address_of_record};
+use crate::config::Problem;
+use crate::directory::unlinked_system;
+use crate::machine::directory::{FIELD_BYTES_MAX, Fault, USERS_MAX, address_of_record, user_hash};
 use crate::machine::user_list::ListedUser;
-use crate::store::Loaded;
 use crate::store::site::Edit;
+use crate::store::{CommitError, CommitRefused, Loaded, Records};
 
 pub const ID_BYTES_MAX: usize = 200;
 /// Users in one change of an import.
 pub(super) const BATCH: usize = 256;
+/// Users of an import that are written together.
+const PART: usize = 16 * BATCH;
 
 /// The result of an import.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -21,6 +25,54 @@ pub struct Imported {
     pub added: usize,
     pub changed: usize,
     pub removed: usize,
+}
+
+/// The records that an import changes. Stored users are read one at a time.
+struct ImportPlan {
+    to_write: Vec<ListedUser>,
+    to_remove: Vec<Arc<str>>,
+    done: Imported,
+}
+
+impl ImportPlan {
+    fn of(records: &Records, mut users: Vec<ListedUser>, replaces: bool) -> Result<Self, UserRefused> {
+        let faulty = |(n, user): (usize, &ListedUser)| {
+            Some(FaultyUser { row: n + 1, sip: user.appearance.sip.clone(), fault: fault_of(user)? })
+        };
+        let faulty: Vec<FaultyUser> = users.iter().enumerate().filter_map(faulty).collect();
+        if !faulty.is_empty() {
+            return Err(UserRefused::Faulty(faulty));
+        }
+        let mut owners = BTreeMap::new();
+        for stored in records.load_partial::<EnteredUser, OutlineOfEntered>(ENTERED) {
+            let user = stored?.value.user;
+            owners.insert(user.id, user_hash(&user.appearance.sip));
+        }
+        give_ids(&mut users, owners);
+        users.sort_unstable_by(|one, other| one.id.cmp(&other.id));
+        let named: BTreeSet<u64> = users.iter().filter_map(|user| user_hash(&user.appearance.sip)).collect();
+        let (mut is_same, mut to_remove) = (vec![false; users.len()], Vec::new());
+        let (mut done, mut others) = (Imported { added: users.len(), ..Imported::default() }, 0);
+        for stored in records.load_all::<EnteredUser>(ENTERED) {
+            let Loaded { key, value: EnteredUser { user: stored, .. }, .. } = stored?;
+            match users.binary_search_by(|user| user.id.cmp(&stored.id)) {
+                Ok(at) => {
+                    is_same[at] = users[at] == stored;
+                    (done.added, done.changed) = (done.added - 1, done.changed + usize::from(!is_same[at]));
+                }
+                Err(_) if replaces || user_hash(&stored.appearance.sip).is_some_and(|user| named.contains(&user)) => {
+                    to_remove.push(key);
+                }
+                Err(_) => others += 1,
+            }
+        }
+        if users.len() + others > USERS_MAX {
+            return Err(UserRefused::TooMany);
+        }
+        let mut is_same = is_same.into_iter();
+        users.retain(|_| is_same.next() == Some(false));
+        Ok(Self { to_write: users, done: Imported { removed: to_remove.len(), ..done }, to_remove })
+    }
 }
 
 impl UserList {
@@ -81,48 +133,35 @@ impl UserList {
     /// Enters many users. The entries of a user replace all that the user had. `replaces`: entered users who are not
     /// among them are removed. It may be repeated after an error.
     pub async fn import(&self, users: Vec<ListedUser>, replaces: bool) -> Result<Imported, UserRefused> {
-        let faulty = |(n, user): (usize, &ListedUser)| {
-            Some(FaultyUser { row: n + 1, sip: user.appearance.sip.clone(), fault: fault_of(user)? })
-        };
-        let faulty: Vec<FaultyUser> = users.iter().enumerate().filter_map(faulty).collect();
-        if !faulty.is_empty() {
-            return Err(UserRefused::Faulty(faulty));
-        }
-        let stored: Vec<Loaded<EnteredUser>> = self.records().load_all(ENTERED).collect::<Result<_, _>>()?;
-        let owners = stored.iter().map(|one| (one.value.user.id.clone(), user_of(&one.value.user.appearance.sip)));
-        let mut wanted = with_ids(users, &owners.collect());
-        let named: BTreeSet<String> = wanted.values().filter_map(|user| user_of(&user.appearance.sip)).collect();
-        let mut plan: BTreeMap<Arc<str>, Option<ListedUser>> = BTreeMap::new();
-        let (mut done, mut kept) = (Imported::default(), 0);
-        for stored in stored {
-            let is_named = user_of(&stored.value.user.appearance.sip).is_some_and(|user| named.contains(&user));
-            match wanted.remove(&stored.value.user.id) {
-                Some(user) if user == stored.value.user => kept += 1,
-                Some(user) => {
-                    done.changed += 1;
-                    plan.insert(stored.key, Some(user));
+        let records = self.records().clone();
+        let planning = tokio::task::spawn_blocking(move || ImportPlan::of(&records, users, replaces));
+        let ImportPlan { mut to_write, to_remove, done } =
+            planning.await.map_err(|_| CommitRefused::from(CommitError::Closed))??;
+        let keys: Vec<Arc<str>> = to_write.iter().map(|user| entered_key(&user.id).into()).collect();
+        let removals = to_remove.iter().map(|key| (key, None));
+        self.note_replaced(keys.iter().zip(to_write.iter().map(Some)).chain(removals).collect::<Vec<_>>()).await?;
+        drop(keys);
+        // In parts, so that the memory of the written users is free for their records.
+        while !to_write.is_empty() {
+            let some = to_write.split_off(to_write.len().saturating_sub(PART));
+            to_write.shrink_to_fit();
+            let some: BTreeMap<Arc<str>, ListedUser> =
+                some.into_iter().map(|user| (entered_key(&user.id).into(), user)).collect();
+            let decide = |key: &str, stored: Option<&EnteredUser>| match some.get(key) {
+                Some(user) if stored.is_none_or(|stored| stored.user != *user) => {
+                    Edit::Put(self.entry(user.clone(), stored.map_or(0, |stored| stored.revision)))
                 }
-                None if replaces || is_named => {
-                    done.removed += 1;
-                    plan.insert(stored.key, None);
-                }
-                None => kept += 1,
-            }
+                _ => Edit::Keep,
+            };
+            self.edit_many(&some.keys().cloned().collect::<Vec<_>>(), BATCH, decide).await?;
         }
-        done.added = wanted.len();
-        if kept + done.changed + done.added > USERS_MAX {
-            return Err(UserRefused::TooMany);
-        }
-        self.note_replaced(plan.iter().map(|(key, user)| (key, user.as_ref())).collect::<Vec<_>>()).await?;
-        plan.extend(wanted.into_iter().map(|(id, user)| (entered_key(&id).into(), Some(user))));
-        let keys: Vec<Arc<str>> = plan.keys().cloned().collect();
-        let decide = |key: &str, stored: Option<&EnteredUser>| match plan.get(key) {
-            Some(Some(user)) if stored.is_some_and(|stored| stored.user == *user) => Edit::Keep,
-            Some(Some(user)) => Edit::Put(self.entry(user.clone(), stored.map_or(0, |stored| stored.revision))),
-            _ => Edit::Remove,
-        };
-        self.edit_many(&keys, BATCH, decide).await?;
+        self.edit_many(&to_remove, BATCH, |_, _: Option<&EnteredUser>| Edit::Remove).await?;
         Ok(done)
+    }
+
+    /// A warning if no link leads to this phone system.
+    pub(crate) fn unlinked_system(&self, system: &str) -> Option<Problem> {
+        unlinked_system(&self.config, Some(system))
     }
 
     /// A revision is a time, so that an entry that was removed and added again gets a new one.
@@ -175,22 +214,21 @@ pub(super) fn nth_id(sip: &str, n: usize) -> String {
     if n == 1 { user } else { format!("{user}#{n}") }
 }
 
-/// By id. Entries without one get the next of their user that no other user has in `owners`.
-fn with_ids(users: Vec<ListedUser>, owners: &BTreeMap<String, Option<String>>) -> BTreeMap<String, ListedUser> {
-    let mut counts: BTreeMap<Option<String>, usize> = BTreeMap::new();
-    let mut all = BTreeMap::new();
-    let (known, new): (Vec<ListedUser>, Vec<ListedUser>) = users.into_iter().partition(|user| !user.id.is_empty());
-    for mut user in known.into_iter().chain(new) {
-        let own = user_of(&user.appearance.sip);
-        let count = counts.entry(own.clone()).or_default();
-        let is_taken = |id: &String| all.contains_key(id) || owners.get(id).is_some_and(|owner| *owner != own);
-        while user.id.is_empty() || is_taken(&user.id) {
+/// Gives each entry an id of its own. An entry keeps its id, unless another user has it in `owners`.
+fn give_ids(users: &mut [ListedUser], mut owners: BTreeMap<String, Option<u64>>) {
+    let mut counts: BTreeMap<Option<u64>, usize> = BTreeMap::new();
+    let (known, new): (Vec<usize>, Vec<usize>) = (0..users.len()).partition(|at| !users[*at].id.is_empty());
+    for at in known.into_iter().chain(new) {
+        let user = &mut users[at];
+        let own = user_hash(&user.appearance.sip);
+        let count = counts.entry(own).or_default();
+        while user.id.is_empty() || owners.get(&user.id).is_some_and(|owner| *owner != own) {
             *count += 1;
             user.id = nth_id(&user.appearance.sip, *count);
         }
-        all.insert(user.id.clone(), user);
+        // Every entry has an address, so no other one gets this id now.
+        owners.insert(user.id.clone(), None);
     }
-    all
 }
 
 pub(super) fn check_id(id: &str) -> Result<(), UserRefused> {

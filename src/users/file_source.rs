@@ -4,10 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use super::records::{Head, SourceUser, head_key};
+use super::records::{Head, SourceUser, head_key, stable_hash};
 use super::{UserList, UserRefused};
-use crate::directory::{FileUsers, digest};
-use crate::machine::directory::{Appearance, AppearanceRef, address_of_record};
+use crate::directory::{FileUsers, Loss, digest};
+use crate::machine::directory::{Appearance, AppearanceRef, address_of_record, user_hash};
 use crate::machine::user_list::{ListedUser, Person, Source};
 use crate::store::site::Edit;
 
@@ -52,7 +52,10 @@ impl OwnFile {
         let Some(head) = head else { return true };
         // Version 0.1.0 did not read names. They are added to the same entries.
         let adds_names = self.digest != self.entries_digest && head.digest == self.entries_digest;
-        adds_names || is_newest(head, node, self.digest, read)
+        // A new machine has no copy by which it could hold back a file that loses most users.
+        let is_unconfirmed = matches!(read, FileRead::AtStart { modified_ms: Some(_) })
+            && Loss::of(head.count, self.users.directory.len()).is_some();
+        adds_names || (is_newest(head, node, self.digest, read) && !is_unconfirmed)
     }
 }
 
@@ -85,8 +88,17 @@ impl UserList {
 
     /// The node whose users file all nodes use, if this node has another one.
     pub fn newer_file(&self) -> Option<String> {
+        self.head_of_newer_file().map(|head| head.node)
+    }
+
+    /// The number of users in that file.
+    pub(crate) fn users_of_newer_file(&self) -> Option<usize> {
+        self.head_of_newer_file().map(|head| head.count)
+    }
+
+    fn head_of_newer_file(&self) -> Option<Head> {
         let own = self.own_file();
-        self.head(Source::File).filter(|head| !own.is_newest() && head.digest != own.digest).map(|head| head.node)
+        self.head(Source::File).filter(|head| !own.is_newest() && head.digest != own.digest)
     }
 
     /// Writes the users of this node's file into the store whenever they count. Never returns if the file is
@@ -142,7 +154,7 @@ impl UserList {
         self.records().edit(&head_key(Source::File), mark).await?;
         if is_to_write {
             let users = own.users.clone();
-            self.write_users(Source::File, move || source_users(&users)).await?;
+            self.write_users(Source::File, move || source_users(users).collect()).await?;
             let finish = |head: Option<&Head>| {
                 let Some(head) = head else { return Ok::<_, UserRefused>(Edit::Keep) };
                 // If another list has replaced this one meanwhile, its node writes it again, over these users.
@@ -161,21 +173,21 @@ impl UserList {
 
 /// The entries of a users file. An id has the user's address, and changes neither with the line nor with the phone. No
 /// other source has the same.
-pub(super) fn source_users(users: &FileUsers) -> Vec<SourceUser> {
-    let (mut of_user, mut of_device) = (BTreeMap::<String, u32>::new(), BTreeMap::<String, u32>::new());
-    let next = |counts: &mut BTreeMap<String, u32>, key: String| {
+pub(super) fn source_users(users: FileUsers) -> impl Iterator<Item = SourceUser> {
+    let (mut of_user, mut of_device) = (BTreeMap::<u64, u32>::new(), BTreeMap::<u64, u32>::new());
+    let next = |counts: &mut BTreeMap<u64, u32>, key: u64| {
         let count = counts.entry(key).or_default();
         *count += 1;
         *count - 1
     };
-    let one = |(row, appearance): (usize, Appearance)| {
-        let (user, host) = address_of_record(&appearance.sip).unwrap_or_default();
-        let n = next(&mut of_user, format!("{user}@{host}").to_lowercase());
+    // One entry at a time: all of them together take several times the memory of the directory.
+    (0..users.directory.len()).map(move |row| {
+        let appearance = Appearance::from(users.directory.view(row as u32));
+        let n = next(&mut of_user, user_hash(&appearance.sip).unwrap_or_default());
         let id = nth_id(&appearance.sip, n as usize);
-        let rank = next(&mut of_device, appearance.device.to_ascii_lowercase());
+        let rank = next(&mut of_device, stable_hash(&appearance.device.to_ascii_lowercase()));
         SourceUser { user: ListedUser { id, appearance, person: users.people.get(row) }, rank }
-    };
-    users.directory.iter().map(Appearance::from).enumerate().map(one).collect()
+    })
 }
 
 /// The same for some users only ([`crate::machine::directory::user_hash`]), without their names.
@@ -218,7 +230,8 @@ mod tests {
     #[test]
     fn entries_keep_their_ids_when_line_and_phone_change() {
         let entry = |sip: &str, device: &str| Appearance::new(sip, "tel:+14255550101", device);
-        let of = |entries: Vec<Appearance>| source_users(&Arc::new(Directory::new(entries).unwrap()).into());
+        let of =
+            |entries: Vec<Appearance>| Vec::from_iter(source_users(Arc::new(Directory::new(entries).unwrap()).into()));
         let users = of(vec![
             entry("sip:Alice@contoso.com", "5101"),
             entry("sip:alice@contoso.com", "5102"),

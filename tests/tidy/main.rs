@@ -43,7 +43,11 @@ const RESERVED: &[(&[&str], &[&str], &str)] = &[
         "bytes in and out; the library for LDAP does its own TLS",
     ),
     (&["ldap3"], &["src/directory/active_directory/"], "its place can be taken by another library"),
-    (&["quick_xml"], &["src/csta/"], "other folders read XML through csta"),
+    (
+        &["quick_xml"],
+        &["src/csta/", "src/directory/workbook/xml.rs"],
+        "other folders read XML through csta; a workbook is too large for its tree",
+    ),
 ];
 
 /// Words that must not occur in pure code: decisions, messages and ids.

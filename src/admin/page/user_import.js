@@ -14,7 +14,8 @@ let questions = 0;
 /** @param {boolean} is_dry_run */
 function path(is_dry_run) {
   const name = by("import-file").files?.[0]?.name ?? "";
-  return `/api/v1/users/import?${new URLSearchParams({ name, dry_run: `${is_dry_run}`, replace: `${by("import-replace").checked}` })}`;
+  const [replace, accept_loss] = [`${by("import-replace").checked}`, `${by("import-loss").checked}`];
+  return `/api/v1/users/import?${new URLSearchParams({ name, dry_run: `${is_dry_run}`, replace, accept_loss })}`;
 }
 
 /**
@@ -56,6 +57,7 @@ async function look() {
   const file = by("import-file").files?.[0];
   fill(by("import-preview"), []);
   by("import-yes").disabled = true;
+  by("import-loss-part").hidden = !by("import-loss").checked;
   outcome("busy", file ? "The node reads the file …" : "");
   if (!file) return;
   try {
@@ -65,7 +67,9 @@ async function look() {
     fill(by("import-preview"), preview(view));
     const changes = view.new + view.changed + view.removed;
     const is_risky = by("import-replace").checked && view.faults > 0;
-    by("import-yes").disabled = changes === 0 || is_risky || view.users === 0;
+    const is_held_back = !is_risky && view.users > 0 && view.problems.some((problem) => problem.field === "accept_loss");
+    if (is_held_back) by("import-loss-part").hidden = false;
+    by("import-yes").disabled = changes === 0 || is_risky || is_held_back || view.users === 0;
     set_text(by("import-yes"), changes ? `Make ${count(changes, "change")}` : "Enter the users");
     const none = view.users === 0 ? "The file has no valid user." : "The list has these users already.";
     outcome("", is_risky ? "Users of faulty rows would be removed. Correct the rows, or keep the other users." : changes ? "" : none);
@@ -107,8 +111,14 @@ export function open() {
 /** @param {() => void} after a change */
 export function begin(after) {
   changed = after;
-  by("import-file").addEventListener("change", look);
-  by("import-replace").addEventListener("change", look);
+  // A confirmation holds for one file.
+  const look_again = () => {
+    by("import-loss").checked = false;
+    look();
+  };
+  by("import-file").addEventListener("change", look_again);
+  by("import-replace").addEventListener("change", look_again);
+  by("import-loss").addEventListener("change", look);
   by("import-no").addEventListener("click", () => by("import").close());
   by("import-form").addEventListener("submit", (event) => {
     event.preventDefault();

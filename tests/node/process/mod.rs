@@ -1,5 +1,6 @@
 //! One node as a process, from the view of its service manager and its administrator.
 
+mod files;
 mod log_level;
 mod node;
 mod signals;

@@ -118,8 +118,25 @@ impl Node {
 
     /// Runs `lyncpin ctl`. Returns whether it succeeded, and its output and errors.
     pub fn ctl(&self, arguments: &[&str]) -> (bool, String) {
+        self.run(&[&["ctl", "--admin", &self.admin], arguments].concat())
+    }
+
+    /// The same for `lyncpin users`.
+    pub fn users(&self, arguments: &[&str]) -> (bool, String) {
+        self.run(&[&["users", "--admin", &self.admin], arguments].concat())
+    }
+
+    /// The most memory that the process has held.
+    pub fn peak_mb(&self) -> usize {
+        let status = fs::read_to_string(format!("/proc/{}/status", self.child.id())).unwrap();
+        let peak = status.lines().find_map(|line| line.strip_prefix("VmHWM:")).expect("the node runs");
+        peak.trim_end_matches("kB").trim().parse::<usize>().unwrap() / 1024
+    }
+
+    /// Runs `lyncpin` in the node's folder.
+    pub fn run(&self, arguments: &[&str]) -> (bool, String) {
         let mut command = Command::new(env!("CARGO_BIN_EXE_lyncpin"));
-        command.args(["ctl", "--admin", &self.admin]).args(arguments).env("USER", "olga");
+        command.args(arguments).current_dir(self.folder.path()).env("USER", "olga");
         let run = command.output().unwrap();
         (run.status.success(), [run.stdout, run.stderr].map(|bytes| String::from_utf8(bytes).unwrap()).concat())
     }

@@ -158,7 +158,7 @@ async fn the_command_line_enters_exports_imports_and_removes() {
     assert!(table.contains("\"'=1+1\""), "no formula: {table}");
     std::fs::write(&file, &table).unwrap();
     let (is_done, reply) = lyncpin(&rig, &["import", path, "--dry-run"]);
-    assert!(is_done && reply.contains("5 valid users: 3 new, 0 changed, 2 as before; 0 to remove"), "{reply}");
+    assert!(is_done && reply.contains("5 valid users: 0 new, 0 changed, 5 as before; 0 to remove"), "{reply}");
     assert!(lyncpin(&rig, &["remove", "ERIN@contoso.com"]).0);
     assert_eq!(names(&rig).len(), 4);
 

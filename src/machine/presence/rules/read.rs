@@ -1,6 +1,6 @@
 //! Reads the rules from XML. A faulty file is refused as a whole, with all its faults and their lines.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 
 use super::warnings::overlap_warnings;
@@ -37,6 +37,14 @@ const DIRECTIONS: [(&str, (bool, bool)); 4] = [
     ("TwoWay", (true, true)),
     ("None", (false, false)),
 ];
+
+/// The parts of the elements that are no lists. Values may be attributes or child elements.
+const PROFILE: [&str; 5] = ["scope", "qualifier", "users", "augmentationConfigurations", "name"];
+const CONFIGURATION: [&str; 7] =
+    ["order", "enableIcToLyncSync", "enableLyncToIcSync", "addInQueueText", "conditions", "presenceMap", "name"];
+const CONDITION: [&str; 2] = ["name", "qualifications"];
+const MAPPING: [&str; 5] =
+    ["icStatus", "direction", "lyncPresenceFromIc", "lyncPresenceToIcStart", "lyncPresenceToIcEnd"];
 
 /// The rules with warnings, or every fault and warning of the text.
 pub fn read(text: &str) -> Result<(Rules, Vec<Problem>), Vec<Problem>> {
@@ -134,7 +142,42 @@ impl<'t> Reader<'t> {
         known
     }
 
+    /// Reports parts that have no effect: unknown or repeated elements, and attributes that look misspelt. Other
+    /// attributes may belong to the program for which the file was written.
+    fn check_parts(&mut self, element: Element<'_, '_>, known: &[&str]) {
+        let near = |name: &str| {
+            let (name, mut known) = (name.to_lowercase(), known.iter());
+            known.find(|known| {
+                name.len() <= 2 * known.len() && strsim::osa_distance(&name, &known.to_lowercase()) <= known.len() / 4
+            })
+        };
+        let mut seen = BTreeSet::new();
+        for child in element.children() {
+            let (name, parent) = (child.name(), element.name());
+            let problem = if !known.contains(&name) {
+                let remedy = near(name)
+                    .map_or("correct its name, or remove it".to_owned(), |near| format!("did you mean <{near}>?"));
+                Problem::warning("unknown_element", name)
+                    .allowed(format!("it has no effect in <{parent}>"))
+                    .remedy(remedy)
+            } else if !seen.insert(name) {
+                let problem = Problem::warning("element_twice", name).remedy("join the two");
+                problem.allowed(format!("only the first one has an effect in <{parent}>"))
+            } else {
+                continue;
+            };
+            self.report(child, problem);
+        }
+        for name in element.attribute_names().iter().filter(|name| !known.contains(&name.as_str())) {
+            if let Some(near) = near(name) {
+                let problem = Problem::warning("unknown_attribute", format!("{}.{name}", element.name()));
+                self.report(element, problem.allowed("it has no effect").remedy(format!("did you mean {near}?")));
+            }
+        }
+    }
+
     fn profile(&mut self, element: Element<'_, '_>) -> Option<Profile> {
+        self.check_parts(element, &PROFILE);
         let scope = self.choice(element, "scope", &[("Global", ScopeName::Global), ("Custom", ScopeName::Custom)]);
         let scope = match scope {
             Some(ScopeName::Global) => self.choice(element, "qualifier", &TYPES).map(Scope::Global),
@@ -172,6 +215,7 @@ impl<'t> Reader<'t> {
     }
 
     fn configuration(&mut self, element: Element<'_, '_>) -> Option<Configuration> {
+        self.check_parts(element, &CONFIGURATION);
         let order = match self.required(element, "order") {
             Some(_) => self.number(element, "order", "a whole number", |text| text.parse::<i32>().ok()).flatten(),
             None => None,
@@ -201,6 +245,7 @@ impl<'t> Reader<'t> {
     }
 
     fn condition(&mut self, element: Element<'_, '_>) -> Option<Condition> {
+        self.check_parts(element, &CONDITION);
         let is_state = self.choice(element, "name", &[("UserState", true), ("UserType", false)])?;
         let list = self.child(element, "qualifications")?;
         let qualifications = self.children(list, "qualification");
@@ -217,6 +262,7 @@ impl<'t> Reader<'t> {
 
     /// `to_lync` and `to_centre`: whether the configuration allows that direction.
     fn mapping(&mut self, element: Element<'_, '_>, to_lync: bool, to_centre: bool) -> Option<Mapping> {
+        self.check_parts(element, &MAPPING);
         let status = self.required(element, "icStatus");
         let direction = self.choice(element, "direction", &DIRECTIONS);
         let mut availability = |name: &'static str| {

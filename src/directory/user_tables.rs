@@ -1,0 +1,101 @@
+//! Reads a users file in TOML. The parser needs up to 500 times the size of its text, so it gets the file in parts.
+
+use std::sync::Arc;
+
+use super::row::{Offset, Row};
+use super::table::too_many_lines;
+use crate::config::{Problem, Text, examine_users};
+
+/// A part ends at the next `[[user]]` after this many bytes.
+const PART_BYTES: usize = 16 * 1024;
+/// Largest part. It limits one `[[user]]` table, and a list that is written as `user = [...]`.
+const PART_BYTES_MAX: usize = 256 * 1024;
+
+/// Returns the rows in order, or all faults. Stops after `rows_max` rows or `problems_max` problems.
+pub(super) fn read(text: &Text, file: &Arc<str>, rows_max: usize, problems_max: usize) -> (Vec<Row>, Vec<Problem>) {
+    let (mut rows, mut problems) = (Vec::new(), Vec::from_iter(too_many_lines(&text.text)));
+    let (mut rest, mut offset) = (if problems.is_empty() { text.text.as_str() } else { "" }, Offset::default());
+    while !rest.is_empty() && offset.tables < rows_max && problems.len() < problems_max {
+        let (part, after) = match first_part(rest) {
+            Ok(bytes) => rest.split_at(bytes),
+            Err(TooLong { line }) => {
+                let problem = Problem::fault("toml_table_too_long", "user").at(Some(offset.lines + line));
+                let problem = problem.allowed(format!("a table or list has at most {PART_BYTES_MAX} bytes"));
+                problems.push(problem.remedy("write a [[user]] table for each user, or use a CSV file"));
+                break;
+            }
+        };
+        let (users, faults, lines) = examine_users(&Text { text: part.to_owned(), is_guess: text.is_guess });
+        problems.extend(faults.into_iter().map(|fault| moved(fault, offset)));
+        if problems.is_empty() {
+            rows.extend(Row::of_tables(&users, Some(file), &lines, offset));
+        }
+        offset = Offset { tables: offset.tables + users.len(), lines: offset.lines + part.lines().count() };
+        rest = after;
+    }
+    problems.truncate(problems_max);
+    problems.iter_mut().for_each(|problem| problem.file = Some(file.to_string()));
+    (if problems.is_empty() { rows } else { Vec::new() }, problems)
+}
+
+/// The part exceeds its limit on this line, counted from 1.
+struct TooLong {
+    line: usize,
+}
+
+/// The length of the first part of a text.
+fn first_part(text: &str) -> Result<usize, TooLong> {
+    let (mut bytes, mut counted) = (0, 0);
+    for (line, n) in text.split_inclusive('\n').zip(1..) {
+        let code = line.trim_start();
+        if bytes >= PART_BYTES && code.starts_with("[[") {
+            break;
+        }
+        bytes += line.len();
+        // A comment costs the parser little, and an administrator may comment out thousands of users.
+        counted += if code.starts_with('#') { 2 + line.len() / 64 } else { line.len() };
+        if counted > PART_BYTES_MAX {
+            return Err(TooLong { line: n });
+        }
+    }
+    Ok(bytes)
+}
+
+/// A problem of a part, with its place in the whole file.
+fn moved(problem: Problem, offset: Offset) -> Problem {
+    let key = problem.key.strip_prefix("user[").and_then(|key| {
+        let (index, field) = key.split_once(']')?;
+        Some(format!("user[{}]{field}", index.parse::<usize>().ok()? + offset.tables))
+    });
+    let line = problem.line.map(|line| line + offset.lines);
+    Problem { key: key.unwrap_or(problem.key), line, ..problem }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn read_text(text: String) -> (Vec<Row>, Vec<(Option<usize>, String, &'static str)>) {
+        let (rows, problems) = read(&Text { text, is_guess: false }, &"users.toml".into(), 10_000, 10);
+        (rows, problems.into_iter().map(|problem| (problem.line, problem.key, problem.rule)).collect())
+    }
+
+    #[test]
+    fn places_are_counted_over_all_parts() {
+        let user = |n: usize| format!("[[user]]\nsip = \"u{n}@contoso.com\"\nline = \"tel:{n}\"\ndevice = \"{n}\"\n");
+        let users: String = (0..1_000).map(user).collect();
+        assert!(users.len() > 3 * PART_BYTES);
+        let (rows, problems) = read_text("# [[user]] of last year\n".repeat(20_000) + &users);
+        assert_eq!((rows.len(), problems), (1_000, Vec::new()));
+        let located = rows[999].locate(Problem::fault("", ""), Some("device"));
+        assert_eq!((located.line, located.key.as_str()), (Some(24_000), "user[999].device"));
+        let (rows, problems) = read_text(users + "licenced = true\n");
+        assert_eq!((rows.len(), problems), (0, vec![(Some(4_001), "user[999].licenced".to_owned(), "unknown_key")]));
+    }
+
+    #[test]
+    fn a_long_list_is_refused_unparsed() {
+        let (_, problems) = read_text(format!("\na = [{}]", "1,".repeat(PART_BYTES_MAX)));
+        assert_eq!(problems, [(Some(2), "user".to_owned(), "toml_table_too_long")]);
+    }
+}

@@ -1,0 +1,41 @@
+//! Imports that are within `file_bytes_max`, and whose parsed form would be many times larger.
+
+use std::fs;
+
+use super::{assert_reply, import, start, table};
+
+const MB: usize = 1024 * 1024;
+
+#[test]
+fn files_of_tiny_parts_are_refused_without_taking_memory() {
+    let node = start("", &[]);
+    let below_header = |rows: String| table(0) + &rows;
+    let user = "[[user]]\nsip = \"a@contoso.com\"\nline = \"tel:1\"\ndevice = \"1\"\n";
+    for (name, file, cause) in [
+        ("commas.csv", below_header(",".repeat(30 * MB)), "a row has at most 16384 fields"),
+        ("list.toml", format!("a = [{}]", "1,".repeat(8 * MB)), "a table or list has at most"),
+        ("empty-rows.csv", below_header("\n".repeat(4 * MB)), "more than 2097152 lines"),
+        ("tiny-rows.csv", below_header("x\n".repeat(MB)), "10000 rows or more are faulty"),
+        ("one-field.csv", below_header(format!("\"{}\",,", "x".repeat(8 * MB))), "a row has at most"),
+        ("deep.toml", format!("a = {}", "[".repeat(50_000)), "not valid TOML"),
+        ("tables.toml", format!("{user}a = [{}]", "{a.a.a.a.a.a.a.a.a.a.a.a=1},".repeat(9_000)), "no such key"),
+        ("empty-tables.toml", "[[user]]\n".repeat(MB), "10000 rows or more are faulty"),
+    ] {
+        let reply = import(&node, name, file, &["--dry-run"]);
+        assert!(node.peak_mb() < 300, "{name}: {} MB", node.peak_mb());
+        assert_reply(reply, false, &[cause]);
+    }
+    assert_reply(import(&node, "long.csv", vec![b'x'; 65 * MB], &[]), false, &["file_bytes_max"]);
+}
+
+#[test]
+fn imports_at_the_same_time_take_the_memory_of_one() {
+    let node = start("", &[]);
+    let padding = format!("#{}\n", "x".repeat(MB / 2)).repeat(120);
+    fs::write(node.path("users.csv"), table(10) + &padding).unwrap();
+    std::thread::scope(|threads| {
+        let imports = [(); 6].map(|()| threads.spawn(|| node.users(&["import", "users.csv", "--dry-run"])));
+        imports.into_iter().for_each(|import| assert_reply(import.join().unwrap(), true, &["10 new"]));
+    });
+    assert!(node.peak_mb() < 250, "{} MB", node.peak_mb());
+}

@@ -1,0 +1,59 @@
+//! Files as people have them, and files that are far too large: users, contacts, imports and workbooks.
+
+mod checks;
+mod imports;
+mod limits;
+mod losses;
+mod workbooks;
+
+use std::fs;
+
+use serde_json::Value;
+
+use super::node::Node;
+
+/// A single node whose configuration ends with `settings`, beside these files.
+fn start(settings: &str, files: &[(&str, &[u8])]) -> Node {
+    let (folder, admin) = Node::files(&format!("[node]\ndata_dir = \"data\"\nstop_linger_s = 0\n{settings}"));
+    files.iter().for_each(|(name, bytes)| fs::write(folder.path().join(name), bytes).unwrap());
+    let log = fs::File::create(folder.path().join("node.log")).unwrap();
+    let node = Node::spawn(folder, admin, log.into());
+    until_it_serves(&node);
+    node
+}
+
+fn until_it_serves(node: &Node) {
+    for what in ["listening for operators", "listening for SIP"] {
+        node.until(what, || node.lines().iter().any(|line| line.contains(what)));
+    }
+}
+
+/// A table with the users `u0`, `u1` and so on.
+fn table(users: usize) -> String {
+    let row = |n: usize| format!("sip:u{n}@contoso.com,tel:+1425{n:07},7{n}\n");
+    "sip,line,device\n".to_owned() + &(0..users).map(row).collect::<String>()
+}
+
+/// Writes a file and imports it.
+fn import(node: &Node, name: &str, bytes: impl AsRef<[u8]>, flags: &[&str]) -> (bool, String) {
+    fs::write(node.path(name), bytes).unwrap();
+    node.users(&[&["import", name], flags].concat())
+}
+
+fn json((is_done, output): (bool, String)) -> Value {
+    assert!(is_done, "{output}");
+    serde_json::from_str(&output).unwrap()
+}
+
+/// These members of each entry whose address contains `like`, joined by blanks.
+fn listed(node: &Node, like: &str, members: &[&str]) -> Vec<String> {
+    let found = json(node.users(&["--json", "list", like, "--max", "1000"]));
+    let text = |value: &Value| value.as_str().map_or_else(|| value.to_string(), str::to_owned);
+    let entry = |user: &Value| members.iter().map(|member| text(&user[member])).collect::<Vec<_>>().join(" ");
+    found["users"].as_array().unwrap().iter().map(entry).collect()
+}
+
+#[track_caller]
+fn assert_reply((is_done, output): (bool, String), is_expected_done: bool, parts: &[&str]) {
+    assert!(is_done == is_expected_done && parts.iter().all(|part| output.contains(part)), "{parts:?} in:\n{output}");
+}
