@@ -1,5 +1,6 @@
 //! `POST /api/v1/users/import`: enters the users of a file, or shows what that would change.
 
+mod memory;
 mod plan;
 mod upload;
 
@@ -76,7 +77,7 @@ pub(super) async fn import(State(state): Shared, Query(how): Query<ImportOptions
 }
 
 /// Why the users of this file are not entered.
-fn objection(Plan { view, loss, .. }: &Plan, replace: bool) -> Option<String> {
+fn objection(Plan { view, obstacle, .. }: &Plan, replace: bool) -> Option<String> {
     if view.users == 0 {
         let first = view.problems.first().map(|first| format!(": {}; {}", first.says, first.remedy));
         return Some(format!("the file has no valid user{}", first.unwrap_or_default()));
@@ -87,5 +88,5 @@ fn objection(Plan { view, loss, .. }: &Plan, replace: bool) -> Option<String> {
             view.faults
         ));
     }
-    loss.as_ref().map(|loss| format!("{}; {}", loss.allowed, loss.remedy))
+    obstacle.as_ref().map(|obstacle| format!("{}; {}", obstacle.allowed, obstacle.remedy))
 }

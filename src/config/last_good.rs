@@ -68,9 +68,14 @@ pub fn create_private(path: &Path) -> io::Result<File> {
 
 /// The same, written completely or not at all.
 pub fn write_private(path: &Path, bytes: &[u8]) -> io::Result<()> {
+    write_private_with(path, |file| file.write_all(bytes))
+}
+
+/// The same for content that is not in memory as a whole.
+pub(crate) fn write_private_with(path: &Path, write: impl FnOnce(&mut File) -> io::Result<()>) -> io::Result<()> {
     let next = path.with_extension("partial");
     let mut file = create_private(&next)?;
-    file.write_all(bytes)?;
+    write(&mut file)?;
     file.sync_all()?;
     fs::rename(next, path)
 }

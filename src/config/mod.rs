@@ -43,6 +43,7 @@ pub use cluster::{Cluster, ClusterTls, Pace, Voter, VoterRole, WithoutQuorum};
 pub use cti::{ApplicationSession, Cti, LINKS_MAX, SideEffect, TalkEvents};
 pub use dial_plan::{DIAL_RULES_MAX, DialPlan, DialRule, Direction};
 pub use history::{CallRecords, History};
+pub(crate) use last_good::write_private_with;
 pub use last_good::{LastGood, create_private, write_private};
 pub use ldap_address::LdapAddress;
 pub use load::{CONFIG_BYTES_MAX, Checked, check, examine, examine_users, load, reference};

@@ -11,7 +11,7 @@ use tokio::runtime::Handle;
 use tokio::sync::Mutex;
 
 use super::{Command, FencedStore, Member, MemoryStore, Pending, Record, Reply, Watch};
-use crate::config::write_private;
+use crate::config::write_private_with;
 
 /// Longest file that is read. The limits of users and accounts keep it far below.
 const FILE_BYTES_MAX: u64 = 1024 * 1024 * 1024;
@@ -92,7 +92,7 @@ impl SiteFile {
         if let Some(folder) = self.path.parent() {
             fs::create_dir_all(folder)?;
         }
-        write_private(&self.path, &backup::write(self.memory.snapshot().of_site()))
+        write_private_with(&self.path, |file| backup::write_to(self.memory.snapshot().of_site(), file))
     }
 }
 

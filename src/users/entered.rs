@@ -141,6 +141,8 @@ impl UserList {
         let removals = to_remove.iter().map(|key| (key, None));
         self.note_replaced(keys.iter().zip(to_write.iter().map(Some)).chain(removals).collect::<Vec<_>>()).await?;
         drop(keys);
+        // Merging a half-written import would only take memory beside it.
+        let _no_merge = self.building.lock().await;
         // In parts, so that the memory of the written users is free for their records.
         while !to_write.is_empty() {
             let some = to_write.split_off(to_write.len().saturating_sub(PART));

@@ -42,8 +42,8 @@ pub struct UserList {
     pub(super) is_shared: bool,
     own_file: Mutex<OwnFile>,
     in_use: ArcSwap<InUse>,
-    /// Locked while the list is merged.
-    building: tokio::sync::Mutex<()>,
+    /// Locked while the list is merged, and while an import is written.
+    pub(super) building: tokio::sync::Mutex<()>,
     /// The users of each record in the list in use. Empty: the list has the users of this node's file only.
     pub(super) index: Mutex<Index>,
     pub(super) compared: Compared,

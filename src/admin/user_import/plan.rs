@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::mem;
 
+use super::memory::Size;
 use crate::admin::backend::Backend;
 use crate::admin::view::users::{ImportChangeView, ImportView, RowProblemView};
 use crate::config::Problem;
@@ -23,8 +24,8 @@ pub(super) struct Plan {
     pub users: Vec<ListedUser>,
     pub view: ImportView,
     pub entered_after: usize,
-    /// It removes most entered users, and that was not accepted.
-    pub loss: Option<Problem>,
+    /// Why it must not be carried out: the users do not fit into memory, or most would be removed without consent.
+    pub obstacle: Option<Problem>,
 }
 
 impl Plan {
@@ -39,14 +40,14 @@ impl Plan {
         rows.iter().enumerate().for_each(|(at, row)| users.entry(key(&row.user)).or_default().rows.push(at));
         let mut comparison = Comparison::new(rows, problems);
         comparison.check_systems(backend);
-        let (mut before, mut others) = (0, 0);
+        let (mut before, mut others) = (0, Size::default());
         backend.visit_users(&mut |source, entry| {
             before += usize::from(source == Source::Entered);
             match users.get_mut(&key(&entry)) {
                 Some(user) => comparison.notice(user, source, &entry),
                 None if source != Source::Entered => {}
                 None if replace => comparison.removed.add(|| change("removed", &entry, place(&entry))),
-                None => others += 1,
+                None => others.add(&entry),
             }
         });
         // A user is compared as soon as all entered lines have come, so few of them wait in memory.
@@ -222,17 +223,20 @@ impl Comparison {
     }
 
     /// `before`: entered lines before the import. `others`: those that stay, of users who are not in the file.
-    fn finish(self, before: usize, others: usize, accept_loss: bool) -> Plan {
+    fn finish(self, before: usize, others: Size, accept_loss: bool) -> Plan {
         let Self { rows, states, problems, kept, overruling, new, changed, removed, .. } = self;
         let (valid, mut states) = (rows.len(), states.into_iter());
         let rows = rows.into_iter().filter(|_| states.next() != Some(RowState::Skipped));
         let mut users: Vec<ListedUser> = rows.map(|row| row.user).collect();
         let skipped = Some(valid - users.len()).filter(|rows| *rows > 0).map(skipped);
         users.extend(kept);
-        let entered_after = users.len() + others;
+        let mut after = others;
+        users.iter().for_each(|user| after.add(user));
+        let entered_after = after.users;
         let loss = Loss::of(before, entered_after).filter(|_| !accept_loss).map(held_back);
+        let obstacle = after.too_large(new.count + changed.count).or(loss);
         let (faults, warnings): (Vec<&Problem>, Vec<&Problem>) = problems.iter().partition(|one| one.is_fault());
-        let problems = faults.iter().copied().chain(&loss).chain(&skipped).chain(&overruling).chain(warnings);
+        let problems = faults.iter().copied().chain(&obstacle).chain(&skipped).chain(&overruling).chain(warnings);
         let view = ImportView {
             is_entered: false,
             users: valid,
@@ -245,7 +249,7 @@ impl Comparison {
             faults: faults.len(),
             problems: problems.take(SHOWN_MAX).map(row_problem).collect(),
         };
-        Plan { users, view, entered_after, loss }
+        Plan { users, view, entered_after, obstacle }
     }
 }
 

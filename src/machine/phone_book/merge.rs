@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeSet, HashMap};
 
-use super::Contact;
 use super::fold::{Spelling, fold};
+use super::{Contact, hash_of};
 use crate::machine::appearance::address_of_record;
 use crate::machine::tel::Tel;
 use crate::machine::user_list::Person;
@@ -16,9 +16,9 @@ const SHARERS_MAX: usize = 4;
 #[derive(Default)]
 struct Merging {
     people: Vec<Contact>,
-    /// By SIP address and mail address.
-    by_address: HashMap<String, usize>,
-    by_number: HashMap<String, Vec<usize>>,
+    /// By the hash of SIP address and mail address. The texts would take as much memory as the people.
+    by_address: HashMap<u64, usize>,
+    by_number: HashMap<u64, Vec<usize>>,
 }
 
 /// If two sources have different names for a person, the first one counts.
@@ -30,7 +30,7 @@ pub(super) fn merge(contacts: impl IntoIterator<Item = Contact>) -> Vec<Contact>
     // An entry without a SIP address joins that of a Lync user, so the Lync users come first.
     let mut others = Vec::new();
     for contact in contacts {
-        match address_key(&contact.sip) {
+        match address_hash(&contact.sip) {
             Some(address) => {
                 let known = merging.by_address.get(&address).copied();
                 let at = merging.add(known, contact);
@@ -40,12 +40,12 @@ pub(super) fn merge(contacts: impl IntoIterator<Item = Contact>) -> Vec<Contact>
         }
     }
     for at in 0..merging.people.len() {
-        if let Some(mail) = address_key(&merging.people[at].person.mail) {
+        if let Some(mail) = address_hash(&merging.people[at].person.mail) {
             merging.by_address.entry(mail).or_insert(at);
         }
     }
     for contact in others {
-        let mail = address_key(&contact.person.mail);
+        let mail = address_hash(&contact.person.mail);
         let known = mail.as_ref().and_then(|mail| merging.by_address.get(mail).copied());
         let known = known.or_else(|| merging.with_number_of(&contact));
         let at = merging.add(known, contact);
@@ -56,12 +56,16 @@ pub(super) fn merge(contacts: impl IntoIterator<Item = Contact>) -> Vec<Contact>
     merging.people
 }
 
+fn address_hash(address: &str) -> Option<u64> {
+    address_key(address).map(|key| hash_of(&key))
+}
+
 impl Merging {
     /// Adds to a known person, or adds a new one.
     fn add(&mut self, known: Option<usize>, contact: Contact) -> usize {
         let at = known.unwrap_or(self.people.len());
         for number in contact.numbers.iter().filter_map(|number| number_key(number)) {
-            let sharers = self.by_number.entry(number).or_default();
+            let sharers = self.by_number.entry(hash_of(&number)).or_default();
             if !sharers.contains(&at) && sharers.len() < SHARERS_MAX {
                 sharers.push(at);
             }
@@ -78,7 +82,8 @@ impl Merging {
             let (one, other) = (&self.people[*at].person, &contact.person);
             (one.mail.is_empty() || other.mail.is_empty()) && is_one_name(&one.name, &other.name)
         };
-        let mut numbers = contact.numbers.iter().filter_map(|number| self.by_number.get(&number_key(number)?));
+        let mut numbers =
+            contact.numbers.iter().filter_map(|number| self.by_number.get(&hash_of(&number_key(number)?)));
         numbers.find_map(|sharers| sharers.iter().copied().find(is_same))
     }
 }
