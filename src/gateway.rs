@@ -15,6 +15,7 @@ mod contacts;
 mod conversation;
 mod directory;
 mod domain_groups;
+mod domain_sign_ins;
 mod drain;
 mod history;
 mod links;
@@ -209,11 +210,12 @@ impl Gateway {
         let contacts = Contacts::new(&config, dial_plan.clone(), users.clone(), troubles.clone());
         plan = plan.child(contacts_child(&config, contacts.clone()));
         let accounts = Arc::new(SiteAccounts::new(node.records.clone()).sign_ins_only(serves_alone));
-        let domain = DomainGroups::of(&config);
+        let domain = DomainGroups::of(&config, accounts.clone());
         plan = plan.child(domain_groups_child(&config, domain.clone(), users.clone(), accounts.clone()));
         let copies = directory.copies().cloned();
         plan = plan.child(active_directory_child(&config, users.clone(), copies, troubles.clone(), dial_plan));
-        let phone_page = Phones::of(&config, &node, &threads, &users, inner.clone());
+        let sign_ins = domain.as_ref().map(|domain| domain.sign_ins.clone());
+        let phone_page = Phones::of(&config, &node, &threads, &users, inner.clone(), accounts.clone(), sign_ins);
         plan = plan.child(phones_child(&config, node.clone(), inner, phone_page.clone()));
         let presence = Presence::of(&config, directory.copies());
         if let Some(presence) = presence.clone() {

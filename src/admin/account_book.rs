@@ -29,6 +29,9 @@ pub struct AccountBook {
     accounts: Vec<Account>,
     #[serde(default)]
     sign_ins: Vec<SignIn>,
+    /// Since when the domain accounts that are signed in, at either page, cannot be checked.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) unchecked_since_ms: Option<u64>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -49,15 +52,18 @@ pub struct SignIn {
     pub id: String,
     /// Of the account, which has the role unless it is a domain account.
     pub name: String,
-    began_ms: u64,
+    pub(crate) began_ms: u64,
     used_ms: u64,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub domain: Option<DomainRole>,
+    /// When the password of its domain account was set. A later one ends the sign-in.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) password_set_ms: Option<u64>,
 }
 
 impl SignIn {
     pub fn new(id: String, name: String, now_ms: u64) -> Self {
-        Self { id, name, began_ms: now_ms, used_ms: now_ms, domain: None }
+        Self { id, name, began_ms: now_ms, used_ms: now_ms, domain: None, password_set_ms: None }
     }
 
     pub fn of_domain(id: String, name: String, domain: DomainRole, now_ms: u64) -> Self {
@@ -195,19 +201,29 @@ impl AccountBook {
 
     /// The domain accounts that are signed in, each once.
     pub fn domain_accounts(&self, now_ms: u64) -> BTreeSet<&str> {
-        let valid = self.sign_ins.iter().filter(|sign_in| sign_in.is_valid(now_ms));
-        valid.filter_map(|sign_in| Some(sign_in.domain.as_ref()?.account.as_str())).collect()
+        self.domain_sign_ins(now_ms).map(|(_, domain)| domain.account.as_str()).collect()
+    }
+
+    pub(crate) fn domain_sign_ins(&self, now_ms: u64) -> impl Iterator<Item = (&SignIn, &DomainRole)> {
+        let valid = self.sign_ins.iter().filter(move |sign_in| sign_in.is_valid(now_ms));
+        valid.filter_map(|sign_in| Some((sign_in, sign_in.domain.as_ref()?)))
     }
 
     /// Gives domain accounts their present role, and ends the sign-ins of those without one. Only these `accounts` have
     /// been looked up.
     pub fn update_domain_roles(&mut self, accounts: &[String], roles: &BTreeMap<String, Role>) {
+        let change = |sign_in: &SignIn| {
+            let domain = sign_in.domain.as_ref().filter(|domain| accounts.contains(&domain.account))?;
+            Some((sign_in.id.clone(), roles.get(&domain.account).copied()))
+        };
+        self.change_domain_sign_ins(&self.sign_ins.iter().filter_map(change).collect());
+    }
+
+    /// `roles`: by the id of a sign-in. `None` ends it.
+    pub(crate) fn change_domain_sign_ins(&mut self, roles: &BTreeMap<String, Option<Role>>) {
         self.sign_ins.retain_mut(|sign_in| {
-            let Some(domain) = sign_in.domain.as_mut().filter(|domain| accounts.contains(&domain.account)) else {
-                return true;
-            };
-            let role = roles.get(&domain.account);
-            domain.role = role.copied().unwrap_or(domain.role);
+            let (Some(domain), Some(role)) = (&mut sign_in.domain, roles.get(&sign_in.id)) else { return true };
+            domain.role = role.unwrap_or(domain.role);
             role.is_some()
         });
     }
@@ -226,8 +242,8 @@ impl AccountBook {
     pub fn begin_domain_sign_in(&mut self, sign_in: SignIn) {
         let now_ms = sign_in.began_ms;
         self.sign_ins.retain(|other| other.is_valid(now_ms));
-        let account =
-            |sign_in: &SignIn| (sign_in.name.clone(), sign_in.domain.as_ref().map(|domain| domain.account.clone()));
+        // A domain account stays the same when it is renamed.
+        let account = |sign_in: &SignIn| sign_in.domain.as_ref().map_or(&sign_in.name, |own| &own.account).clone();
         let own = account(&sign_in);
         while self.sign_ins.iter().filter(|other| account(other) == own).count() >= SIGN_INS_OF_ACCOUNT_MAX {
             self.end_longest_unused(|other| account(other) == own);

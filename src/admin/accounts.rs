@@ -11,6 +11,7 @@ use super::backend::NotDone;
 use super::identity::now_ms;
 use super::json_body::{JsonBody, RequestBody};
 use super::password::hash_of;
+use super::phone::{Release, release_local};
 use super::role::Role;
 use super::state::Shared;
 use super::view::Done;
@@ -111,7 +112,10 @@ pub(super) async fn add(State(state): Shared, JsonBody(new): JsonBody<NewAccount
         let user = phone_user(&user.unwrap_or_default())?;
         let account = Account { name: name.clone(), role, password: hashed(password).await?, user };
         check_user(&account)?;
+        let added = account.clone();
         store.change(Box::new(move |book| book.add(account.clone()))).await?;
+        // A former account of this name may have been removed at a node of an older version.
+        release_local(&*backend, &added, Release::IfHolder).await;
         Ok(Done::new(format!("{name} may sign in as {role}")))
     };
     answer(added.await)
@@ -146,12 +150,18 @@ pub(super) async fn change(
         };
         let user = user.as_deref().map(phone_user).transpose()?;
         let keeps_administrator = !state.authenticator.has_secret();
+        // Also with the same address: the account then takes the phone of the person who has that address now.
+        let former = store.load()?.account(&name).cloned().zip(user.clone());
         let change = move |book: &mut AccountBook| {
             book.change(&name, role, password.clone(), keeps_administrator)?;
             user.clone().map_or(Ok(()), |user| book.change_user(&name, user))?;
             book.account(&name).map_or(Ok(()), check_user)
         };
         store.change(Box::new(change)).await?;
+        if let Some((former, user)) = former {
+            release_local(&*backend, &former, if user == former.user { Release::IfMoved } else { Release::Always })
+                .await;
+        }
         Ok(Done::new(details.join("; ")))
     };
     answer(changed.await)
@@ -164,7 +174,11 @@ pub(super) async fn remove(State(state): Shared, Path(name): Path<String>) -> Re
         let details = format!("{name} is removed and signed out");
         let backend = state.backend();
         let store = backend.accounts()?;
+        let former = store.load()?.account(&name).cloned();
         store.change(Box::new(move |book| book.remove(&name, keeps_administrator))).await?;
+        if let Some(former) = former {
+            release_local(&*backend, &former, Release::Always).await;
+        }
         Ok(Done::new(details))
     };
     answer(removed.await)

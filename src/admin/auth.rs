@@ -9,6 +9,7 @@ use argon2::password_hash::PasswordHash;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 
+use super::lock_out::LockOut;
 use super::password::{Access, PasswordCheck};
 use crate::config::{Secret, SecretSource};
 
@@ -51,7 +52,8 @@ impl StoredSecret {
 
 pub struct Authenticator {
     kept: Option<StoredSecret>,
-    guesses: PasswordCheck,
+    hashes: PasswordCheck,
+    lock_out: LockOut,
     /// The last token that matched the hash: Argon2 is slow on purpose, and a page sends a request every
     /// second.
     known: Mutex<Option<Secret>>,
@@ -70,7 +72,8 @@ impl Authenticator {
     }
 
     fn with(kept: Option<StoredSecret>) -> Self {
-        Self { kept, guesses: PasswordCheck::default(), known: Mutex::default(), comparing: Default::default() }
+        let (hashes, lock_out) = Default::default();
+        Self { kept, hashes, lock_out, known: Mutex::default(), comparing: Default::default() }
     }
 
     /// Why all requests are rejected. `None`: the secret has been read, or none is configured.
@@ -86,7 +89,7 @@ impl Authenticator {
     pub async fn check(&self, from: IpAddr, authorization: Option<&str>, now: Instant) -> Access {
         let Some(kept) = &self.kept else { return Access::Granted };
         let Ok(kept) = kept.found() else { return Access::Denied };
-        let lock_out = &self.guesses.lock_out;
+        let lock_out = &self.lock_out;
         if lock_out.is_on(from, now) {
             return Access::LockedOut;
         }
@@ -95,7 +98,7 @@ impl Authenticator {
             StoredSecret::Hash(hash) => self.check_hash(from, now, &token, hash).await,
             StoredSecret::Token(secret) if are_same(secret.reveal().as_bytes(), token.as_bytes()) => Access::Granted,
             StoredSecret::Token(_) | StoredSecret::Awaited { .. } => {
-                lock_out.failed(from, now);
+                lock_out.count(from, now);
                 Access::Denied
             }
         };
@@ -114,7 +117,8 @@ impl Authenticator {
         if self.is_known(token) {
             return Access::Granted;
         }
-        let access = self.guesses.check(from, now, token.to_owned(), Some(hash.to_owned())).await;
+        let access =
+            self.hashes.check(|| self.lock_out.count(from, now), token.to_owned(), Some(hash.to_owned())).await;
         if access == Access::Granted {
             *self.known.lock().unwrap_or_else(PoisonError::into_inner) = Some(Secret::new(token));
         }

@@ -6,20 +6,25 @@ use std::sync::Arc;
 use arc_swap::ArcSwap;
 
 use super::backend::Backend;
+use super::guesses::Guesses;
 
-pub struct BackendSlot(ArcSwap<Arc<dyn Backend>>);
+pub struct BackendSlot {
+    backend: ArcSwap<Arc<dyn Backend>>,
+    /// Here because all listeners share the slot, whichever backend it has.
+    pub(super) guesses: Guesses,
+}
 
 impl BackendSlot {
     pub fn of(first: Arc<dyn Backend>) -> Arc<Self> {
-        Arc::new(Self(ArcSwap::from_pointee(first)))
+        Arc::new(Self { backend: ArcSwap::from_pointee(first), guesses: Guesses::default() })
     }
 
     pub fn backend(&self) -> Arc<dyn Backend> {
-        Arc::clone(&self.0.load())
+        Arc::clone(&self.backend.load())
     }
 
     /// Requests from now on use this backend.
     pub fn switch_to(&self, backend: Arc<dyn Backend>) {
-        self.0.store(Arc::new(backend));
+        self.backend.store(Arc::new(backend));
     }
 }

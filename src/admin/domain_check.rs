@@ -31,7 +31,21 @@ pub struct DomainRefusal {
     pub is_down: bool,
 }
 
+/// The domain account that a typed name means, before its password is checked.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct FoundAccount {
+    /// Its objectGUID.
+    pub(crate) id: String,
+    /// When its password was set, in milliseconds since 1970.
+    pub(crate) password_set_ms: Option<u64>,
+}
+
 pub trait DomainCheck: Send + Sync {
+    /// `None`: there is no such account, or that is not known. Wrong passwords are then counted by the name.
+    fn find(&self, _name: String) -> BoxFuture<'_, Option<FoundAccount>> {
+        Box::pin(async { None })
+    }
+
     fn check(&self, name: String, password: Secret) -> BoxFuture<'_, Result<DomainSignIn, DomainRefusal>>;
 
     /// Whether the last question to Active Directory had no answer.

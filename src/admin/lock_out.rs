@@ -1,4 +1,4 @@
-//! Locks out addresses after repeated wrong tokens or passwords.
+//! Locks out clients after repeated wrong tokens or passwords.
 
 use std::collections::HashMap;
 use std::hash::Hash;
@@ -6,43 +6,46 @@ use std::net::IpAddr;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
-/// Wrong guesses from one address until it is locked out.
+/// Wrong guesses from one client until it is locked out.
 pub const FAILURES_MAX: u32 = 10;
-/// Counted from the last wrong guess.
+/// Wrong guesses count for this long after the first one. A lock-out lasts as long.
 const LOCKED_OUT: Duration = Duration::from_secs(60);
-/// If the table is full, the oldest failure is removed.
-const ADDRESSES_MAX: usize = 1_024;
+/// If the table is full, the client with the fewest failures is removed. So other guesses cannot end a lock-out.
+const CLIENTS_MAX: usize = 1_024;
 
-/// Wrong guesses of each address, and the time of the last one. `K` may identify the client further.
-pub struct LockOut<K = IpAddr>(Mutex<HashMap<K, (u32, Instant)>>);
+/// Wrong guesses of each address, and when they are forgotten. `K` may identify the client further.
+pub struct LockOut<K = IpAddr, const MAX: u32 = FAILURES_MAX>(Mutex<HashMap<K, (u32, Instant)>>);
 
-impl<K> Default for LockOut<K> {
+impl<K, const MAX: u32> Default for LockOut<K, MAX> {
     fn default() -> Self {
         Self(Mutex::default())
     }
 }
 
-impl<K: Eq + Hash + Clone> LockOut<K> {
+impl<K: Eq + Hash + Copy, const MAX: u32> LockOut<K, MAX> {
     pub fn is_on(&self, from: K, now: Instant) -> bool {
-        let mut failures = self.failures();
-        match failures.get(&from) {
-            Some((_, since)) if now.duration_since(*since) >= LOCKED_OUT => {
-                failures.remove(&from);
-                false
-            }
-            Some((count, _)) => *count >= FAILURES_MAX,
-            None => false,
-        }
+        self.failures().get(&from).is_some_and(|(count, until)| *count >= MAX && now < *until)
     }
 
-    pub fn failed(&self, from: K, now: Instant) {
+    /// Counts a guess as wrong. False: the client is locked out, and the guess must not be checked.
+    pub fn count(&self, from: K, now: Instant) -> bool {
         let mut failures = self.failures();
-        if failures.len() >= ADDRESSES_MAX && !failures.contains_key(&from) {
-            let oldest = failures.iter().min_by_key(|(_, (_, since))| *since).map(|(address, _)| address.clone());
-            oldest.map(|oldest| failures.remove(&oldest));
+        if failures.len() >= CLIENTS_MAX && !failures.contains_key(&from) {
+            let least = failures.iter().min_by_key(|(_, (count, until))| (now < *until, *count, *until));
+            least.map(|(client, _)| *client).map(|client| failures.remove(&client));
         }
-        let entry = failures.entry(from).or_insert((0, now));
-        *entry = (entry.0 + 1, now);
+        let (count, until) = failures.entry(from).or_insert((0, now));
+        if *until <= now || *count == 0 {
+            (*count, *until) = (0, now + LOCKED_OUT);
+        }
+        if *count >= MAX {
+            return false;
+        }
+        *count += 1;
+        if *count == MAX {
+            *until = now + LOCKED_OUT;
+        }
+        true
     }
 
     /// The last guess was right, or was not checked.
@@ -70,22 +73,29 @@ mod tests {
 
     #[test]
     fn an_address_with_wrong_guesses_is_locked_out_for_a_minute() {
-        let (lock_out, now) = (LockOut::default(), Instant::now());
-        for _ in 0..FAILURES_MAX {
-            assert!(!lock_out.is_on(THERE, now));
-            lock_out.failed(THERE, now);
-        }
-        assert!(lock_out.is_on(THERE, now) && !lock_out.is_on(HERE, now));
-        assert!(!lock_out.is_on(THERE, now + LOCKED_OUT));
+        let (lock_out, now) = (<LockOut>::default(), Instant::now());
+        assert!(lock_out.count(THERE, now));
+        let last = now + LOCKED_OUT / 2;
+        assert!((1..FAILURES_MAX).all(|_| lock_out.count(THERE, last)));
+        assert!(!lock_out.count(THERE, now + LOCKED_OUT) && !lock_out.is_on(HERE, last));
+        assert!(!lock_out.is_on(THERE, last + LOCKED_OUT));
     }
 
     #[test]
-    fn addresses_are_remembered_up_to_a_bound() {
-        let (lock_out, now) = (LockOut::default(), Instant::now());
+    fn mistakes_of_a_whole_day_do_not_add_up() {
+        let (lock_out, now) = (<LockOut>::default(), Instant::now());
+        assert!((0..3_000).all(|n| lock_out.count(THERE, now + LOCKED_OUT / 2 * n)));
+    }
+
+    #[test]
+    fn addresses_are_remembered_up_to_a_bound_and_a_lock_out_outlasts_a_flood() {
+        let (lock_out, now) = (<LockOut>::default(), Instant::now());
+        while lock_out.count(HERE, now) {}
         for n in 0..5_000_u32 {
             let from = IpAddr::from(std::net::Ipv4Addr::from(0x0a00_0000 + n));
-            lock_out.failed(from, now + Duration::from_millis(u64::from(n)));
+            lock_out.count(from, now + Duration::from_millis(u64::from(n)));
         }
-        assert_eq!(lock_out.failures().len(), ADDRESSES_MAX);
+        assert_eq!(lock_out.failures().len(), CLIENTS_MAX);
+        assert!(lock_out.is_on(HERE, now));
     }
 }

@@ -19,6 +19,7 @@ mod domain_check;
 mod dry_run;
 mod event;
 mod guard;
+mod guesses;
 mod history;
 mod http;
 mod identity;
@@ -56,8 +57,10 @@ pub use account_store::{AccountStore, AccountsChange};
 pub use accounts::{AccountChange, AccountView, NewAccount};
 pub use backend::{AdminCommand, Author, Backend, NodeCommand, NotDone, TRACE_S_MAX, TraceRequest, TroubleSource};
 pub use backup::BackupParts;
+pub(crate) use domain_check::FoundAccount;
 pub use domain_check::{DomainCheck, DomainRefusal, DomainRole, DomainSignIn};
 pub use event::{Event, NodeEvent};
+pub(crate) use identity::now_ms;
 pub use log_level::{LogLevelRequest, LogLevelView};
 pub(crate) use masking::is_masked_id;
 pub use metrics::{Figures, names as metric_names, seconds_until};
@@ -66,7 +69,7 @@ pub use phone::{
     AppearanceView, MissedCallView, PhoneBackend, PhoneCallState, PhoneCallView, PhoneChange, PhoneCommand,
     PhoneSignedInView, PhoneStatus, PhoneView,
 };
-pub(crate) use phone::{NodeTime, OrderError, PhoneAction, PhoneOrder};
+pub(crate) use phone::{NodeTime, OrderError, PhoneAction, PhoneOrder, may_control};
 pub use role::Role;
 pub use server::{AdminServer, StartError, check_certificate, check_secret};
 pub use sign_in::{MeView, SignedInView};

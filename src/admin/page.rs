@@ -41,6 +41,7 @@ const PARTS: &[(&str, &str, &str)] = &[
     ("phone_calls.js", JS, include_str!("page/phone_calls.js")),
     ("phone_commands.js", JS, include_str!("page/phone_commands.js")),
     ("phone_events.js", JS, include_str!("page/phone_events.js")),
+    ("phone_password.js", JS, include_str!("page/phone_password.js")),
     ("phone_people.js", JS, include_str!("page/phone_people.js")),
     ("sessions.js", JS, include_str!("page/sessions.js")),
     ("settings.js", JS, include_str!("page/settings.js")),

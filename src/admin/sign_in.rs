@@ -1,6 +1,7 @@
 //! `/api/v1/sign-in` and `/api/v1/me`: signing in with name and password.
 
 use std::net::IpAddr;
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use axum::extract::{ConnectInfo, State};
@@ -13,7 +14,8 @@ use tracing::info;
 use super::account_book::{Account, AccountBook, SignIn, account_name};
 use super::api::answer;
 use super::backend::NotDone;
-use super::domain_check::{DomainCheck, DomainRefusal, DomainSignIn};
+use super::domain_check::{DomainCheck, DomainSignIn};
+use super::guesses::{Guesser, Page, locked_out};
 use super::identity::{Identity, new_token, now_ms, unauthorized};
 use super::json_body::{JsonBody, RequestBody};
 use super::password::Access;
@@ -60,7 +62,8 @@ pub struct MeView {
 /// The result of checking a name and its password.
 enum Checked {
     Account(Account),
-    Domain(DomainSignIn),
+    /// With the time at which its password was set.
+    Domain(DomainSignIn, Option<u64>),
     /// `reason`: for the log.
     Refused {
         reason: String,
@@ -70,17 +73,17 @@ enum Checked {
 
 /// Checks a name and its password. A local account comes before a domain account of the same name, so that it also
 /// signs in while the domain is down.
-async fn check(state: &AdminState, from: IpAddr, typed: String, password: String) -> Result<Checked, NotDone> {
+async fn check(state: Arc<AdminState>, from: IpAddr, typed: String, password: String) -> Result<Checked, NotDone> {
+    let by = Guesser { from, page: Page::Admin };
     let book = state.backend().accounts()?.load()?;
     // A name that no account can have is an unknown one.
     let account = account_name(&typed).ok().and_then(|name| book.account(&name).cloned());
     if account.is_none()
         && let Some(domain) = state.backend().domain()
     {
-        return Ok(check_domain(state, domain, from, typed, Secret::new(password)).await);
+        return Ok(check_domain(&state, domain, by, typed, Secret::new(password)).await);
     }
-    let hash = account.as_ref().map(|account| account.password.clone());
-    Ok(match (state.passwords.check(from, Instant::now(), password, hash).await, account) {
+    Ok(match (state.slot().guesses.check_local(by, &typed, account.as_ref(), password).await, account) {
         (Access::Granted, Some(account)) if account.role == Role::User => {
             Checked::Refused { reason: format!("{} may only use the phone page", account.name) }
         }
@@ -95,29 +98,24 @@ async fn check(state: &AdminState, from: IpAddr, typed: String, password: String
 async fn check_domain(
     state: &AdminState,
     domain: &dyn DomainCheck,
-    from: IpAddr,
+    by: Guesser,
     name: String,
     password: Secret,
 ) -> Checked {
-    let lock_out = &state.passwords.lock_out;
-    let now = Instant::now();
-    if lock_out.is_on(from, now) {
-        return Checked::LockedOut;
+    let (find, check) = (domain.find(name.clone()), domain.check(name.clone(), password));
+    match state.slot().guesses.check_domain(by, &name, find, check).await {
+        Some((found, Ok(signed_in))) => Checked::Domain(signed_in, found.and_then(|found| found.password_set_ms)),
+        Some((_, Err(refusal))) => Checked::Refused { reason: refusal.reason },
+        None => Checked::LockedOut,
     }
-    // Counted before the answer: guesses sent together count one by one.
-    lock_out.failed(from, now);
-    match domain.check(name, password).await {
-        Ok(signed_in) => {
-            lock_out.take_back(from);
-            Checked::Domain(signed_in)
-        }
-        Err(DomainRefusal { reason, is_down }) => {
-            if is_down {
-                lock_out.take_back(from);
-            }
-            Checked::Refused { reason }
-        }
-    }
+}
+
+/// Checks a password in a task of its own. If the client disconnects, the next guess must still wait for this one.
+pub(super) async fn to_its_end<T: Send + 'static>(
+    check: impl Future<Output = Result<T, NotDone>> + Send + 'static,
+) -> Result<T, NotDone> {
+    let failed = |_| Err(NotDone::Failed("internal error; please report it to your administrator".to_owned()));
+    tokio::spawn(check).await.unwrap_or_else(failed)
 }
 
 pub(super) async fn sign_in(
@@ -126,16 +124,16 @@ pub(super) async fn sign_in(
     JsonBody(Credentials { name, password }): JsonBody<Credentials>,
 ) -> Response {
     let began = Instant::now();
-    let checked = match check(&state, from.ip(), name, password).await {
+    let checked = match to_its_end(check(state.clone(), from.ip(), name, password)).await {
         Ok(checked) => checked,
         Err(why) => return answer(Err(why)),
     };
     let begun = match checked {
         Checked::Account(account) => begin(&state, account).await,
-        Checked::Domain(signed_in) => begin_domain(&state, signed_in).await,
+        Checked::Domain(signed_in, password_set_ms) => begin_domain(&state, signed_in, password_set_ms).await,
         Checked::LockedOut => {
             info!(peer = %from, "locked out of the admin API for a minute: too many wrong passwords");
-            return problem(StatusCode::TOO_MANY_REQUESTS, "too many wrong passwords; try again in a minute");
+            return locked_out();
         }
         Checked::Refused { reason } => {
             info!(target: AUDIT, reason, peer = %from, "audit: a sign-in was refused");
@@ -177,10 +175,12 @@ async fn begin(state: &AdminState, account: Account) -> Result<SignedInView, Not
 async fn begin_domain(
     state: &AdminState,
     DomainSignIn { name, domain }: DomainSignIn,
+    password_set_ms: Option<u64>,
 ) -> Result<SignedInView, NotDone> {
     let (token, id) = fresh_token()?;
     let role = domain.role;
-    let sign_in = SignIn::of_domain(id, name.clone(), domain, now_ms());
+    let mut sign_in = SignIn::of_domain(id, name.clone(), domain, now_ms());
+    sign_in.password_set_ms = password_set_ms;
     let begin = move |book: &mut AccountBook| {
         book.begin_domain_sign_in(sign_in.clone());
         Ok(())

@@ -9,7 +9,6 @@ use super::auth::Authenticator;
 use super::backend::Backend;
 use super::backend_slot::BackendSlot;
 use super::journal::Journal;
-use super::password::PasswordCheck;
 use super::rate_limit::{RateLimit, Sender};
 use super::scan_queue::ScanQueue;
 use super::user_import::ImportQueue;
@@ -22,8 +21,6 @@ pub const OPERATOR_HEADER: &str = "lyncpin-operator";
 pub struct AdminState {
     slot: Arc<BackendSlot>,
     pub(super) authenticator: Authenticator,
-    /// For the passwords of accounts.
-    pub(super) passwords: PasswordCheck,
     pub(super) rate_limit: RateLimit<Sender>,
     pub(super) journal: Arc<Journal>,
     /// The certificate of the listeners that use TLS.
@@ -42,7 +39,6 @@ impl AdminState {
         Self {
             slot,
             authenticator,
-            passwords: PasswordCheck::default(),
             rate_limit: RateLimit::default(),
             journal,
             certificate,

@@ -54,6 +54,8 @@ settings! {
         operator_group: Option<String> = None;
         /// Members of this group are administrators there.
         administrator_group: Option<String> = None;
+        /// If no domain controller answers, sign-ins with domain accounts end after this time, at both pages.
+        sign_in_grace_s: u32 = 3600, 1 to 604_800;
         /// Also show people without remote call control in the company directory, if they have a telephone number.
         all_people: bool = false;
         /// A file with the attributes that the company directory shows: "BusinessPhone = ipPhone, telephoneNumber".

@@ -164,6 +164,7 @@ impl Backend for NodeBackend {
         let mut troubles = self.troubles.all(&self.directory);
         troubles.extend(alone::trouble(node));
         troubles.extend(users::troubles(&self.users));
+        troubles.extend(self.domain.iter().flat_map(|domain| domain.sign_ins.troubles()));
         troubles.extend(history::trouble(&self.node));
         troubles.extend(self.backups.as_ref().and_then(|backups| backups.trouble()));
         troubles.extend(self.presence_troubles());
@@ -254,7 +255,7 @@ impl Backend for NodeBackend {
     }
 
     fn domain(&self) -> Option<&dyn DomainCheck> {
-        Some(self.domain.as_deref()?)
+        Some(self.domain.as_deref().filter(|domain| domain.is_used())?)
     }
 
     fn phone(&self) -> Result<&dyn PhoneBackend, NotDone> {

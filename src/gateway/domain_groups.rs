@@ -2,33 +2,32 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::time::Duration;
 
 use futures_util::future::BoxFuture;
 use tokio::time::sleep;
 use tracing::{info, warn};
 
 use super::SiteAccounts;
-use super::active_directory::tls;
-use crate::admin::{AccountStore, DomainCheck, DomainRefusal, DomainRole, DomainSignIn, NotDone, Role};
+use super::domain_sign_ins::{DomainSignIns, Review};
+use crate::admin::{AccountBook, AccountStore, DomainCheck, DomainRefusal, DomainRole, DomainSignIn, FoundAccount};
+use crate::admin::{NotDone, Role, now_ms};
 use crate::config::{Config, Secret};
-use crate::directory::active_directory::{DomainAccount, DomainAccounts, NotSignedIn};
+use crate::directory::active_directory::{DomainAccount, NotSignedIn, Person};
 use crate::supervision::child::Exit;
 use crate::supervision::spec::ChildSpec;
 use crate::users::UserList;
 
 pub(super) struct DomainGroups {
-    accounts: DomainAccounts,
+    pub sign_ins: Arc<DomainSignIns>,
     /// Each group with its role.
     roles: Vec<(String, Role)>,
     groups: Vec<String>,
-    is_down: AtomicBool,
 }
 
 impl DomainGroups {
-    /// `None`: no group of Active Directory has a role.
-    pub fn of(config: &Config) -> Option<Arc<Self>> {
+    /// `None`: there is no Active Directory.
+    pub fn of(config: &Config, accounts: Arc<SiteAccounts>) -> Option<Arc<Self>> {
         let settings = &config.active_directory;
         let groups = [
             (&settings.viewer_group, Role::Viewer),
@@ -36,39 +35,36 @@ impl DomainGroups {
             (&settings.administrator_group, Role::Administrator),
         ];
         let roles: Vec<_> = groups.into_iter().filter_map(|(group, role)| Some((group.clone()?, role))).collect();
-        let is_used = settings.is_used() && !roles.is_empty();
-        is_used.then(|| {
-            let accounts = DomainAccounts::new(settings.clone(), tls(config));
-            let groups = roles.iter().map(|(group, _)| group.clone()).collect();
-            Arc::new(Self { accounts, roles, groups, is_down: AtomicBool::new(false) })
-        })
+        let groups = roles.iter().map(|(group, _)| group.clone()).collect();
+        Some(Arc::new(Self { sign_ins: DomainSignIns::of(config, accounts)?, roles, groups }))
+    }
+
+    /// Whether any group has a role.
+    pub fn is_used(&self) -> bool {
+        !self.roles.is_empty()
     }
 
     /// The highest of its groups' roles.
     fn role(&self, account: &DomainAccount) -> Option<Role> {
         self.roles.iter().filter(|(group, _)| account.groups.contains(group)).map(|(_, role)| *role).max()
     }
-
-    fn is_down_now(&self, is_down: bool) {
-        self.is_down.store(is_down, Ordering::Relaxed);
-    }
 }
 
 impl DomainCheck for DomainGroups {
+    fn find(&self, name: String) -> BoxFuture<'_, Option<FoundAccount>> {
+        Box::pin(async move { self.sign_ins.find(&name).await })
+    }
+
     fn check(&self, name: String, password: Secret) -> BoxFuture<'_, Result<DomainSignIn, DomainRefusal>> {
-        Box::pin(async move {
-            let checked = self.accounts.sign_in(&name, &password, &self.groups).await;
-            let is_down = matches!(checked, Err(NotSignedIn::Down(_)));
-            self.is_down_now(is_down);
-            let refused = |reason: String| DomainRefusal { reason, is_down };
-            let account = checked.map_err(|why| refused(why.to_string()))?;
-            let role = self.role(&account).ok_or_else(|| refused(format!("{} has no role", account.name)))?;
-            Ok(DomainSignIn { name: account.name, domain: DomainRole { account: account.id, role } })
-        })
+        let admit = |Person { account, .. }: &Person| {
+            let role = self.role(account).ok_or_else(|| NotSignedIn::NoGroup { account: account.name.clone() })?;
+            Ok(DomainSignIn { name: account.name.clone(), domain: DomainRole { account: account.id.clone(), role } })
+        };
+        Box::pin(async move { self.sign_ins.sign_in_if((&name, &password), &self.groups, admit).await })
     }
 
     fn is_down(&self) -> bool {
-        self.is_down.load(Ordering::Relaxed)
+        self.sign_ins.is_down()
     }
 }
 
@@ -87,12 +83,15 @@ pub(super) fn domain_groups_child(
             starter.local_task(move |mut stop, _| async move {
                 let checking = async {
                     loop {
-                        sleep(period).await;
-                        if list.reads_active_directory()
-                            && let Err(why) = check_again(domain.as_deref(), &accounts).await
-                        {
-                            warn!(reason = %why, "the groups of signed-in people cannot be checked; they stay signed in");
+                        if !list.reads_active_directory() {
+                            domain.iter().for_each(|domain| domain.sign_ins.forget_groups());
+                        } else if let Err(why) = check_again(domain.as_deref(), &accounts).await {
+                            warn!(reason = %why, "sign-ins with domain accounts cannot be updated yet");
                         }
+                        if let Some(domain) = &domain {
+                            domain.sign_ins.review_unreadable().await;
+                        }
+                        sleep(period).await;
                     }
                 };
                 tokio::select! {
@@ -106,25 +105,32 @@ pub(super) fn domain_groups_child(
 }
 
 async fn check_again(domain: Option<&DomainGroups>, accounts: &SiteAccounts) -> Result<(), NotDone> {
-    let now_ms = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_millis() as u64;
-    let signed_in: Vec<String> = accounts.load()?.domain_accounts(now_ms).into_iter().map(str::to_owned).collect();
-    if signed_in.is_empty() {
+    let book = accounts.load()?;
+    let ids: Vec<String> = book.domain_accounts(now_ms()).into_iter().map(str::to_owned).collect();
+    let review = match domain {
+        Some(domain) if domain.is_used() || book.unchecked_since_ms.is_some() => {
+            domain.sign_ins.review(&ids, &domain.groups, !ids.is_empty()).await
+        }
+        _ => Review::of_no_domain(),
+    };
+    // By the id of the sign-in, so that one that begins meanwhile is checked the next time. `None`: it ends.
+    let mut changes = BTreeMap::new();
+    for (sign_in, DomainRole { account, role: former }) in book.domain_sign_ins(now_ms()) {
+        let role = match review.person(account) {
+            Some(person) => domain.and_then(|domain| domain.role(&person.account)),
+            None => Some(*former),
+        };
+        let role = role.filter(|_| review.keeps(account, sign_in.began_ms, sign_in.password_set_ms));
+        if role != Some(*former) {
+            info!(operator = sign_in.name, role = role.map_or("none", Role::name), "the role of a sign-in changes");
+            changes.insert(sign_in.id.clone(), role);
+        }
+    }
+    if changes.is_empty() {
         return Ok(());
     }
-    let mut roles = BTreeMap::new();
-    if let Some(domain) = domain {
-        let usable = domain.accounts.usable(&signed_in, &domain.groups).await;
-        domain.is_down_now(usable.is_err());
-        let usable = usable.map_err(|why| NotDone::Failed(why.to_string()))?;
-        roles.extend(usable.iter().filter_map(|account| Some((account.id.clone(), domain.role(account)?))));
-    }
-    let gone = signed_in.iter().filter(|account| !roles.contains_key(*account)).count();
-    if gone > 0 {
-        info!(accounts = gone, "signed out: no group gives these domain accounts a role any more");
-    }
-    // Someone who has signed in meanwhile is checked the next time.
-    let change = move |book: &mut crate::admin::AccountBook| {
-        book.update_domain_roles(&signed_in, &roles);
+    let change = move |book: &mut AccountBook| {
+        book.change_domain_sign_ins(&changes);
         Ok(())
     };
     accounts.change(Box::new(change)).await

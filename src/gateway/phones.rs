@@ -4,6 +4,7 @@ mod backend;
 mod client;
 mod closed_pages;
 mod closing;
+mod holders;
 mod home;
 mod inner;
 mod mirror;
@@ -13,7 +14,6 @@ mod view;
 
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
-use std::time::{SystemTime, UNIX_EPOCH};
 
 use tokio::runtime::Handle;
 use tokio::task::AbortHandle;
@@ -24,14 +24,13 @@ pub(super) use self::closed_pages::phones_child;
 use self::home::Home;
 pub(super) use self::inner::InnerFrontEnd;
 use self::mirror::Mirror;
-use super::WorkerThreads;
-use super::active_directory::tls;
+use super::domain_sign_ins::DomainSignIns;
+use super::{SiteAccounts, WorkerThreads};
 use crate::actor::node::Node;
 use crate::actor::personal_phone::{choice, key};
-use crate::admin::{NotDone, PhoneStatus};
+use crate::admin::{AccountStore, NotDone, PhoneStatus, may_control, now_ms};
 use crate::client::{RccUser, SignInError};
 use crate::config::Config;
-use crate::directory::active_directory::DomainAccounts;
 use crate::machine::directory::Appearance;
 use crate::machine::personal_phone::{AnsweredElsewhere, DismissedCall, MissedCall, PersonalPhone};
 use crate::machine::refusal::Refusal;
@@ -49,8 +48,9 @@ pub(super) struct Phones {
     threads: WorkerThreads,
     users: Arc<UserList>,
     inner: InnerFrontEnd,
+    accounts: Arc<SiteAccounts>,
     /// `None`: there is no Active Directory.
-    domain: Option<DomainAccounts>,
+    domain: Option<Arc<DomainSignIns>>,
     /// By the key of the person's record.
     clients: Mutex<HashMap<String, Running>>,
     home: Arc<Home>,
@@ -70,11 +70,6 @@ pub(super) fn client_name(session: &Session) -> &str {
     if session.dialog.user_agent == USER_AGENT { "phone_page" } else { session.profile.name() }
 }
 
-fn now_ms() -> u64 {
-    let since_epoch = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-    u64::try_from(since_epoch.as_millis()).unwrap_or(u64::MAX)
-}
-
 impl Phones {
     /// `None`: the phone page is off.
     pub fn of(
@@ -83,17 +78,17 @@ impl Phones {
         threads: &WorkerThreads,
         users: &Arc<UserList>,
         inner: InnerFrontEnd,
+        accounts: Arc<SiteAccounts>,
+        domain: Option<Arc<DomainSignIns>>,
     ) -> Option<Arc<Self>> {
         if !config.phone_page.is_on() {
             return None;
         }
-        let settings = &config.active_directory;
-        let domain = settings.is_used().then(|| DomainAccounts::new(settings.clone(), tls(config)));
         let (node, threads, users) = (node.clone(), threads.for_others(), users.clone());
         Some(Arc::new_cyclic(|itself| {
             let (clients, itself) = (Mutex::default(), itself.clone());
             let (home, mirror, runtime) = (Arc::new(Home::new()), Mirror::default(), Handle::current());
-            Self { node, threads, users, inner, domain, clients, home, mirror, runtime, itself }
+            Self { node, threads, users, inner, accounts, domain, clients, home, mirror, runtime, itself }
         }))
     }
 
@@ -149,11 +144,18 @@ impl Phones {
         }
     }
 
+    /// Whether a sign-in in this record of `user` is valid.
+    fn is_signed_in(&self, user: &str, phone: &PersonalPhone) -> bool {
+        let Ok(book) = self.accounts.load() else { return false };
+        phone.sign_ins(now_ms()).any(|sign_in| may_control(self, &book, user, phone, sign_in))
+    }
+
     async fn change_record(&self, user: &str, change: impl Fn(&mut PersonalPhone)) -> Result<(), NotDone> {
-        let edit = |phone: Option<&PersonalPhone>| {
-            let mut phone = phone.cloned().unwrap_or_default();
+        let edit = |stored: Option<&PersonalPhone>| {
+            let mut phone = stored.cloned().unwrap_or_default();
             change(&mut phone);
-            Ok::<_, std::convert::Infallible>(Edit::Put(phone))
+            let is_needed = stored.is_some() || phone != PersonalPhone::default();
+            Ok::<_, std::convert::Infallible>(if is_needed { Edit::Put(phone) } else { Edit::Keep })
         };
         self.node.records.edit(&key(user), edit).await.map_err(|why| match why {
             EditError::Rejected(never) => match never {},
@@ -211,6 +213,14 @@ impl Phones {
             ),
             _ => (PhoneStatus::Refused, Some("you have no phone here any more".to_owned())),
         })
+    }
+
+    /// As [`Self::own_phone`], while the person is signed in. The first page may be faster than its sign-in's record.
+    fn phone_to_control(&self, user: &str) -> Result<Appearance, (PhoneStatus, Option<String>)> {
+        match self.is_signed_in(user, &self.record(user)) {
+            true => self.own_phone(user),
+            false => Err((PhoneStatus::Connecting, None)),
+        }
     }
 
     /// Why a sign-in failed, for the person.

@@ -1,7 +1,10 @@
 //! The record of a person who uses the phone page: the chosen phone, missed calls, and sign-ins to the page.
 
+mod holders;
+
 use serde::{Deserialize, Serialize};
 
+use self::holders::Holders;
 use super::appearance::{Appearance, AppearanceRef, split_phone};
 
 /// Missed calls in the record. Of more, the oldest are removed.
@@ -41,6 +44,8 @@ pub struct PersonalPhone {
     /// Ids of the last commands that dial, newest first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     dialled: Vec<String>,
+    #[serde(default, skip_serializing_if = "Holders::is_empty")]
+    holders: Holders,
 }
 
 /// The line appearance that its user has chosen to control.
@@ -116,8 +121,15 @@ pub struct PhoneSignIn {
     /// The hash of its token.
     pub id: String,
     pub account: PhoneAccount,
-    began_ms: u64,
+    pub(crate) began_ms: u64,
     used_ms: u64,
+    /// When the password of its domain account was set. A later one ends the sign-in.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) password_set_ms: Option<u64>,
+    /// While its person changes the password here: `account` with the new one. The accounts are another record, and
+    /// the sign-in must be valid before and after that one changes.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) next_account: Option<PhoneAccount>,
 }
 
 /// The account whose password was right.
@@ -130,9 +142,19 @@ pub enum PhoneAccount {
     Local { name: String, password: String },
 }
 
+impl PhoneAccount {
+    /// The objectGUID, if it is a domain account.
+    pub(crate) fn domain(&self) -> Option<&str> {
+        match self {
+            Self::Domain(id) => Some(id),
+            Self::Local { .. } => None,
+        }
+    }
+}
+
 impl PhoneSignIn {
     pub fn new(id: String, account: PhoneAccount, now_ms: u64) -> Self {
-        Self { id, account, began_ms: now_ms, used_ms: now_ms }
+        Self { id, account, began_ms: now_ms, used_ms: now_ms, password_set_ms: None, next_account: None }
     }
 
     fn is_valid(&self, now_ms: u64) -> bool {
@@ -167,8 +189,12 @@ impl PersonalPhone {
     }
 
     pub fn use_sign_in(&mut self, id: &str, now_ms: u64) {
+        self.change_sign_in(id, |sign_in| sign_in.used_ms = now_ms);
+    }
+
+    pub(crate) fn change_sign_in(&mut self, id: &str, change: impl FnOnce(&mut PhoneSignIn)) {
         if let Some(sign_in) = self.sign_ins.iter_mut().find(|sign_in| sign_in.id == id) {
-            sign_in.used_ms = now_ms;
+            change(sign_in);
         }
     }
 

@@ -12,6 +12,7 @@
 //! [`UserList`] merges them into the directory with which users sign in, and follows every change.
 //! [`crate::machine::user_list`] has the rules.
 
+mod accounts;
 mod build;
 mod contacts;
 mod contacts_file;

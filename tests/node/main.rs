@@ -12,6 +12,7 @@ mod link_loss;
 mod lync_pool;
 mod metrics;
 mod monitoring;
+mod people;
 mod process;
 mod refresh;
 #[path = "../support/mod.rs"]

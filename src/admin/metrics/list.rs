@@ -392,6 +392,7 @@ pub(super) const LIST: &[Metric] = &[
 const INPUTS: &[&str] = &[
     "users_file",
     "active_directory",
+    "domain_sign_ins",
     "attribute_file",
     "contacts_file",
     "address_book_rules",

@@ -5,6 +5,7 @@ import { SignedOut, ask, enter, forget, is_known, sign_out } from "./phone_api.j
 import * as calls from "./phone_calls.js";
 import { command, order } from "./phone_commands.js";
 import { follow } from "./phone_events.js";
+import { offer_password } from "./phone_password.js";
 import { initials, plain_number, suggest } from "./phone_people.js";
 import { sentence } from "./labels.js";
 
@@ -179,6 +180,7 @@ async function choose(choice) {
 function sign_in_again(why) {
   forget();
   document.title = "My phone";
+  for (const dialog of document.querySelectorAll("dialog")) dialog.close();
   by("phone-main").hidden = true;
   by("phone-sign-in").hidden = false;
   set_text(by("phone-sign-in-problem"), why);
@@ -189,6 +191,7 @@ function sign_in_again(why) {
 async function begin() {
   by("phone-sign-in").hidden = true;
   by("phone-main").hidden = false;
+  void offer_password();
   /** @type {number | undefined} */
   let losing;
   /** @type {number | undefined} */
@@ -219,6 +222,8 @@ by("phone-sign-in-form").addEventListener("submit", async (event) => {
   set_text(by("phone-sign-in-problem"), "");
   try {
     await enter(by("phone-account").value, by("phone-password").value, by("phone-stay").checked);
+    // Another person may have been signed in before.
+    if (phone) return location.reload();
     void begin();
   } catch (why) {
     set_text(by("phone-sign-in-problem"), words(why));

@@ -70,6 +70,16 @@ export async function ask(path, query = "") {
   return response.json();
 }
 
+/**
+ * @param {string} old
+ * @param {string} next
+ * @returns {Promise<string>} the node's confirmation
+ */
+export async function change_password(old, next) {
+  const options = { method: "PUT", body: JSON.stringify({ old, new: next }), signal: AbortSignal.timeout(TIMEOUT_MS) };
+  return (await (await fetched(`${nodes.present}/api/v1/phone/password`, options)).json()).done;
+}
+
 export async function sign_out() {
   // Err: the node does not answer. The sign-in ends by itself.
   await fetched(`${nodes.present}/api/v1/phone/sign-in`, { method: "DELETE", signal: AbortSignal.timeout(TIMEOUT_MS) }).catch(() => {});

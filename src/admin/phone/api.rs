@@ -12,7 +12,8 @@ use serde::{Deserialize, Serialize};
 use super::events::events;
 use super::identity::{Owner, guard};
 use super::order::{PhoneAction, PhoneOrder};
-use super::sign_in::{sign_in, sign_out};
+use super::own_password;
+use super::sign_in::{me, sign_in, sign_out};
 use super::state::{PhoneState, Shared};
 use super::view::PhoneCommand;
 use crate::admin::api::answer;
@@ -30,6 +31,8 @@ const FOUND_MAX: usize = 20;
 pub fn routes(state: Arc<PhoneState>) -> Router {
     Router::new()
         .route("/api/v1/phone/sign-in", post(sign_in).delete(sign_out))
+        .route("/api/v1/phone/me", get(me))
+        .route("/api/v1/phone/password", put(own_password::change))
         .route("/api/v1/phone", get(phone))
         .route("/api/v1/phone/events", get(events))
         .route("/api/v1/phone/appearances", get(appearances))

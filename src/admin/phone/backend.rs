@@ -8,7 +8,7 @@ use tokio::sync::watch;
 use super::order::{NodeTime, OrderError, PhoneAction, PhoneOrder};
 use super::view::{AppearanceView, PhoneCommand, PhoneView};
 use crate::admin::backend::NotDone;
-use crate::admin::domain_check::DomainRefusal;
+use crate::admin::domain_check::{DomainRefusal, FoundAccount};
 use crate::admin::view::Done;
 use crate::config::Secret;
 use crate::machine::personal_phone::{Choice, PersonalPhone};
@@ -24,6 +24,26 @@ pub trait PhoneBackend: Send + Sync {
         name: String,
         password: Secret,
     ) -> BoxFuture<'_, Option<Result<(String, String), DomainRefusal>>>;
+
+    /// False: there is no Active Directory, so an unknown name must take as long as an account of the gateway.
+    fn has_domain(&self) -> bool {
+        true
+    }
+
+    /// `None`: there is no such account, or that is not known. Wrong passwords are then counted by the name.
+    fn find_domain_account(&self, _name: String) -> BoxFuture<'_, Option<FoundAccount>> {
+        Box::pin(async { None })
+    }
+
+    /// False: the list of users has this domain account at another address, or another one at this address.
+    fn is_address_of(&self, _user: &str, _account: &str) -> bool {
+        true
+    }
+
+    /// The objectGUID of the domain account that the list of users has at this address.
+    fn listed_account(&self, _user: String) -> BoxFuture<'_, Option<String>> {
+        Box::pin(async { None })
+    }
 
     /// Whether the list of users has a phone for this person.
     fn has_phone(&self, user: &str) -> bool;

@@ -10,9 +10,9 @@ use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 
 use super::api::SIGN_IN;
+use super::holders::may_control;
 use super::order::{DEADLINE_HEADER, OrderError};
 use super::state::{PhoneState, Shared};
-use crate::admin::account_book::Account;
 use crate::admin::api::answer;
 use crate::admin::backend::NotDone;
 use crate::admin::guard::too_fast;
@@ -45,26 +45,22 @@ fn user_of(token: &str) -> Option<String> {
     String::from_utf8(URL_SAFE_NO_PAD.decode(user).ok()?).ok()
 }
 
-/// Changes with the account's password.
-pub(super) fn local_account(account: &Account) -> PhoneAccount {
-    PhoneAccount::Local { name: account.name.clone(), password: hashed_token(&account.password) }
-}
-
 impl PhoneState {
+    /// The account with which this person has signed in.
+    pub(super) fn account_of(&self, owner: &Owner) -> Result<PhoneAccount, NotDone> {
+        let phone = self.backend().phone()?.load(&owner.user)?;
+        let account = phone.sign_in(&owner.sign_in, now_ms()).map(|sign_in| sign_in.account.clone());
+        account.ok_or_else(|| NotDone::Refused("this sign-in has ended; sign in again".to_owned()))
+    }
+
     /// Whether this person is still signed in and has a phone. Err: the node cannot check it now.
     pub(super) fn is_valid(&self, owner: &Owner) -> Result<bool, NotDone> {
         let node = self.backend();
         let (backend, now_ms) = (node.phone()?, now_ms());
         let phone = backend.load(&owner.user)?;
         let Some(sign_in) = phone.sign_in(&owner.sign_in, now_ms) else { return Ok(false) };
-        if let PhoneAccount::Local { name, .. } = &sign_in.account {
-            let book = self.backend().accounts()?.load()?;
-            let is_same = |account: &Account| {
-                account.user.as_deref() == Some(&owner.user) && local_account(account) == sign_in.account
-            };
-            if !book.account(name).is_some_and(is_same) {
-                return Ok(false);
-            }
+        if !may_control(backend, &*node.accounts()?.load()?, &owner.user, &phone, sign_in) {
+            return Ok(false);
         }
         if sign_in.is_use_due(now_ms) {
             let (backend, Owner { user, sign_in }) = (self.backend(), owner.clone());

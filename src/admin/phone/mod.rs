@@ -6,15 +6,19 @@
 mod api;
 mod backend;
 mod events;
+mod holders;
 mod identity;
 mod order;
 mod other_nodes;
+mod own_password;
 mod server;
 mod sign_in;
 mod state;
 mod view;
 
 pub use self::backend::{PhoneBackend, PhoneChange};
+pub(crate) use self::holders::may_control;
+pub(super) use self::holders::{Release, release_local};
 pub(crate) use self::order::{NodeTime, OrderError, PhoneAction, PhoneOrder};
 pub use self::view::{
     AppearanceView, MissedCallView, PhoneCallState, PhoneCallView, PhoneCommand, PhoneSignedInView, PhoneStatus,

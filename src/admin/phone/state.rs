@@ -1,6 +1,5 @@
 //! State that all requests of the phone page share.
 
-use std::net::IpAddr;
 use std::sync::Arc;
 
 use axum::extract::State;
@@ -8,17 +7,11 @@ use axum::extract::State;
 use super::order::NodeTime;
 use crate::admin::backend::Backend;
 use crate::admin::backend_slot::BackendSlot;
-use crate::admin::lock_out::LockOut;
-use crate::admin::password::PasswordCheck;
 use crate::admin::rate_limit::RateLimit;
 use crate::admin::scan_queue::ScanQueue;
 
 pub struct PhoneState {
-    slot: Arc<BackendSlot>,
-    /// For accounts of the gateway.
-    pub(super) passwords: PasswordCheck,
-    /// Wrong passwords, for each address and name: a whole office may have one address.
-    pub(super) guesses: LockOut<(IpAddr, String)>,
+    pub(super) slot: Arc<BackendSlot>,
     /// Requests without a valid token, for each address.
     pub(super) rate_limit: RateLimit,
     /// The others, for each sign-in: behind a balancer, all pages have one address and reconnect together.
@@ -30,8 +23,6 @@ impl PhoneState {
     pub fn new(slot: Arc<BackendSlot>) -> Arc<Self> {
         Arc::new(Self {
             slot,
-            passwords: PasswordCheck::default(),
-            guesses: LockOut::default(),
             rate_limit: RateLimit::default(),
             sign_in_rate_limit: RateLimit::default(),
             scans: ScanQueue::default(),

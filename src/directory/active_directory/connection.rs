@@ -73,7 +73,7 @@ impl Connection {
     }
 
     /// Reads one object.
-    async fn object(&mut self, name: &str, attributes: &[&str]) -> Result<Entry, Cause> {
+    pub async fn object(&mut self, name: &str, attributes: &[&str]) -> Result<Entry, Cause> {
         let ldap = self.ldap()?;
         let reading = ldap.search(name, Scope::Base, "(objectClass=*)", attributes);
         let SearchResult(mut entries, result) = within(REQUEST_TIMEOUT, reading).await?;
@@ -124,7 +124,7 @@ impl Connection {
         base: &str,
         filter: &str,
         attributes: &[&str],
-        found: &mut dyn FnMut(Entry),
+        found: &mut (dyn FnMut(Entry) + Send),
     ) -> Result<(), Cause> {
         let mut cookie = Vec::new();
         loop {
@@ -177,7 +177,7 @@ impl Controller for Connection {
         base: &str,
         filter: &str,
         attributes: &[&str],
-        found: &mut dyn FnMut(Entry),
+        found: &mut (dyn FnMut(Entry) + Send),
     ) -> Result<(), Cause> {
         let read = self.read_pages(&[], base, filter, attributes, found).await;
         self.open.take_if(|_| read.is_err());

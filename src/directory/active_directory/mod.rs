@@ -26,6 +26,7 @@ pub use self::connection::LoadTls;
 pub use self::left_out::{LeftOutAccounts, by_reason};
 use self::reader::Reader;
 pub use self::sign_in::{DomainAccount, DomainAccounts, NotSignedIn};
+pub(crate) use self::sign_in::{Person, Refusal, Standing};
 use crate::config::{Config, LastGood, LdapAddress, Problem};
 use crate::machine::phone_book::Contact;
 use crate::machine::user_list::ListedUser;

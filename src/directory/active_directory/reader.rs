@@ -74,7 +74,7 @@ pub(super) trait Controller {
         base: &str,
         filter: &str,
         attributes: &[&str],
-        found: &mut dyn FnMut(Entry),
+        found: &mut (dyn FnMut(Entry) + Send),
     ) -> Result<(), Cause>;
 
     /// All domains of the forest, also those that this server does not have.

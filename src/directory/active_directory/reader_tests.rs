@@ -119,7 +119,7 @@ impl Controller for Fake {
         base: &str,
         filter: &str,
         attributes: &[&str],
-        found: &mut dyn FnMut(Entry),
+        found: &mut (dyn FnMut(Entry) + Send),
     ) -> Result<(), Cause> {
         assert_eq!(base, "DC=contoso,DC=com");
         self.fault()?;

@@ -16,9 +16,9 @@ use crate::actor::link::phone_probe::{PhoneProbe, Registered};
 use crate::actor::node::links::LinkMail;
 use crate::actor::record;
 use crate::admin::{AppearanceView, DomainRefusal, Done, NotDone, PhoneBackend, PhoneChange, PhoneCommand, PhoneView};
-use crate::admin::{NodeTime, OrderError, PhoneAction, PhoneOrder};
+use crate::admin::{FoundAccount, NodeTime, OrderError, PhoneAction, PhoneOrder};
 use crate::config::Secret;
-use crate::directory::active_directory::NotSignedIn;
+use crate::directory::active_directory::{Person, Refusal};
 use crate::id::SessionId;
 use crate::machine::appearance::split_phone;
 use crate::machine::directory::Appearance;
@@ -34,19 +34,29 @@ impl PhoneBackend for Phones {
         name: String,
         password: Secret,
     ) -> BoxFuture<'_, Option<Result<(String, String), DomainRefusal>>> {
-        Box::pin(async move {
-            let checked = self.domain.as_ref()?.sign_in(&name, &password, &[]).await;
-            let refused = |why: NotSignedIn| DomainRefusal {
-                reason: why.to_string(),
-                is_down: matches!(why, NotSignedIn::Down(_)),
-            };
-            Some(checked.map_err(refused).map(|account| {
-                // People without Lync are listed by the name of their account.
-                let named = format!("sip:{}", account.name);
-                let user = account.sip.filter(|sip| self.has_phone(sip)).unwrap_or(named);
-                (account.id, user)
-            }))
-        })
+        let admit = |person: &Person| match self.user_of(person) {
+            Some(user) => Ok((person.account.id.clone(), user)),
+            None => Err(Refusal::NoPhone { account: person.account.name.clone() }),
+        };
+        Box::pin(async move { Some(self.domain.as_ref()?.sign_in_if((&name, &password), &[], admit).await) })
+    }
+
+    fn has_domain(&self) -> bool {
+        self.domain.is_some()
+    }
+
+    fn find_domain_account(&self, name: String) -> BoxFuture<'_, Option<FoundAccount>> {
+        Box::pin(async move { self.domain.as_ref()?.find(&name).await })
+    }
+
+    fn is_address_of(&self, user: &str, account: &str) -> bool {
+        self.users.may_be_address_of(user, account)
+    }
+
+    fn listed_account(&self, user: String) -> BoxFuture<'_, Option<String>> {
+        let users = self.users.clone();
+        // Err: it has panicked.
+        Box::pin(async { tokio::task::spawn_blocking(move || users.account_of(&user)).await.ok()? })
     }
 
     fn has_phone(&self, user: &str) -> bool {

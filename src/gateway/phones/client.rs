@@ -15,7 +15,7 @@ use crate::admin::{Done, NotDone, OrderError, PhoneStatus, PhoneView};
 use crate::client::{CallView, Missed, Phase, RccUser, Reply, SignInError, Unanswered};
 use crate::csta::{DeviceRef, Features};
 use crate::machine::directory::Appearance;
-use crate::machine::personal_phone::MissedCall;
+use crate::machine::personal_phone::{Choice, MissedCall};
 
 /// The session is refreshed this often at least, which also shows that it still exists.
 const REFRESH_MAX: Duration = Duration::from_secs(270);
@@ -34,10 +34,8 @@ pub(super) struct PhoneClient {
     phones: Weak<Phones>,
     shown: watch::Sender<Arc<PhoneView>>,
     state: Mutex<State>,
-    /// Something has changed that the sign-in waits for.
+    /// Something has changed on which the session depends.
     nudge: Notify,
-    /// A command has found that the session no longer exists.
-    denied: Notify,
     /// When a page or a command last needed this client.
     used: Mutex<Instant>,
 }
@@ -45,6 +43,10 @@ pub(super) struct PhoneClient {
 #[derive(Default)]
 struct State {
     session: Option<RccUser>,
+    /// The phone that the session controls.
+    controlled: Option<Appearance>,
+    /// The person's choice when the session began or last moved.
+    chosen: Option<Choice>,
     features: Features,
     status: PhoneStatus,
     problem: Option<String>,
@@ -64,7 +66,6 @@ impl PhoneClient {
             shown: watch::Sender::default(),
             state: Mutex::default(),
             nudge: Notify::new(),
-            denied: Notify::new(),
             used: Mutex::new(Instant::now()),
         })
     }
@@ -92,8 +93,32 @@ impl PhoneClient {
 
     /// The person's record has changed: perhaps another phone was chosen.
     pub fn record_changed(&self) {
-        self.nudge.notify_one();
+        self.check_phone();
         self.show();
+    }
+
+    /// The person may have another phone now, or none.
+    pub fn check_phone(&self) {
+        self.nudge.notify_one();
+    }
+
+    /// Whether the session controls the phone that the person has now.
+    fn is_on_own_phone(&self) -> bool {
+        let Some(phones) = self.phones.upgrade() else { return false };
+        let Ok(own) = phones.phone_to_control(&self.user) else { return false };
+        let Some(controlled) = self.state(|state| state.controlled.clone()) else { return false };
+        if own == controlled {
+            return true;
+        }
+        // A session follows a choice by itself, but not a change of the list of users.
+        let directory = phones.node.rules.load().directory.clone();
+        let is_choice = directory.entry_of(&self.user, &Choice::of(&controlled)).is_some()
+            && phones.record(&self.user).chosen == Some(Choice::of(&own))
+            && self.state(|state| state.chosen != Some(Choice::of(&own)));
+        if is_choice {
+            self.state(|state| (state.chosen, state.controlled) = (Some(Choice::of(&own)), Some(own)));
+        }
+        is_choice
     }
 
     /// Runs until it is dropped.
@@ -118,14 +143,14 @@ impl PhoneClient {
         }
         loop {
             let Some(phones) = self.phones.upgrade() else { return };
-            match phones.own_phone(&self.user) {
+            match phones.phone_to_control(&self.user) {
                 Ok(appearance) => match self.sign_in(&phones, &appearance).await {
                     Ok(session) => {
                         drop(phones);
                         pause = RETRY_MIN;
                         tokio::select! {
                             () = self.serve(&session) => {}
-                            () = self.until_denied() => {}
+                            () = self.until_outdated() => self.end().await,
                         }
                         self.is_now(PhoneStatus::Connecting, None);
                         sleep(RETRY_MIN).await;
@@ -139,16 +164,20 @@ impl PhoneClient {
                 Err((status, problem)) => self.is_now(status, problem),
             }
             drop(phones);
-            // Err: time to try again.
-            let _ = timeout(pause, self.nudge.notified()).await;
-            pause = (pause * 2).min(RETRY_MAX);
+            // After a change, another client may need a moment to leave the phone.
+            let is_nudged = timeout(pause, self.nudge.notified()).await.is_ok();
+            pause = if is_nudged { RETRY_MIN } else { (pause * 2).min(RETRY_MAX) };
         }
     }
 
     async fn sign_in(&self, phones: &Phones, appearance: &Appearance) -> Result<RccUser, SignInError> {
         let session = phones.session(&appearance.sip, &appearance.line);
+        let chosen = phones.record(&self.user).chosen;
         let signed_in = session.sign_in().await?;
-        self.state(|state| (state.session, state.features) = (Some(session.clone()), signed_in.features));
+        self.state(|state| {
+            (state.session, state.features) = (Some(session.clone()), signed_in.features);
+            (state.controlled, state.chosen) = (Some(appearance.clone()), chosen);
+        });
         // Their outcomes are part of the session's view. Refused: the phone system does not have them.
         if self.can("getDoNotDisturb") {
             let _ = session.do_not_disturb().await;
@@ -184,16 +213,18 @@ impl PhoneClient {
         }
     }
 
-    async fn until_denied(&self) {
-        while self.state(|state| state.session.is_some()) {
-            self.denied.notified().await;
+    /// Returns when the session no longer exists, or must end.
+    async fn until_outdated(&self) {
+        while self.state(|state| state.session.is_some()) && self.is_on_own_phone() {
+            self.show();
+            self.nudge.notified().await;
         }
     }
 
     /// A request of this session was answered 481.
     pub fn sign_in_again(&self, denied: &RccUser) {
         self.state(|state| state.session.take_if(|session| session.call_id() == denied.call_id()));
-        self.denied.notify_one();
+        self.nudge.notify_one();
     }
 
     /// The place for the result of an order. Copies of one order get the same place.
@@ -258,7 +289,12 @@ impl PhoneClient {
                 _ => state.status,
             };
             let can = super::view::commands(&state.features);
-            let view = PhoneView { status, problem: state.problem.clone(), can, ..PhoneView::default() };
+            // Without a session, the phone that the next one will control.
+            let controlled = state.controlled.clone().filter(|_| state.session.is_some());
+            let phone = controlled.or_else(|| phones.own_phone(&self.user).ok());
+            let (line, device) =
+                phone.map(|phone| (phone.line.clone(), phone.without_phone().device)).unwrap_or_default();
+            let view = PhoneView { status, problem: state.problem.clone(), line, device, can, ..PhoneView::default() };
             phones.view(&self.user, view, calls.as_ref(), &state.began)
         });
         if self.publish(view) {
@@ -313,10 +349,13 @@ impl PhoneClient {
         self.state(|state| state.features.offers(leaf))
     }
 
-    /// The signed-in session. Right after a takeover, a command waits for it.
+    /// The signed-in session. Right after a takeover or a change of the person's entry, a command waits for it.
     pub async fn session(&self, within: Duration) -> Result<RccUser, OrderError> {
         self.is_used();
-        let present = || self.state(|state| state.session.clone()).filter(RccUser::is_signed_in);
+        let present = || {
+            let session = self.state(|state| state.session.clone());
+            session.filter(|session| session.is_signed_in() && self.is_on_own_phone())
+        };
         let mut changes = self.shown.subscribe();
         let waiting = async {
             loop {
@@ -333,7 +372,7 @@ impl PhoneClient {
         })
     }
 
-    /// Ends the session of an unused client.
+    /// Ends the session, which frees the phone for others.
     pub async fn end(&self) {
         if let Some(session) = self.state(|state| state.session.take()) {
             // Err: the session ends by itself.

@@ -1,17 +1,19 @@
 //! Keeps the clients of people signed in while their page is closed. When they open it, it lists the missed calls.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
+use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
 
 use tokio::time::{Instant, sleep, timeout};
-use tracing::{info, warn};
+use tracing::warn;
 
-use super::{InnerFrontEnd, Phones, now_ms};
+use super::{InnerFrontEnd, Phones};
 use crate::actor::node::Node;
 use crate::actor::personal_phone::{PREFIX, follow_choices, key};
+use crate::admin::AccountStore;
 use crate::config::Config;
-use crate::machine::personal_phone::{PersonalPhone, PhoneAccount};
+use crate::machine::personal_phone::PersonalPhone;
 use crate::supervision::child::Exit;
 use crate::supervision::spec::ChildSpec;
 
@@ -21,6 +23,8 @@ const LINGER: Duration = Duration::from_secs(60);
 const START_PAUSE: Duration = Duration::from_millis(5);
 /// After a check of the domain accounts, the pause before the next one is at least this many times as long.
 const ACCOUNTS_PAUSE: u32 = 20;
+/// Interval between two looks for another list of users, or other accounts.
+const RIGHTS_EVERY: Duration = Duration::from_millis(250);
 
 /// Follows the phones that people choose, and their sign-ins.
 pub(in crate::gateway) fn phones_child(
@@ -38,7 +42,8 @@ pub(in crate::gateway) fn phones_child(
                 let serving = async {
                     match &phones {
                         Some(phones) => {
-                            tokio::join!(inner.stay_reachable(&node), phones.follow_home(), phones.keep_watch(period))
+                            let (home, rights) = (phones.follow_home(), phones.follow_rights());
+                            tokio::join!(inner.stay_reachable(&node), home, rights, phones.keep_watch(period))
                         }
                         None => std::future::pending().await,
                     }
@@ -65,6 +70,20 @@ impl Phones {
         }
     }
 
+    /// After a change of the users or the accounts, each client checks whether it may keep its phone.
+    async fn follow_rights(&self) -> Infallible {
+        let present = || (self.node.rules.load().directory.clone(), self.accounts.load().unwrap_or_default());
+        let (mut users, mut book) = present();
+        loop {
+            sleep(RIGHTS_EVERY).await;
+            let (former_users, former_book) = (users, book);
+            (users, book) = present();
+            if !Arc::ptr_eq(&users, &former_users) || book.accounts() != former_book.accounts() {
+                self.clients().values().for_each(|running| running.client.check_phone());
+            }
+        }
+    }
+
     async fn keep_watch(&self, period: Duration) {
         let (mut next_check, mut is_home) = (Instant::now(), false);
         loop {
@@ -72,12 +91,13 @@ impl Phones {
             let _ = timeout(period, self.home.until_here(!is_home)).await;
             is_home = self.home.is_here();
             self.learn_names().await;
-            // The node that has run longest keeps the clients of all signed-in people.
-            let signed_in = match self.users.reads_active_directory() {
-                true => self.signed_in().await,
-                false => BTreeMap::new(),
-            };
-            for user in signed_in.values().map(|(user, _)| user) {
+            // The node that has run longest keeps the clients of all signed-in people. If its phone page is off, the
+            // home node still checks their accounts.
+            let is_oldest = self.users.reads_active_directory();
+            let records = if is_oldest || is_home { self.all_records().await } else { Vec::new() };
+            let signed_in = records.iter().filter(|(user, phone)| is_oldest && self.is_signed_in(user, phone));
+            let signed_in: BTreeMap<String, &str> = signed_in.map(|(user, _)| (key(user), user.as_str())).collect();
+            for user in signed_in.values() {
                 if !self.clients().contains_key(&key(user)) {
                     sleep(START_PAUSE).await;
                 }
@@ -89,28 +109,23 @@ impl Phones {
             self.end_unused(&signed_in).await;
             if next_check <= Instant::now() {
                 let began = Instant::now();
-                self.check_accounts(&signed_in).await;
+                self.check_accounts(&records).await;
                 next_check = Instant::now() + began.elapsed() * ACCOUNTS_PAUSE;
             }
         }
     }
 
-    /// All people who are signed in to the phone page at any node: user and record, by key.
-    async fn signed_in(&self) -> BTreeMap<String, (String, PersonalPhone)> {
-        let (records, now_ms) = (self.node.records.clone(), now_ms());
+    /// The records of all people, each with its user.
+    async fn all_records(&self) -> Vec<(String, PersonalPhone)> {
+        let records = self.node.records.clone();
         let reading = tokio::task::spawn_blocking(move || {
             let all = records.load_all::<PersonalPhone>(PREFIX).filter_map(Result::ok);
-            let signed_in = all.filter(|loaded| loaded.value.sign_ins(now_ms).next().is_some());
-            let named = signed_in.map(|loaded| {
-                let user = format!("sip:{}", loaded.key.trim_start_matches(PREFIX));
-                (loaded.key.to_string(), (user, loaded.value))
-            });
-            named.collect()
+            all.map(|loaded| (format!("sip:{}", loaded.key.trim_start_matches(PREFIX)), loaded.value)).collect()
         });
         reading.await.unwrap_or_default()
     }
 
-    async fn end_unused(&self, needed: &BTreeMap<String, (String, PersonalPhone)>) {
+    async fn end_unused(&self, needed: &BTreeMap<String, &str>) {
         let unused: Vec<_> = {
             let mut clients = self.clients();
             let is_unused = |key: &String| !needed.contains_key(key);
@@ -122,41 +137,6 @@ impl Phones {
         for running in unused {
             running.task.abort();
             running.client.end().await;
-        }
-    }
-
-    /// Signs out people whose domain account is disabled, expired or deleted.
-    async fn check_accounts(&self, signed_in: &BTreeMap<String, (String, PersonalPhone)>) {
-        let Some(domain) = &self.domain else { return };
-        let accounts = |phone: &PersonalPhone| -> Vec<String> {
-            let accounts = phone.sign_ins(now_ms()).map(|sign_in| sign_in.account.clone());
-            let domain = accounts.filter_map(|account| match account {
-                PhoneAccount::Domain(id) => Some(id),
-                PhoneAccount::Local { .. } => None,
-            });
-            domain.collect()
-        };
-        let all: BTreeSet<String> = signed_in.values().flat_map(|(_, phone)| accounts(phone)).collect();
-        let all: Vec<String> = all.into_iter().collect();
-        if all.is_empty() {
-            return;
-        }
-        let usable: BTreeSet<String> = match domain.usable(&all, &[]).await {
-            Ok(usable) => usable.into_iter().map(|account| account.id).collect(),
-            Err(why) => {
-                return warn!(reason = %why, "accounts of the phone page cannot be checked; people stay signed in");
-            }
-        };
-        for (user, phone) in signed_in.values() {
-            let gone: Vec<String> = accounts(phone).into_iter().filter(|account| !usable.contains(account)).collect();
-            if gone.is_empty() {
-                continue;
-            }
-            let is_gone = |account: &PhoneAccount| matches!(account, PhoneAccount::Domain(id) if gone.contains(id));
-            match self.change_record(user, |phone| phone.end(|sign_in| is_gone(&sign_in.account))).await {
-                Ok(()) => info!(user, "signed out of the phone page: the domain account may not be used any more"),
-                Err(why) => warn!(user, reason = %why, "a sign-in to the phone page cannot be ended yet"),
-            }
         }
     }
 }

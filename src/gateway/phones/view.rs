@@ -36,10 +36,6 @@ impl Phones {
         began: &BTreeMap<String, u64>,
     ) -> PhoneView {
         let record = self.record(user);
-        let (line, device) = match self.own_phone(user) {
-            Ok(appearance) => (appearance.line.clone(), appearance.without_phone().device),
-            Err(_) => Default::default(),
-        };
         let call = |call: &Call| {
             let number = other_party(call).to_owned();
             PhoneCallView {
@@ -61,8 +57,6 @@ impl Phones {
         PhoneView {
             user: user.to_owned(),
             name: self.name_of(user),
-            line,
-            device,
             calls: calls.iter().flat_map(|calls| calls.calls()).map(call).collect(),
             is_do_not_disturb: calls.is_some_and(|calls| calls.do_not_disturb),
             forwarded_to: calls.and_then(|calls| calls.forwarding.clone()).and_then(|(_, to)| to),

@@ -25,6 +25,11 @@ impl Administrator {
         Self(ldap)
     }
 
+    /// For other objects than the accounts of `fill.py`.
+    pub fn into_connection(self) -> Ldap {
+        self.0
+    }
+
     /// The distinguished name of `user7`.
     async fn name(&mut self, user: usize) -> String {
         let filter = format!("(sAMAccountName=user{user})");

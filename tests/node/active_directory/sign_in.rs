@@ -117,7 +117,7 @@ fn people_sign_in_through_their_groups_and_local_accounts_also_while_the_domain_
         assert_eq!((status, &person["user"]), (200, &json!("sip:user8@contoso.test")));
         assert_eq!(
             (phone("user8", "wrong").await.0, phone("user8", "").await.0, phone("user10", PASSWORD).await.0),
-            (401, 401, 403)
+            (401, 401, 401)
         );
 
         administrator.leave_group(7, INNER_GROUP).await;

@@ -209,8 +209,8 @@ async fn every_response_of_the_phone_page_matches_the_document() {
     let of_phone = paths.filter(|(path, _)| path.starts_with("/api/v1/phone"));
     let methods = of_phone.flat_map(|(path, how)| how.as_object().expect("methods").iter().map(move |one| (path, one)));
     let mut operations: Vec<_> = methods.collect();
-    // Signing out comes last.
-    operations.sort_by_key(|(_, (method, _))| *method == "delete");
+    // The example of a sign-in needs the old password. Signing out comes last.
+    operations.sort_by_key(|(path, (method, _))| (*method == "delete", path.ends_with("password")));
     let mut checked = 0;
     for (path, (method, operation)) in operations {
         let (real, body) = example(path, operation).unwrap_or((path.clone(), String::new()));
@@ -218,7 +218,7 @@ async fn every_response_of_the_phone_page_matches_the_document() {
         assert_eq!(answer.status, 200, "{method} {path}: {}", answer.body);
         checked += usize::from(document.has(&format!("{method} {path}"), operation, &answer));
     }
-    assert_eq!(checked, 7, "answers were compared with their schema");
+    assert_eq!(checked, 9, "answers were compared with their schema");
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -82,6 +82,13 @@ fn a_person_chooses_a_phone_and_uses_it_while_its_node_is_killed() {
 }
 
 #[test]
+fn a_person_changes_the_own_password_on_the_phone_page() {
+    if browser::is_here() {
+        pair::run(phone::a_person_changes_the_own_password());
+    }
+}
+
+#[test]
 fn calls_are_held_transferred_and_forwarded() {
     pair::run(phone::calls_are_held_transferred_and_forwarded());
 }

@@ -97,6 +97,45 @@ pub async fn a_person_chooses_a_phone_and_uses_it_while_its_node_is_killed() {
     site.pair.stop();
 }
 
+pub async fn a_person_changes_the_own_password() {
+    let site = Site::open().await;
+    let elsewhere = site.token("zoe").await;
+    let browser = Browser::start().await;
+    browser.resize(1280, 1000).await;
+    // Not the node that controls the phones.
+    browser.open(&format!("http://{}/", site.pages[&2])).await;
+    browser.until("document.activeElement.id === 'phone-account'").await;
+    let fill_in = async |one: &str, other: &str| {
+        browser.type_in(one).await;
+        browser.press(&[TAB]).await;
+        browser.type_in(other).await;
+        browser.press(&[ENTER]).await;
+    };
+    fill_in("zoe", PASSWORD).await;
+    browser.until_text("#own-status", "10002").await;
+    browser.until("document.getElementById('change-password')?.checkVisibility()").await;
+    browser.run("document.getElementById('change-password').focus()").await;
+    browser.press(&[ENTER]).await;
+    browser.until("document.activeElement.id === 'password-old'").await;
+    let new = "another long password";
+    fill_in("not her password", new).await;
+    browser.until_text("#password-problem", "old password is wrong").await;
+    browser.pictures("phone-password").await;
+    is_legible_everywhere(&browser, "a wrong old password").await;
+    browser.type_in(PASSWORD).await;
+    browser.press(&[ENTER]).await;
+    browser.until_text("#password-changed", "new password").await;
+
+    // This page stays signed in, and no other one does.
+    site.ask_pbx(Request::Dial { device: "10003".into(), to: "10002".into() }).await;
+    browser.until_text("#calls", "calls you").await;
+    let at = site.pages[&2];
+    assert_eq!(ask(at, &elsewhere, "GET", "/api/v1/phone", Value::Null).await.0, 401);
+    let credentials = json!({ "name": "zoe", "password": new });
+    assert_eq!(ask(at, "", "POST", "/api/v1/phone/sign-in", credentials).await.0, 200);
+    site.pair.stop();
+}
+
 /// The first call in this state; null: there is none.
 fn call_in(phone: &Value, state: &str) -> Value {
     let mut calls = phone["calls"].as_array().into_iter().flatten();
@@ -209,6 +248,8 @@ pub async fn no_user_controls_the_phone_of_another_person() {
     let stranger = "lyncpin-phone-c2lwOnVzZXIxMDAwMUBjb250b3NvLmNvbQ.x";
     for (method, path) in [
         ("GET", "/api/v1/phone"),
+        ("GET", "/api/v1/phone/me"),
+        ("PUT", "/api/v1/phone/password"),
         ("GET", "/api/v1/phone/events"),
         ("GET", "/api/v1/phone/appearances"),
         ("PUT", "/api/v1/phone/appearance"),

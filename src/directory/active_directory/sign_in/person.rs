@@ -1,0 +1,157 @@
+//! The account of a person, with the facts on which a sign-in depends.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use super::super::entry::{Entry, Guid};
+use super::super::forest::domain_of;
+use super::DomainAccount;
+use super::lock_out::LockOutPolicy;
+
+pub(super) const SIP: &str = "msRTCSIP-PrimaryUserAddress";
+const CONTROL: &str = "userAccountControl";
+const EXPIRES: &str = "accountExpires";
+const PASSWORD_SET: &str = "pwdLastSet";
+/// In `userAccountControl`.
+const ACCOUNT_DISABLED: i64 = 2;
+/// Active Directory counts ticks of 100 ns since 1601.
+const TICKS_PER_MS: u64 = 10_000;
+const MS_TO_1970: u64 = 11_644_473_600_000;
+
+/// A time since 1970, as Active Directory writes it.
+pub(super) fn ticks_of(since_1970: Duration) -> u64 {
+    (since_1970.as_millis() as u64 + MS_TO_1970) * TICKS_PER_MS
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Person {
+    pub account: DomainAccount,
+    pub standing: Standing,
+    /// `pwdLastSet`, in milliseconds since 1970. 0: it must be changed at the next log-on.
+    pub password_set_ms: Option<u64>,
+    pub(super) guid: Guid,
+    pub(super) distinguished_name: String,
+    /// `sAMAccountName`, in lower case.
+    pub(super) short_name: String,
+    /// The DNS name of its domain, in lower case.
+    pub(super) domain: String,
+    /// `userPrincipalName`, in lower case.
+    pub(super) principal_name: Option<String>,
+    /// `displayName`, in lower case. Windows accepts it as the name of a log-on, too.
+    pub(super) display_name: Option<String>,
+    /// Another object has its log-on name, as SIP address or as log-on name.
+    pub(super) is_name_shared: bool,
+    pub(super) is_near_lock_out: bool,
+}
+
+/// Whether an account may be used.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Standing {
+    Enabled,
+    /// Enabled, but a global catalogue has neither its expiry nor the time of its password. Only a log-on checks them.
+    PartlyKnown,
+    Disabled,
+    Expired,
+    /// Every account has this attribute, so the gateway's account may not read it.
+    Hidden(&'static str),
+}
+
+impl Standing {
+    fn of(entry: &Entry, is_global_catalog: bool, now: u64) -> Self {
+        let Some(control) = entry.number(CONTROL) else { return Self::Hidden(CONTROL) };
+        if control & ACCOUNT_DISABLED != 0 {
+            return Self::Disabled;
+        }
+        // 0 and the highest number mean never.
+        if entry.number(EXPIRES).is_some_and(|at| at > 0 && at.unsigned_abs() < now) {
+            return Self::Expired;
+        }
+        match [EXPIRES, PASSWORD_SET].into_iter().find(|name| entry.number(name).is_none()) {
+            None => Self::Enabled,
+            Some(_) if is_global_catalog => Self::PartlyKnown,
+            Some(name) => Self::Hidden(name),
+        }
+    }
+
+    pub fn is_usable(self) -> bool {
+        matches!(self, Self::Enabled | Self::PartlyKnown)
+    }
+}
+
+impl Person {
+    /// The attributes that [`Self::of`] reads.
+    pub(super) const ATTRIBUTES: [&str; 10] = [
+        "objectGUID",
+        "sAMAccountName",
+        "userPrincipalName",
+        "displayName",
+        "badPwdCount",
+        "badPasswordTime",
+        CONTROL,
+        EXPIRES,
+        PASSWORD_SET,
+        SIP,
+    ];
+
+    /// `now`: see [`ticks_of`]. `None`: the account that asks may not read this one.
+    pub(super) fn of(entry: &Entry, is_global_catalog: bool, policy: LockOutPolicy, now: u64) -> Option<Self> {
+        let lower = |name: &str| entry.text(name).map(str::to_lowercase);
+        let (guid, short_name) = (entry.guid()?, lower("sAMAccountName")?);
+        let distinguished_name = entry.text("distinguishedName")?.to_owned();
+        let (domain, principal_name) = (domain_of(&distinguished_name), lower("userPrincipalName"));
+        let name = principal_name.clone().unwrap_or_else(|| format!("{short_name}@{domain}"));
+        let sip = entry.text(SIP).map(str::to_owned);
+        let in_ms = |ticks: i64| (ticks.unsigned_abs() / TICKS_PER_MS).saturating_sub(MS_TO_1970);
+        Some(Self {
+            account: DomainAccount { id: guid.to_string(), name, sip, groups: BTreeSet::new() },
+            standing: Standing::of(entry, is_global_catalog, now),
+            password_set_ms: entry.number(PASSWORD_SET).map(in_ms),
+            guid,
+            distinguished_name,
+            short_name,
+            domain,
+            principal_name,
+            display_name: lower("displayName"),
+            is_name_shared: false,
+            is_near_lock_out: policy.is_near(entry, now),
+        })
+    }
+
+    /// The SIP addresses that mean this person, the one in Lync first. People without Lync are listed by their log-on
+    /// name.
+    pub fn addresses(&self) -> impl Iterator<Item = String> {
+        let is_name_used = !self.is_name_shared && !self.has_name_as_address();
+        self.account.sip.clone().into_iter().chain(is_name_used.then(|| format!("sip:{}", self.account.name)))
+    }
+
+    pub(super) fn has_name_as_address(&self) -> bool {
+        self.account.sip.as_ref().is_some_and(|sip| sip.to_lowercase() == format!("sip:{}", self.account.name))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const NOW: u64 = 133_000_000_000_000_000;
+
+    #[test]
+    fn an_attribute_that_is_not_read_never_means_enabled() {
+        let standing = |changed: &str, value: &str, is_global_catalog| {
+            let usual = [(CONTROL, "512"), (EXPIRES, "0"), (PASSWORD_SET, "1")];
+            let texts = usual.map(|(name, usual)| (name, if name == changed { value } else { usual }));
+            Standing::of(&Entry::of(1, &texts), is_global_catalog, NOW)
+        };
+        for (changed, value, at_domain_controller, in_global_catalog) in [
+            (EXPIRES, "9223372036854775807", Standing::Enabled, Standing::Enabled),
+            (EXPIRES, "130000000000000000", Standing::Expired, Standing::Expired),
+            (CONTROL, "514", Standing::Disabled, Standing::Disabled),
+            (CONTROL, "", Standing::Hidden(CONTROL), Standing::Hidden(CONTROL)),
+            (EXPIRES, "", Standing::Hidden(EXPIRES), Standing::PartlyKnown),
+            (PASSWORD_SET, "", Standing::Hidden(PASSWORD_SET), Standing::PartlyKnown),
+        ] {
+            let standings = [false, true].map(|is_global_catalog| standing(changed, value, is_global_catalog));
+            assert_eq!(standings, [at_domain_controller, in_global_catalog], "{changed} = {value:?}");
+        }
+    }
+}

@@ -1,0 +1,198 @@
+//! The accounts that a person's record belongs to.
+//!
+//! The record's key is a SIP address, because Lync sessions and older nodes find it by that. But an address can pass to
+//! another person. So the record names its accounts, and its chosen phone and missed calls leave with them:
+//!
+//! ```text
+//!           hold_for(account)          release_domain(account)           receive, at the account's new address
+//!  no holder ───────────────▶ held ───────────────────────────▶ set aside ───────────────────────────────────▶ held
+//! ```
+//!
+//! Two people who swap their addresses each pass through "set aside", so neither record has to wait for the other.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+
+use super::{Choice, MISSED_MAX, MissedCall, PersonalPhone, PhoneAccount};
+
+/// Former holders of one address whose belongings wait. Of more, the oldest are removed.
+const SET_ASIDE_MAX: usize = 2;
+
+/// Empty in the record of an older version.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Holders {
+    /// The objectGUID of the domain account. An address has one at most.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    domain: Option<String>,
+    /// The accounts of the gateway that have signed in, each with the domain account that had the address then.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    local: BTreeMap<String, Option<String>>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    set_aside: Vec<Belongings>,
+}
+
+impl Holders {
+    pub fn is_empty(&self) -> bool {
+        *self == Self::default()
+    }
+}
+
+/// The part of a record that follows a domain account to its new address.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Belongings {
+    /// The account's objectGUID.
+    pub id: String,
+    chosen: Option<Choice>,
+    missed: Vec<MissedCall>,
+}
+
+impl PersonalPhone {
+    pub(crate) fn domain_holder(&self) -> Option<&str> {
+        self.holders.domain.as_deref()
+    }
+
+    pub(crate) fn local_holders(&self) -> impl Iterator<Item = &str> {
+        self.holders.local.keys().map(String::as_str)
+    }
+
+    /// The domain account whose phone this account of the gateway was given.
+    pub(crate) fn person_of_local(&self, name: &str) -> Option<&str> {
+        self.holders.local.get(name)?.as_deref()
+    }
+
+    pub(crate) fn set_aside(&self) -> &[Belongings] {
+        &self.holders.set_aside
+    }
+
+    pub(crate) fn has_belongings(&self) -> bool {
+        self.chosen.is_some() || !self.missed.is_empty()
+    }
+
+    /// The address is this domain account's. Every other one loses it.
+    pub(crate) fn hold_for_domain(&mut self, id: &str) {
+        let signed_in = self.sign_ins.iter().filter_map(|sign_in| sign_in.account.domain());
+        let others = self.domain_holder().into_iter().chain(signed_in).filter(|other| *other != id);
+        for other in others.map(str::to_owned).collect::<Vec<_>>() {
+            self.release_domain(&other);
+        }
+        self.holders.domain = Some(id.to_owned());
+    }
+
+    /// `person`: the domain account that the list of users has at this address.
+    pub(crate) fn hold_for_local(&mut self, name: &str, person: Option<&str>) {
+        if let Some(person) = person {
+            self.hold_for_domain(person);
+        }
+        let known = self.holders.local.entry(name.to_owned()).or_default();
+        *known = known.take().or(person.map(str::to_owned));
+    }
+
+    /// This domain account no longer has the address. Its sign-ins end, and its belongings are set aside.
+    pub(crate) fn release_domain(&mut self, id: &str) {
+        let was_signed_in = self.sign_ins.iter().any(|sign_in| sign_in.account.domain() == Some(id));
+        self.end(|sign_in| sign_in.account.domain() == Some(id));
+        if self.domain_holder() == Some(id) {
+            self.holders.domain = None;
+            if self.has_belongings() {
+                let (chosen, missed) = (self.chosen.take(), std::mem::take(&mut self.missed));
+                self.forget_set_aside(id);
+                self.holders.set_aside.insert(0, Belongings { id: id.to_owned(), chosen, missed });
+                self.holders.set_aside.truncate(SET_ASIDE_MAX);
+            }
+        } else if was_signed_in && self.holders.domain.is_none() {
+            // An older version has not noted whose calls these are. A choice shows nothing and grants nothing.
+            self.missed.clear();
+        }
+    }
+
+    /// This account of the gateway was removed, or names another user. The belongings end with the last holder.
+    pub(crate) fn release_local(&mut self, name: &str) {
+        self.end(|sign_in| matches!(&sign_in.account, PhoneAccount::Local { name: own, .. } if own == name));
+        self.holders.local.remove(name);
+        if self.holders.domain.is_none() && self.holders.local.is_empty() && self.sign_ins.is_empty() {
+            (self.chosen, self.missed) = (None, Vec::new());
+        }
+    }
+
+    /// The account of these belongings has this address now. Receiving them twice changes nothing.
+    pub(crate) fn receive(&mut self, belongings: &Belongings) {
+        self.hold_for_domain(&belongings.id);
+        self.chosen = self.chosen.take().or_else(|| belongings.chosen.clone());
+        let is_new = |call: &&MissedCall| self.missed.iter().all(|own| (&own.id, own.at_ms) != (&call.id, call.at_ms));
+        let new: Vec<MissedCall> = belongings.missed.iter().filter(is_new).cloned().collect();
+        self.missed.extend(new);
+        self.missed.sort_by_key(|call| std::cmp::Reverse(call.at_ms));
+        self.missed.truncate(MISSED_MAX);
+    }
+
+    pub(crate) fn forget_set_aside(&mut self, id: &str) {
+        self.holders.set_aside.retain(|belongings| belongings.id != id);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::PhoneSignIn;
+    use super::*;
+
+    fn missed(number: &str) -> MissedCall {
+        MissedCall { id: number.to_owned(), number: number.to_owned(), at_ms: 1, is_seen: false }
+    }
+
+    /// As an older version writes it.
+    fn signed_in(id: &str) -> PersonalPhone {
+        let chosen = Some(Choice { line: format!("tel:{id}"), device: id.to_owned(), partition: None, system: None });
+        let mut phone = PersonalPhone { chosen, missed: vec![missed(id)], ..PersonalPhone::default() };
+        phone.begin(PhoneSignIn::new(id.to_owned(), PhoneAccount::Domain(id.to_owned()), 0));
+        phone
+    }
+
+    fn held(id: &str) -> PersonalPhone {
+        let mut phone = signed_in(id);
+        phone.hold_for_domain(id);
+        phone
+    }
+
+    #[test]
+    fn two_people_who_swap_their_addresses_keep_their_own_choice_and_calls() {
+        let (mut one, mut other) = (held("1"), held("2"));
+        one.release_domain("1");
+        for _ in 0..2 {
+            other.receive(&one.set_aside()[0]);
+        }
+        one.receive(&other.set_aside()[0]);
+        one.forget_set_aside("1");
+        other.forget_set_aside("2");
+        let signed_out = |id| PersonalPhone { sign_ins: Vec::new(), ..held(id) };
+        assert_eq!((one, other), (signed_out("2"), signed_out("1")));
+    }
+
+    #[test]
+    fn the_record_of_an_older_version_stays_with_its_account_and_shows_no_call_to_another() {
+        let (before, mut phone) = (signed_in("1"), held("1"));
+        assert_eq!(PersonalPhone { holders: Holders::default(), ..phone.clone() }, before);
+        phone = before;
+        phone.hold_for_domain("2");
+        assert_eq!((phone.sign_ins.len(), phone.missed.len(), phone.set_aside().len()), (0, 0, 0));
+    }
+
+    #[test]
+    fn belongings_end_with_the_last_account_of_the_gateway() {
+        let mut phone = PersonalPhone { missed: vec![missed("1")], ..PersonalPhone::default() };
+        phone.hold_for_local("anna", None);
+        phone.hold_for_local("assistant", None);
+        phone.release_local("anna");
+        assert!(phone.has_belongings());
+        phone.release_local("assistant");
+        assert_eq!(phone, PersonalPhone::default());
+    }
+
+    #[test]
+    fn an_account_of_the_gateway_stays_with_the_person_whose_phone_it_was_given() {
+        let mut phone = PersonalPhone::default();
+        phone.hold_for_local("anna", Some("1"));
+        phone.hold_for_local("anna", Some("2"));
+        assert_eq!(phone.person_of_local("anna"), Some("1"));
+    }
+}

@@ -1,0 +1,8 @@
+//! Who is signed in to the pages of a node, and as whom. The node is a process, and the domain a real Samba.
+
+mod domain;
+mod guesses;
+mod local_accounts;
+mod own_phone;
+mod roles;
+mod site;

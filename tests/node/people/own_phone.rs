@@ -1,0 +1,109 @@
+//! A person of the domain is an account, whichever address it has.
+
+use serde_json::{Value, json};
+
+use super::domain::Domain;
+use super::site::{PASSWORD, ask, line, until};
+use crate::support::voters::run;
+
+#[test]
+fn a_renamed_person_keeps_her_calls_and_gets_nothing_of_the_colleague_with_her_former_address() {
+    run(async {
+        let Some(mut domain) = Domain::part("Renamed").await else { return };
+        domain.add_person("amiller", "10001").await;
+        let site = domain.site("").await;
+        site.until_listed("amiller", "10001").await;
+        site.add_account("anna.spare", "amiller").await;
+        let (anna, spare) = (site.token("amiller").await, site.token("anna.spare").await);
+        site.miss_a_call(&anna, "10001").await;
+
+        domain.set("amiller", &[("sAMAccountName", "aberg"), ("userPrincipalName", "aberg@contoso.test")]).await;
+        domain.give_phone("amiller", "aberg", "10001").await;
+        domain.add_account("andy", "amiller").await;
+        domain.give_phone("andy", "amiller", "10002").await;
+        site.until_listed("amiller", "10002").await;
+        for token in [&anna, &spare] {
+            let choice = json!({ "line": line("10002"), "device": "10002" });
+            assert_eq!(ask(site.page, token, "PUT", "phone/appearance", choice).await.0, 401);
+        }
+
+        let andy = site.token("amiller@contoso.test").await;
+        assert_eq!(site.dial(&andy).await.as_deref(), Some("10002"));
+        assert_eq!(site.missed(&andy).await, 0);
+        assert_eq!(site.sign_in("anna.spare", PASSWORD).await.0, 403, "it was given her phone, not his");
+        let anna = site.token("aberg").await;
+        until("her missed call has followed her", async || site.missed(&anna).await == 1).await;
+        assert_eq!(site.dial(&anna).await.as_deref(), Some("10001"));
+
+        site.administer("PUT", "accounts/anna.spare", json!({ "user": "sip:amiller@contoso.test" })).await;
+        site.until_ready(&site.token("anna.spare").await, "10002").await;
+    });
+}
+
+#[test]
+fn two_people_who_swap_their_addresses_keep_their_own_phones_and_calls() {
+    run(async {
+        let Some(mut domain) = Domain::part("Swapped").await else { return };
+        domain.add_person("left", "10001").await;
+        domain.add_person("right", "10002").await;
+        let site = domain.site("").await;
+        site.until_listed("right", "10002").await;
+        let former = [site.token("left").await, site.token("right").await];
+        site.miss_a_call(&former[0], "10001").await;
+
+        domain.give_phone("left", "right", "10001").await;
+        domain.give_phone("right", "left", "10002").await;
+        site.until_listed("left", "10002").await;
+        site.until_listed("right", "10001").await;
+        assert_eq!((site.phone(&former[0]).await.0, site.phone(&former[1]).await.0), (401, 401));
+        let (left, right) = (site.token("left").await, site.token("right").await);
+        until("the missed call has followed", async || site.missed(&left).await == 1).await;
+        assert_eq!(site.missed(&right).await, 0);
+        assert_eq!(site.dial(&left).await.as_deref(), Some("10001"));
+        assert_eq!(site.dial(&right).await.as_deref(), Some("10002"));
+    });
+}
+
+#[test]
+fn a_new_account_with_the_name_of_a_deleted_one_inherits_nothing() {
+    run(async {
+        let Some(mut domain) = Domain::part("Recreated").await else { return };
+        domain.add_account("temp", "temp").await;
+        let site = domain.site("").await;
+        site.enter("temp", "10001", true).await;
+        let former = site.token("temp").await;
+        site.miss_a_call(&former, "10001").await;
+
+        domain.delete("temp").await;
+        domain.add_account("temp", "temp").await;
+        let new = site.token("temp").await;
+        assert_eq!(site.phone(&former).await.0, 401);
+        until("no call of the former person is shown", async || site.missed(&new).await == 0).await;
+    });
+}
+
+#[test]
+fn a_log_on_name_is_not_the_address_of_another_account() {
+    run(async {
+        let Some(mut domain) = Domain::part("Smiths").await else { return };
+        domain.add_account("jane", "jane").await;
+        domain.give_phone("jane", "j.smith", "10001").await;
+        domain.add_account("john", "j.smith").await;
+        domain.set("john", &[("msRTCSIP-PrimaryUserAddress", "sip:john@contoso.test")]).await;
+        // Her phone is entered by hand, so only the domain shows whose address it is.
+        domain.add_account("mary", "mary").await;
+        domain.set("mary", &[("msRTCSIP-PrimaryUserAddress", "sip:M.Smith@contoso.test")]).await;
+        domain.add_account("mark", "m.smith").await;
+        let site = domain.site("").await;
+        site.enter("m.smith", "10002", true).await;
+        site.until_listed("j.smith", "10001").await;
+        site.until_ready(&site.token("jane").await, "10001").await;
+        site.until_ready(&site.token("mary").await, "10002").await;
+
+        for name in ["john", "j.smith@contoso.test", "mark"] {
+            let (status, reply) = site.sign_in(name, PASSWORD).await;
+            let why = reply.get("error").and_then(Value::as_str).unwrap_or_default();
+            assert!(status == 401 && why.contains("you have no phone here"), "{name}: {reply}");
+        }
+    });
+}

@@ -1,0 +1,225 @@
+//! A node as a process, with both pages and ten phones.
+
+use std::fs;
+use std::net::SocketAddr;
+use std::process::{Child, Command, Stdio};
+use std::time::Duration;
+
+use lyncpin::client::{FrontEnd, FrontEndOptions, UserOptions};
+use lyncpin::csta::Service;
+use lyncpin::lab::pbx::Occurrence;
+use lyncpin::lab::ports::free_address;
+use serde_json::{Value, json};
+use tempfile::TempDir;
+use ureq::http::Request;
+
+use crate::support::voters::{PATIENCE, Phones, print_tail};
+
+pub const PASSWORD: &str = "Person-Passw0rd";
+pub const OTHER_PASSWORD: &str = "Another-Passw0rd";
+
+pub fn line(device: &str) -> String {
+    format!("tel:+1425555{device};ext={device}")
+}
+
+/// Sends one request. Returns status and body; status 0: there is no connection.
+pub async fn ask(at: SocketAddr, token: &str, method: &str, path: &str, body: Value) -> (u16, Value) {
+    let request = Request::builder().method(method).uri(format!("http://{at}/api/v1/{path}"));
+    let request = request.header("authorization", format!("Bearer {token}")).header("lyncpin-operator", "test");
+    let request = request.body(body.to_string()).unwrap();
+    let asking = tokio::task::spawn_blocking(move || {
+        let config = ureq::Agent::config_builder().http_status_as_error(false).proxy(None);
+        let agent: ureq::Agent = config.timeout_global(Some(PATIENCE)).build().into();
+        let Ok(mut answer) = agent.run(request) else { return (0, Value::Null) };
+        let text = answer.body_mut().read_to_string().unwrap();
+        (answer.status().as_u16(), serde_json::from_str(&text).unwrap_or(Value::String(text)))
+    });
+    asking.await.unwrap()
+}
+
+/// Asks slowly enough for the rate limit.
+pub async fn until(what: &str, is_so: impl AsyncFn() -> bool) {
+    let waiting = async {
+        while !is_so().await {
+            tokio::time::sleep(Duration::from_millis(100)).await;
+        }
+    };
+    assert!(tokio::time::timeout(PATIENCE, waiting).await.is_ok(), "not within {PATIENCE:?}: {what}");
+}
+
+pub struct Site {
+    pub admin: SocketAddr,
+    pub page: SocketAddr,
+    pub phones: Phones,
+    sip: SocketAddr,
+    child: Child,
+    folder: TempDir,
+}
+
+impl Drop for Site {
+    fn drop(&mut self) {
+        // Err: it has already ended.
+        let _ = self.child.kill();
+        let _ = self.child.wait();
+        if std::thread::panicking() {
+            print_tail(&self.folder.path().join("node.log"));
+        }
+    }
+}
+
+impl Site {
+    /// `sections`: the rest of its configuration. The phones are 10001 to 10010.
+    pub async fn open(sections: &str) -> Self {
+        let (folder, phones) = (tempfile::tempdir().unwrap(), Phones::start(10).await);
+        let [admin, page, sip] = [(); 3].map(|()| free_address().unwrap());
+        let text = format!(
+            "[node]\ndata_dir = {:?}\n[admin]\nlisten = [\"tcp://{admin}\"]\n[phone_page]\nlisten = [\"tcp://{page}\"]\n\
+             [sip]\nlisten = [\"tcp://{sip}\"]\n{}\n\
+             [[user]]\nsip = \"sip:reception@contoso.test\"\nline = {:?}\ndevice = \"10010\"\n{sections}",
+            folder.path().join("data"),
+            phones.links(),
+            line("10010"),
+        );
+        fs::write(folder.path().join("node.toml"), text).unwrap();
+        let site = Self { admin, page, phones, sip, child: Self::spawn(&folder), folder };
+        site.until_it_serves().await;
+        site
+    }
+
+    fn spawn(folder: &TempDir) -> Child {
+        let log = fs::File::options().create(true).append(true).open(folder.path().join("node.log")).unwrap();
+        let mut command = Command::new(env!("CARGO_BIN_EXE_lyncpin"));
+        command.arg("serve").arg("--config").arg(folder.path().join("node.toml"));
+        command.stdout(Stdio::null()).stderr(log).spawn().unwrap()
+    }
+
+    async fn until_it_serves(&self) {
+        until("the node serves", async || self.get("accounts").await.is_array() && self.phone("").await.0 == 401).await;
+    }
+
+    pub async fn restart(&mut self) {
+        self.child.kill().unwrap();
+        self.child.wait().unwrap();
+        self.child = Self::spawn(&self.folder);
+        self.until_it_serves().await;
+    }
+
+    pub async fn get(&self, path: &str) -> Value {
+        ask(self.admin, "", "GET", path, Value::Null).await.1
+    }
+
+    pub async fn administer(&self, method: &str, path: &str, body: Value) {
+        let (status, reply) = ask(self.admin, "", method, path, body).await;
+        assert_eq!(status, 200, "{method} {path}: {reply}");
+    }
+
+    /// Enters a user, or changes the entry.
+    pub async fn enter(&self, name: &str, device: &str, is_licensed: bool) {
+        let user = format!("sip:{name}@contoso.test");
+        let entry = json!({ "user": user, "line": line(device), "device": device, "is_licensed": is_licensed });
+        let listed = self.get(&format!("users?like={user}")).await["users"][0].clone();
+        match listed["id"].as_str() {
+            Some(id) => self.administer("PUT", &format!("users/{id}?version={}", listed["version"]), entry).await,
+            None => self.administer("POST", "users", entry).await,
+        }
+    }
+
+    /// Adds an account of the gateway for the phone page.
+    pub async fn add_account(&self, name: &str, user: &str) {
+        let user = format!("sip:{user}@contoso.test");
+        let account = json!({ "name": name, "role": "user", "password": PASSWORD, "user": user });
+        self.administer("POST", "accounts", account).await;
+    }
+
+    /// Waits until the list of users has this phone for this user.
+    pub async fn until_listed(&self, name: &str, device: &str) {
+        let path = format!("users?like=sip:{name}@");
+        until("the user is listed", async || self.get(&path).await["users"][0]["device"] == device).await;
+    }
+
+    /// The texts of the node's troubles.
+    pub async fn troubles(&self) -> String {
+        self.get("node").await["troubles"].to_string()
+    }
+
+    /// At the phone page.
+    pub async fn sign_in(&self, name: &str, password: &str) -> (u16, Value) {
+        ask(self.page, "", "POST", "phone/sign-in", json!({ "name": name, "password": password })).await
+    }
+
+    pub async fn sign_in_as_operator(&self, name: &str, password: &str) -> (u16, Value) {
+        ask(self.admin, "", "POST", "sign-in", json!({ "name": name, "password": password })).await
+    }
+
+    /// Signs in to the phone page. A new entry of the list of users may take a moment.
+    pub async fn token(&self, name: &str) -> String {
+        let mut reply = Value::Null;
+        for _ in 0..5 {
+            reply = self.sign_in(name, PASSWORD).await.1;
+            if let Some(token) = reply["token"].as_str() {
+                return token.to_owned();
+            }
+            tokio::time::sleep(Duration::from_millis(300)).await;
+        }
+        panic!("{name} cannot sign in: {reply}");
+    }
+
+    pub async fn operator_token(&self, name: &str) -> String {
+        let (status, reply) = self.sign_in_as_operator(name, PASSWORD).await;
+        assert_eq!(status, 200, "{name}: {reply}");
+        reply["token"].as_str().unwrap().to_owned()
+    }
+
+    /// The role of a sign-in to the admin page. Null: it has ended.
+    pub async fn role(&self, token: &str) -> Value {
+        ask(self.admin, token, "GET", "me", Value::Null).await.1["role"].clone()
+    }
+
+    pub async fn phone(&self, token: &str) -> (u16, Value) {
+        ask(self.page, token, "GET", "phone", Value::Null).await
+    }
+
+    pub async fn until_signed_out(&self, token: &str) {
+        until("the sign-in to the phone page ends", async || self.phone(token).await.0 == 401).await;
+    }
+
+    pub async fn until_ready(&self, token: &str, device: &str) -> Value {
+        let is_ready = |phone: Value| phone["status"] == "ready" && phone["device"] == device;
+        until(&format!("the page controls {device}"), async || is_ready(self.phone(token).await.1)).await;
+        self.phone(token).await.1
+    }
+
+    /// Dials on the page. Returns the phone from which the phone system has called.
+    pub async fn dial(&self, token: &str) -> Option<String> {
+        let call = json!({ "do": "call", "number": "+15035550100" });
+        if ask(self.page, token, "POST", "phone/command", call).await.0 != 200 {
+            return None;
+        }
+        self.phones.history(0).await.into_iter().rev().find_map(|entry| match entry.what {
+            Occurrence::Service { service: Service::MakeCall { calling, .. }, .. } => Some(calling),
+            _ => None,
+        })
+    }
+
+    /// The reception calls this phone and hangs up.
+    pub async fn miss_a_call(&self, token: &str, device: &str) {
+        use lyncpin::lab::pbx::Request::{Dial, Hangup};
+        self.until_ready(token, device).await;
+        assert!(self.phones.ask(Dial { device: "10010".into(), to: device.into() }).await.is_ok());
+        until("it rings", async || self.phone(token).await.1["calls"][0]["state"] == "incoming").await;
+        assert!(self.phones.ask(Hangup { device: "10010".into(), call: None }).await.is_ok());
+        until("the call is missed", async || self.missed(token).await == 1).await;
+    }
+
+    pub async fn missed(&self, token: &str) -> usize {
+        self.phone(token).await.1["missed"].as_array().unwrap().len()
+    }
+
+    /// Waits until a Lync client of this user gets this phone.
+    pub async fn until_lync_signs_in(&self, name: &str, device: &str) {
+        let front_end = FrontEnd::new(FrontEndOptions::front_end("fe01.contoso.test"));
+        front_end.connect(self.sip).await.unwrap();
+        let options = || UserOptions::new(format!("sip:{name}@contoso.test"), line(device), "sip:rccgw@localhost");
+        until("Lync gets the phone", async || front_end.user(options()).sign_in().await.is_ok()).await;
+    }
+}
