@@ -1,7 +1,7 @@
 //! Who sent a request, and how that was proved.
 
 use std::net::IpAddr;
-use std::time::{Instant, SystemTime, UNIX_EPOCH};
+use std::time::Instant;
 
 use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
 use axum::response::Response;
@@ -16,6 +16,7 @@ use super::password::Access;
 use super::problem::problem;
 use super::role::Role;
 use super::state::{AdminState, OPERATOR_HEADER};
+pub(super) use crate::history::now_ms;
 
 /// Begins every token of a sign-in, so that an expired one is not counted as a guess of the configured token.
 const TOKEN_PREFIX: &str = "lyncpin-sign-in-";
@@ -76,11 +77,6 @@ pub fn random_text() -> Option<String> {
 /// The store contains only this hash. A token is random, so that a fast hash is enough.
 pub fn hashed_token(token: &str) -> String {
     URL_SAFE_NO_PAD.encode(Blake2s256::digest(token))
-}
-
-pub fn now_ms() -> u64 {
-    let since_epoch = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-    u64::try_from(since_epoch.as_millis()).unwrap_or(u64::MAX)
 }
 
 /// The name in the header; it is not authenticated.

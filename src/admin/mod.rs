@@ -60,7 +60,6 @@ pub use backup::BackupParts;
 pub(crate) use domain_check::FoundAccount;
 pub use domain_check::{DomainCheck, DomainRefusal, DomainRole, DomainSignIn};
 pub use event::{Event, NodeEvent};
-pub(crate) use identity::now_ms;
 pub use log_level::{LogLevelRequest, LogLevelView};
 pub(crate) use masking::is_masked_id;
 pub use metrics::{Figures, names as metric_names, seconds_until};

@@ -42,8 +42,8 @@ impl Following {
             None => Ok(Ok(())),
             Some(silence) => timeout(silence, self.phone.changed()).await,
         };
-        // Err: no quorum, for example. The stream goes on.
-        if !self.state.is_valid(&self.owner).unwrap_or(true) {
+        // Err: the accounts cannot be read. The page connects again.
+        if !self.state.is_valid(&self.owner).unwrap_or(false) {
             return None;
         }
         let event = match changed {

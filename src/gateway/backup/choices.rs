@@ -47,10 +47,14 @@ pub(super) async fn restore(records: &Records, saved: Vec<Record>) -> Result<Tal
 fn merged(present: Option<&PersonalPhone>, saved: &PersonalPhone) -> Result<PersonalPhone, Skip> {
     let Some(present) = present else {
         let mut phone = saved.clone();
+        phone.admit(saved);
         phone.end(|_| true);
         return Ok(phone);
     };
     let mut phone = present.clone();
+    if !phone.admit(saved) {
+        return if phone == *present { Err(Skip::Changed) } else { Ok(phone) };
+    }
     phone.chosen = phone.chosen.or_else(|| saved.chosen.clone());
     if phone.missed.is_empty() {
         phone.missed = saved.missed.clone();

@@ -96,9 +96,7 @@ impl PersonalPhone {
             self.holders.domain = None;
             if self.has_belongings() {
                 let (chosen, missed) = (self.chosen.take(), std::mem::take(&mut self.missed));
-                self.forget_set_aside(id);
-                self.holders.set_aside.insert(0, Belongings { id: id.to_owned(), chosen, missed });
-                self.holders.set_aside.truncate(SET_ASIDE_MAX);
+                self.put_aside(Belongings { id: id.to_owned(), chosen, missed });
             }
         } else if was_signed_in && self.holders.domain.is_none() {
             // An older version has not noted whose calls these are. A choice shows nothing and grants nothing.
@@ -124,6 +122,34 @@ impl PersonalPhone {
         self.missed.extend(new);
         self.missed.sort_by_key(|call| std::cmp::Reverse(call.at_ms));
         self.missed.truncate(MISSED_MAX);
+    }
+
+    /// Prepares for the belongings in `saved`, this address's record in a backup. False: they are another person's. Those
+    /// of a domain account are set aside for it.
+    pub(crate) fn admit(&mut self, saved: &Self) -> bool {
+        // An older version shows the holder only by the sign-ins, which a restore drops.
+        let signed_in = || saved.sign_ins.iter().find_map(|sign_in| sign_in.account.domain());
+        let local = &saved.holders.local;
+        match (saved.domain_holder().or_else(signed_in), self.domain_holder()) {
+            (Some(former), Some(present)) if former != present => {
+                let (chosen, missed) = (saved.chosen.clone(), saved.missed.clone());
+                self.put_aside(Belongings { id: former.to_owned(), chosen, missed });
+                return false;
+            }
+            (Some(former), _) => self.holders.domain = Some(former.to_owned()),
+            (None, _) if local.is_empty() || self.holders.is_empty() => {}
+            (None, _) => return self.local_holders().any(|name| local.contains_key(name)),
+        }
+        for (name, person) in local {
+            self.holders.local.entry(name.clone()).or_insert_with(|| person.clone());
+        }
+        true
+    }
+
+    fn put_aside(&mut self, belongings: Belongings) {
+        self.forget_set_aside(&belongings.id);
+        self.holders.set_aside.insert(0, belongings);
+        self.holders.set_aside.truncate(SET_ASIDE_MAX);
     }
 
     pub(crate) fn forget_set_aside(&mut self, id: &str) {
@@ -175,6 +201,19 @@ mod tests {
         phone = before;
         phone.hold_for_domain("2");
         assert_eq!((phone.sign_ins.len(), phone.missed.len(), phone.set_aside().len()), (0, 0, 0));
+    }
+
+    #[test]
+    fn a_backup_gives_no_belongings_to_the_next_person_at_an_address() {
+        for saved in [held("1"), signed_in("1")] {
+            let (mut empty, mut other) = (PersonalPhone::default(), held("2"));
+            assert!(empty.admit(&saved) && held("1").admit(&saved) && !other.admit(&saved));
+            assert_eq!((empty.domain_holder(), other.set_aside()[0].missed.clone()), (Some("1"), saved.missed));
+        }
+        let [mut anna, mut bert] = [PersonalPhone::default(), PersonalPhone::default()];
+        anna.hold_for_local("anna", None);
+        bert.hold_for_local("bert", None);
+        assert!(anna.clone().admit(&anna) && !bert.admit(&anna));
     }
 
     #[test]

@@ -2,12 +2,13 @@
 
 use std::net::SocketAddr;
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use lyncpin::admin::{Account, AdminServer, Backend, Role, hash_of};
 use lyncpin::config::{Admin, Secret};
 use lyncpin::directory::active_directory::{DomainAccounts, LogOn, NotSignedIn};
-use lyncpin::gateway;
+use lyncpin::gateway::{self, Gateway};
+use lyncpin::machine::personal_phone::{Choice, PersonalPhone, PhoneAccount, PhoneSignIn};
 use lyncpin::transport::library_tls;
 use serde_json::{Value, json};
 use ureq::http::Request;
@@ -16,6 +17,7 @@ use super::administrator::Administrator;
 use super::gateway::{start, until};
 use super::lab::Lab;
 
+const HOUR_MS: u64 = 3_600_000;
 const PASSWORD: &str = "Person-Passw0rd";
 /// `Phones` contains it, so its members are in a group in a group.
 const INNER_GROUP: &str = "CN=Berlin Phones,OU=Groups,DC=contoso,DC=test";
@@ -74,6 +76,42 @@ async fn each_refusal_has_its_reason_for_the_log() {
     assert!(matches!(check("user7", PASSWORD).await, Err(NotSignedIn::Down(_))));
 }
 
+/// That version stores neither whose record it is, nor the time of a password.
+async fn records_of_an_older_version_are_tied_to_their_accounts(gateway: &Gateway, administrator: &mut Administrator) {
+    let backend = gateway.backend();
+    let phones = backend.phone().unwrap();
+    let user = |number: usize| format!("sip:user{number}@contoso.test");
+    let (users, _) = backend.users("user", None, None, usize::MAX);
+    let now_ms = SystemTime::now().duration_since(UNIX_EPOCH).unwrap().as_millis() as u64;
+    // At the address of 11 its own person is signed in, at 12 another one, and at 14 nobody. The password of 5 is new.
+    for (number, signed_in) in
+        [(11, Some((11, now_ms))), (12, Some((11, now_ms))), (14, None), (5, Some((5, now_ms - HOUR_MS)))]
+    {
+        let sign_in = signed_in.map(|(number, began_ms)| {
+            let id = users.iter().find(|listed| listed.user == user(number)).unwrap().id.clone();
+            PhoneSignIn::new("old".into(), PhoneAccount::Domain(id), began_ms)
+        });
+        let choice =
+            Choice { line: format!("tel:{number}"), device: number.to_string(), partition: None, system: None };
+        let write = move |phone: &mut PersonalPhone| {
+            phone.chosen = Some(choice.clone());
+            sign_in.iter().for_each(|sign_in| phone.begin(sign_in.clone()));
+        };
+        phones.change(user(number), Box::new(write)).await.unwrap();
+    }
+    let is_signed_in = |number| phones.load(&user(number)).unwrap().sign_in("old", now_ms).is_some();
+    until("the sign-ins of a stranger and of a former password end", || !is_signed_in(12) && !is_signed_in(5)).await;
+    assert!(is_signed_in(11));
+    for number in [11, 14] {
+        let renamed = format!("sip:renamed{number}@contoso.test");
+        administrator.set(number, "userPrincipalName", &renamed["sip:".len()..]).await;
+        administrator.set(number, "msRTCSIP-PrimaryUserAddress", &renamed).await;
+        let chosen = |user: &str| phones.load(user).unwrap().chosen.map(|choice| choice.device);
+        until("the choice follows", || chosen(&renamed) == Some(number.to_string())).await;
+        assert_eq!((chosen(&user(number)), is_signed_in(number)), (None, false));
+    }
+}
+
 #[test]
 fn people_sign_in_through_their_groups_and_local_accounts_also_while_the_domain_is_down() {
     let Some(mut lab) = Lab::start() else { return };
@@ -119,6 +157,8 @@ fn people_sign_in_through_their_groups_and_local_accounts_also_while_the_domain_
             (phone("user8", "wrong").await.0, phone("user8", "").await.0, phone("user10", PASSWORD).await.0),
             (401, 401, 401)
         );
+
+        records_of_an_older_version_are_tied_to_their_accounts(&gateway, &mut administrator).await;
 
         administrator.leave_group(7, INNER_GROUP).await;
         let leaving = async {
