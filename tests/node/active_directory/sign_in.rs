@@ -118,7 +118,7 @@ fn people_sign_in_through_their_groups_and_local_accounts_also_while_the_domain_
     let folder = tempfile::tempdir().unwrap();
     gateway::block_on(async {
         let mut administrator = Administrator::of(&lab).await;
-        for user in [5, 7, 8, 10] {
+        for user in [5, 7, 8, 10, 11] {
             administrator.set_password(user, PASSWORD).await;
         }
         let settings = "poll_s = 1\noperator_group = \"Phones\"\nadministrator_group = \"Domain Admins\"";
