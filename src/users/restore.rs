@@ -1,10 +1,12 @@
 //! Adds the entered users of a backup to those that are here.
 
-use std::collections::{BTreeMap, BTreeSet, HashSet};
+use std::collections::{BTreeMap, HashSet};
 use std::sync::Arc;
 
+use tokio::task::spawn_blocking;
+
 use super::entered::{BATCH, check_id, fault_of, nth_id, user_of};
-use super::records::{ENTERED, EnteredUser, entered_key};
+use super::records::{ENTERED, EnteredUser, Outline, OutlineOfEntered, entered_key};
 use super::{UserList, UserRefused};
 use crate::machine::directory::{Appearance, USERS_MAX};
 use crate::machine::restore::{Skip, Tally};
@@ -12,6 +14,9 @@ use crate::machine::transaction::fingerprint;
 use crate::machine::user_list::ListedUser;
 use crate::store::site::{Edit, EditError};
 use crate::store::{CommitError, CommitRefused, Record, Records, part_of};
+
+/// Entries that are decoded and written together. The memory of the written ones is then free for their records.
+const PART: usize = 16 * BATCH;
 
 /// The right that an entry gives: this user controls this line at this phone.
 fn right_of(entry: &Appearance) -> String {
@@ -54,67 +59,90 @@ impl UserList {
         saved: Vec<Record>,
         is_removed: impl Fn(&str) -> bool + Send + 'static,
     ) -> Result<Tally, UserRefused> {
-        let records = self.records().clone();
-        let planning = tokio::task::spawn_blocking(move || plan(&records, saved, is_removed));
-        let (missing, tally) = planning.await.map_err(|_| CommitRefused::from(CommitError::Closed))??;
-        let keys: Vec<Arc<str>> = missing.keys().cloned().collect();
-        let decide = |key: &str, stored: Option<&EnteredUser>| match (missing.get(key), stored) {
-            (Some(user), None) => Edit::Put(self.entry(user.clone(), 0)),
-            _ => Edit::Keep,
-        };
-        self.edit_many(&keys, BATCH, decide).await?;
-        Ok(tally)
+        let (records, panicked) = (self.records().clone(), |_| CommitRefused::from(CommitError::Closed));
+        let mut merge = spawn_blocking(move || Merge::of(&records, saved, is_removed)).await.map_err(panicked)??;
+        while !merge.saved.as_slice().is_empty() {
+            let missing;
+            (missing, merge) = spawn_blocking(move || (merge.next_part(), merge)).await.map_err(panicked)?;
+            let decide = |key: &str, stored: Option<&EnteredUser>| match (missing.get(key), stored) {
+                (Some(user), None) => Edit::Put(self.entry(user.clone(), 0)),
+                _ => Edit::Keep,
+            };
+            self.edit_many(&missing.keys().cloned().collect::<Vec<_>>(), BATCH, decide).await?;
+        }
+        Ok(merge.tally)
     }
 }
 
-/// The entries to write, by key.
-fn plan(
-    records: &Records,
-    saved: Vec<Record>,
-    is_removed: impl Fn(&str) -> bool,
-) -> Result<(BTreeMap<Arc<str>, ListedUser>, Tally), UserRefused> {
-    let (mut tally, mut users) = (Tally::default(), Vec::new());
-    for record in saved {
-        match part_of::<EnteredUser, EnteredUser>(&record) {
-            Ok(EnteredUser { user, .. }) if fault_of(&user).is_none() && check_id(&user.id).is_ok() => users.push(user),
-            _ => tally.skip(Skip::Unreadable, record.key.trim_start_matches(ENTERED)),
+/// The entries of a backup that are still to be compared, and the list that they join.
+struct Merge<F> {
+    saved: std::vec::IntoIter<Record>,
+    is_removed: F,
+    /// See [`mark`].
+    present: HashSet<(u64, bool)>,
+    /// Hashes of the ids in use.
+    ids: HashSet<u64>,
+    /// The users and phones of entries that are here and not in the backup. They are newer than the backup.
+    changed_users: HashSet<Option<String>>,
+    given_phones: HashSet<String>,
+    tally: Tally,
+}
+
+/// Equal for entries with the same right and licence.
+fn mark(entry: &Appearance) -> (u64, bool) {
+    (fingerprint(right_of(entry).as_bytes()), entry.licensed)
+}
+
+impl<F: Fn(&str) -> bool> Merge<F> {
+    fn of(records: &Records, saved: Vec<Record>, is_removed: F) -> Result<Self, UserRefused> {
+        let outlines = saved.iter().filter_map(|record| part_of::<EnteredUser, OutlineOfEntered>(record).ok());
+        let in_backup: HashSet<(u64, bool)> = outlines.map(|saved| mark(&saved.user.appearance)).collect();
+        let (present, ids, changed_users, given_phones, tally) = Default::default();
+        let mut merge = Self { saved: saved.into_iter(), is_removed, present, ids, changed_users, given_phones, tally };
+        for stored in records.load_partial::<EnteredUser, OutlineOfEntered>(ENTERED) {
+            let Outline { id, appearance } = stored?.value.user;
+            merge.ids.insert(fingerprint(id.as_bytes()));
+            merge.present.insert(mark(&appearance));
+            if !in_backup.contains(&mark(&appearance)) {
+                merge.changed_users.insert(user_of(&appearance.sip));
+                merge.given_phones.insert(phone_of(&appearance));
+            }
         }
+        Ok(merge)
     }
-    // With its licence: an entry whose licence was withdrawn has changed.
-    let mark = |entry: &Appearance| (fingerprint(right_of(entry).as_bytes()), entry.licensed);
-    let in_backup: HashSet<(u64, bool)> = users.iter().map(|user| mark(&user.appearance)).collect();
-    let (mut present, mut ids) = (HashSet::new(), BTreeSet::new());
-    let (mut changed_users, mut given_phones) = (HashSet::new(), HashSet::new());
-    for stored in records.load_all::<EnteredUser>(ENTERED) {
-        let ListedUser { id, appearance, .. } = stored?.value.user;
-        ids.insert(id);
-        present.insert(mark(&appearance));
-        if !in_backup.contains(&mark(&appearance)) {
-            changed_users.insert(user_of(&appearance.sip));
-            given_phones.insert(phone_of(&appearance));
+
+    /// The next entries to write, by key.
+    fn next_part(&mut self) -> BTreeMap<Arc<str>, ListedUser> {
+        let mut missing = BTreeMap::new();
+        for record in self.saved.by_ref().take(PART).collect::<Vec<_>>() {
+            let read = part_of::<EnteredUser, EnteredUser>(&record).ok().map(|saved| saved.user);
+            let Some(mut user) = read.filter(|user| fault_of(user).is_none() && check_id(&user.id).is_ok()) else {
+                self.tally.skip(Skip::Unreadable, record.key.trim_start_matches(ENTERED));
+                continue;
+            };
+            if let Some(why) = self.objection(&user.appearance) {
+                self.tally.skip(why, &format!("{} at {}", user.appearance.sip, user.appearance.device));
+                continue;
+            }
+            let mut n = 0;
+            while !self.ids.insert(fingerprint(user.id.as_bytes())) {
+                n += 1;
+                user.id = nth_id(&user.appearance.sip, n);
+            }
+            self.tally.restored += 1;
+            missing.insert(entered_key(&user.id).into(), user);
         }
+        missing
     }
-    let mut missing = BTreeMap::new();
-    for mut user in users {
-        let entry = &user.appearance;
-        let skip = [
-            (present.contains(&mark(entry)), Skip::Present),
-            (changed_users.contains(&user_of(&entry.sip)), Skip::Changed),
-            (is_removed(&right_of(entry)), Skip::Removed),
-            (given_phones.contains(&phone_of(entry)), Skip::PhoneTaken),
-            (ids.len() >= USERS_MAX, Skip::Limit),
+
+    fn objection(&self, entry: &Appearance) -> Option<Skip> {
+        let objections = [
+            (self.present.contains(&mark(entry)), Skip::Present),
+            (self.changed_users.contains(&user_of(&entry.sip)), Skip::Changed),
+            ((self.is_removed)(&right_of(entry)), Skip::Removed),
+            (self.given_phones.contains(&phone_of(entry)), Skip::PhoneTaken),
+            (self.ids.len() >= USERS_MAX, Skip::Limit),
         ];
-        if let Some((_, why)) = skip.into_iter().find(|(applies, _)| *applies) {
-            tally.skip(why, &format!("{} at {}", entry.sip, entry.device));
-            continue;
-        }
-        let mut n = 0;
-        while !ids.insert(user.id.clone()) {
-            n += 1;
-            user.id = nth_id(&user.appearance.sip, n);
-        }
-        tally.restored += 1;
-        missing.insert(entered_key(&user.id).into(), user);
+        objections.into_iter().find(|(applies, _)| *applies).map(|(_, why)| why)
     }
-    Ok((missing, tally))
 }

@@ -14,8 +14,8 @@ use crate::store::backup::{Reader, bytes_of};
 use crate::store::{Record, removals};
 use crate::users::UserList;
 
-/// Memory for accounts, entered users and choices. 200,000 entered users need about 90 MiB.
-const SITE_BYTES_MAX: usize = 112 * 1024 * 1024;
+/// Memory for accounts, entered users and choices. 200,000 entered users need about 100 MiB.
+const SITE_BYTES_MAX: usize = 192 * 1024 * 1024;
 /// Memory for sessions and calls. Further ones are skipped: their clients sign in again.
 const DIALOGS_BYTES_MAX: usize = 64 * 1024 * 1024;
 /// State that the nodes build again by themselves.

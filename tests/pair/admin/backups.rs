@@ -95,7 +95,7 @@ fn a_damaged_backup_changes_nothing_and_a_huge_one_needs_little_memory() {
         assert!(node.peak_bytes() < before + 32 * MIB, "{} MiB", node.peak_bytes() / MIB);
         assert!(of_sources.contains("0 sessions restored"), "{of_sources}");
         let of_users = restore_huge(&node, "site/users/entered/");
-        assert!(node.peak_bytes() < before + 160 * MIB, "{} MiB", node.peak_bytes() / MIB);
+        assert!(node.peak_bytes() < before + 240 * MIB, "{} MiB", node.peak_bytes() / MIB);
         assert!(of_users.contains("nothing was restored") && of_users.contains("exceed"), "{of_users}");
         let head =
             "POST /api/v1/restore HTTP/1.1\r\nHost: localhost\r\nlyncpin-operator: x\r\nContent-Length: 2000000000";
