@@ -1,6 +1,6 @@
 //! `POST /api/v1/users/import`: enters the users of a file, or shows what that would change.
 
-mod memory;
+pub(super) mod memory;
 mod plan;
 mod upload;
 

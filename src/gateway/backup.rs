@@ -26,10 +26,11 @@ pub(super) use self::nightly::{NightlyBackups, backup_child};
 use self::report::Report;
 use super::NodeBackend;
 use super::users::use_list;
-use crate::admin::{BackupParts, NotDone, RestoredView};
-use crate::store::Records;
+use crate::admin::{BackupParts, NotDone, RestoredView, UsersSize};
 use crate::store::backup::{self, Snapshot};
 use crate::store::removals::{self, Removals};
+use crate::store::{Record, Records};
+use crate::users::UserList;
 
 /// All records of this node's copy, and their approximate size.
 async fn snapshot(records: &Records) -> (Snapshot, usize) {
@@ -41,6 +42,22 @@ async fn snapshot(records: &Records) -> (Snapshot, usize) {
 /// A restore has stopped half-way.
 fn interrupted(why: impl std::fmt::Display) -> NotDone {
     NotDone::Failed(format!("the restore is not complete; run it again: {why}"))
+}
+
+/// The same records, if the node has the memory for their users.
+async fn if_they_fit(list: Arc<UserList>, saved: Vec<Record>) -> Result<Vec<Record>, NotDone> {
+    let checking = tokio::task::spawn_blocking(move || {
+        let (mut size, mut written) = (UsersSize::default(), 0);
+        for (user, is_saved) in list.entered_with(&saved) {
+            size.add(&user);
+            written += usize::from(is_saved);
+        }
+        size.too_large(written).map_or(Ok(saved), |problem| {
+            let remedy = "raise the memory limit of each node and of the witness";
+            Err(NotDone::Refused(format!("nothing was restored: {}; {remedy}", problem.allowed)))
+        })
+    });
+    checking.await.map_err(interrupted)?
 }
 
 impl NodeBackend {
@@ -62,6 +79,7 @@ impl NodeBackend {
         let contents = Contents::read(file).await.map_err(|why| refused(&why))?;
         let records = &self.node.records;
         records.store().catch_up().await.map_err(interrupted)?;
+        let saved_users = if_they_fit(self.users.clone(), contents.users).await?;
         let saved_removals = Arc::new(Removals::of(&contents.removals).map_err(|why| refused(&why))?);
         let removals = Removals::of(&records.store().scan(removals::PREFIX)).map_err(|why| refused(&why))?;
         let is_removed = {
@@ -73,7 +91,7 @@ impl NodeBackend {
         let accounts = accounts::restore(&self.accounts, contents.accounts, is_removed.clone()).await?;
         // Before the users: a client that signs in as soon as its user is back must find the chosen phone.
         let choices = choices::restore(records, contents.choices).await.map_err(interrupted)?;
-        let users = self.users.restore(contents.users, is_removed).await.map_err(interrupted)?;
+        let users = self.users.restore(saved_users, is_removed).await.map_err(interrupted)?;
         self.users.rebuild().await;
         use_list(&self.node, &self.users);
         let sessions = sessions::restore(&self.node, contents.dialogs, contents.mark).await?;

@@ -17,7 +17,7 @@ pub const ID_BYTES_MAX: usize = 200;
 /// Users in one change of an import.
 pub(super) const BATCH: usize = 256;
 /// Users of an import that are written together.
-const PART: usize = 16 * BATCH;
+pub(super) const PART: usize = 16 * BATCH;
 
 /// The result of an import.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

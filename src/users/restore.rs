@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use tokio::task::spawn_blocking;
 
-use super::entered::{BATCH, check_id, fault_of, nth_id, user_of};
+use super::entered::{BATCH, PART, check_id, fault_of, nth_id, user_of};
 use super::records::{ENTERED, EnteredUser, Outline, OutlineOfEntered, entered_key};
 use super::{UserList, UserRefused};
 use crate::machine::directory::{Appearance, USERS_MAX};
@@ -14,9 +14,6 @@ use crate::machine::transaction::fingerprint;
 use crate::machine::user_list::ListedUser;
 use crate::store::site::{Edit, EditError};
 use crate::store::{CommitError, CommitRefused, Record, Records, part_of};
-
-/// Entries that are decoded and written together. The memory of the written ones is then free for their records.
-const PART: usize = 16 * BATCH;
 
 /// The right that an entry gives: this user controls this line at this phone.
 fn right_of(entry: &Appearance) -> String {
@@ -52,6 +49,14 @@ impl UserList {
         key.starts_with(ENTERED)
     }
 
+    /// The entered users after a restore, at most. `true`: it comes from the backup.
+    pub(crate) fn entered_with<'s>(&'s self, saved: &'s [Record]) -> impl Iterator<Item = (ListedUser, bool)> + 's {
+        let present = self.records().store().scan(ENTERED).into_iter().map(|record| (record, false));
+        let missing = saved.iter().filter(|record| self.records().store().read(&record.key).is_none());
+        let all = present.chain(missing.map(|record| (record.clone(), true)));
+        all.filter_map(|(record, is_saved)| Some((part_of::<EnteredUser, EnteredUser>(&record).ok()?.user, is_saved)))
+    }
+
     /// Changes no entry that is here. `is_removed`: whether a right was removed after the backup. It may be repeated
     /// after an error.
     pub(crate) async fn restore(
@@ -61,6 +66,8 @@ impl UserList {
     ) -> Result<Tally, UserRefused> {
         let (records, panicked) = (self.records().clone(), |_| CommitRefused::from(CommitError::Closed));
         let mut merge = spawn_blocking(move || Merge::of(&records, saved, is_removed)).await.map_err(panicked)??;
+        // Merging a half-written list would only take memory beside it.
+        let _no_merge = self.building.lock().await;
         while !merge.saved.as_slice().is_empty() {
             let missing;
             (missing, merge) = spawn_blocking(move || (merge.next_part(), merge)).await.map_err(panicked)?;

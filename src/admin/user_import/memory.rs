@@ -20,7 +20,7 @@ const WRITTEN_MIN: usize = 1_000;
 
 /// Entered users, and the bytes of their texts.
 #[derive(Clone, Copy, Debug, Default)]
-pub(super) struct Size {
+pub(crate) struct Size {
     pub users: usize,
     text_bytes: usize,
 }

@@ -19,7 +19,6 @@ pub(super) async fn restore(records: &Records, saved: Vec<Record>) -> Result<Tal
         let mut phones: BTreeMap<Arc<str>, PersonalPhone> = BTreeMap::new();
         for record in some {
             match part_of::<PersonalPhone, PersonalPhone>(record) {
-                Ok(phone) if phone.chosen.is_none() && phone.missed.is_empty() => {}
                 Ok(phone) => drop(phones.insert(record.key.clone(), phone)),
                 Err(_) => tally.skip(Skip::Unreadable, record.key.trim_start_matches(PREFIX)),
             }
@@ -33,7 +32,8 @@ pub(super) async fn restore(records: &Records, saved: Vec<Record>) -> Result<Tal
             Ok(merged.map_or(Edit::Keep, Edit::Put))
         };
         records.edit_all(&keys, decide).await?;
-        for (key, skip) in skipped {
+        // The others are restored for the accounts that they name, and are not counted.
+        for (key, skip) in skipped.into_iter().filter(|(key, _)| phones[key.as_str()].has_belongings()) {
             match skip {
                 Some(why) => tally.skip(why, key.trim_start_matches(PREFIX)),
                 None => tally.restored += 1,

@@ -6,7 +6,7 @@ use std::process::Stdio;
 use std::time::{Duration, SystemTime};
 
 use lyncpin_cluster::{Body, Claims, Incarnation, Record, backup};
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::single_node::{SingleNode, head_of, send_from};
 use crate::support::pair::{run, until};
@@ -114,6 +114,37 @@ fn a_damaged_backup_changes_nothing_and_a_huge_one_needs_little_memory() {
             assert!(!is_done && output.contains("nothing was restored: the file is not a whole backup"), "{output}");
         }
         assert!(!node.ctl(&["account", "list"]).1.contains("anna"));
+    });
+}
+
+#[test]
+fn a_backup_whose_users_exceed_the_memory_limit_is_refused() {
+    run(async {
+        let node = SingleNode::start("", "").await;
+        let record = |n: u64| {
+            let (id, long) = (format!("user{n}@contoso.com"), "x".repeat(250));
+            let appearance = json!({ "sip": format!("sip:{id}"), "line": format!("tel:+1425{n}"), "device": n.to_string(), "licensed": true });
+            let person = json!({ "name": long, "department": long, "title": long, "mail": long });
+            let entry = json!({ "user": { "id": id, "appearance": appearance, "person": person }, "revision": 1, "node": "node1" });
+            // The envelope's version, and the kind of an entered user.
+            let body = Body::from([&[1, 20], entry.to_string().as_bytes()].concat());
+            Record {
+                key: format!("site/users/entered/{id}").into(),
+                owner: Incarnation(1),
+                version: n,
+                claims: Claims::default(),
+                body,
+            }
+        };
+        let records: Vec<Record> = (1_000_000..1_060_000).map(record).collect();
+        for (name, count) in [("large", records.len()), ("small", 5_000)] {
+            fs::write(node.path(name), backup::write(backup::snapshot_of(records[..count].to_vec(), Vec::new(), 4)))
+                .unwrap();
+        }
+        node.limit_memory(512 * MIB);
+        let (is_done, output) = node.ctl(&["restore", "large"]);
+        assert!(!is_done && output.contains("nothing was restored: 60000 entered users need about"), "{output}");
+        restore(&node, &["small"], &["5000 entered users"]);
     });
 }
 

@@ -106,6 +106,11 @@ impl SingleNode {
         fs::read_to_string(self.path("node.log")).unwrap()
     }
 
+    pub fn limit_memory(&self, bytes: usize) {
+        let limit = Some((bytes as u64, bytes as u64));
+        rlimit::prlimit(self.child.id().try_into().unwrap(), rlimit::Resource::DATA, limit, None).unwrap();
+    }
+
     /// The most memory that the process has used.
     pub fn peak_bytes(&self) -> usize {
         let status = fs::read_to_string(format!("/proc/{}/status", self.child.id())).unwrap();
