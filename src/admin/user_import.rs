@@ -10,7 +10,7 @@ use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use serde::Deserialize;
 
-use self::plan::Plan;
+use self::plan::{Plan, Terms};
 pub(super) use self::upload::ImportQueue;
 use super::backend::{AdminCommand, Backend, NotDone};
 use super::problem::problem;
@@ -39,15 +39,16 @@ fn csv() -> String {
 
 pub(super) async fn import(State(state): Shared, Query(how): Query<ImportOptions>, request: Request) -> Response {
     let limits = state.backend().users_config();
-    let (bytes, turn) = match state.imports.receive(request, limits.file_bytes_max).await {
+    let (bytes, turn) = match state.imports.receive(request, &limits).await {
         Ok(received) => received,
         Err(refused) => return refused.into_response(),
     };
     let ImportOptions { name, dry_run, replace, accept_loss } = how;
+    let is_replicated = state.backend().cluster().await.is_some();
     // The turn goes with the file: if the client leaves, the next import still waits until this memory is free.
     let planning = move |backend: &dyn Backend| {
         let (rows, problems) = import_rows(&name, bytes, limits.file_bytes_max, limits.users_max);
-        (Plan::of(backend, rows, problems, replace, accept_loss), turn)
+        (Plan::of(backend, rows, problems, Terms { replace, accept_loss, is_replicated }), turn)
     };
     let (plan, _turn) = match state.scans.run(state.backend(), planning).await {
         Ok(planned) => planned,

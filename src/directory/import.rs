@@ -54,6 +54,10 @@ pub(crate) fn import_rows(
         if before < FAULTS_MAX {
             problems.extend(row.faults());
         }
+        if problems.len() == before && before < FAULTS_MAX {
+            // `#N/A` must not replace a phone that works.
+            problems.extend(row.damaged_device().map(|problem| Problem { severity: Severity::Fault, ..problem }));
+        }
         problems.len() == before
     });
     if problems.len() >= FAULTS_MAX {

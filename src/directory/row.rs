@@ -196,7 +196,7 @@ impl Row {
     pub fn damage(&self) -> Option<Problem> {
         let control = || FIELDS.into_iter().find_map(|field| self.control_character(field));
         let control = || control().map(|problem| Problem { severity: Severity::Warning, ..problem });
-        self.changed_number().or_else(|| self.lost_letters()).or_else(control)
+        self.damaged_device().or_else(|| self.lost_zeros()).or_else(|| self.lost_letters()).or_else(control)
     }
 
     fn lost_letters(&self) -> Option<Problem> {
@@ -213,19 +213,22 @@ impl Row {
         Some(self.locate(problem.remedy(remedy), Some(field)))
     }
 
-    fn changed_number(&self) -> Option<Problem> {
-        let device = self.appearance.device.as_str();
-        let (rule, allowed, remedy) = match Damage::of_device(device) {
-            Some(damage) => (damage.rule(), damage.to_string(), damage.remedy()),
-            None => {
-                let ext = Tel::parse(&self.appearance.line).ok()?.ext?;
-                let allowed =
-                    format!("the line has the extension {ext}; a spreadsheet drops zeros in front of a number");
-                let remedy = "format the column as text in the spreadsheet, enter the value again, then save";
-                has_lost_zeros(device, &ext).then_some(("number_changed", allowed, remedy))?
-            }
-        };
-        let problem = Problem::warning(rule, "").value(format!("{device:?}")).allowed(allowed);
-        Some(self.locate(problem.remedy(remedy), Some("device")))
+    /// Warns if the phone's name is what a spreadsheet makes of a number or of a failed formula.
+    pub fn damaged_device(&self) -> Option<Problem> {
+        let damage = Damage::of_device(&self.appearance.device)?;
+        Some(self.of_device(damage.rule(), damage.to_string(), damage.remedy()))
+    }
+
+    fn lost_zeros(&self) -> Option<Problem> {
+        let ext =
+            Tel::parse(&self.appearance.line).ok()?.ext.filter(|ext| has_lost_zeros(&self.appearance.device, ext))?;
+        let allowed = format!("the line has the extension {ext}; a spreadsheet drops zeros in front of a number");
+        let remedy = "format the column as text in the spreadsheet, enter the value again, then save";
+        Some(self.of_device("number_changed", allowed, remedy))
+    }
+
+    fn of_device(&self, rule: &'static str, allowed: String, remedy: &str) -> Problem {
+        let problem = Problem::warning(rule, "").value(format!("{:?}", self.appearance.device)).allowed(allowed);
+        self.locate(problem.remedy(remedy), Some("device"))
     }
 }

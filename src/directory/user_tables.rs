@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use super::row::{Offset, Row};
-use super::table::too_many_lines;
+use super::table::{empty_file, too_many_lines};
 use crate::config::{Problem, Text, examine_users};
 
 /// A part ends at the next `[[user]]` after this many bytes.
@@ -32,6 +32,9 @@ pub(super) fn read(text: &Text, file: &Arc<str>, rows_max: usize, problems_max: 
         }
         offset = Offset { tables: offset.tables + users.len(), lines: offset.lines + part.lines().count() };
         rest = after;
+    }
+    if text.text.trim().is_empty() {
+        problems.push(empty_file(Problem::warning("no_user", "user")));
     }
     problems.truncate(problems_max);
     problems.iter_mut().for_each(|problem| problem.file = Some(file.to_string()));

@@ -10,11 +10,18 @@ use crate::config::Problem;
 use crate::machine::user_list::ListedUser;
 
 const MB: u64 = 1024 * 1024;
-/// The peak of a node without users, for each entered user, and for each byte of a user's texts. Measured during
-/// imports that change all users; the allocator's reserves are included.
-const BASE_BYTES: u64 = 60 * MB;
+/// The peak of a node during an import and until its company directory is made, with the allocator's reserves: without
+/// users, for each entered user, and for each byte of a user's texts. REFERENCE.md has measurements.
+const BASE_BYTES: u64 = 50 * MB;
 const USER_BYTES: u64 = 2_000;
-const BYTES_PER_TEXT_BYTE: u64 = 6;
+const BYTES_PER_TEXT_BYTE: u64 = 3;
+/// Further memory for a user in the replicated log, and for a user whose record is replaced.
+const REPLICATED_BYTES: u64 = 400;
+const CHANGED_BYTES: u64 = 1_500;
+/// Memory for a row while its file is read, without its texts.
+const ROW_BYTES: u64 = 550;
+/// A file that needs less is always read, so that a full node can still be corrected.
+const SMALL_BYTES: u64 = 16 * MB;
 /// An import that writes fewer users needs little memory beside what the node holds anyway.
 const WRITTEN_MIN: usize = 1_000;
 
@@ -33,19 +40,51 @@ impl Size {
         self.text_bytes += texts.chain(user.person.texts()).map(str::len).sum::<usize>();
     }
 
-    /// The warning for an import that writes `written` users and leaves this list, if that exceeds the node's limit.
-    pub fn too_large(self, written: usize) -> Option<Problem> {
-        let limit = (written >= WRITTEN_MIN).then(limit_bytes)??;
-        let needed = BASE_BYTES + self.users as u64 * USER_BYTES + self.text_bytes as u64 * BYTES_PER_TEXT_BYTE;
+    /// The warning for an import that leaves this list, if the node would exceed its limit.
+    pub fn too_large(self, new: usize, changed: usize, is_replicated: bool) -> Option<Problem> {
+        let limit = (new + changed >= WRITTEN_MIN).then(limit_bytes)??;
+        let of_users = self.users as u64 * (USER_BYTES + if is_replicated { REPLICATED_BYTES } else { 0 });
+        let needed =
+            BASE_BYTES + of_users + self.text_bytes as u64 * BYTES_PER_TEXT_BYTE + changed as u64 * CHANGED_BYTES;
         let (users, needed_mb, limit_mb) = (self.users, needed.div_ceil(MB), limit / MB);
-        (needed > limit).then(|| {
-            Problem::warning("memory", "memory")
-                .allowed(format!(
-                    "{users} entered users need about {needed_mb} MB, and this node is limited to {limit_mb} MB"
-                ))
-                .remedy("raise the memory limit of each node and of the witness, or import fewer users")
-        })
+        let allowed = format!(
+            "with {users} entered users, this import needs about {needed_mb} MB; the node is limited to {limit_mb} MB"
+        );
+        let remedy = "raise the memory limit of each node and of the witness, or import fewer users";
+        (needed > limit).then(|| Problem::warning("memory", "memory").allowed(allowed).remedy(remedy))
     }
+}
+
+/// The node cannot read a file beside what it holds now.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[error(
+    "reading this file needs about {needed_mb} MB, and the node has {free_mb} MB left below its memory limit; \
+     divide the file, or raise the limit"
+)]
+pub(super) struct NoRoom {
+    needed_mb: u64,
+    free_mb: u64,
+}
+
+/// Checks that the node can take this many more bytes.
+pub(super) fn check_room(needed: u64) -> Result<(), NoRoom> {
+    let free = || {
+        let status = fs::read_to_string("/proc/self/status").ok()?;
+        let held_kb = status.lines().find_map(|line| line.strip_prefix("RssAnon:"))?.trim_end_matches("kB").trim();
+        Some(limit_bytes()?.saturating_sub(held_kb.parse::<u64>().ok()? * 1024))
+    };
+    match (needed > SMALL_BYTES).then(free).flatten() {
+        Some(free) if needed > free => Err(NoRoom { needed_mb: needed.div_ceil(MB), free_mb: free / MB }),
+        _ => Ok(()),
+    }
+}
+
+/// The memory that the rows of a file need beside the file.
+pub(super) fn reading_bytes(file: &[u8], users_max: usize) -> u64 {
+    let rows = memchr::memchr_iter(b'\n', file).count().min(users_max) as u64;
+    // Another encoding is converted first, to as many as three bytes for each one.
+    let copies = if std::str::from_utf8(file).is_ok() { 1 } else { 3 };
+    rows * ROW_BYTES + copies * file.len() as u64
 }
 
 /// The lowest limit of this process and of its control groups. `None`: there is none.

@@ -28,14 +28,19 @@ pub(super) struct Plan {
     pub obstacle: Option<Problem>,
 }
 
+/// How an import is carried out.
+#[derive(Clone, Copy)]
+pub(super) struct Terms {
+    /// Entered users that are not in the file are removed.
+    pub replace: bool,
+    /// Even if those are most of them.
+    pub accept_loss: bool,
+    /// The node is one of a pair.
+    pub is_replicated: bool,
+}
+
 impl Plan {
-    pub fn of(
-        backend: &dyn Backend,
-        rows: Vec<ImportedRow>,
-        problems: Vec<Problem>,
-        replace: bool,
-        accept_loss: bool,
-    ) -> Self {
+    pub fn of(backend: &dyn Backend, rows: Vec<ImportedRow>, problems: Vec<Problem>, terms: Terms) -> Self {
         let mut users: BTreeMap<u64, User> = BTreeMap::new();
         rows.iter().enumerate().for_each(|(at, row)| users.entry(key(&row.user)).or_default().rows.push(at));
         let mut comparison = Comparison::new(rows, problems);
@@ -46,7 +51,7 @@ impl Plan {
             match users.get_mut(&key(&entry)) {
                 Some(user) => comparison.notice(user, source, &entry),
                 None if source != Source::Entered => {}
-                None if replace => comparison.removed.add(|| change("removed", &entry, place(&entry))),
+                None if terms.replace => comparison.removed.add(|| change("removed", &entry, place(&entry))),
                 None => others.add(&entry),
             }
         });
@@ -70,7 +75,7 @@ impl Plan {
                 comparison.compare(&user, &[]);
             }
         }
-        comparison.finish(before, others, accept_loss)
+        comparison.finish(before, others, terms)
     }
 }
 
@@ -223,7 +228,7 @@ impl Comparison {
     }
 
     /// `before`: entered lines before the import. `others`: those that stay, of users who are not in the file.
-    fn finish(self, before: usize, others: Size, accept_loss: bool) -> Plan {
+    fn finish(self, before: usize, others: Size, terms: Terms) -> Plan {
         let Self { rows, states, problems, kept, overruling, new, changed, removed, .. } = self;
         let (valid, mut states) = (rows.len(), states.into_iter());
         let rows = rows.into_iter().filter(|_| states.next() != Some(RowState::Skipped));
@@ -233,8 +238,8 @@ impl Comparison {
         let mut after = others;
         users.iter().for_each(|user| after.add(user));
         let entered_after = after.users;
-        let loss = Loss::of(before, entered_after).filter(|_| !accept_loss).map(held_back);
-        let obstacle = after.too_large(new.count + changed.count).or(loss);
+        let loss = Loss::of(before, entered_after).filter(|_| !terms.accept_loss).map(held_back);
+        let obstacle = after.too_large(new.count, changed.count, terms.is_replicated).or(loss);
         let (faults, warnings): (Vec<&Problem>, Vec<&Problem>) = problems.iter().partition(|one| one.is_fault());
         let problems = faults.iter().copied().chain(&obstacle).chain(&skipped).chain(&overruling).chain(warnings);
         let view = ImportView {
@@ -246,7 +251,8 @@ impl Comparison {
             removed: removed.count,
             // Losses are listed first.
             changes: [removed, changed, new].into_iter().flat_map(|changes| changes.shown).take(SHOWN_MAX).collect(),
-            faults: faults.len(),
+            // A row may have several.
+            faults: faults.chunk_by(|one, next| one.line == next.line).count(),
             problems: problems.take(SHOWN_MAX).map(row_problem).collect(),
         };
         Plan { users, view, entered_after, obstacle }

@@ -11,7 +11,9 @@ use http_body_util::BodyExt;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::timeout;
 
+use super::memory::{NoRoom, check_room, reading_bytes};
 use crate::admin::problem::problem;
+use crate::config::Users;
 
 /// Imports that run or wait. A waiting one has not read its file yet.
 const IMPORTS_MAX: usize = 16;
@@ -43,6 +45,8 @@ pub(super) enum NotReceived {
     TooLong(usize),
     #[error("{IMPORTS_MAX} imports are running or waiting; repeat this one later")]
     Busy,
+    #[error(transparent)]
+    NoRoom(#[from] NoRoom),
     #[error("the file was cut off or came too slowly; send it again")]
     Incomplete,
 }
@@ -50,8 +54,8 @@ pub(super) enum NotReceived {
 impl IntoResponse for NotReceived {
     fn into_response(self) -> Response {
         let status = match self {
-            Self::TooLong(_) => StatusCode::PAYLOAD_TOO_LARGE,
-            Self::Busy => StatusCode::SERVICE_UNAVAILABLE,
+            Self::TooLong(_) | Self::NoRoom(_) => StatusCode::PAYLOAD_TOO_LARGE,
+            Self::Busy => StatusCode::CONFLICT,
             Self::Incomplete => StatusCode::REQUEST_TIMEOUT,
         };
         problem(status, self.to_string())
@@ -60,7 +64,8 @@ impl IntoResponse for NotReceived {
 
 impl ImportQueue {
     /// Waits for earlier imports, then reads the file.
-    pub(super) async fn receive(&self, request: Request, bytes_max: usize) -> Result<(Vec<u8>, Turn), NotReceived> {
+    pub(super) async fn receive(&self, request: Request, limits: &Users) -> Result<(Vec<u8>, Turn), NotReceived> {
+        let bytes_max = limits.file_bytes_max;
         let (head, mut body) = request.into_parts();
         let mut is_sending = !head.headers.contains_key(header::EXPECT);
         let receiving = async {
@@ -69,13 +74,16 @@ impl ImportQueue {
             }
             let place = self.places.clone().try_acquire_owned().map_err(|_| NotReceived::Busy)?;
             let running = self.running.clone().acquire_owned().await.map_err(|_| NotReceived::Busy)?;
+            check_room(body.size_hint().exact().unwrap_or(bytes_max as u64))?;
             is_sending = true;
             let bytes = timeout(UPLOAD_TIME_MAX, read(&mut body, bytes_max)).await;
-            Ok((bytes.map_err(|_| NotReceived::Incomplete)??, Turn { _place: place, _running: running }))
+            let bytes = bytes.map_err(|_| NotReceived::Incomplete)??;
+            check_room(reading_bytes(&bytes, limits.users_max))?;
+            Ok((bytes, Turn { _place: place, _running: running }))
         };
         let received = receiving.await;
         // Most clients read the answer only after they have sent everything. If we closed, they would not get it.
-        if is_sending && matches!(received, Err(NotReceived::TooLong(_) | NotReceived::Busy)) {
+        if is_sending && received.as_ref().is_err_and(|why| *why != NotReceived::Incomplete) {
             tokio::spawn(timeout(DISCARD_TIME, async move { while let Some(Ok(_)) = body.frame().await {} }));
         }
         received
@@ -110,17 +118,18 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn a_stalled_upload_gives_its_turn_to_the_next() {
-        let queue = ImportQueue::default();
-        let (first, second) = tokio::join!(queue.receive(stalled(5), 10), queue.receive(Request::new("ab".into()), 10));
+        let (queue, limits) = (ImportQueue::default(), Users { file_bytes_max: 10, ..Users::default() });
+        let (first, second) =
+            tokio::join!(queue.receive(stalled(5), &limits), queue.receive(Request::new("ab".into()), &limits));
         assert_eq!((first.err(), second.unwrap().0), (Some(NotReceived::Incomplete), b"ab".to_vec()));
-        assert_eq!(queue.receive(stalled(11), 10).await.err(), Some(NotReceived::TooLong(10)));
+        assert_eq!(queue.receive(stalled(11), &limits).await.err(), Some(NotReceived::TooLong(10)));
     }
 
     #[tokio::test(start_paused = true)]
     async fn a_full_queue_refuses_at_once() {
-        let queue = ImportQueue::default();
-        let mut waiting: Vec<_> = (0..IMPORTS_MAX).map(|_| Box::pin(queue.receive(stalled(1), 10))).collect();
+        let (queue, limits) = (ImportQueue::default(), Users { file_bytes_max: 10, ..Users::default() });
+        let mut waiting: Vec<_> = (0..IMPORTS_MAX).map(|_| Box::pin(queue.receive(stalled(1), &limits))).collect();
         assert!(waiting.iter_mut().all(|import| import.now_or_never().is_none()));
-        assert_eq!(queue.receive(stalled(1), 10).await.err(), Some(NotReceived::Busy));
+        assert_eq!(queue.receive(stalled(1), &limits).await.err(), Some(NotReceived::Busy));
     }
 }

@@ -133,6 +133,12 @@ impl Node {
         peak.trim_end_matches("kB").trim().parse::<usize>().unwrap() / 1024
     }
 
+    /// Limits the memory that the process can allocate from now on.
+    pub fn limit_memory(&self, mb: u64) {
+        let limit = Some((mb << 20, mb << 20));
+        rlimit::prlimit(self.child.id().try_into().unwrap(), rlimit::Resource::DATA, limit, None).unwrap();
+    }
+
     /// Runs `lyncpin` in the node's folder.
     pub fn run(&self, arguments: &[&str]) -> (bool, String) {
         let mut command = Command::new(env!("CARGO_BIN_EXE_lyncpin"));

@@ -81,6 +81,40 @@ fn a_users_file_changed_on_one_node_serves_at_both_and_an_old_one_does_not_come_
     });
 }
 
+#[test]
+fn a_loss_of_most_users_is_accepted_once_for_both_nodes_and_no_new_machine_causes_one() {
+    run(async {
+        let pair = Pair::start(40).await;
+        let file = |name: &str| pair.folder().join(name);
+        let all = fs::read_to_string(file("users.csv")).unwrap();
+        let own = fs::read_to_string(file("node2.toml")).unwrap().replace("\"users.csv\"", "\"other.csv\"");
+        fs::write(file("node2.toml"), own).unwrap();
+        let is_held_back = |status: &Value| status["node"]["troubles"].to_string().contains("3 of 40 users");
+
+        // Node 2 starts with a newer, short file and without a copy of an earlier one.
+        pair.kill(2);
+        fs::write(file("other.csv"), three_of(&all)).unwrap();
+        fs::remove_file(file("data2/last-good/users.csv")).unwrap();
+        pair.restart(2).await;
+        let seen = status(&pair, 2, |status| status["cluster"]["troubles"].to_string().contains("users_differ")).await;
+        assert_eq!(count(&seen), Some(40), "{seen:#}");
+
+        fs::write(file("other.csv"), &all).unwrap();
+        assert!(pair.ctl(2, &["reload"]).await.0);
+        for (id, name) in [(1, "users.csv"), (2, "other.csv")] {
+            fs::write(file(name), three_of(&all)).unwrap();
+            assert!(!pair.ctl(id, &["reload"]).await.0);
+            assert_eq!(count(&status(&pair, id, is_held_back).await), Some(40));
+        }
+        let (is_done, output) = pair.command(1, &["users", "--config"], &["accept-loss"]);
+        assert!(is_done, "{output}");
+        for id in [1, 2] {
+            status(&pair, id, |status| count(status) == Some(3) && !is_held_back(status)).await;
+        }
+        pair.stop();
+    });
+}
+
 /// One request of an administrator. `None`: no answer.
 fn ask(node: SocketAddr, method: &str, path: &str, body: &Value) -> Option<(u16, Value)> {
     let body = body.to_string();

@@ -108,7 +108,7 @@ fn a_phone_is_what_its_cell_shows() {
     assert_eq!(listed(&node, "", &["device"]), ["0512", "+493012345101", "493012345102", "5104"]);
     assert_reply(reply, true, &["rows are read too: 1, the first is row 5"]);
     let date = xlsx(&[("Users", "visible", users(&[user("e", 46_152, 4)]))], "");
-    assert_reply(import(&node, "users.xlsx", date, &["--dry-run"]), true, &["2026-05-10", "made a date of it"]);
+    assert_reply(import(&node, "users.xlsx", date, &["--dry-run"]), false, &["2026-05-10", "made a date of it"]);
 }
 
 #[test]
