@@ -5,13 +5,15 @@ mod report;
 use std::io::{self, Write};
 use std::path::PathBuf;
 use std::process::ExitCode;
+use std::sync::Arc;
 use std::time::Instant;
 
 use clap::Args;
 
-use self::report::{Report, Server};
+use self::report::{Findings, Report, Server};
 use crate::config::{Config, load, sort};
-use crate::directory::active_directory::{attribute_faults, filter_fault};
+use crate::directory::active_directory::{Cause, attribute_faults, filter_fault};
+use crate::directory::dial_plan;
 use crate::gateway::{self, Trouble};
 
 /// Show which users Active Directory would add, and who is left out and why.
@@ -35,7 +37,7 @@ pub struct CheckDirectory {
 const MORE: &str = "\
 It reads with the settings in [active_directory], also while a node runs with the same file. Nothing is changed.
 
-Exit status: 0 when users were read; 1 when something must be fixed.";
+Exit status: 0 when all was read; 1 when something must be fixed.";
 
 /// Problems that make the whole file unreadable.
 const UNREADABLE: [&str; 3] = ["unreadable", "syntax", "too_long"];
@@ -73,8 +75,12 @@ impl CheckDirectory {
 
     async fn read(&self, config: &Config) -> Report {
         let mut directory = gateway::active_directory(config);
+        // Err: `check-config` names the faults of the dial plan.
+        if let Ok(plan) = dial_plan(config) {
+            directory.use_dial_plan(Arc::new(plan));
+        }
         let began = Instant::now();
-        let read = directory.read().await;
+        let read = directory.poll().await;
         let read_in_ms = began.elapsed().as_millis() as u64;
         let server = Server {
             address: directory.server().map(ToString::to_string),
@@ -82,7 +88,22 @@ impl CheckDirectory {
             read_in_ms,
             sees_deleted: read.is_ok() && directory.sees_deleted().await,
         };
-        let trouble = read.err().map(|why| Trouble::new(why.to_string(), why.remedy()));
-        Report::new(server, trouble, directory.users(), directory.left_out(), self.numbers)
+        let surveyed = match read {
+            Ok(_) => directory.survey().await,
+            Err(why) => Err(why),
+        };
+        let mut troubles = Vec::new();
+        let survey =
+            surveyed.map_err(|why| troubles.push(Trouble::new(why.to_string(), why.remedy()))).unwrap_or_default();
+        troubles.extend(directory.gaps().iter().map(|gap| Trouble::new(gap.to_string(), gap.remedy())));
+        // A missing group for licenses is among the gaps.
+        for group in survey.groups.iter().filter(|group| group.key != "licensed_group") {
+            let no_role = |why: &Cause| Trouble::new(format!("{} gives no role: {why}", group.key), why.remedy());
+            troubles.extend(group.fault.as_ref().map(no_role));
+        }
+        let people = directory.read_contacts().await.map(|people| people.len());
+        let findings =
+            Findings { has_lync: directory.has_lync(), reads_users: directory.reads_users(), people, survey };
+        Report::new(server, findings, troubles, directory.users(), directory.left_out(), self.numbers)
     }
 }

@@ -18,8 +18,8 @@ settings! {
     /// Users from Active Directory: every account that is enabled for remote call control in Lync and has a Line
     /// URI. They are used in addition to [users] and [[user]]. ACTIVE_DIRECTORY.md describes the set-up.
     pub struct ActiveDirectory {
-        /// Domain controllers, in order of preference: "ldaps://dc1.contoso.com". ldap:// uses StartTLS. []: the users
-        /// that were read from Active Directory are removed.
+        /// Domain controllers, in order of preference: "ldaps://dc1.contoso.com". ldap:// uses StartTLS. With port
+        /// 3269, the global catalogue, all domains of the forest are read. []: the users that were read are removed.
         servers: Option<Vec<LdapAddress>> = None;
         /// The account that reads it: "lyncpin@contoso.com". It needs no rights but to read.
         user: Option<String> = None;
@@ -36,6 +36,12 @@ settings! {
         base: Option<String> = None;
         /// Only accounts that this LDAP filter matches: "(company=Contoso)".
         filter: Option<String> = None;
+        /// false: the site has no Lync, and its attributes are not read. A forest without Lync's schema is treated so
+        /// in any case.
+        lync: bool = true;
+        /// With lync = false: each account with a number in this attribute is a user: "telephoneNumber". Default: each
+        /// account with a value in the attribute that `device` names, if it names one.
+        line: Option<String> = None;
         /// The attribute with the name of the user's phone in the phone system: "ipPhone". "extension": the
         /// extension in the Line URI, or else its number.
         device: String = EXTENSION.to_owned();
@@ -128,12 +134,26 @@ pub(super) fn check(config: &Config, lines: &Lines, found: &mut Vec<Problem>) {
                 .remedy(format!("write e.g. \"ipPhone\", or {EXTENSION:?}")),
         );
     }
-    if let Some(name) = settings.licensed_attribute.as_ref().filter(|name| !is_attribute(name)) {
+    let attributes = [
+        ("licensed_attribute", &settings.licensed_attribute, "extensionAttribute5"),
+        ("line", &settings.line, "telephoneNumber"),
+    ];
+    for (setting, name, example) in attributes {
+        if let Some(name) = name.as_ref().filter(|name| !is_attribute(name)) {
+            found.push(
+                Problem::fault("form", key(setting))
+                    .value(format!("{name:?}"))
+                    .allowed("allowed is the LDAP name of an attribute: letters, digits and -")
+                    .remedy(format!("write e.g. {example:?}")),
+            );
+        }
+    }
+    if let Some(name) = settings.line.as_ref().filter(|_| settings.lync) {
         found.push(
-            Problem::fault("form", key("licensed_attribute"))
+            Problem::fault("line_with_lync", key("line"))
                 .value(format!("{name:?}"))
-                .allowed("allowed is the LDAP name of an attribute: letters, digits and -")
-                .remedy("write e.g. \"extensionAttribute5\""),
+                .allowed("with Lync, a user's line is the Line URI")
+                .remedy("add lync = false, or remove this key"),
         );
     }
     let is_linked = |name: &String| {

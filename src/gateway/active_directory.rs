@@ -9,14 +9,14 @@ use tracing::{error, info, warn};
 
 use super::troubles::{Troubles, of_file};
 use crate::config::{Config, LastGood};
-use crate::directory::active_directory::{ActiveDirectory, LoadTls, attribute_faults, by_reason};
+use crate::directory::active_directory::{ActiveDirectory, LoadTls, NotRead, attribute_faults, by_reason};
 use crate::machine::dial_plan::DialPlan;
 use crate::machine::phone_book::{Contact, uri_of_number};
-use crate::machine::user_list::Source;
+use crate::machine::user_list::{ListedUser, Source};
 use crate::supervision::child::Exit;
 use crate::supervision::spec::ChildSpec;
 use crate::transport::{chain, library_tls};
-use crate::users::{SourceTrouble, UserList};
+use crate::users::{Head, SourceTrouble, UserList};
 
 const SOURCE: Source = Source::ActiveDirectory;
 /// The name of this trouble in metrics and alerts.
@@ -79,6 +79,9 @@ struct Reading {
     stored: Option<Instant>,
     /// The trouble that was reported last.
     trouble: Option<SourceTrouble>,
+    gaps: Vec<SourceTrouble>,
+    /// The users of the whole domain while `base` is missing, until the list is narrowed to them.
+    anywhere: Option<Vec<ListedUser>>,
 }
 
 impl Poll {
@@ -114,16 +117,19 @@ impl Poll {
         let (config, list) = (&self.config, &self.list);
         let reading = self.reading.get_or_insert_with(|| {
             let mut directory = active_directory(config);
+            directory.use_dial_plan(self.plan.clone());
             directory.expect(list.head(SOURCE).map_or(0, |head| head.count));
             if let Some(copies) = &self.copies {
                 directory.keep_copies(copies.clone());
             }
-            Reading { directory, has_users: false, stored: None, trouble: None }
+            Reading { directory, has_users: false, stored: None, trouble: None, gaps: Vec::new(), anywhere: None }
         });
-        match reading.directory.read().await {
+        match reading.directory.poll().await {
             Ok(is_new) => {
                 reading.has_users |= is_new;
-                if is_new || reading.trouble.is_some() {
+                reading.anywhere = None;
+                let has_other_gaps = reading.note_gaps();
+                if is_new || has_other_gaps || reading.trouble.is_some() {
                     reading.stored = None;
                 }
                 reading.store(list).await;
@@ -133,7 +139,8 @@ impl Poll {
             }
             Err(why) => {
                 let trouble = SourceTrouble { problem: why.to_string(), remedy: why.remedy().to_owned() };
-                reading.report(list, trouble).await;
+                reading.report(list, trouble.clone()).await;
+                reading.narrow(list, &why, trouble).await;
             }
         }
     }
@@ -177,6 +184,26 @@ async fn store_contacts(list: &UserList, plan: &DialPlan, mut contacts: Vec<(Str
 }
 
 impl Reading {
+    /// Logs new gaps. Returns whether the gaps have changed.
+    fn note_gaps(&mut self) -> bool {
+        let gaps = self.directory.gaps().into_iter();
+        let gaps: Vec<_> = gaps.map(|gap| SourceTrouble { problem: gap.to_string(), remedy: gap.remedy() }).collect();
+        for gap in gaps.iter().filter(|gap| !self.gaps.contains(gap)) {
+            error!(reason = gap.problem, "Active Directory does not show all that users need: {}", gap.remedy);
+        }
+        std::mem::replace(&mut self.gaps, gaps) != self.gaps
+    }
+
+    /// While `base` is missing, removes the users whom the rest of the domain does not confirm.
+    async fn narrow(&mut self, list: &Arc<UserList>, why: &NotRead, trouble: SourceTrouble) {
+        let Some(users) = self.directory.users_anywhere(why).await.or(self.anywhere.take()) else { return };
+        self.stored = None;
+        if let Err(why) = list.narrow(SOURCE, users.clone(), trouble).await {
+            warn!(reason = %why, "the users of Active Directory cannot be stored; this is tried again");
+            self.anywhere = Some(users);
+        }
+    }
+
     async fn store(&mut self, list: &UserList) {
         // Without a first list, a smaller one waits for its confirmation.
         if !self.has_users || self.stored.is_some_and(|at| at.elapsed() < STORE_EVERY) {
@@ -184,7 +211,8 @@ impl Reading {
         }
         let users: Vec<_> = self.directory.users().cloned().collect();
         let (count, reasons) = (users.len(), by_reason(self.directory.left_out()));
-        match list.replace(SOURCE, users, reasons).await {
+        let notes = Head { left_out: reasons, gaps: self.gaps.clone(), ..Head::default() };
+        match list.replace_with(SOURCE, users, notes).await {
             Ok(changed) => {
                 (self.stored, self.trouble) = (Some(Instant::now()), None);
                 if changed > 0 {

@@ -12,7 +12,7 @@ use crate::machine::rules::Rules;
 use crate::machine::user_list::{ListedUser, Source};
 use crate::supervision::child::Exit;
 use crate::supervision::spec::ChildSpec;
-use crate::users::{Head, InUse, ListedEntry, UserList, UserRefused};
+use crate::users::{Head, InUse, ListedEntry, SourceTrouble, UserList, UserRefused};
 
 /// Follows the list, and sends this node's users file to the others.
 pub(super) fn user_list_child(node: Arc<Node>, users: Arc<UserList>) -> ChildSpec {
@@ -46,17 +46,19 @@ pub(super) fn use_list(node: &Node, users: &UserList) {
 }
 
 /// Troubles of the sources that all nodes share.
-pub(super) fn troubles(users: &UserList) -> Option<TroubleView> {
-    let head = users.head(Source::ActiveDirectory)?;
-    let trouble = head.trouble?;
-    Some(TroubleView {
+pub(super) fn troubles(users: &UserList) -> Vec<TroubleView> {
+    let Head { count, trouble, gaps, .. } = users.head(Source::ActiveDirectory).unwrap_or_default();
+    let view = |state: &str, trouble: SourceTrouble| TroubleView {
         what: "active_directory".to_owned(),
-        says: format!(
-            "Active Directory cannot be read, its last {} users stay in use: {}",
-            head.count, trouble.problem
-        ),
+        says: format!("{state}: {}", trouble.problem),
         remedy: trouble.remedy,
-    })
+    };
+    match trouble {
+        Some(trouble) => {
+            vec![view(&format!("Active Directory cannot be read, its last {count} users stay in use"), trouble)]
+        }
+        None => gaps.into_iter().map(|gap| view("Active Directory", gap)).collect(),
+    }
 }
 
 /// `like`: in lower case. Names are found as in the company directory: `weiss zoe` finds "Weiß, Zoë".
@@ -151,7 +153,8 @@ impl NodeBackend {
         let mut sources =
             vec![view(Source::Entered, None, None), view(Source::File, self.users.head(Source::File), of_file)];
         if let Some(head) = self.users.head(Source::ActiveDirectory) {
-            let trouble = head.trouble.clone().map(|trouble| (trouble.problem, trouble.remedy));
+            let trouble =
+                head.trouble.as_ref().or(head.gaps.first()).cloned().map(|trouble| (trouble.problem, trouble.remedy));
             sources.push(view(Source::ActiveDirectory, Some(head), trouble));
         }
         sources

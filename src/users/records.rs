@@ -92,6 +92,9 @@ pub struct Head {
     /// For Active Directory.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub left_out: Vec<LeftOutAccounts>,
+    /// For Active Directory: facts that it does not show. Rights that depend on them are not granted.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub gaps: Vec<SourceTrouble>,
     /// For the users file: node → digest of the file it has.
     #[serde(default)]
     pub files: BTreeMap<String, u64>,

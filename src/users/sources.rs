@@ -1,6 +1,6 @@
 //! Sources that are read as a whole. Only records whose users have changed are written.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::{Arc, Mutex, PoisonError};
 
@@ -31,6 +31,35 @@ impl UserList {
         users: Vec<ListedUser>,
         left_out: Vec<LeftOutAccounts>,
     ) -> Result<usize, UserRefused> {
+        self.replace_with(source, users, Head { left_out, ..Head::default() }).await
+    }
+
+    /// Replaces the users of a source by those of `users` that it already has. It cannot be read as configured.
+    pub(crate) async fn narrow(
+        self: &Arc<Self>,
+        source: Source,
+        mut users: Vec<ListedUser>,
+        trouble: SourceTrouble,
+    ) -> Result<usize, UserRefused> {
+        self.records().store().catch_up().await.map_err(CommitRefused::from)?;
+        let list = self.clone();
+        let narrowing = tokio::task::spawn_blocking(move || {
+            let own = list.entries().filter(|entry| entry.source == source);
+            let known: BTreeSet<String> = own.map(|entry| entry.user.id).collect();
+            users.retain(|user| known.contains(&user.id));
+            users
+        });
+        let users = narrowing.await.map_err(|_| CommitRefused::from(CommitError::Closed))?;
+        self.replace_with(source, users, Head { trouble: Some(trouble), ..self.head(source).unwrap_or_default() }).await
+    }
+
+    /// As [`replace`](Self::replace). `notes`: the accounts that are left out, the gaps and the trouble.
+    pub(crate) async fn replace_with(
+        &self,
+        source: Source,
+        users: Vec<ListedUser>,
+        notes: Head,
+    ) -> Result<usize, UserRefused> {
         if users.len() > USERS_MAX {
             return Err(UserRefused::TooMany);
         }
@@ -38,7 +67,7 @@ impl UserList {
         let users = move || users.into_iter().map(|user| SourceUser { user, rank: 0 }).collect();
         let changed = self.write_users(source, users).await?;
         let (node, read_at_ms) = (self.node().to_owned(), self.now_ms());
-        let head = Head { count, digest, read_at_ms, node, is_whole: true, left_out, ..Head::default() };
+        let head = Head { count, digest, read_at_ms, node, is_whole: true, ..notes };
         self.records().edit(&head_key(source), |_| Ok::<_, UserRefused>(Edit::Put(head.clone()))).await?;
         Ok(changed)
     }

@@ -5,7 +5,7 @@ use std::io::{self, Write};
 
 use serde::Serialize;
 
-use crate::directory::active_directory;
+use crate::directory::active_directory::{self, Survey};
 use crate::gateway::Trouble;
 use crate::machine::user_list::ListedUser;
 use crate::trace::masked;
@@ -15,10 +15,14 @@ const SHOWN: usize = 5;
 
 #[derive(Debug, Serialize)]
 pub struct Report {
-    /// Users were read.
+    /// Nothing must be fixed.
     pub works: bool,
     pub server: Server,
+    /// The first trouble.
     pub trouble: Option<Trouble>,
+    pub more_troubles: Vec<Trouble>,
+    #[serde(flatten)]
+    pub findings: Findings,
     pub users: Vec<User>,
     pub left_out: Vec<LeftOut>,
 }
@@ -31,6 +35,17 @@ pub struct Server {
     pub read_in_ms: u64,
     /// Deletions cost little then, also in a large domain.
     pub sees_deleted: bool,
+}
+
+/// How the site is built.
+#[derive(Debug, Serialize)]
+pub struct Findings {
+    pub has_lync: bool,
+    pub reads_users: bool,
+    /// In the company directory. `None`: they are not read.
+    pub people: Option<usize>,
+    #[serde(flatten)]
+    pub survey: Survey,
 }
 
 #[derive(Debug, Serialize)]
@@ -53,7 +68,8 @@ pub struct LeftOut {
 impl Report {
     pub fn new<'u>(
         server: Server,
-        trouble: Option<Trouble>,
+        findings: Findings,
+        troubles: Vec<Trouble>,
         users: impl Iterator<Item = &'u ListedUser>,
         left_out: impl Iterator<Item = &'u active_directory::LeftOut>,
         shows_numbers: bool,
@@ -74,12 +90,12 @@ impl Report {
         });
         let mut left_out: Vec<LeftOut> = left_out.collect();
         left_out.sort_by(|a, b| a.user.cmp(&b.user));
-        let trouble = trouble.or_else(|| {
-            let has_none =
-                || Trouble::new("no user can control a phone", "enable remote call control in Lync: LYNC.md");
-            users.is_empty().then(has_none)
+        let mut troubles = troubles.into_iter();
+        let trouble = troubles.next().or_else(|| {
+            let remedy = if findings.has_lync { "enable remote call control in Lync: LYNC.md" } else { "check filter" };
+            (users.is_empty() && findings.reads_users).then(|| Trouble::new("no user can control a phone", remedy))
         });
-        Self { works: trouble.is_none(), server, trouble, users, left_out }
+        Self { works: trouble.is_none(), server, trouble, more_troubles: troubles.collect(), findings, users, left_out }
     }
 
     pub fn write(&self, out: &mut impl Write, shows_all: bool) -> io::Result<()> {
@@ -90,6 +106,7 @@ impl Report {
         if *sees_deleted {
             writeln!(out, "deleted accounts are visible to this account")?;
         }
+        self.findings.write(out)?;
         let shown = if shows_all { usize::MAX } else { SHOWN };
         if !self.users.is_empty() {
             let licensed = self.users.iter().filter(|user| user.is_licensed).count();
@@ -108,7 +125,8 @@ impl Report {
             more(out, self.users.len(), shown)?;
         }
         if !self.left_out.is_empty() {
-            writeln!(out, "\n{} left out, although remote call control is enabled", self.left_out.len())?;
+            let although = if self.findings.has_lync { ", although remote call control is enabled" } else { "" };
+            writeln!(out, "\n{} left out{although}", self.left_out.len())?;
         }
         let mut by_trouble: BTreeMap<String, Vec<String>> = BTreeMap::new();
         for account in &self.left_out {
@@ -119,10 +137,40 @@ impl Report {
             users.iter().take(shown).try_for_each(|user| writeln!(out, "    {user}"))?;
             more(out, users.len(), shown)?;
         }
-        match &self.trouble {
-            Some(trouble) => writeln!(out, "\nFAILED   {}", printable(&trouble.to_string())),
-            None => Ok(()),
+        let mut troubles = self.trouble.iter().chain(&self.more_troubles);
+        troubles.try_for_each(|trouble| writeln!(out, "\nFAILED   {}", printable(&trouble.to_string())))
+    }
+}
+
+impl Findings {
+    fn write(&self, out: &mut impl Write) -> io::Result<()> {
+        let Survey { domains_read, domains_left_out, is_global_catalog, not_in_catalog, groups } = &self.survey;
+        let list = |names: &[String]| printable(&names.join(", "));
+        if domains_read.len() + domains_left_out.len() > 1 {
+            writeln!(out, "domains that are read: {}", list(domains_read))?;
         }
+        if !domains_left_out.is_empty() {
+            let port = if *is_global_catalog { "" } else { "write port 3269 in servers and " };
+            writeln!(out, "domains that are left out: {} -> to read all, {port}set no base", list(domains_left_out))?;
+        }
+        if !not_in_catalog.is_empty() {
+            let guide = "ACTIVE_DIRECTORY.md, \"Several domains\"";
+            writeln!(out, "attributes that the global catalogue lacks: {} -> {guide}", list(not_in_catalog))?;
+        }
+        if !self.has_lync {
+            let users = if self.reads_users { "users come from telephone attributes" } else { "no users are read" };
+            writeln!(out, "without Lync: {users}")?;
+        }
+        for group in groups {
+            let members = match group.members {
+                None => "not found".to_owned(),
+                Some(0) => "no member is visible".to_owned(),
+                Some(1) => "1 member".to_owned(),
+                Some(members) => format!("{members} members"),
+            };
+            writeln!(out, "{} {:?}: {members}", group.key, group.name)?;
+        }
+        self.people.map_or(Ok(()), |people| writeln!(out, "people for the company directory: {people}"))
     }
 }
 
@@ -150,7 +198,8 @@ mod tests {
     fn text(users: &[ListedUser], shows_numbers: bool, shows_all: bool) -> String {
         let address = Some("ldaps://dc1.contoso.com".to_owned());
         let server = Server { address, account: "lyncpin@contoso.com".to_owned(), read_in_ms: 7, sees_deleted: false };
-        let report = Report::new(server, None, users.iter(), std::iter::empty(), shows_numbers);
+        let findings = Findings { has_lync: true, reads_users: true, people: None, survey: Survey::default() };
+        let report = Report::new(server, findings, Vec::new(), users.iter(), std::iter::empty(), shows_numbers);
         assert_eq!(report.works, !users.is_empty());
         let mut out = Vec::new();
         report.write(&mut out, shows_all).unwrap();

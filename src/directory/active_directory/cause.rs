@@ -80,6 +80,10 @@ pub enum Cause {
     Refused { code: u32 },
     #[error("the answer cannot be read")]
     Unreadable,
+    #[error("the certificate is signed with SHA-1, or with another algorithm that is not accepted")]
+    WeakSignature,
+    #[error("`base` is in {domain}, and this domain controller answers for another domain")]
+    OtherDomain { domain: String },
 }
 
 impl Cause {
@@ -128,12 +132,14 @@ impl Cause {
             Self::LogOn(why) => why.remedy(),
             Self::NoRights => "check user in [active_directory], and that the account may read the domain",
             Self::NoAccountVisible => {
-                "check base; else let the account read the msRTCSIP attributes: ACTIVE_DIRECTORY.md, \"The account\""
+                "check base; else let the account read the people there: ACTIVE_DIRECTORY.md, \"Hardened domains\""
             }
+            Self::WeakSignature => "issue a new certificate for the domain controller, signed with SHA-256",
+            Self::OtherDomain { .. } => "name a controller of that domain in servers, or a global catalogue: port 3269",
             Self::NoBase => "copy distinguishedName from the attribute editor, or remove base",
             Self::Filter => "correct it, or remove the line: filter = \"(company=Contoso)\"",
             Self::NoGroup { .. } => "write the group's name as in Active Directory",
-            Self::ManyGroups { .. } => "write the group's distinguishedName in place of its name",
+            Self::ManyGroups { .. } => "write the group's distinguishedName, or in a forest 'CONTOSO\\Name'",
             Self::TooMany { .. } => "read a part of them with base or filter, and the others with another pair",
             Self::Refused { .. } | Self::Unreadable => {
                 "check that servers names domain controllers of Active Directory"

@@ -15,7 +15,7 @@ use tokio::time::timeout;
 
 use super::cause::{Cause, LogOn};
 use super::entry::{Entry, Guid};
-use super::forest::{DOMAINS, Domain};
+use super::forest::{DOMAINS, Domain, SchemaAttribute};
 use super::reader::{Controller, State};
 use crate::config::{ActiveDirectory, LdapAddress, Secret};
 
@@ -142,16 +142,33 @@ impl Connection {
         }
     }
 
+    /// The first object that matches, with the result of the search. `more`: further controls.
+    async fn first(
+        &mut self,
+        more: &[RawControl],
+        base: &str,
+        filter: &str,
+    ) -> Result<(Option<Entry>, LdapResult), Cause> {
+        let mut page = async |size, cookie| {
+            let controls = [&[RawControl::from(PagedResults { size, cookie })], more].concat();
+            let reading =
+                self.ldap()?.with_controls(controls).search(base, Scope::Subtree, filter, ["objectGUID", "uSNChanged"]);
+            within(PAGE_TIMEOUT, reading).await
+        };
+        let SearchResult(entries, result) = page(1, Vec::new()).await?;
+        let cookie = next_page(&result);
+        // The server stores the rest of the result until a page of size 0 ends the search (RFC 2696 §3).
+        if !cookie.is_empty() {
+            page(0, cookie).await?;
+        }
+        Ok((entries.into_iter().find_map(entry), result))
+    }
+
     /// Missing rights give no error, so one deleted account is the proof.
     async fn finds_deleted(&mut self, domain: &str) -> Result<bool, Cause> {
-        let controls = vec![RawControl::from(PagedResults { size: 1, cookie: Vec::new() }), show_deleted()];
-        let (base, attributes) = (deleted_objects(domain), ["objectGUID", "uSNChanged"]);
-        let ldap = self.ldap()?.with_controls(controls);
-        let reading = ldap.search(&base, Scope::OneLevel, "(objectClass=user)", attributes);
         // The result does not count: without the right, some domain controllers answer that there is no such container.
-        let SearchResult(entries, _) = within(PAGE_TIMEOUT, reading).await?;
-        let is_whole = |found: Entry| found.guid().is_some() && found.number("uSNChanged").is_some();
-        Ok(entries.into_iter().filter_map(entry).any(is_whole))
+        let (found, _) = self.first(&[show_deleted()], &deleted_objects(domain), "(objectClass=user)").await?;
+        Ok(found.is_some_and(|found| found.guid().is_some() && found.number("uSNChanged").is_some()))
     }
 }
 
@@ -191,6 +208,24 @@ impl Controller for Connection {
         Ok(found.iter().filter_map(Domain::of).collect())
     }
 
+    async fn finds(&mut self, base: &str, filter: &str) -> Result<bool, Cause> {
+        let found = self.first(&[], base, filter).await;
+        let found = found.and_then(|(found, result)| succeeded(&result).map(|()| found.is_some()));
+        self.open.take_if(|_| found.is_err());
+        found
+    }
+
+    async fn schema(&mut self, names: &[&str]) -> Result<Vec<SchemaAttribute>, Cause> {
+        let root = self.object("", &["schemaNamingContext"]).await?;
+        let schema = root.text("schemaNamingContext").ok_or(Cause::Unreadable)?;
+        let names: String = names.iter().map(|name| format!("(lDAPDisplayName={})", Self::escaped(name))).collect();
+        match self.find(schema, &format!("(|{names})"), &SchemaAttribute::ATTRIBUTES).await {
+            Ok(found) => Ok(found.iter().filter_map(SchemaAttribute::of).collect()),
+            Err(Cause::NoBase | Cause::NoRights) => Ok(Vec::new()),
+            Err(cause) => Err(cause),
+        }
+    }
+
     async fn sees_deleted(&mut self, domain: &str) -> Result<bool, Cause> {
         let found = self.finds_deleted(domain).await;
         self.open.take_if(|_| found.is_err());
@@ -198,7 +233,7 @@ impl Controller for Connection {
     }
 
     async fn deleted(&mut self, domain: &str, condition: &str) -> Result<BTreeSet<Guid>, Cause> {
-        let (base, filter) = (deleted_objects(domain), format!("(&(objectClass=user){condition})"));
+        let (base, filter) = (deleted_objects(domain), format!("(&(objectClass=person){condition})"));
         let mut deleted = BTreeSet::new();
         let mut note = |found: Entry| deleted.extend(found.guid());
         let read = self.read_pages(&[show_deleted()], &base, &filter, &["objectGUID"], &mut note).await;
@@ -318,6 +353,8 @@ fn of_tls(error: &rustls::Error) -> Cause {
                 Cause::OtherName { names: presented.join(", ") }
             }
             CertificateError::Expired | CertificateError::ExpiredContext { .. } => Cause::CertificateExpired,
+            CertificateError::UnsupportedSignatureAlgorithmContext { .. }
+            | CertificateError::UnsupportedSignatureAlgorithmForPublicKeyContext { .. } => Cause::WeakSignature,
             other => Cause::Tls { why: other.to_string() },
         },
         other => Cause::Tls { why: other.to_string() },

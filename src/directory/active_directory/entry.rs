@@ -61,6 +61,10 @@ impl Entry {
         self.text(name)?.parse().ok()
     }
 
+    pub fn is_true(&self, name: &str) -> bool {
+        self.text(name).is_some_and(|text| text.eq_ignore_ascii_case("TRUE"))
+    }
+
     pub fn guid(&self) -> Option<Guid> {
         self.values("objectguid").next()?.try_into().ok().map(Guid)
     }

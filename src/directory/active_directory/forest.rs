@@ -1,4 +1,4 @@
-//! The domains of a forest.
+//! The domains and the schema of a forest.
 //!
 //! A domain controller answers for its own domain. On the ports of the global catalogue it answers for all domains of
 //! the forest, with a part of their attributes.
@@ -32,6 +32,22 @@ impl Domain {
     pub fn is_named(&self, name: &str) -> bool {
         let name = name.to_lowercase();
         !name.is_empty() && (name == self.dns_name || name == self.netbios_name.to_lowercase())
+    }
+}
+
+/// An attribute in the forest's schema.
+pub(super) struct SchemaAttribute {
+    pub name: String,
+    pub is_in_catalog: bool,
+}
+
+impl SchemaAttribute {
+    /// The attributes that [`Self::of`] reads.
+    pub const ATTRIBUTES: [&str; 2] = ["lDAPDisplayName", "isMemberOfPartialAttributeSet"];
+
+    pub fn of(entry: &Entry) -> Option<Self> {
+        let name = entry.text("lDAPDisplayName")?.to_owned();
+        Some(Self { name, is_in_catalog: entry.is_true("isMemberOfPartialAttributeSet") })
     }
 }
 

@@ -14,6 +14,10 @@ use super::reader::Controller;
 const IN_CHAIN: &str = "1.2.840.113556.1.4.1941";
 /// Primary groups in one filter.
 const NUMBERS_MAX: usize = 200;
+/// In `groupType`.
+const UNIVERSAL: i64 = 8;
+/// The number of "Domain Users" in every domain.
+const DOMAIN_USERS: u32 = 513;
 const ATTRIBUTES: [&str; 4] = ["distinguishedName", "objectSid", "uSNChanged", "groupType"];
 
 /// A group with all groups in it, as they were when it was found.
@@ -31,6 +35,7 @@ struct Part {
     number: Option<u32>,
     /// Rises when it gains or loses a member.
     usn: Option<i64>,
+    is_universal: bool,
 }
 
 impl Group {
@@ -76,6 +81,22 @@ impl Group {
         Ok(members)
     }
 
+    /// Whether it differs from an earlier copy after a change of its members.
+    pub fn shows_changes(&self) -> bool {
+        self.parts().all(|part| part.usn.is_some())
+    }
+
+    /// The first group whose members a server of this domain does not list. Of other domains, a global catalogue has
+    /// only the members of universal groups. "Domain Users" needs no list.
+    pub fn not_listed_by(&self, domain: &str) -> Option<String> {
+        let is_listed = |part: &&Part| {
+            part.is_universal
+                || part.number == Some(DOMAIN_USERS)
+                || domain_of(&part.distinguished_name) == domain_of(domain)
+        };
+        self.parts().find(|part| !is_listed(part)).map(|part| part.distinguished_name.clone())
+    }
+
     fn parts(&self) -> impl Iterator<Item = &Part> {
         std::iter::once(&self.named).chain(&self.nested)
     }
@@ -87,6 +108,7 @@ impl Part {
             distinguished_name: entry.text("distinguishedName")?.to_owned(),
             number: entry.bytes("objectSid").and_then(<[u8]>::last_chunk).map(|last| u32::from_le_bytes(*last)),
             usn: entry.number("uSNChanged"),
+            is_universal: entry.number("groupType").is_some_and(|kind| kind & UNIVERSAL != 0),
         })
     }
 

@@ -8,13 +8,16 @@ mod attributes;
 mod cause;
 mod connection;
 mod entry;
+mod filter;
 mod forest;
+mod gap;
 mod groups;
 mod left_out;
 mod reader;
 mod sign_in;
 
 use std::panic::AssertUnwindSafe;
+use std::sync::Arc;
 
 use futures_util::FutureExt;
 
@@ -23,11 +26,14 @@ pub use self::attributes::attribute_faults;
 pub use self::cause::{Cause, LogOn, NotRead};
 use self::connection::Connection;
 pub use self::connection::LoadTls;
+pub(crate) use self::gap::Gap;
 pub use self::left_out::{LeftOutAccounts, by_reason};
 use self::reader::Reader;
+pub(crate) use self::reader::Survey;
 pub use self::sign_in::{DomainAccount, DomainAccounts, NotSignedIn};
 pub(crate) use self::sign_in::{Person, Refusal, Standing};
 use crate::config::{Config, LastGood, LdapAddress, Problem};
+use crate::machine::dial_plan::DialPlan;
 use crate::machine::phone_book::Contact;
 use crate::machine::user_list::ListedUser;
 
@@ -58,16 +64,60 @@ impl ActiveDirectory {
         AssertUnwindSafe(self.0.read_contacts()).catch_unwind().await.ok().flatten()
     }
 
-    /// Reads what has changed. Returns whether there is a new list. After an `Err` the old one remains.
+    /// Reads what has changed. Returns whether there is a new list. After an `Err` the old one remains, with two
+    /// exceptions: if `licensed_group` is not found or no Lync user is visible, the rights that depend on it are withdrawn.
     pub async fn read(&mut self) -> Result<bool, NotRead> {
+        let is_new = self.poll().await?;
+        let cause = self.gaps().into_iter().find_map(|gap| match gap {
+            Gap::Group(cause) => Some(cause),
+            Gap::NoLyncUser | Gap::NoLyncSchema => Some(Cause::NoAccountVisible),
+            _ => None,
+        });
+        cause.map_or(Ok(is_new), |cause| Err(self.not_read(cause)))
+    }
+
+    /// As [`read`](Self::read), but after an `Err` the old list always remains. See [`gaps`](Self::gaps).
+    pub(crate) async fn poll(&mut self) -> Result<bool, NotRead> {
         // The LDAP library panics if an answer has another form than LDAP's.
-        match AssertUnwindSafe(self.0.read()).catch_unwind().await {
-            Ok(read) => read,
-            Err(_) => {
-                let server = self.0.server().map(ToString::to_string).unwrap_or_default();
-                Err(NotRead(vec![(server, Cause::Unreadable)]))
-            }
-        }
+        let read = AssertUnwindSafe(self.0.read()).catch_unwind().await;
+        read.unwrap_or_else(|_| Err(self.not_read(Cause::Unreadable)))
+    }
+
+    fn not_read(&self, cause: Cause) -> NotRead {
+        NotRead(vec![(self.0.server().map(ToString::to_string).unwrap_or_default(), cause)])
+    }
+
+    /// What the last successful read could not see.
+    pub(crate) fn gaps(&self) -> Vec<Gap> {
+        self.0.gaps()
+    }
+
+    /// The users of the whole domain, if a read has failed because of `base`. `None`: there is nothing new.
+    pub(crate) async fn users_anywhere(&mut self, not_read: &NotRead) -> Option<Vec<ListedUser>> {
+        // As above.
+        AssertUnwindSafe(self.0.users_anywhere(not_read)).catch_unwind().await.ok().flatten()
+    }
+
+    /// The forest's domains and the configured groups. Call it after a successful read.
+    pub(crate) async fn survey(&mut self) -> Result<Survey, NotRead> {
+        // As above.
+        let survey = AssertUnwindSafe(self.0.survey()).catch_unwind().await;
+        survey.unwrap_or(Err(Cause::Unreadable)).map_err(|cause| self.not_read(cause))
+    }
+
+    /// Without Lync, lines are made with this dial plan, and not with one that lacks the rules.
+    pub(crate) fn use_dial_plan(&mut self, plan: Arc<DialPlan>) {
+        self.0.use_dial_plan(plan);
+    }
+
+    /// `false`: the configuration or the forest's schema excludes Lync.
+    pub(crate) fn has_lync(&self) -> bool {
+        self.0.has_lync()
+    }
+
+    /// `false`: there is no Lync, and no attribute names phones.
+    pub(crate) fn reads_users(&self) -> bool {
+        self.0.reads_users()
     }
 
     /// Whether deleted accounts can be seen, which needs a right of its own. Then a deletion costs little in a domain of
@@ -96,7 +146,7 @@ impl ActiveDirectory {
 /// Checks the LDAP filter of a configuration.
 pub fn filter_fault(config: &Config) -> Option<Problem> {
     let filter = config.active_directory.filter.as_ref()?;
-    let is_good = connection::is_filter(&reader::in_brackets(filter));
+    let is_good = connection::is_filter(&filter::standard_form(filter));
     (!is_good).then(|| {
         Problem::fault("ldap_filter", "active_directory.filter")
             .value(format!("{filter:?}"))

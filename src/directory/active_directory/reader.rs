@@ -1,28 +1,38 @@
 //! Decides what to ask a domain controller for, and holds the users that were read.
 //!
-//! Each poll asks only for what has changed since the last one (`changes`). A new member of a group does not change the
-//! account. So all accounts are read again from time to time: with a group for licenses within a minute if that takes
-//! seconds, else for a twentieth of the time.
+//! Each poll asks only for what has changed since the last one (`changes`). Changed rights are no such change. So all
+//! accounts are read again for a twentieth of the time, and at least once in an hour.
 
 mod changes;
+mod contacts;
+mod licenses;
+mod stranded;
+mod survey;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 use std::time::Duration;
 
 use tokio::time::Instant;
 
-use super::account::{LeftOut, Mapping};
-use super::attributes::Field;
+use self::contacts::Contacts;
+use self::licenses::{LicensedGroup, grant};
+pub(crate) use self::survey::Survey;
+use super::account::{Account, FLAGS, LeftOut, Mapping, SIP};
 use super::cause::{Cause, LogOn, NotRead};
 use super::entry::{Entry, Guid};
-use super::forest::Domain;
+use super::filter::standard_form;
+use super::forest::{Domain, SchemaAttribute, domain_of};
+use super::gap::Gap;
 use crate::config::{self, Config, LastGood, LdapAddress};
+use crate::machine::dial_plan::DialPlan;
 use crate::machine::directory::USERS_MAX;
-use crate::machine::phone_book::Contact;
 use crate::machine::user_list::ListedUser;
 
 /// People, without contacts and computers.
 pub(super) const PEOPLE: &str = "(objectCategory=person)(objectClass=user)";
+/// People and contacts. In a central forest, Lync's users are contacts.
+const PERSONS: &str = "(objectCategory=person)";
 /// Enabled for Lync, with remote call control: bit 16 of the option flags.
 const CONTROLLED: &str = "(msRTCSIP-PrimaryUserAddress=*)(msRTCSIP-OptionFlags:1.2.840.113556.1.4.803:=16)";
 
@@ -30,13 +40,9 @@ const CONTROLLED: &str = "(msRTCSIP-PrimaryUserAddress=*)(msRTCSIP-OptionFlags:1
 const FULL_READ_MAX: Duration = Duration::from_secs(3600);
 /// After a full read, the pause before the next one is this many times as long.
 const FULL_READ_PAUSE: u32 = 20;
-/// If a group gives licenses, a read that takes less than [`SHORT_READ`] is repeated after this time at the latest. With
-/// the pause between two polls, a new member is noticed within a minute.
-const SHORT_READ_PAUSE: Duration = Duration::from_secs(20);
-const SHORT_READ: Duration = Duration::from_secs(10);
-/// As [`FULL_READ_PAUSE`], for the people in the company directory, whose changes are not urgent.
-const CONTACTS_PAUSE: u32 = 50;
-const CONTACTS_PAUSE_MIN: Duration = Duration::from_secs(5 * 60);
+/// An account gets the rights of a new group with its next log-on. So while there is a gap, the gateway logs on again
+/// this long after a full read is allowed.
+const GAP_PAUSE: Duration = Duration::from_secs(20);
 
 /// Active Directory locks an account after some wrong passwords within minutes. Its default is 30 minutes.
 pub(super) const WRONG_PASSWORD_PAUSE: Duration = Duration::from_secs(30 * 60);
@@ -56,6 +62,12 @@ pub(super) struct State {
     pub domain: String,
     /// The base of a search for everything that it has: the domain, or the whole forest in a global catalogue.
     pub root: String,
+}
+
+impl State {
+    fn is_global_catalog(&self) -> bool {
+        self.root.is_empty()
+    }
 }
 
 /// The questions to a domain controller. After an `Err` the connection may be unusable.
@@ -79,6 +91,12 @@ pub(super) trait Controller {
 
     /// All domains of the forest, also those that this server does not have.
     async fn domains(&mut self) -> Result<Vec<Domain>, Cause>;
+
+    /// Whether any object below `base` matches.
+    async fn finds(&mut self, base: &str, filter: &str) -> Result<bool, Cause>;
+
+    /// Those of these attributes that the forest's schema has.
+    async fn schema(&mut self, names: &[&str]) -> Result<Vec<SchemaAttribute>, Cause>;
 
     /// Whether this account may see deleted accounts. That needs a right of its own.
     async fn sees_deleted(&mut self, domain: &str) -> Result<bool, Cause>;
@@ -105,22 +123,17 @@ pub(super) struct Reader<C> {
     is_slow: bool,
     refused: Option<Refused>,
     contacts: Contacts,
+    /// The number of the latest change at the last check without `base`, and when the next one is due.
+    stranded: Option<(u64, Instant)>,
+    /// Sign-ins or the company directory use the domain, so it is useful without Lync.
+    has_other_use: bool,
 }
-
-/// The last read of the people in the company directory.
-#[derive(Default)]
-struct Contacts {
-    count: usize,
-    is_in_doubt: bool,
-    /// The number of the latest change then, and when the next read is due.
-    read: Option<(u64, Instant)>,
-}
-
-type Found = Result<ListedUser, LeftOut>;
 
 struct Known {
-    accounts: BTreeMap<Guid, Found>,
-    licensed: BTreeSet<String>,
+    accounts: BTreeMap<Guid, Account>,
+    group: LicensedGroup,
+    /// Why the last full read found no accounts, or not all.
+    gap: Option<Gap>,
     state: State,
     /// The number of the latest change at the last full read.
     full_usn: u64,
@@ -138,8 +151,12 @@ struct Refused {
 
 impl<C: Controller> Reader<C> {
     pub fn new(config: &Config, controller: C) -> Self {
+        let settings = &config.active_directory;
+        let groups = [&settings.viewer_group, &settings.operator_group, &settings.administrator_group];
         Self {
-            settings: config.active_directory.clone(),
+            has_other_use: settings.all_people || config.phone_page.is_on() || groups.into_iter().any(Option::is_some),
+            stranded: None,
+            settings: settings.clone(),
             mapping: Mapping::of(config),
             controller,
             server: None,
@@ -154,6 +171,10 @@ impl<C: Controller> Reader<C> {
 
     pub fn keep_copies(&mut self, copies: LastGood) {
         self.mapping.people.keep_copies(copies);
+    }
+
+    pub fn use_dial_plan(&mut self, plan: Arc<DialPlan>) {
+        self.mapping.plan = plan;
     }
 
     /// The number of users that an earlier run has read.
@@ -173,8 +194,24 @@ impl<C: Controller> Reader<C> {
         self.accounts().filter_map(|found| found.as_ref().err())
     }
 
-    fn accounts(&self) -> impl Iterator<Item = &Found> {
-        self.known.iter().flat_map(|known| known.accounts.values())
+    fn accounts(&self) -> impl Iterator<Item = &Result<ListedUser, LeftOut>> {
+        self.known.iter().flat_map(|known| known.accounts.values()).map(|account| &account.found)
+    }
+
+    /// What the last successful read could not see.
+    pub fn gaps(&self) -> Vec<Gap> {
+        let Some(known) = &self.known else { return Vec::new() };
+        let of_read = known.gap.iter().cloned();
+        of_read.chain(Gap::of_accounts(known.accounts.values())).chain(self.license_gaps(known)).collect()
+    }
+
+    pub fn has_lync(&self) -> bool {
+        self.mapping.has_lync
+    }
+
+    /// Whether any account can be a user.
+    pub fn reads_users(&self) -> bool {
+        self.wanted("").is_some()
     }
 
     /// Reads what has changed. Returns whether there is a new list. After an `Err` the old one remains.
@@ -190,6 +227,10 @@ impl<C: Controller> Reader<C> {
             // Every account is read again, with the new attributes.
             self.expected = self.known.take().map_or(self.expected, |known| known.users());
             self.contacts.read = None;
+        }
+        let has_gaps = !self.gaps().is_empty();
+        if let Some(known) = self.known.as_mut().filter(|_| has_gaps) {
+            known.full_due = known.full_due.min(known.next_full + GAP_PAUSE);
         }
         // Connecting again from time to time returns to the preferred server.
         let is_due = self.known.as_ref().is_some_and(|known| known.full_due <= Instant::now());
@@ -239,6 +280,10 @@ impl<C: Controller> Reader<C> {
 
     async fn ask(&mut self) -> Result<bool, Cause> {
         let state = self.controller.state().await?;
+        let domain = domain_of(&self.base(&state));
+        if !state.is_global_catalog() && !domain.is_empty() && domain != domain_of(&state.domain) {
+            return Err(Cause::OtherDomain { domain });
+        }
         match self.known.take_if(|known| !known.needs_full_read(&state)) {
             Some(mut known) => {
                 let changed = self.changes(&mut known, state.clone()).await;
@@ -252,44 +297,68 @@ impl<C: Controller> Reader<C> {
         }
     }
 
-    /// The filter for accounts with remote call control that the administrator wants.
-    fn wanted(&self, more: &str) -> String {
-        let own = self.settings.filter.as_deref().map(in_brackets).unwrap_or_default();
-        format!("(&{PEOPLE}{CONTROLLED}{own}{more})")
+    fn base(&self, state: &State) -> String {
+        self.settings.base.clone().unwrap_or_else(|| state.root.clone())
     }
 
-    async fn read_all(&mut self, state: State) -> Result<bool, Cause> {
-        let began = Instant::now();
-        let licensed = self.licensed_groups(&state).await?;
-        let mut accounts = BTreeMap::new();
-        let (wanted, mapping) = (self.wanted(""), &self.mapping);
-        let base = self.settings.base.as_deref().unwrap_or(&state.domain);
-        let mut take = |entry: Entry| {
+    fn own_filter(&self) -> String {
+        self.settings.filter.as_deref().map(standard_form).unwrap_or_default()
+    }
+
+    /// The filter for the accounts that are meant to control a phone and also fit `more`. `None`: no account is.
+    fn wanted(&self, more: &str) -> Option<String> {
+        let own = self.own_filter();
+        match self.mapping.has_lync {
+            true => Some(format!("(&{PERSONS}{CONTROLLED}{own}{more})")),
+            false => self.mapping.phone_attribute().map(|phone| format!("(&{PEOPLE}({phone}=*){own}{more})")),
+        }
+    }
+
+    /// The wanted accounts with their licenses, and the number of those that show no id.
+    async fn read_below(
+        &mut self,
+        base: &str,
+        group: &LicensedGroup,
+    ) -> Result<(BTreeMap<Guid, Account>, usize), Cause> {
+        let (mut accounts, mut without_id) = (BTreeMap::new(), 0);
+        let Some(wanted) = self.wanted("") else { return Ok((accounts, without_id)) };
+        let mapping = &self.mapping;
+        let mut take = |entry: Entry| match entry.guid() {
             // The search goes on to its end, but stores no more.
-            if accounts.len() <= USERS_MAX {
-                accounts.extend(account(mapping, &entry, &licensed));
+            _ if accounts.len() > USERS_MAX => {}
+            Some(guid) => {
+                accounts.insert(guid, mapping.account(&entry, guid.to_string()));
             }
+            None => without_id += 1,
         };
         self.controller.search(base, &wanted, &mapping.attributes(), &mut take).await?;
         if accounts.len() > USERS_MAX {
             return Err(Cause::TooMany { max: USERS_MAX });
         }
-        if accounts.is_empty() {
-            self.check_visibility(&state).await?;
-        }
+        grant(&mut accounts, &self.members(group, base, &wanted).await?);
+        Ok((accounts, without_id))
+    }
+
+    async fn read_all(&mut self, state: State) -> Result<bool, Cause> {
+        let began = Instant::now();
+        self.mapping.has_lync = self.settings.lync && self.has_lync_schema().await?;
+        let group = self.licensed_group(&state).await?;
+        let (accounts, without_id) = self.read_below(&self.base(&state), &group).await?;
+        let gap = match without_id {
+            0 if accounts.is_empty() => self.why_empty(&state).await?,
+            0 => None,
+            accounts => Some(Gap::Hidden { attribute: "objectGUID", accounts }),
+        };
         let now = Instant::now();
-        let took = now - began;
-        let pause = took * FULL_READ_PAUSE;
-        let is_urgent = took <= SHORT_READ && self.settings.licensed_group.is_some();
-        let pause = if is_urgent { pause.min(SHORT_READ_PAUSE) } else { pause };
         let known = Known {
             accounts,
-            licensed,
+            group,
+            gap,
             full_usn: state.usn,
             checked_usn: state.usn,
             next_check: now,
             state,
-            next_full: now + pause.min(FULL_READ_MAX),
+            next_full: now + ((now - began) * FULL_READ_PAUSE).min(FULL_READ_MAX),
             full_due: now + FULL_READ_MAX,
         };
         let before = self.known.as_ref().map_or(self.expected, Known::users);
@@ -311,84 +380,45 @@ impl<C: Controller> Reader<C> {
     /// Whether deleted accounts can be seen. Call it after a successful [`read`](Self::read).
     pub async fn sees_deleted(&mut self) -> Result<bool, Cause> {
         match &self.known {
-            Some(known) => self.controller.sees_deleted(&known.state.domain).await,
-            None => Ok(false),
+            Some(known) if !known.state.is_global_catalog() => self.controller.sees_deleted(&known.state.domain).await,
+            _ => Ok(false),
         }
     }
 
-    /// All people with a telephone number. `None`: it is not wanted or not due, or it failed.
-    pub async fn read_contacts(&mut self) -> Option<Vec<(String, Contact)>> {
-        let state = self.known.as_ref()?.state.clone();
-        let (now, is_known) = (Instant::now(), self.contacts.read);
-        if !self.settings.all_people || is_known.is_some_and(|(usn, due)| usn == state.usn || now < due) {
-            return None;
-        }
-        let attributes = &self.mapping.people.attributes;
-        let phones = [Field::BusinessPhone, Field::MobilePhone].into_iter().flat_map(|field| attributes.of(field));
-        let phones: String = phones.map(|attribute| format!("({attribute}=*)")).collect();
-        let own = self.settings.filter.as_deref().map(in_brackets).unwrap_or_default();
-        let (filter, mapping) = (format!("(&{PEOPLE}{own}(|{phones}))"), &self.mapping);
-        let base = self.settings.base.as_deref().unwrap_or(&state.domain);
-        let mut found = Vec::new();
-        let mut take = |entry: Entry| {
-            if found.len() < USERS_MAX {
-                found.extend(
-                    entry.guid().zip(mapping.contact(&entry)).map(|(guid, contact)| (guid.to_string(), contact)),
-                );
+    /// If the schema cannot be read, Lync is assumed.
+    async fn has_lync_schema(&mut self) -> Result<bool, Cause> {
+        let described = self.controller.schema(&["sAMAccountName", SIP]).await?;
+        Ok(described.is_empty() || described.iter().any(|attribute| attribute.name.eq_ignore_ascii_case(SIP)))
+    }
+
+    /// Why no account is wanted. `None`: an empty list is right.
+    async fn why_empty(&mut self, state: &State) -> Result<Option<Gap>, Cause> {
+        let base = self.base(state);
+        let no_value = |attribute: &str| Gap::NoValue { attribute: attribute.to_owned() };
+        // The first condition that a person fits decides.
+        let probes = match (self.mapping.has_lync, self.mapping.phone_attribute()) {
+            (true, _) => vec![
+                (format!("({SIP}=*)({FLAGS}=*)"), None),
+                (format!("({SIP}=*)"), Some(no_value(FLAGS))),
+                (String::new(), Some(Gap::NoLyncUser)),
+            ],
+            (false, Some(phone)) => vec![(format!("({phone}=*)"), None), (String::new(), Some(no_value(phone)))],
+            (false, None) => {
+                vec![(String::new(), (self.settings.lync && !self.has_other_use).then_some(Gap::NoLyncSchema))]
             }
         };
-        let read = self.controller.search(base, &filter, &mapping.contact_attributes(), &mut take).await;
-        let pause = ((Instant::now() - now) * CONTACTS_PAUSE).max(CONTACTS_PAUSE_MIN);
-        self.contacts.read = Some((state.usn, Instant::now() + pause));
-        if let Err(cause) = read {
-            tracing::warn!(reason = %cause, "the company directory stays as it was: Active Directory cannot be read");
-            // Any number differs, so that it is read again when it is due.
-            self.contacts.read = Some((u64::MAX, Instant::now() + pause));
-            return None;
+        for (condition, gap) in probes {
+            if self.controller.finds(&base, &format!("(&{PERSONS}{condition})")).await? {
+                return Ok(gap);
+            }
         }
-        let has_shrunk = self.contacts.count >= CONFIRMED_USERS_MIN && found.len() * 2 < self.contacts.count;
-        if has_shrunk && !std::mem::replace(&mut self.contacts.is_in_doubt, true) {
-            self.contacts.read = None;
-            return None;
-        }
-        (self.contacts.count, self.contacts.is_in_doubt) = (found.len(), false);
-        Some(found)
-    }
-
-    /// The group whose members have a license, and all groups in it.
-    async fn licensed_groups(&mut self, state: &State) -> Result<BTreeSet<String>, Cause> {
-        let mut names = BTreeSet::new();
-        let Some(group) = &self.settings.licensed_group else { return Ok(names) };
-        let name = C::escaped(group);
-        let filter = format!("(&(objectClass=group)(|(sAMAccountName={name})(cn={name})(distinguishedName={name})))");
-        let mut take = |entry: Entry| names.extend(entry.text("distinguishedName").map(str::to_owned));
-        self.controller.search(&state.domain, &filter, &["distinguishedName"], &mut take).await?;
-        let found = match (names.pop_first(), names.is_empty()) {
-            (None, _) => return Err(Cause::NoGroup { group: group.clone() }),
-            (Some(_), false) => return Err(Cause::ManyGroups { group: group.clone() }),
-            (Some(found), true) => found,
-        };
-        let mut all = BTreeSet::from([found.to_lowercase()]);
-        let inside = format!("(&(objectClass=group)(memberOf:1.2.840.113556.1.4.1941:={}))", C::escaped(&found));
-        let mut take = |entry: Entry| all.extend(entry.text("distinguishedName").map(str::to_lowercase));
-        self.controller.search(&state.domain, &inside, &["distinguishedName"], &mut take).await?;
-        Ok(all)
-    }
-
-    /// Missing rights give no error: accounts and attributes are just absent. So if there is no user, the account
-    /// must at least see one Lync user.
-    async fn check_visibility(&mut self, state: &State) -> Result<(), Cause> {
-        let base = self.settings.base.as_deref().unwrap_or(&state.domain);
-        let mut is_seen = false;
-        let filter = format!("(&{PEOPLE}(msRTCSIP-PrimaryUserAddress=*))");
-        self.controller.search(base, &filter, &["objectGUID"], &mut |_| is_seen = true).await?;
-        if is_seen { Ok(()) } else { Err(Cause::NoAccountVisible) }
+        Err(Cause::NoAccountVisible)
     }
 }
 
 impl Known {
     fn users(&self) -> usize {
-        self.accounts.values().filter(|found| found.is_ok()).count()
+        self.accounts.values().filter(|account| account.found.is_ok()).count()
     }
 
     fn needs_full_read(&self, state: &State) -> bool {
@@ -397,19 +427,8 @@ impl Known {
         state.invocation_id != self.state.invocation_id
             || state.usn < self.state.usn
             || self.full_due <= now
-            || (has_changed && self.next_full <= now)
+            || (has_changed && (self.next_full <= now || self.accounts.values().any(|account| !account.shows_changes)))
     }
-}
-
-fn account(mapping: &Mapping, entry: &Entry, licensed: &BTreeSet<String>) -> Option<(Guid, Found)> {
-    let guid = entry.guid()?;
-    Some((guid, mapping.user(entry, guid.to_string(), licensed)))
-}
-
-/// Administrators also write a filter without its brackets.
-pub(super) fn in_brackets(filter: &str) -> String {
-    let filter = filter.trim();
-    if filter.starts_with('(') { filter.to_owned() } else { format!("({filter})") }
 }
 
 #[cfg(test)]

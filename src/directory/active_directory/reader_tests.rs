@@ -6,6 +6,7 @@ use std::rc::Rc;
 use tokio::time::{advance, sleep};
 
 use super::super::connection::Connection;
+use super::contacts::PAUSE_MIN as CONTACTS_PAUSE_MIN;
 use super::*;
 
 /// A domain with two controllers. It understands the reader's filters by their parts.
@@ -48,6 +49,8 @@ impl Domain {
             ("msRTCSIP-PrimaryUserAddress", &sip),
             ("msRTCSIP-Line", &line),
             ("msRTCSIP-UserEnabled", "TRUE"),
+            ("userAccountControl", "512"),
+            ("uSNChanged", "1"),
         ];
         self.people.insert(id, Person { usn: self.usn, is_controlled, entry: entry(id, &texts) });
     }
@@ -136,9 +139,6 @@ impl Controller for Fake {
         }
         if filter.contains("objectClass=group") {
             domain.log.push(filter.to_owned());
-            if filter.contains("(cn=Phones)") {
-                found(entry(0, &[("distinguishedName", "CN=Phones")]));
-            }
             return Ok(());
         }
         let (wants_controlled, names_some) = (filter.contains(CONTROLLED), filter.contains("(objectGUID="));
@@ -167,6 +167,14 @@ impl Controller for Fake {
     }
 
     async fn domains(&mut self) -> Result<Vec<super::Domain>, Cause> {
+        self.fault().map(|()| Vec::new())
+    }
+
+    async fn finds(&mut self, _: &str, _: &str) -> Result<bool, Cause> {
+        self.fault().map(|()| !self.domain.borrow().people.is_empty())
+    }
+
+    async fn schema(&mut self, _: &[&str]) -> Result<Vec<SchemaAttribute>, Cause> {
         self.fault().map(|()| Vec::new())
     }
 
@@ -296,20 +304,6 @@ async fn a_slow_controller_is_asked_for_all_ids_a_quarter_of_the_time() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_group_for_licenses_is_read_again_soon_because_new_members_are_no_change() {
-    for (settings, is_soon) in [("", false), ("licensed_group = \"Phones\"", true)] {
-        let mut rig = Rig::new(3, settings);
-        rig.domain().search_takes = Some(Duration::from_secs(3));
-        rig.reader.read().await.unwrap();
-        rig.domain().log();
-        rig.domain().put(4, "new", true);
-        advance(SHORT_READ_PAUSE).await;
-        rig.reader.read().await.unwrap();
-        assert_eq!(rig.domain().log().iter().any(|search| search == "all"), is_soon, "{settings}");
-    }
-}
-
-#[tokio::test(start_paused = true)]
 async fn all_people_with_a_number_are_read_if_configured() {
     let mut rig = Rig::new(3, "");
     rig.reader.read().await.unwrap();
@@ -416,8 +410,8 @@ async fn a_wrong_password_is_not_repeated_until_the_account_is_safe() {
 #[tokio::test(start_paused = true)]
 async fn the_name_of_a_group_stays_a_name() {
     let mut rig = Rig::new(3, "licensed_group = \"Users)(cn=*\"");
-    let not_read = rig.reader.read().await.unwrap_err();
-    assert_eq!(not_read.0[0].1, Cause::NoGroup { group: "Users)(cn=*".to_owned() });
-    let asked = rig.domain().log().pop().unwrap();
+    assert_eq!((rig.reader.read().await, rig.users()), (Ok(true), 3));
+    assert_eq!(rig.reader.gaps(), [Gap::Group(Cause::NoGroup { group: "Users)(cn=*".to_owned() })]);
+    let asked = rig.domain().log().concat();
     assert!(asked.contains("(cn=Users\\29\\28cn=\\2a)"), "{asked}");
 }

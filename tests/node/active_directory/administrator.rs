@@ -8,7 +8,7 @@ use lyncpin::transport::library_tls;
 
 use super::lab::Lab;
 
-pub struct Administrator(Ldap);
+pub struct Administrator(pub Ldap);
 
 impl Administrator {
     pub async fn of(lab: &Lab) -> Self {

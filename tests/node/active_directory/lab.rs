@@ -24,23 +24,30 @@ pub struct Lab {
     input: Option<ChildStdin>,
     output: BufReader<ChildStdout>,
     pub address: String,
+    /// The container that is read, if a test names no other.
+    pub base: Option<&'static str>,
     folder: PathBuf,
 }
 
 impl Lab {
     /// One domain controller. `None`: Samba is not installed, and a message reports it.
     pub fn start() -> Option<Self> {
-        Self::run("lab")
+        Self::of("5000")
+    }
+
+    /// As [`start`](Self::start), with another domain of the script.
+    pub fn of(domain: &str) -> Option<Self> {
+        Self::run("lab", &[domain])
     }
 
     /// Two domain controllers that copy each other's changes.
     pub fn replicas() -> Option<Self> {
-        Self::run("replicas")
+        Self::run("replicas", &[])
     }
 
-    fn run(script: &str) -> Option<Self> {
+    fn run(script: &str, domain: &[&str]) -> Option<Self> {
         let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/active_directory");
-        let is_installed = Command::new(folder.join("lab")).arg("--installed").status();
+        let is_installed = Command::new(folder.join("lab")).arg("--installed").args(domain).status();
         if !is_installed.is_ok_and(|status| status.success()) {
             let install = "tests/active_directory/lab --install";
             let required = std::env::var_os("LYNCPIN_REQUIRE_PARTS").is_some();
@@ -49,7 +56,7 @@ impl Lab {
             return None;
         }
         let mut command = Command::new(folder.join(script));
-        let mut child = command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();
+        let mut child = command.args(domain).stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();
         let input = child.stdin.take();
         let mut output = BufReader::new(child.stdout.take().unwrap());
         let mut line = String::new();
@@ -57,7 +64,8 @@ impl Lab {
         let (address, folder) = line.trim().split_once(' ').expect("the lab starts; its messages are above");
         let folder = PathBuf::from(folder);
         std::fs::write(folder.join(PASSWORD_FILE), "Reader-Passw0rd\n").unwrap();
-        Some(Self { child, input, output, address: address.to_owned(), folder })
+        let base = Some("OU=People,DC=contoso,DC=test");
+        Some(Self { child, input, output, address: address.to_owned(), base, folder })
     }
 
     /// Sends a command of the script: `stop`, `start`, ...
@@ -80,7 +88,7 @@ impl Lab {
             "user = \"reader@contoso.test\"".to_owned(),
             format!("password_file = {:?}", self.folder.join(PASSWORD_FILE)),
             format!("authorities = {:?}", self.authority()),
-            "base = \"OU=People,DC=contoso,DC=test\"".to_owned(),
+            self.base.map(|base| format!("base = {base:?}")).unwrap_or_default(),
         ];
         let name = |line: &str| line.split(" = ").next().unwrap().to_owned();
         let changed: Vec<String> = changes.lines().map(name).collect();

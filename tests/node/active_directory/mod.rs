@@ -1,15 +1,20 @@
 //! Users from a real Active Directory. The domain controller is started by `tests/active_directory/lab`, and
-//! `fill.py` there defines its accounts.
+//! `fill.py` and `sites.py` there define its accounts.
 
 pub mod administrator;
 mod changes;
 mod contacts;
 mod deleted;
+mod forests;
 mod gateway;
+mod hardened;
 pub mod lab;
+mod licenses;
 mod log_on;
 mod program;
 mod reading;
 mod replicas;
 mod servers;
 mod sign_in;
+mod site;
+mod without_lync;

@@ -6,14 +6,14 @@ use serde_json::Value;
 
 use super::lab::{Lab, shared};
 
-fn check(lab: &Lab, settings: &str, arguments: &[&str]) -> Output {
+pub fn check(lab: &Lab, settings: &str, arguments: &[&str]) -> Output {
     let folder = tempfile::tempdir().unwrap();
     std::fs::write(folder.path().join("lyncpin.toml"), lab.settings(settings)).unwrap();
     let mut command = Command::new(env!("CARGO_BIN_EXE_lyncpin"));
     command.arg("check-directory").args(arguments).current_dir(folder.path()).output().unwrap()
 }
 
-fn text(bytes: &[u8]) -> &str {
+pub fn text(bytes: &[u8]) -> &str {
     std::str::from_utf8(bytes).unwrap()
 }
 
@@ -49,4 +49,23 @@ fn a_fault_is_reported_with_its_remedy_and_the_exit_status() {
     let wrong = check(lab, "filter = \"(company=\"", &[]);
     assert_eq!(wrong.status.code(), Some(1));
     assert!(text(&wrong.stderr).contains("active_directory.filter"), "{}", text(&wrong.stderr));
+}
+
+#[test]
+fn a_filter_may_be_written_as_for_microsofts_tools() {
+    let Some(lab) = shared() else { return };
+    let filter = "filter = \"(& (sAMAccountName=user25*) (!userAccountControl:1.2.840.113556.1.4.803:=2) )\"";
+    let output = check(lab, filter, &["--all"]);
+    let report = [text(&output.stdout), text(&output.stderr)].concat();
+    assert!(report.contains("sip:user251@") && !report.contains("sip:user25@"), "{report}");
+}
+
+#[test]
+fn a_certificate_that_is_signed_with_sha_1_is_explained() {
+    let Some(mut lab) = Lab::of("plain") else { return };
+    lab.run_command("stop");
+    lab.run_command("certify sha1");
+    lab.run_command("start");
+    let output = check(&lab, "", &[]);
+    assert!(text(&output.stdout).contains("the certificate is signed with SHA-1"), "{}", text(&output.stdout));
 }

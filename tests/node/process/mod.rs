@@ -2,6 +2,6 @@
 
 mod files;
 mod log_level;
-mod node;
+pub mod node;
 mod signals;
 mod start;

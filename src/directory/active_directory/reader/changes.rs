@@ -12,9 +12,11 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
+use super::super::account::Account;
 use super::super::cause::Cause;
 use super::super::entry::{Entry, Guid};
-use super::{CONFIRMED_USERS_MIN, Controller, Found, Known, PEOPLE, Reader, State, account};
+use super::licenses::{LicensedGroup, grant};
+use super::{CONFIRMED_USERS_MIN, Controller, Known, PERSONS, Reader, State};
 use crate::machine::directory::USERS_MAX;
 
 /// If the ids are read in this time, that is done with each poll, so that a deletion is noticed within a minute.
@@ -30,7 +32,9 @@ struct Changes {
     /// Accounts that are no longer wanted. Some may be unknown.
     gone: BTreeSet<Guid>,
     /// New accounts and changed ones. None of them is gone.
-    present: BTreeMap<Guid, Found>,
+    present: BTreeMap<Guid, Account>,
+    /// The group for licenses with all its members, if it has changed.
+    group: Option<(LicensedGroup, BTreeSet<Guid>)>,
     /// The next [`Known::next_check`]. `None`: missing accounts were not looked for.
     next_check: Option<Instant>,
 }
@@ -39,11 +43,15 @@ impl<C: Controller> Reader<C> {
     /// Returns whether a user has changed. `None`: too many users have disappeared; read all accounts.
     pub(super) async fn changes(&mut self, known: &mut Known, state: State) -> Result<Option<bool>, Cause> {
         let mut changes = Changes::default();
+        let Some(wanted) = self.wanted("") else { return Ok(known.apply(changes, state)) };
         if state.usn != known.state.usn {
             self.read_changed(known, &state, &mut changes).await?;
         }
         if state.usn != known.checked_usn {
-            self.find_missing(known, &state, &mut changes).await?;
+            self.find_missing(known, &state, &wanted, &mut changes).await?;
+        }
+        if state.usn != known.state.usn || !changes.present.is_empty() {
+            self.read_licenses(known, &state, &wanted, &mut changes).await?;
         }
         // Not earlier: after an error, the next read begins where this one did.
         Ok(known.apply(changes, state))
@@ -52,37 +60,60 @@ impl<C: Controller> Reader<C> {
     async fn read_changed(&mut self, known: &Known, state: &State, changes: &mut Changes) -> Result<(), Cause> {
         let since = since(known.state.usn);
         // An account that has left `base`, or lost remote call control, no longer matches the filter for it.
-        let all = format!("(&{PEOPLE}{since})");
+        let all = format!("(&{PERSONS}{since})");
         let mut note = |entry: Entry| changes.gone.extend(entry.guid());
-        self.controller.search(&state.domain, &all, &["objectGUID"], &mut note).await?;
+        self.controller.search(&state.root, &all, &["objectGUID"], &mut note).await?;
         if !changes.gone.is_empty() {
-            self.read_accounts(known, state, &since, changes).await?;
+            self.read_accounts(state, &since, changes).await?;
         }
         Ok(())
     }
 
     /// Reads the wanted accounts that also fit `condition`.
-    async fn read_accounts(
+    async fn read_accounts(&mut self, state: &State, condition: &str, changes: &mut Changes) -> Result<(), Cause> {
+        let Some(wanted) = self.wanted(condition) else { return Ok(()) };
+        let (base, mapping) = (self.base(state), &self.mapping);
+        let mut take = |entry: Entry| {
+            if let Some(guid) = entry.guid() {
+                changes.gone.remove(&guid);
+                changes.present.insert(guid, mapping.account(&entry, guid.to_string()));
+            }
+        };
+        self.controller.search(&base, &wanted, &mapping.attributes(), &mut take).await
+    }
+
+    /// Reads all members if the group has changed, else which of the changed accounts are members.
+    async fn read_licenses(
         &mut self,
         known: &Known,
         state: &State,
-        condition: &str,
+        wanted: &str,
         changes: &mut Changes,
     ) -> Result<(), Cause> {
-        let (wanted, mapping) = (self.wanted(condition), &self.mapping);
-        let base = self.settings.base.as_deref().unwrap_or(&state.domain);
-        let mut take = |entry: Entry| {
-            if let Some((guid, found)) = account(mapping, &entry, &known.licensed) {
-                changes.gone.remove(&guid);
-                changes.present.insert(guid, found);
-            }
-        };
-        self.controller.search(base, &wanted, &mapping.attributes(), &mut take).await
+        let (group, base) = (self.licensed_group(state).await?, self.base(state));
+        if !group.is_as(&known.group) {
+            let members = self.members(&group, &base, wanted).await?;
+            changes.group = Some((group, members));
+            return Ok(());
+        }
+        let (changed, mut members) = (Vec::from_iter(changes.present.keys().copied()), BTreeSet::new());
+        for some in changed.chunks(ACCOUNTS_MAX) {
+            members.extend(self.members(&group, &base, &any_of(some)).await?);
+        }
+        grant(&mut changes.present, &members);
+        Ok(())
     }
 
-    async fn find_missing(&mut self, known: &Known, state: &State, changes: &mut Changes) -> Result<(), Cause> {
+    async fn find_missing(
+        &mut self,
+        known: &Known,
+        state: &State,
+        wanted: &str,
+        changes: &mut Changes,
+    ) -> Result<(), Cause> {
         let (since, began) = (since(known.checked_usn), Instant::now());
-        if self.controller.sees_deleted(&state.domain).await? {
+        // Each domain of a global catalogue has its own container of deleted objects, with its own rights.
+        if !state.is_global_catalog() && self.controller.sees_deleted(&state.domain).await? {
             let deleted = self.controller.deleted(&state.domain, &since).await?;
             changes.present.retain(|guid, _| !deleted.contains(guid));
             changes.gone.extend(deleted);
@@ -94,7 +125,7 @@ impl<C: Controller> Reader<C> {
         if known.next_check > began {
             return Ok(());
         }
-        self.compare_ids(known, state, changes).await?;
+        self.compare_ids(known, state, wanted, changes).await?;
         let took = began.elapsed();
         let is_short = took <= SHORT_CHECK;
         if !is_short && !std::mem::replace(&mut self.is_slow, true) {
@@ -114,35 +145,40 @@ impl<C: Controller> Reader<C> {
         if self.settings.base.is_some() {
             let containers = format!("(&(|(objectClass=organizationalUnit)(objectClass=container)){since})");
             let mut note = |_: Entry| is_moved = true;
-            self.controller.search(&state.domain, &containers, &["objectGUID"], &mut note).await?;
+            self.controller.search(&state.root, &containers, &["objectGUID"], &mut note).await?;
         }
         Ok(is_moved)
     }
 
     /// Compares the ids of all wanted accounts with the known ones, and reads accounts that are new among them.
-    async fn compare_ids(&mut self, known: &Known, state: &State, changes: &mut Changes) -> Result<(), Cause> {
-        let (wanted, mut ids) = (self.wanted(""), BTreeSet::<Guid>::new());
-        let base = self.settings.base.as_deref().unwrap_or(&state.domain);
+    async fn compare_ids(
+        &mut self,
+        known: &Known,
+        state: &State,
+        wanted: &str,
+        changes: &mut Changes,
+    ) -> Result<(), Cause> {
+        let (base, mut ids) = (self.base(state), BTreeSet::<Guid>::new());
         let mut note = |entry: Entry| {
             // The search goes on to its end, but stores no more.
             if ids.len() <= USERS_MAX {
                 ids.extend(entry.guid());
             }
         };
-        self.controller.search(base, &wanted, &["objectGUID"], &mut note).await?;
+        self.controller.search(&base, wanted, &["objectGUID"], &mut note).await?;
         if ids.len() > USERS_MAX {
             return Err(Cause::TooMany { max: USERS_MAX });
         }
         if ids.is_empty() {
-            self.check_visibility(state).await?;
+            // Err: nobody is visible. Otherwise the next full read names the gap.
+            self.why_empty(state).await?;
         }
         changes.present.retain(|guid, _| ids.contains(guid));
         changes.gone = known.accounts.keys().filter(|guid| !ids.contains(*guid)).copied().collect();
         ids.retain(|guid| !known.accounts.contains_key(guid) && !changes.present.contains_key(guid));
         let new: Vec<Guid> = ids.into_iter().collect();
         for some in new.chunks(ACCOUNTS_MAX) {
-            let these: String = some.iter().map(Guid::condition).collect();
-            self.read_accounts(known, state, &format!("(|{these})"), changes).await?;
+            self.read_accounts(state, &any_of(some), changes).await?;
         }
         Ok(())
     }
@@ -156,7 +192,12 @@ impl Known {
         if users >= CONFIRMED_USERS_MIN && users.saturating_sub(changes.gone.len()) * 2 < users {
             return None;
         }
-        let mut is_new = !changes.gone.is_empty();
+        let (mut is_new, was_empty) = (!changes.gone.is_empty(), self.accounts.is_empty());
+        if let Some((group, members)) = changes.group {
+            grant(&mut changes.present, &members);
+            is_new |= grant(&mut self.accounts, &members);
+            self.group = group;
+        }
         changes.gone.iter().for_each(|guid| {
             self.accounts.remove(guid);
         });
@@ -164,12 +205,21 @@ impl Known {
             is_new |= self.accounts.get(&guid) != Some(&found);
             self.accounts.insert(guid, found);
         }
+        // Only a full read finds or ends the gap that explains an empty list.
+        if self.accounts.is_empty() != was_empty {
+            self.full_due = Instant::now();
+        }
         if let Some(next_check) = changes.next_check {
             (self.checked_usn, self.next_check) = (state.usn, next_check);
         }
         self.state = state;
         Some(is_new)
     }
+}
+
+/// The condition for these accounts.
+fn any_of(accounts: &[Guid]) -> String {
+    format!("(|{})", accounts.iter().map(Guid::condition).collect::<String>())
 }
 
 /// The condition for changes after this one.
