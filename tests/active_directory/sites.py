@@ -25,6 +25,7 @@ EMEA_SID = "S-1-5-21-1-2-3"
 UNIVERSAL, GLOBAL = "-2147483640", "-2147483646"
 # The head of a partition whose parent is on this server.
 PARTITION = "13"
+DELETED_OBJECTS = "18E2EA80684F11D2B9AA00C04F79F805"
 AS_PROVISION = ["relax:0", "provision:0"]
 
 
@@ -78,6 +79,10 @@ def add_child(domain: Domain) -> str:
     rights = ndr_pack(SDUtils(domain.db).read_sd_on_dn(domain.base))
     head = {"dn": emea, "objectClass": "domainDNS", "instanceType": PARTITION, "nTSecurityDescriptor": rights}
     domain.db.add(head, AS_PROVISION)
+    deleted = f"CN=Deleted Objects,{emea}"
+    domain.db.add({"dn": deleted, "objectClass": "container", "isDeleted": "TRUE"}, AS_PROVISION)
+    well_known = f"dn: {emea}\nchangetype: modify\nadd: wellKnownObjects\nwellKnownObjects: B:32:{DELETED_OBJECTS}:{deleted}\n"
+    domain.db.modify_ldif(well_known, [*AS_PROVISION, "show_deleted:1"])
     reference = {
         "dn": f"CN=EMEA,CN=Partitions,{domain.db.get_config_basedn()}",
         "objectClass": "crossRef",

@@ -30,12 +30,12 @@ fn hidden_attributes_withdraw_their_rights_and_are_named() {
     let settings = "licensed_group = \"All Phones\"\nlicensed_attribute = \"info\"\ndevice = \"ipPhone\"";
     let node = site.node(settings);
     node.until_licensed(&["user1", "user2"]);
+    // Not msRTCSIP-OptionFlags: Samba's filter for bits still finds the accounts that hide it.
     for (attribute, licensed) in [
         ("memberOf", &["user2"][..]),
         ("info", &["user1"]),
         ("ipPhone", &[]),
         ("msRTCSIP-UserEnabled", &[]),
-        ("msRTCSIP-OptionFlags", &[]),
         ("msRTCSIP-PrimaryUserAddress", &[]),
     ] {
         site.lab.run_command(&format!("hide {attribute} {PEOPLE}"));
