@@ -1,6 +1,7 @@
 //! Turns an account with remote call control into a user, or returns why it cannot be one.
 
 use std::fmt;
+use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 use std::sync::Arc;
 
 use super::attributes::{AttributeFile, Attributes, Field};
@@ -103,6 +104,8 @@ pub(super) struct Account {
     pub found: Result<ListedUser, LeftOut>,
     /// The attribute without which it is left out.
     pub lacks: Option<Box<str>>,
+    /// See [`name_hash`].
+    pub name_hash: u64,
     /// It shows `uSNChanged`.
     pub shows_changes: bool,
     /// It shows a value in `licensed_attribute`.
@@ -193,6 +196,7 @@ impl Mapping {
         });
         Account {
             lacks: needed.filter(|attribute| entry.text(attribute).is_none()).map(Box::from),
+            name_hash: name_hash(entry.text("distinguishedName").unwrap_or_default()),
             shows_changes: entry.number("uSNChanged").is_some(),
             shows_license: self.licensed_attribute.as_ref().is_some_and(|name| entry.text(name).is_some()),
             has_own_license: self.has_own_license(entry),
@@ -288,6 +292,11 @@ impl Mapping {
         let extension = tel.ext.as_deref().or_else(behind_company);
         extension.unwrap_or_else(|| tel.number.trim_start_matches('+')).to_owned()
     }
+}
+
+/// Stands for a distinguished name, which would need ten times the memory. No right depends on it.
+pub(super) fn name_hash(distinguished_name: &str) -> u64 {
+    BuildHasherDefault::<DefaultHasher>::default().hash_one(distinguished_name.to_lowercase())
 }
 
 /// Whether it stands for an account of another forest. In a resource forest it is then a disabled account, in a central

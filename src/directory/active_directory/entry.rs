@@ -61,6 +61,15 @@ impl Entry {
         self.text(name)?.parse().ok()
     }
 
+    /// The values of an attribute that was sent as `member;range=0-1499`, and the position of the next one, if there are
+    /// more.
+    pub fn range(&self, name: &str) -> (Vec<&str>, Option<usize>) {
+        let prefix = format!("{};range=", name.to_ascii_lowercase());
+        let sent = self.0.keys().find(|sent| sent.starts_with(&prefix)).map_or(name, String::as_str);
+        let last = sent.strip_prefix(&prefix).and_then(|range| range.split_once('-')?.1.parse::<usize>().ok());
+        (self.texts(sent).collect(), last.and_then(|last| last.checked_add(1)))
+    }
+
     pub fn is_true(&self, name: &str) -> bool {
         self.text(name).is_some_and(|text| text.eq_ignore_ascii_case("TRUE"))
     }
@@ -100,6 +109,13 @@ mod tests {
         assert!(["", "03020100", "0302010z-0504-0706-0809-0a0b0c0d0e0f"].iter().all(|no| Guid::parse(no).is_none()));
         let condition = r"(objectGUID=\00\01\02\03\04\05\06\07\08\09\0a\0b\0c\0d\0e\0f)";
         assert_eq!(Guid(bytes).condition(), condition);
+    }
+
+    #[test]
+    fn a_range_of_values_names_the_next_one() {
+        for (sent, next) in [("member", None), ("member;Range=0-1499", Some(1500)), ("member;range=1500-*", None)] {
+            assert_eq!(Entry::of(1, &[(sent, "CN=Anna")]).range("member"), (vec!["CN=Anna"], next), "{sent}");
+        }
     }
 
     #[test]

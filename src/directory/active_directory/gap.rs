@@ -31,6 +31,10 @@ pub(crate) enum Gap {
     NoMember {
         group: String,
     },
+    /// `licensed_group` lists them, but they do not show it.
+    HiddenMembers {
+        accounts: usize,
+    },
     /// A group of another domain that is not universal.
     NotInCatalog {
         group: String,
@@ -59,6 +63,7 @@ impl Gap {
     pub fn remedy(&self) -> String {
         match self {
             Self::Hidden { attribute, .. } => format!("let the gateway's account read {attribute}: {RIGHTS}"),
+            Self::HiddenMembers { .. } => format!("let the gateway's account read memberOf: {RIGHTS}"),
             Self::NoChangeNumber => format!("let the gateway's account read uSNChanged: {RIGHTS}"),
             Self::NoValue { attribute } => {
                 format!("if accounts have a value in {attribute}, let the gateway's account read it: {RIGHTS}")
@@ -95,6 +100,9 @@ impl fmt::Display for Gap {
             }
             Self::NoValue { attribute } => write!(f, "no account shows a value in {attribute}"),
             Self::NoLyncUser => f.write_str("no Lync user is visible: no account shows msRTCSIP-PrimaryUserAddress"),
+            Self::HiddenMembers { accounts } => {
+                write!(f, "licensed_group gives no license to {accounts} of its members: their memberOf cannot be read")
+            }
             Self::NoLyncSchema => f.write_str("this forest has no Lync schema"),
             Self::Group(cause) => write!(f, "licensed_group gives no license: {cause}"),
             Self::NoMember { group } => {

@@ -81,6 +81,29 @@ impl Group {
         Ok(members)
     }
 
+    /// Passes the distinguished names in `member` of the group and of those in it to `found`. Unlike
+    /// [`members`](Self::members), this needs no right at the accounts.
+    pub async fn listed<C: Controller>(
+        &self,
+        controller: &mut C,
+        found: &mut (dyn FnMut(&str) + Send),
+    ) -> Result<(), Cause> {
+        for part in self.parts() {
+            // Windows sends at most 1500 values at a time.
+            let mut next = Some(0);
+            while let Some(first) = next.take() {
+                let mut note = |entry: Entry| {
+                    let (names, more) = entry.range("member");
+                    names.into_iter().for_each(&mut *found);
+                    next = more.filter(|more| *more > first);
+                };
+                let range = format!("member;range={first}-*");
+                controller.search(&part.distinguished_name, "(objectClass=group)", &[&range], &mut note).await?;
+            }
+        }
+        Ok(())
+    }
+
     /// Whether it differs from an earlier copy after a change of its members.
     pub fn shows_changes(&self) -> bool {
         self.parts().all(|part| part.usn.is_some())

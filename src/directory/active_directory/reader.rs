@@ -132,6 +132,7 @@ pub(super) struct Reader<C> {
 struct Known {
     accounts: BTreeMap<Guid, Account>,
     group: LicensedGroup,
+    hidden_members: BTreeSet<Guid>,
     /// Why the last full read found no accounts, or not all.
     gap: Option<Gap>,
     state: State,
@@ -349,8 +350,10 @@ impl<C: Controller> Reader<C> {
             0 => None,
             accounts => Some(Gap::Hidden { attribute: "objectGUID", accounts }),
         };
+        let hidden_members = self.hidden_members(&group, &accounts).await?;
         let now = Instant::now();
         let known = Known {
+            hidden_members,
             accounts,
             group,
             gap,

@@ -26,8 +26,12 @@ fn an_account_whose_state_is_hidden_is_no_user() {
 #[test]
 fn hidden_attributes_withdraw_their_rights_and_are_named() {
     let Some(mut site) = Site::start("forest") else { return };
+    site.lab.run_command(&format!("hide memberOf {}", person("user1")));
+    let (_, report) = site.check("licensed_group = \"All Phones\"");
+    assert_has(&report, &["no license to 1 of its members: their memberOf cannot be read"]);
     site.set(&person("user2"), "info", "yes");
     let settings = "licensed_group = \"All Phones\"\nlicensed_attribute = \"info\"\ndevice = \"ipPhone\"";
+    site.lab.run_command(&format!("reveal memberOf {}", person("user1")));
     let node = site.node(settings);
     node.until_licensed(&["user1", "user2"]);
     // Not msRTCSIP-OptionFlags: Samba's filter for bits still finds the accounts that hide it.

@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::super::account::Account;
+use super::super::account::{Account, name_hash};
 use super::super::cause::Cause;
 use super::super::entry::Guid;
 use super::super::gap::Gap;
@@ -51,6 +51,25 @@ impl<C: Controller> Reader<C> {
         }
     }
 
+    /// The accounts that the group lists although they do not show that they are members.
+    pub(super) async fn hidden_members(
+        &mut self,
+        group: &LicensedGroup,
+        accounts: &BTreeMap<Guid, Account>,
+    ) -> Result<BTreeSet<Guid>, Cause> {
+        let others = accounts.iter().filter(|(_, account)| !account.is_member());
+        let others: BTreeMap<u64, Guid> = others.map(|(guid, account)| (account.name_hash, *guid)).collect();
+        let mut hidden = BTreeSet::new();
+        if let LicensedGroup::Found(group) = group
+            && !others.is_empty()
+        {
+            group
+                .listed(&mut self.controller, &mut |name| hidden.extend(others.get(&name_hash(name)).copied()))
+                .await?;
+        }
+        Ok(hidden)
+    }
+
     pub(super) fn license_gaps(&self, known: &Known) -> Vec<Gap> {
         let any = |is_so: fn(&Account) -> bool| known.accounts.values().any(is_so);
         let is_missed = any(|account| account.found.as_ref().is_ok_and(|user| !user.appearance.licensed));
@@ -59,6 +78,9 @@ impl<C: Controller> Reader<C> {
             (LicensedGroup::NotFound(cause), _) => gaps.push(Gap::Group(cause.clone())),
             (LicensedGroup::Found(group), Some(name)) if is_missed => {
                 gaps.extend(group.not_listed_by(&known.state.domain).map(|group| Gap::NotInCatalog { group }));
+                let is_hidden = |guid: &&Guid| known.accounts.get(*guid).is_some_and(|account| !account.is_member());
+                let accounts = known.hidden_members.iter().filter(is_hidden).count();
+                gaps.extend((accounts > 0).then_some(Gap::HiddenMembers { accounts }));
                 if gaps.is_empty() && !any(Account::is_member) {
                     gaps.push(Gap::NoMember { group: name.clone() });
                 }
