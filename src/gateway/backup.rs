@@ -45,14 +45,14 @@ fn interrupted(why: impl std::fmt::Display) -> NotDone {
 }
 
 /// The same records, if the node has the memory for their users.
-async fn if_they_fit(list: Arc<UserList>, saved: Vec<Record>) -> Result<Vec<Record>, NotDone> {
+async fn if_they_fit(list: Arc<UserList>, saved: Vec<Record>, is_replicated: bool) -> Result<Vec<Record>, NotDone> {
     let checking = tokio::task::spawn_blocking(move || {
         let (mut size, mut written) = (UsersSize::default(), 0);
         for (user, is_saved) in list.entered_with(&saved) {
             size.add(&user);
             written += usize::from(is_saved);
         }
-        size.too_large(written).map_or(Ok(saved), |problem| {
+        size.too_large(written, 0, is_replicated).map_or(Ok(saved), |problem| {
             let remedy = "raise the memory limit of each node and of the witness";
             Err(NotDone::Refused(format!("nothing was restored: {}; {remedy}", problem.allowed)))
         })
@@ -79,7 +79,7 @@ impl NodeBackend {
         let contents = Contents::read(file).await.map_err(|why| refused(&why))?;
         let records = &self.node.records;
         records.store().catch_up().await.map_err(interrupted)?;
-        let saved_users = if_they_fit(self.users.clone(), contents.users).await?;
+        let saved_users = if_they_fit(self.users.clone(), contents.users, self.node.pair.is_some()).await?;
         let saved_removals = Arc::new(Removals::of(&contents.removals).map_err(|why| refused(&why))?);
         let removals = Removals::of(&records.store().scan(removals::PREFIX)).map_err(|why| refused(&why))?;
         let is_removed = {
