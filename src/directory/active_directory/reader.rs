@@ -25,6 +25,7 @@ use super::filter::standard_form;
 use super::forest::{Domain, SchemaAttribute, domain_of};
 use super::gap::Gap;
 use crate::config::{self, Config, LastGood, LdapAddress};
+use crate::directory::Loss;
 use crate::machine::dial_plan::DialPlan;
 use crate::machine::directory::USERS_MAX;
 use crate::machine::user_list::ListedUser;
@@ -47,9 +48,6 @@ const GAP_PAUSE: Duration = Duration::from_secs(20);
 /// Active Directory locks an account after some wrong passwords within minutes. Its default is 30 minutes.
 pub(super) const WRONG_PASSWORD_PAUSE: Duration = Duration::from_secs(30 * 60);
 const REFUSED_PAUSE: Duration = Duration::from_secs(2 * 60);
-
-/// A list with fewer users may shrink below half without a second look.
-const CONFIRMED_USERS_MIN: usize = 20;
 
 /// The state of a domain controller. Each one counts changes on its own.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -365,7 +363,7 @@ impl<C: Controller> Reader<C> {
             full_due: now + FULL_READ_MAX,
         };
         let before = self.known.as_ref().map_or(self.expected, Known::users);
-        let has_shrunk = before >= CONFIRMED_USERS_MIN && known.users() * 2 < before;
+        let has_shrunk = Loss::of(before, known.users()).is_some();
         if has_shrunk && !std::mem::replace(&mut self.is_in_doubt, true) {
             tracing::warn!(
                 before,

@@ -16,7 +16,8 @@ use super::super::account::Account;
 use super::super::cause::Cause;
 use super::super::entry::{Entry, Guid};
 use super::licenses::{LicensedGroup, grant};
-use super::{CONFIRMED_USERS_MIN, Controller, Known, PERSONS, Reader, State};
+use super::{Controller, Known, PERSONS, Reader, State};
+use crate::directory::Loss;
 use crate::machine::directory::USERS_MAX;
 
 /// If the ids are read in this time, that is done with each poll, so that a deletion is noticed within a minute.
@@ -189,7 +190,7 @@ impl Known {
     fn apply(&mut self, mut changes: Changes, state: State) -> Option<bool> {
         changes.gone.retain(|guid| self.accounts.contains_key(guid));
         let users = self.users();
-        if users >= CONFIRMED_USERS_MIN && users.saturating_sub(changes.gone.len()) * 2 < users {
+        if Loss::of(users, users.saturating_sub(changes.gone.len())).is_some() {
             return None;
         }
         let (mut is_new, was_empty) = (!changes.gone.is_empty(), self.accounts.is_empty());

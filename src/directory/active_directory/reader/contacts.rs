@@ -6,7 +6,8 @@ use tokio::time::Instant;
 
 use super::super::attributes::Field;
 use super::super::entry::Entry;
-use super::{CONFIRMED_USERS_MIN, Controller, PERSONS, Reader};
+use super::{Controller, PERSONS, Reader};
+use crate::directory::Loss;
 use crate::machine::directory::USERS_MAX;
 use crate::machine::phone_book::Contact;
 
@@ -54,7 +55,7 @@ impl<C: Controller> Reader<C> {
             self.contacts.read = Some((u64::MAX, Instant::now() + pause));
             return None;
         }
-        let has_shrunk = self.contacts.count >= CONFIRMED_USERS_MIN && found.len() * 2 < self.contacts.count;
+        let has_shrunk = Loss::of(self.contacts.count, found.len()).is_some();
         if has_shrunk && !std::mem::replace(&mut self.contacts.is_in_doubt, true) {
             self.contacts.read = None;
             return None;
