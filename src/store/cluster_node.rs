@@ -4,6 +4,7 @@ pub mod certificates;
 pub mod exit_watch;
 mod local_voter;
 pub mod recovery;
+mod threads;
 
 use std::collections::BTreeMap;
 use std::io;
@@ -22,10 +23,10 @@ use lyncpin_cluster::peer::{Relay, Security};
 use lyncpin_cluster::raft::{Role, Voter};
 use lyncpin_cluster::timers::Timers;
 use lyncpin_cluster::wire::Kind;
-use tokio::runtime::{Builder, Runtime};
 use tokio::sync::watch;
 use tokio::time::Instant;
 
+use self::threads::Threads;
 use super::peers::{PeerHandler, Peers};
 use super::site::SITE;
 use super::{Change, Command, CommitError, CommitRefused, FencedStore, Incarnation, Record, Records, Reply, Watch};
@@ -33,8 +34,6 @@ use crate::config::{Cluster, Config, LastGood, Pace, VoterRole};
 
 pub use lyncpin_cluster::node::{FEATURE_LEVEL, Status};
 
-/// Threads for consensus, its disk and its network; session threads never wait for them.
-const THREADS: usize = 2;
 /// Time-out of a message between nodes.
 pub const SEND_TIMEOUT_MS: u64 = 2_000;
 /// Records in one batch of a restore.
@@ -77,16 +76,7 @@ struct Shared {
     /// Why copies of the files are in use.
     trouble: Mutex<Option<String>>,
     reloads: AtomicUsize,
-    /// Taken out on drop, because a runtime must not be dropped where tasks run.
-    runtime: Option<Runtime>,
-}
-
-impl Drop for Shared {
-    fn drop(&mut self) {
-        if let Some(runtime) = self.runtime.take() {
-            runtime.shutdown_background();
-        }
-    }
+    threads: Threads,
 }
 
 /// Set once the node has started.
@@ -130,9 +120,7 @@ impl ClusterNode {
         let copies = LastGood::of(config);
         let (security, trouble) = certificates::at_start(&tls, u64::from(own.id), &copies)?;
         let listen = address(&own.address).await?;
-        // From here on, no error may drop the runtime: that is not allowed where tasks run.
-        let runtime = Builder::new_multi_thread().worker_threads(THREADS).thread_name("cluster").enable_all().build();
-        let runtime = runtime.map_err(ClusterNodeError::Threads)?;
+        let threads = Threads::start().map_err(ClusterNodeError::Threads)?;
         let voters: BTreeMap<u64, Voter> =
             config.cluster.voter.iter().map(|one| (u64::from(one.id), voter(one))).collect();
         let handlers = Handlers::default();
@@ -152,18 +140,11 @@ impl ClusterNode {
                 Pace::Wan => Timers::WAN,
             },
             feature_level: FEATURE_LEVEL,
-            runtime: runtime.handle().clone(),
+            runtime: threads.handle.clone(),
             relay: Arc::new(PeerRequests { handlers: handlers.clone(), names }),
         };
-        let started = runtime.spawn(Node::start(options)).await;
-        let started = started.map_err(|error| ClusterNodeError::Threads(std::io::Error::other(error)));
-        let node = match started.and_then(|started| started.map_err(ClusterNodeError::from)) {
-            Ok(node) => node,
-            Err(error) => {
-                runtime.shutdown_background();
-                return Err(error);
-            }
-        };
+        let started = threads.handle.spawn(Node::start(options)).await;
+        let node = started.map_err(|error| ClusterNodeError::Threads(io::Error::other(error)))??;
         let cluster = config.cluster.name.clone();
         Ok(Self(Arc::new(Shared {
             node,
@@ -174,7 +155,7 @@ impl ClusterNode {
             copies,
             trouble: Mutex::new(trouble),
             reloads: AtomicUsize::new(0),
-            runtime: Some(runtime),
+            threads,
         })))
     }
 
@@ -232,11 +213,8 @@ impl ClusterNode {
     /// The status of every other voter; `None`: it did not answer.
     pub async fn peer_statuses(&self) -> BTreeMap<u64, Option<Vec<u8>>> {
         let own = self.0.node.id();
-        let Some(runtime) = self.0.runtime.as_ref().map(|runtime| runtime.handle().clone()) else {
-            return BTreeMap::new();
-        };
         let asking = self.0.node.voters().into_keys().filter(|id| *id != own).map(|id| {
-            let (link, runtime) = (self.0.node.links().to(id), runtime.clone());
+            let (link, runtime) = (self.0.node.links().to(id), &self.0.threads.handle);
             async move {
                 let Some(link) = link else { return (id, None) };
                 let asked = runtime
@@ -334,8 +312,7 @@ impl ClusterNode {
         &self,
         work: impl Future<Output = io::Result<T>> + Send + 'static,
     ) -> io::Result<T> {
-        let runtime = self.0.runtime.as_ref().ok_or_else(|| io::Error::from(io::ErrorKind::NotConnected))?;
-        runtime.spawn(work).await.map_err(io::Error::other)?
+        self.0.threads.handle.spawn(work).await.map_err(io::Error::other)?
     }
 
     /// Transfers the leadership to the voter of this name, if this node is the leader.
@@ -380,9 +357,9 @@ impl ClusterNode {
     ) -> BoxFuture<'static, Result<Vec<u8>, String>> {
         let id = self.0.node.named(to);
         let link = id.and_then(|id| self.0.node.links().to(id));
-        let runtime = self.0.runtime.as_ref().map(|runtime| runtime.handle().clone());
+        let runtime = self.0.threads.handle.clone();
         Box::pin(async move {
-            let (Some(link), Some(runtime)) = (link, runtime) else { return Err("it is not known".to_owned()) };
+            let Some(link) = link else { return Err("it is not known".to_owned()) };
             let asked = runtime.spawn(async move { link.ask(Kind::Relay, &message, within).await });
             match asked.await {
                 Ok(answer) => answer.map_err(|error| error.to_string()),
@@ -394,10 +371,8 @@ impl ClusterNode {
     /// Hands the leadership over and stops the voter, its listener last.
     pub async fn stop(&self) {
         let node = self.0.node.clone();
-        if let Some(runtime) = &self.0.runtime {
-            // Err: it panicked. That stops it, too.
-            let _ = runtime.spawn(async move { node.stop().await }).await;
-        }
+        // Err: it panicked. That stops it, too.
+        let _ = self.0.threads.handle.spawn(async move { node.stop().await }).await;
     }
 }
 

@@ -3,6 +3,7 @@
 mod admin;
 mod alone;
 mod dashboard;
+mod first_start;
 mod layouts;
 #[path = "../support/mod.rs"]
 mod support;
