@@ -11,7 +11,8 @@ use tokio::sync::{Semaphore, oneshot};
 use tokio::time::{Instant, timeout};
 
 use super::{Client, JSON, Session, answered, json_of, request};
-use crate::cti::icws::accounts::Account;
+use crate::config::SecretError;
+use crate::cti::icws::accounts::{Account, AccountsError};
 use crate::cti::icws::http::{Http, NoAnswer, REQUESTS_MAX, lock};
 use crate::cti::icws::refusal::{is_about_account, message_of};
 use crate::cti::icws::wire::{Arrival, Method};
@@ -138,14 +139,23 @@ impl Logins {
     }
 }
 
+#[derive(Debug, thiserror::Error)]
+enum AccountUnreadable {
+    #[error("no password is configured")]
+    NoPassword,
+    #[error(transparent)]
+    Password(#[from] SecretError),
+    #[error(transparent)]
+    Accounts(#[from] AccountsError),
+}
+
 impl Client {
     /// The account for the log-in. `None`: the phone has none.
-    fn account(&self, session: &str) -> Result<Option<Account>, String> {
+    fn account(&self, session: &str) -> Result<Option<Account>, AccountUnreadable> {
         if !session.is_empty() {
-            return self.accounts.of(session).map_err(|why| why.to_string());
+            return Ok(self.accounts.of(session)?);
         }
-        let source = self.link.password().ok_or("no password is configured")?;
-        let password = source.load().map_err(|why| why.to_string())?;
+        let password = self.link.password().ok_or(AccountUnreadable::NoPassword)?.load()?;
         let user = self.link.user().unwrap_or_default().to_owned();
         Ok(Some(Account { user, password, station: None, remote_number: None, kind: None }))
     }
@@ -154,7 +164,7 @@ impl Client {
         let account = match self.account(name) {
             Ok(Some(account)) => account,
             Ok(None) => return Arrival::NoAccount,
-            Err(why) => return Arrival::Failed { why },
+            Err(why) => return Arrival::Failed { why: why.to_string() },
         };
         if self.logins.refusals.rests(name, &account) {
             return Arrival::Answer { status: StatusCode::UNAUTHORIZED.as_u16(), body: Value::Null };
