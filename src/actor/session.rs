@@ -38,6 +38,8 @@ use crate::sip;
 use crate::store::CommitRefused;
 use crate::supervision::child::ChildHandle;
 
+const SEND_DELAY_MAX_MS: u64 = 2_000;
+
 /// Given to the actor by its supervisor.
 pub struct Supervised {
     pub child: ChildHandle,
@@ -55,6 +57,9 @@ pub struct SessionActor {
     answers: Answers,
     link: Option<Arc<LinkMail>>,
     timer: Option<(Moment, SpawnHandle)>,
+    /// Duration of the last commit that sent a request. Timers are this much later: the wait for the client's answer
+    /// was measured from before the commit.
+    send_delay_ms: u64,
     inputs: VecDeque<Input>,
     /// Needed in addition to `ctx.wait`, which does not hold back a timer that is due in the same turn as a
     /// message.
@@ -103,6 +108,7 @@ impl SessionActor {
             answers: Answers::default(),
             link: None,
             timer: None,
+            send_delay_ms: 0,
             inputs: VecDeque::new(),
             is_committing: false,
             at_work: None,
@@ -206,7 +212,11 @@ impl SessionActor {
             Ok(done) => self.committed(done, effects, ctx),
             Err(commit) => {
                 self.is_committing = true;
+                let began = self.now();
                 let wait = commit.into_actor(self).map(move |done, this, ctx| {
+                    if effects.iter().any(|effect| matches!(effect, Effect::Send { .. })) {
+                        this.send_delay_ms = this.now().ms_from(began).min(SEND_DELAY_MAX_MS);
+                    }
                     if this.committed(done, effects, ctx) {
                         this.go_on(ctx);
                     }
@@ -345,12 +355,16 @@ impl SessionActor {
         }
     }
 
+    fn deadline(&self) -> Moment {
+        self.session.deadline().after_ms(self.send_delay_ms)
+    }
+
     /// One timer per session, for the earliest deadline. If it fires too early, it is only armed again.
     fn arm(&mut self, ctx: &mut Context<Self>) {
         if self.is_over {
             return;
         }
-        let deadline = self.session.deadline();
+        let deadline = self.deadline();
         match self.timer {
             Some((armed, _)) if armed <= deadline => return,
             Some((_, handle)) => {
@@ -363,7 +377,7 @@ impl SessionActor {
             this.timer = None;
             this.look_at_link();
             this.look_at_flows(ctx);
-            if this.session.deadline() <= this.now() {
+            if this.deadline() <= this.now() {
                 this.take(Input::Tick, ctx);
             } else {
                 this.arm(ctx);
