@@ -58,7 +58,7 @@ const fn alone(mutant: Mutant, breaks: &'static [&'static str], seeds: u64, know
 
 const ALL: &[Planted] = &[
     late(Mutant::NoFence, &["I5", "I14"], 300, 1),
-    Planted { profile: Profile::Lease, ..planted(Mutant::FenceWithoutLease, &["I5"], 100, 5) },
+    Planted { profile: Profile::Lease, ..planted(Mutant::FenceWithoutLease, &["I5"], 100, 1) },
     late(Mutant::FencedLivesOn, &["I13", "I4", "I5"], 100, 1),
     planted(Mutant::OwnJoinEndsLife, &["I13"], 5, 1),
     planted(Mutant::JoinLeavesFormer, &["I13", "I4"], 100, 1),
@@ -85,7 +85,7 @@ const ALL: &[Planted] = &[
     planted(Mutant::LostIsDefinite, &["I14"], 400, 27),
     planted(Mutant::AskedNotRecorded, &["I7"], 100, 1),
     planted(Mutant::PerNodeTransactionCache, &["I7"], 100, 2),
-    Planted { profile: Profile::Churn, ..planted(Mutant::EndForgotten, &["I7"], 100, 70) },
+    Planted { profile: Profile::Churn, ..planted(Mutant::EndForgotten, &["I7"], 200, 55) },
     Planted { profile: Profile::Links, ..planted(Mutant::LinkLossIgnored, &["I21"], 50, 1) },
     Planted { profile: Profile::Links, ..planted(Mutant::HoldDownIgnored, &["I21"], 100, 14) },
     alone(Mutant::NeverAlone, &["I22"], 40, 15),

@@ -101,6 +101,8 @@ impl<V: LocalVoter> Modes<V> {
             until(Mode::Paired, timer, voter, *clock).await;
             if mutant(Mutant::MergesOldCopy) {
                 *copy = copy.as_ref().map(|copy| Arc::new(copy.outdated()));
+                // As if joining took this long.
+                sleep(10 * LOOK).await;
             }
             tokio::select! {
                 biased;

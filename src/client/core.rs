@@ -237,7 +237,11 @@ impl Core {
         }
         let was_confirmed = self.dialog.remote_tag.is_some();
         let open = self.open.swap_remove(at);
-        self.dialog.check_response(&message, violations);
+        // The refusal of an INVITE without our peer's tag has a tag of its own (RFC 3261 §8.2.6.2). Meanwhile the late
+        // answer to an earlier INVITE may have confirmed the dialog.
+        if status < 300 || open.method != "INVITE" {
+            self.dialog.check_response(&message, violations);
+        }
         if status < 300 && matches!(open.method, "INVITE" | "UPDATE") {
             self.refreshed(&message, open.method, cseq, was_confirmed, violations);
         }

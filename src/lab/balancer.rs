@@ -87,7 +87,12 @@ pub async fn serves(address: SocketAddr) -> bool {
 
 /// Whether the node answers [`health_check`] with 200.
 pub async fn passes(address: SocketAddr, user: &str) -> bool {
-    matches!(tokio::time::timeout(Duration::from_millis(ANSWER_MS), ask(address, user)).await, Ok(Ok(true)))
+    answer_to(address, user).await == Some(true)
+}
+
+/// As [`passes`]. `None`: the node has not answered.
+pub async fn answer_to(address: SocketAddr, user: &str) -> Option<bool> {
+    tokio::time::timeout(Duration::from_millis(ANSWER_MS), ask(address, user)).await.ok()?.ok()
 }
 
 /// An OPTIONS for this user of the node.

@@ -19,8 +19,13 @@ const AFTER_SWITCHOVER_US: u64 = 2_000_000;
 /// A link may need this long to return after its fault.
 const BACK_OFF_US: u64 = 15_000_000;
 
-/// Whether another node has a reason to hand its sessions to `node` at this time.
+/// Whether `node` has a reason to get sessions back at this time: from a handover, or from a takeover after it has
+/// given them away.
 fn may_get_sessions(history: &History, faults: &[FaultSeen], node: u32, at_us: u64) -> bool {
+    let has_other_failed = |but_us: u64| {
+        let hits_other = |fault: &FaultSeen| fault.shows_at().iter().any(|other| *other != node);
+        faults.iter().any(|fault| fault.began_us < at_us && fault.began_us != but_us && hits_other(fault))
+    };
     faults.iter().any(|fault| {
         let loses_link = fault.kind.tests_handover() || fault.kind.loses_links() || fault.kind == Kind::CutPbx;
         let is_elsewhere = fault.shows_at().iter().any(|other| *other != node);
@@ -28,6 +33,7 @@ fn may_get_sessions(history: &History, faults: &[FaultSeen], node: u32, at_us: u
         let is_switchover = fault.kind == Kind::Switchover && history.run.is_simulated;
         (loses_link && is_elsewhere && fault.contains(at_us, 0, BACK_OFF_US))
             || (is_switchover && fault.contains(at_us, 0, AFTER_SWITCHOVER_US))
+            || ((loses_link || is_switchover) && fault.began_us < at_us && has_other_failed(fault.began_us))
     })
 }
 

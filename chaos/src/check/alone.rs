@@ -4,7 +4,7 @@ use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 use super::{Breach, Checked, stalled_us};
-use crate::history::{AloneSeen, Done, Entry, History, Phase, Standing, What};
+use crate::history::{AloneSeen, Done, Entry, History, Message, Phase, Standing, What};
 
 /// These judge the history as it is. The others judge [`with_lost_dialogs_excused`].
 pub const INVARIANTS: [&str; 5] = ["I22", "I23", "I24", "I25", "I26"];
@@ -66,8 +66,16 @@ pub fn with_lost_dialogs_excused(history: &History) -> Cow<'_, History> {
     let last = periods.iter().rfind(|period| period.nodes.contains(&Standing::Alone));
     let Some((first, last)) = first.zip(last) else { return Cow::Borrowed(history) };
     let excused = first.from_us.saturating_sub(BALANCER_US)..last.to_us.saturating_add(FOUND_OUT_US);
-    let mut entries = Vec::with_capacity(history.entries.len());
+    let (mut entries, mut first_tags) = (Vec::with_capacity(history.entries.len()), BTreeMap::new());
     for Entry { at_us, mut what } in history.entries.iter().cloned() {
+        // If the balancer changes nodes, each may accept a copy of one INVITE. The client keeps the first dialog.
+        if let What::Message(message) = &what
+            && let Some(tag) = gateway_tag(message)
+            && *first_tags.entry(message.call_id.clone()).or_insert_with(|| tag.to_owned()) != tag
+            && excused.contains(&at_us)
+        {
+            continue;
+        }
         let lost_by = match &mut what {
             _ if !excused.contains(&at_us) => None,
             What::Broke { user, rule, .. } if rule == "DialogDenied" => Some(user.clone()),
@@ -86,7 +94,16 @@ pub fn with_lost_dialogs_excused(history: &History) -> Cow<'_, History> {
     Cow::Owned(History { run: history.run.clone(), entries })
 }
 
-fn is_reading(service: &str) -> bool {
+/// In a 2xx or a request of the gateway, or in the client's answer to that request.
+fn gateway_tag(message: &Message) -> Option<&str> {
+    match (message.is_from_client, message.status) {
+        (false, Some(200..300)) => Some(&message.to_tag),
+        (false, None) | (true, Some(_)) => Some(&message.from_tag),
+        _ => None,
+    }
+}
+
+pub(super) fn is_reading(service: &str) -> bool {
     ["Monitor", "Snapshot", "Get"].iter().any(|prefix| service.starts_with(prefix))
 }
 
@@ -120,9 +137,13 @@ pub fn users_are_served(history: &History) -> Checked {
     (served.len(), breaches)
 }
 
-/// I23: no command passes a node that is alone while the other one has a quorum. If both are alone, node 1 has all.
+/// I23: a node that is alone fails the ordinary health check. So no command passes it while the other one has a quorum.
+/// If both are alone, node 1 has all.
 pub fn is_last_resort(history: &History) -> Checked {
-    let (mut observed, mut breaches) = (0, Vec::new());
+    let (mut observed, mut breaches) = judge(history, |seen| match seen {
+        AloneSeen::HealthCheck { has_passed, .. } => Some(!has_passed),
+        _ => None,
+    });
     for period in periods(history) {
         let unused = match period.nodes {
             [Standing::Alone, Standing::Paired] => 1,
@@ -237,6 +258,13 @@ mod tests {
         holds(is_last_resort, &dials([Alone, Alone], 1));
         broken(is_last_resort, &dials([Alone, Paired], 1), "came from node 1");
         broken(is_last_resort, &dials([Alone, Alone], 2), "came from node 2");
+    }
+
+    #[test]
+    fn a_passed_health_check_is_seen() {
+        let checked = |has_passed| whole().add(What::Alone(AloneSeen::HealthCheck { node: 1, has_passed }));
+        holds(is_last_resort, &checked(false));
+        broken(is_last_resort, &checked(true), "passes the health check");
     }
 
     #[test]

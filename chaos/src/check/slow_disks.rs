@@ -3,11 +3,15 @@
 
 use std::collections::BTreeMap;
 
+use super::alone::is_reading;
 use super::{Breach, Checked};
+use crate::fault::Kind;
 use crate::history::{Done, FaultSeen, History, What};
 
-/// A shorter fault may end before the first command does.
-const COMMAND_WITHIN_US: u64 = 8_000_000;
+/// A shorter fault may end before the first command does. A command and the event before it take up to 12 syncs.
+fn command_within_us(kind: Kind) -> u64 {
+    if kind == Kind::DisksCrawl { 14_000_000 } else { 8_000_000 }
+}
 
 pub fn check(history: &History) -> Checked {
     let faults = history.faults();
@@ -16,15 +20,17 @@ pub fn check(history: &History) -> Checked {
     };
     let mut breaches = disturbances(history, first);
     for fault in &faults {
-        let Some(healed_us) = fault.healed_us.filter(|healed_us| healed_us - fault.began_us >= COMMAND_WITHIN_US)
-        else {
-            continue;
-        };
+        let is_long = |healed_us: &u64| healed_us - fault.began_us >= command_within_us(fault.kind);
+        let Some(healed_us) = fault.healed_us.filter(is_long) else { continue };
         let is_done = history.operations().any(|(at_us, operation)| {
             let is_within = operation.start_us > fault.began_us && at_us < healed_us;
             is_within && operation.op == "MakeCall" && operation.result == Done::Ok
         });
-        if !is_done {
+        // The few users of a simulation may not dial in this time, and they give up after 6 s.
+        let second_half = fault.began_us.midpoint(healed_us)..healed_us;
+        let has_reached_pbx =
+            || history.asked().any(|(at_us, asked)| second_half.contains(&at_us) && !is_reading(&asked.service));
+        if !(is_done || history.run.is_simulated && has_reached_pbx()) {
             breaches.push(Breach::at(healed_us, format!("{}: no call was made meanwhile", fault.kind.text())));
         }
     }

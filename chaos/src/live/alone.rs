@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use lyncpin::admin::SessionView;
 use lyncpin::client::{RccUser, Unanswered};
-use lyncpin::lab::balancer::{passes, serves};
+use lyncpin::lab::balancer::{answer_to, passes, serves};
 use lyncpin::lab::workload::Workload;
 use lyncpin::machine::alone::LAST_RESORT;
 use serde::Deserialize;
@@ -34,9 +34,10 @@ pub async fn observe(node: u32, address: SocketAddr, recorder: Arc<Recorder>) {
     let mut known = None;
     loop {
         // A node that changes between two checks must not count as alone, so the ordinary one is repeated.
+        let is_refused = async || answer_to(address, "health").await == Some(false);
         let standing = match serves(address).await {
             true => Standing::Paired,
-            false if passes(address, LAST_RESORT).await && !serves(address).await => Standing::Alone,
+            false if passes(address, LAST_RESORT).await && is_refused().await => Standing::Alone,
             false => Standing::Out,
         };
         if known.replace(standing) != Some(standing) {

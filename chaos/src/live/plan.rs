@@ -178,9 +178,11 @@ impl Scenario {
     pub fn length_min_ms(&self) -> u64 {
         let share_ms = |(kind, _): &(Kind, Target)| match kind {
             Kind::LinkSilent | Kind::VotersLost | Kind::CutFromVoters => 36_000,
-            Kind::DisksSlow | Kind::DisksCrawl => 20_000,
+            Kind::DisksSlow => 20_000,
+            Kind::DisksCrawl => 32_000,
             Kind::Pause if self.name == "freezes" => 5_000,
-            Kind::LinksFlapInTurn => 24_000,
+            Kind::LinksFlapInTurn | Kind::SlowReader => 24_000,
+            Kind::Pause if self.has_page() => 12_000,
             kind if kind.tests_handover() => 16_000,
             _ => 0,
         };

@@ -163,6 +163,10 @@ impl World {
                     self.notes.add(What::Alone(AloneSeen::Edit { node, key, was_accepted }));
                     let passes = [self.passes(machine, "health").await, self.passes(machine, LAST_RESORT).await];
                     self.health_alone[machine as usize - 1].set(passes);
+                    // The node may have rejoined between the observation and the check.
+                    if self.gateways.node(machine).is_some_and(|now| Arc::ptr_eq(&now, &alone)) {
+                        self.notes.add(What::Alone(AloneSeen::HealthCheck { node, has_passed: passes[0] }));
+                    }
                 }
             }
             sleep(LOOK).await;

@@ -10,7 +10,7 @@ use super::random::Random;
 use super::run::World;
 
 impl Plan {
-    /// For even seeds the disks are the only fault, for ten seconds: no node may be fenced. For odd seeds they are slow
+    /// For even seeds the disks are the only fault, for 15 s: no node may be fenced. For odd seeds they are slow
     /// during a power cut and the faults of [`Profile::Mixed`]: elections and takeovers must stay safe.
     pub(super) fn on_slow_disks(seed: u64) -> Self {
         let mut random = Random::new(seed ^ 0xd1_5c5);
@@ -20,7 +20,7 @@ impl Plan {
         let (at_ms, sync_ms) = if seed.is_multiple_of(2) {
             let (late_permille, lost_permille) = (0, 0);
             plan.conditions = Conditions { late_permille, lost_permille, ..plan.conditions };
-            plan.faults_until_ms = 11_500;
+            plan.faults_until_ms = 16_500;
             let cut =
                 |node| Planned { at_ms: random.within(1_500..9_000), lasts_ms: 10, fault: Fault::CutLog { node } };
             plan.faults = ALL.map(cut).to_vec();
