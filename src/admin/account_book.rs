@@ -29,9 +29,9 @@ pub struct AccountBook {
     accounts: Vec<Account>,
     #[serde(default)]
     sign_ins: Vec<SignIn>,
-    /// Since when the domain accounts that are signed in, at either page, cannot be checked.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) unchecked_since_ms: Option<u64>,
+    /// The checks of signed-in domain accounts that fail, for either page, and since when.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub(crate) unchecked_since_ms: BTreeMap<String, u64>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -9,7 +9,7 @@ use tokio::time::sleep;
 use tracing::{info, warn};
 
 use super::SiteAccounts;
-use super::domain_sign_ins::{DomainSignIns, Review};
+use super::domain_sign_ins::{Check, DomainSignIns, Review};
 use crate::admin::{AccountBook, AccountStore, DomainCheck, DomainRefusal, DomainRole, DomainSignIn, FoundAccount};
 use crate::admin::{NotDone, Role};
 use crate::config::{Config, Secret};
@@ -90,7 +90,7 @@ pub(super) fn domain_groups_child(
                             warn!(reason = %why, "sign-ins with domain accounts cannot be updated yet");
                         }
                         if let Some(domain) = &domain {
-                            domain.sign_ins.review_unreadable().await;
+                            domain.sign_ins.look_up_unreadable().await;
                         }
                         sleep(period).await;
                     }
@@ -108,20 +108,22 @@ pub(super) fn domain_groups_child(
 async fn check_again(domain: Option<&DomainGroups>, accounts: &SiteAccounts) -> Result<(), NotDone> {
     let book = accounts.load()?;
     let ids: Vec<String> = book.domain_accounts(now_ms()).into_iter().map(str::to_owned).collect();
-    let review = match domain {
-        Some(domain) if domain.is_used() || book.unchecked_since_ms.is_some() => {
-            domain.sign_ins.review(&ids, &domain.groups, !ids.is_empty()).await
-        }
-        _ => Review::of_no_domain(),
+    // Apart from each other: a disabled account is signed out even if the search for its groups fails.
+    let review = async |check, groups: &[String]| match domain {
+        Some(domain) => domain.sign_ins.review(check, &ids, groups, !ids.is_empty()).await,
+        None => Review::of_no_domain(),
     };
+    let of_accounts = review(Check::AdminAccounts, &[]).await;
+    let of_groups = review(Check::AdminGroups, domain.map_or(&[], |domain| &domain.groups)).await;
     // By the id of the sign-in, so that one that begins meanwhile is checked the next time. `None`: it ends.
     let mut changes = BTreeMap::new();
     for (sign_in, DomainRole { account, role: former }) in book.domain_sign_ins(now_ms()) {
-        let role = match review.person(account) {
+        let role = match of_groups.person(account) {
             Some(person) => domain.and_then(|domain| domain.role(&person.account)),
             None => Some(*former),
         };
-        let role = role.filter(|_| review.keeps(account, sign_in.began_ms, sign_in.password_set_ms));
+        let keeps = |review: &Review| review.keeps(account, sign_in.began_ms, sign_in.password_set_ms);
+        let role = role.filter(|_| keeps(&of_accounts) && keeps(&of_groups));
         if role != Some(*former) {
             info!(operator = sign_in.name, role = role.map_or("none", Role::name), "the role of a sign-in changes");
             changes.insert(sign_in.id.clone(), role);

@@ -25,6 +25,7 @@ pub(super) struct DomainSignIns {
     accounts: DomainAccounts,
     book: Arc<SiteAccounts>,
     grace_ms: u64,
+    has_phone_page: bool,
     is_down: AtomicBool,
     faults: Mutex<Faults>,
 }
@@ -34,6 +35,25 @@ struct Faults {
     lost_groups: Vec<Cause>,
     /// By objectGUID, with the account's name. They are looked up until they can be read.
     unreadable: BTreeMap<String, (String, Standing)>,
+}
+
+/// A look-up that is repeated. Each has its own time of grace, so one that succeeds does not cover for one that fails.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Check {
+    AdminAccounts,
+    AdminGroups,
+    PhoneAccounts,
+}
+
+impl Check {
+    /// Its name in the store.
+    fn name(self) -> &'static str {
+        match self {
+            Self::AdminAccounts => "admin_accounts",
+            Self::AdminGroups => "admin_groups",
+            Self::PhoneAccounts => "phone_accounts",
+        }
+    }
 }
 
 /// The result of one look-up of the accounts that are signed in.
@@ -88,7 +108,8 @@ impl DomainSignIns {
         settings.is_used().then(|| {
             let accounts = DomainAccounts::new(settings.clone(), tls(config));
             let grace_ms = u64::from(settings.sign_in_grace_s) * 1_000;
-            Arc::new(Self { accounts, book, grace_ms, is_down: AtomicBool::new(false), faults: Mutex::default() })
+            let (has_phone_page, (is_down, faults)) = (config.phone_page.is_on(), Default::default());
+            Arc::new(Self { accounts, book, grace_ms, has_phone_page, is_down, faults })
         })
     }
 
@@ -125,33 +146,17 @@ impl DomainSignIns {
 
     /// Looks these accounts up, with their membership in `groups`. `is_anybody_signed_in`: a failure starts the time of
     /// grace.
-    pub async fn review(&self, ids: &[String], groups: &[String], is_anybody_signed_in: bool) -> Review {
-        let answer = self.accounts.look_up(ids, groups).await;
-        self.is_down.store(answer.is_err(), Ordering::Relaxed);
-        let (now_ms, stored_ms) = (now_ms(), self.unchecked_since_ms());
-        let people = match answer {
-            Ok(answer) => {
-                let mut faults = self.faults();
-                if !groups.is_empty() {
-                    faults.lost_groups = answer.lost_groups;
-                }
-                for id in ids {
-                    faults.unreadable.remove(id);
-                }
-                for Person { account, standing, .. } in &answer.people {
-                    faults.note(&account.id, &account.name, *standing);
-                }
-                Ok(answer.people.into_iter().map(|person| (person.account.id.clone(), person)).collect())
-            }
-            Err(why) => {
-                warn!(reason = %why, "domain accounts that are signed in cannot be checked");
-                Err(stored_ms.unwrap_or(now_ms))
-            }
-        };
+    pub async fn review(&self, check: Check, ids: &[String], groups: &[String], is_anybody_signed_in: bool) -> Review {
+        let stored_ms = self.unchecked_since_ms(check);
+        let is_needed = !ids.is_empty() || !groups.is_empty() || stored_ms.is_some();
+        let people = if is_needed { self.look_up(ids, groups).await } else { Some(BTreeMap::new()) };
+        let now_ms = now_ms();
+        let people = people.ok_or(stored_ms.unwrap_or(now_ms));
         let since_ms = people.as_ref().err().copied();
         if since_ms != stored_ms && (is_anybody_signed_in || since_ms.is_none()) {
             let change = move |book: &mut AccountBook| {
-                book.unchecked_since_ms = since_ms;
+                book.unchecked_since_ms.remove(check.name());
+                book.unchecked_since_ms.extend(since_ms.map(|since_ms| (check.name().to_owned(), since_ms)));
                 Ok(())
             };
             // Err: there is no quorum. The next review tries again.
@@ -160,16 +165,33 @@ impl DomainSignIns {
         Review { people, now_ms, grace_ms: self.grace_ms }
     }
 
-    /// Since when sign-ins cannot be checked.
-    pub fn unchecked_since_ms(&self) -> Option<u64> {
-        self.book.load().ok()?.unchecked_since_ms
+    /// The accounts by id. Notes their faults. `None`: there is no answer.
+    async fn look_up(&self, ids: &[String], groups: &[String]) -> Option<BTreeMap<String, Person>> {
+        let answer = self.accounts.look_up(ids, groups).await;
+        self.is_down.store(answer.is_err(), Ordering::Relaxed);
+        let answer = answer.inspect_err(|why| warn!(reason = %why, "domain accounts cannot be checked")).ok()?;
+        let mut faults = self.faults();
+        if !groups.is_empty() {
+            faults.lost_groups = answer.lost_groups;
+        }
+        for id in ids {
+            faults.unreadable.remove(id);
+        }
+        for Person { account, standing, .. } in &answer.people {
+            faults.note(&account.id, &account.name, *standing);
+        }
+        Some(answer.people.into_iter().map(|person| (person.account.id.clone(), person)).collect())
     }
 
-    /// Ends the troubles of accounts that can be read again. They have no sign-in, so no other review has them.
-    pub async fn review_unreadable(&self) {
+    fn unchecked_since_ms(&self, check: Check) -> Option<u64> {
+        self.book.load().ok()?.unchecked_since_ms.get(check.name()).copied()
+    }
+
+    /// Ends the troubles of accounts that can be read again. They have no sign-in, so no review has them.
+    pub async fn look_up_unreadable(&self) {
         let ids: Vec<String> = self.faults().unreadable.keys().cloned().collect();
         if !ids.is_empty() {
-            self.review(&ids, &[], false).await;
+            self.look_up(&ids, &[]).await;
         }
     }
 
@@ -196,7 +218,9 @@ impl DomainSignIns {
                  catalogue",
             ),
         });
-        let unchecked = self.unchecked_since_ms().map(|since_ms| {
+        let checks = [Check::AdminAccounts, Check::AdminGroups].into_iter();
+        let checks = checks.chain(self.has_phone_page.then_some(Check::PhoneAccounts));
+        let unchecked = checks.filter_map(|check| self.unchecked_since_ms(check)).min().map(|since_ms| {
             let effect = match (since_ms + self.grace_ms).saturating_sub(now_ms()).div_ceil(60_000) {
                 0 => "they have ended".to_owned(),
                 minutes => format!("they end in {minutes} min"),
@@ -216,5 +240,30 @@ impl Faults {
         if is_unreadable && self.unreadable.len() < UNREADABLE_MAX {
             self.unreadable.insert(id.to_owned(), (account.to_owned(), standing));
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::store::{MemoryStore, Records};
+
+    #[tokio::test]
+    async fn a_check_that_fails_keeps_its_own_time_of_grace() {
+        let book = Arc::new(SiteAccounts::new(Records::join(Arc::new(MemoryStore::new()), "node1").await.unwrap()));
+        // Without a password, every look-up fails before it connects.
+        let config = crate::config::examine("[active_directory]\nservers = [\"ldaps://127.0.0.1:1\"]").config;
+        let domain = DomainSignIns::of(&config, book.clone()).unwrap();
+        let began_ms = now_ms() - domain.grace_ms;
+        let long_ago = move |book: &mut AccountBook| {
+            book.unchecked_since_ms.insert(Check::AdminGroups.name().to_owned(), began_ms);
+            Ok(())
+        };
+        book.change(Box::new(long_ago)).await.unwrap();
+        let ids = ["id".to_owned()];
+        assert!(domain.review(Check::PhoneAccounts, &[], &[], false).await.is_answered());
+        assert!(domain.review(Check::AdminAccounts, &ids, &[], true).await.keeps("id", began_ms, None));
+        let groups = domain.review(Check::AdminGroups, &ids, &[], true).await;
+        assert!(!groups.keeps("id", began_ms, None) && groups.keeps("id", now_ms(), None));
     }
 }

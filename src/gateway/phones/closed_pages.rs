@@ -107,7 +107,7 @@ impl Phones {
                 }
             }
             self.end_unused(&signed_in).await;
-            if next_check <= Instant::now() {
+            if (is_oldest || is_home) && next_check <= Instant::now() {
                 let began = Instant::now();
                 self.check_accounts(&records).await;
                 next_check = Instant::now() + began.elapsed() * ACCOUNTS_PAUSE;

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use tracing::{info, warn};
 
-use super::super::domain_sign_ins::Review;
+use super::super::domain_sign_ins::{Check, Review};
 use super::{Phones, now_ms};
 use crate::actor::personal_phone::key;
 use crate::admin::{AccountStore, NotDone, PhoneBackend};
@@ -35,8 +35,8 @@ impl Phones {
         let mut sign_ins = records.iter().flat_map(|(_, phone)| phone.sign_ins(now_ms()));
         let is_anybody_signed_in = sign_ins.any(|sign_in| sign_in.account.domain().is_some());
         let review = match &self.domain {
-            Some(domain) if !ids.is_empty() => domain.review(&ids, &[], is_anybody_signed_in).await,
-            _ => Review::of_no_domain(),
+            Some(domain) => domain.review(Check::PhoneAccounts, &ids, &[], is_anybody_signed_in).await,
+            None => Review::of_no_domain(),
         };
         for (user, phone) in records {
             let checked = async {

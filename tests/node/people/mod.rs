@@ -3,6 +3,7 @@
 mod domain;
 mod guesses;
 mod local_accounts;
+mod other_domains;
 mod own_phone;
 mod roles;
 mod site;

@@ -151,11 +151,15 @@ impl Site {
         ask(self.admin, "", "POST", "sign-in", json!({ "name": name, "password": password })).await
     }
 
-    /// Signs in to the phone page. A new entry of the list of users may take a moment.
     pub async fn token(&self, name: &str) -> String {
+        self.token_with(name, PASSWORD).await
+    }
+
+    /// Signs in to the phone page. A new entry of the list of users may take a moment.
+    pub async fn token_with(&self, name: &str, password: &str) -> String {
         let mut reply = Value::Null;
         for _ in 0..5 {
-            reply = self.sign_in(name, PASSWORD).await.1;
+            reply = self.sign_in(name, password).await.1;
             if let Some(token) = reply["token"].as_str() {
                 return token.to_owned();
             }
