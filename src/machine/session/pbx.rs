@@ -219,7 +219,11 @@ impl Session {
         match &self.pbx.view {
             View::Up if self.pbx.is_monitored() => self.ask_snapshot(cx, effects),
             View::Up => {
-                self.settle_without_snapshot(cx, effects);
+                // The link may be silent, and the command never sent. The next attempt or the next node settles it.
+                let is_retry_soon = self.pbx.retry_at.is_some_and(|at| at <= cx.now.after_ms(SILENCE_RETRY_MS));
+                if !is_retry_soon {
+                    self.settle_without_snapshot(cx, effects);
+                }
                 effects.push(Effect::Recovered);
             }
             View::Syncing(_) => self.pbx.again = true,
