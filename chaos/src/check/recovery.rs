@@ -12,6 +12,10 @@ use crate::history::{Done, FaultSeen, History, Phase};
 const AFTER_US: u64 = 5_000_000;
 /// An option of the run: the version before the upgrade has no stop notices.
 pub(crate) const SILENT_EXITS: &str = "previous version";
+/// A value of the run's option `balancer`.
+pub(crate) const EXAMPLE_BALANCER: &str = "HAProxy, as in the example";
+/// The example leaves a frozen node after `inter`, two times `timeout check`, and `fastinter` between them.
+const EXAMPLE_CHECKS_MS: u64 = 500 + 2 * 500 + 100;
 const VOTERS: usize = 3;
 
 /// The effect of one fault on the users that send requests without pauses.
@@ -85,8 +89,10 @@ fn goal_ms(history: &History, before: &[FaultSeen], kind: Kind) -> Option<u64> {
     let count = |kinds: &[Kind]| before.iter().filter(|fault| kinds.contains(&fault.kind)).count();
     let is_upgraded = count(&[Kind::Upgrade, Kind::UpgradeCut]) >= VOTERS + count(&[Kind::RollBack]);
     let is_silent = history.run.options.contains_key(SILENT_EXITS) && !is_upgraded;
+    let is_example = history.run.options.get("balancer").is_some_and(|name| name == EXAMPLE_BALANCER);
     match kind {
         Kind::Kill | Kind::UpgradeCut if is_silent => Kind::PowerCutOne.goal_ms(),
+        Kind::Pause if is_example => Some(EXAMPLE_CHECKS_MS),
         _ => kind.goal_ms(),
     }
 }

@@ -97,7 +97,7 @@ impl BalancerProcess {
     pub fn name(&self) -> &'static str {
         match self.make {
             Make::Haproxy => "HAProxy",
-            Make::Example => "HAProxy, as in the example",
+            Make::Example => crate::check::EXAMPLE_BALANCER,
             Make::Auto | Make::BuiltIn => "built in",
         }
     }
