@@ -78,7 +78,10 @@ fn moved(problem: Problem, offset: Offset) -> Problem {
 mod tests {
     use super::*;
 
-    fn read_text(text: String) -> (Vec<Row>, Vec<(Option<usize>, String, &'static str)>) {
+    /// Line, key and rule of a problem.
+    type Found = (Option<usize>, String, &'static str);
+
+    fn read_text(text: String) -> (Vec<Row>, Vec<Found>) {
         let (rows, problems) = read(&Text { text, is_guess: false }, &"users.toml".into(), 10_000, 10);
         (rows, problems.into_iter().map(|problem| (problem.line, problem.key, problem.rule)).collect())
     }
