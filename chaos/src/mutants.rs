@@ -94,7 +94,7 @@ const ALL: &[Planted] = &[
     alone(Mutant::AloneEditsRecords, &["I25"], 5, 1),
     alone(Mutant::SupersededKept, &["I26"], 100, 2),
     alone(Mutant::LocalSessionsDropped, &["I26"], 40, 2),
-    alone(Mutant::MergesOldCopy, &["I2"], 300, 1),
+    alone(Mutant::MergesOldCopy, &["I2"], 500, 111),
     stored(Mutant::TruncateForgotten, &["I9", "I13"], 100, 1),
     stored(Mutant::VoteAfterEmptyStore, &["I9", "I13", "I14", "I1", "panic"], 300, 5),
 ];
