@@ -1,5 +1,6 @@
 //! The first start of a voter, which waits for the others.
 
+use std::cell::RefCell;
 use std::fs;
 use std::net::TcpStream;
 
@@ -27,8 +28,10 @@ async fn a_voter_that_waits_for_the_others_stops_in_order() {
         until("it listens for voters", async || TcpStream::connect(addresses.voters[0][id as usize - 1]).is_ok()).await;
 
         voter.signal("TERM").unwrap();
-        until("it exits", async || voter.state() == Some('Z')).await;
+        let voter = RefCell::new(voter);
+        let status = || voter.borrow_mut().exit_status();
+        until("it exits", async || status().is_some()).await;
         let log = fs::read_to_string(log_of(folder, id)).unwrap();
-        assert!(voter.exit_status().is_some_and(|status| status.success()) && !log.contains("panic"), "{log}");
+        assert!(status().is_some_and(|status| status.success()) && !log.contains("panic"), "{log}");
     }
 }

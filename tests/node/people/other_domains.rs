@@ -27,7 +27,7 @@ fn in_a_global_catalogue_the_typed_domain_decides() {
 fn without_lync_the_log_on_name_is_the_address() {
     let Some(lab) = Lab::of("plain") else { return };
     run(async {
-        let site = Site::open(&lab.settings("poll_s = 1\nline = \"telephoneNumber\"")).await;
+        let site = Site::open(&lab.settings("poll_s = 1\nlync = false\nline = \"telephoneNumber\"")).await;
         site.enter("carl", "10003", true).await;
         site.until_listed("bert", "5102").await;
         for name in ["bert", "carl"] {

@@ -136,14 +136,14 @@ fn a_backup_whose_users_exceed_the_memory_limit_is_refused() {
                 body,
             }
         };
-        let records: Vec<Record> = (1_000_000..1_060_000).map(record).collect();
+        let records: Vec<Record> = (1_000_000..1_100_000).map(record).collect();
         for (name, count) in [("large", records.len()), ("small", 5_000)] {
             fs::write(node.path(name), backup::write(backup::snapshot_of(records[..count].to_vec(), Vec::new(), 4)))
                 .unwrap();
         }
         node.limit_memory(512 * MIB);
         let (is_done, output) = node.ctl(&["restore", "large"]);
-        assert!(!is_done && output.contains("nothing was restored: 60000 entered users need about"), "{output}");
+        assert!(!is_done && output.contains("nothing was restored: 100000 entered users need about"), "{output}");
         restore(&node, &["small"], &["5000 entered users"]);
     });
 }
