@@ -143,7 +143,7 @@ fn a_backup_whose_users_exceed_the_memory_limit_is_refused() {
         }
         node.limit_memory(512 * MIB);
         let (is_done, output) = node.ctl(&["restore", "large"]);
-        assert!(!is_done && output.contains("nothing was restored: 100000 entered users need about"), "{output}");
+        assert!(!is_done && output.contains("nothing was restored: with 100000 entered users"), "{output}");
         restore(&node, &["small"], &["5000 entered users"]);
     });
 }
