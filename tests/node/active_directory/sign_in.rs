@@ -87,7 +87,8 @@ async fn records_of_an_older_version_are_tied_to_their_accounts(gateway: &Gatewa
     let user = |number: usize| format!("sip:user{number}@contoso.test");
     let (users, _) = backend.users("user", None, None, usize::MAX);
     let now_ms = SystemTime::now().duration_since(UNIX_EPOCH).unwrap().as_millis() as u64;
-    // At the address of 11 its own person is signed in, at 12 another one, and at 14 nobody. The password of 5 is new.
+    // Address 11 has a sign-in of its own account, address 12 one of another account, and address 14 has none.
+    // User 5 has a new password.
     for (number, signed_in) in
         [(11, Some((11, now_ms))), (12, Some((11, now_ms))), (14, None), (5, Some((5, now_ms - HOUR_MS)))]
     {

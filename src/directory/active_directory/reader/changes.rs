@@ -171,7 +171,7 @@ impl<C: Controller> Reader<C> {
             return Err(Cause::TooMany { max: USERS_MAX });
         }
         if ids.is_empty() {
-            // Err: nobody is visible. Otherwise the next full read names the gap.
+            // Fails if no account is visible. Otherwise the next full read reports what is hidden.
             self.why_empty(state).await?;
         }
         changes.present.retain(|guid, _| ids.contains(guid));
