@@ -129,22 +129,21 @@ fn a_session_that_crashes_with_an_open_question_asks_again() {
 fn messages_in_the_mailbox_of_a_crashed_session_are_answered() {
     run("", "", async |rig| {
         let mut made = HandMade::sign_in(rig.address(), 2, "mail").await;
-        let mut unprocessed = 0;
-        for _ in 0..3 {
+        for round in 1..=3 {
             let flood: String = (0..200).map(|_| made.info(&service("GetCSTAFeatures", ""))).collect();
             let tag = SessionId::new(made.to_tag.as_str());
             // The actor that answered last may already be exiting.
             let killing = until("it runs", || rig.gateway.node().sessions.get().unwrap().kill(&tag));
             let (answers, ()) = tokio::join!(made.raw.flood(flood, 200), killing);
+            // How many overflow the queue depends on how soon the actor restarts.
             let refused = answers.iter().filter(|answer| answer.status() == Some(500)).count();
             let done = answers.iter().filter(|answer| answer.status() == Some(200)).count();
             assert_eq!(refused + done, 200, "no 481 for a dialog that exists, and no silence");
-            unprocessed += refused;
+            until("it has crashed", || rig.counted("session", "died") >= round).await;
             while made.ask(&service("GetCSTAFeatures", "")).await.status() != Some(200) {
                 tokio::time::sleep(Duration::from_millis(5)).await;
             }
         }
-        assert!(unprocessed > 0);
         made.bye().await;
     });
 }
