@@ -7,6 +7,7 @@ pub mod lone_store;
 mod parts;
 pub mod peers;
 pub(crate) mod removals;
+pub(crate) mod settle;
 pub mod site;
 pub mod voter;
 
