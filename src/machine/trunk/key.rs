@@ -3,9 +3,11 @@
 use serde::{Deserialize, Serialize};
 
 use super::Call;
-use super::leg::Leg;
+use super::leg::{Leg, State};
+use super::pending::Pending;
+use super::setup::Origin;
 use crate::machine::transaction::fingerprint;
-use crate::sip::{Message, NameAddr};
+use crate::sip::{Message, NameAddr, Uri};
 
 /// Call-ID and our tag. A request without our tag has the caller's tag instead, after a `>`.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
@@ -156,6 +158,47 @@ impl Call {
         keys.sort_unstable();
         keys.dedup();
         keys
+    }
+
+    /// Whether a message with one of [`Self::keys`] belongs to this call. Several calls can share the key of a request
+    /// without our tag: a proxy that forwards on busy keeps Call-ID and From tag (RFC 3261 §8.1.3.5, §16.7).
+    ///
+    /// An INVITE that no call claims begins a new one. A CANCEL that no call claims gets 481.
+    pub fn claims(&self, message: &Message) -> bool {
+        if our_tag(message).is_some() {
+            return true;
+        }
+        let open = self.setup.as_ref().and_then(|setup| match &setup.origin {
+            Origin::Invite { served, .. } => Some(served),
+            Origin::Refer { .. } => None,
+        });
+        let has_branch = open.is_some_and(|served| served.is_named_by(message)) || self.answered_as(message).is_some();
+        match message.method() {
+            Some("CANCEL") => has_branch,
+            Some("INVITE") if has_branch => true,
+            // With a new branch: over another connection (RFC 3263 §4.3), or over two routes (RFC 3261 §8.2.2.2).
+            Some("INVITE") => {
+                self.has_number_of(message)
+                    && open.map_or_else(|| self.has_accepted(message), |served| served.is_same(message))
+            }
+            _ => false,
+        }
+    }
+
+    /// The host is not compared: a caller that fails over may write the other node's name.
+    fn has_number_of(&self, invite: &Message) -> bool {
+        invite.request_uri().and_then(|uri| Uri::parse(uri).ok()).is_some_and(|uri| uri.user == self.called)
+    }
+
+    /// Whether the caller's dialog is up, and began with an INVITE like this one.
+    fn has_accepted(&self, invite: &Message) -> bool {
+        let is_callers = |leg: &&Leg| leg.state != State::Ending && invite.headers.call_id() == Ok(&leg.call_id);
+        let (Some(leg), Ok(cseq)) = (self.legs.iter().find(is_callers), invite.headers.cseq()) else { return false };
+        let is_its = |pending: &&Pending| pending.leg == Some(leg.no) && pending.is_success();
+        match self.pending.iter().find(is_its) {
+            Some(answer) => answer.message.headers.get("CSeq") == invite.headers.get("CSeq"),
+            None => leg.remote_cseq.is_some_and(|last| cseq.number <= last),
+        }
     }
 
     /// The dialog on the other side of the one that is to be replaced: where it is, and how its own side names it.

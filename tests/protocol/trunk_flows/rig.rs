@@ -172,6 +172,13 @@ impl Rig {
         self.calls.iter().find(|(_, call)| call.keys().contains(&key)).map(|(id, _)| id.clone())
     }
 
+    /// The calls that claim a message.
+    pub fn calls_of(&self, message: &Message) -> Vec<String> {
+        let is_its =
+            |call: &Call| key_of(message).is_some_and(|key| call.keys().contains(&key)) && call.claims(message);
+        self.calls.iter().filter(|(_, call)| is_its(call)).map(|(id, _)| id.clone()).collect()
+    }
+
     /// The gateway receives a message of this peer.
     pub fn receive(&mut self, peer: &str, text: &str) {
         let message =
@@ -179,7 +186,7 @@ impl Rig {
         message.check().unwrap_or_else(|why| panic!("the phones write good messages: {why}\n{text}"));
         peer.clone_into(&mut self.from);
         let flow = self.flow;
-        if let Some(id) = self.call_with(key_of(&message)) {
+        if let Some(id) = self.calls_of(&message).pop() {
             let other = self.call_with(key_replaced(&message)).map(|id| self.calls[&id].clone());
             return self.step(&id, Input::Message { flow, message: Box::new(message) }, other.as_ref());
         }
