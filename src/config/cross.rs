@@ -7,7 +7,7 @@ use super::problem::Problem;
 use super::profile::PROFILES_MAX;
 use super::reader::Lines;
 use super::sip::TlsVersion;
-use super::{Config, ListenAddress};
+use super::{Config, ListenAddress, TrunkPeer};
 
 /// Most SIP listeners of a node.
 const LISTENERS_MAX: usize = 16;
@@ -25,6 +25,7 @@ pub(super) fn check(config: &Config, lines: &Lines, reported: &[Problem]) -> Vec
     super::phone_page::check(config, &mut found);
     super::presence::check(config, &mut found);
     super::trunk::check(config, &mut found);
+    trunk_sides(config, &mut found);
     bounds(config, &mut found);
     profiles(config, &mut found);
     found.retain(|problem| !reported.iter().any(|other| other.is_fault() && is_within(&other.key, &problem.key)));
@@ -170,6 +171,30 @@ fn tls(config: &Config, found: &mut Vec<Problem>) {
                 .remedy("use a build with the feature legacy-tls, or set legacy = false"),
         );
     }
+}
+
+/// A connection belongs to the peer with the narrowest network that fits. If two sides have the same one, the calls of
+/// one side would come back to it. Peers of one side may share a network, as the servers of a pool do.
+fn trunk_sides(config: &Config, found: &mut Vec<Problem>) {
+    let peers = if config.trunk.is_on() { config.trunk.peers.as_slice() } else { &[] };
+    for (n, peer) in peers.iter().enumerate() {
+        let mut rivals = peers[..n].iter().filter(|other| other.side != peer.side && !differ_by_tls(peer, other));
+        let shared = |other: &TrunkPeer| peer.sources().into_iter().find(|network| other.sources().contains(network));
+        let Some((other, network)) = rivals.find_map(|other| Some((other, shared(other)?))) else { continue };
+        let key = if peer.networks.is_empty() { "address" } else { "networks" };
+        found.push(
+            Problem::fault("network_of_both_sides", format!("trunk.peers[{n}].{key}"))
+                .value(format!("{:?}", network.to_string()))
+                .allowed(format!("{:?} connects from there too, so a call could be from either side", other.name))
+                .remedy("name each peer's own addresses in networks, or use TLS for one of the two"),
+        );
+    }
+}
+
+/// Whether a certificate shows which of the two has connected.
+fn differ_by_tls(one: &TrunkPeer, other: &TrunkPeer) -> bool {
+    let (one, other) = (&one.address, &other.address);
+    one.secure != other.secure || (one.secure && !one.host.eq_ignore_ascii_case(&other.host))
 }
 
 fn bounds(config: &Config, found: &mut Vec<Problem>) {

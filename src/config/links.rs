@@ -13,11 +13,7 @@ const NAME_BYTES_MAX: usize = 64;
 
 pub(super) fn check(config: &Config, lines: &Lines, found: &mut Vec<Problem>) {
     if config.cti.is_empty() && !config.lab.embedded_pbx && !config.is_witness() {
-        found.push(
-            Problem::fault("no_link", "cti")
-                .allowed("without a CTI link, no user can be served")
-                .remedy("add a [[cti]] table with name and address, or set embedded_pbx = true in [lab] to try out"),
-        );
+        found.extend(no_link(config));
     }
     let mut by_name: HashMap<String, usize> = HashMap::new();
     let mut by_address: HashMap<String, usize> = HashMap::new();
@@ -68,6 +64,21 @@ pub(super) fn check(config: &Config, lines: &Lines, found: &mut Vec<Problem>) {
             );
         }
     }
+}
+
+/// A site with only a trunk needs no link.
+fn no_link(config: &Config) -> Option<Problem> {
+    let has_users = config.users.file.is_some() || !config.user.is_empty() || config.active_directory.is_used();
+    let problem = match (config.trunk.is_on(), has_users) {
+        (false, _) => Problem::fault("no_link", "cti"),
+        (true, true) => Problem::warning("no_link", "cti"),
+        (true, false) => return None,
+    };
+    Some(
+        problem
+            .allowed("without a CTI link, no user can be served")
+            .remedy("add a [[cti]] table with name and address, or set embedded_pbx = true in [lab] to try out"),
+    )
 }
 
 fn credentials(link: &Cti, key: impl Fn(&str) -> String, lines: &Lines, found: &mut Vec<Problem>) {

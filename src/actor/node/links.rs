@@ -132,7 +132,7 @@ struct System {
 }
 
 impl Links {
-    /// One to eight links, each a name with its phone system. The configuration has checked the count.
+    /// Up to eight links, each a name with its phone system. A site with only a trunk has none.
     pub fn new(links: impl IntoIterator<Item = (String, Option<String>)>) -> Result<Self, LinkCountRefused> {
         let (mut entries, mut grouped) = (Vec::new(), BTreeMap::<_, Vec<_>>::new());
         for (name, system) in links {
@@ -150,7 +150,9 @@ impl Links {
             entries.push(entry.clone());
             grouped.entry(system).or_default().push(entry);
         }
-        Selection::new(entries.len())?;
+        if !entries.is_empty() {
+            Selection::new(entries.len())?;
+        }
         let system = |(name, entries): (_, Vec<_>)| {
             let selection = Mutex::new(Selection::new(entries.len())?);
             Ok(System { name, entries, selection })
