@@ -128,7 +128,7 @@ fn against_switchover(nodes: &[SeenNode]) -> Vec<String> {
             Some(service) => {
                 let own = service.not_ready.iter().map(|why| format!("{}: {why}", node.name));
                 reasons.extend(own);
-                if service.links_up == 0 && !service.is_starting {
+                if service.links > 0 && service.links_up == 0 && !service.is_starting {
                     reasons.push(format!("{} has no CTI link that is up", node.name));
                 }
             }
@@ -158,11 +158,29 @@ fn against_upgrade(nodes: &[SeenNode], troubles: &[TroubleView], spare_failures:
     reasons
 }
 
+/// Whether a successor's CTI links suffice. A node with a trunk and no link that is up has only calls to lose, so its
+/// successor needs no link.
+fn links_suffice(cluster: &ClusterView, own: &str, successor: &ServiceView) -> bool {
+    let own = cluster.nodes.iter().find(|node| node.name == own).and_then(service);
+    successor.links_up > 0 || own.is_some_and(|own| own.trunk.is_some() && own.links_up == 0)
+}
+
+/// The node that can take this one's trunk calls. It may be unable to take users.
+pub(super) fn successor_for_calls(cluster: &ClusterView, own: &str) -> Option<String> {
+    let takes_calls = |node: &&SeenNode| {
+        let may_act = node.says.as_ref().and_then(|says| says.voter.as_ref()).is_some_and(|voter| voter.may_act);
+        let is_leaving = |service: &ServiceView| service.is_draining || service.is_stopping;
+        may_act && service(node).is_some_and(|service| service.trunk.is_some() && !is_leaving(service))
+    };
+    cluster.nodes.iter().filter(|node| node.name != own).find(takes_calls).map(|node| node.name.clone())
+}
+
 /// The node that can take this one's users.
 pub(super) fn successor(cluster: &ClusterView, own: &str) -> Result<String, String> {
+    let has_links = |service: &ServiceView| links_suffice(cluster, own, service);
     let others = || cluster.nodes.iter().filter(|node| node.role == "data" && node.name != own);
     let is_ready = |node: &&SeenNode| {
-        service(node).is_some_and(|service| service.is_ready && !service.is_stopping && service.links_up > 0)
+        service(node).is_some_and(|service| service.is_ready && !service.is_stopping && has_links(service))
             && node.lag.is_some_and(|lag| lag <= LAG_MAX)
     };
     if let Some(successor) = others().find(is_ready) {
@@ -176,7 +194,7 @@ pub(super) fn successor(cluster: &ClusterView, own: &str) -> Result<String, Stri
                 let name = &node.name;
                 format!("{name} is draining; end that first (`lyncpin ctl undrain` at {name}), or stop {name} instead")
             }
-            Some(service) if service.links_up == 0 && !service.is_starting => {
+            Some(service) if !has_links(service) && !service.is_starting => {
                 format!("{} has no CTI link that is up", node.name)
             }
             Some(service) => format!("{} is not ready: {}", node.name, service.not_ready.join(", ")),
@@ -193,7 +211,8 @@ pub(super) fn successor(cluster: &ClusterView, own: &str) -> Result<String, Stri
 pub(super) fn may_have_successor_soon(cluster: &ClusterView, own: &str, is_stopping: bool) -> bool {
     let others = cluster.nodes.iter().filter(|node| node.role == "data" && node.name != own);
     let may_take = |service: &ServiceView| !service.is_stopping && (is_stopping || !service.is_draining);
-    others.filter_map(service).any(|service| may_take(service) && (service.links_up > 0 || service.is_starting))
+    let has_links_soon = |service: &ServiceView| links_suffice(cluster, own, service) || service.is_starting;
+    others.filter_map(service).any(|service| may_take(service) && has_links_soon(service))
 }
 
 pub(super) async fn backup(pair: &ClusterNode) -> Result<Vec<u8>, NotDone> {

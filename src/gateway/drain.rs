@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 use tracing::warn;
 
 use super::backend::{NodeBackend, ms};
-use super::cluster_status::{cluster_view, may_have_successor_soon, node_view, successor};
+use super::cluster_status::{cluster_view, may_have_successor_soon, node_view, successor, successor_for_calls};
 use crate::actor::failover::handover;
 use crate::actor::failover::switchover::{self, HandedOver};
 use crate::actor::node::Node;
@@ -104,7 +104,7 @@ impl NodeBackend {
             }
             AdminCommand::Switchover => {
                 let pair = self.pair()?;
-                let successor = self.successor(pair).await?;
+                let successor = self.successor_or_move_calls(pair).await?;
                 let all = self.hand_over(pair, &successor, || true).await;
                 Ok(summary(format!("switched over to {successor}"), all))
             }
@@ -114,6 +114,25 @@ impl NodeBackend {
                 Ok(Done::new("takes users again"))
             }
         }
+    }
+
+    /// As [`Self::successor`]. If the users must stay, the trunk's calls move all the same: they need no CTI link.
+    async fn successor_or_move_calls(&self, pair: &ClusterNode) -> Result<String, NotDone> {
+        let (why, trunk) = match (self.successor(pair).await, &self.trunk) {
+            (Err(NotDone::Refused(why)), Some(trunk)) => (why, trunk),
+            (found, _) => return found,
+        };
+        let Some(successor) = successor_for_calls(&cluster_view(pair, self.node()).await, &self.name) else {
+            return Err(NotDone::Refused(why));
+        };
+        if self.drain_state.is_stopping() {
+            // New calls go to the other node, too.
+            self.node.is_draining.store(true, Ordering::Relaxed);
+        }
+        Err(NotDone::Refused(match trunk.hand_over(&successor).await {
+            0 => format!("{why}; the calls of the trunk have moved to {successor}"),
+            stayed => format!("{why}; {stayed} calls of the trunk stay, too"),
+        }))
     }
 
     /// Returns the node that can take this one's users. Waits if a node may be ready soon: without a switchover,
@@ -187,7 +206,7 @@ impl NodeBackend {
             )));
         };
         // Meanwhile new sign-ins are still accepted here.
-        let successor = self.successor(pair).await?;
+        let successor = self.successor_or_move_calls(pair).await?;
         if !is_wanted() {
             return taken_back(0);
         }

@@ -61,7 +61,11 @@ impl Gateway {
                 }
             }
             Ok(Err(why)) => {
-                warn!(reason = %why, "users are not handed over; the other node takes them over when it can")
+                warn!(reason = %why, "users are not handed over; the other node takes them over when it can");
+                // Its calls may have moved all the same.
+                if let Some(trunk) = self.backend.trunk.as_ref().filter(|_| self.node.is_draining()) {
+                    trunk.until_quiet(&self.node, self.linger).await;
+                }
             }
             Err(_) => warn!("handing the users over takes too long; the other node takes the rest over"),
         }
