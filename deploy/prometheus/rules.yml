@@ -86,6 +86,13 @@ groups:
         annotations:
           summary: "CTI link {{ $labels.link }} of {{ $labels.instance }} disconnects repeatedly"
           runbook: RUNBOOK.md#lyncpinlinkflaps
+      - alert: LyncpinTrunkPeerDown
+        expr: lyncpin_trunk_peer_up == 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} does not reach {{ $labels.peer }}, a peer of the trunk"
+          runbook: RUNBOOK.md#lyncpintrunkpeerdown
       - alert: LyncpinTakeover
         expr: increase(lyncpin_takeovers_total[10m]) > 0
         labels: { severity: info }

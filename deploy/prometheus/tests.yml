@@ -23,6 +23,8 @@ tests:
         values: '1x2000'
       - series: 'lyncpin_link_reconnects_total{job="lyncpin", instance="n1", link="cm1"}'
         values: '1x2000'
+      - series: 'lyncpin_trunk_peer_up{job="lyncpin", instance="n1", peer="pbx1"}'
+        values: '1x2000'
       - series: 'lyncpin_takeovers_total{job="lyncpin", instance="n1"}'
         values: '2x2000'
       - series: 'lyncpin_sign_in_refusals_total{job="lyncpin", instance="n1", reason="user_unknown"}'
@@ -118,6 +120,9 @@ tests:
         exp_alerts: []
       - eval_time: 2h
         alertname: LyncpinLinkFlaps
+        exp_alerts: []
+      - eval_time: 2h
+        alertname: LyncpinTrunkPeerDown
         exp_alerts: []
       - eval_time: 2h
         alertname: LyncpinTakeover
@@ -317,6 +322,21 @@ tests:
             exp_annotations:
               summary: "CTI link cm1 of n1 disconnects repeatedly"
               runbook: "RUNBOOK.md#lyncpinlinkflaps"
+  - name: one node does not reach a peer of the trunk
+    interval: 15s
+    input_series:
+      - series: 'lyncpin_trunk_peer_up{job="lyncpin", instance="n1", peer="pbx1"}'
+        values: '0x100'
+      - series: 'lyncpin_trunk_peer_up{job="lyncpin", instance="n2", peer="pbx1"}'
+        values: '1x100'
+    alert_rule_test:
+      - eval_time: 10m
+        alertname: LyncpinTrunkPeerDown
+        exp_alerts:
+          - exp_labels: {severity: warning, job: lyncpin, instance: n1, peer: pbx1}
+            exp_annotations:
+              summary: "n1 does not reach pbx1, a peer of the trunk"
+              runbook: "RUNBOOK.md#lyncpintrunkpeerdown"
   - name: one link down
     interval: 15s
     input_series:
