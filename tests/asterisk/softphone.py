@@ -13,8 +13,9 @@ COMMANDS = {"dial": "dial", "answer": "accept", "hold": "hold", "resume": "resum
 
 
 class Softphone:
-    def __init__(self, name: str, host: str, folder: Path) -> None:
-        self.account, self.host, self.folder = name.partition("~")[0], host, folder
+    def __init__(self, name: str, host: str, folder: Path, has_registrar: bool = True) -> None:
+        """Without a registrar it listens at port 5060 itself."""
+        self.account, self.host, self.folder, self.has_registrar = name.partition("~")[0], host, folder, has_registrar
         self.calls: dict[str, dict[str, str]] = {}
         self.registered = asyncio.Event()
         self.process: asyncio.subprocess.Process | None = None
@@ -32,7 +33,7 @@ class Softphone:
             "audio_alert aubridge,bell",
             "call_max_calls 4",
             f"net_interface {self.host}",
-            f"sip_listen {self.host}:0",
+            f"sip_listen {self.host}:{0 if self.has_registrar else 5060}",
             f"ctrl_tcp_listen {self.host}:{port}",
             f"dns_server {self.host}:53",
         ]
@@ -54,7 +55,7 @@ class Softphone:
                 except ConnectionError:
                     await asyncio.sleep(0.02)
             self.listening = asyncio.create_task(self.listen(events))
-            self.send("uanew", f"<sip:{self.account}@{self.host}>;regint=3600")
+            self.send("uanew", f"<sip:{self.account}@{self.host}>;regint={3600 if self.has_registrar else 0}")
             await self.registered.wait()
 
     async def stop(self) -> None:
@@ -77,7 +78,7 @@ class Softphone:
 
     def received(self, event: dict[str, Any]) -> None:
         kind = event.get("type", "")
-        if kind == "REGISTER_OK":
+        if kind == "REGISTER_OK" or (event.get("response") and not self.has_registrar):
             self.registered.set()
         elif kind == "CALL_CLOSED":
             self.calls.pop(event["id"], None)

@@ -1,0 +1,26 @@
+"""The settings of `deploy/TRUNK.md`, read from the guide itself."""
+
+import os
+import re
+from pathlib import Path
+
+GUIDE = Path(os.environ.get("LYNCPIN_TRUNK_GUIDE", Path(__file__).parents[2] / "deploy/TRUNK.md"))
+
+# Its names and addresses.
+GATEWAY = "gw.contoso.com"
+NODES = {1: "192.0.2.31", 2: "192.0.2.32"}
+VOTERS = NODES | {3: "192.0.2.33"}
+LYNC, LYNC_NAME = "192.0.2.12", "med01.contoso.com"
+PHONE_SYSTEM = "192.0.2.21"
+TLS_PORT = 5067
+
+
+def blocks(language: str, step: int) -> list[str]:
+    """The code blocks of one step."""
+    [text] = [part for part in GUIDE.read_text().split("\n## ") if part.startswith(f"{step}. ")]
+    return re.findall(rf"```{language}\n(.*?)```", text.split("\n### ")[0], re.DOTALL)
+
+
+def whole(extension: int) -> str:
+    """The number that Lync has for an extension."""
+    return f"+1425555{extension}"
