@@ -19,7 +19,7 @@ pub struct PoolAddress {
 
 impl PoolAddress {
     pub(super) const FORMS: &'static str =
-        "\"tls://host:port\", or \"tcp://host:port\" for a test without certificates";
+        "\"tls://host:port\", or \"tcp://host:port\" without encryption; UDP is not supported";
 
     pub fn is_loopback(&self) -> bool {
         is_loopback(&self.host)
