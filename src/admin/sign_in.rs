@@ -14,7 +14,7 @@ use tracing::info;
 use super::account_book::{Account, AccountBook, SignIn, account_name};
 use super::api::answer;
 use super::backend::NotDone;
-use super::domain_check::{DomainCheck, DomainSignIn};
+use super::domain_check::{DomainCheck, DomainRefusal, DomainSignIn};
 use super::guesses::{Guesser, Page, locked_out};
 use super::identity::{Identity, new_token, now_ms, unauthorized};
 use super::json_body::{JsonBody, RequestBody};
@@ -64,9 +64,10 @@ enum Checked {
     Account(Account),
     /// With the time at which its password was set.
     Domain(DomainSignIn, Option<u64>),
-    /// `reason`: for the log.
+    /// `reason`: for the log. `is_down`: no domain controller has checked the password.
     Refused {
         reason: String,
+        is_down: bool,
     },
     LockedOut,
 }
@@ -83,15 +84,16 @@ async fn check(state: Arc<AdminState>, from: IpAddr, typed: String, password: St
     {
         return Ok(check_domain(&state, domain, by, typed, Secret::new(password)).await);
     }
+    let refused = |reason: String| Checked::Refused { reason, is_down: false };
     Ok(match (state.slot().guesses.check_local(by, &typed, account.as_ref(), password).await, account) {
         (Access::Granted, Some(account)) if account.role == Role::User => {
-            Checked::Refused { reason: format!("{} may only use the phone page", account.name) }
+            refused(format!("{} may only use the phone page", account.name))
         }
         (Access::Granted, Some(account)) => Checked::Account(account),
         (Access::LockedOut, _) => Checked::LockedOut,
         // Unknown names are not logged: people type their password there by mistake.
-        (_, Some(account)) => Checked::Refused { reason: format!("{}: the password is wrong", account.name) },
-        (_, None) => Checked::Refused { reason: "there is no such account".to_owned() },
+        (_, Some(account)) => refused(format!("{}: the password is wrong", account.name)),
+        (_, None) => refused("there is no such account".to_owned()),
     })
 }
 
@@ -105,7 +107,7 @@ async fn check_domain(
     let (find, check) = (domain.find(name.clone()), domain.check(name.clone(), password));
     match state.slot().guesses.check_domain(by, &name, find, check).await {
         Some((found, Ok(signed_in))) => Checked::Domain(signed_in, found.and_then(|found| found.password_set_ms)),
-        Some((_, Err(refusal))) => Checked::Refused { reason: refusal.reason },
+        Some((_, Err(DomainRefusal { reason, is_down }))) => Checked::Refused { reason, is_down },
         None => Checked::LockedOut,
     }
 }
@@ -135,9 +137,9 @@ pub(super) async fn sign_in(
             info!(peer = %from, "locked out of the admin API for a minute: too many wrong passwords");
             return locked_out();
         }
-        Checked::Refused { reason } => {
+        Checked::Refused { reason, is_down } => {
             info!(target: AUDIT, reason, peer = %from, "audit: a sign-in was refused");
-            return refused(&state, began).await;
+            return refused(&state, began, is_down).await;
         }
     };
     match begun {
@@ -149,14 +151,16 @@ pub(super) async fn sign_in(
     }
 }
 
-/// The same answer after the same time, whichever account it was and whether there is one.
-async fn refused(state: &AdminState, began: Instant) -> Response {
+/// The same answer after the same time, whichever account it was and whether there is one. `is_down`: this
+/// password was not checked, even if the domain has answered another question since.
+async fn refused(state: &AdminState, began: Instant, is_down: bool) -> Response {
     let backend = state.backend();
     let Some(domain) = backend.domain() else { return unauthorized("name or password is wrong") };
     tokio::time::sleep_until((began + REFUSED_AFTER).into()).await;
-    unauthorized(match domain.is_down() {
+    unauthorized(match is_down || domain.is_down() {
         true => {
-            "name or password is wrong; domain accounts cannot sign in now, because Active Directory does not answer"
+            "domain accounts cannot sign in now, because Active Directory does not answer; with an account of the \
+             gateway, name or password is wrong"
         }
         false => "name or password is wrong",
     })

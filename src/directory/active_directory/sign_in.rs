@@ -15,7 +15,7 @@ use tokio::sync::Mutex;
 use self::name::TypedName;
 pub(crate) use self::person::{Person, Standing};
 pub(crate) use self::server::Answer;
-use self::server::{Servers, guarded};
+use self::server::{LAST_ANSWERS_WITHIN, Servers, guarded};
 use super::cause::{Cause, LogOn, NotRead};
 use super::connection::{LoadTls, check_password};
 use super::entry::Guid;
@@ -143,8 +143,9 @@ impl DomainAccounts {
     }
 
     async fn try_password(&self, server: &LdapAddress, person: &Person, password: &Secret) -> Result<(), NotSignedIn> {
-        let checked = guarded(check_password(server, &self.tls, &person.distinguished_name, password)).await;
-        checked.map_err(|cause| match cause {
+        // There is no second attempt: the domain may have counted the first one.
+        let checking = check_password(server, &self.tls, &person.distinguished_name, password);
+        guarded(LAST_ANSWERS_WITHIN, checking).await.map_err(|cause| match cause {
             Cause::LogOn(why) => NotSignedIn::LogOn { account: person.account.name.clone(), why },
             cause => NotSignedIn::Down(NotRead(vec![(server.to_string(), cause)])),
         })

@@ -37,10 +37,6 @@ async fn sign_in(at: SocketAddr, name: &str, password: &str) -> (u16, Value) {
     tokio::task::spawn_blocking(move || ask(at, "", "POST", "/api/v1/sign-in", body)).await.unwrap()
 }
 
-fn is_unanswered(reply: &Value) -> bool {
-    reply["error"].as_str().is_some_and(|why| why.contains("does not answer"))
-}
-
 async fn me(at: SocketAddr, token: &Value) -> (u16, Value) {
     let token = token.as_str().unwrap().to_owned();
     tokio::task::spawn_blocking(move || ask(at, &token, "GET", "/api/v1/me", Value::Null)).await.unwrap()
@@ -137,18 +133,9 @@ fn people_sign_in_through_their_groups_and_local_accounts_also_while_the_domain_
         let server = AdminServer::start(&config, backend).await.unwrap();
         let at = server.addresses()[0];
 
-        // While Samba serves the first reading of all users, it may leave other questions unanswered for seconds.
         let is_listed = || gateway.node().rules.load().directory.appearance("sip:user8@contoso.test", None).is_ok();
         until("the users are read", is_listed).await;
-        let signing_in = async {
-            loop {
-                match sign_in(at, "user7", PASSWORD).await {
-                    (401, reply) if is_unanswered(&reply) => tokio::time::sleep(Duration::from_secs(4)).await,
-                    answered => return answered,
-                }
-            }
-        };
-        let (status, reply) = tokio::time::timeout(Duration::from_secs(60), signing_in).await.expect("Samba answers");
+        let (status, reply) = sign_in(at, "user7", PASSWORD).await;
         let expected = (200, &json!("user7@contoso.test"), &json!("operator"));
         assert_eq!((status, &reply["name"], &reply["role"]), expected, "{reply}");
         let other = sign_in(at, r"CONTOSO\user5", PASSWORD).await.1;
@@ -186,7 +173,7 @@ fn people_sign_in_through_their_groups_and_local_accounts_also_while_the_domain_
 
         lab.run_command("stop");
         let (status, reply) = sign_in(at, "user5", PASSWORD).await;
-        assert!(status == 401 && is_unanswered(&reply), "{reply}");
+        assert!(status == 401 && reply["error"].to_string().contains("does not answer"), "{reply}");
         assert_eq!(sign_in(at, "grace", PASSWORD).await.0, 200);
         assert_eq!(me(at, &other["token"]).await.0, 200, "who is signed in stays so");
         drop(server);

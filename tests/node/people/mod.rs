@@ -5,5 +5,6 @@ mod guesses;
 mod local_accounts;
 mod other_domains;
 mod own_phone;
+mod relay;
 mod roles;
 mod site;

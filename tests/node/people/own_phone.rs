@@ -21,6 +21,7 @@ fn a_renamed_person_keeps_her_calls_and_gets_nothing_of_the_colleague_with_her_f
         domain.give_phone("amiller", "aberg", "10001").await;
         domain.add_account("andy", "amiller").await;
         domain.give_phone("andy", "amiller", "10002").await;
+        site.until_listed("aberg", "10001").await;
         site.until_listed("amiller", "10002").await;
         for token in [&anna, &spare] {
             let choice = json!({ "line": line("10002"), "device": "10002" });
@@ -28,11 +29,13 @@ fn a_renamed_person_keeps_her_calls_and_gets_nothing_of_the_colleague_with_her_f
         }
 
         let andy = site.token("amiller@contoso.test").await;
+        site.until_ready(&andy, "10002").await;
         assert_eq!(site.dial(&andy).await.as_deref(), Some("10002"));
         assert_eq!(site.missed(&andy).await, 0);
         assert_eq!(site.sign_in("anna.spare", PASSWORD).await.0, 403, "it was given her phone, not his");
         let anna = site.token("aberg").await;
         until("her missed call has followed her", async || site.missed(&anna).await == 1).await;
+        site.until_ready(&anna, "10001").await;
         assert_eq!(site.dial(&anna).await.as_deref(), Some("10001"));
 
         site.administer("PUT", "accounts/anna.spare", json!({ "user": "sip:amiller@contoso.test" })).await;
@@ -59,8 +62,10 @@ fn two_people_who_swap_their_addresses_keep_their_own_phones_and_calls() {
         let (left, right) = (site.token("left").await, site.token("right").await);
         until("the missed call has followed", async || site.missed(&left).await == 1).await;
         assert_eq!(site.missed(&right).await, 0);
-        assert_eq!(site.dial(&left).await.as_deref(), Some("10001"));
-        assert_eq!(site.dial(&right).await.as_deref(), Some("10002"));
+        for (token, device) in [(&left, "10001"), (&right, "10002")] {
+            site.until_ready(token, device).await;
+            assert_eq!(site.dial(token).await.as_deref(), Some(device));
+        }
     });
 }
 

@@ -1,13 +1,9 @@
 //! A sign-in with a domain account ends with its right, and when the right cannot be checked.
 
-use std::cell::Cell;
-use std::rc::Rc;
-
 use serde_json::Value;
-use tokio::io::copy_bidirectional;
-use tokio::net::{TcpListener, TcpStream};
 
 use super::domain::Domain;
+use super::relay::{Relay, Way};
 use super::site::{OTHER_PASSWORD, PASSWORD, Site, until};
 use crate::support::voters::run;
 
@@ -127,49 +123,45 @@ fn an_account_whose_state_may_not_be_read_is_not_taken_for_enabled() {
     });
 }
 
-/// Leads to the domain controller while the returned value is true. The certificate names only its address.
-async fn relay(address: &str) -> (u16, Rc<Cell<bool>>) {
-    let listener = TcpListener::bind((address, 0)).await.unwrap();
-    let (port, is_open) = (listener.local_addr().unwrap().port(), Rc::new(Cell::new(true)));
-    let (address, state) = (address.to_owned(), is_open.clone());
-    tokio::task::spawn_local(async move {
-        while let Ok((mut near, _)) = listener.accept().await {
-            let (mut far, state) = (TcpStream::connect((address.as_str(), 636)).await.unwrap(), state.clone());
-            tokio::task::spawn_local(async move {
-                let closed = async {
-                    while state.get() {
-                        tokio::time::sleep(std::time::Duration::from_millis(20)).await;
-                    }
-                };
-                tokio::select! {
-                    biased;
-                    () = closed => {}
-                    _ = copy_bidirectional(&mut near, &mut far) => {}
-                }
-            });
-        }
-    });
-    (port, is_open)
-}
-
 #[test]
 fn sign_ins_end_if_no_domain_controller_answers_for_long_also_across_a_restart() {
     run(async {
         let Some(mut domain) = Domain::part("Outage").await else { return };
-        let (port, is_open) = relay(&domain.lab.address).await;
-        let settings = format!("servers = [\"ldaps://{}:{port}\"]\nsign_in_grace_s = 3", domain.lab.address);
+        let relay = Relay::to(&domain.lab.address).await;
+        let settings = format!("{}\nsign_in_grace_s = 3", relay.setting);
         let (mut site, phone, admin) = at_both_pages(&mut domain, "cutoff", &settings).await;
         site.add_account("spare", "cutoff").await;
         let spare = site.token("spare").await;
 
-        is_open.set(false);
+        relay.set(Way::Closed);
         until_trouble(&site, "sign-ins with domain accounts cannot be checked", true).await;
         site.restart().await;
         assert!(site.troubles().await.contains("cannot be checked"), "the start of the outage is stored");
         site.until_signed_out(&phone).await;
         until_signed_out(&site, &admin).await;
         assert_ne!(site.phone(&spare).await.1["user"], Value::Null, "accounts of the gateway need no domain");
-        is_open.set(true);
+        relay.set(Way::Open);
         until_trouble(&site, "cannot be checked", false).await;
+    });
+}
+
+#[test]
+fn a_right_password_is_never_called_wrong_because_the_domain_controller_is_slow_or_full() {
+    run(async {
+        let Some(mut domain) = Domain::part("Slow").await else { return };
+        let relay = Relay::to(&domain.lab.address).await;
+        let (mut site, ..) = at_both_pages(&mut domain, "patient", &relay.setting).await;
+
+        // The checks of each second still succeed, on their open connection. A password needs a new one.
+        relay.set(Way::Full);
+        for _ in 0..2 {
+            let (_, reply) = site.sign_in_as_operator("patient", PASSWORD).await;
+            assert!(reply["error"].to_string().contains("Active Directory does not answer"), "{reply}");
+        }
+        assert_eq!(site.sign_in("patient", PASSWORD).await.0, 503);
+
+        relay.set(Way::Slow);
+        site.restart().await;
+        site.operator_token("patient").await;
     });
 }

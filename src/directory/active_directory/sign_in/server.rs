@@ -18,8 +18,10 @@ use super::lock_out::LockOutPolicy;
 use super::person::{Person, SIP, ticks_of};
 use crate::config::{ActiveDirectory, LdapAddress};
 
-/// Time-out for each domain controller: a person waits for the answer.
+/// Time-out for a domain controller if another attempt follows: a person waits for the answer.
 const ANSWERS_WITHIN: Duration = Duration::from_secs(5);
+/// Time-out for the last attempt. A slow answer is better than a refusal.
+pub(super) const LAST_ANSWERS_WITHIN: Duration = Duration::from_secs(15);
 /// After a failure the domain is not asked again for this long, so that people do not wait one after the other.
 const DOWN_PAUSE: Duration = Duration::from_secs(3);
 
@@ -72,14 +74,15 @@ impl Servers {
         *refused = None;
         // The domain controller may have closed a connection that was not used for long.
         if let Some((server, forest)) = known.take()
-            && let Ok(answer) = guarded(answer(connection, &server, forest, condition, groups)).await
+            && let Ok(answer) = guarded(ANSWERS_WITHIN, answer(connection, &server, forest, condition, groups)).await
         {
             *known = Some((server.clone(), answer.forest.clone()));
             return Ok((server, answer));
         }
         let mut tried = Vec::new();
         for server in &self.addresses {
-            let asked = guarded(async {
+            let is_last = tried.len() + 1 == self.addresses.len();
+            let asked = guarded(if is_last { LAST_ANSWERS_WITHIN } else { ANSWERS_WITHIN }, async {
                 connection.connect(server).await?;
                 let forest = Arc::new(forest(connection).await?);
                 answer(connection, server, forest, condition, groups).await
@@ -106,8 +109,11 @@ impl Servers {
 }
 
 /// Limits the time of an operation. The LDAP library panics if an answer has another form than LDAP's.
-pub(super) async fn guarded<T>(operation: impl Future<Output = Result<T, Cause>>) -> Result<T, Cause> {
-    match timeout(ANSWERS_WITHIN, AssertUnwindSafe(operation).catch_unwind()).await {
+pub(super) async fn guarded<T>(
+    within: Duration,
+    operation: impl Future<Output = Result<T, Cause>>,
+) -> Result<T, Cause> {
+    match timeout(within, AssertUnwindSafe(operation).catch_unwind()).await {
         Ok(Ok(answer)) => answer,
         Ok(Err(_)) => Err(Cause::Unreadable),
         Err(_) => Err(Cause::TimedOut),
