@@ -17,6 +17,7 @@ use super::view::link_test::LinkTestView;
 use super::view::users::{ListedUserView, UserColumn, UserSourceView};
 use super::view::{ClusterView, Done, LinkView, NodeView, RefusalView, SessionColumn, SessionView, TroubleView};
 use crate::config::Users;
+use crate::directory::MemoryLimit;
 use crate::history::{Entry, Query, Span};
 use crate::machine::order::Order;
 use crate::machine::user_list::{ListedUser, Source};
@@ -146,6 +147,11 @@ pub trait Backend: Send + Sync + 'static {
 
     /// `None`: the node runs alone, or has no contact with the others yet.
     fn cluster(&self) -> BoxFuture<'_, Option<ClusterView>>;
+
+    /// The limits of the other voters that have one and answer. `None`: the node runs alone.
+    fn memory_limits(&self) -> BoxFuture<'_, Option<Vec<MemoryLimit>>> {
+        Box::pin(async { None })
+    }
 
     /// Sessions of all nodes whose user, device or line contains `like`: at most `max`, and the total number. Without
     /// an order, they are sorted by address. Reads every record, so call it on a thread that serves no other request.

@@ -73,7 +73,6 @@ pub use role::Role;
 pub use server::{AdminServer, StartError, check_certificate, check_secret};
 pub use sign_in::{MeView, SignedInView};
 pub use state::OPERATOR_HEADER;
-pub(crate) use user_import::memory::Size as UsersSize;
 pub(crate) use view::SERVES_ALONE;
 pub use view::backup::{BackupView, RestoredView, SkippedView};
 pub use view::directory::{Availability, DirectoryColumn, DirectoryEntryView, PhoneState, ShownPresenceView};

@@ -1,6 +1,5 @@
 //! `POST /api/v1/users/import`: enters the users of a file, or shows what that would change.
 
-pub(super) mod memory;
 mod plan;
 mod upload;
 
@@ -44,11 +43,11 @@ pub(super) async fn import(State(state): Shared, Query(how): Query<ImportOptions
         Err(refused) => return refused.into_response(),
     };
     let ImportOptions { name, dry_run, replace, accept_loss } = how;
-    let is_replicated = state.backend().cluster().await.is_some();
+    let voters = state.backend().memory_limits().await;
     // The turn goes with the file: if the client leaves, the next import still waits until this memory is free.
     let planning = move |backend: &dyn Backend| {
         let (rows, problems) = import_rows(&name, bytes, limits.file_bytes_max, limits.users_max);
-        (Plan::of(backend, rows, problems, Terms { replace, accept_loss, is_replicated }), turn)
+        (Plan::of(backend, rows, problems, Terms { replace, accept_loss, voters: voters.as_deref() }), turn)
     };
     let (plan, _turn) = match state.scans.run(state.backend(), planning).await {
         Ok(planned) => planned,

@@ -7,7 +7,8 @@ use std::sync::Arc;
 use super::contact_columns::{
     COLUMNS, COMPANY, DEPARTMENT, FIRST_NAME, LAST_NAME, MAIL, NAME, PHONES, TITLES, label_of,
 };
-use super::load::{PROBLEMS_MAX, content, fault_of_file, shortened, text_of};
+use super::load::{PROBLEMS_MAX, content, fault_of_file, no_room, shortened, text_of};
+use super::memory::{FILE_CONTACT, ListSize, Room};
 use super::records::Record;
 use super::seen_file::{Looked, SeenFile};
 use super::spreadsheet::Damage;
@@ -38,8 +39,13 @@ pub struct LoadedContacts {
 
 /// Reads the contacts file of a configuration, if it names one. Blocks while it reads the file.
 pub fn contacts(config: &Config, plan: &DialPlan) -> Result<LoadedContacts, Vec<Problem>> {
+    contacts_within(config, plan, Room::now())
+}
+
+/// As [`contacts`]. A file whose people do not fit into `room` is a fault.
+fn contacts_within(config: &Config, plan: &DialPlan, room: Room) -> Result<LoadedContacts, Vec<Problem>> {
     let Some(path) = &config.users.contacts_file else { return Ok(LoadedContacts::default()) };
-    let bytes = content(path, KEY, config.users.file_bytes_max)?;
+    let bytes = content(path, KEY, config.users.file_bytes_max, USERS_MAX, room)?;
     let whole = |rule, allowed: String, remedy: &str| vec![fault_of_file(path, KEY, rule, allowed, remedy)];
     let text = text_of(path, KEY, bytes, config.users.file_bytes_max)?;
     let name = path.file_name().unwrap_or_default().to_string_lossy();
@@ -50,6 +56,9 @@ pub fn contacts(config: &Config, plan: &DialPlan) -> Result<LoadedContacts, Vec<
         let allowed = format!("the file has more than {USERS_MAX} people");
         return Err(whole("too_many_contacts", allowed, "remove some"));
     }
+    let mut size = ListSize::default();
+    loaded.people.iter().for_each(|(_, contact)| size.add_contact(contact));
+    room.check_list(size, FILE_CONTACT, config).map_err(|why| no_room(path, KEY, why))?;
     Ok(LoadedContacts { warnings: shortened(loaded.warnings.into_iter().map(in_file).collect()), ..loaded })
 }
 
@@ -194,8 +203,17 @@ impl ContactsFile {
     /// Reads the file if it has changed since the last call; `is_ordered`: in any case. `None`: nothing new. Blocks
     /// while it reads.
     pub fn look(&mut self, is_ordered: bool) -> Option<Result<NewContacts, Vec<Problem>>> {
+        self.look_replacing(is_ordered, 0)
+    }
+
+    /// As [`Self::look`], at a node that holds this many people of a former file.
+    pub(crate) fn look_replacing(
+        &mut self,
+        is_ordered: bool,
+        people: usize,
+    ) -> Option<Result<NewContacts, Vec<Problem>>> {
         let path = self.config.users.contacts_file.as_deref()?;
-        let read = || contacts(&self.config, &self.plan);
+        let read = || contacts_within(&self.config, &self.plan, Room::now().replacing(people));
         let looked = match is_ordered {
             true => self.seen.read(Some(path), read),
             false => self.seen.look(Some(path), read),

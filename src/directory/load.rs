@@ -6,6 +6,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use super::file_users::FileUsers;
+use super::memory::{FILE_USER, ListSize, NoRoom, Room};
 use super::row::{Offset, Row};
 use super::table::empty_file;
 use super::{csv, user_tables};
@@ -33,12 +34,20 @@ pub struct Loaded {
 /// key. Blocks while it reads the file. After an `Err` the caller keeps its present directory, or does not
 /// start.
 pub fn load(config: &Config, lines: &Lines) -> Result<Loaded, Vec<Problem>> {
+    load_within(config, lines, Room::now())
+}
+
+/// As [`load`]. A file whose users do not fit into `room` is a fault.
+pub(super) fn load_within(config: &Config, lines: &Lines, room: Room) -> Result<Loaded, Vec<Problem>> {
     let users_max = config.users.users_max;
     let mut rows = Row::of_tables(&config.user, None, lines, Offset::default());
     let (mut faults, mut warnings) = (Vec::new(), Vec::new());
     if let Some(path) = &config.users.file {
         let rows_max = (users_max + 1).saturating_sub(rows.len());
-        let (mut more, problems) = from_file(path, config.users.file_bytes_max, rows_max);
+        let (mut more, problems) = from_file(path, config.users.file_bytes_max, rows_max, room);
+        let mut size = ListSize::default();
+        more.iter().for_each(|row| size.add_user(&row.appearance, &row.person));
+        room.check_list(size, FILE_USER, config).map_err(|why| no_room(path, KEY, why))?;
         // The rows of the file are many, and are not copied.
         more.splice(..0, rows);
         rows = more;
@@ -139,16 +148,28 @@ pub(super) fn shortened(mut problems: Vec<Problem>) -> Vec<Problem> {
     problems
 }
 
-fn from_file(path: &Path, bytes_max: usize, rows_max: usize) -> (Vec<Row>, Vec<Problem>) {
-    match content(path, KEY, bytes_max) {
+fn from_file(path: &Path, bytes_max: usize, rows_max: usize, room: Room) -> (Vec<Row>, Vec<Problem>) {
+    match content(path, KEY, bytes_max, rows_max, room) {
         Ok(bytes) => from_bytes(path, bytes, bytes_max, rows_max, PROBLEMS_MAX + 1),
         Err(faults) => (Vec::new(), faults),
     }
 }
 
-/// The bytes of the file that the setting `key` names.
-pub(super) fn content(path: &Path, key: &str, bytes_max: usize) -> Result<Vec<u8>, Vec<Problem>> {
-    let mut bytes = Vec::new();
+/// The bytes of the file that the setting `key` names, if there is room to parse `rows_max` of its rows.
+pub(super) fn content(
+    path: &Path,
+    key: &str,
+    bytes_max: usize,
+    rows_max: usize,
+    room: Room,
+) -> Result<Vec<u8>, Vec<Problem>> {
+    // Err: opening it fails too, with the reason.
+    let length = std::fs::metadata(path).map_or(0, |file| file.len());
+    if length > bytes_max as u64 {
+        return Err(vec![too_long(path, key, bytes_max, "")]);
+    }
+    room.check(length).map_err(|why| no_room(path, key, why))?;
+    let mut bytes = Vec::with_capacity(length as usize);
     let opened = std::fs::File::open(path);
     if let Err(error) = opened.and_then(|file| file.take(bytes_max as u64 + 1).read_to_end(&mut bytes)) {
         let why = match error.kind() {
@@ -157,10 +178,17 @@ pub(super) fn content(path: &Path, key: &str, bytes_max: usize) -> Result<Vec<u8
         };
         return Err(vec![fault_of_file(path, key, "unreadable", why, "check the path and its permissions")]);
     }
+    // A pipe has no length, and a file may have grown.
     if bytes.len() > bytes_max {
         return Err(vec![too_long(path, key, bytes_max, "")]);
     }
+    room.check_rows(&bytes, rows_max).map_err(|why| no_room(path, key, why))?;
     Ok(bytes)
+}
+
+pub(super) fn no_room(path: &Path, key: &str, why: NoRoom) -> Vec<Problem> {
+    let remedy = "raise the memory limit of each node and of the witness, or remove rows or columns";
+    vec![fault_of_file(path, key, "memory", why.to_string(), remedy)]
 }
 
 fn too_long(path: &Path, key: &str, bytes_max: usize, how: &str) -> Problem {

@@ -2,7 +2,8 @@
 //! They are read at start and after each change of the file. `records` splits a table, `table` finds its
 //! header, `csv` reads users from its rows, and `spreadsheet` detects how spreadsheets damage values. `import` reads a
 //! file that an administrator sends, and `export` writes one. `workbook` makes a table of a spreadsheet's own file.
-//! `contacts` reads people for the company directory. `loss` decides when a much shorter list is held back.
+//! `contacts` reads people for the company directory. `loss` decides when a much shorter list is held back, and
+//! `memory` when one is too large.
 //! [`crate::machine::directory`] has the lookups.
 
 pub mod active_directory;
@@ -17,6 +18,7 @@ mod file_users;
 mod import;
 mod load;
 mod loss;
+mod memory;
 mod records;
 mod row;
 mod seen_file;
@@ -40,6 +42,8 @@ pub(crate) use import::{ImportedRow, import_rows};
 pub(crate) use load::unlinked_system;
 pub use load::{Loaded, PROBLEMS_MAX, load};
 pub(crate) use loss::{Loss, USERS_LOST};
+pub use memory::MemoryLimit;
+pub(crate) use memory::{ListSize, NoRoom, Room};
 pub use records::Record;
 pub use table::{Column, Table};
 pub use watch::{DirectoryWatch, NO_COPY, Reload, UsersList};

@@ -9,8 +9,9 @@ use arc_swap::ArcSwap;
 
 use super::copy;
 use super::file_users::FileUsers;
-use super::load::{KEY, Loaded, load};
+use super::load::{KEY, Loaded, load, load_within};
 use super::loss::Loss;
+use super::memory::Room;
 use super::seen_file::{Looked, SeenFile};
 use crate::config::{Config, LastGood, Lines, Problem};
 use crate::machine::directory::Directory;
@@ -221,15 +222,19 @@ impl DirectoryWatch {
             // The loss was accepted at another node.
             seen.file.forget();
         }
-        let looked = seen.file.look(self.config.users.file.as_deref(), || load(&self.config, &Lines::default()));
+        let looked = seen.file.look(self.config.users.file.as_deref(), || self.load_next());
         self.take(&mut seen, looked)
     }
 
     /// Reads the file now, changed or not, because an administrator asked for it. Blocks while it reads.
     pub fn reload(&self) -> Reload {
         let mut seen = self.seen();
-        let looked = seen.file.read(self.config.users.file.as_deref(), || load(&self.config, &Lines::default()));
+        let looked = seen.file.read(self.config.users.file.as_deref(), || self.load_next());
         self.take(&mut seen, looked)
+    }
+
+    fn load_next(&self) -> Result<Loaded, Vec<Problem>> {
+        load_within(&self.config, &Lines::default(), Room::now().replacing(self.current().len()))
     }
 
     fn take(&self, seen: &mut Seen, looked: Looked<Result<Loaded, Vec<Problem>>>) -> Reload {

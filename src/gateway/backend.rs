@@ -30,19 +30,18 @@ use super::troubles::{Troubles, users_view};
 use super::trunk::Trunk;
 use super::users;
 use crate::actor::node::Node;
-use crate::actor::node::last_takeover::Takeover;
 use crate::actor::node::link_status::{AskStatus, LinkStatus};
 use crate::actor::node::links::LinkEntry;
 use crate::admin::{
     AccountStore, AdminCommand, Author, Backend, BackupParts, ClusterView, DirectoryColumn, DirectoryEntryView,
     DomainCheck, Done, Figures, HistoryFiguresView, HistoryView, LinkTestView, LinkView, ListedUserView, NodeCommand,
     NodeView, NotDone, PhoneBackend, RefusalView, RestoredView, SERVES_ALONE, ServiceView, SessionColumn, SessionView,
-    TakeoverView, TraceRequest, TroubleSource, UserColumn, UserSourceView,
+    TraceRequest, TroubleSource, UserColumn, UserSourceView,
 };
 use crate::config::Users;
 use crate::directory::DirectoryWatch;
+use crate::directory::MemoryLimit;
 use crate::history::{Entry, Query, Span};
-use crate::id::Moment;
 use crate::machine::order::Order;
 use crate::machine::user_list::Source;
 use crate::store::Watch;
@@ -397,6 +396,10 @@ impl Backend for NodeBackend {
         }
     }
 
+    fn memory_limits(&self) -> BoxFuture<'_, Option<Vec<MemoryLimit>>> {
+        Box::pin(async { Some(cluster_status::memory_limits(self.node.pair.as_ref()?).await) })
+    }
+
     fn backup(&self) -> BoxFuture<'_, Result<Vec<u8>, NotDone>> {
         Box::pin(self.backup_file())
     }
@@ -425,23 +428,6 @@ impl Backend for NodeBackend {
                 command => cluster_status::execute(self.pair()?, self.node(), command).await,
             }
         })
-    }
-}
-
-impl NodeBackend {
-    /// Keeps the newest takeover that any node reports. The node that handed its sessions over may be stopped
-    /// next.
-    fn remember_takeover(&self, cluster: &ClusterView) {
-        let reported =
-            cluster.nodes.iter().filter_map(|node| node.says.as_ref()?.service.as_ref()?.last_takeover.as_ref());
-        let own = self.node.last_takeover.last().map(|last| last.at.0);
-        if let Some(newest) = reported.max_by_key(|reported| reported.at_ms)
-            && own.is_none_or(|at| newest.at_ms > at)
-        {
-            let TakeoverView { at_ms, is_planned, from, to, moved, stayed, gap_ms } = newest.clone();
-            let (at, gap) = (Moment(at_ms), Duration::from_millis(gap_ms));
-            self.node.last_takeover.was(Takeover { at, is_planned, from, to, moved, stayed, gap });
-        }
     }
 }
 

@@ -26,7 +26,8 @@ pub(super) use self::nightly::{NightlyBackups, backup_child};
 use self::report::Report;
 use super::NodeBackend;
 use super::users::use_list;
-use crate::admin::{BackupParts, NotDone, RestoredView, UsersSize};
+use crate::admin::{Backend, BackupParts, NotDone, RestoredView};
+use crate::directory::{ListSize, MemoryLimit};
 use crate::store::backup::{self, Snapshot};
 use crate::store::removals::{self, Removals};
 use crate::store::{Record, Records};
@@ -44,15 +45,19 @@ fn interrupted(why: impl std::fmt::Display) -> NotDone {
     NotDone::Failed(format!("the restore is not complete; run it again: {why}"))
 }
 
-/// The same records, if the node has the memory for their users.
-async fn if_they_fit(list: Arc<UserList>, saved: Vec<Record>, is_replicated: bool) -> Result<Vec<Record>, NotDone> {
+/// The same records, if the voters have the memory for their users.
+async fn if_they_fit(
+    list: Arc<UserList>,
+    saved: Vec<Record>,
+    voters: Option<Vec<MemoryLimit>>,
+) -> Result<Vec<Record>, NotDone> {
     let checking = tokio::task::spawn_blocking(move || {
-        let (mut size, mut written) = (UsersSize::default(), 0);
+        let (mut size, mut written) = (ListSize::default(), 0);
         for (user, is_saved) in list.entered_with(&saved) {
-            size.add(&user);
+            size.add_user(&user.appearance, &user.person);
             written += usize::from(is_saved);
         }
-        size.too_large(written, 0, is_replicated).map_or(Ok(saved), |problem| {
+        size.too_large(written, 0, voters.as_deref()).map_or(Ok(saved), |problem| {
             let remedy = "raise the memory limit of each node and of the witness";
             Err(NotDone::Refused(format!("nothing was restored: {}; {remedy}", problem.allowed)))
         })
@@ -79,7 +84,7 @@ impl NodeBackend {
         let contents = Contents::read(file).await.map_err(|why| refused(&why))?;
         let records = &self.node.records;
         records.store().catch_up().await.map_err(interrupted)?;
-        let saved_users = if_they_fit(self.users.clone(), contents.users, self.node.pair.is_some()).await?;
+        let saved_users = if_they_fit(self.users.clone(), contents.users, self.memory_limits().await).await?;
         let saved_removals = Arc::new(Removals::of(&contents.removals).map_err(|why| refused(&why))?);
         let removals = Removals::of(&records.store().scan(removals::PREFIX)).map_err(|why| refused(&why))?;
         let is_removed = {

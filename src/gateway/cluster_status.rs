@@ -3,17 +3,19 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Weak;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use serde::{Deserialize, Serialize};
 
-use super::backend::ms;
+use super::backend::{NodeBackend, ms};
 use super::troubles::{correct_refusal_advice, users_differ};
 use crate::actor::node::last_takeover::Takeover;
 use crate::admin::{
     AdminCommand, Backend, ClusterView, Done, DrainedView, NodeView, NotDone, Readiness, RefusalView, SeenNode,
     ServiceView, TakeoverView, TroubleView,
 };
+use crate::directory::MemoryLimit;
+use crate::id::Moment;
 use crate::store::cluster_node::{ClusterNode, FEATURE_LEVEL, StatusSource};
 
 /// A voter further behind than this does not count as a spare.
@@ -94,7 +96,7 @@ fn drained(nodes: &[SeenNode]) -> Option<DrainedView> {
 /// The refused sign-ins of all nodes that answer, newest first.
 pub(super) async fn refusals(pair: &ClusterNode, own: NodeView, refusals: Vec<RefusalView>) -> Vec<RefusalView> {
     let statuses: Vec<Vec<u8>> = pair.peer_statuses().await.into_values().flatten().collect();
-    let others = statuses.iter().filter_map(|bytes| serde_json::from_slice::<Refusals>(bytes).ok());
+    let others = statuses.iter().filter_map(|bytes| serde_json::from_slice::<Additions>(bytes).ok());
     let mut all = refusals;
     all.extend(others.flat_map(|other| other.refusals));
     all.sort_by_key(|refusal| Reverse(refusal.at_ms));
@@ -258,19 +260,27 @@ pub(super) async fn execute(pair: &ClusterNode, own: NodeView, command: AdminCom
     }
 }
 
-/// The report of one node to another: its status and its refused sign-ins.
+/// The report of one node to another: its status, its refused sign-ins and its memory limit.
 #[derive(Serialize)]
 struct NodeStatus {
     #[serde(flatten)]
     node: NodeView,
     refusals: Vec<RefusalView>,
+    memory_limit: Option<MemoryLimit>,
 }
 
-/// The second part of [`NodeStatus`], which older versions do not send.
+/// The parts of [`NodeStatus`] that older versions do not send.
 #[derive(Deserialize)]
-struct Refusals {
+struct Additions {
     #[serde(default)]
     refusals: Vec<RefusalView>,
+    memory_limit: Option<MemoryLimit>,
+}
+
+/// The limits of the other voters that report one.
+pub(super) async fn memory_limits(pair: &ClusterNode) -> Vec<MemoryLimit> {
+    let statuses = pair.peer_statuses().await.into_values().flatten();
+    statuses.filter_map(|bytes| serde_json::from_slice::<Additions>(&bytes).ok()?.memory_limit).collect()
 }
 
 /// Reports the status of a node to the others while its backend exists.
@@ -280,8 +290,27 @@ impl<D: Backend> StatusSource for NodeStatusSource<D> {
     fn status(&self) -> Vec<u8> {
         let Some(backend) = self.0.upgrade() else { return Vec::new() };
         let refusals = backend.refusals().into_iter().take(REFUSALS_MAX).collect();
+        let node = backend.node();
+        let memory_limit = MemoryLimit::own(&node.name, node.service.is_none());
         // Err: never, every field can be written.
-        serde_json::to_vec(&NodeStatus { node: backend.node(), refusals }).unwrap_or_default()
+        serde_json::to_vec(&NodeStatus { node, refusals, memory_limit }).unwrap_or_default()
+    }
+}
+
+impl NodeBackend {
+    /// Keeps the newest takeover that any node reports. The node that handed its sessions over may be stopped
+    /// next.
+    pub(super) fn remember_takeover(&self, cluster: &ClusterView) {
+        let reported =
+            cluster.nodes.iter().filter_map(|node| node.says.as_ref()?.service.as_ref()?.last_takeover.as_ref());
+        let own = self.node.last_takeover.last().map(|last| last.at.0);
+        if let Some(newest) = reported.max_by_key(|reported| reported.at_ms)
+            && own.is_none_or(|at| newest.at_ms > at)
+        {
+            let TakeoverView { at_ms, is_planned, from, to, moved, stayed, gap_ms } = newest.clone();
+            let (at, gap) = (Moment(at_ms), Duration::from_millis(gap_ms));
+            self.node.last_takeover.was(Takeover { at, is_planned, from, to, moved, stayed, gap });
+        }
     }
 }
 

@@ -51,9 +51,10 @@ impl Contacts {
     /// Reads the file if it has changed; `is_ordered`: in any case. Returns the number of people in it, or the faults
     /// of a new file.
     pub async fn look(&self, is_ordered: bool) -> Result<usize, Vec<Problem>> {
-        let file = self.file.clone();
-        let reading =
-            tokio::task::spawn_blocking(move || file.lock().unwrap_or_else(PoisonError::into_inner).look(is_ordered));
+        let (file, in_use) = (self.file.clone(), self.list.people_of_contacts_file());
+        let reading = tokio::task::spawn_blocking(move || {
+            file.lock().unwrap_or_else(PoisonError::into_inner).look_replacing(is_ordered, in_use)
+        });
         // Err: it has panicked. The people of before stay.
         let read = reading.await.unwrap_or_default();
         let mut own = self.own.lock().await;

@@ -50,9 +50,18 @@ fn json(people: &impl Serialize) -> String {
 }
 
 impl UserList {
+    fn contacts_head(&self) -> Option<Head> {
+        Some(self.records().load::<Head>(&contacts_head_key()).ok()??.value)
+    }
+
+    /// The number of people in the contacts file that is in use.
+    pub(crate) fn people_of_contacts_file(&self) -> usize {
+        self.contacts_head().map_or(0, |head| head.count)
+    }
+
     /// The loss if this node's contacts file replaced the one in use.
     pub(crate) fn loss_of_contacts(&self, own: &OwnContacts) -> Option<Loss> {
-        let head = self.records().load::<Head>(&contacts_head_key()).ok()??.value;
+        let head = self.contacts_head()?;
         Loss::of(head.count, own.len()).filter(|_| own.is_to_write(Some(&head)))
     }
 

@@ -3,11 +3,10 @@
 use std::collections::BTreeMap;
 use std::mem;
 
-use super::memory::Size;
 use crate::admin::backend::Backend;
 use crate::admin::view::users::{ImportChangeView, ImportView, RowProblemView};
 use crate::config::Problem;
-use crate::directory::{Appearance, ImportedRow, Loss, USERS_LOST};
+use crate::directory::{Appearance, ImportedRow, ListSize, Loss, MemoryLimit, USERS_LOST};
 use crate::machine::directory::user_hash;
 use crate::machine::tel::Tel;
 use crate::machine::user_import::UserImport;
@@ -30,29 +29,29 @@ pub(super) struct Plan {
 
 /// How an import is carried out.
 #[derive(Clone, Copy)]
-pub(super) struct Terms {
+pub(super) struct Terms<'v> {
     /// Entered users that are not in the file are removed.
     pub replace: bool,
     /// Even if those are most of them.
     pub accept_loss: bool,
-    /// The node is one of a pair.
-    pub is_replicated: bool,
+    /// See [`Backend::memory_limits`].
+    pub voters: Option<&'v [MemoryLimit]>,
 }
 
 impl Plan {
-    pub fn of(backend: &dyn Backend, rows: Vec<ImportedRow>, problems: Vec<Problem>, terms: Terms) -> Self {
+    pub fn of(backend: &dyn Backend, rows: Vec<ImportedRow>, problems: Vec<Problem>, terms: Terms<'_>) -> Self {
         let mut users: BTreeMap<u64, User> = BTreeMap::new();
         rows.iter().enumerate().for_each(|(at, row)| users.entry(key(&row.user)).or_default().rows.push(at));
         let mut comparison = Comparison::new(rows, problems);
         comparison.check_systems(backend);
-        let (mut before, mut others) = (0, Size::default());
+        let (mut before, mut others) = (0, ListSize::default());
         backend.visit_users(&mut |source, entry| {
             before += usize::from(source == Source::Entered);
             match users.get_mut(&key(&entry)) {
                 Some(user) => comparison.notice(user, source, &entry),
                 None if source != Source::Entered => {}
                 None if terms.replace => comparison.removed.add(|| change("removed", &entry, place(&entry))),
-                None => others.add(&entry),
+                None => others.add_user(&entry.appearance, &entry.person),
             }
         });
         // A user is compared as soon as all entered lines have come, so few of them wait in memory.
@@ -228,7 +227,7 @@ impl Comparison {
     }
 
     /// `before`: entered lines before the import. `others`: those that stay, of users who are not in the file.
-    fn finish(self, before: usize, others: Size, terms: Terms) -> Plan {
+    fn finish(self, before: usize, others: ListSize, terms: Terms<'_>) -> Plan {
         let Self { rows, states, problems, kept, overruling, new, changed, removed, .. } = self;
         let (valid, mut states) = (rows.len(), states.into_iter());
         let rows = rows.into_iter().filter(|_| states.next() != Some(RowState::Skipped));
@@ -236,10 +235,10 @@ impl Comparison {
         let skipped = Some(valid - users.len()).filter(|rows| *rows > 0).map(skipped);
         users.extend(kept);
         let mut after = others;
-        users.iter().for_each(|user| after.add(user));
-        let entered_after = after.users;
+        users.iter().for_each(|user| after.add_user(&user.appearance, &user.person));
+        let entered_after = after.people;
         let loss = Loss::of(before, entered_after).filter(|_| !terms.accept_loss).map(held_back);
-        let obstacle = after.too_large(new.count, changed.count, terms.is_replicated).or(loss);
+        let obstacle = after.too_large(new.count, changed.count, terms.voters).or(loss);
         let (faults, warnings): (Vec<&Problem>, Vec<&Problem>) = problems.iter().partition(|one| one.is_fault());
         let problems = faults.iter().copied().chain(&obstacle).chain(&skipped).chain(&overruling).chain(warnings);
         let view = ImportView {

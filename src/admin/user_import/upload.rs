@@ -11,9 +11,9 @@ use http_body_util::BodyExt;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::timeout;
 
-use super::memory::{NoRoom, check_room, reading_bytes};
 use crate::admin::problem::problem;
 use crate::config::Users;
+use crate::directory::{NoRoom, Room};
 
 /// Imports that run or wait. A waiting one has not read its file yet.
 const IMPORTS_MAX: usize = 16;
@@ -45,7 +45,7 @@ pub(super) enum NotReceived {
     TooLong(usize),
     #[error("{IMPORTS_MAX} imports are running or waiting; repeat this one later")]
     Busy,
-    #[error(transparent)]
+    #[error("{0}; divide the file, or raise the limit")]
     NoRoom(#[from] NoRoom),
     #[error("the file was cut off or came too slowly; send it again")]
     Incomplete,
@@ -74,11 +74,12 @@ impl ImportQueue {
             }
             let place = self.places.clone().try_acquire_owned().map_err(|_| NotReceived::Busy)?;
             let running = self.running.clone().acquire_owned().await.map_err(|_| NotReceived::Busy)?;
-            check_room(body.size_hint().exact().unwrap_or(bytes_max as u64))?;
+            let room = Room::now();
+            room.check(body.size_hint().exact().unwrap_or(bytes_max as u64))?;
             is_sending = true;
             let bytes = timeout(UPLOAD_TIME_MAX, read(&mut body, bytes_max)).await;
             let bytes = bytes.map_err(|_| NotReceived::Incomplete)??;
-            check_room(reading_bytes(&bytes, limits.users_max))?;
+            room.check_rows(&bytes, limits.users_max)?;
             Ok((bytes, Turn { _place: place, _running: running }))
         };
         let received = receiving.await;

@@ -8,6 +8,7 @@ mod deleted;
 mod forests;
 mod gateway;
 mod hardened;
+mod imports;
 pub mod lab;
 mod licenses;
 mod log_on;

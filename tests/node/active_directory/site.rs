@@ -1,7 +1,6 @@
 //! A small domain of `sites.py` with its administrator, and the program that reads it.
 
 use std::collections::HashSet;
-use std::net::SocketAddr;
 
 use ldap3::{Mod, Scope, SearchEntry};
 use serde_json::Value;
@@ -83,20 +82,18 @@ impl Site {
         let log = std::fs::File::create(folder.path().join("node.log")).unwrap();
         let node = Node::spawn(folder, admin, log.into());
         node.until("it listens", || node.lines().iter().any(|line| line.contains("listening for operators")));
-        Reading { node, admin }
+        Reading { node }
     }
 }
 
 /// A node that reads the domain.
 pub struct Reading {
     pub node: Node,
-    admin: SocketAddr,
 }
 
 impl Reading {
     pub fn get(&self, path: &str) -> String {
-        let agent: ureq::Agent = ureq::Agent::config_builder().proxy(None).build().into();
-        agent.get(format!("http://{}{path}", self.admin)).call().unwrap().body_mut().read_to_string().unwrap()
+        self.node.get(path)
     }
 
     /// The sorted names, as in their addresses, of the users who fit.

@@ -8,6 +8,8 @@ use std::time::{Duration, Instant};
 
 use tempfile::TempDir;
 
+use crate::support::voters::PROGRAM;
+
 const WITHIN: Duration = Duration::from_secs(30);
 
 /// A node whose only link has no phone system. At level `debug` it logs each attempt.
@@ -50,22 +52,32 @@ impl Node {
     }
 
     pub fn spawn(folder: TempDir, admin: SocketAddr, log: Stdio) -> Self {
-        let child = Self::serve(&folder, log);
+        let child = Self::serve(Command::new(PROGRAM), &folder, log);
         Self { child, folder, admin: format!("http://{admin}") }
     }
 
-    fn serve(folder: &TempDir, log: Stdio) -> Child {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_lyncpin"));
+    fn serve(mut command: Command, folder: &TempDir, log: Stdio) -> Child {
         command.arg("serve").arg("--config").arg(folder.path().join("node.toml")).env_remove("LYNCPIN_LOG");
         command.stdout(Stdio::null()).stderr(log).spawn().unwrap()
     }
 
     /// Stops the node in order and starts it with a new log.
     pub fn restart(&mut self) {
+        self.restart_as(Command::new(PROGRAM));
+    }
+
+    /// As [`Self::restart`], with the limit of [`Self::limit_memory`] from its start.
+    pub fn restart_within(&mut self, mb: u64) {
+        let mut command = Command::new("prlimit");
+        command.arg(format!("--data={}", mb << 20)).arg(PROGRAM);
+        self.restart_as(command);
+    }
+
+    fn restart_as(&mut self, command: Command) {
         self.signal("TERM");
         self.ended();
         let log = fs::File::create(self.log()).unwrap();
-        self.child = Self::serve(&self.folder, log.into());
+        self.child = Self::serve(command, &self.folder, log.into());
     }
 
     pub fn path(&self, name: &str) -> PathBuf {
@@ -126,6 +138,12 @@ impl Node {
         self.run(&[&["users", "--admin", &self.admin], arguments].concat())
     }
 
+    /// The body of a successful answer of the admin API.
+    pub fn get(&self, path: &str) -> String {
+        let agent: ureq::Agent = ureq::Agent::config_builder().proxy(None).build().into();
+        agent.get(format!("{}{path}", self.admin)).call().unwrap().body_mut().read_to_string().unwrap()
+    }
+
     /// The most memory that the process has held.
     pub fn peak_mb(&self) -> usize {
         let status = fs::read_to_string(format!("/proc/{}/status", self.child.id())).unwrap();
@@ -141,7 +159,7 @@ impl Node {
 
     /// Runs `lyncpin` in the node's folder.
     pub fn run(&self, arguments: &[&str]) -> (bool, String) {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_lyncpin"));
+        let mut command = Command::new(PROGRAM);
         command.args(arguments).current_dir(self.folder.path()).env("USER", "olga");
         let run = command.output().unwrap();
         (run.status.success(), [run.stdout, run.stderr].map(|bytes| String::from_utf8(bytes).unwrap()).concat())

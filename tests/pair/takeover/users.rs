@@ -11,7 +11,8 @@ use std::time::Duration;
 use lyncpin::client::RccUser;
 use serde_json::{Value, json};
 
-use crate::support::pair::{PATIENCE, Pair, run};
+use crate::support::pair::{PATIENCE, Pair, run, until};
+use crate::support::voters::PROGRAM;
 
 /// Repeats a request for the status of a node until it is as expected.
 async fn status(pair: &Pair, id: u32, is_so: impl Fn(&Value) -> bool) -> Value {
@@ -242,6 +243,31 @@ fn entered_users_survive_their_node_and_no_acknowledged_change_is_lost() {
             );
         }
         conflict(&pair, &path).await;
+        pair.stop();
+    });
+}
+
+#[test]
+fn an_import_is_refused_if_another_voter_has_too_little_memory() {
+    run(async {
+        let pair = Pair::start(1).await;
+        let long = ["x".repeat(250).as_str(); 4].join(",");
+        let rows = (0..30_000).map(|n| format!("u{n}@contoso.com,tel:7{n},7{n},{long}\n"));
+        let file = pair.folder().join("large.csv");
+        fs::write(&file, "sip,line,device,name,department,title,mail\n".to_owned() + &rows.collect::<String>())
+            .unwrap();
+        for (id, name, mb) in [(3, "node3", 120), (2, "node2", 160)] {
+            let limit = Some((mb << 20, mb << 20));
+            rlimit::prlimit(pair.pid(id).try_into().unwrap(), rlimit::Resource::DATA, limit, None).unwrap();
+            // A busy voter may miss one request for its status.
+            until("the preview names the voter", || {
+                let mut preview = std::process::Command::new(PROGRAM);
+                preview.args(["users", "--admin", &format!("http://{}", pair.admin_address(1)), "import", "--dry-run"]);
+                let report = String::from_utf8(preview.arg(&file).output().unwrap().stdout).unwrap();
+                report.contains(&format!("{name} needs about")) && report.contains(&format!("limited to {mb} MB"))
+            })
+            .await;
+        }
         pair.stop();
     });
 }

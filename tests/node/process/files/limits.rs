@@ -1,8 +1,9 @@
-//! Imports that are within `file_bytes_max`, and whose parsed form would be many times larger.
+//! Files that are within `file_bytes_max`, and whose parsed form would be many times larger.
 
 use std::fs;
 
-use super::{assert_reply, import, start, table};
+use super::super::node::Node;
+use super::{assert_reply, import, start, table, troubles, until_it_serves, users};
 
 const MB: usize = 1024 * 1024;
 
@@ -48,4 +49,36 @@ fn an_import_that_would_exceed_the_memory_limit_of_the_node_is_refused() {
     let long = table(1) + &format!("#{}\n", "x".repeat(200)).repeat(150_000);
     assert_reply(import(&node, "users.csv", long, &[]), false, &["reading this file needs about"]);
     assert_reply(import(&node, "users.csv", table(1_000), &[]), true, &["1000 new"]);
+}
+
+#[test]
+fn users_and_contacts_files_beyond_the_memory_limit_are_refused_and_the_last_good_ones_stay() {
+    let long = ["x".repeat(250).as_str(); 4].join(",");
+    let large = |header: &str, row: fn(usize) -> String| {
+        (0..22_000).fold(format!("{header},name,department,title,mail\n"), |text, n| text + &row(n) + &long + "\n")
+    };
+    let files = [("users.csv", table(30)), ("contacts.csv", "name,phone\nCity Taxi,+49895550100\n".to_owned())];
+    let settings = "[users]\nfile = \"users.csv\"\ncontacts_file = \"contacts.csv\"\nreload_s = 1\n";
+    let mut node = start(settings, &files.each_ref().map(|(name, text)| (*name, text.as_bytes())));
+    assert_reply(node.ctl(&["reload"]), true, &["30 users, 1 contacts"]);
+    node.limit_memory(200);
+    let are_both_refused = |node: &Node| troubles(node).matches("left below its memory limit").count() == 2;
+
+    fs::write(node.path("users.csv"), large("sip,line,device", |n| format!("u{n}@contoso.com,tel:7{n},7{n},")))
+        .unwrap();
+    fs::write(node.path("contacts.csv"), large("phone", |n| format!("+4989{n:07},"))).unwrap();
+    assert_reply(node.ctl(&["reload"]), false, &["users.file", "needs about", "raise the memory limit"]);
+    assert!(are_both_refused(&node), "{}", troubles(&node));
+    node.restart_within(200);
+    until_it_serves(&node);
+    node.until("both are refused at a start", || are_both_refused(&node));
+    assert_eq!(users(&node), 30);
+    assert!(node.get("/api/v1/directory?search=taxi").contains("City Taxi"));
+
+    files.iter().for_each(|(name, text)| fs::write(node.path(name), text).unwrap());
+    node.until("the good files are read", || troubles(&node) == "[]");
+    // Its rows alone would not fit, whichever line ends it has.
+    fs::write(node.path("users.csv"), table(30) + &format!("#{}\r", "x".repeat(250)).repeat(200_000)).unwrap();
+    node.until("a changed file is refused", || troubles(&node).contains("left below its memory limit"));
+    assert_eq!(users(&node), 30);
 }

@@ -2,16 +2,7 @@
 
 use std::fs;
 
-use super::super::node::Node;
-use super::{assert_reply, import, json, listed, start, table, until_it_serves};
-
-fn troubles(node: &Node) -> String {
-    json(node.ctl(&["--json", "status"]))["node"]["troubles"].to_string()
-}
-
-fn users(node: &Node) -> usize {
-    listed(node, "", &["user"]).len()
-}
+use super::{assert_reply, import, start, table, troubles, until_it_serves, users};
 
 #[test]
 fn a_users_file_that_loses_most_users_is_held_back_until_that_is_accepted() {

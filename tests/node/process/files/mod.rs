@@ -53,6 +53,14 @@ fn listed(node: &Node, like: &str, members: &[&str]) -> Vec<String> {
     found["users"].as_array().unwrap().iter().map(entry).collect()
 }
 
+fn troubles(node: &Node) -> String {
+    json(node.ctl(&["--json", "status"]))["node"]["troubles"].to_string()
+}
+
+fn users(node: &Node) -> usize {
+    listed(node, "", &["user"]).len()
+}
+
 #[track_caller]
 fn assert_reply((is_done, output): (bool, String), is_expected_done: bool, parts: &[&str]) {
     assert!(is_done == is_expected_done && parts.iter().all(|part| output.contains(part)), "{parts:?} in:\n{output}");
