@@ -51,14 +51,17 @@ fn the_phone_is_free_when_the_account_is_removed_or_has_a_new_password() {
 }
 
 #[test]
-fn missed_calls_outlast_a_password_and_end_with_the_account() {
+fn missed_calls_outlast_a_password_and_a_lost_disk_and_end_with_the_account() {
     run(async {
-        let site = Site::open("").await;
+        let mut site = Site::open("").await;
         let first = person(&site, "anna", "10001").await;
         site.miss_a_call(&first, "10001").await;
         site.administer("PUT", "accounts/anna", json!({ "password": PASSWORD, "user": "sip:anna@contoso.test" })).await;
         let second = site.token("anna").await;
         assert_eq!(site.missed(&second).await, 1);
+        site.restore().await;
+        let second = site.token("anna").await;
+        until("the call is restored", async || site.missed(&second).await == 1).await;
 
         site.administer("DELETE", "accounts/anna", json!(null)).await;
         site.add_account("anna", "anna").await;

@@ -13,7 +13,7 @@ use serde_json::{Value, json};
 use tempfile::TempDir;
 use ureq::http::Request;
 
-use crate::support::voters::{PATIENCE, Phones, print_tail};
+use crate::support::voters::{PATIENCE, PROGRAM, Phones, print_tail};
 
 pub const PASSWORD: &str = "Person-Passw0rd";
 pub const OTHER_PASSWORD: &str = "Another-Passw0rd";
@@ -88,7 +88,7 @@ impl Site {
 
     fn spawn(folder: &TempDir) -> Child {
         let log = fs::File::options().create(true).append(true).open(folder.path().join("node.log")).unwrap();
-        let mut command = Command::new(env!("CARGO_BIN_EXE_lyncpin"));
+        let mut command = Command::new(PROGRAM);
         command.arg("serve").arg("--config").arg(folder.path().join("node.toml"));
         command.stdout(Stdio::null()).stderr(log).spawn().unwrap()
     }
@@ -102,6 +102,21 @@ impl Site {
         self.child.wait().unwrap();
         self.child = Self::spawn(&self.folder);
         self.until_it_serves().await;
+    }
+
+    /// Writes a backup, loses the disk, and restores the backup.
+    pub async fn restore(&mut self) {
+        let (admin, file) = (format!("http://{}", self.admin), self.folder.path().join("backup"));
+        let ctl = |verb: &str| {
+            let run = Command::new(PROGRAM).args(["ctl", "--admin", &admin, verb]).arg(&file).output().unwrap();
+            assert!(run.status.success(), "{run:?}");
+        };
+        ctl("backup");
+        self.child.kill().unwrap();
+        self.child.wait().unwrap();
+        fs::remove_dir_all(self.folder.path().join("data")).unwrap();
+        self.restart().await;
+        ctl("restore");
     }
 
     pub async fn get(&self, path: &str) -> Value {

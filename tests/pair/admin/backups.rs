@@ -70,8 +70,8 @@ fn a_single_node_restores_its_backup_but_no_removed_right() {
     });
 }
 
-/// Pipes a well-formed backup of 300 MiB into `lyncpin ctl restore`. Returns its output.
-fn restore_huge(node: &SingleNode, prefix: &str) -> String {
+/// Pipes a well-formed backup of this many MiB into `lyncpin ctl restore`. Returns its output.
+fn restore_huge(node: &SingleNode, prefix: &str, mib: u64) -> String {
     let body = Body::from(vec![7; MIB / 8]);
     let record = |n: u64| {
         let (key, claims) = (format!("{prefix}{n:05}").into(), Claims::default());
@@ -79,7 +79,7 @@ fn restore_huge(node: &SingleNode, prefix: &str) -> String {
     };
     let mut command = node.ctl_command(&["restore", "/dev/stdin"]);
     let mut child = command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
-    let snapshot = backup::snapshot_of((1..=2_400).map(record).collect(), Vec::new(), 4);
+    let snapshot = backup::snapshot_of((1..=mib * 8).map(record).collect(), Vec::new(), 4);
     // Err: the node has refused it before its end.
     let _ = backup::write_to(snapshot, &mut child.stdin.take().unwrap());
     let run = child.wait_with_output().unwrap();
@@ -91,10 +91,11 @@ fn a_damaged_backup_changes_nothing_and_a_huge_one_needs_little_memory() {
     run(async {
         let mut node = SingleNode::start("", "").await;
         let before = node.peak_bytes();
-        let of_sources = restore_huge(&node, "site/users/active-directory/");
+        let of_sources = restore_huge(&node, "site/users/active-directory/", 300);
         assert!(node.peak_bytes() < before + 32 * MIB, "{} MiB", node.peak_bytes() / MIB);
         assert!(of_sources.contains("0 sessions restored"), "{of_sources}");
-        let of_users = restore_huge(&node, "site/users/entered/");
+        // Little is left after the refusal, because the node discards the rest for a few seconds only.
+        let of_users = restore_huge(&node, "site/users/entered/", 193);
         assert!(node.peak_bytes() < before + 240 * MIB, "{} MiB", node.peak_bytes() / MIB);
         assert!(of_users.contains("nothing was restored") && of_users.contains("exceed"), "{of_users}");
         let head =
@@ -145,6 +146,26 @@ fn a_backup_whose_users_exceed_the_memory_limit_is_refused() {
         let (is_done, output) = node.ctl(&["restore", "large"]);
         assert!(!is_done && output.contains("nothing was restored: with 100000 entered users"), "{output}");
         restore(&node, &["small"], &["5000 entered users"]);
+    });
+}
+
+#[test]
+fn restores_run_one_at_a_time_and_an_unreadable_record_fails_the_command() {
+    run(async {
+        let node = SingleNode::start("", "[backup]\nfiles_max = 0\n").await;
+        let (key, body) = ("site/users/entered/anna@contoso.com".into(), Body::from(vec![7; 9]));
+        let record = Record { key, owner: Incarnation(1), version: 1, claims: Claims::default(), body };
+        fs::write(node.path("odd"), backup::write(backup::snapshot_of(vec![record], Vec::new(), 4))).unwrap();
+        let (is_done, output) = node.ctl(&["restore", "odd"]);
+        assert!(!is_done && output.contains("skipped 1 entered user (anna@contoso.com)"), "{output}");
+
+        let head = "POST /api/v1/restore HTTP/1.1\r\nHost: localhost\r\nlyncpin-operator: x\r\nContent-Length: 900";
+        until("the second restore is refused", || {
+            let _first = send_from(1, node.admin, &format!("{head}\r\n\r\n"));
+            node.ctl(&["restore", "odd"]).1.contains("another restore runs at this node")
+        })
+        .await;
+        assert!(!node.path("data/backups").exists(), "nightly backups are turned off");
     });
 }
 

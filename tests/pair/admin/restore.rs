@@ -9,6 +9,7 @@ use super::fake_node::PASSWORD;
 use super::single_node::token_of;
 use crate::dashboard::phone_site::{SECOND_PHONE, Site, ask, line};
 use crate::support::pair::{Pair, run};
+use crate::support::voters::Voters;
 
 const GUIDE: &str = include_str!("../../../deploy/UPGRADE.md");
 
@@ -101,9 +102,11 @@ fn the_steps_of_the_guide_bring_everything_back_while_clients_sign_in() {
 }
 
 #[test]
-fn a_restore_brings_no_sign_in_back() {
+fn a_restore_brings_no_sign_in_back_and_no_session_of_a_former_user() {
     run(async {
-        let pair = Pair::start(1).await;
+        let mut pair = Pair::start(2).await;
+        let users = pair.users(2, 1).await;
+        users[1].sign_in().await.unwrap();
         for name in ["desk", "anna"] {
             ctl(&pair, &["account", "add", name, "--role", "administrator"]).await;
         }
@@ -111,9 +114,11 @@ fn a_restore_brings_no_sign_in_back() {
         let token = token_of(at, "/api/v1/sign-in", "anna").await;
         ctl(&pair, &["backup", "FILE"]).await;
         assert_eq!(ask(at, &token, "DELETE", "/api/v1/sign-in", Value::Null).await.0, 200);
+        std::fs::write(pair.folder().join("users.csv"), Voters::users_csv(1)).unwrap();
         lose_all_disks(&pair).await;
-        ctl(&pair, &["restore", "FILE"]).await;
+        let report = ctl(&pair, &["restore", "FILE"]).await;
         assert_eq!(ask(at, &token, "GET", "/api/v1/me", Value::Null).await.0, 401, "she has signed out");
+        assert_eq!(skipped(&report), ["sessions no_right sip:user10002@contoso.com"]);
         token_of(at, "/api/v1/sign-in", "anna").await;
         pair.stop();
     });

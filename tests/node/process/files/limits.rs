@@ -53,15 +53,15 @@ fn an_import_that_would_exceed_the_memory_limit_of_the_node_is_refused() {
 
 #[test]
 fn users_and_contacts_files_beyond_the_memory_limit_are_refused_and_the_last_good_ones_stay() {
-    let long = ["x".repeat(250).as_str(); 4].join(",");
+    let long = ["x".repeat(128).as_str(); 4].join(",");
     let large = |header: &str, row: fn(usize) -> String| {
-        (0..22_000).fold(format!("{header},name,department,title,mail\n"), |text, n| text + &row(n) + &long + "\n")
+        (0..20_000).fold(format!("{header},name,department,title,mail\n"), |text, n| text + &row(n) + &long + "\n")
     };
     let files = [("users.csv", table(30)), ("contacts.csv", "name,phone\nCity Taxi,+49895550100\n".to_owned())];
     let settings = "[users]\nfile = \"users.csv\"\ncontacts_file = \"contacts.csv\"\nreload_s = 1\n";
     let mut node = start(settings, &files.each_ref().map(|(name, text)| (*name, text.as_bytes())));
     assert_reply(node.ctl(&["reload"]), true, &["30 users, 1 contacts"]);
-    node.limit_memory(200);
+    node.limit_memory(150);
     let are_both_refused = |node: &Node| troubles(node).matches("left below its memory limit").count() == 2;
 
     fs::write(node.path("users.csv"), large("sip,line,device", |n| format!("u{n}@contoso.com,tel:7{n},7{n},")))
@@ -69,16 +69,16 @@ fn users_and_contacts_files_beyond_the_memory_limit_are_refused_and_the_last_goo
     fs::write(node.path("contacts.csv"), large("phone", |n| format!("+4989{n:07},"))).unwrap();
     assert_reply(node.ctl(&["reload"]), false, &["users.file", "needs about", "raise the memory limit"]);
     assert!(are_both_refused(&node), "{}", troubles(&node));
-    node.restart_within(200);
+
+    files.iter().for_each(|(name, text)| fs::write(node.path(name), text).unwrap());
+    node.until("the good files are read", || troubles(&node) == "[]");
+    // These are refused before they are parsed, whichever line ends they have.
+    let remarks = format!("#{}\r", "x".repeat(150)).repeat(200_000);
+    files.iter().for_each(|(name, text)| fs::write(node.path(name), text.clone() + &remarks).unwrap());
+    node.until("both are refused after a change", || are_both_refused(&node));
+    node.restart_within(150);
     until_it_serves(&node);
     node.until("both are refused at a start", || are_both_refused(&node));
     assert_eq!(users(&node), 30);
     assert!(node.get("/api/v1/directory?search=taxi").contains("City Taxi"));
-
-    files.iter().for_each(|(name, text)| fs::write(node.path(name), text).unwrap());
-    node.until("the good files are read", || troubles(&node) == "[]");
-    // Its rows alone would not fit, whichever line ends it has.
-    fs::write(node.path("users.csv"), table(30) + &format!("#{}\r", "x".repeat(250)).repeat(200_000)).unwrap();
-    node.until("a changed file is refused", || troubles(&node).contains("left below its memory limit"));
-    assert_eq!(users(&node), 30);
 }
