@@ -11,6 +11,7 @@ mod link;
 mod operator;
 mod peers;
 mod presence;
+mod sdp;
 mod session;
 mod sip;
 
@@ -22,6 +23,7 @@ pub const ALL: &[(&str, Property)] = &[
     ("sip_stream", sip::stream),
     ("sip_message", sip::message),
     ("sip_values", sip::values),
+    ("sdp", sdp::bodies),
     ("csta", csta::document),
     ("link_frames", link::frames),
     ("link_csta", link::csta),

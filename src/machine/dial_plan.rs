@@ -149,6 +149,10 @@ impl DialPlan {
         (&self.rules, &self.address_book)
     }
 
+    pub(crate) fn settings(&self) -> &config::DialPlan {
+        &self.settings
+    }
+
     /// The access code for an outside line. Empty: there is none.
     pub fn outside_line(&self) -> &str {
         self.settings.outside_line.as_deref().unwrap_or_default()

@@ -211,7 +211,7 @@ pub(super) fn is_named(found: &str, wanted: &str) -> bool {
 }
 
 /// RFC 3261 §20, RFC 3515, 3841, 3892, 4028, 4474, 6665: the compact forms of IANA's registry.
-fn long_form(name: &str) -> &str {
+pub(crate) fn long_form(name: &str) -> &str {
     let &[letter] = name.as_bytes() else { return name };
     match letter.to_ascii_lowercase() {
         b'a' => "Accept-Contact",

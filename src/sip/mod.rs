@@ -22,6 +22,7 @@ mod via;
 mod view;
 
 pub use header::Headers;
+pub(crate) use header::long_form;
 pub use malformed::Malformed;
 pub use message::{Message, StartLine};
 pub use name_addr::NameAddr;

@@ -1,12 +1,19 @@
 //! Addresses and numbers: how each side writes the same person, and where a message goes.
 
+use super::identity::is_anonymous;
+use super::leg::Leg;
 use super::{Settings, Side};
-use crate::config::TrunkPeer;
+use crate::config::{Network, TrunkPeer};
+use crate::machine::dial_plan::By;
 use crate::machine::effect::NextHop;
+use crate::machine::number::Numbers;
 use crate::machine::tel::Tel;
 use crate::sip::{Message, NameAddr, Uri};
 
-const ANONYMOUS: &str = "\"Anonymous\" <sip:anonymous@anonymous.invalid>";
+pub(super) const ANONYMOUS: &str = "\"Anonymous\" <sip:anonymous@anonymous.invalid>";
+
+/// A rule of the dial plan that gives a caller this many digits or fewer has made an extension.
+const EXTENSION_DIGITS_MAX: usize = 6;
 
 /// The gateway's own address, as one peer reaches it.
 pub(super) struct Own<'s> {
@@ -83,77 +90,144 @@ pub(super) fn hop(message: &Message, peer: &str, settings: &Settings) -> NextHop
 
 /// The Request-URI of a call to a peer.
 pub(super) fn peer_uri(user: &str, peer: &TrunkPeer) -> String {
-    let host = &peer.address.host;
-    let host = if host.contains(':') { format!("[{host}]") } else { host.clone() };
-    format!("sip:{user}@{host};user=phone")
+    format!("sip:{user}@{};user=phone", host_text(&peer.address.host))
+}
+
+/// A host as a URI has it: an IPv6 address stands in brackets.
+pub(super) fn host_text(host: &str) -> String {
+    if host.contains(':') { format!("[{host}]") } else { host.to_owned() }
+}
+
+/// The peer that a URI names: by its configured host, or by an address from which only it connects.
+pub(super) fn peer_at<'s>(uri: &Uri, settings: &'s Settings) -> Option<&'s TrunkPeer> {
+    let host = uri.host.trim_matches(['[', ']']).trim_end_matches('.');
+    let network = host.parse::<Network>().ok();
+    let named = settings.trunk.peers.iter().filter(|peer| {
+        peer.address.host.eq_ignore_ascii_case(host) || network.is_some_and(|network| peer.networks.contains(&network))
+    });
+    named.min_by_key(|peer| uri.port != Some(peer.address.port))
+}
+
+/// If a URI has a host by which the peer of this leg calls itself, it gets the host of the configuration.
+pub(super) fn with_configured_host(uri: &Uri, leg: &Leg, settings: &Settings) -> Uri {
+    // Lync's From has the SIP domain, under which Lync also writes the numbers of phones.
+    let remote = (leg.side == Side::Phones).then_some(&leg.remote);
+    let named = leg.routes.iter().chain(remote).filter_map(|value| Some(NameAddr::parse(value).ok()?.uri));
+    let mut names = named.chain(Uri::parse(&leg.target));
+    let is_ours = Own::towards(&leg.peer, settings).host().eq_ignore_ascii_case(&uri.host);
+    let is_its = !is_ours && !uri.host.is_empty() && peer_at(uri, settings).is_none();
+    match settings.trunk.peer(&leg.peer).filter(|_| is_its && names.any(|name| name.host == uri.host)) {
+        Some(peer) => Uri { host: host_text(&peer.address.host), port: Some(peer.address.port), ..uri.clone() },
+        None => uri.clone(),
+    }
+}
+
+/// The Request-URI of an INVITE that replaces this dialog: its Contact, with a number of the call. Asterisk looks up
+/// the number in its dial plan before it reads Replaces.
+pub(super) fn with_number(leg: &Leg) -> String {
+    let number = |uri: &Uri| Tel::parse(&format!("tel:{}", uri.user)).ok().map(|tel| tel.number.replace('#', "%23"));
+    // RFC 5627: a GRUU is valid only as it is.
+    let lacks_number =
+        |contact: &Uri| number(contact).is_none() && ["gr", "gruu"].map(|name| contact.param(name)) == [None; 2];
+    let contact = Uri::parse(&leg.target).ok().filter(lacks_number);
+    let parties = [&leg.remote, &leg.local].into_iter().filter_map(|party| NameAddr::parse(party).ok());
+    let number = parties.filter(|party| !is_anonymous(&party.uri)).find_map(|party| number(&party.uri));
+    contact.zip(number).map_or_else(|| leg.target.clone(), |(contact, number)| with_user(&contact, &number))
+}
+
+/// A URI of [`with_number`], with the number as it is dialled at this peer.
+pub(super) fn dialled_target(target: &str, to: &TrunkPeer, settings: &Settings) -> String {
+    let uri = Uri::parse(target).ok().filter(|uri| uri.user.starts_with('+'));
+    let dialled = uri.and_then(|uri| Some(with_user(&uri, &called(&uri.user, ("", Side::Lync), to, settings)?)));
+    dialled.unwrap_or_else(|| target.to_owned())
+}
+
+fn with_user(uri: &Uri, user: &str) -> String {
+    let after_user = uri.text.split_once('@').or_else(|| uri.text.split_once(':')).map_or("", |(_, rest)| rest);
+    format!("{}:{user}@{after_user}", uri.scheme)
+}
+
+/// The user of a URI with its extension, which a `tel:` URI and some servers write as a parameter (RFC 3966 §5.3).
+pub(super) fn subscriber(uri: &Uri) -> String {
+    match uri.param("ext") {
+        Some(ext) if !uri.user.contains(";ext=") => format!("{};ext={ext}", uri.user),
+        _ => uri.user.clone(),
+    }
 }
 
 /// Translates the user part of a called address from one side's form into that of a peer. `None`: it has no number.
 pub(super) fn called(user: &str, from: (&str, Side), to: &TrunkPeer, settings: &Settings) -> Option<String> {
     let number = format!("tel:{user}");
     let tel = Tel::parse(&number).ok()?;
-    match (from.1, Side::from(to.side)) {
+    let translated = match (from.1, Side::from(to.side)) {
         (Side::Lync, Side::Phones) => {
-            let dialled = settings.rules.numbers(link(&to.name, settings)).dialled(&number).ok()?;
-            Some(dialled.replace('#', "%23"))
+            let numbers = settings.rules.numbers(link(&to.name, settings));
+            match numbers.station(&tel).or_else(|| extension(&tel, &numbers)) {
+                Some(extension) => extension,
+                None if !has_plan(&numbers) && numbers.plan.dialled(&tel, numbers.link).by == By::Unchanged => {
+                    tel_text(&tel)
+                }
+                None => numbers.dialled(&number).ok()?,
+            }
         }
         (Side::Phones, Side::Lync) => {
-            let shown = settings.rules.numbers(link(from.0, settings)).shown(&tel_text(&tel));
-            Some(shown.strip_prefix("tel:")?.replace('#', "%23"))
+            let numbers = settings.rules.numbers(link(from.0, settings));
+            // Without a dial plan, only Lync's own rules can complete a local number.
+            let phone_context = if has_plan(&numbers) { numbers.phone_context } else { "" };
+            let shown = Numbers { phone_context, ..numbers }.shown(&tel_text(&tel));
+            shown.strip_prefix("tel:")?.trim_end_matches(";phone-context=").to_owned()
         }
-        _ => Some(user.to_owned()),
-    }
+        _ => return Some(user.to_owned()),
+    };
+    Some(translated.replace('#', "%23"))
 }
 
-/// The caller as the other side writes it: a colleague by extension at the phone system, others by global number.
+fn has_plan(numbers: &Numbers<'_>) -> bool {
+    numbers.plan.settings().country_code.is_some()
+}
+
+/// The `;ext=` of a number of the own company, unless a rule of the dial plan reads it. Without `company_number`, the
+/// country and the length of the extension decide.
+fn extension(tel: &Tel, numbers: &Numbers<'_>) -> Option<String> {
+    let plan = numbers.plan.settings();
+    let ext = tel.ext.as_ref().filter(|ext| ext.bytes().all(|byte| byte.is_ascii_digit()))?;
+    let is_own = match &plan.company_number {
+        Some(company) => tel.number.starts_with(company.as_str()),
+        None => {
+            tel.number.strip_prefix('+')?.starts_with(plan.country_code.as_ref()?) && ext.len() == plan.extension_digits
+        }
+    };
+    let dialled = |tel: &Tel| numbers.plan.dialled(tel, numbers.link);
+    (is_own && dialled(tel) == dialled(&Tel { ext: None, ..tel.clone() })).then(|| ext.clone())
+}
+
+/// Translates the number of a party that is shown, not dialled: a colleague by extension at the phone system, others
+/// by global number. `None`: it has no number.
+pub(super) fn calling(user: &str, from: (&str, Side), to: &TrunkPeer, settings: &Settings) -> Option<String> {
+    if (from.1, Side::from(to.side)) != (Side::Lync, Side::Phones) {
+        return called(user, from, to, settings);
+    }
+    let tel = Tel::parse(&format!("tel:{user}")).ok()?;
+    let numbers = settings.rules.numbers(link(&to.name, settings));
+    let by_plan = || {
+        let dialled = numbers.plan.dialled(&tel, numbers.link);
+        let is_short = matches!(dialled.by, By::Rule(_)) && dialled.number.len() <= EXTENSION_DIGITS_MAX;
+        (dialled.by == By::CompanyNumber || is_short).then_some(dialled.number)
+    };
+    let colleague = numbers.station(&tel).or_else(|| extension(&tel, &numbers)).or_else(by_plan);
+    Some(colleague.unwrap_or_else(|| tel_text(&tel)).replace('#', "%23"))
+}
+
+/// From, or another address of a party, as the other side writes it.
 pub(super) fn caller(value: &str, from: (&str, Side), to: &TrunkPeer, settings: &Settings) -> String {
     let host = Own::towards(&to.name, settings).host();
-    let Ok(address) = NameAddr::parse(value) else { return ANONYMOUS.to_owned() };
-    let uri = &address.uri;
-    if uri.user.is_empty() || uri.user_name().eq_ignore_ascii_case("anonymous") || uri.host.ends_with(".invalid") {
-        return ANONYMOUS.to_owned();
-    }
-    let user = Tel::parse(&format!("tel:{}", uri.user)).ok().and_then(|tel| match (from.1, Side::from(to.side)) {
-        (Side::Lync, Side::Phones) => {
-            let station = settings.rules.numbers(link(&to.name, settings)).station(&tel);
-            Some(station.unwrap_or(tel.number).replace('#', "%23"))
-        }
-        (Side::Phones, Side::Lync) => called(&uri.user, from, to, settings),
-        _ => Some(uri.user.clone()),
-    });
-    let written = match user {
+    let address = NameAddr::parse(value).ok().filter(|address| !is_anonymous(&address.uri));
+    let Some(NameAddr { display, uri, .. }) = address else { return ANONYMOUS.to_owned() };
+    let written = match calling(&subscriber(&uri), from, to, settings) {
         Some(user) => format!("<sip:{user}@{host};user=phone>"),
         None => format!("<sip:{}@{host}>", uri.user_name().split(';').next().unwrap_or_default()),
     };
-    if address.display.is_empty() { written } else { format!("{} {written}", address.display) }
-}
-
-/// The parameters of an address in a Diversion or History-Info header (RFC 5806 §4, RFC 7044 §5). Lync's own parameters do
-/// not pass.
-const FORWARDER_PARAMS: [&str; 9] = ["reason", "counter", "limit", "privacy", "screen", "index", "rc", "mp", "np"];
-
-/// A party that has forwarded the call, as the other side writes it. `None`: it cannot be read.
-pub(super) fn forwarder(value: &str, from: (&str, Side), to: &TrunkPeer, settings: &Settings) -> Option<String> {
-    let address = NameAddr::parse(value).ok()?;
-    let mut written = caller(value, from, to, settings);
-    // History-Info has its reason inside the URI.
-    let is_passed = |header: &&str| {
-        let name = header.split('=').next().unwrap_or_default();
-        ["Reason", "Privacy"].iter().any(|passed| passed.eq_ignore_ascii_case(name))
-    };
-    let headers: Vec<&str> = address.uri.headers().unwrap_or_default().split('&').filter(is_passed).collect();
-    if !headers.is_empty() && written.ends_with('>') {
-        written.pop();
-        written = format!("{written}?{}>", headers.join("&"));
-    }
-    for name in FORWARDER_PARAMS {
-        match address.param(name) {
-            Some("") => written = format!("{written};{name}"),
-            Some(value) => written = format!("{written};{name}={value}"),
-            None => {}
-        }
-    }
-    Some(written)
+    if display.is_empty() { written } else { format!("{display} {written}") }
 }
 
 /// The [[cti]] link whose numbers a phone system uses.

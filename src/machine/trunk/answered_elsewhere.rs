@@ -21,7 +21,7 @@ impl Step<'_> {
 pub(super) fn answered_in_lync(peer: &str, invite: &Message) -> Effect {
     let user = |uri: Uri| uri.user_name().to_owned();
     let called = invite.request_uri().and_then(|uri| Uri::parse(uri).ok()).map(user);
-    let is_known = |from: &NameAddr| !from.uri.host.ends_with(".invalid") && from.uri.user != "anonymous";
+    let is_known = |from: &NameAddr| !super::identity::is_anonymous(&from.uri);
     let caller = invite.headers.from().ok().filter(is_known).map(|from| user(from.uri));
     Effect::AnsweredInLync(AnsweredInLync {
         peer: peer.to_owned(),

@@ -124,12 +124,10 @@ pub(super) struct Wanted<'a> {
     pub uri: String,
     /// From for this peer, without tag.
     pub caller: String,
-    /// The caller as a trusted network names it (RFC 3325).
-    pub asserted: Option<String>,
+    /// The way from the caller to this peer.
+    pub crossing: header::Crossing<'a>,
     /// The dialog that the new one replaces.
     pub replaces: Option<&'a str>,
-    /// Who has forwarded the call: Diversion and History-Info.
-    pub forwarders: Vec<(&'static str, String)>,
     pub loop_mark: String,
 }
 
@@ -152,17 +150,11 @@ impl Wanted<'_> {
         // The peer refreshes the session, because it may not support UPDATE.
         message.headers.push("Session-Expires", format!("{};refresher=uas", settings.own_timer().interval_s));
         message.headers.push("Min-SE", settings.rules.min_se_s.to_string());
-        if let Some(asserted) = &self.asserted {
-            message.headers.push("P-Asserted-Identity", asserted);
-        }
-        for (name, forwarder) in &self.forwarders {
-            message.headers.push(name, forwarder);
-        }
         if let Some(replaces) = self.replaces {
             message.headers.push("Replaces", replaces);
         }
         header::sign(&mut message, side, settings);
-        header::pass(self.invite, &mut message);
+        self.crossing.pass(self.invite, &mut message);
         message
     }
 }

@@ -111,15 +111,11 @@ impl Setup {
         if targets.is_empty() {
             return Err((503, None));
         }
-        if is_only_encrypted(&invite.body) {
-            // A phone system without TLS would get the media key in clear text.
-            targets.retain(|name| settings.trunk.peer(name).is_some_and(|peer| peer.address.secure));
-            if targets.is_empty() {
-                return Err((
-                    488,
-                    Some(("Warning", "304 lyncpin \"The called side has no encrypted media\"".to_owned())),
-                ));
-            }
+        // The gateway handles no media, so it cannot decrypt for a peer that gets no key.
+        targets
+            .retain(|name| !header::Crossing::new((from, side), (name, side.other()), settings).loses_media_of(invite));
+        if targets.is_empty() {
+            return Err((488, Some(header::no_encryption())));
         }
         let mut served = Served::new((from, side), flow, invite);
         let agreed = asked.agree(Some(settings.own_timer()), rules);
@@ -143,12 +139,4 @@ impl Setup {
         }
         (self, name)
     }
-}
-
-/// Whether a session description offers encrypted media only (SRTP, RFC 4568). The gateway handles no media, so it
-/// cannot decrypt for a side that has none.
-fn is_only_encrypted(body: &[u8]) -> bool {
-    let text = String::from_utf8_lossy(body);
-    let mut media = text.lines().filter_map(|line| line.strip_prefix("m=")).peekable();
-    media.peek().is_some() && media.all(|line| line.split(' ').nth(2).is_some_and(|profile| profile.contains("SAVP")))
 }

@@ -6,6 +6,7 @@ use super::served::Served;
 use super::step::Step;
 use super::{Reason, code};
 use crate::machine::rules::TIMER_F_MS;
+use crate::sip::Message;
 
 impl Step<'_> {
     /// The peer ends its dialog. [`Step::finish`] ends the other side.
@@ -58,7 +59,13 @@ impl Step<'_> {
 
     /// Sends BYE, as soon as the peer may get one. Its own 2xx is confirmed before.
     pub fn end_leg(&mut self, no: u32, reason: Reason) {
+        self.end_leg_after(no, reason, None);
+    }
+
+    /// `cause`: the leg that has hung up and its BYE, whose headers pass.
+    pub fn end_leg_after(&mut self, no: u32, reason: Reason, cause: Option<(u32, &Message)>) {
         let settings = self.at.settings;
+        let cause = cause.map(|(from, bye)| (self.crossing(Some(from), no), bye));
         let Some(leg) = self.leg(no) else { return };
         if !matches!(leg.state, State::Early | State::Up) {
             return;
@@ -80,6 +87,9 @@ impl Step<'_> {
         }
         leg.state = State::Ending;
         let mut bye = leg.request("BYE", names, settings);
+        if let Some((crossing, cause)) = cause {
+            crossing.pass(cause, &mut bye);
+        }
         code::explain(&mut bye, if reason == Reason::Lost { 503 } else { 200 });
         self.settle(no);
         self.ask(no, bye, Why::Bye);

@@ -1,47 +1,227 @@
 //! Which headers pass from one side to the other, and which the gateway adds.
+//!
+//! A header passes unchanged, unless [`TABLE`] has a reason against it.
 
+use std::ops::RangeInclusive;
+
+use super::identity::{self, Parties, SENDER};
 use super::leg::has;
-use super::{Settings, Side};
-use crate::sip::Message;
+use super::step::Step;
+use super::{Settings, Side, sdp};
+use crate::sip::{Message, long_form};
 
-/// Headers about the call itself. Others belong to one dialog, or are Lync's own (`ms-...`, GRUUs), and do not pass.
-const PASSED: [&str; 19] = [
-    "Subject",
-    "Priority",
-    "Alert-Info",
-    "Accept-Language",
-    "Content-Type",
-    "Content-Disposition",
-    "Content-Encoding",
-    "Content-Language",
-    "MIME-Version",
-    "Info-Package",
-    "Recv-Info",
-    "Reason",
-    "User-to-User",
-    "P-Early-Media",
-    "Privacy",
-    "Warning",
-    "Retry-After",
-    "RSeq",
-    "Answer-Mode",
+/// What the gateway does with a header, and why.
+#[derive(Clone, Debug, PartialEq, Eq)]
+enum Rule {
+    /// Dropped: it concerns one connection or transaction.
+    HopByHop,
+    /// Dropped: it identifies a dialog or subscription, and each side has its own.
+    Dialog,
+    /// Dropped: the gateway writes its own.
+    Own,
+    /// Dropped: it is valid for one peer only, or signs what the gateway changes.
+    Credentials,
+    /// Dropped: the other side would rely on an extension that the gateway does not keep.
+    Extension,
+    /// Passes in a response with one of these statuses, which needs it. Otherwise it concerns one side only.
+    Explains(RangeInclusive<u16>),
+    /// Names a party, and passes in the form of the other side.
+    Party,
+    /// Describes the body, and passes with it.
+    Body,
+    /// Dropped if the number is withheld: it reveals the person (RFC 3323 §4.1).
+    Personal,
+    /// Passes even if it contains a withheld number: the called system acts on it.
+    Essential,
+}
+
+static TABLE: [(Rule, &[&str]); 15] = [
+    (Rule::HopByHop, &["Via", "Route", "Record-Route", "Max-Forwards", "Content-Length", "Timestamp"]),
+    (Rule::HopByHop, &["Path", "Service-Route", "Proxy-Require", "Flow-Timer", "Feature-Caps"]),
+    (Rule::Dialog, &["Call-ID", "From", "To", "CSeq", "Contact", "RAck", "Replaces", "Join", "Target-Dialog"]),
+    (Rule::Dialog, &["Refer-To", "Refer-Sub", "Event", "Subscription-State"]),
+    (Rule::Own, &["Allow", "Supported", "Require", "Session-Expires", "User-Agent", "Server", "ms-call-source"]),
+    (
+        Rule::Credentials,
+        &[
+            "Authorization",
+            "Proxy-Authorization",
+            "Authentication-Info",
+            "Proxy-Authentication-Info",
+            "Identity",
+            "Identity-Info",
+        ],
+    ),
+    (Rule::Extension, &["Allow-Events", "Security-Client", "Security-Server", "Security-Verify"]),
+    // RFC 3262 §7.1.
+    (Rule::Explains(101..=199), &["RSeq"]),
+    // RFC 3261 §21.4.2, §21.4.8.
+    (Rule::Explains(401..=407), &["WWW-Authenticate", "Proxy-Authenticate"]),
+    // RFC 3261 §21.4.13, §21.4.15, RFC 4028 §6. The gateway could not find media keys in a compressed body.
+    (Rule::Explains(415..=422), &["Accept-Encoding", "Unsupported", "Min-SE"]),
+    (Rule::Party, &SENDER),
+    (Rule::Party, &["Diversion", "History-Info", "Referred-By", "P-Called-Party-ID"]),
+    (
+        Rule::Body,
+        &["Content-Type", "Content-Disposition", "Content-Encoding", "Content-Language", "Content-ID", "MIME-Version"],
+    ),
+    (Rule::Personal, &["Organization", "Reply-To", "In-Reply-To"]),
+    // RFC 6442 §4: the location of an emergency call.
+    (Rule::Essential, &["Geolocation", "Geolocation-Routing", "Priority", "Privacy", "Reason", "User-to-User"]),
 ];
 
+/// Prefixes of Lync's own headers. They name its servers and users, and mean nothing to a phone system.
+const LYNC_PREFIXES: [&str; 2] = ["ms-", "x-ms-"];
+
 /// Methods that the gateway handles without the other side.
-pub(super) const METHODS: &str = "INVITE, ACK, CANCEL, BYE, OPTIONS, REFER";
+pub(super) const METHODS: &str = "INVITE, ACK, CANCEL, BYE, OPTIONS, REFER, SUBSCRIBE";
 /// Methods that need the other side.
 const FAR_METHODS: [&str; 3] = ["PRACK", "UPDATE", "INFO"];
 /// Extensions that the gateway understands in Require.
 pub(super) const UNDERSTOOD: [&str; 3] = ["100rel", "timer", "replaces"];
+/// Extensions that need only headers that pass: RFC 6442, RFC 7044, RFC 5373, RFC 7433, RFC 4412.
+const END_TO_END: [&str; 7] =
+    ["geolocation", "geolocation-http", "geolocation-sip", "histinfo", "answermode", "uui", "resource-priority"];
 
-/// Copies the headers that pass, and the body.
-pub(super) fn pass(from: &Message, to: &mut Message) {
-    for name in PASSED {
-        for value in from.headers.fields(name) {
+/// The rule of a header, and its name as the standard spells it.
+fn rule_of(name: &str) -> (Option<&'static Rule>, &str) {
+    let name = long_form(name);
+    let listed = TABLE.iter().find_map(|(rule, names)| {
+        names.iter().find(|known| known.eq_ignore_ascii_case(name)).map(|known| (Some(rule), *known))
+    });
+    listed.unwrap_or((None, name))
+}
+
+/// The way of a message from one peer to another.
+pub(super) struct Crossing<'s> {
+    from: (String, Side),
+    to: (String, Side),
+    /// The sender has withheld its number earlier in the dialog.
+    is_withheld: bool,
+    settings: &'s Settings,
+}
+
+impl<'s> Crossing<'s> {
+    pub fn new(from: (&str, Side), to: (&str, Side), settings: &'s Settings) -> Self {
+        Self { from: (from.0.to_owned(), from.1), to: (to.0.to_owned(), to.1), is_withheld: false, settings }
+    }
+
+    /// Whether media keys pass. An answer repeats the way of its offer, so both peers need TLS (RFC 4568 §8.3).
+    fn is_secure(&self) -> bool {
+        [&self.from, &self.to]
+            .iter()
+            .all(|(name, _)| self.settings.trunk.peer(name).is_some_and(|to| to.address.secure))
+    }
+
+    /// Whether an offer is left without media, because its keys do not pass.
+    pub fn loses_media_of(&self, offer: &Message) -> bool {
+        !self.is_secure() && sdp::is_only_encrypted(offer)
+    }
+
+    /// Copies the headers that pass, and the body.
+    pub fn pass(&self, from: &Message, to: &mut Message) {
+        let is_withheld = identity::withholds(from).unwrap_or(self.is_withheld);
+        let withheld = if is_withheld { identity::number_tails(from) } else { Vec::new() };
+        let mut parties = Vec::new();
+        for (name, value) in from.headers.iter() {
+            let (rule, name) = rule_of(name);
+            let passes = match rule {
+                None => !self.is_internal(name) && !withheld.iter().any(|digits| value.contains(digits)),
+                Some(Rule::Essential) => true,
+                Some(Rule::Personal) => !is_withheld,
+                Some(Rule::Explains(statuses)) => to.status().is_some_and(|status| statuses.contains(&status)),
+                Some(Rule::Party) if !parties.contains(&name) => {
+                    parties.push(name);
+                    false
+                }
+                Some(_) => false,
+            };
+            if passes {
+                to.headers.push(name, value);
+            }
+        }
+        self.pass_parties(&parties, is_withheld, from, to);
+        // RFC 3261 §21.4.16: a 421 lists what the other side demands.
+        let is_demanded = to.status() == Some(421);
+        for extension in from.headers.values("Require").filter(|one| is_demanded || is_in(&END_TO_END, one)) {
+            to.headers.push("Require", extension);
+        }
+        if to.status() == Some(405) {
+            // RFC 3261 §21.4.6.
+            to.headers.push("Allow", allow(&from.headers.values("Allow").collect::<Vec<_>>().join(",")));
+        }
+        self.pass_body(from, to);
+    }
+
+    /// Copies who has sent a message, and the body: for a message of another kind.
+    pub fn pass_sender_and_body(&self, from: &Message, to: &mut Message) {
+        from.headers.fields("Privacy").for_each(|value| to.headers.push("Privacy", value));
+        self.pass_parties(&SENDER, identity::withholds(from).unwrap_or(self.is_withheld), from, to);
+        self.pass_body(from, to);
+    }
+
+    pub fn pass_body(&self, from: &Message, to: &mut Message) {
+        if from.body.is_empty() {
+            return;
+        }
+        for (name, value) in from.headers.iter() {
+            if let (Some(Rule::Body), name) = rule_of(name) {
+                to.headers.push(name, value);
+            }
+        }
+        to.body = from.body.clone();
+        if !self.is_secure() {
+            sdp::remove_keys(to);
+        }
+    }
+
+    /// Both peers are trusted with a withheld number, if it has the mark that forbids showing it (RFC 3325 §5).
+    fn pass_parties(&self, names: &[&str], is_withheld: bool, from: &Message, to: &mut Message) {
+        let Some(peer) = self.settings.trunk.peer(&self.to.0) else { return };
+        let parties = Parties { from: (&self.from.0, self.from.1), to: peer, settings: self.settings };
+        for name in names {
+            parties.all(name, from).iter().for_each(|value| to.headers.push(name, value));
+        }
+        let is_named = || SENDER.iter().any(|name| to.headers.get(name).is_some());
+        if is_withheld && is_named() {
+            let mut kinds: Vec<&str> = from.headers.values("Privacy").flat_map(|value| value.split(';')).collect();
+            kinds.retain(|kind| !is_in(&["id", "none"], kind.trim()));
+            kinds.push("id");
+            to.headers.set("Privacy", kinds.join(";"));
+        }
+    }
+
+    fn is_internal(&self, name: &str) -> bool {
+        let begins = |prefix: &&str| name.get(..prefix.len()).is_some_and(|start| start.eq_ignore_ascii_case(prefix));
+        self.to.1 == Side::Phones && LYNC_PREFIXES.iter().any(begins)
+    }
+}
+
+impl<'s> Step<'s> {
+    /// The way from one leg to another. A leg that is gone counts as a phone system without TLS.
+    pub fn crossing(&self, from: Option<u32>, to: u32) -> Crossing<'s> {
+        let [from, to] = [from, Some(to)].map(|no| self.call.legs.iter().find(|leg| Some(leg.no) == no));
+        let [sender, receiver] = [from, to].map(|leg| leg.map_or(("", Side::Phones), |leg| (&leg.peer, leg.side)));
+        Crossing {
+            is_withheld: from.is_some_and(|leg| leg.is_withheld),
+            ..Crossing::new(sender, receiver, self.at.settings)
+        }
+    }
+}
+
+/// Copies what has passed into a request of ours to another request in the same dialog.
+pub(super) fn repeat(from: &Message, to: &mut Message) {
+    for (name, value) in from.headers.iter() {
+        if !matches!(rule_of(name).0, Some(Rule::HopByHop | Rule::Dialog | Rule::Own | Rule::Credentials)) {
             to.headers.push(name, value);
         }
     }
     to.body = from.body.clone();
+}
+
+/// Why the gateway answers 488 to an offer for which [`Crossing::loses_media_of`] holds.
+pub(super) fn no_encryption() -> (&'static str, String) {
+    ("Warning", "304 lyncpin \"The called side has no encrypted media\"".to_owned())
 }
 
 /// Product, and for Lync the mark of calls that come from a phone system: Lync's client needs it to show a call that
@@ -56,17 +236,23 @@ pub(super) fn sign(message: &mut Message, side: Side, settings: &Settings) {
 
 /// Allow and Supported. `far`: methods and extensions of the other side, in lower case.
 pub(super) fn abilities(message: &mut Message, far_allows: &str, far_supports: &str) {
+    message.headers.push("Allow", allow(far_allows));
+    let far = ["100rel"].iter().chain(&END_TO_END).filter(|extension| has(far_supports, extension));
+    message.headers.push("Supported", far.fold("replaces, timer".to_owned(), |list, one| format!("{list}, {one}")));
+}
+
+fn allow(far_allows: &str) -> String {
     let far = FAR_METHODS.iter().filter(|method| has(far_allows, method));
-    let allow = far.fold(METHODS.to_owned(), |list, method| format!("{list}, {method}"));
-    message.headers.push("Allow", allow);
-    let reliable = if has(far_supports, "100rel") { ", 100rel" } else { "" };
-    message.headers.push("Supported", format!("replaces, timer{reliable}"));
+    far.fold(METHODS.to_owned(), |list, method| format!("{list}, {method}"))
 }
 
 /// The extensions in Require that the gateway does not understand (RFC 3261 §8.2.2.3).
 pub(super) fn unsupported(request: &Message) -> Option<String> {
     let required = request.headers.values("Require");
-    let unknown: Vec<&str> =
-        required.filter(|one| !UNDERSTOOD.iter().any(|known| known.eq_ignore_ascii_case(one))).collect();
+    let unknown: Vec<&str> = required.filter(|one| !is_in(&UNDERSTOOD, one) && !is_in(&END_TO_END, one)).collect();
     (!unknown.is_empty()).then(|| unknown.join(", "))
+}
+
+fn is_in(list: &[&str], word: &str) -> bool {
+    list.iter().any(|known| known.eq_ignore_ascii_case(word))
 }

@@ -103,7 +103,7 @@ pub fn key_replaced(message: &Message) -> Option<Key> {
     Replaces::of(message).map(|replaces| Key::ours(&replaces.call_id, &replaces.to_tag))
 }
 
-fn unescaped(text: &str) -> String {
+pub(super) fn unescaped(text: &str) -> String {
     let mut bytes = Vec::with_capacity(text.len());
     let mut rest = text.as_bytes();
     while let Some((&first, after)) = rest.split_first() {
@@ -217,7 +217,7 @@ impl Call {
             to_tag: mate.remote_tag.clone(),
             from_tag: mate.local_tag.clone(),
         };
-        Some(Beyond { peer: mate.peer.clone(), target: mate.target.clone(), replaces })
+        Some(Beyond { peer: mate.peer.clone(), target: super::address::with_number(mate), replaces })
     }
 }
 

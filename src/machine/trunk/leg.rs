@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::address::{Own, bare};
+use super::described::Described;
 use super::header;
 use super::key::Names;
 use super::stored_message::StoredMessage;
@@ -72,6 +73,14 @@ pub(super) struct Leg {
     pub rseq: u32,
     /// How many transfers the peer has asked for, and the CSeq of the last REFER.
     pub refers: (u32, u32),
+    /// The peer wants no more reports on its last transfer.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_unsubscribed: bool,
+    /// The party at the peer withholds its number.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_withheld: bool,
+    #[serde(default, skip_serializing_if = "Described::is_empty")]
+    pub described: Described,
 }
 
 /// The session timer (RFC 4028). Without an agreement, the gateway refreshes the session in any case: so it notices a
@@ -141,6 +150,9 @@ impl Leg {
             answered: None,
             rseq: 0,
             refers: (0, 0),
+            is_unsubscribed: false,
+            is_withheld: false,
+            described: Described::default(),
         };
         leg.learn(invite);
         leg
@@ -179,6 +191,9 @@ impl Leg {
             answered: None,
             rseq: 0,
             refers: (0, 0),
+            is_unsubscribed: false,
+            is_withheld: false,
+            described: Described::by(invite),
         };
         leg.learn(response);
         leg
@@ -204,6 +219,7 @@ impl Leg {
         if let Ok(Some(contact)) = message.headers.contact() {
             self.target = contact.uri.text;
         }
+        self.is_withheld = super::identity::withholds(message).unwrap_or(self.is_withheld);
         for (name, known) in [("Allow", &mut self.allows), ("Supported", &mut self.supports)] {
             let tokens: Vec<&str> = message.headers.values(name).collect();
             if !tokens.is_empty() {

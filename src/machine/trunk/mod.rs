@@ -8,8 +8,8 @@
 //!            └──────────────────────────────┘
 //! ```
 //!
-//! Each side has dialogs of its own. What one side sends is sent again on the other, with our own headers and an
-//! unchanged body. An ACK or PRACK is passed on when it arrives, so each offer gets the answer of the other side.
+//! Each side has dialogs of its own. What one side sends is sent again on the other, with the headers and the body
+//! that pass. An ACK or PRACK is passed on when it arrives, so each offer gets the answer of the other side.
 //! [`Call::step`] accepts each input in every state. A changed record is committed before its effects are carried out.
 
 mod address;
@@ -17,15 +17,19 @@ mod answered_elsewhere;
 mod attempt;
 mod begin;
 mod code;
+mod described;
 mod end;
 mod header;
+mod identity;
 mod key;
 mod leg;
 mod peers;
 mod pending;
+mod refer_subscription;
 mod relay;
 mod repeated_invite;
 mod resume;
+pub mod sdp;
 mod sent;
 mod served;
 mod setup;

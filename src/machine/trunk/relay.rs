@@ -4,11 +4,12 @@ use super::address::Own;
 use super::attempt::companion;
 use super::leg::{Offer, State, Timer};
 use super::pending::Pending;
-use super::sent::Why;
+use super::sdp::Description;
+use super::sent::{Sent, Why};
 use super::served::Served;
 use super::step::Step;
 use super::stored_message::StoredMessage;
-use super::{Effect, header};
+use super::{Effect, Reason, header};
 use crate::machine::input::FlowId;
 use crate::machine::session_timer::Asked;
 use crate::sip::Message;
@@ -24,15 +25,26 @@ impl Step<'_> {
         }
         match message.method().unwrap_or_default() {
             method if has_ended && method != "BYE" => self.answer(no, &served, 481, None),
-            "BYE" => self.hung_up(no, &served),
+            "BYE" => self.passes_bye(no, &served, message),
             "INVITE" | "UPDATE" => self.changes_session(no, served, message),
             "PRACK" => self.confirms_ringing(no, served, message),
             "REFER" => self.transfer(no, &served, message),
+            "SUBSCRIBE" => self.subscribes(no, &served, message),
             "INFO" => self.relay(no, served, message, None),
             "OPTIONS" => self.answers_options(no, &served),
             // RFC 6665 §4.1.3: there is no such subscription.
             "NOTIFY" => self.answer(no, &served, 481, None),
             _ => self.answer(no, &served, 405, Some(("Allow", header::METHODS.to_owned()))),
+        }
+    }
+
+    /// The other side's BYE has the headers of this one, such as the cause.
+    fn passes_bye(&mut self, no: u32, served: &Served, message: &Message) {
+        let mate = self.leg(no).and_then(|leg| leg.mate);
+        self.hung_up(no, served);
+        let is_up = |mate: &u32| self.call.legs.iter().any(|leg| leg.no == *mate && leg.state == State::Up);
+        if let Some(mate) = mate.filter(|mate| is_up(mate) && !self.is_awaited(*mate)) {
+            self.end_leg_after(mate, self.call.ended.unwrap_or(Reason::HungUp), Some((no, message)));
         }
     }
 
@@ -71,6 +83,7 @@ impl Step<'_> {
             }
             None => {
                 leg.learn(message);
+                self.take_back(no, message);
                 self.relay(no, served, message, None);
             }
         }
@@ -106,7 +119,10 @@ impl Step<'_> {
         }
         // A transfer connects the parties.
         let is_joining = sent.iter().any(|sent| matches!(sent.why, Why::Join { .. }));
-        if is_invite && self.is_calling() || is_joining && (is_invite || !message.body.is_empty()) {
+        // RFC 3261 §14.1: the other dialog has a re-INVITE of the gateway's own.
+        let is_own =
+            |sent: &Sent| Some(sent.leg) == leg.mate && sent.is_invite() && !matches!(sent.why, Why::Relay { .. });
+        if (is_joining || sent.iter().any(is_own)) && (is_invite || !message.body.is_empty()) {
             return Some(491);
         }
         match leg.offer {
@@ -129,12 +145,15 @@ impl Step<'_> {
         let Some((mate, own)) = self.leg(no).map(|leg| (leg.mate, (leg.allows.clone(), leg.supports.clone()))) else {
             return;
         };
+        let crossing = self.crossing(Some(no), mate.unwrap_or_default());
         let names = &mut self.call.names;
         let mate = self.call.legs.iter_mut().find(|leg| Some(leg.no) == mate);
         let Some(mate) = mate.filter(|mate| matches!(mate.state, State::Early | State::Up)) else {
-            // The other side is being connected with another party.
-            return self.answer(no, &served, 491, None);
+            return self.answers_alone(no, &served, message);
         };
+        if matches!(method.as_str(), "INVITE" | "UPDATE") && crossing.loses_media_of(message) {
+            return self.answer(no, &served, 488, Some(header::no_encryption()));
+        }
         let mut forward = mate.request(&method, names, settings);
         if matches!(method.as_str(), "INVITE" | "UPDATE") {
             header::abilities(&mut forward, &own.0, &own.1);
@@ -147,7 +166,8 @@ impl Step<'_> {
         if let Some(rack) = rack {
             forward.headers.push("RAck", rack);
         }
-        header::pass(message, &mut forward);
+        crossing.pass(message, &mut forward);
+        mate.described.send(&mut forward);
         let to = mate.no;
         if !message.body.is_empty() && method != "INFO" {
             mate.describes(Offer::Ours);
@@ -159,6 +179,30 @@ impl Step<'_> {
             self.effects.push(served.respond(served.response(100, None, settings)));
         }
         self.ask(to, forward, Why::Relay { from: no, served: Box::new(served) });
+    }
+
+    /// A request of a party that waits for the target of a transfer, after the other party has hung up. The wait may
+    /// take minutes, so the gateway answers itself, without media.
+    fn answers_alone(&mut self, no: u32, served: &Served, message: &Message) {
+        let (now, settings) = (self.now(), self.at.settings);
+        let is_awaited = self.is_awaited(no);
+        let Some(leg) = self.leg(no) else { return };
+        if is_awaited && served.method() == "INFO" {
+            return self.answer(no, served, 200, None);
+        }
+        let Some(own) = leg.described.in_force().filter(|_| is_awaited && served.method() != "PRACK") else {
+            return self.answer(no, served, 491, None);
+        };
+        if Description::of(message).is_some_and(|offer| !offer.has_streams_of(own)) {
+            return self.answer(no, served, 488, None);
+        }
+        let mut response = served.response(200, Some(&leg.local_tag), settings);
+        response.headers.push("Contact", Own::towards(&served.peer, settings).contact());
+        header::abilities(&mut response, "update", "");
+        own.inactive().put_into(&mut response);
+        leg.described.send(&mut response);
+        leg.timer = Timer::new(served.timer.and_then(|(timer, _)| timer.agreed()), settings, now);
+        self.answer_with(no, served, response);
     }
 
     /// PRACK (RFC 3262 §3).
@@ -209,7 +253,11 @@ impl Step<'_> {
         } else if status >= 300 && served.has_offer {
             self.withdraws_offer(to, source.0);
         }
+        if status == 422 {
+            self.lengthens_session(source.0, message);
+        }
         let (allows, supports) = self.abilities_of(Some(source.0));
+        let crossing = self.crossing(Some(source.0), to);
         let Some(leg) = self.leg(to) else { return };
         let mut response = served.response(status, Some(&leg.local_tag), settings);
         if status < 300 && matches!(method.as_str(), "INVITE" | "UPDATE") {
@@ -220,7 +268,8 @@ impl Step<'_> {
                 leg.timer = Timer::new(served.timer.and_then(|(timer, _)| timer.agreed()), settings, now);
             }
         }
-        header::pass(message, &mut response);
+        crossing.pass(message, &mut response);
+        leg.described.send(&mut response);
         if is_reliable {
             response.headers.push("Require", "100rel");
         } else {
@@ -243,6 +292,13 @@ impl Step<'_> {
         }
     }
 
+    /// After a 422 the peer repeats its request, and ours must then have the interval that was demanded (RFC 4028 §6).
+    fn lengthens_session(&mut self, no: u32, refusal: &Message) {
+        if let Some((leg, min_s)) = self.leg(no).zip(refusal.headers.min_se().ok().flatten()) {
+            leg.timer.interval_s = leg.timer.interval_s.max(min_s.min(24 * 3600));
+        }
+    }
+
     /// Reliable provisional responses count up by one. Others are repeated, or come too early (RFC 3262 §4).
     fn is_next_rseq(&mut self, no: u32, message: &Message) -> bool {
         let number = message.headers.get("RSeq").and_then(|number| number.parse::<u32>().ok());
@@ -259,6 +315,9 @@ impl Step<'_> {
         for (no, offer) in [(to, Offer::Ours), (from, Offer::Theirs)] {
             if let Some(leg) = self.leg(no) {
                 leg.answers(offer, has_offer);
+                if no == from && has_offer {
+                    leg.described.accepted();
+                }
             }
         }
     }
@@ -294,15 +353,20 @@ impl Step<'_> {
     /// Confirms the peer's 2xx, with the other side's answer if there is one.
     pub fn acknowledge(&mut self, no: u32, cseq: u32, answer: Option<&Message>) {
         let settings = self.at.settings;
+        let mate = self.leg(no).and_then(|leg| leg.mate);
+        let crossing = self.crossing(mate, no);
         let names = &mut self.call.names;
         let Some(leg) = self.call.legs.iter_mut().find(|leg| leg.no == no) else { return };
         if leg.owes_ack != Some(cseq) {
             return;
         }
         let mut ack = leg.request_as("ACK", cseq, names, settings);
-        if let Some(answer) = answer {
-            header::pass(answer, &mut ack);
+        match answer {
+            Some(answer) if answer.method() == Some("ACK") => crossing.pass(answer, &mut ack),
+            Some(answer) => crossing.pass_body(answer, &mut ack),
+            None => {}
         }
+        leg.described.send(&mut ack);
         (leg.owes_ack, leg.offer) = (None, Offer::None);
         leg.ack = Some(StoredMessage::new(ack.clone()));
         let peer = leg.peer.clone();

@@ -137,7 +137,7 @@ impl Step<'_> {
             for name in ["Allow", "Supported"] {
                 sent.message.headers.fields(name).for_each(|value| invite.headers.push(name, value));
             }
-            header::pass(&sent.message, &mut invite);
+            header::repeat(&sent.message, &mut invite);
             (sent.message, sent.is_refused) = (StoredMessage::new(invite), false);
         }
         let (peer, message) = (leg.peer.clone(), Message::clone(&sent.message));

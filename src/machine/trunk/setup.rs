@@ -2,10 +2,12 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::address::{called, caller, forwarder, is_emergency, loop_mark, peer_uri};
+use super::address::{called, caller, dialled_target, is_emergency, loop_mark, peer_at, peer_uri, subscriber};
 use super::answered_elsewhere::answered_in_lync;
 use super::attempt::{Attempt, Stage, Wanted, companion};
 use super::code::{self, Verdict};
+use super::header::Crossing;
+use super::identity::{self, Parties};
 use super::leg::{Leg, State, Timer};
 use super::pending::Pending;
 use super::served::Served;
@@ -80,29 +82,29 @@ impl Step<'_> {
         let peer = settings.trunk.peer(name)?;
         let (caller_at, called_as) = ((setup.caller_at.0.as_str(), setup.caller_at.1), &setup.called_as);
         let uri = match &setup.exact {
-            Some(exact) => exact.target.clone(),
+            Some(exact) => dialled_target(&exact.target, peer, settings),
             None => {
                 let asked = Uri::parse(&setup.asked).ok()?;
+                let (user, from) = (subscriber(&asked), (called_as.0.as_str(), called_as.1));
                 let number = match is_emergency(&asked.user, settings) {
                     true => asked.user.trim_start_matches('+'),
-                    false => &asked.user,
+                    false => &user,
                 };
-                peer_uri(&called(number, (&called_as.0, called_as.1), peer, settings)?, peer)
+                peer_uri(&called(number, from, peer, settings)?, peer)
+                    + &Parties { from, to: peer, settings }.mailbox(&asked)
             }
         };
-        let written = |value: &str| caller(value, caller_at, peer, settings);
-        let forwarders = ["Diversion", "History-Info"].into_iter().flat_map(|name| {
-            let values = setup.invite.headers.values(name);
-            values.filter_map(move |value| Some((name, forwarder(value, caller_at, peer, settings)?)))
-        });
+        let crossing = Crossing::new(caller_at, (name, peer.side.into()), settings);
+        if crossing.loses_media_of(&setup.invite) {
+            return None;
+        }
         let wanted = Wanted {
             invite: &setup.invite,
             loop_mark: loop_mark(&Uri::parse(&uri).ok()?.user),
             uri,
-            caller: written(setup.invite.headers.get("From").unwrap_or_default()),
-            asserted: setup.invite.headers.values("P-Asserted-Identity").next().map(written),
+            caller: caller(setup.invite.headers.get("From").unwrap_or_default(), caller_at, peer, settings),
+            crossing,
             replaces: setup.exact.as_ref().map(|exact| exact.replaces.as_str()),
-            forwarders: forwarders.collect(),
         };
         Some(wanted.invite(name, Side::from(peer.side), &mut self.call.names, settings))
     }
@@ -280,6 +282,8 @@ impl Step<'_> {
         let targets = self.targets_of(&contact.uri, attempt.side, attempt.side);
         let Some(setup) = self.call.setup.as_mut() else { return false };
         setup.redirects += 1;
+        setup.invite =
+            StoredMessage::new(identity::redirected(&setup.invite, message, &attempt.peer, self.at.settings));
         setup.asked = contact.uri.text;
         setup.called_as = (attempt.peer.clone(), attempt.side);
         setup.exact = None;
@@ -290,7 +294,7 @@ impl Step<'_> {
     /// The peers for an address that a peer of side `by` has named: the one with this host, else those of `side`.
     pub fn targets_of(&self, uri: &Uri, by: Side, side: Side) -> Vec<String> {
         let settings = self.at.settings;
-        let named = settings.trunk.peers.iter().find(|peer| peer.address.host == uri.host.trim_matches(['[', ']']));
+        let named = peer_at(uri, settings);
         let is_emergency = is_emergency(&uri.user, settings);
         // Our own address stands for the side that a peer reaches through us.
         let is_ours = [&settings.tcp, &settings.tls].iter().any(|own| !own.is_empty() && host_of(own) == uri.host);
@@ -318,7 +322,8 @@ impl Step<'_> {
                 self.call.ended.get_or_insert(Reason::Refused);
                 let mut response = served.response(status, Some(&tag), settings);
                 if let Some(because) = because {
-                    super::header::pass(because, &mut response);
+                    let called = ("", served.side.other());
+                    Crossing::new(called, (&served.peer, served.side), settings).pass(because, &mut response);
                 }
                 code::explain(&mut response, status);
                 let to = (served.peer.as_str(), served.flow);

@@ -1,6 +1,6 @@
 //! Requests that belong to no call, and our own OPTIONS.
 
-use super::address::{Own, hop};
+use super::address::{Own, hop, host_text};
 use super::{Outgoing, Settings, Side, header};
 use crate::machine::transaction::fingerprint;
 use crate::sip::{Message, reason_of};
@@ -33,6 +33,8 @@ pub fn stray(request: &Message, is_serving: bool, settings: &Settings) -> Option
         "OPTIONS" if !is_in_dialog => 503,
         "CANCEL" => 481,
         _ if is_in_dialog => 481,
+        // RFC 3515 §2.4.4: only a REFER begins a subscription.
+        "SUBSCRIBE" => 403,
         _ => 405,
     };
     let mut response = refusal(request, status, None, settings)?;
@@ -49,7 +51,7 @@ pub fn stray(request: &Message, is_serving: bool, settings: &Settings) -> Option
 pub fn probe(peer: &str, seed: &str, settings: &Settings) -> Option<Outgoing> {
     let address = &settings.trunk.peer(peer)?.address;
     let own = Own::towards(peer, settings);
-    let host = if address.host.contains(':') { format!("[{}]", address.host) } else { address.host.clone() };
+    let host = host_text(&address.host);
     let mut message = Message::request("OPTIONS", format!("sip:{host}:{}", address.port));
     message.headers.push("Via", own.via(seed));
     message.headers.push("Max-Forwards", "70");

@@ -7,17 +7,23 @@
 //!      ───200 with answer──▶ ──ACK with answer──▶ target
 //! by ◀──NOTIFY 200, BYE──
 //! ```
+//!
+//! Mediation Servers are reported to mishandle an INVITE without an offer. A target in Lync therefore gets the last
+//! description of `with`, and its answer becomes the offer to `with`. If `with` then changes its media, the target
+//! gets a re-INVITE.
 
-use super::address::Own;
+use super::address::{ANONYMOUS, called, subscriber, with_configured_host};
 use super::key::Replaces;
-use super::leg::{Offer, State};
+use super::leg::{Leg, Offer, State};
+use super::sdp::Description;
 use super::sent::{Sent, Why};
 use super::served::Served;
 use super::setup::{Exact, Origin, Setup};
 use super::step::Step;
 use super::stored_message::StoredMessage;
-use super::{Note, Reason};
-use crate::sip::{Message, NameAddr, reason_of};
+use super::{Note, Reason, Side, header, identity};
+use crate::machine::rules::TIMER_F_MS;
+use crate::sip::{Message, NameAddr};
 
 impl Step<'_> {
     /// A REFER of leg `by`. If it cannot be carried out, 603 makes Lync connect the parties itself.
@@ -30,44 +36,45 @@ impl Step<'_> {
         let Some(setup) = self.transfer_setup(by, message, &target) else {
             return self.answer(by, served, 603, None);
         };
-        let settings = self.at.settings;
-        let Some(leg) = self.leg(by) else { return };
-        leg.refers = (leg.refers.0 + 1, served.cseq());
-        let mut accepted = served.response(202, Some(&leg.local_tag), settings);
-        accepted.headers.push("Contact", Own::towards(&served.peer, settings).contact());
-        self.answer_with(by, served, accepted);
-        self.notify(by, 100);
+        self.accept_refer(by, served);
         self.call.setup = Some(setup);
         self.try_next(503);
     }
 
-    /// The target to call. `None`: the address leads to no peer.
-    fn transfer_setup(&mut self, by: u32, message: &Message, target: &NameAddr) -> Option<Setup> {
+    /// The target to call. `None`: the address leads to no peer, or has no number.
+    fn transfer_setup(&self, by: u32, refer: &Message, target: &NameAddr) -> Option<Setup> {
         let settings = self.at.settings;
-        let (peer, side, with) = self.leg(by).map(|leg| (leg.peer.clone(), leg.side, leg.mate))?;
-        let with = self.leg(with?).filter(|leg| leg.state == State::Up)?;
-        let mut invite = Message::request("INVITE", target.uri.text.as_str());
-        invite.headers.push("From", &with.remote);
-        invite.headers.push("Allow", &with.allows);
-        let (with, caller_at) = (with.no, (with.peer.clone(), with.side));
-        let beyond = match Replaces::of(message) {
+        let by = self.up(by)?;
+        let with = self.up(by.mate?)?;
+        // RFC 3515 §2.1: a REFER may also ask for another request, such as BYE.
+        if target.uri.param("method").is_some_and(|method| method != "INVITE") {
+            return None;
+        }
+        let beyond = match Replaces::of(refer) {
             Some(replaces) => Some(self.at.other.and_then(|call| call.beyond(&replaces))?),
             None => None,
         };
-        let targets = match &beyond {
+        let mut targets = match &beyond {
             Some(beyond) => vec![beyond.peer.clone()],
-            None if target.uri.user.is_empty() => return None,
-            None => self.targets_of(&target.uri, side, side.other()),
+            None => self.targets_of(&with_configured_host(&target.uri, by, settings), by.side, by.side.other()),
         };
-        if targets.is_empty() {
-            return None;
+        let number = subscriber(&target.uri);
+        targets.retain(|name| {
+            let can_dial = |peer| beyond.is_some() || called(&number, (&by.peer, by.side), peer, settings).is_some();
+            settings.trunk.peer(name).is_some_and(can_dial)
+        });
+        let mut invite = self.transfer_invite(by, with, refer, target);
+        if Side::from(settings.trunk.peer(targets.first()?)?.side) == Side::Lync
+            && let Some(description) = by.described.in_force()
+        {
+            description.resumed().put_into(&mut invite);
         }
         Some(Setup {
-            origin: Origin::Refer { by, with },
+            origin: Origin::Refer { by: by.no, with: with.no },
             invite: StoredMessage::new(invite),
             asked: target.uri.text.clone(),
-            caller_at,
-            called_as: (peer, side),
+            caller_at: (with.peer.clone(), with.side),
+            called_as: (by.peer.clone(), by.side),
             targets,
             exact: beyond.map(|beyond| Exact { target: beyond.target, replaces: beyond.replaces.value() }),
             rings_until: self.now().after_ms(u64::from(settings.trunk.ring_timeout_s) * 1000),
@@ -75,59 +82,111 @@ impl Step<'_> {
         })
     }
 
-    /// Reports the progress of the transfer (RFC 3515 §2.4.5).
-    fn notify(&mut self, by: u32, status: u16) {
-        let settings = self.at.settings;
-        let names = &mut self.call.names;
-        let Some(leg) = self.call.legs.iter_mut().find(|leg| leg.no == by && leg.state == State::Up) else { return };
-        let mut notify = leg.request("NOTIFY", names, settings);
-        // RFC 3515 §2.4.6: the first transfer of a dialog needs no id.
-        let event = if leg.refers.0 > 1 { format!("refer;id={}", leg.refers.1) } else { "refer".to_owned() };
-        notify.headers.push("Event", event);
-        let state = if status < 200 { "active;expires=300" } else { "terminated;reason=noresource" };
-        notify.headers.push("Subscription-State", state);
-        notify.headers.push("Content-Type", "message/sipfrag;version=2.0");
-        notify.body = format!("SIP/2.0 {status} {}\r\n", reason_of(status)).into();
-        self.ask(by, notify, Why::Notify);
+    /// The INVITE with which the party that stays would call the target.
+    fn transfer_invite(&self, by: &Leg, with: &Leg, refer: &Message, target: &NameAddr) -> Message {
+        let mut invite = Message::request("INVITE", target.uri.text.as_str());
+        invite.headers.push("Allow", &with.allows);
+        if with.is_withheld {
+            // RFC 3323 §4.1.1.3, RFC 3325 §7.
+            invite.headers.push("From", ANONYMOUS);
+            invite.headers.push("Privacy", "id");
+            if NameAddr::parse(&with.remote).is_ok_and(|remote| !identity::is_anonymous(&remote.uri)) {
+                invite.headers.push("P-Asserted-Identity", &with.remote);
+            }
+        } else {
+            invite.headers.push("From", &with.remote);
+        }
+        // RFC 3892 §2.2.
+        let referrer =
+            refer.headers.get("Referred-By").filter(|_| !identity::withholds(refer).unwrap_or(by.is_withheld));
+        let referrer = referrer.zip(self.at.settings.trunk.peer(&by.peer));
+        if let Some(referrer) = referrer.and_then(|(value, peer)| identity::written_by(value, peer)) {
+            invite.headers.push("Referred-By", referrer);
+        }
+        invite
     }
 
-    /// The new party has answered, and its 2xx has an offer. The party that stays gets it.
+    fn up(&self, no: u32) -> Option<&Leg> {
+        self.call.legs.iter().find(|leg| leg.no == no && leg.state == State::Up)
+    }
+
+    /// The new party has answered. The party that stays gets the description in its 2xx as an offer.
     pub fn join(&mut self, by: u32, with: u32, target: u32, message: &Message) {
+        let has_answered = |leg: &&Leg| !leg.described.is_empty();
+        if let Some(cseq) = self.up(target).filter(has_answered).and_then(|leg| leg.owes_ack) {
+            self.acknowledge(target, cseq, None);
+        }
+        let crossing = self.crossing(Some(target), with);
+        if self.up(with).is_none() || message.body.is_empty() || crossing.loses_media_of(message) {
+            return self.transfer_failed(by, 488);
+        }
+        let mut offer = Message::request("INVITE", "sip:waiting.invalid");
+        crossing.pass_sender_and_body(message, &mut offer);
+        let (until, why) = (self.now().after_ms(TIMER_F_MS), Why::Join { by, target, tries: 0 });
+        // It is not open yet: see `Self::send_waiting_join`.
+        self.call.sent.push(Sent { is_refused: true, ..Sent::new(with, StoredMessage::new(offer), until, why) });
+    }
+
+    /// Sends the offer of the new party, as soon as the party that stays has no other one open (RFC 3261 §14.1).
+    fn send_waiting_join(&mut self) {
         let settings = self.at.settings;
+        let is_waiting =
+            |sent: &Sent| matches!(sent.why, Why::Join { .. }) && sent.is_refused && sent.retry_at.is_none();
+        let Some(at) = self.call.sent.iter().position(is_waiting) else { return };
+        let Sent { leg: with, why: Why::Join { target, .. }, .. } = self.call.sent[at] else { return };
+        if self.is_changing(with) {
+            return;
+        }
         let (allows, supports) = self.abilities_of(Some(target));
         let names = &mut self.call.names;
-        let stays = self.call.legs.iter_mut().find(|leg| leg.no == with && leg.state == State::Up);
-        let Some(stays) = stays.filter(|_| !message.body.is_empty()) else {
-            return self.transfer_failed(by, 488);
-        };
+        let Some(stays) = self.call.legs.iter_mut().find(|leg| leg.no == with) else { return };
+        let waiting = self.call.sent.remove(at);
         let mut invite = stays.request("INVITE", names, settings);
-        super::header::abilities(&mut invite, &allows, &supports);
-        super::header::pass(message, &mut invite);
+        header::abilities(&mut invite, &allows, &supports);
+        header::repeat(&waiting.message, &mut invite);
+        stays.described.send(&mut invite);
         stays.offer = Offer::Ours;
-        self.ask(with, invite, Why::Join { by, target, tries: 0 });
+        self.ask(with, invite, waiting.why);
+    }
+
+    /// Whether a re-INVITE or an offer is open in a dialog, in either direction.
+    fn is_changing(&self, no: u32) -> bool {
+        let changes = |sent: &Sent| {
+            let is_its = sent.leg == no || matches!(sent.why, Why::Relay { from, .. } if from == no);
+            let is_offer = sent.message.method() == Some("UPDATE") && !sent.message.body.is_empty();
+            is_its && !sent.is_refused && (sent.is_invite() || is_offer)
+        };
+        self.call.sent.iter().any(changes)
+            || self.call.pending.iter().any(|pending| pending.leg == Some(no) && pending.is_success())
+            || self.up(no).is_some_and(|leg| leg.owes_ack.is_some())
     }
 
     /// The answer of the party that stays, `with`, to the offer of the new party.
     pub fn joined(&mut self, by: u32, target: u32, with: u32, message: &Message) {
-        let cseq = self.leg(target).and_then(|leg| leg.owes_ack).unwrap_or_default();
         let own = message.headers.cseq().map_or(0, |cseq| cseq.number);
+        let status = message.status().unwrap_or_default();
         if let Some(leg) = self.leg(with) {
             leg.offer = Offer::None;
+            if status < 300 {
+                leg.described.accepted();
+            }
         }
-        let status = message.status().unwrap_or_default();
         if status >= 300 {
             return self.transfer_failed(by, status);
         }
         self.acknowledge(with, own, None);
-        if self.leg(target).is_none_or(|leg| leg.state != State::Up) {
+        let Some(owes_ack) = self.up(target).map(|leg| leg.owes_ack) else {
             // It has hung up meanwhile.
             return self.transfer_failed(by, 487);
-        }
-        self.acknowledge(target, cseq, Some(message));
+        };
         for (one, other) in [(with, target), (target, with)] {
             if let Some(leg) = self.leg(one) {
                 leg.mate = Some(other);
             }
+        }
+        match owes_ack {
+            Some(cseq) => self.acknowledge(target, cseq, Some(message)),
+            None => self.correct_offer(target, with, message),
         }
         self.notes(Note::Transferred);
         self.notify(by, 200);
@@ -136,16 +195,52 @@ impl Step<'_> {
         self.call.ended = None;
     }
 
+    /// Sends the target the answer of `with`, if its media differ from those that the target was offered.
+    fn correct_offer(&mut self, target: u32, with: u32, answer: &Message) {
+        let settings = self.at.settings;
+        let mut offer = Message::request("INVITE", "");
+        self.crossing(Some(with), target).pass_body(answer, &mut offer);
+        let (allows, supports) = self.abilities_of(Some(with));
+        let names = &mut self.call.names;
+        let Some(leg) = self.call.legs.iter_mut().find(|leg| leg.no == target) else { return };
+        if Description::of(&offer).zip(leg.described.in_force()).is_none_or(|(new, old)| new.has_media_of(old)) {
+            return;
+        }
+        let mut invite = leg.request("INVITE", names, settings);
+        header::abilities(&mut invite, &allows, &supports);
+        header::repeat(&offer, &mut invite);
+        leg.described.send(&mut invite);
+        leg.described.accepted();
+        self.ask(target, invite, Why::Unwanted);
+    }
+
     /// The parties stay connected as they were, if the one that asked is still there.
     pub fn transfer_failed(&mut self, by: u32, status: u16) {
         self.notes(Note::TransferFailed { status });
         self.notify(by, status);
     }
 
-    /// A leg that hangs up while it is transferred ends the transfer.
+    /// If leg `no` has asked for the transfer and now takes the other party off hold, the target stops ringing.
+    pub fn take_back(&mut self, no: u32, request: &Message) {
+        let Some(&Origin::Refer { by, with }) = self.call.setup.as_ref().map(|setup| &setup.origin) else { return };
+        let was_on_hold = self.up(with).and_then(|leg| leg.described.in_force()).is_some_and(Description::is_on_hold);
+        if by == no && was_on_hold && Description::of(request).is_some_and(|offer| !offer.is_on_hold()) {
+            self.give_up_attempts();
+            self.refuse(487, None);
+        }
+    }
+
+    /// Ends the transfer of a leg that has hung up, or continues one that had to wait.
     pub fn drop_lost_transfer(&mut self) {
+        // The party that asked has gone before its ACK could pass.
+        let is_left = |leg: &&Leg| leg.mate.is_some_and(|mate| self.up(mate).is_none()) && self.is_awaited(leg.no);
+        let owed = self.call.legs.iter().filter(is_left).find_map(|leg| Some((leg.no, leg.owes_ack?)));
+        if let Some((no, cseq)) = owed {
+            self.acknowledge(no, cseq, None);
+        }
+        self.send_waiting_join();
         let Some(&Origin::Refer { with, .. }) = self.call.setup.as_ref().map(|setup| &setup.origin) else { return };
-        if self.leg(with).is_none_or(|leg| leg.state != State::Up) {
+        if self.up(with).is_none() {
             self.give_up_attempts();
             self.call.setup = None;
         }
@@ -155,7 +250,7 @@ impl Step<'_> {
     pub fn is_awaited(&self, no: u32) -> bool {
         let is_joined = |sent: &Sent| {
             matches!(sent.why, Why::Join { target, .. } if sent.leg == no || target == no)
-                && self.call.legs.iter().any(|leg| leg.no == sent.leg && leg.state == State::Up)
+                && self.up(sent.leg).is_some()
         };
         let is_transferred = |setup: &Setup| matches!(setup.origin, Origin::Refer { with, .. } if with == no);
         self.call.setup.as_ref().is_some_and(is_transferred) || self.call.sent.iter().any(is_joined)

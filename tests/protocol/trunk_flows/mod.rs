@@ -12,11 +12,12 @@
 //! > lync bye | invite | update | prack | info | refer | options [in N] [headers || body]   in the newest dialog, or in dialog N;
 //!                                                      `{N}` in a Refer-To names dialog N
 //! > pbx1 silent | pbx1 gone          answers nothing by itself | our last request to it cannot be delivered
+//! > lync tls    > plan key = value | ...    > show Header ...    the peer has TLS | another [dial_plan] | more headers
 //! > wait MS    > resume    > end     time | takeover with the loss of all messages on their way | an administrator
 //! ```
 //!
 //! An output line has the start line, the CSeq, and the headers that matter. The gateway's tags are numbered in the
-//! order in which they appear in responses: each dialog with a caller has its own.
+//! order in which they appear in responses: each dialog with a caller has its own. In a body, `\n` ends a line.
 //!
 //! `LYNCPIN_BLESS=1 cargo test --test protocol trunk_flows` writes the `< ` lines again: read the difference before you keep it.
 
@@ -25,6 +26,7 @@ mod phone;
 mod property;
 mod rig;
 mod rules;
+mod sdp;
 mod standard;
 
 use std::fmt::Write;
@@ -46,7 +48,7 @@ fn play(script: &str) -> String {
         match line.strip_prefix("> ") {
             Some(new) if new.starts_with("new") => rig = Rig::new(&new[3..]),
             Some(input) => {
-                run(&mut rig, input);
+                run(&mut rig, &input.replace("\\n", "\r\n"));
                 out.push_str(&std::mem::take(&mut rig.transcript));
             }
             None => {}
@@ -59,6 +61,9 @@ fn run(rig: &mut Rig, input: &str) {
     let (who, what) = input.split_once(' ').unwrap_or((input, ""));
     match who {
         "wait" => return rig.wait(what.parse().expect("milliseconds")),
+        "show" => return rig.shown.extend(what.split(' ').map(str::to_owned)),
+        "plan" => return rig.set_dial_plan(&what.replace('|', "\n")),
+        _ if what == "tls" => return rig.use_tls(who),
         "resume" => {
             rig.resume();
             return rig.settle();

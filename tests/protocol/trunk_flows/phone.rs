@@ -49,7 +49,7 @@ pub struct Phone {
 fn extra(rest: &str) -> (String, &str) {
     let (headers, body) = rest.split_once("||").unwrap_or((rest, ""));
     let headers = headers.split('|').map(str::trim).filter(|header| !header.is_empty());
-    (headers.fold(String::new(), |all, header| format!("{all}{header}\r\n")), body.trim())
+    (headers.fold(String::new(), |all, header| format!("{all}{header}\r\n")), body.trim_matches(' '))
 }
 
 fn finished(mut head: String, extra_headers: &str, body: &str) -> String {
@@ -125,7 +125,8 @@ impl Phone {
     pub fn asks(&mut self, at: usize, method: &str, rest: &str) -> String {
         let branch = self.name();
         let (headers, body) = extra(rest);
-        let contact = if matches!(method, "INVITE" | "UPDATE" | "REFER") { self.contact() } else { String::new() };
+        let contact =
+            if matches!(method, "INVITE" | "UPDATE" | "REFER" | "SUBSCRIBE") { self.contact() } else { String::new() };
         let dialog = &mut self.dialogs[at];
         let number = match method {
             "ACK" | "CANCEL" => dialog.cseq,

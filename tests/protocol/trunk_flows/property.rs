@@ -1,30 +1,46 @@
 //! Properties of any inputs in any order: each message is good (the rig checks it), no side keeps a call that the
 //! other side has ended, and every call ends.
 
+use std::collections::BTreeMap;
+
 use lyncpin::machine::trunk::{Input, key_of};
 use lyncpin::sip::Message;
 use proptest::prelude::*;
 
 use super::phone::State;
 use super::rig::Rig;
+use super::standard::Raw;
 
 /// One random input: its kind, and two numbers that choose the details.
 type Act = (u8, u8, u8);
 
 const STATUSES: [u16; 12] = [100, 180, 183, 180, 200, 200, 200, 200, 486, 503, 302, 487];
-const METHODS: [&str; 8] = ["BYE", "INVITE", "INVITE", "UPDATE", "PRACK", "INFO", "OPTIONS", "REFER"];
+const METHODS: [&str; 10] =
+    ["BYE", "INVITE", "INVITE", "UPDATE", "PRACK", "INFO", "OPTIONS", "REFER", "REFER", "SUBSCRIBE"];
 /// The longest time that a message is on its way (RFC 3261 §17.1.2.2).
 const T4_MS: u64 = 5_000;
 const PAUSES_MS: [u64; 6] = [10, 600, 4_100, 11_000, 33_000, 901_000];
 
+/// A session description with a media key. Its author, version and direction depend on the number.
+fn description(who: &str, by: usize) -> String {
+    let direction = ["sendrecv", "sendonly", "inactive"][by % 3];
+    format!(
+        "v=0\r\no={who} {} {} IN IP4 192.0.2.1\r\nm=audio 400{} RTP/AVP 0\r\na=crypto:1 S inline:KEY\r\na={direction}\r\n",
+        by % 2,
+        by % 5,
+        by % 4
+    )
+}
+
 fn act(rig: &mut Rig, (kind, a, b): Act) {
     let (who, a, b) = (["lync", "pbx1", "pbx2"][usize::from(a % 3)], usize::from(a / 3), usize::from(b));
+    let body = description(who, a + b);
     let text = match kind % 16 {
         0..=4 => return deliver(rig, who),
         5 => {
             let number = ["+14255550202", "5101", "5303", "112"][b % 4];
-            let rest = if b % 5 == 0 { "" } else { "Supported: 100rel, timer || offer" };
-            Some(rig.phone(who).calls(number, rest))
+            let rest = if b % 5 == 0 { String::new() } else { format!("Supported: 100rel, timer || {body}") };
+            Some(rig.phone(who).calls(number, &rest))
         }
         6..=8 => {
             let status = STATUSES[b % STATUSES.len()];
@@ -34,8 +50,8 @@ fn act(rig: &mut Rig, (kind, a, b): Act) {
             };
             let rest = match (status, b % 7) {
                 (302, _) => "Contact: <sip:5303@pbx2.phones.example>".to_owned(),
-                (180 | 183, 0..=2) if method == "INVITE" => format!("Require: 100rel | RSeq: {} || answer", a % 3 + 1),
-                (200, 0..=4) if method != "BYE" => "|| answer".to_owned(),
+                (180 | 183, 0..=2) if method == "INVITE" => format!("Require: 100rel | RSeq: {} || {body}", a % 3 + 1),
+                (200, 0..=4) if method != "BYE" => format!("|| {body}"),
                 _ => String::new(),
             };
             phone.answers(&method, status, ["a", "b", "c", "d"][a % 4], &rest)
@@ -52,8 +68,9 @@ fn act(rig: &mut Rig, (kind, a, b): Act) {
             }
             let rest = match method {
                 "PRACK" => format!("RAck: {} 1 INVITE", a % 3 + 1),
-                "REFER" => "Refer-To: <sip:5303@gw.contoso.com>".to_owned(),
-                "INVITE" | "UPDATE" if b % 3 > 0 => "|| offer 2".to_owned(),
+                "REFER" => format!("Refer-To: <sip:5303@{}>", ["gw.contoso.com", "med01.lync.example"][a % 2]),
+                "SUBSCRIBE" => format!("Event: refer | Expires: {}", a % 2 * 60),
+                "INVITE" | "UPDATE" if b % 3 > 0 => format!("|| {body}"),
                 _ => String::new(),
             };
             Some(phone.asks(*at, method, &rest))
@@ -155,17 +172,53 @@ fn both_sides_agree(rig: &Rig) {
     assert_eq!(live, 2 * up, "dialogs of the sides, and twice the calls of the gateway\n{}", rig.transcript);
 }
 
+/// No key leaves over TCP (RFC 4568 §8.3). The descriptions of a dialog have one origin, and each of its versions has
+/// one content (RFC 3264 §8).
+fn descriptions_are_consistent(rig: &Rig) {
+    let mut origins = BTreeMap::new();
+    let mut contents = BTreeMap::new();
+    for raw in rig.sent.iter().map(|packet| Raw::read(&packet.text)) {
+        assert!(!raw.body.contains("KEY"), "a key in clear text\n{}", rig.transcript);
+        let Some(origin) = raw.body.lines().find(|line| line.starts_with("o=")) else { continue };
+        let mut tags = [raw.tag("From"), raw.tag("To")].map(str::to_owned);
+        tags.sort();
+        let dialog = (raw.get("Call-ID").to_owned(), tags);
+        let mut fields: Vec<String> = origin.split(' ').map(str::to_owned).collect();
+        let version = fields.remove(2);
+        assert_eq!(*origins.entry(dialog.clone()).or_insert(fields.clone()), fields, "{}", rig.transcript);
+        assert_eq!(*contents.entry((dialog, version)).or_insert(raw.body.clone()), raw.body, "{}", rig.transcript);
+    }
+}
+
+/// A call that is up, and whose transfer has begun. Random inputs alone seldom get so far.
+fn transfers(rig: &mut Rig, host: &str) {
+    let inputs = [
+        format!("lync calls 5202 || {}", description("lync", 0)),
+        format!("pbx1 200 || {}", description("pbx1", 0)),
+        "lync ack".to_owned(),
+        format!("lync refer Refer-To: <sip:5303@{host}>"),
+    ];
+    inputs.iter().for_each(|input| super::run(rig, input));
+}
+
 proptest! {
     #![proptest_config(ProptestConfig { cases: 300, ..ProptestConfig::default() })]
 
     #[test]
-    fn no_side_keeps_a_call_that_the_other_has_ended(acts in prop::collection::vec(any::<Act>(), 1..60)) {
+    fn no_side_keeps_a_call_that_the_other_has_ended(
+        acts in prop::collection::vec(any::<Act>(), 1..60),
+        transfer_to in prop::option::of(prop::sample::select(&["gw.contoso.com", "med01.lync.example"][..])),
+    ) {
         let mut rig = Rig::new("");
+        if let Some(host) = transfer_to {
+            transfers(&mut rig, host);
+        }
         for one in acts {
             act(&mut rig, one);
         }
         settle(&mut rig);
         both_sides_agree(&rig);
+        descriptions_are_consistent(&rig);
         // One side hangs up each call that is left.
         for peer in ["lync", "pbx1", "pbx2"] {
             let phone = rig.phone(peer);

@@ -8,7 +8,7 @@ use bytes::Bytes;
 use lyncpin::config;
 use lyncpin::csta::Features;
 use lyncpin::id::Moment;
-use lyncpin::machine::dial_plan::DialPlan;
+use lyncpin::machine::dial_plan::{DialPlan, Rule};
 use lyncpin::machine::directory::{Appearance, Directory};
 use lyncpin::machine::input::FlowId;
 use lyncpin::machine::rules::Rules;
@@ -132,6 +132,10 @@ pub struct Rig {
     /// Reasons of ended calls.
     pub ended: Vec<&'static str>,
     pub transcript: String,
+    /// Headers that the transcript shows in addition to [`SHOWN`].
+    pub shown: Vec<String>,
+    /// Every message of the gateway.
+    pub sent: Vec<Packet>,
     /// The connection over which messages arrive.
     pub flow: FlowId,
     began: u32,
@@ -156,6 +160,8 @@ impl Rig {
             wire: VecDeque::new(),
             ended: Vec::new(),
             transcript: String::new(),
+            shown: Vec::new(),
+            sent: Vec::new(),
             flow: FlowId(7),
             began: 0,
             from: String::new(),
@@ -165,6 +171,17 @@ impl Rig {
 
     pub fn phone(&mut self, peer: &str) -> &mut Phone {
         self.phones.iter_mut().find(|phone| phone.peer == peer).expect("one of the three")
+    }
+
+    pub fn set_dial_plan(&mut self, keys: &str) {
+        let plan = config::examine(&format!("[dial_plan]\n{keys}")).config.dial_plan;
+        let rules = plan.rule.iter().zip(1..).map(|(rule, place)| Rule::new(place, rule).expect("a pattern")).collect();
+        Arc::make_mut(&mut self.settings.rules).dial_plan = Arc::new(DialPlan::new(plan, rules, Vec::new()));
+    }
+
+    pub fn use_tls(&mut self, peer: &str) {
+        let peer = self.settings.trunk.peers.iter_mut().find(|known| known.name == peer);
+        peer.expect("one of the three").address.secure = true;
     }
 
     fn call_with(&self, key: Option<Key>) -> Option<String> {
@@ -274,7 +291,7 @@ impl Rig {
         }
         let is_usual =
             |name: &str, value: &str| USUAL.contains(&(name, value)) && (raw.status().is_none() || name == "Supported");
-        for name in SHOWN {
+        for name in SHOWN.into_iter().chain(self.shown.clone().iter().map(String::as_str)) {
             for value in raw.all(name).filter(|value| !is_usual(name, value)) {
                 let value = match name {
                     "Replaces" => self.phone(peer).dialog_named(value),
@@ -286,11 +303,13 @@ impl Rig {
             }
         }
         if !raw.body.is_empty() {
-            write!(line, " || {}", raw.body.trim_end()).expect("written");
+            write!(line, " || {}", raw.body.trim_end().replace("\r\n", "\\n")).expect("written");
         }
         writeln!(self.transcript, "{line}").expect("written");
         let (peer, is_request) = (peer.to_owned(), raw.status().is_none());
-        self.wire.push_back(Packet { peer, text, is_request, sent_at: self.now });
+        let packet = Packet { peer, text, is_request, sent_at: self.now };
+        self.sent.push(packet.clone());
+        self.wire.push_back(packet);
     }
 
     /// `1` for the first tag that appears, and so on. `none`: the response belongs to no call.

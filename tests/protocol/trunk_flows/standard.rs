@@ -114,6 +114,8 @@ pub fn faults(text: &str) -> Vec<String> {
     let raw = Raw::read(text);
     let (status, method) = (raw.status(), raw.method());
     let mut found = Vec::new();
+    // RFC 6665 §8: a response to SUBSCRIBE needs the same headers as one to REFER.
+    let method = if method == "SUBSCRIBE" && status.is_some() { "REFER" } else { method };
     let column = METHODS.iter().position(|known| *known == method).unwrap_or_else(|| panic!("{method} in\n{text}"));
     for (name, _, codes) in TABLE.iter().filter(|(_, place, _)| is_at(place, status)) {
         let code = codes.chars().filter(|code| *code != ' ').nth(column).expect("a column for each method");
