@@ -1,11 +1,26 @@
 //! Wall-clock time that also follows tokio's paused clock in tests. Deadlines in records are wall-clock time,
 //! timers are tokio's.
 
-use std::time::{SystemTime, UNIX_EPOCH};
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use tokio::time::Instant;
 
 use crate::id::Moment;
+
+/// The wall clock's time since 1970. Unlike [`Clock`], it jumps if the clock is adjusted.
+pub(crate) fn since_epoch() -> Duration {
+    SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default()
+}
+
+/// The wall clock's time in milliseconds since 1970. Unlike [`Clock`], it jumps if the clock is adjusted.
+pub fn now_ms() -> u64 {
+    u64::try_from(since_epoch().as_millis()).unwrap_or(u64::MAX)
+}
+
+/// Seconds until this Unix time. Negative if it has passed.
+pub fn seconds_until(unix_s: i64) -> i64 {
+    unix_s.saturating_sub(i64::try_from(since_epoch().as_secs()).unwrap_or(i64::MAX))
+}
 
 /// Reads the wall clock once and then adds monotonic time, so a jump of the wall clock moves no deadline of
 /// this process. Copies share the origin.
@@ -17,8 +32,7 @@ pub struct Clock {
 
 impl Clock {
     pub fn start() -> Self {
-        let since_epoch = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-        Self::starting_at(Moment(u64::try_from(since_epoch.as_millis()).unwrap_or(u64::MAX)))
+        Self::starting_at(Moment(now_ms()))
     }
 
     /// A clock that shows this time now.

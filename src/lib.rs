@@ -7,8 +7,9 @@
 //! |---|---|---|
 //! | 0 | [`sip`], [`csta`], [`config`], [`id`] | messages, settings and identifiers as data; no decisions |
 //! | 1 | [`machine`] | decisions, `step(state, input, now) -> effects`: no clock, no I/O, no randomness |
+//! | 1 | [`clock`] | the time, which decisions get as an argument |
 //! | 2 | [`transport`], [`cti`], [`directory`], [`client`], [`store`], [`history`] | connections, files and records |
-//! | 2 | [`supervision`], [`runtime`], [`clock`] | restarts, tasks, time |
+//! | 2 | [`supervision`], [`runtime`] | restarts, tasks |
 //! | 2 | [`telemetry`], [`trace`], [`logging`] | counters, traces, log |
 //! | 3 | [`actor`], [`admin`] | carry out the decisions; contain no rules of their own |
 //! | 3 | [`users`] | the list of users that all nodes share |
@@ -22,16 +23,17 @@
 //! as an INFO on the dialog.
 
 // layer 0: messages and settings
+pub(crate) mod backoff;
 pub mod config;
 pub mod csta;
 pub mod id;
 pub mod mutant;
 pub mod sip;
-// layer 1: decisions
+// layer 1: decisions, and the time that is given to them
+pub mod clock;
 pub mod machine;
 // layer 2: I/O
 pub mod client;
-pub mod clock;
 pub mod cti;
 pub mod directory;
 pub mod history;

@@ -7,6 +7,7 @@
 //! not reach all nodes at once. Data that makes the gateway panic costs one session on one node, never every node.
 
 pub mod apply;
+pub mod backoff;
 pub mod backup;
 pub mod body;
 pub mod compression;

@@ -16,7 +16,7 @@ use super::password::Access;
 use super::problem::problem;
 use super::role::Role;
 use super::state::{AdminState, OPERATOR_HEADER};
-pub(super) use crate::history::now_ms;
+pub(super) use crate::clock::now_ms;
 
 /// Begins every token of a sign-in, so that an expired one is not counted as a guess of the configured token.
 const TOKEN_PREFIX: &str = "lyncpin-sign-in-";

@@ -5,9 +5,9 @@ mod list;
 mod trunk;
 
 use std::fmt::Write;
-use std::time::{SystemTime, UNIX_EPOCH};
 
 use super::view::{ClusterView, LinkView, NodeView};
+pub use crate::clock::seconds_until;
 use crate::transport::OpenFiles;
 
 /// The data for one scrape.
@@ -43,12 +43,6 @@ pub struct Figures {
     pub certificates: Vec<(&'static str, i64)>,
     /// The open files of this process.
     pub files: OpenFiles,
-}
-
-/// Negative if the time has passed.
-pub fn seconds_until(unix_s: i64) -> i64 {
-    let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-    unix_s.saturating_sub(i64::try_from(since.as_secs()).unwrap_or(i64::MAX))
 }
 
 /// The names of all metrics.

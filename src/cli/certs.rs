@@ -6,7 +6,7 @@ use std::fs;
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::time::Duration;
 
 use clap::Args;
 use rcgen::{
@@ -16,6 +16,7 @@ use rcgen::{
 use serde::Serialize;
 
 use super::serve::chain;
+use crate::clock::since_epoch;
 use crate::config::Host;
 
 const VOTERS_CA: &str = "voters-ca";
@@ -224,7 +225,7 @@ fn node_name(id: u32) -> String {
 
 /// Valid from one hour ago, because clocks may differ.
 fn valid_for(params: &mut CertificateParams, days: u32) {
-    let now_s = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_secs();
+    let now_s = since_epoch().as_secs();
     let epoch = rcgen::date_time_ymd(1970, 1, 1);
     params.not_before = epoch + Duration::from_secs(now_s.saturating_sub(3_600));
     params.not_after = epoch + Duration::from_secs(now_s + u64::from(days) * DAY_S);

@@ -3,13 +3,13 @@
 use std::collections::VecDeque;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
-use std::time::{SystemTime, UNIX_EPOCH};
 
 use serde::Serialize;
 use tokio::sync::mpsc;
 use tokio::time::Instant;
 
 use super::Violation;
+use crate::clock::since_epoch;
 
 /// One line of a history.
 #[derive(Clone, Debug, PartialEq, Serialize)]
@@ -127,8 +127,7 @@ pub(super) struct Origin {
 
 impl Origin {
     pub(super) fn now() -> Self {
-        let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-        Self { instant: Instant::now(), unix_us: since.as_micros() as u64 }
+        Self { instant: Instant::now(), unix_us: since_epoch().as_micros() as u64 }
     }
 
     pub(super) fn at_us(&self, instant: Instant) -> u64 {

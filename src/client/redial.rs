@@ -2,38 +2,36 @@
 
 use std::time::Duration;
 
-const REDIAL_MS: u64 = 20;
-const REDIAL_MS_MAX: u64 = 1_000;
+use crate::backoff::Backoff;
+
 /// A connection that lasts this long counts as successful. A load balancer without a server accepts a
 /// connection and closes it; without a back-off the client would retry thousands of times a second.
 const STAYED_MS: u64 = 100;
+const REFUSED: Backoff = Backoff { first_ms: 20, ceiling_ms: 1_000 };
+const ENDED_EARLY: Backoff = Backoff { first_ms: 1, ceiling_ms: STAYED_MS };
 
-/// The wait before the next attempt.
+/// The failed attempts in a row.
 pub(super) struct Redial {
-    refused_ms: u64,
-    /// After a connection that ended too early.
-    ended_ms: u64,
+    refused: u32,
+    ended_early: u32,
 }
 
 impl Redial {
-    pub const FIRST: Self = Self { refused_ms: REDIAL_MS, ended_ms: 1 };
+    pub const FIRST: Self = Self { refused: 0, ended_early: 0 };
 
     pub fn refused(&mut self) -> Duration {
-        let wait_ms = self.refused_ms;
-        self.refused_ms = (wait_ms * 2).min(REDIAL_MS_MAX);
-        Duration::from_millis(wait_ms)
+        self.refused = self.refused.saturating_add(1);
+        REFUSED.delay(self.refused)
     }
 
     /// The wait after a connection has ended: none if it lasted `STAYED_MS`.
     pub fn ended(&mut self, lasted: Duration) -> Duration {
-        self.refused_ms = REDIAL_MS;
         if lasted >= Duration::from_millis(STAYED_MS) {
             *self = Self::FIRST;
             return Duration::ZERO;
         }
-        let wait_ms = self.ended_ms;
-        self.ended_ms = (wait_ms * 2).min(STAYED_MS);
-        Duration::from_millis(wait_ms)
+        *self = Self { refused: 0, ended_early: self.ended_early.saturating_add(1) };
+        ENDED_EARLY.delay(self.ended_early)
     }
 }
 

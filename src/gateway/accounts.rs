@@ -6,7 +6,7 @@ use futures_util::future::BoxFuture;
 
 use super::backup::right_of;
 use crate::admin::{AccountBook, AccountStore, AccountsChange, NotDone};
-use crate::history::now_ms;
+use crate::clock::now_ms;
 use crate::store::site::{Edit, EditError};
 use crate::store::{RecordBody, Records};
 

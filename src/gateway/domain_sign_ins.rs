@@ -12,9 +12,9 @@ use tracing::warn;
 use super::SiteAccounts;
 use super::active_directory::tls;
 use crate::admin::{AccountBook, AccountStore, DomainRefusal, FoundAccount, TroubleView};
+use crate::clock::now_ms;
 use crate::config::{Config, Secret};
 use crate::directory::active_directory::{Cause, DomainAccounts, NotSignedIn, Person, Refusal, Standing};
-use crate::history::now_ms;
 
 /// The name of these troubles in metrics and alerts.
 const TROUBLE: &str = "domain_sign_ins";

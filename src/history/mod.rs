@@ -16,10 +16,4 @@ pub use entry::{Entry, Kind, Query};
 pub use figures::{Point, Span};
 pub use recorder::{Figure, History};
 
-use std::time::{SystemTime, UNIX_EPOCH};
-
-/// Milliseconds since 1970. Entries have the wall clock's time, even if it was adjusted.
-pub fn now_ms() -> u64 {
-    let since_epoch = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-    u64::try_from(since_epoch.as_millis()).unwrap_or(u64::MAX)
-}
+pub use crate::clock::now_ms;

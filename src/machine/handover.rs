@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use super::link::Contact;
+use crate::backoff::Backoff;
 use crate::id::Moment;
 use crate::mutant::{Mutant, mutant};
 
@@ -17,8 +18,7 @@ const GRACE_MS: u64 = 1_000;
 const SILENT_MS: u64 = 1_500;
 /// Hold-down: after a loss, a node takes sessions only when the phone system has been back for this time. It doubles
 /// with each further loss.
-const HOLD_MIN_MS: u64 = 3_000;
-const HOLD_MAX_MS: u64 = 60_000;
+const HOLD: Backoff = Backoff { first_ms: 3_000, ceiling_ms: 60_000 };
 /// Former losses do not count after this time without one.
 const FORGOTTEN_MS: u64 = 120_000;
 /// After its start, a node without any link is not ready for this time, whatever the other nodes report.
@@ -68,7 +68,7 @@ impl Reach {
         // If the phone system itself has failed, the other node may not have noticed yet.
         let has_answered_since = idle_ms < lost_ms;
         // An unsteady link is better than one that stays down.
-        let is_better = to.is_steady() || (for_ms >= HOLD_MIN_MS && lost_ms >= hold_ms);
+        let is_better = to.is_steady() || (for_ms >= HOLD.first_ms && lost_ms >= hold_ms);
         lost_ms >= GRACE_MS && has_answered_since && (is_better || mutant(Mutant::HoldDownIgnored))
     }
 }
@@ -127,8 +127,8 @@ impl Track {
     fn reach(&self, now: Moment) -> Reach {
         let for_ms = now.ms_from(self.since);
         let Some(received) = self.received else { return Reach::Lost { for_ms } };
-        let doubled = |times: u32| HOLD_MIN_MS.saturating_mul(2_u64.saturating_pow(times)).min(HOLD_MAX_MS);
-        Reach::Served { for_ms, hold_ms: self.losses.checked_sub(1).map_or(0, doubled), idle_ms: now.ms_from(received) }
+        let hold_ms = if self.losses == 0 { 0 } else { HOLD.delay_ms(self.losses) };
+        Reach::Served { for_ms, hold_ms, idle_ms: now.ms_from(received) }
     }
 }
 

@@ -25,6 +25,7 @@ pub use silence::ServiceKind;
 use self::keep_alive::KeepAlive;
 use self::silence::Silence;
 use super::service_request::LinkFailed;
+use crate::backoff::Backoff;
 use crate::csta::{Failure, Outcome};
 use crate::id::Moment;
 
@@ -277,9 +278,8 @@ impl Link {
 
     /// Doubles with each attempt, up to `backoff_max_ms`. Jitter then shortens it.
     fn backoff_ms(&self) -> u64 {
-        let doubled = 1u64.checked_shl(self.tries.min(63)).unwrap_or(u64::MAX);
-        let cap = self.timing.backoff_max_ms.max(1);
-        self.timing.backoff_min_ms.max(1).saturating_mul(doubled).min(cap)
+        let (first_ms, ceiling_ms) = (self.timing.backoff_min_ms.max(1), self.timing.backoff_max_ms.max(1));
+        Backoff { first_ms, ceiling_ms }.delay_ms(self.tries.saturating_add(1))
     }
 
     fn received(&mut self, received: Received, now: Moment, jitter: Jitter) -> Vec<Effect> {

@@ -3,6 +3,7 @@
 use std::collections::VecDeque;
 use std::time::Duration;
 
+pub use lyncpin_cluster::backoff::Backoff;
 use tokio::time::Instant;
 
 /// OTP's `intensity` and `period`: at most `restarts_max` restarts within `period_ms`.
@@ -15,27 +16,6 @@ pub struct Intensity {
 impl Default for Intensity {
     fn default() -> Self {
         Self { restarts_max: 5, period_ms: 10_000 }
-    }
-}
-
-/// The wait before a restart: `first_ms`, doubled with each restart of the period, at most `ceiling_ms`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Backoff {
-    pub first_ms: u64,
-    pub ceiling_ms: u64,
-}
-
-impl Default for Backoff {
-    fn default() -> Self {
-        Self { first_ms: 1, ceiling_ms: 5_000 }
-    }
-}
-
-impl Backoff {
-    /// `nth` counts from 1.
-    pub fn delay(self, nth: u32) -> Duration {
-        let factor = 1u64.checked_shl(nth.saturating_sub(1)).unwrap_or(u64::MAX);
-        Duration::from_millis(self.first_ms.saturating_mul(factor).min(self.ceiling_ms))
     }
 }
 
@@ -92,12 +72,5 @@ mod tests {
         }
         assert!(!window.is_quiet(at(2901), TWICE_A_SECOND));
         assert!(window.is_quiet(at(2902), TWICE_A_SECOND));
-    }
-
-    #[test]
-    fn the_back_off_doubles_up_to_its_ceiling() {
-        let backoff = Backoff { first_ms: 10, ceiling_ms: 65 };
-        let delays: Vec<_> = [1, 2, 3, 4, 64, u32::MAX].map(|nth| backoff.delay(nth).as_millis()).into();
-        assert_eq!(delays, [10, 20, 40, 65, 65, 65]);
     }
 }

@@ -2,7 +2,7 @@
 
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::time::Duration;
 
 use bytes::Bytes;
 use tokio::sync::mpsc;
@@ -12,6 +12,7 @@ use super::hep::Collector;
 use super::line::{Line, Way, What};
 use super::mask::{masked_message, masked_xml};
 use super::{Ends, Filter};
+use crate::clock::since_epoch;
 use crate::id::SessionId;
 use crate::sip::Message;
 
@@ -215,6 +216,5 @@ impl Drop for Tracing {
 }
 
 pub(super) fn now_us() -> u64 {
-    let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-    u64::try_from(since.as_micros()).unwrap_or(u64::MAX)
+    u64::try_from(since_epoch().as_micros()).unwrap_or(u64::MAX)
 }

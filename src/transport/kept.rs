@@ -4,13 +4,13 @@
 use std::error::Error;
 use std::io;
 use std::sync::Arc;
-use std::time::{SystemTime, UNIX_EPOCH};
 
 use arc_swap::ArcSwapOption;
 use tokio::net::TcpStream;
 
 use super::tls::Pending;
 use super::{CertificateFacts, Refused, Reloaded, Secured, TlsClient, TlsEngine, TlsError, TlsFiles, TlsRefused};
+use crate::clock::seconds_until;
 use crate::config::LastGood;
 
 type Make = Box<dyn Fn(TlsFiles) -> Result<Arc<dyn TlsEngine>, TlsError> + Send + Sync>;
@@ -111,8 +111,7 @@ impl KeptEngine {
         }
         let engine = (self.make)(self.files.clone())?;
         let not_after_unix_s = engine.certificate().not_after_unix_s;
-        let now_unix_s = SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_secs());
-        if in_use.is_some() && not_after_unix_s < i64::try_from(now_unix_s).unwrap_or(i64::MAX) {
+        if in_use.is_some() && seconds_until(not_after_unix_s) < 0 {
             return Err(TlsError::Expired { not_after_unix_s });
         }
         self.takes(engine);

@@ -19,6 +19,7 @@ use super::proxy::{self, Announced};
 use super::slot::{Slot, Slots};
 use super::stream::tune;
 use super::{Counters, Network, Peer, Refused, Secured, Stream, TlsEngine, TlsRefused};
+use crate::backoff::Backoff;
 
 /// The settings of one listener. Everything that a peer can use up has a limit here.
 #[derive(Clone, Debug)]
@@ -118,7 +119,7 @@ impl Listener {
                 waiting: VecDeque::new(),
                 ready: ready_in,
                 retry: None,
-                retry_ms: RETRY_MS_MIN,
+                failures: 0,
                 spares: Vec::new(),
             }
             .run(),
@@ -247,8 +248,7 @@ impl From<Refused> for TlsRefused {
     }
 }
 
-const RETRY_MS_MIN: u64 = 10;
-const RETRY_MS_MAX: u64 = 1000;
+const RETRY: Backoff = Backoff { first_ms: 10, ceiling_ms: 1_000 };
 
 struct Acceptor {
     gate: Arc<Gate>,
@@ -259,7 +259,8 @@ struct Acceptor {
     ready: mpsc::Sender<Accepted>,
     /// No accepting before this time, because the system had no descriptor or no memory.
     retry: Option<Instant>,
-    retry_ms: u64,
+    /// Of `accept`, in a row.
+    failures: u32,
     /// One of these is closed when `accept` finds no other descriptor.
     spares: Vec<OwnedFd>,
 }
@@ -293,7 +294,7 @@ impl Acceptor {
                 }
                 accepted = self.listener.accept(), if is_open => match accepted {
                     Ok((socket, via)) => {
-                        self.retry_ms = RETRY_MS_MIN;
+                        self.failures = 0;
                         self.keep_spares();
                         if let Some(accepted) = self.begin(socket, via)
                             && self.deliver(accepted).await.is_err()
@@ -328,11 +329,11 @@ impl Acceptor {
             return;
         }
         self.gate.counters.count_accept_failed();
-        if self.retry_ms == RETRY_MS_MIN {
+        if self.failures == 0 {
             tracing::error!(%error, "accept failed; raise the limit of open files");
         }
-        self.retry = Some(Instant::now() + Duration::from_millis(self.retry_ms));
-        self.retry_ms = (self.retry_ms * 2).min(RETRY_MS_MAX);
+        self.failures = self.failures.saturating_add(1);
+        self.retry = Some(Instant::now() + RETRY.delay(self.failures));
     }
 
     fn keep_spares(&mut self) {

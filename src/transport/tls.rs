@@ -8,12 +8,13 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::pin::Pin;
 use std::sync::{Arc, Mutex, PoisonError};
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::time::Duration;
 
 use arc_swap::ArcSwap;
 use tokio::net::TcpStream;
 
 use super::{CertificateFacts, ClientPurpose, FileForm, NamePattern, Refused, RustlsEngine, Stream};
+use crate::clock::seconds_until;
 use crate::config::pem;
 
 /// The TLS settings of a listener and of outgoing connections.
@@ -292,8 +293,7 @@ impl<M: Material> Reloading<M> {
         let material = M::build(&pem, &self.options)?;
         let facts = CertificateFacts::parse(material.certificate())
             .ok_or_else(|| TlsError::BadCertificate { path: self.options.files.certificate.clone() })?;
-        let now_unix_s = SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_secs());
-        if facts.not_after_unix_s < i64::try_from(now_unix_s).unwrap_or(i64::MAX) {
+        if seconds_until(facts.not_after_unix_s) < 0 {
             return Err(TlsError::Expired { not_after_unix_s: facts.not_after_unix_s });
         }
         self.current.store(Arc::new(material));

@@ -11,7 +11,8 @@ pub fn listed_in(lib: &str) -> BTreeMap<String, usize> {
     for line in lib.lines() {
         if let Some(rest) = line.strip_prefix("// layer ") {
             layer = rest.split(|c: char| !c.is_ascii_digit()).next().and_then(|digits| digits.parse().ok());
-        } else if let Some(name) = line.strip_prefix("pub mod ").and_then(|line| line.strip_suffix(';'))
+        } else if let Some(name) = line.strip_prefix("pub mod ").or_else(|| line.strip_prefix("pub(crate) mod "))
+            && let Some(name) = name.strip_suffix(';')
             && let Some(layer) = layer
         {
             layers.insert(name.to_owned(), layer);

@@ -34,7 +34,14 @@ const RESERVED: &[(&[&str], &[&str], &str)] = &[
     (&["openssl", "tokio_openssl"], &["src/transport/legacy.rs", "src/transport/tests/legacy.rs"], "an optional build"),
     (
         &["lyncpin_cluster"],
-        &["src/store.rs", "src/store/", "src/mutant.rs", "src/runtime.rs"],
+        &[
+            "src/store.rs",
+            "src/store/",
+            "src/backoff.rs",
+            "src/mutant.rs",
+            "src/runtime.rs",
+            "src/supervision/intensity.rs",
+        ],
         "other folders use the cluster through these",
     ),
     (
@@ -169,6 +176,12 @@ fn decisions_use_no_clock_randomness_io_or_log() {
         );
     }
     fail_if_any("pure code that is not", &found);
+}
+
+#[test]
+fn the_wall_clock_is_read_in_one_place() {
+    let readers = product().into_iter().filter(|source| source.code.contains("SystemTime::now"));
+    assert_eq!(readers.map(|source| source.path.as_str()).collect::<Vec<_>>(), ["src/clock.rs"]);
 }
 
 #[test]

@@ -16,6 +16,7 @@ use super::channel::{Asked, Channel, OUTBOX_MAX};
 use super::inbound::Inbound;
 use super::security::{Security, Stream};
 use super::service::{Answering, write_all};
+use crate::backoff::Backoff;
 use crate::runtime::again_after_panic;
 use crate::wire::{self, Hello, Kind};
 
@@ -26,9 +27,8 @@ const CONNECT_TCP_MS: u64 = 300;
 /// longer before each retransmission, but a fenced node must learn of it at once.
 pub(super) const UNACKNOWLEDGED_MS: u64 = 500;
 const HELLO_BYTES_MAX: usize = 16 * 1024;
-/// Initial pause after a failed attempt. Requests fail at once during the pause.
-const BACKOFF_MIN_MS: u64 = 10;
-const BACKOFF_MAX_MS: u64 = 100;
+/// The pause after a failed attempt. Requests fail at once during the pause.
+const RECONNECT: Backoff = Backoff { first_ms: 10, ceiling_ms: 100 };
 /// About two seconds: by then a restarting voter listens again.
 const ONE_WAY_FAILURES: u32 = 20;
 
@@ -51,21 +51,21 @@ pub struct Link(Arc<Shared>);
 
 struct Shared {
     options: LinkOptions,
-    connecting: tokio::sync::Mutex<Backoff>,
+    connecting: tokio::sync::Mutex<Attempts>,
     channel: Mutex<Option<Channel>>,
     peer_hello: Mutex<Option<Hello>>,
     is_closed: AtomicBool,
 }
 
+/// The failed attempts to connect since the last success.
 #[derive(Default)]
-struct Backoff {
+struct Attempts {
     until: Option<Instant>,
-    pause_ms: u64,
     failures: u32,
 }
 
-impl Backoff {
-    fn is_over(&self) -> bool {
+impl Attempts {
+    fn may_retry(&self) -> bool {
         self.until.is_none_or(|until| Instant::now() >= until)
     }
 }
@@ -123,7 +123,7 @@ impl Link {
                     // Err: retried after a pause.
                     let _ = shared.connected().await;
                     drop(shared);
-                    sleep(Duration::from_millis(BACKOFF_MIN_MS)).await;
+                    sleep(RECONNECT.delay(1)).await;
                 }
             }
         };
@@ -180,7 +180,7 @@ impl Shared {
         }
         let inbound = self.options.inbound.from(self.options.to).filter(|_| !self.is_closed.load(Ordering::Relaxed));
         let Some(inbound) = inbound else { return self.connected().await };
-        if self.connecting.try_lock().is_ok_and(|backoff| backoff.is_over()) {
+        if self.connecting.try_lock().is_ok_and(|attempts| attempts.may_retry()) {
             let shared = self.clone();
             tokio::spawn(async move {
                 // Err: the next request tries again.
@@ -195,34 +195,33 @@ impl Shared {
         if let Some(own) = self.own() {
             return Ok(own);
         }
-        let mut backoff = self.connecting.lock().await;
+        let mut attempts = self.connecting.lock().await;
         if let Some(own) = self.own() {
             return Ok(own);
         }
         if self.is_closed.load(Ordering::Relaxed) {
             return Err(io::Error::new(io::ErrorKind::NotConnected, "the link is closed"));
         }
-        if !backoff.is_over() {
+        if !attempts.may_retry() {
             return Err(io::Error::new(io::ErrorKind::NotConnected, "it could not be reached a moment ago"));
         }
         let connected = timeout(Duration::from_millis(CONNECT_MS), self.connect()).await;
         match connected.unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into())) {
             Ok(channel) => {
-                *backoff = Backoff::default();
+                *attempts = Attempts::default();
                 *self.channel() = Some(channel.clone());
                 Ok(channel)
             }
             Err(error) => {
-                if backoff.failures == ONE_WAY_FAILURES && self.options.inbound.from(self.options.to).is_some() {
+                if attempts.failures == ONE_WAY_FAILURES && self.options.inbound.from(self.options.to).is_some() {
                     tracing::warn!(
                         node = self.options.to, address = self.options.address, reason = %error,
                         "this voter can connect to this node, but not the other way round: open its cluster port in the firewall. \
                          Its own connection is used meanwhile"
                     );
                 }
-                backoff.failures += 1;
-                backoff.pause_ms = (backoff.pause_ms * 2).clamp(BACKOFF_MIN_MS, BACKOFF_MAX_MS);
-                backoff.until = Some(Instant::now() + Duration::from_millis(backoff.pause_ms));
+                attempts.failures = attempts.failures.saturating_add(1);
+                attempts.until = Some(Instant::now() + RECONNECT.delay(attempts.failures));
                 Err(error)
             }
         }

@@ -4,11 +4,11 @@ use std::error::Error;
 use std::io::ErrorKind;
 use std::net::{IpAddr, UdpSocket};
 use std::path::{Path, PathBuf};
-use std::time::{SystemTime, UNIX_EPOCH};
 
 use rustix::fs::{Access, access};
 
 use super::super::serve::chain;
+use crate::clock::seconds_until;
 use crate::config::{ActiveDirectory, Config, Cti, ListenAddress, Problem, SecretError, SecretSource};
 use crate::cti::icws::{Accounts, AccountsError};
 use crate::transport::{CertificateFacts, TlsError, TlsFiles, library_tls};
@@ -112,8 +112,7 @@ impl Certificates<'_> {
     fn facts(&self, path: &Path) -> Vec<Problem> {
         let Ok(facts) = CertificateFacts::of_file(path) else { return Vec::new() };
         let warning = |rule| Problem::warning(rule, self.keys[0]).value(format!("{:?}", path.display().to_string()));
-        let now_s = SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_secs());
-        let left_s = facts.not_after_unix_s - i64::try_from(now_s).unwrap_or(i64::MAX);
+        let left_s = seconds_until(facts.not_after_unix_s);
         let mut problems = Vec::new();
         if left_s < EXPIRES_SOON_S {
             let when =

@@ -1,12 +1,12 @@
 //! Formats the answers of the admin API as tables.
 
 use std::io::{self, Write};
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use crate::admin::{
     CallView, ClusterView, LinkView, NearestView, NodeView, PresencePoolView, Readiness, RefusalView, ServiceView,
     SessionView, TakeoverView, TroubleView, TrunkPeerView,
 };
+use crate::clock::now_ms;
 
 /// Writes rows below a header. Each column is as wide as its longest cell. Control characters are replaced, so that no
 /// text of a user controls the terminal.
@@ -191,8 +191,7 @@ fn call(call: &CallView) -> String {
 }
 
 fn seconds_since(at_ms: u64) -> u64 {
-    let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-    now.saturating_sub(Duration::from_millis(at_ms)).as_secs()
+    now_ms().saturating_sub(at_ms) / 1_000
 }
 
 pub fn sessions(out: &mut impl Write, sessions: &[SessionView], total: usize) -> io::Result<()> {
@@ -299,7 +298,7 @@ mod tests {
 
     #[test]
     fn a_takeover_is_described_in_a_sentence() {
-        let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap().as_millis() as u64;
+        let now = now_ms();
         let mut last = TakeoverView {
             at_ms: now - 130_000,
             is_planned: false,

@@ -13,9 +13,9 @@ use tokio::time::sleep;
 use tracing::{error, info};
 
 use crate::admin::{BackupView, TroubleView};
+use crate::clock::now_ms;
 use crate::clock::utc;
 use crate::config::{Cluster, Config, create_private};
-use crate::history::now_ms;
 use crate::store::Records;
 use crate::store::backup::{self, Snapshot};
 use crate::supervision::child::Exit;

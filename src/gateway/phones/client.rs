@@ -12,6 +12,7 @@ use tracing::debug;
 use super::Phones;
 use crate::actor::personal_phone::key;
 use crate::admin::{Done, NotDone, OrderError, PhoneStatus, PhoneView};
+use crate::backoff::Backoff;
 use crate::client::{CallView, Missed, Phase, RccUser, Reply, SignInError, Unanswered};
 use crate::csta::{DeviceRef, Features};
 use crate::machine::directory::Appearance;
@@ -19,8 +20,7 @@ use crate::machine::personal_phone::{Choice, MissedCall};
 
 /// The session is refreshed this often at least, which also shows that it still exists.
 const REFRESH_MAX: Duration = Duration::from_secs(270);
-const RETRY_MIN: Duration = Duration::from_millis(250);
-const RETRY_MAX: Duration = Duration::from_secs(20);
+const RETRY: Backoff = Backoff { first_ms: 250, ceiling_ms: 20_000 };
 /// Limit of [`State::dismissed`].
 const DISMISSED_MAX: usize = 8;
 /// Limit of [`State::results`].
@@ -137,7 +137,7 @@ impl PhoneClient {
 
     /// Returns when the node stops.
     async fn stay_signed_in(&self) {
-        let mut pause = RETRY_MIN;
+        let mut failures = 0_u32;
         if let Some(phones) = self.phones.upgrade() {
             phones.learn_names().await;
         }
@@ -147,13 +147,13 @@ impl PhoneClient {
                 Ok(appearance) => match self.sign_in(&phones, &appearance).await {
                     Ok(session) => {
                         drop(phones);
-                        pause = RETRY_MIN;
+                        failures = 0;
                         tokio::select! {
                             () = self.serve(&session) => {}
                             () = self.until_outdated() => self.end().await,
                         }
                         self.is_now(PhoneStatus::Connecting, None);
-                        sleep(RETRY_MIN).await;
+                        sleep(RETRY.delay(1)).await;
                         continue;
                     }
                     Err(why) => {
@@ -165,8 +165,10 @@ impl PhoneClient {
             }
             drop(phones);
             // After a change, another client may need a moment to leave the phone.
-            let is_nudged = timeout(pause, self.nudge.notified()).await.is_ok();
-            pause = if is_nudged { RETRY_MIN } else { (pause * 2).min(RETRY_MAX) };
+            failures = failures.saturating_add(1);
+            if timeout(RETRY.delay(failures), self.nudge.notified()).await.is_ok() {
+                failures = 0;
+            }
         }
     }
 
@@ -206,7 +208,7 @@ impl PhoneClient {
                 None => match session.refresh().await {
                     Ok(_) => {}
                     // The node is busy, and the session still exists.
-                    Err(why) if why.is_for_now() => sleep(RETRY_MIN).await,
+                    Err(why) if why.is_for_now() => sleep(RETRY.delay(1)).await,
                     Err(_) => return,
                 },
             }

@@ -3,14 +3,14 @@
 //! Usual policies lock an account after five failures in 30 minutes, and both nodes use the same account.
 
 use super::{Link, LoginRefusal, State, Trouble};
+use crate::backoff::Backoff;
 use crate::id::Moment;
 
 /// A phone system that has just started may refuse a right password.
 const SHORT_MS: u64 = 60_000;
 /// Longer than the time for which failures are counted. It doubles with each refusal, because the nodes do not
 /// rest at the same time, and some policies only start again after 30 minutes without any failure.
-const LONG_MS: u64 = 35 * 60_000;
-const DOUBLINGS_MAX: u32 = 2;
+const LONG: Backoff = Backoff { first_ms: 35 * 60_000, ceiling_ms: 140 * 60_000 };
 
 /// Parts of error texts about an account, in lower case.
 const ABOUT_ACCOUNTS: [&str; 7] =
@@ -33,7 +33,7 @@ impl Rest {
     pub(crate) fn refused(&mut self) -> u64 {
         let long_rests = self.refusals.checked_sub(self.is_alone.into());
         self.refusals = self.refusals.saturating_add(1);
-        long_rests.map_or(SHORT_MS, |before| LONG_MS << before.min(DOUBLINGS_MAX))
+        long_rests.map_or(SHORT_MS, |before| LONG.delay_ms(before.saturating_add(1)))
     }
 
     pub(super) fn accepted(&mut self) {

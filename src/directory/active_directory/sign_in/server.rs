@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::panic::AssertUnwindSafe;
 use std::sync::Arc;
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::time::Duration;
 
 use futures_util::FutureExt;
 use tokio::sync::Mutex;
@@ -16,6 +16,7 @@ use super::super::groups::Group;
 use super::super::reader::{Controller, PEOPLE, WRONG_PASSWORD_PAUSE};
 use super::lock_out::LockOutPolicy;
 use super::person::{Person, SIP, ticks_of};
+use crate::clock::since_epoch;
 use crate::config::{ActiveDirectory, LdapAddress};
 
 /// Time-out for a domain controller if another attempt follows: a person waits for the answer.
@@ -141,7 +142,7 @@ async fn answer(
     groups: &[String],
 ) -> Result<Answer, Cause> {
     let root = connection.root(&forest.own);
-    let now = ticks_of(SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default());
+    let now = ticks_of(since_epoch());
     // Also shows that the server answers, if there is nothing else to ask.
     let policy = LockOutPolicy::of(&if_visible(connection.object(&forest.own, &LockOutPolicy::ATTRIBUTES).await)?);
     let mut people = Vec::new();

@@ -26,6 +26,7 @@ use self::answer::Verdict;
 use self::person::Person;
 use self::watch::Watch;
 use self::wire::{Owner, Purpose, Timer, Wire};
+use crate::backoff::Backoff;
 use crate::id::Moment;
 use crate::sip::{Message, reason_of};
 
@@ -33,8 +34,8 @@ pub use self::io::{Choice, Effect, Input, PoolEvent, PoolMemory, PoolRequest, Se
 
 /// Sign-ins that are open at the same time.
 const SIGN_INS_MAX: usize = 50;
-/// Longest wait before the next attempt to connect, doubled from 0.5 s.
-const RECONNECT_MS_MAX: u64 = 30_000;
+/// The wait before the next attempt to connect.
+const RECONNECT: Backoff = Backoff { first_ms: 500, ceiling_ms: 30_000 };
 /// The topology must be changed first.
 const NOT_TRUSTED_MS: u64 = 300_000;
 /// Refusals without a served request after which another server is tried.
@@ -170,7 +171,7 @@ impl Pool {
         self.people.retain(|_, person| !person.is_gone());
         let home = self.wire.settings.watcher.as_deref().map(Arc::from);
         self.watch.disconnected(home.as_ref(), &mut self.wire);
-        let growing_ms = (500 << self.tries.min(16)).min(RECONNECT_MS_MAX);
+        let growing_ms = RECONNECT.delay_ms(self.tries + 1);
         let at = self.wire.now.after_ms(wait_ms.unwrap_or(growing_ms));
         self.wire.timers.set(Timer::Link, Some(at));
         self.tries += 1;

@@ -8,6 +8,7 @@ use super::io::{PoolEvent, PoolMemory};
 use super::own::{Next, OwnPresence, Repair};
 use super::series::{Series, add_notification_extensions, expires_s};
 use super::wire::{Owner, Purpose, Timer, Wire};
+use crate::backoff::Backoff;
 use crate::id::Moment;
 use crate::machine::presence::LyncPresence;
 use crate::machine::presence::document::{
@@ -16,8 +17,7 @@ use crate::machine::presence::document::{
 use crate::sip::{Message, NameAddr};
 
 const REGISTRATION_S: u64 = 600;
-/// Longest wait after trouble, doubled from 1 s.
-const RETRY_MS_MAX: u64 = 60_000;
+const RETRY: Backoff = Backoff { first_ms: 1_000, ceiling_ms: 60_000 };
 /// MS-PRES: a lost subscription is made again within 10 s.
 const LOST_MS_MAX: u64 = 8_000;
 /// An administrator must act first.
@@ -398,8 +398,8 @@ impl Person {
         }
         (self.register_at, self.subscribe_at) = (None, None);
         self.own.failed(false);
-        let growing_ms = (1_000 << self.failures.min(16)).min(RETRY_MS_MAX);
         self.failures += 1;
+        let growing_ms = RETRY.delay_ms(self.failures);
         let wait_ms = match verdict {
             Verdict::Elsewhere { host, why } if !self.is_watcher => {
                 self.own.memory = PoolMemory::default();
