@@ -7,6 +7,7 @@ use super::address::{Host, ListenAddress, Network, Security, is_loopback};
 use super::pool_address::PoolAddress;
 use super::problem::Problem;
 use super::reader::settings;
+use super::secret::SecretSource;
 use super::value::choice;
 use super::{Config, Tls};
 
@@ -32,10 +33,12 @@ settings! {
         /// How often each peer is asked whether it is there (OPTIONS); 0: never.
         options_s: u32 = 60, 0 to 3600;
         /// How long a peer may take for its first answer to a call, even 100 Trying. Then the next peer gets the call.
+        /// The last peer has 32 s.
         trying_timeout_ms: u64 = 4000, 500 to 32000;
-        /// How long a peer may answer only 100 Trying. Lync itself waits 10 s.
+        /// How long a peer may answer only 100 Trying before the next peer gets the call. The last peer has
+        /// ring_timeout_s. Lync itself waits 10 s.
         answer_timeout_ms: u64 = 10_000, 500 to 180000;
-        /// How long a call may ring.
+        /// How long a call may ring. This does not apply to emergency calls.
         ring_timeout_s: u32 = 300, 10 to 3600;
         /// How often each side of a call is asked whether the call still exists (RFC 4028).
         session_expires_s: u32 = 1800, 90 to 86400;
@@ -83,6 +86,12 @@ settings! {
         /// The [[cti]] link of this phone system. Numbers are translated as for that link. Default: as for a link with
         /// the name of the peer.
         link: Option<String> = None;
+        /// The gateway's user name, if this peer demands a password (digest authentication, MD5 or SHA-256).
+        user: Option<String> = None;
+        /// A file whose first line is the password.
+        password_file: Option<PathBuf> = None;
+        /// An environment variable that holds the password.
+        password_env: Option<String> = None;
     }
 }
 
@@ -119,11 +128,18 @@ impl Trunk {
     }
 
     pub(super) fn paths(&mut self) -> impl Iterator<Item = &mut PathBuf> {
-        [&mut self.cert, &mut self.key, &mut self.ca].into_iter().flatten()
+        let passwords = self.peers.iter_mut().map(|peer| &mut peer.password_file);
+        [&mut self.cert, &mut self.key, &mut self.ca].into_iter().chain(passwords).flatten()
     }
 }
 
 impl TrunkPeer {
+    /// Where the password is stored; `None`: the peer has none.
+    pub(crate) fn password(&self) -> Option<SecretSource> {
+        let file = self.password_file.clone().map(SecretSource::File);
+        file.or_else(|| self.password_env.clone().map(SecretSource::Environment))
+    }
+
     /// Who may connect as this peer.
     pub fn sources(&self) -> Vec<Network> {
         match self.networks.is_empty() {
@@ -269,6 +285,7 @@ fn peers(config: &Config, found: &mut Vec<Problem>) {
                     .remedy("name the peer's addresses or network"),
             );
         }
+        credentials(peer, key, found);
         if let Some(link) = peer.link.as_ref().filter(|link| config.cti.iter().all(|known| known.name != **link)) {
             found.push(
                 Problem::fault("peer_link", key("link"))
@@ -277,5 +294,32 @@ fn peers(config: &Config, found: &mut Vec<Problem>) {
                     .remedy("write the name of a link, or remove the key"),
             );
         }
+    }
+}
+
+fn credentials(peer: &TrunkPeer, key: impl Fn(&str) -> String, found: &mut Vec<Problem>) {
+    if peer.password_file.is_some() && peer.password_env.is_some() {
+        found.push(
+            Problem::fault("two_passwords", key("password_env"))
+                .value(format!("{:?}", peer.password_env.as_deref().unwrap_or_default()))
+                .allowed("the password is in a file or in the environment, not both")
+                .remedy("remove password_file or password_env"),
+        );
+    }
+    if peer.user.is_some() != peer.password().is_some() {
+        found.push(
+            Problem::fault("peer_account", key(if peer.user.is_some() { "password_file" } else { "user" }))
+                .allowed("a user and a password belong together")
+                .remedy("name user, and password_file or password_env; or remove them"),
+        );
+    }
+    let is_unfit = |letter: char| letter.is_control() || matches!(letter, '"' | '\\');
+    if let Some(user) = peer.user.as_ref().filter(|user| user.contains(is_unfit)) {
+        found.push(
+            Problem::fault("form", key("user"))
+                .value(format!("{user:?}"))
+                .allowed("a user name has no quotes, backslashes or control characters")
+                .remedy("write it as the phone system has it"),
+        );
     }
 }

@@ -190,6 +190,8 @@ fn secrets(config: &Config) -> Vec<Problem> {
     let mut problems = Vec::new();
     let links = config.cti.iter().enumerate();
     let passwords = links.map(|(n, link)| (format!("cti[{n}].password"), link.password()));
+    let peers = config.trunk.peers.iter().enumerate();
+    let passwords = passwords.chain(peers.map(|(n, peer)| (format!("trunk.peers[{n}].password"), peer.password())));
     let domain = Some(&config.active_directory).filter(|domain| domain.is_used()).and_then(ActiveDirectory::password);
     let others = [("admin.secret".to_owned(), config.admin.secret()), ("active_directory.password".to_owned(), domain)];
     for (name, source) in passwords.chain(others) {

@@ -241,11 +241,3 @@ fn tel_text(tel: &Tel) -> String {
         None => tel.number.clone(),
     }
 }
-
-/// Whether a called number is an emergency number, perhaps after the access code for an outside line.
-pub(super) fn is_emergency(user: &str, settings: &Settings) -> bool {
-    let Ok(tel) = Tel::parse(&format!("tel:{user}")) else { return false };
-    let number = tel.number.trim_start_matches('+');
-    let outside = number.strip_prefix(settings.rules.dial_plan.outside_line());
-    settings.trunk.emergency_numbers.iter().any(|emergency| emergency == number || Some(emergency.as_str()) == outside)
-}

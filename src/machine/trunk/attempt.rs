@@ -3,12 +3,16 @@
 use serde::{Deserialize, Serialize};
 
 use super::address::{Own, hop, loop_mark};
+use super::digest::{self, Account};
 use super::key::Names;
 use super::stored_message::StoredMessage;
-use super::{Outgoing, Settings, Side, code, header};
+use super::{Context, Outgoing, Settings, Side, code, header};
 use crate::id::Moment;
 use crate::machine::rules::TIMER_F_MS;
 use crate::sip::{Message, Uri};
+
+/// INVITEs of one call to one peer, each corrected as the last refusal demands.
+const INVITES_MAX: u32 = 6;
 
 /// ```text
 /// Calling ──100──▶ Trying ──18x──▶ Ringing ──2xx──▶ Answered
@@ -38,6 +42,9 @@ pub(super) struct Attempt {
     pub until: Moment,
     /// Another phone has answered. The CANCEL carries this reason.
     pub is_answered_elsewhere: bool,
+    /// The peer has sent 180 Ringing.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_alerted: bool,
 }
 
 impl Attempt {
@@ -80,22 +87,53 @@ impl Attempt {
         cancel
     }
 
-    /// The same INVITE with the session interval that the peer demands: the same Call-ID, From and To, and the next
-    /// CSeq (RFC 4028 §7.3). `None`: it had that interval.
-    pub fn with_interval_of(&self, refusal: &Message, names: &mut Names, settings: &Settings) -> Option<Message> {
-        let min_s = refusal.headers.min_se().ok().flatten()?;
-        let (asked_s, _) = self.invite.headers.session_expires().ok().flatten()?;
-        if min_s <= asked_s {
-            return None;
-        }
+    /// The INVITE as a refusal demands it, with the same Call-ID, From and To and the next CSeq (RFC 3261 §8.1.3.5).
+    /// `None`: the refusal is final.
+    pub fn corrected(&self, refusal: &Message, names: &mut Names, context: &Context<'_>) -> Option<Message> {
         let mut invite = Message::clone(&self.invite);
-        let mark = loop_mark(&Uri::parse(invite.request_uri()?).ok()?.user);
-        let via = Own::towards(&self.peer, settings).via(&format!("{}.{mark}", names.name()));
-        invite.headers.set("Via", via);
+        match refusal.status().filter(|_| self.cseq() < INVITES_MAX)? {
+            401 | 407 => {}
+            // The caller then gets no provisional response.
+            420 if invite.headers.has_token("Require", "100rel") => {
+                invite.headers.remove("Require");
+            }
+            // RFC 4028 §7.3.
+            422 => {
+                let (asked_s, _) = invite.headers.session_expires().ok().flatten()?;
+                let min_s = refusal.headers.min_se().ok().flatten().filter(|min_s| *min_s > asked_s)?;
+                invite.headers.set("Session-Expires", format!("{min_s};refresher=uas"));
+                invite.headers.set("Min-SE", min_s.to_string());
+            }
+            _ => return None,
+        }
+        let (name, mark) = (names.name(), loop_mark(&Uri::parse(invite.request_uri()?).ok()?.user));
+        invite.headers.set("Via", Own::towards(&self.peer, context.settings).via(&format!("{name}.{mark}")));
         invite.headers.set("CSeq", format!("{} INVITE", self.cseq() + 1));
-        invite.headers.set("Session-Expires", format!("{min_s};refresher=uas"));
-        invite.headers.set("Min-SE", min_s.to_string());
-        Some(invite)
+        match Account::at(&self.peer, context) {
+            Some(account) => account.sign(&invite, refusal, &name, true),
+            None => (!digest::is_challenge(refusal)).then_some(invite),
+        }
+    }
+
+    /// Whether the peer refuses the gateway itself, and so every call.
+    pub fn is_distrusted(&self, refusal: &Message) -> bool {
+        match refusal.status() {
+            // The gateway is not in Lync's topology.
+            Some(400) => refusal.headers.fields("ms-diagnostics").any(|text| text.split(';').next() == Some("10013")),
+            // Many phone systems refuse a wrong password so. A barred number has a cause or an announcement.
+            Some(403) => {
+                digest::credentials_in(&self.invite).next().is_some()
+                    && self.stage != Stage::Ringing
+                    && code::cause_in(refusal).is_none()
+            }
+            _ => digest::is_challenge(refusal),
+        }
+    }
+
+    /// Whether a phone has rung before this refusal. 183 alone may be the announcement that no line is free, unless the
+    /// peer then reports that there was no answer.
+    pub fn has_rung(&self, status: u16) -> bool {
+        self.has_alerted || self.stage == Stage::Ringing && matches!(status, 408 | 504)
     }
 }
 
@@ -147,6 +185,9 @@ impl Wanted<'_> {
         let list = |name: &'static str| received.values(name).collect::<Vec<_>>().join(",").to_ascii_lowercase();
         let extensions = format!("{},{}", list("Supported"), list("Require"));
         header::abilities(&mut message, &list("Allow"), &extensions);
+        if received.has_token("Require", "100rel") {
+            message.headers.push("Require", "100rel");
+        }
         // The peer refreshes the session, because it may not support UPDATE.
         message.headers.push("Session-Expires", format!("{};refresher=uas", settings.own_timer().interval_s));
         message.headers.push("Min-SE", settings.rules.min_se_s.to_string());

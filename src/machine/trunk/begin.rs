@@ -1,6 +1,7 @@
 //! The first INVITE of a call: refused at once, or the beginning of the record.
 
-use super::address::{is_emergency, is_loop};
+use super::address::is_loop;
+use super::emergency::is_emergency;
 use super::key::{Key, Names, Replaces};
 use super::leg::Timer;
 use super::served::Served;
@@ -60,6 +61,10 @@ impl Call {
             pending: Vec::new(),
             ended: None,
             is_over: false,
+            checks: None,
+            emergency_until: None,
+            alternatives: Vec::new(),
+            rejections: Vec::new(),
         };
         let mut step = Step { call: &mut call, at: context, effects: Vec::new() };
         step.trying();
@@ -93,7 +98,7 @@ impl Setup {
             return Err((422, Some(("Min-SE", rules.min_se_s.to_string()))));
         }
         let uri = Uri::parse(invite.request_uri().unwrap_or_default()).map_err(|_| (400, None))?;
-        let is_emergency = is_emergency(&uri.user, settings);
+        let is_emergency = is_emergency(invite, &uri, settings);
         if !is_emergency && !peers.admits(settings, now) {
             return Err((503, None));
         }
@@ -104,6 +109,9 @@ impl Setup {
             None if Tel::parse(&format!("tel:{}", uri.user)).is_err() => return Err((404, None)),
             None => None,
         };
+        if exact.as_ref().is_some_and(|beyond| beyond.replaces.is_early_only && beyond.is_answered) {
+            return Err((486, None));
+        }
         let mut targets = match &exact {
             Some(beyond) => vec![beyond.peer.clone()],
             None => peers.order(side.other(), id, is_emergency, settings, now),

@@ -62,6 +62,8 @@ pub(super) struct Replaces {
     pub call_id: String,
     pub to_tag: String,
     pub from_tag: String,
+    /// The dialog is replaced only if it has not been answered.
+    pub is_early_only: bool,
 }
 
 impl Replaces {
@@ -82,6 +84,7 @@ impl Replaces {
     fn read(value: &str) -> Option<Self> {
         let mut parts = value.split(';').map(str::trim);
         let call_id = parts.next()?.to_owned();
+        let is_early_only = parts.clone().any(|part| part.eq_ignore_ascii_case("early-only"));
         let mut tags = (None, None);
         for (name, value) in parts.filter_map(|part| part.split_once('=')) {
             match name.trim().to_ascii_lowercase().as_str() {
@@ -90,11 +93,12 @@ impl Replaces {
                 _ => {}
             }
         }
-        Some(Self { call_id, to_tag: tags.0?, from_tag: tags.1? })
+        Some(Self { call_id, to_tag: tags.0?, from_tag: tags.1?, is_early_only })
     }
 
     pub fn value(&self) -> String {
-        format!("{};to-tag={};from-tag={}", self.call_id, self.to_tag, self.from_tag)
+        let flag = if self.is_early_only { ";early-only" } else { "" };
+        format!("{};to-tag={};from-tag={}{flag}", self.call_id, self.to_tag, self.from_tag)
     }
 }
 
@@ -154,7 +158,12 @@ impl Call {
             let from = attempt.invite.headers.from().ok()?;
             Some(Key::ours(attempt.invite.headers.call_id().ok()?, from.tag()?))
         });
-        let mut keys: Vec<Key> = self.first_keys.iter().cloned().chain(of_legs).chain(of_attempts).collect();
+        let of_retired = self.pending.iter().filter(|pending| pending.is_retired()).filter_map(|pending| {
+            let headers = &pending.message.headers;
+            Some(Key::ours(headers.call_id().ok()?, headers.to().ok()?.tag()?))
+        });
+        let mut keys: Vec<Key> =
+            self.first_keys.iter().cloned().chain(of_legs).chain(of_attempts).chain(of_retired).collect();
         keys.sort_unstable();
         keys.dedup();
         keys
@@ -216,8 +225,10 @@ impl Call {
             call_id: mate.call_id.clone(),
             to_tag: mate.remote_tag.clone(),
             from_tag: mate.local_tag.clone(),
+            is_early_only: replaces.is_early_only,
         };
-        Some(Beyond { peer: mate.peer.clone(), target: super::address::with_number(mate), replaces })
+        let is_answered = leg.state != State::Early;
+        Some(Beyond { peer: mate.peer.clone(), target: super::address::with_number(mate), replaces, is_answered })
     }
 }
 
@@ -226,4 +237,5 @@ pub(super) struct Beyond {
     pub peer: String,
     pub target: String,
     pub replaces: Replaces,
+    pub is_answered: bool,
 }

@@ -12,12 +12,16 @@
 //! that pass. An ACK or PRACK is passed on when it arrives, so each offer gets the answer of the other side.
 //! [`Call::step`] accepts each input in every state. A changed record is committed before its effects are carried out.
 
+mod ack;
 mod address;
 mod answered_elsewhere;
 mod attempt;
 mod begin;
+mod checks;
 mod code;
 mod described;
+mod digest;
+mod emergency;
 mod end;
 mod header;
 mod identity;
@@ -25,7 +29,9 @@ mod key;
 mod leg;
 mod peers;
 mod pending;
+mod redirect;
 mod refer_subscription;
+mod refresh;
 mod relay;
 mod repeated_invite;
 mod resume;
@@ -114,7 +120,7 @@ pub enum Input {
     Undeliverable { message: Box<Message> },
     /// [`Call::deadline`] has passed.
     Tick,
-    /// The node continues this call after a failure. Messages in both directions may be lost.
+    /// The call continues after a takeover, a switchover or a restart. Messages in both directions may be lost.
     Resume,
     /// End the call on both sides.
     End,
@@ -185,7 +191,8 @@ pub enum Note {
         peer: String,
         text: String,
     },
-    /// The peer asks for a password: the gateway is not configured there as a trunk. An administrator must act.
+    /// The peer refuses the gateway itself: its password is missing or wrong, or it is not in Lync's topology (400). An
+    /// administrator must act.
     NotTrusted {
         peer: String,
         status: u16,
@@ -233,6 +240,18 @@ pub struct Call {
     /// Why the call ends.
     ended: Option<Reason>,
     is_over: bool,
+    /// The call has changed its node within the last minutes.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    checks: Option<checks::Checks>,
+    /// An emergency call is exempt from the gateway's timers until then.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    emergency_until: Option<Moment>,
+    /// Addresses to call if the present one fails, the best one first.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    alternatives: Vec<redirect::Alternative>,
+    /// For each leg whose 2xx has an open offer: the answer to send if the other side gives none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    rejections: Vec<(u32, String)>,
 }
 
 /// One row of a list of calls.

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::{Settings, Side};
+use crate::config::Secret;
 use crate::id::Moment;
 use crate::machine::transaction::fingerprint;
 
@@ -11,12 +12,13 @@ const MISSES_MAX: u32 = 5;
 /// A peer that failed to take a call is tried last for this long.
 const AVOIDED_MS: u64 = 30_000;
 
-/// Health and load of the peers, as one node sees them.
+/// Health and load of the peers, as one node sees them, and the passwords that it has read.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Peers {
     known: BTreeMap<String, Health>,
     /// New calls in the current second.
     began: (u64, usize),
+    passwords: BTreeMap<String, Secret>,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
@@ -57,6 +59,15 @@ impl Peers {
         self.began = (second, if self.began.0 == second { self.began.1 + 1 } else { 1 });
     }
 
+    /// The password with which the gateway answers this peer's challenges.
+    pub fn set_password(&mut self, peer: &str, password: Secret) {
+        self.passwords.insert(peer.to_owned(), password);
+    }
+
+    pub(super) fn password(&self, peer: &str) -> Option<&Secret> {
+        self.passwords.get(peer)
+    }
+
     pub fn is_up(&self, peer: &str) -> bool {
         self.health(peer).misses < MISSES_MAX
     }
@@ -65,15 +76,19 @@ impl Peers {
         self.known.get(peer).copied().unwrap_or_default()
     }
 
-    /// Whether another call may begin.
-    pub(super) fn admits(&self, settings: &Settings, now: Moment) -> bool {
-        let trunk = &settings.trunk;
+    /// How many calls the trunk has now.
+    pub(super) fn calls(&self, settings: &Settings) -> usize {
         let calls = |side| {
-            let peers = trunk.peers.iter().filter(|peer| Side::from(peer.side) == side);
+            let peers = settings.trunk.peers.iter().filter(|peer| Side::from(peer.side) == side);
             peers.map(|peer| self.health(&peer.name).calls).sum::<usize>()
         };
+        calls(Side::Lync).max(calls(Side::Phones))
+    }
+
+    /// Whether another call may begin.
+    pub(super) fn admits(&self, settings: &Settings, now: Moment) -> bool {
         let this_second = if self.began.0 == now.0 / 1000 { self.began.1 } else { 0 };
-        calls(Side::Lync).max(calls(Side::Phones)) < trunk.calls_max && this_second < trunk.calls_per_second_max
+        self.calls(settings) < settings.trunk.calls_max && this_second < settings.trunk.calls_per_second_max
     }
 
     /// The peers of one side in the order in which they get this call. A full peer gets none, except for an emergency.

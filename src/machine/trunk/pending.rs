@@ -3,6 +3,8 @@
 use serde::{Deserialize, Serialize};
 
 use super::Effect;
+use super::sent::Why;
+use super::step::Step;
 use super::stored_message::StoredMessage;
 use crate::id::Moment;
 use crate::machine::input::FlowId;
@@ -11,7 +13,7 @@ use crate::sip::Message;
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(super) struct Pending {
-    /// Our leg with that peer; `None`: a refused call never had one.
+    /// Our leg with that peer; `None`: a refused call never had one, or the response [`Self::is_retired`].
     pub leg: Option<u32>,
     pub peer: String,
     pub flow: FlowId,
@@ -58,6 +60,18 @@ impl Pending {
         (200..300).contains(&self.status())
     }
 
+    /// A reliable provisional response that is no longer repeated. Its PRACK may still be on its way, and must be
+    /// accepted (RFC 3262 §3): after 481 the caller would end the call.
+    pub fn is_retired(&self) -> bool {
+        !self.is_final() && self.leg.is_none()
+    }
+
+    pub fn retire(&mut self) {
+        if !self.is_final() {
+            (self.leg, self.again_at) = (None, None);
+        }
+    }
+
     /// Whether this ACK or PRACK confirms it.
     pub fn is_confirmed_by(&self, request: &Message) -> bool {
         let tag = |message: &Message| message.headers.to().ok().and_then(|to| to.tag().map(str::to_owned));
@@ -84,5 +98,35 @@ impl Pending {
             self.again_at = Some(now.after_ms(self.gap_ms));
         }
         Effect::Respond { peer: self.peer.clone(), flow: self.flow, message: Message::clone(&self.message) }
+    }
+}
+
+impl Step<'_> {
+    /// A PRACK for a retired response. True: its dialog has ended, and the PRACK is answered here.
+    pub fn accepts_late_prack(&mut self, flow: FlowId, prack: &Message) -> bool {
+        let is_its = |pending: &Pending| pending.is_retired() && pending.is_confirmed_by(prack);
+        let Some(at) = self.call.pending.iter().position(is_its) else { return false };
+        if let Some(leg) = self.call.legs.iter().find(|leg| leg.owns(prack) && leg.mate.is_some()) {
+            // A PRACK that is out of order confirms nothing.
+            let cseq = prack.headers.cseq().map_or(0, |cseq| cseq.number);
+            self.call.pending[at].leg = leg.remote_cseq.is_none_or(|last| cseq > last).then_some(leg.no);
+            return false;
+        }
+        self.call.pending.remove(at);
+        self.stray_with(flow, prack, 200);
+        true
+    }
+
+    /// The called side no longer waits for a PRACK that was right when we passed it on. True: its sender has got 200.
+    pub fn absorbs_refused_prack(&mut self, at: usize, response: &Message) -> bool {
+        let sent = &self.call.sent[at];
+        let Why::Relay { from, served } = &sent.why else { return false };
+        if response.status() != Some(481) || served.has_offer || sent.message.method() != Some("PRACK") {
+            return false;
+        }
+        let (from, served) = (*from, served.clone());
+        self.call.sent.remove(at);
+        self.answer(from, &served, 200, None);
+        true
     }
 }

@@ -277,7 +277,7 @@ impl Step<'_> {
         }
         if method == "INVITE" && status >= 200 {
             // RFC 3262 §3: a final response ends the repetition of provisional ones, and their numbers.
-            self.call.pending.retain(|pending| pending.leg != Some(to) || pending.is_final());
+            self.call.pending.iter_mut().filter(|pending| pending.leg == Some(to)).for_each(Pending::retire);
             self.leg(source.0).into_iter().for_each(|leg| leg.rseq = 0);
         }
         if method == "INVITE" && (is_reliable || status >= 200) {
@@ -366,6 +366,8 @@ impl Step<'_> {
             Some(answer) => crossing.pass_body(answer, &mut ack),
             None => {}
         }
+        self.complete_ack(no, cseq, &mut ack);
+        let Some(leg) = self.leg(no) else { return };
         leg.described.send(&mut ack);
         (leg.owes_ack, leg.offer) = (None, Offer::None);
         leg.ack = Some(StoredMessage::new(ack.clone()));

@@ -28,7 +28,8 @@ impl Step<'_> {
             response.headers.get("Call-ID") == invite.headers.get("Call-ID")
                 && response.headers.get("CSeq") == invite.headers.get("CSeq")
         };
-        for pending in self.call.pending.iter_mut().filter(|pending| pending.flow != flow && is_its(&pending.message)) {
+        let open = self.call.pending.iter_mut().filter(|pending| !pending.is_retired());
+        for pending in open.filter(|pending| pending.flow != flow && is_its(&pending.message)) {
             (pending.flow, pending.message) = (flow, StoredMessage::new(answer_to(invite, &pending.message)));
             self.effects.push(pending.again(now));
             is_again = true;
@@ -40,7 +41,7 @@ impl Step<'_> {
     }
 
     /// 180 Ringing for each phone that rings. A reliable response was repeated already.
-    fn rings_again(&mut self, invite: &Message) {
+    pub fn rings_again(&mut self, invite: &Message) {
         let settings = self.at.settings;
         let Some(Origin::Invite { served, .. }) = self.call.setup.as_ref().map(|setup| setup.origin.clone()) else {
             return;

@@ -1,10 +1,10 @@
 //! Time, lost connections, and the continuation on another node.
 
-use super::attempt::Stage;
-use super::leg::{Leg, State, Timer};
+use super::checks::Checks;
+use super::leg::{Leg, State};
 use super::sent::Why;
 use super::step::Step;
-use super::{Call, Effect, header};
+use super::{Call, Effect};
 use crate::id::Moment;
 use crate::machine::rules::TIMER_F_MS;
 use crate::sip::Message;
@@ -19,7 +19,8 @@ impl Call {
         let sent = self.sent.iter().flat_map(|sent| sent.retry_at.into_iter().chain([sent.until]));
         let attempts = self.attempts.iter().map(|attempt| attempt.until);
         let legs = self.legs.iter().filter(|leg| leg.state == State::Up).map(|leg| leg.timer.at);
-        pending.chain(sent).chain(attempts).chain(legs).min().filter(|_| !self.is_over)
+        let checks = self.checks.as_ref().map(Checks::deadline);
+        pending.chain(sent).chain(attempts).chain(legs).chain(checks).min().filter(|_| !self.is_over)
     }
 }
 
@@ -28,6 +29,7 @@ impl Step<'_> {
         let now = self.now();
         self.confirmations_due(now);
         self.answers_due(now);
+        self.checks_due();
         while let Some(at) = self.call.attempts.iter().position(|attempt| attempt.until <= now) {
             self.attempt_timed_out(at);
         }
@@ -38,7 +40,7 @@ impl Step<'_> {
             match is_ours {
                 true => self.refresh(no),
                 // RFC 4028 §10: the peer has not refreshed the session.
-                false => self.lose(no),
+                false => self.timed_out(no),
             }
         }
     }
@@ -51,6 +53,11 @@ impl Step<'_> {
                 continue;
             }
             let Some(no) = pending.leg else { continue };
+            // The confirmation may have gone into a broken connection while the parties talk.
+            if self.is_emergency() && self.leg(no).is_some_and(|leg| matches!(leg.state, State::Early | State::Up)) {
+                self.timed_out(no);
+                continue;
+            }
             if !pending.is_final() && self.is_calling() {
                 // RFC 3262 §3.
                 self.give_up_attempts();
@@ -66,6 +73,14 @@ impl Step<'_> {
         let due = self.call.pending.iter_mut().filter(|pending| pending.again_at.is_some_and(|at| at <= now));
         let again: Vec<Effect> = due.map(|pending| pending.again(now)).collect();
         self.effects.extend(again);
+        if self.is_emergency() {
+            // Without an ACK the called side would hang up.
+            let is_late = |until: Moment| until <= now.after_ms(TIMER_F_MS / 2);
+            let late = self.call.pending.iter().filter(|pending| pending.is_success() && is_late(pending.until));
+            for (no, cseq) in late.filter_map(|pending| pending.source).collect::<Vec<_>>() {
+                self.acknowledge(no, cseq, None);
+            }
+        }
     }
 
     /// Requests of ours in a dialog.
@@ -74,7 +89,7 @@ impl Step<'_> {
             let sent = self.call.sent.remove(at);
             match sent.why {
                 Why::Bye | Why::Notify | Why::Unwanted => {}
-                Why::Refresh => self.lose(sent.leg),
+                Why::Refresh => self.timed_out(sent.leg),
                 Why::Join { by, .. } => {
                     self.transfer_failed(by, 408);
                     self.lose(sent.leg);
@@ -84,7 +99,7 @@ impl Step<'_> {
                     if sent.message.method() == Some("INVITE") {
                         self.answer(from, &served, 408, None);
                     }
-                    self.lose(sent.leg);
+                    self.timed_out(sent.leg);
                 }
             }
         }
@@ -95,34 +110,6 @@ impl Step<'_> {
             self.call.sent[at].retry_at = None;
             self.send_again(at);
         }
-    }
-
-    /// Refreshes the session (RFC 4028 §7.4), which also sends the peer our present Contact. A peer without UPDATE is
-    /// only asked whether it still has the call.
-    pub fn refresh(&mut self, no: u32) {
-        let (now, settings) = (self.now(), self.at.settings);
-        let mate = self.leg(no).and_then(|leg| leg.mate);
-        let (allows, supports) = self.abilities_of(mate);
-        let names = &mut self.call.names;
-        let Some(leg) = self.call.legs.iter_mut().find(|leg| leg.no == no) else { return };
-        let Timer { interval_s, is_ours, is_agreed, .. } = leg.timer;
-        // Without Allow, a peer may accept any method (RFC 3261 §20.5).
-        let has_update = leg.allows("UPDATE") || is_agreed && leg.allows.is_empty();
-        let method = if has_update { "UPDATE" } else { "OPTIONS" };
-        let mut message = leg.request(method, names, settings);
-        if method == "UPDATE" {
-            header::abilities(&mut message, &allows, &supports);
-            if is_agreed {
-                let refresher = if is_ours { "uac" } else { "uas" };
-                message.headers.push("Session-Expires", format!("{interval_s};refresher={refresher}"));
-                message.headers.push("Min-SE", settings.rules.min_se_s.to_string());
-            }
-        }
-        if is_ours {
-            // The response sets the next time.
-            leg.timer.at = now.after_ms(2 * TIMER_F_MS);
-        }
-        self.ask(no, message, Why::Refresh);
     }
 
     /// There was no connection for a request of ours. A call in set-up goes to the next peer. A request in a dialog is
@@ -142,27 +129,13 @@ impl Step<'_> {
     /// Repeats what may be lost, and asks both sides whether they still have the call. Each peer recognises a repeated
     /// request by its branch.
     pub fn resume(&mut self) {
-        let (now, settings) = (self.now(), self.at.settings);
-        let again: Vec<Effect> = self.call.pending.iter_mut().map(|pending| pending.again(now)).collect();
-        self.effects.extend(again);
-        for attempt in &self.call.attempts {
-            let message = match attempt.stage {
-                Stage::Answered | Stage::GivenUp { is_cancelled: false } => continue,
-                Stage::GivenUp { is_cancelled: true } => attempt.cancel(settings),
-                _ => Message::clone(&attempt.invite),
-            };
-            self.effects.push(Effect::Request(attempt.outgoing(message, settings)));
-        }
+        let now = self.now();
+        let open = self.call.pending.iter_mut().filter(|pending| !pending.is_retired());
+        self.effects.extend(open.map(|pending| pending.again(now)));
+        self.repeat_cancels();
         for at in (0..self.call.sent.len()).filter(|at| !self.call.sent[*at].is_refused).collect::<Vec<_>>() {
             self.send_again(at);
         }
-        // A 2xx that waits for its ACK shows the same.
-        let is_settled = |leg: &&Leg| leg.state == State::Up && leg.owes_ack.is_none();
-        let up: Vec<u32> = self.call.legs.iter().filter(is_settled).map(|leg| leg.no).collect();
-        for no in up {
-            if self.call.pending.iter().all(|pending| pending.leg != Some(no)) {
-                self.refresh(no);
-            }
-        }
+        self.begin_checks();
     }
 }

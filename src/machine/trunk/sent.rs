@@ -107,8 +107,10 @@ impl Step<'_> {
             Why::Unwanted if is_invite && is_success => self.acknowledge(no, cseq, None),
             Why::Refresh | Why::Notify | Why::Unwanted => {}
         }
-        if is_gone {
-            self.lose(no);
+        match status {
+            408 if is_gone => self.timed_out(no),
+            _ if is_gone => self.lose(no),
+            _ => {}
         }
     }
 

@@ -2,24 +2,21 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::address::{called, caller, dialled_target, is_emergency, loop_mark, peer_at, peer_uri, subscriber};
+use super::address::{called, caller, dialled_target, loop_mark, peer_at, peer_uri, subscriber};
 use super::answered_elsewhere::answered_in_lync;
 use super::attempt::{Attempt, Stage, Wanted, companion};
 use super::code::{self, Verdict};
 use super::header::Crossing;
-use super::identity::{self, Parties};
+use super::identity::Parties;
 use super::leg::{Leg, State, Timer};
 use super::pending::Pending;
 use super::served::Served;
 use super::step::Step;
 use super::stored_message::StoredMessage;
-use super::{Effect, Note, Reason, Side};
+use super::{Effect, Note, Reason, Side, emergency};
 use crate::id::Moment;
 use crate::machine::rules::TIMER_F_MS;
 use crate::sip::{Message, Uri};
-
-/// Redirections of one call.
-const REDIRECTS_MAX: u8 = 5;
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(super) struct Setup {
@@ -66,12 +63,36 @@ impl Step<'_> {
         loop {
             let Some(setup) = self.call.setup.as_mut() else { return };
             if setup.targets.is_empty() {
-                return self.refuse(failure, None);
+                return self.try_elsewhere(failure, None);
             }
             let name = setup.targets.remove(0);
+            self.recognise_emergency();
             if let Some(invite) = self.invite(&name) {
                 return self.call_peer(&name, invite);
             }
+        }
+    }
+
+    /// The called address has failed. Calls the next Contact of a redirection, or refuses the call.
+    fn try_elsewhere(&mut self, status: u16, because: Option<&Message>) {
+        // RFC 3261 §21.6: a 6xx is final for every address.
+        match status < 600 && self.take_alternative() {
+            true => self.try_next(status),
+            false => self.refuse(status, because),
+        }
+    }
+
+    /// When to give up a peer that has not begun to ring. The short timeouts exist for failover. At the last peer the
+    /// caller decides, once the peer has answered at all (RFC 3261 §17.1.1.2).
+    fn failover_at(&self, stage: Stage, sent_at: Moment) -> Moment {
+        let trunk = &self.at.settings.trunk;
+        let last =
+            self.call.setup.as_ref().filter(|setup| setup.targets.is_empty() && self.call.alternatives.is_empty());
+        match (last, stage) {
+            (Some(_), Stage::Calling) if !self.is_emergency() => sent_at.after_ms(TIMER_F_MS),
+            (Some(setup), _) => setup.rings_until,
+            (None, Stage::Calling) => sent_at.after_ms(trunk.trying_timeout_ms),
+            (None, _) => sent_at.after_ms(trunk.answer_timeout_ms),
         }
     }
 
@@ -86,11 +107,8 @@ impl Step<'_> {
             None => {
                 let asked = Uri::parse(&setup.asked).ok()?;
                 let (user, from) = (subscriber(&asked), (called_as.0.as_str(), called_as.1));
-                let number = match is_emergency(&asked.user, settings) {
-                    true => asked.user.trim_start_matches('+'),
-                    false => &user,
-                };
-                peer_uri(&called(number, from, peer, settings)?, peer)
+                let number = emergency::number(&asked.user, settings).unwrap_or(user);
+                peer_uri(&called(&number, from, peer, settings)?, peer)
                     + &Parties { from, to: peer, settings }.mailbox(&asked)
             }
         };
@@ -118,9 +136,11 @@ impl Step<'_> {
             invite: StoredMessage::new(invite.clone()),
             sent_at: self.now(),
             stage: Stage::Calling,
-            until: self.now().after_ms(settings.trunk.trying_timeout_ms),
+            until: self.failover_at(Stage::Calling, self.now()),
             is_answered_elsewhere: false,
+            has_alerted: false,
         };
+        self.invite_is_reachable();
         self.effects.push(Effect::Request(attempt.outgoing(invite, settings)));
         self.call.attempts.push(attempt);
     }
@@ -130,6 +150,10 @@ impl Step<'_> {
         let (now, settings) = (self.now(), self.at.settings);
         let status = message.status().unwrap_or_default();
         let rings_until = self.call.setup.as_ref().map(|setup| setup.rings_until);
+        let failover_at = self.failover_at(Stage::Trying, self.call.attempts[at].sent_at);
+        if self.call.attempts[at].is_live() {
+            self.invite_is_reachable();
+        }
         let attempt = &mut self.call.attempts[at];
         match status {
             100..=199 => {
@@ -142,11 +166,12 @@ impl Step<'_> {
                 }
                 if status > 100 {
                     attempt.stage = Stage::Ringing;
+                    attempt.has_alerted |= status == 180;
                     attempt.until = rings_until.unwrap_or(now);
                     self.rings(at, message);
                 } else if attempt.stage == Stage::Calling {
                     attempt.stage = Stage::Trying;
-                    attempt.until = attempt.sent_at.after_ms(settings.trunk.answer_timeout_ms);
+                    attempt.until = failover_at;
                 }
             }
             200..=299 => self.picked_up(at, message),
@@ -201,6 +226,11 @@ impl Step<'_> {
             return self.effects.push(Effect::Note(Note::TooManyRing));
         }
         let no = self.leg_of(at, message);
+        // RFC 3262 §3: a caller that requires reliable provisional responses gets no others.
+        let is_reliable = |message: &Message| message.headers.has_token("Require", "100rel");
+        if !is_reliable(message) && self.call.setup.as_ref().is_some_and(|setup| is_reliable(&setup.invite)) {
+            return;
+        }
         if let Some(mate) = self.mate_of(no)
             && let Some(Origin::Invite { served, .. }) = self.call.setup.as_ref().map(|setup| setup.origin.clone())
         {
@@ -218,6 +248,7 @@ impl Step<'_> {
             return self.acknowledge_again(message);
         }
         let no = self.leg_of(at, message);
+        self.note_offer(no, !self.call.attempts[at].invite.body.is_empty(), message);
         let timer = Timer::of_response(message, self.at.settings, now);
         if let Some(leg) = self.leg(no) {
             (leg.state, leg.timer, leg.owes_ack) = (State::Up, timer, Some(cseq));
@@ -251,51 +282,38 @@ impl Step<'_> {
     /// A peer has refused the call, or sent it elsewhere.
     fn failed(&mut self, attempt: &Attempt, message: &Message) {
         let status = message.status().unwrap_or(500);
-        let Some(setup) = self.call.setup.as_ref() else { return };
-        if status == 422
-            && let Some(invite) = attempt.with_interval_of(message, &mut self.call.names, self.at.settings)
-        {
+        let Some(has_next_peer) = self.call.setup.as_ref().map(|setup| !setup.targets.is_empty()) else { return };
+        if let Some(invite) = attempt.corrected(message, &mut self.call.names, self.at) {
             return self.call_peer(&attempt.peer, invite);
         }
-        if (300..400).contains(&status) && setup.redirects < REDIRECTS_MAX && self.redirected(attempt, message) {
+        if (300..400).contains(&status) && self.redirected(attempt, message) {
             return self.try_next(480);
         }
-        let verdict = code::verdict(&self.at.settings.trunk, status, code::cause_in(message));
-        let is_good = verdict != Verdict::TryNext;
+        let (is_distrusted, has_rung) = (attempt.is_distrusted(message), attempt.has_rung(status));
+        let verdict = match code::verdict(&self.at.settings.trunk, status, code::cause_in(message)) {
+            Verdict::Answer(400) if is_distrusted => Verdict::TryNext,
+            verdict => verdict,
+        };
+        let is_good = !is_distrusted && (verdict != Verdict::TryNext || has_rung && status == 408);
         self.effects.push(Effect::Tried { peer: attempt.peer.clone(), is_good });
-        if matches!(status, 401 | 407) {
+        if is_distrusted {
             self.effects.push(Effect::Note(Note::NotTrusted { peer: attempt.peer.clone(), status }));
         }
+        let is_emergency = self.is_emergency();
         match verdict {
+            // After 503 Lync would ring the same phone through its next gateway.
+            Verdict::TryNext if has_rung && !is_emergency => self.try_elsewhere(480, None),
             Verdict::TryNext => self.try_next(503),
-            Verdict::Answer(status) => self.refuse(status, Some(message)),
+            Verdict::Answer(status) if is_emergency && has_next_peer && status < 600 => self.try_next(status),
+            Verdict::Answer(status) => self.try_elsewhere(status, Some(message)),
         }
-    }
-
-    /// Follows the first Contact (RFC 3261 §8.1.3.4). An address of another peer leads to that peer, each other one
-    /// stays at the phone system that named it.
-    fn redirected(&mut self, attempt: &Attempt, message: &Message) -> bool {
-        let Ok(Some(contact)) = message.headers.contact() else { return false };
-        if contact.uri.user.is_empty() {
-            return false;
-        }
-        let targets = self.targets_of(&contact.uri, attempt.side, attempt.side);
-        let Some(setup) = self.call.setup.as_mut() else { return false };
-        setup.redirects += 1;
-        setup.invite =
-            StoredMessage::new(identity::redirected(&setup.invite, message, &attempt.peer, self.at.settings));
-        setup.asked = contact.uri.text;
-        setup.called_as = (attempt.peer.clone(), attempt.side);
-        setup.exact = None;
-        setup.targets = targets;
-        true
     }
 
     /// The peers for an address that a peer of side `by` has named: the one with this host, else those of `side`.
     pub fn targets_of(&self, uri: &Uri, by: Side, side: Side) -> Vec<String> {
         let settings = self.at.settings;
         let named = peer_at(uri, settings);
-        let is_emergency = is_emergency(&uri.user, settings);
+        let is_emergency = self.is_emergency() || emergency::number(&uri.user, settings).is_some();
         // Our own address stands for the side that a peer reaches through us.
         let is_ours = [&settings.tcp, &settings.tls].iter().any(|own| !own.is_empty() && host_of(own) == uri.host);
         let side = match named {
@@ -369,13 +387,16 @@ impl Step<'_> {
 
     /// There is no connection with a peer.
     pub fn attempt_undelivered(&mut self, at: usize) {
-        let attempt = self.call.attempts.remove(at);
-        if !attempt.is_live() {
-            return;
+        match self.call.attempts[at].stage {
+            Stage::Calling => {
+                let attempt = self.call.attempts.remove(at);
+                self.effects.push(Effect::Tried { peer: attempt.peer, is_good: false });
+                self.try_next(503);
+            }
+            Stage::GivenUp { is_cancelled: false } => drop(self.call.attempts.remove(at)),
+            // The peer has this INVITE. Only its repetition has failed, and the first connection may still work.
+            _ => {}
         }
-        self.drop_early(&attempt);
-        self.effects.push(Effect::Tried { peer: attempt.peer, is_good: false });
-        self.try_next(503);
     }
 
     /// Removes the early dialogs of an attempt on both sides. They end with the final response, without BYE.

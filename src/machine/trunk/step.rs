@@ -48,6 +48,9 @@ impl Step<'_> {
         if message.method() == Some("ACK") {
             return self.confirmed(message);
         }
+        if message.method() == Some("PRACK") && self.accepts_late_prack(flow, message) {
+            return;
+        }
         let Some(leg) = self.call.legs.iter_mut().find(|leg| leg.owns(message)) else {
             return self.outside(flow, message);
         };
@@ -131,7 +134,7 @@ impl Step<'_> {
         }
     }
 
-    fn stray_with(&mut self, flow: FlowId, message: &Message, status: u16) {
+    pub fn stray_with(&mut self, flow: FlowId, message: &Message, status: u16) {
         if let Some(response) = stray::refusal(message, status, None, self.at.settings) {
             self.effects.push(Effect::Respond { peer: String::new(), flow, message: response });
         }
@@ -148,9 +151,29 @@ impl Step<'_> {
             self.effects.push(Effect::Note(super::Note::Diagnostics { peer, text }));
         }
         match (sent, attempt) {
-            (Some(at), _) => self.sent_answered(at, message),
+            (Some(at), _) if message.status() < Some(200) => self.sent_answered(at, message),
+            (Some(at), _) => self.sent_completed(at, message),
             (None, Some(at)) => self.attempt_answered(at, message),
             (None, None) => self.acknowledge_again(message),
+        }
+    }
+
+    /// The final response to a request of ours in a dialog.
+    fn sent_completed(&mut self, at: usize, message: &Message) {
+        if self.answers_challenge(at, message)
+            || self.check_answered(at, message)
+            || self.absorbs_refused_prack(at, message)
+        {
+            return;
+        }
+        let sent = &self.call.sent[at];
+        let (no, refresh) = (sent.leg, (sent.why == Why::Refresh).then(|| sent.message.clone()));
+        if sent.is_invite() && message.status() < Some(300) {
+            self.note_offer(no, !sent.message.body.is_empty(), message);
+        }
+        self.sent_answered(at, message);
+        if let Some(request) = refresh {
+            self.refresh_answered(no, &request, message);
         }
     }
 
@@ -215,16 +238,21 @@ impl Step<'_> {
             let reason = self.call.ended.unwrap_or(Reason::HungUp);
             self.end_leg(no, reason);
         }
-        let Call { legs, sent, pending, attempts, setup, .. } = &mut *self.call;
+        let Call { legs, sent, pending, attempts, setup, checks, alternatives, rejections, .. } = &mut *self.call;
         if setup.is_none() {
             legs.retain(|leg| leg.state != State::Early);
+            alternatives.clear();
         }
         // A dialog that has ended stays for the responses to our BYE and re-INVITE (RFC 3261 §15, §17.1.1.3).
         let is_owed = |no: u32| sent.iter().any(|sent| sent.leg == no && sent.is_owed());
         legs.retain(|leg| leg.state != State::Ending || is_owed(leg.no));
         let exists = |no: u32| legs.iter().any(|leg| leg.no == no);
         sent.retain(|sent| exists(sent.leg));
-        pending.retain(|pending| pending.leg.is_none_or(exists));
+        rejections.retain(|(leg, _)| exists(*leg));
+        let is_alive = setup.is_some() || legs.iter().any(|leg| leg.state == State::Up);
+        pending.iter_mut().filter(|pending| !pending.leg.is_none_or(exists)).for_each(Pending::retire);
+        pending.retain(|pending| pending.leg.is_none_or(exists) && (is_alive || !pending.is_retired()));
+        checks.take_if(|_| !is_alive);
         if setup.is_none() && legs.is_empty() && attempts.is_empty() && pending.is_empty() {
             self.call.is_over = true;
             self.effects.push(Effect::Ended(self.call.ended.unwrap_or(Reason::HungUp)));

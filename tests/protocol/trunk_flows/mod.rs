@@ -13,6 +13,7 @@
 //!                                                      `{N}` in a Refer-To names dialog N
 //! > pbx1 silent | pbx1 gone          answers nothing by itself | our last request to it cannot be delivered
 //! > lync tls    > plan key = value | ...    > show Header ...    the peer has TLS | another [dial_plan] | more headers
+//! > pbx1 password USER PASSWORD      the gateway's account at this peer
 //! > wait MS    > resume    > end     time | takeover with the loss of all messages on their way | an administrator
 //! ```
 //!
@@ -28,6 +29,7 @@ mod rig;
 mod rules;
 mod sdp;
 mod standard;
+mod takeover;
 
 use std::fmt::Write;
 use std::path::{Path, PathBuf};
@@ -64,6 +66,7 @@ fn run(rig: &mut Rig, input: &str) {
         "show" => return rig.shown.extend(what.split(' ').map(str::to_owned)),
         "plan" => return rig.set_dial_plan(&what.replace('|', "\n")),
         _ if what == "tls" => return rig.use_tls(who),
+        _ if what.starts_with("password ") => return rig.set_account(who, &what["password ".len()..]),
         "resume" => {
             rig.resume();
             return rig.settle();

@@ -397,6 +397,9 @@ impl Phone {
 
     /// The number of the dialog that a Replaces header names to this phone (RFC 3891), as in [`Self::with_dialogs`].
     pub fn dialog_named(&self, replaces: &str) -> String {
+        if let Some(dialog) = replaces.strip_suffix(";early-only") {
+            return self.dialog_named(dialog) + ";early-only";
+        }
         let is_it = |dialog: &Dialog| {
             replaces == format!("{};to-tag={};from-tag={}", dialog.call_id, dialog.local_tag, dialog.remote_tag)
         };

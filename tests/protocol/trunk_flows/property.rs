@@ -14,7 +14,7 @@ use super::standard::Raw;
 /// One random input: its kind, and two numbers that choose the details.
 type Act = (u8, u8, u8);
 
-const STATUSES: [u16; 12] = [100, 180, 183, 180, 200, 200, 200, 200, 486, 503, 302, 487];
+const STATUSES: [u16; 15] = [100, 180, 183, 180, 200, 200, 200, 200, 486, 503, 302, 487, 401, 408, 420];
 const METHODS: [&str; 10] =
     ["BYE", "INVITE", "INVITE", "UPDATE", "PRACK", "INFO", "OPTIONS", "REFER", "REFER", "SUBSCRIBE"];
 /// The longest time that a message is on its way (RFC 3261 §17.1.2.2).
@@ -40,6 +40,7 @@ fn act(rig: &mut Rig, (kind, a, b): Act) {
         5 => {
             let number = ["+14255550202", "5101", "5303", "112"][b % 4];
             let rest = if b % 5 == 0 { String::new() } else { format!("Supported: 100rel, timer || {body}") };
+            let rest = if b % 7 == 0 { format!("Require: 100rel | {rest}") } else { rest };
             Some(rig.phone(who).calls(number, &rest))
         }
         6..=8 => {
@@ -49,7 +50,9 @@ fn act(rig: &mut Rig, (kind, a, b): Act) {
                 return;
             };
             let rest = match (status, b % 7) {
-                (302, _) => "Contact: <sip:5303@pbx2.phones.example>".to_owned(),
+                (302, _) => "Contact: <sip:5303@pbx2.phones.example>, <sip:5304@pbx1.phones.example>".to_owned(),
+                (401, _) => format!("WWW-Authenticate: Digest realm=\"r\", nonce=\"{a}\", stale={}", a % 2 == 0),
+                (420, _) => "Unsupported: 100rel".to_owned(),
                 (180 | 183, 0..=2) if method == "INVITE" => format!("Require: 100rel | RSeq: {} || {body}", a % 3 + 1),
                 (200, 0..=4) if method != "BYE" => format!("|| {body}"),
                 _ => String::new(),
@@ -83,11 +86,20 @@ fn act(rig: &mut Rig, (kind, a, b): Act) {
             let ids: Vec<String> = rig.calls.keys().cloned().collect();
             return ids.iter().take(1).for_each(|id| rig.step(id, Input::End, None));
         }
+        _ if b % 8 < 3 => return hangs_up_unheard(rig, who, a),
         _ => return rig.resume(),
     };
     if let Some(text) = text {
         rig.receive(who, &text);
     }
+}
+
+/// A while after a takeover, a peer sends its BYE into the connection of the failed node.
+fn hangs_up_unheard(rig: &mut Rig, peer: &str, by: usize) {
+    rig.resume();
+    pass(rig, PAUSES_MS[by % 5]);
+    let up = rig.phone(peer).dialogs.iter_mut().filter(|dialog| dialog.state == State::Up);
+    up.for_each(|dialog| dialog.state = State::Over);
 }
 
 /// The next message to this peer arrives.
@@ -210,6 +222,7 @@ proptest! {
         transfer_to in prop::option::of(prop::sample::select(&["gw.contoso.com", "med01.lync.example"][..])),
     ) {
         let mut rig = Rig::new("");
+        rig.set_account("pbx1", "gw secret");
         if let Some(host) = transfer_to {
             transfers(&mut rig, host);
         }

@@ -184,6 +184,14 @@ impl Rig {
         peer.expect("one of the three").address.secure = true;
     }
 
+    /// `account`: user and password, with a blank between them.
+    pub fn set_account(&mut self, peer: &str, account: &str) {
+        let (user, password) = account.split_once(' ').expect("user and password");
+        self.peers.set_password(peer, config::Secret::new(password));
+        let peer = self.settings.trunk.peers.iter_mut().find(|known| known.name == peer);
+        peer.expect("one of the three").user = Some(user.to_owned());
+    }
+
     fn call_with(&self, key: Option<Key>) -> Option<String> {
         let key = key?;
         self.calls.iter().find(|(_, call)| call.keys().contains(&key)).map(|(id, _)| id.clone())

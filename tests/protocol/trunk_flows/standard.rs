@@ -160,7 +160,7 @@ pub fn faults(text: &str) -> Vec<String> {
         found.push("From has no tag".to_owned());
     }
     // RFC 3262 §3: both or neither.
-    if raw.get("RSeq").is_empty() == raw.all("Require").any(|value| value.contains("100rel")) {
+    if status.is_some() && raw.get("RSeq").is_empty() == raw.all("Require").any(|value| value.contains("100rel")) {
         found.push("RSeq and Require: 100rel belong together".to_owned());
     }
     found
