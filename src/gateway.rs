@@ -48,7 +48,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use futures_util::future::select_all;
+use futures_util::future::{OptionFuture, select_all};
 use tokio::sync::watch;
 use tracing::error;
 
@@ -82,8 +82,8 @@ pub use self::starting::StartingBackend;
 use self::tls::Engines;
 pub use self::tls::check_certificates;
 use self::troubles::{ADDRESS_BOOK_RULES, Troubles, VOTER_CERTIFICATE, of_address_book_rules, of_voter_certificate};
+use self::trunk::Trunk;
 pub use self::trunk::check_trunk_certificates;
-use self::trunk::{Trunk, trunk_child};
 use self::users::user_list_child;
 pub use self::witness::WitnessBackend;
 use self::worker_threads::WorkerThreads;
@@ -131,6 +131,7 @@ pub struct Gateway {
     closing: watch::Sender<bool>,
     accepting: Vec<tokio::task::JoinHandle<()>>,
     supervisor: tokio::task::JoinHandle<Ended>,
+    /// The supervisors of sessions and calls.
     sessions: tokio::task::JoinHandle<Ended>,
     backend: Arc<NodeBackend>,
     linger: Duration,
@@ -162,7 +163,7 @@ impl Gateway {
             listeners.push(listen(&config, address, engines.of(address.security)).await?);
         }
         let addresses: Vec<SocketAddr> = listeners.iter().map(Listener::address).collect();
-        let (trunk, trunk_listeners) = Trunk::open(&config, directory.copies()).await?.unzip();
+        let trunk_listeners = trunk::Listeners::bind(&config, directory.copies()).await?;
         let bound_port = addresses.first().map_or(5060, SocketAddr::port);
         let connect = options.connect.unwrap_or_else(|| network(engines.client()));
         // The demo and tests write no files.
@@ -221,10 +222,12 @@ impl Gateway {
         if let Some(presence) = presence.clone() {
             plan = plan.child(presence_child(&Arc::new(config.clone()), node.clone(), presence, engines.client()));
         }
+        let install = |listeners| Trunk::install(&config, &node, listeners, threads.executors(), phone_page.clone());
+        let trunk = trunk_listeners.as_ref().map(install);
         if let Some(trunk) = &trunk {
-            plan = plan.child(trunk_child(&config, node.clone(), trunk, &name, phone_page.clone()));
+            plan = plan.child(trunk.child());
         }
-        for (child, engine) in engines.all().chain(trunk.iter().flat_map(Trunk::engines)) {
+        for (child, engine) in engines.all().chain(trunk_listeners.iter().flat_map(trunk::Listeners::engines)) {
             in_use.push(engine.clone());
             plan = plan.child(certificates_child(child, &config, engine));
         }
@@ -251,7 +254,7 @@ impl Gateway {
             link_tests: LinkTests::of(&config),
             phone_page,
             presence,
-            trunk,
+            trunk: trunk.clone(),
         });
         let (report_exit, mut exit_reason) = watch::channel(None);
         match &node.pair {
@@ -276,11 +279,12 @@ impl Gateway {
             .into_iter()
             .map(|listener| actix_rt::spawn(accept(listener, node.clone(), threads.clone(), closing.subscribe())))
             .collect();
-        accepting.extend(trunk_listeners.into_iter().flat_map(|all| all.accept(&node, &closing)));
+        accepting.extend(trunk_listeners.into_iter().zip(&trunk).flat_map(|(all, trunk)| all.accept(trunk, &closing)));
         let linger = Duration::from_secs(u64::from(config.node.stop_linger_s));
         let (stop, signal) = StopSignal::new();
         let supervisor = actix_rt::spawn(supervisor.run(signal.clone()));
-        let sessions = actix_rt::spawn(sessions.run(signal));
+        let calls = OptionFuture::from(trunk.map(|trunk| trunk.calls.supervise(signal.clone())));
+        let sessions = actix_rt::spawn(async { tokio::join!(sessions.run(signal), calls).0 });
         Ok(Self {
             node,
             exit_reason,

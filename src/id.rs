@@ -5,6 +5,9 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
+/// Prefix of the keys of calls' records.
+pub(crate) const CALL_PREFIX: &str = "trunk/";
+
 /// Names one session: one SIP dialog controlling one line appearance. 16 hex digits, random, never used twice; it is
 /// also our tag in the dialog and the key of the session's record.
 #[derive(Clone, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
@@ -17,6 +20,16 @@ impl SessionId {
 
     pub fn as_str(&self) -> &str {
         &self.0
+    }
+
+    /// Names a call of the trunk, which is routed and moved like a session. It is the key of the call's record.
+    pub(crate) fn of_call(call: &str) -> Self {
+        Self::new(format!("{CALL_PREFIX}{call}"))
+    }
+
+    /// The inverse of [`SessionId::of_call`]. `None`: it names a session.
+    pub(crate) fn call(&self) -> Option<&str> {
+        self.0.strip_prefix(CALL_PREFIX)
     }
 }
 

@@ -14,9 +14,9 @@
 //! | 3 | [`actor`], [`admin`] | carry out the decisions; contain no rules of their own |
 //! | 3 | [`users`] | the list of users that all nodes share |
 //! | 3 | [`presence`] | statuses of the contact centre, calls and Lync's presence |
-//! | 3 | [`trunk`] | calls between Mediation Servers and phone systems |
-//! | 4 | [`gateway`], [`lab`] | one complete node; simulated phone systems and users, which no node needs |
-//! | 5 | [`cli`], `main.rs` | the commands |
+//! | 4 | [`trunk`] | calls between Mediation Servers and phone systems |
+//! | 5 | [`gateway`], [`lab`] | one complete node; simulated phone systems and users, which no node needs |
+//! | 6 | [`cli`], `main.rs` | the commands |
 //!
 //! A request takes this path: flow → `sip::stream` → router → session actor → `csta` → `machine::session` →
 //! `store` (commit) → `Effect::Invoke` → link actor → `cti` → PBX. An event takes the same path back and leaves
@@ -48,10 +48,11 @@ pub mod transport;
 pub mod actor;
 pub mod admin;
 pub mod presence;
-pub mod trunk;
 pub mod users;
-// layer 4: the node
+// layer 4: calls, on the actors' router and failover
+pub mod trunk;
+// layer 5: the node
 pub mod gateway;
 pub mod lab;
-// layer 5: commands
+// layer 6: commands
 pub mod cli;

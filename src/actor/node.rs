@@ -1,5 +1,6 @@
 //! State that all actors of one node share: connections, links, sessions and counts. It changes nothing by itself.
 
+pub(crate) mod call_service;
 pub mod dialog_services;
 pub mod far_flows;
 pub mod flows;
@@ -15,11 +16,12 @@ pub mod session_handle;
 pub mod takeovers;
 
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, OnceLock, Weak};
 
 use arc_swap::ArcSwap;
 use futures_util::future::BoxFuture;
 
+use self::call_service::{CallService, Family};
 use self::dialog_services::DialogServices;
 use self::far_flows::FarFlows;
 use self::flows::{FlowOptions, Flows};
@@ -60,6 +62,10 @@ pub struct Node {
     pub clock: Clock,
     pub records: Records,
     pub routes: Routes,
+    /// A table of their own, so that no message from a client's listener can reach a call.
+    pub call_routes: Routes,
+    /// Not set: this node has no trunk.
+    pub trunk: OnceLock<Weak<dyn CallService>>,
     pub flows: Flows,
     pub hops: Hops,
     pub links: Links,
@@ -101,6 +107,8 @@ impl Node {
             flows: Flows::starting_at(records.incarnation().0 << FLOWS_BITS),
             records,
             routes: Routes::default(),
+            call_routes: Routes::default(),
+            trunk: OnceLock::new(),
             hops: Hops::default(),
             links,
             counters: Counters::default(),
@@ -124,6 +132,21 @@ impl Node {
             name_of: Arc::new(|_| String::new()),
             centre: Arc::default(),
         }
+    }
+
+    pub(crate) fn trunk(&self) -> Option<Arc<dyn CallService>> {
+        self.trunk.get()?.upgrade()
+    }
+
+    pub(crate) fn routes_in(&self, family: Family) -> &Routes {
+        match family {
+            Family::Sessions => &self.routes,
+            Family::Calls => &self.call_routes,
+        }
+    }
+
+    pub(crate) fn routes_of(&self, id: &SessionId) -> &Routes {
+        self.routes_in(Family::of(id))
     }
 
     pub fn is_draining(&self) -> bool {

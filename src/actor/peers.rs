@@ -4,6 +4,7 @@ use std::net::SocketAddr;
 use std::sync::{Arc, Weak};
 
 use bytes::Bytes;
+use futures_util::FutureExt;
 use futures_util::future::BoxFuture;
 
 use crate::actor::failover::{reports, successor};
@@ -11,7 +12,7 @@ use crate::actor::messages::SessionNotice;
 use crate::actor::node::Node;
 use crate::actor::node::flows::FlowHandle;
 use crate::actor::record;
-use crate::actor::router::relay::{Offer, PeerMessage, PeerReply};
+use crate::actor::router::relay::{self, Offer, PeerMessage, PeerReply};
 use crate::actor::router::{self, sign_in};
 use crate::actor::tasks::{self, has_panicked};
 use crate::id::SessionId;
@@ -120,7 +121,11 @@ fn far_flow(node: &Arc<Node>, from: String, flow: u64, peer: SocketAddr, secure:
     drop(flows);
     let (node, carried) = (node.clone(), handle.clone());
     tasks::spawn("flow of another node", async move {
-        has_panicked("flow of another node", carry(&node, &from, flow, &carried)).await;
+        let encode = |bytes: &Bytes| {
+            node.tap.sent(|| carried.ends(), bytes);
+            PeerMessage::Outgoing { flow }.with(bytes)
+        };
+        has_panicked("flow of another node", relay::carry(&node, &from, &carried, encode).map(drop)).await;
         if carried.outgoing.is_cut() {
             tracing::warn!(peer = %carried.peer, node = from, "messages dropped: the node with this connection is too slow");
         }
@@ -131,18 +136,4 @@ fn far_flow(node: &Arc<Node>, from: String, flow: u64, peer: SocketAddr, secure:
         }
     });
     Some(handle)
-}
-
-/// Sends the messages of sessions here to the node that has the connection, in order, until the connection
-/// closes.
-async fn carry(node: &Arc<Node>, to: &str, flow: u64, handle: &FlowHandle) {
-    while let Some(bytes) = std::future::poll_fn(|cx| handle.outgoing.poll_next(cx)).await {
-        node.tap.sent(|| handle.ends(), &bytes);
-        let Some(peer_message) = (PeerMessage::Outgoing { flow }).with(&bytes) else { break };
-        let answer =
-            node.send_to_peer(to, peer_message).await.ok().and_then(|answer| serde_json::from_slice(&answer).ok());
-        if answer != Some(PeerReply::Taken) {
-            break;
-        }
-    }
 }

@@ -1,4 +1,4 @@
-//! The record of a session: its key, its claims, and how it is written and removed.
+//! The record of a session or a call: its key, its claims, and how it is written and removed.
 
 pub mod resolve;
 
@@ -8,9 +8,10 @@ use tracing::warn;
 
 use crate::actor::node::Node;
 use crate::actor::tasks;
-use crate::id::SessionId;
+use crate::id::{CALL_PREFIX, SessionId};
 use crate::machine::effect::Effect;
 use crate::machine::session::Session;
+use crate::machine::trunk::Call;
 use crate::store::{Claims, Commit, RecordBody, Records};
 
 /// Prefix of the keys of session records.
@@ -25,8 +26,20 @@ impl RecordBody for Session {
     const DICTIONARY: &'static [u8] = include_bytes!("record/level-4.dictionary");
 }
 
+impl RecordBody for Call {
+    const KIND: u8 = 42;
+}
+
 pub fn key(id: &SessionId) -> String {
-    format!("{PREFIX}{id}")
+    match id.call() {
+        Some(_) => id.to_string(),
+        None => format!("{PREFIX}{id}"),
+    }
+}
+
+/// The inverse of [`key`]. `None`: the record is of another kind.
+pub(crate) fn id_of(key: &str) -> Option<SessionId> {
+    key.strip_prefix(PREFIX).or_else(|| key.starts_with(CALL_PREFIX).then_some(key)).map(SessionId::new)
 }
 
 pub fn claims(session: &Session) -> Claims {

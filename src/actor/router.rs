@@ -1,8 +1,9 @@
 //! Routes each SIP message to its session, answers it, or signs the user in. [`routing`](crate::machine::routing)
-//! decides. This module executes the effects and reports their results.
+//! decides. This module executes the effects and reports their results, also for the calls of the trunk.
 
 mod refuse;
 pub mod relay;
+mod resume;
 pub mod sign_in;
 
 use std::collections::VecDeque;
@@ -14,8 +15,10 @@ use std::time::Duration;
 use tokio::runtime::Handle;
 
 pub use self::refuse::{answer_481, answer_500, refuse, respond};
+pub(crate) use self::resume::resume;
 use crate::actor::messages::SessionNotice;
 use crate::actor::node::Node;
+use crate::actor::node::call_service::Family;
 use crate::actor::node::dialog_services::DialogRequest;
 use crate::actor::node::session_handle::{NotTaken, SessionHandle};
 use crate::actor::record;
@@ -59,7 +62,7 @@ impl View for Node {
     }
 
     fn is_open(&self, flow: FlowId) -> bool {
-        self.flows.peer_of(flow).is_some()
+        self.flows.peer_of(flow).is_some() || self.trunk().is_some_and(|trunk| trunk.is_open(flow))
     }
 }
 
@@ -89,24 +92,31 @@ pub fn returned(node: &Arc<Node>, sequence: Sequence, flow: FlowId, message: Box
     // Err: the node's threads are ending, and no session starts again.
     if Handle::try_current().is_ok() {
         let effects = node.routes.write().router.receive(&**node, sequence, flow, message);
-        execute(node, effects);
+        execute(node, Family::Sessions, effects);
     }
 }
 
-/// Routes a message to a known session.
+/// As [`returned`], for a call.
+fn returned_by_call(node: &Arc<Node>, sequence: Sequence, flow: FlowId, message: Box<Message>) {
+    if let Some(trunk) = node.trunk().filter(|_| Handle::try_current().is_ok()) {
+        trunk.route(sequence, flow, message);
+    }
+}
+
+/// Routes a message to a known session or call.
 pub fn send_to(node: &Arc<Node>, session: &SessionId, flow: FlowId, message: Box<Message>) {
-    step(node, session, Input::Received { sequence: node.routes.next_sequence(), flow, message });
+    step(node, session, Input::Received { sequence: node.routes_of(session).next_sequence(), flow, message });
 }
 
 pub fn step(node: &Arc<Node>, session: &SessionId, input: Input) {
-    let effects = node.routes.write().router.step(&**node, session, input);
-    execute(node, effects);
+    let effects = node.routes_of(session).write().router.step(&**node, session, input);
+    execute(node, Family::of(session), effects);
 }
 
 /// The session's record has a new owner or was deleted.
 pub fn moved(node: &Arc<Node>, session: &SessionId) {
     node.routes.moved.notify_waiters();
-    if node.routes.has_queued() {
+    if node.routes_of(session).has_queued() {
         step(node, session, Input::Moved);
     }
 }
@@ -114,14 +124,19 @@ pub fn moved(node: &Arc<Node>, session: &SessionId) {
 /// As [`moved`], for many sessions, or if the sessions are unknown.
 pub fn moved_all(node: &Arc<Node>) {
     node.routes.moved.notify_waiters();
-    let effects = node.routes.write().router.moved_all(&**node);
-    execute(node, effects);
+    for family in Family::ALL {
+        let effects = node.routes_in(family).write().router.moved_all(&**node);
+        execute(node, family, effects);
+    }
 }
 
-/// Starts one session that this node owns. Has no effect if it runs or is starting.
+/// Starts one session or call that this node owns. Has no effect if it runs or is starting.
 pub fn start(node: &Arc<Node>, id: &SessionId) {
-    if node.routes.sign_ins(|sign_ins| sign_ins.is_committing(id)) {
+    if node.routes_of(id).sign_ins(|sign_ins| sign_ins.is_committing(id)) {
         return;
+    }
+    if Family::of(id) == Family::Calls {
+        return node.trunk().into_iter().for_each(|trunk| trunk.start(id));
     }
     let Some(sessions) = node.sessions.get() else { return };
     // Err: the session is already starting, or the node is full. The session's next request tries again.
@@ -137,24 +152,29 @@ pub fn flow_closed(node: &Node, flow: FlowId, is_broken: bool) {
     }
 }
 
-fn execute(node: &Arc<Node>, effects: Vec<Effect<SessionHandle>>) {
+fn execute(node: &Arc<Node>, family: Family, effects: Vec<Effect<SessionHandle>>) {
+    let route_again = match family {
+        Family::Sessions => returned,
+        Family::Calls => returned_by_call,
+    };
     let mut effects = VecDeque::from(effects);
     while let Some(effect) = effects.pop_front() {
         match effect {
             Effect::Deliver { session, to, sequence, flow, message } => {
-                let input = match to.deliver(node, sequence, flow, message, returned) {
+                let input = match to.deliver(node, sequence, flow, message, route_again) {
                     Ok(()) => Input::Delivered,
                     Err(NotTaken::Full(message) | NotTaken::Gone(message)) => Input::Undelivered { message },
                 };
-                effects.extend(node.routes.write().router.step(&**node, &session, input));
+                effects.extend(node.routes_in(family).write().router.step(&**node, &session, input));
             }
             Effect::Start { session } => start(node, &session),
             Effect::Relay { session, sequence, node: owner, flow, text } => {
                 let (relaying, name) = (node.clone(), node.records.node_of(Incarnation(owner)));
-                report(node, session, "message to the owner of its session", async move {
-                    let is_taken = match name {
-                        Some(name) => relay::relay_to(&relaying, &name, flow, &text).await,
-                        None => false,
+                report(node, session.clone(), "message to the owner of its session", async move {
+                    let is_taken = match (name, family) {
+                        (Some(name), Family::Sessions) => relay::relay_to(&relaying, &name, flow, &text).await,
+                        (Some(name), Family::Calls) => relay::to_call(&relaying, &name, &session, flow, &text).await,
+                        (None, _) => false,
                     };
                     Input::Relayed { sequence, node: owner, is_taken }
                 });
@@ -166,11 +186,23 @@ fn execute(node: &Arc<Node>, effects: Vec<Effect<SessionHandle>>) {
                     Input::Confirmed { is_current: store.catch_up().await.is_ok() }
                 });
             }
-            Effect::OutOfDialog { flow, message } => out_of_dialog(node, flow, message),
-            Effect::Refuse { flow, message, why } => refuse(node, flow, &message, why),
+            Effect::OutOfDialog { flow, message } => match family {
+                Family::Sessions => out_of_dialog(node, flow, message),
+                Family::Calls => refuse_call(node, flow, message, NotRouted::NoDialog { has_ended: false }),
+            },
+            Effect::Refuse { flow, message, why } => match family {
+                Family::Sessions => refuse(node, flow, &message, why),
+                Family::Calls => refuse_call(node, flow, message, why),
+            },
         }
     }
-    tick_until_idle(node);
+    tick_until_idle(node, family);
+}
+
+fn refuse_call(node: &Node, flow: FlowId, message: Box<Message>, reason: NotRouted) {
+    if let Some(trunk) = node.trunk() {
+        trunk.not_routed(flow, message, reason);
+    }
 }
 
 /// Runs a task, then steps with its result. If the task panics, [`routing`] stops waiting for the result after
@@ -189,24 +221,25 @@ fn report(
 }
 
 /// One task retries all queued messages and ends when there are none.
-fn tick_until_idle(node: &Arc<Node>) {
-    let is_idle = |node: &Node| node.routes.read().router.is_idle();
-    if is_idle(node) || node.routes.is_ticking.swap(true, Ordering::AcqRel) {
+fn tick_until_idle(node: &Arc<Node>, family: Family) {
+    let is_idle = move |node: &Node| node.routes_in(family).read().router.is_idle();
+    if is_idle(node) || node.routes_in(family).is_ticking.swap(true, Ordering::AcqRel) {
         return;
     }
     let node = node.clone();
     tasks::spawn("timer of queued messages", async move {
+        let routes = node.routes_in(family);
         loop {
             tokio::time::sleep(TICK).await;
             has_panicked("messages that wait", async {
-                let effects = node.routes.write().router.tick(&*node);
-                execute(&node, effects);
+                let effects = routes.write().router.tick(&*node);
+                execute(&node, family, effects);
             })
             .await;
             if is_idle(&node) {
-                node.routes.is_ticking.store(false, Ordering::Release);
+                routes.is_ticking.store(false, Ordering::Release);
                 // A message may have been queued between the two lines above.
-                if is_idle(&node) || node.routes.is_ticking.swap(true, Ordering::AcqRel) {
+                if is_idle(&node) || routes.is_ticking.swap(true, Ordering::AcqRel) {
                     return;
                 }
             }

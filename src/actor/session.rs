@@ -6,7 +6,6 @@ mod call_log;
 mod chosen;
 mod counts;
 mod handlers;
-mod resume;
 mod start;
 pub mod supervisor;
 
@@ -280,7 +279,7 @@ impl SessionActor {
         self.node.counters.count("session", "not_committed");
         self.is_over = true;
         self.node.routes.rest(&self.session, self.last_flows.received());
-        resume::resume(self.node.clone(), self.session.id.clone(), self.at_work.take());
+        router::resume(self.node.clone(), self.session.id.clone(), self.at_work.take());
         ctx.stop();
     }
 

@@ -93,6 +93,9 @@ impl Gateway {
         };
         // The threads end next. Messages that are not yet written are then lost.
         let _ = timeout(FLUSH_TIMEOUT.min(patience), written).await;
+        if let Some(trunk) = &self.backend.trunk {
+            trunk.calls.close(FLUSH_TIMEOUT.min(patience)).await;
+        }
     }
 }
 

@@ -1,14 +1,13 @@
-//! The trunk of a node: its listeners, the node's child that handles the calls, and what administrators see of it.
+//! The trunk of a node: its listeners, its place among the node's parts, and what administrators see of it.
 
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use futures_util::future::BoxFuture;
-use tokio::sync::{mpsc, oneshot, watch};
+use tokio::sync::watch;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::listeners::listen;
-use super::settings::flow_options;
 use super::tls::Engines;
 use super::{NodeBackend, Phones, StartError};
 use crate::actor::node::Node;
@@ -16,12 +15,11 @@ use crate::admin::{TroubleView, TrunkPeerView, TrunkView};
 use crate::config::{self, Config, LastGood};
 use crate::machine::trunk::AnsweredInLync;
 use crate::supervision::child::Exit;
+use crate::supervision::dynamic::Executor;
 use crate::supervision::spec::ChildSpec;
-use crate::transport::{Accepted, ConnectOptions, Connector, KeptEngine, Listener};
-use crate::trunk::{Moved, PeerMessage, REQUESTS_MAX, Reading, Request, Setup, TrunkState, connect, is_in_set_up, run};
+use crate::transport::{ConnectOptions, Connector, KeptEngine, Listener};
+use crate::trunk::{self, Moved, Options, PeerMessage, PeerState, connect, is_in_set_up};
 
-/// Connections that wait for the child, which may be restarting.
-const ACCEPTED_MAX: usize = 64;
 /// The calls of a node move within this time, or stay.
 const MOVED_WITHIN: Duration = Duration::from_secs(30);
 /// Interval at which a node that is being stopped looks whether the last calls were answered.
@@ -29,55 +27,25 @@ const LOOK: Duration = Duration::from_millis(50);
 
 /// The trunk as the rest of the node sees it.
 #[derive(Clone)]
-pub(super) struct Trunk(Arc<Shared>);
-
-struct Shared {
-    config: config::Trunk,
-    /// Of the listeners and of connections to peers.
-    engines: Engines,
-    requests: mpsc::Sender<Request>,
-    waiting: Arc<tokio::sync::Mutex<mpsc::Receiver<Request>>>,
-    accepted: Arc<tokio::sync::Mutex<mpsc::Receiver<Accepted>>>,
-    state: TrunkState,
-    tcp: String,
-    tls: String,
+pub(super) struct Trunk {
+    pub calls: Arc<trunk::Trunk>,
+    config: Arc<config::Trunk>,
     /// Calls that have moved to another node before they were answered. Their answers may arrive here.
-    in_set_up: Mutex<Vec<String>>,
+    in_set_up: Arc<Mutex<Vec<String>>>,
 }
 
-/// The bound listeners of a trunk, and where their connections go.
+/// The bound listeners of a trunk.
 pub(super) struct Listeners {
     listeners: Vec<Listener>,
-    accepted: mpsc::Sender<Accepted>,
+    /// Of the listeners and of connections to peers.
+    engines: Engines,
+    tcp: String,
+    tls: String,
 }
 
 impl Listeners {
-    /// Accepts connections until `closing` changes.
-    pub fn accept(self, node: &Arc<Node>, closing: &watch::Sender<bool>) -> Vec<tokio::task::JoinHandle<()>> {
-        let accept = |mut listener: Listener| {
-            let (accepted, gate, mut closing) = (self.accepted.clone(), node.sip_gate(), closing.subscribe());
-            tokio::spawn(async move {
-                loop {
-                    tokio::select! {
-                        next = listener.accept() => {
-                            let Some(Accepted { stream, peer }) = next else { return };
-                            let next = Accepted { stream: stream.behind(gate.clone()), peer };
-                            // Err: the node has ended.
-                            let _ = accepted.send(next).await;
-                        }
-                        // Err: the gateway was dropped without a stop.
-                        Ok(()) = closing.changed() => return listener.close().await,
-                    }
-                }
-            })
-        };
-        self.listeners.into_iter().map(accept).collect()
-    }
-}
-
-impl Trunk {
-    /// Binds the listeners. `None`: there is no trunk.
-    pub async fn open(config: &Config, copies: Option<&LastGood>) -> Result<Option<(Self, Listeners)>, StartError> {
+    /// `None`: there is no trunk.
+    pub async fn bind(config: &Config, copies: Option<&LastGood>) -> Result<Option<Self>, StartError> {
         if !config.trunk.is_on() {
             return Ok(None);
         }
@@ -91,54 +59,97 @@ impl Trunk {
             listeners.push(listener);
         }
         let [tcp, tls] = ports.map(|port| port.map(|port| own.sip.sent_by(port)).unwrap_or_default());
-        let (requests, waiting) = mpsc::channel(REQUESTS_MAX);
-        let (accepting, accepted) = mpsc::channel(ACCEPTED_MAX);
-        let shared = Shared {
-            config: config.trunk.clone(),
-            engines,
-            requests,
-            waiting: Arc::new(waiting.into()),
-            accepted: Arc::new(accepted.into()),
-            state: TrunkState::default(),
-            tcp,
-            tls,
-            in_set_up: Mutex::default(),
-        };
-        Ok(Some((Self(Arc::new(shared)), Listeners { listeners, accepted: accepting })))
+        Ok(Some(Self { listeners, engines, tcp, tls }))
     }
 
     pub fn engines(&self) -> impl Iterator<Item = (&'static str, Arc<KeptEngine>)> {
-        self.0.engines.first().map(|engine| ("certificates-trunk", engine)).into_iter()
+        self.engines.first().map(|engine| ("certificates-trunk", engine)).into_iter()
     }
 
-    /// Answers another node. `None`: the child does not answer.
+    /// Accepts connections until `closing` changes.
+    pub fn accept(self, trunk: &Trunk, closing: &watch::Sender<bool>) -> Vec<tokio::task::JoinHandle<()>> {
+        let accept = |mut listener: Listener| {
+            let (calls, mut closing) = (trunk.calls.clone(), closing.subscribe());
+            tokio::spawn(async move {
+                loop {
+                    tokio::select! {
+                        next = listener.accept() => {
+                            let Some(accepted) = next else { return };
+                            tokio::spawn(calls.clone().accept(accepted));
+                        }
+                        // Err: the gateway was dropped without a stop.
+                        Ok(()) = closing.changed() => return listener.close().await,
+                    }
+                }
+            })
+        };
+        self.listeners.into_iter().map(accept).collect()
+    }
+}
+
+impl Trunk {
+    /// `phones`: the phone page, if it is on.
+    pub fn install(
+        config: &Config,
+        node: &Arc<Node>,
+        listeners: &Listeners,
+        executors: Vec<Executor>,
+        phones: Option<Arc<Phones>>,
+    ) -> Self {
+        let config = Arc::new(config.trunk.clone());
+        let (connector, peers) =
+            (Connector::new(ConnectOptions::default(), listeners.engines.client()), config.clone());
+        let answered_in_lync = move |call: AnsweredInLync| {
+            if let Some(phones) = phones.as_ref().filter(|_| peers.same_call_ms > 0) {
+                let link = peers.peer(&call.peer).and_then(|peer| peer.link.as_deref()).unwrap_or(&call.peer);
+                phones.answered_in_lync(link, &call.called, &call.caller, peers.same_call_ms);
+            }
+        };
+        let options = Options {
+            config: config::Trunk::clone(&config),
+            tcp: listeners.tcp.clone(),
+            tls: listeners.tls.clone(),
+            connect: Box::new(move |peer, hop| Box::pin(connect(connector.clone(), peer, hop))),
+            answered_in_lync: Box::new(answered_in_lync),
+            executors,
+        };
+        Self { calls: trunk::Trunk::install(node, options), config, in_set_up: Arc::default() }
+    }
+
+    /// Probes the peers, and follows the changes in the cluster.
+    pub fn child(&self) -> ChildSpec {
+        let calls = self.calls.clone();
+        ChildSpec::new("trunk", move |starter| {
+            let upkeep = calls.clone().keep_up();
+            async move {
+                starter.local_task(move |mut stop, _| async move {
+                    tokio::select! {
+                        () = stop.stopped() => Exit::Normal,
+                        never = upkeep => match never {},
+                    }
+                });
+                Ok(())
+            }
+        })
+    }
+
+    /// Answers another node.
     pub fn handle(&self, message: &[u8]) -> BoxFuture<'static, Result<Vec<u8>, String>> {
-        let (read, requests) = (PeerMessage::read(message), self.0.requests.clone());
+        let (read, calls) = (PeerMessage::read(message), self.calls.clone());
         Box::pin(async move {
             let (peer_message, text) = read?;
-            let (answer, output) = oneshot::channel();
-            let sent = requests.send(Request::PeerMessage { peer_message, text, answer }).await;
-            sent.map_err(|_| "this node has stopped")?;
-            let output = output.await.map_err(|_| "its trunk has just been restarted")?;
-            serde_json::to_vec(&output).map_err(|why| why.to_string())
+            serde_json::to_vec(&calls.handle(peer_message, text).await).map_err(|why| why.to_string())
         })
     }
 
     /// Gives all calls to another node. Returns how many stay.
     pub async fn hand_over(&self, successor: &str) -> usize {
-        let (done, moved) = oneshot::channel();
-        let request = Request::HandOver { successor: successor.to_owned(), done };
-        let moving = async {
-            // Err: the node has stopped.
-            let _ = self.0.requests.send(request).await;
-            moved.await
-        };
-        match timeout(MOVED_WITHIN, moving).await {
-            Ok(Ok(Moved { stayed, in_set_up, .. })) => {
-                self.0.in_set_up.lock().unwrap_or_else(PoisonError::into_inner).extend(in_set_up);
+        match timeout(MOVED_WITHIN, self.calls.hand_over(successor)).await {
+            Ok(Moved { stayed, in_set_up, .. }) => {
+                self.in_set_up.lock().unwrap_or_else(PoisonError::into_inner).extend(in_set_up);
                 stayed
             }
-            _ => self.0.state.get().calls,
+            Err(_) => self.calls.state().calls,
         }
     }
 
@@ -146,10 +157,10 @@ impl Trunk {
     /// passes them on.
     pub async fn until_quiet(&self, node: &Node, within: Duration) {
         let began = Instant::now();
-        let mut waiting = std::mem::take(&mut *self.0.in_set_up.lock().unwrap_or_else(PoisonError::into_inner));
+        let mut waiting = std::mem::take(&mut *self.in_set_up.lock().unwrap_or_else(PoisonError::into_inner));
         while began.elapsed() < within {
             waiting.retain(|key| is_in_set_up(&node.records, key));
-            if waiting.is_empty() && !self.0.state.get().is_busy {
+            if waiting.is_empty() && !self.calls.state().is_busy {
                 return;
             }
             sleep(LOOK).await;
@@ -157,7 +168,7 @@ impl Trunk {
     }
 
     fn view(&self) -> TrunkView {
-        let (state, config) = (self.0.state.get(), &self.0.config);
+        let (state, config) = (self.calls.state(), &self.config);
         let peers = state.peers.into_iter().map(|peer| TrunkPeerView {
             side: config.peer(&peer.name).map(|known| known.side.keyword().to_owned()).unwrap_or_default(),
             name: peer.name,
@@ -169,8 +180,8 @@ impl Trunk {
     }
 
     fn troubles(&self) -> Vec<TroubleView> {
-        let down = self.0.state.get().peers.into_iter().filter(|peer| !peer.is_up);
-        let trouble = |peer: crate::trunk::PeerState| TroubleView {
+        let down = self.calls.state().peers.into_iter().filter(|peer| !peer.is_up);
+        let trouble = |peer: PeerState| TroubleView {
             what: "trunk_peer".to_owned(),
             says: format!(
                 "{} gets no calls: {}",
@@ -179,7 +190,12 @@ impl Trunk {
             ),
             remedy: "see TRUNK.md, \"If it does not work\"; the node retries automatically".to_owned(),
         };
-        down.map(trouble).collect()
+        let refusing = self.calls.distrusting_peers().into_iter().map(|(peer, reason)| TroubleView {
+            what: "trunk_peer".to_owned(),
+            says: format!("{peer} refuses the gateway's calls: {reason}"),
+            remedy: "enter the gateway there as a trunk, or set the peer's password here; see TRUNK.md".to_owned(),
+        });
+        down.map(trouble).chain(refusing).collect()
     }
 }
 
@@ -215,64 +231,5 @@ pub fn check_trunk_certificates(config: &Config) -> Result<(), StartError> {
     match config.trunk.is_on() {
         true => Engines::new(&settings(config), None).map(drop),
         false => Ok(()),
-    }
-}
-
-/// Handles the calls of this node. `phones`: the phone page, if it is on.
-pub(super) fn trunk_child(
-    config: &Config,
-    node: Arc<Node>,
-    trunk: &Trunk,
-    name: &str,
-    phones: Option<Arc<Phones>>,
-) -> ChildSpec {
-    let (config, trunk, name) = (config.clone(), trunk.clone(), name.to_owned());
-    ChildSpec::new("trunk", move |starter| {
-        let setup = setup(&config, &node, &trunk, &name, phones.clone());
-        async move {
-            starter.local_task(move |mut stop, _| async move {
-                tokio::select! {
-                    () = stop.stopped() => Exit::Normal,
-                    never = run(setup) => match never {},
-                }
-            });
-            Ok(())
-        }
-    })
-}
-
-fn setup(config: &Config, node: &Arc<Node>, trunk: &Trunk, name: &str, phones: Option<Arc<Phones>>) -> Setup {
-    let shared = || node.clone();
-    let (rules, acting, leaving, others, asking, counting) =
-        (shared(), shared(), shared(), shared(), shared(), shared());
-    let connector = Connector::new(ConnectOptions::default(), trunk.0.engines.client()).behind(node.sip_gate());
-    let reading = flow_options(config);
-    let peers = config.trunk.clone();
-    let answered_in_lync = move |call: AnsweredInLync| {
-        if let Some(phones) = phones.as_ref().filter(|_| peers.same_call_ms > 0) {
-            let link = peers.peer(&call.peer).and_then(|peer| peer.link.as_deref()).unwrap_or(&call.peer);
-            phones.answered_in_lync(link, &call.called, &call.caller, peers.same_call_ms);
-        }
-    };
-    Setup {
-        name: name.to_owned(),
-        records: node.records.clone(),
-        clock: node.clock,
-        tap: node.tap.clone(),
-        trunk: config.trunk.clone(),
-        rules: Box::new(move || rules.rules.load_full()),
-        tcp: trunk.0.tcp.clone(),
-        tls: trunk.0.tls.clone(),
-        reading: Reading { limits: reading.limits, head_timeout: Duration::from_millis(reading.head_timeout_ms) },
-        accepted: trunk.0.accepted.clone(),
-        requests: trunk.0.waiting.clone(),
-        connect: Box::new(move |peer, hop| Box::pin(connect(connector.clone(), peer, hop))),
-        may_act: Box::new(move || acting.may_act()),
-        is_leaving: Box::new(move || leaving.is_draining()),
-        others: Box::new(move || others.peers.as_ref().map(|peers| peers.other_data_nodes()).unwrap_or_default()),
-        ask: Box::new(move |to, message| asking.send_to_peer(to, message)),
-        count: Box::new(move |what| counting.counters.count("trunk", what)),
-        answered_in_lync: Box::new(answered_in_lync),
-        state: trunk.0.state.clone(),
     }
 }

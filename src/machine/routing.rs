@@ -1,5 +1,6 @@
 //! Routes SIP messages to their session, while it signs in, starts, runs, moves or ends. Each node has one
-//! [`Router`]. It decides without I/O; its caller carries out the effects and reports their results.
+//! [`Router`] for them, and one for the calls of the trunk. It decides without I/O; its caller carries out the effects
+//! and reports their results.
 //!
 //! ```text
 //!  INVITE             committed            started           stopped
@@ -23,6 +24,7 @@ pub use self::sign_ins::{Accepted, SignInResult, SignIns};
 use super::dialog_kind::DialogKind;
 use super::input::FlowId;
 use super::refusal::TryLater;
+use super::rules::TIMER_F_MS;
 use crate::id::{Moment, SessionId};
 use crate::sip::Message;
 
@@ -30,6 +32,8 @@ use crate::sip::Message;
 pub const QUEUED_MAX: usize = 64;
 /// Longest time that a message waits for its session. Over UDP, the client would have sent it twice more by then.
 const QUEUED_MAX_MS: u64 = 2_000;
+/// The same for a call: its peer does not repeat a refused BYE, and waits until Timer F.
+const CALL_QUEUED_MAX_MS: u64 = TIMER_F_MS;
 /// After this time without a result, the task that should report it counts as lost.
 const RESULT_MAX_MS: u64 = 10_000;
 /// Length of a session id, which is our tag in the dialog.
@@ -184,8 +188,9 @@ impl<H: Clone> Router<H> {
     /// Sends the session's first queued message, unless another one is being delivered.
     fn advance(&mut self, view: &dyn View, session: &SessionId, effects: &mut Vec<Effect<H>>) {
         self.give_up_result(view, session);
+        let queued_max_ms = if session.call().is_some() { CALL_QUEUED_MAX_MS } else { QUEUED_MAX_MS };
         while let Some(since) = self.queues.first_since(session) {
-            let is_late = since.after_ms(QUEUED_MAX_MS) <= view.now();
+            let is_late = since.after_ms(queued_max_ms) <= view.now();
             if !view.may_act() && !is_late {
                 return;
             }
@@ -279,6 +284,11 @@ impl<H: Clone> Router<H> {
         self.relays.may_answer(now, flow, response)
     }
 
+    /// As [`Router::may_answer`], for a call: the response is sent in any case, because a 2xx is repeated on purpose.
+    pub(crate) fn answered(&mut self, call: &SessionId, now: Moment, flow: FlowId, response: &Message) {
+        self.relays.answered(call, now, flow, response);
+    }
+
     /// Whether [`Router::may_answer`] needs to be asked.
     pub fn has_relayed(&self) -> bool {
         !self.relays.is_empty()
@@ -307,6 +317,11 @@ impl<H: Clone> Router<H> {
         self.dialogs.insert(dialog_key(call_id, tag).into(), session.clone());
         self.sign_ins.remove(session);
         self.last_flows.remove(session)
+    }
+
+    /// Adds a running call. [`Router::remove`] removes it.
+    pub(crate) fn call_started(&mut self, call: &SessionId, actor: H) {
+        self.running.insert(call.clone(), actor);
     }
 
     pub fn stopped(&mut self, session: &SessionId, (call_id, tag): (&str, &str)) {

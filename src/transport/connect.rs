@@ -72,6 +72,17 @@ impl Connector {
     /// [`Self::connect`], beginning with another address of the name at each turn. For servers that accept connections
     /// and then do not serve.
     pub async fn connect_in_turn(&self, host: &str, port: u16, secure: bool, turn: usize) -> io::Result<Stream> {
+        self.connect_among(host, port, secure, |addresses| in_turn(addresses, turn)).await
+    }
+
+    /// [`Self::connect`], to those addresses of the name that `choose` returns. `NotFound`: it has returned none.
+    pub(crate) async fn connect_among(
+        &self,
+        host: &str,
+        port: u16,
+        secure: bool,
+        choose: impl FnOnce(Vec<SocketAddr>) -> Vec<SocketAddr>,
+    ) -> io::Result<Stream> {
         let deadline = Instant::now() + Duration::from_millis(self.options.timeout_ms);
         let host = host.strip_prefix('[').and_then(|host| host.strip_suffix(']')).unwrap_or(host);
         let engine = match (secure, &self.tls) {
@@ -88,7 +99,7 @@ impl Connector {
                 found.map_err(unknown)?.collect()
             }
         };
-        self.first_of(host, &in_turn(addresses, turn), engine, deadline).await.map(|stream| self.guarded(stream))
+        self.first_of(host, &choose(addresses), engine, deadline).await.map(|stream| self.guarded(stream))
     }
 
     /// Connects to the Unix socket of a program on this machine. The error names the usual cause.

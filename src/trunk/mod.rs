@@ -1,96 +1,138 @@
 //! Calls between Lync's Mediation Servers and the phone systems, as one node carries them out.
 //!
 //! ```text
-//! peer ─▶ connection ─▶ worker ─▶ machine::trunk ─▶ store: a record for each call ─▶ connection ─▶ other peer
-//!                        │  ▲
-//!                        ▼  │
-//!                     other node: it has the call, or the connection
+//! peer ─▶ flow ─▶ routing ─▶ actor::router ─▶ actor ─▶ machine::trunk ─▶ store ─▶ sending ─▶ flow ─▶ other peer
+//!                    │             │                                                 │
+//!                  begin           └──▶ other node: it has the call, or the flow ◀───┘
 //! ```
 //!
-//! Each call belongs to one node. If that node is lost, the other one continues with the record. Messages that arrive
-//! at the wrong node are passed on.
+//! Each call is a supervised actor with a replicated record. The flows, the router, the takeover and the switchover are
+//! those of the sessions, in [`crate::actor`].
 
-mod calls;
-mod carry_out;
-mod connection;
+mod actor;
+mod addresses;
+mod begin;
 mod connections;
-mod lanes;
+mod embedded;
+mod load;
+mod other_node;
 mod peer_message;
 mod probes;
+mod routing;
+mod sending;
 mod serving_nodes;
 mod state;
+mod supervisor;
 mod switchover;
 #[cfg(test)]
 mod tests;
-mod worker;
-mod writing;
+mod upkeep;
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::io;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError, RwLock};
 
-use bytes::Bytes;
+use arc_swap::ArcSwap;
 use futures_util::future::BoxFuture;
-use tokio::sync::{Mutex, mpsc, oneshot};
+use tokio::time::Instant;
 
-pub use self::calls::{PREFIX, is_in_set_up};
-pub use self::connection::Reading;
-pub use self::connections::connect;
+pub use self::addresses::connect;
+use self::begin::Beginning;
+use self::connections::Connections;
+pub use self::embedded::{Ask, Connect, REQUESTS_MAX, Reading, Request, Setup, run};
+use self::load::Load;
+use self::other_node::Redirected;
 pub use self::peer_message::{Answer, BEGIN, PeerMessage};
+use self::probes::Probes;
 pub use self::state::{PeerState, State, TrunkState};
-pub use self::switchover::Moved;
-pub use self::worker::run;
-use crate::clock::Clock;
-use crate::config::{Trunk, TrunkPeer};
+pub use self::switchover::{Moved, is_in_set_up};
+use crate::actor::node::Node;
+use crate::actor::node::call_service::CallService;
+use crate::config::{self, TrunkPeer};
+use crate::id::SessionId;
 use crate::machine::effect::NextHop;
-use crate::machine::rules::Rules;
-use crate::machine::trunk::AnsweredInLync;
-use crate::store::Records;
-use crate::trace::Tap;
-use crate::transport::{Accepted, Stream};
+use crate::machine::trunk::{AnsweredInLync, Settings};
+use crate::supervision::dynamic::{DynamicSupervisor, Executor};
+use crate::transport::Stream;
 
-/// Requests of the node that can wait for the worker.
-pub const REQUESTS_MAX: usize = 1_024;
+/// Prefix of the keys of calls' records.
+pub const PREFIX: &str = crate::id::CALL_PREFIX;
 
-/// Opens a connection to a server of a peer.
-pub type Connect = Box<dyn Fn(TrunkPeer, NextHop) -> BoxFuture<'static, io::Result<Stream>>>;
-/// Sends a message to another node, and returns its answer.
-pub type Ask = Box<dyn Fn(&str, Vec<u8>) -> BoxFuture<'static, Result<Vec<u8>, String>>>;
-
-/// A request of the node to the worker.
-pub enum Request {
-    /// Another node has sent this.
-    PeerMessage { peer_message: PeerMessage, text: Bytes, answer: oneshot::Sender<Answer> },
-    /// Gives all calls to this node, as planned.
-    HandOver { successor: String, done: oneshot::Sender<Moved> },
-}
-
-/// The parts that the node provides.
-pub struct Setup {
-    /// The name of this node.
-    pub name: String,
-    pub records: Records,
-    pub clock: Clock,
-    pub tap: Arc<Tap>,
-    pub trunk: Trunk,
-    /// The present rules: directory and dial plan.
-    pub rules: Box<dyn Fn() -> Arc<Rules>>,
+/// The trunk's settings, and its ways out of the node.
+pub struct Options {
+    pub config: config::Trunk,
     /// Host and port of our listeners, as peers see them. Empty: there is none.
     pub tcp: String,
     pub tls: String,
-    pub reading: Reading,
-    /// Connections of peers. Locked by the worker that runs.
-    pub accepted: Arc<Mutex<mpsc::Receiver<Accepted>>>,
-    pub requests: Arc<Mutex<mpsc::Receiver<Request>>>,
-    pub connect: Connect,
-    pub may_act: Box<dyn Fn() -> bool>,
-    /// Whether new calls go to another node.
-    pub is_leaving: Box<dyn Fn() -> bool>,
-    /// The other nodes that may serve users.
-    pub others: Box<dyn Fn() -> Vec<String>>,
-    pub ask: Ask,
-    /// Adds one to a counter.
-    pub count: Box<dyn Fn(&'static str)>,
-    /// Calls that were answered in Lync, for the missed calls of desk phones.
-    pub answered_in_lync: Box<dyn Fn(AnsweredInLync)>,
-    pub state: TrunkState,
+    /// Opens a connection to a server of a peer.
+    pub connect: Box<dyn Fn(TrunkPeer, NextHop) -> BoxFuture<'static, io::Result<Stream>> + Send + Sync>,
+    /// Receives the calls that were answered in Lync, for the missed calls of desk phones.
+    pub answered_in_lync: Box<dyn Fn(AnsweredInLync) + Send + Sync>,
+    /// The threads of the calls' actors.
+    pub executors: Vec<Executor>,
+}
+
+/// The state that the calls and connections of one node share. No lock here is held while the router is called.
+pub struct Trunk {
+    node: Arc<Node>,
+    options: Options,
+    settings: ArcSwap<Settings>,
+    supervisor: DynamicSupervisor<SessionId>,
+    connections: Connections,
+    load: RwLock<Load>,
+    probes: Mutex<Probes>,
+    /// Calls from their INVITE until their actor starts.
+    beginning: Mutex<BTreeMap<SessionId, Beginning>>,
+    /// Calls that could not start, because their last actor was still exiting.
+    to_start: Mutex<BTreeSet<SessionId>>,
+    redirected: Mutex<Redirected>,
+    /// When a peer last sent something other than OPTIONS.
+    last_message: Mutex<Option<Instant>>,
+}
+
+impl Trunk {
+    /// Creates the trunk and registers it with the node, once. [`Trunk::supervise`] and [`Trunk::keep_up`] must run.
+    pub fn install(node: &Arc<Node>, options: Options) -> Arc<Self> {
+        let (tcp, tls) = (options.tcp.clone(), options.tls.clone());
+        let settings = Settings { trunk: options.config.clone(), rules: node.rules.load_full(), tcp, tls };
+        let trunk = Arc::new_cyclic(|trunk| Self {
+            node: node.clone(),
+            settings: ArcSwap::from_pointee(settings),
+            supervisor: supervisor::new(trunk, options.executors.clone()),
+            connections: Connections::new(node.records.incarnation()),
+            load: RwLock::default(),
+            probes: Mutex::new(Probes::new(&options.config)),
+            beginning: Mutex::default(),
+            to_start: Mutex::default(),
+            redirected: Mutex::default(),
+            last_message: Mutex::default(),
+            options,
+        });
+        node.trunk.get_or_init(|| Arc::downgrade(&(trunk.clone() as Arc<dyn CallService>)));
+        trunk
+    }
+
+    /// The settings with the node's present rules: directory and dial plan.
+    fn settings(&self) -> Arc<Settings> {
+        let (settings, rules) = (self.settings.load_full(), self.node.rules.load_full());
+        if Arc::ptr_eq(&settings.rules, &rules) {
+            return settings;
+        }
+        let settings = Arc::new(Settings { rules, ..Settings::clone(&settings) });
+        self.settings.store(settings.clone());
+        settings
+    }
+
+    /// Whether new calls may begin here.
+    fn is_serving(&self) -> bool {
+        self.node.may_act() && !self.node.is_draining()
+    }
+
+    fn count(&self, event: &'static str) {
+        self.node.counters.count("trunk", event);
+    }
+}
+
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

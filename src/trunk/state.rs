@@ -1,6 +1,12 @@
 //! The trunk's state at one node, for administrators.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use super::{Trunk, lock};
+
+/// After this time without a message of a peer, no exchange is in progress.
+const BUSY_FOR: Duration = Duration::from_secs(1);
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct State {
@@ -28,10 +34,22 @@ pub struct TrunkState(Arc<Mutex<State>>);
 
 impl TrunkState {
     pub fn get(&self) -> State {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        lock(&self.0).clone()
     }
 
     pub(super) fn set(&self, state: State) {
-        *self.0.lock().unwrap_or_else(PoisonError::into_inner) = state;
+        *lock(&self.0) = state;
+    }
+}
+
+impl Trunk {
+    pub fn state(&self) -> State {
+        let peer = |name: &String| {
+            let (why, load) = (lock(&self.probes).error(name), self.load());
+            PeerState { name: name.clone(), is_up: load.peers.is_up(name), why, calls: load.calls_of(name) }
+        };
+        let peers = self.options.config.peers.iter().map(|known| peer(&known.name)).collect();
+        let is_busy = lock(&self.last_message).is_some_and(|at| at.elapsed() < BUSY_FOR);
+        State { calls: self.load().calls, peers, is_busy }
     }
 }

@@ -28,7 +28,7 @@ const LONG_FILES: &[(&str, &str)] = &[
 const RESERVED: &[(&[&str], &[&str], &str)] = &[
     (
         &["actix", "actix_rt"],
-        &["src/actor/", "src/supervision/", "src/gateway.rs", "src/gateway/"],
+        &["src/actor/", "src/trunk/", "src/supervision/", "src/gateway.rs", "src/gateway/"],
         "only actors and their supervisors depend on the actor library",
     ),
     (&["openssl", "tokio_openssl"], &["src/transport/legacy.rs", "src/transport/tests/legacy.rs"], "an optional build"),

@@ -11,6 +11,7 @@ use tracing::info;
 
 use crate::actor::messages::Prepare;
 use crate::actor::node::Node;
+use crate::actor::node::call_service::Family;
 use crate::actor::router::relay::{Offer, Taking};
 use crate::actor::{record, router};
 use crate::id::SessionId;
@@ -55,15 +56,20 @@ pub async fn prepare(node: &Node, sessions: Vec<SessionId>) -> Taking {
     Taking::Taken
 }
 
-/// Takes sessions that have stopped at the other node, with one entry of the log, and starts them.
+/// Takes sessions or calls that have stopped at the other node, with one entry of the log, and starts them.
 pub async fn take(node: &Arc<Node>, offers: &[Offer]) -> Taking {
-    if !has_room(node) {
+    let family = offers.first().map_or(Family::Sessions, |offer| Family::of(&offer.session));
+    let has_room = match family {
+        Family::Sessions => has_room(node),
+        Family::Calls => !node.is_draining() && node.may_act(),
+    };
+    if !has_room {
         return Taking::NotNow;
     }
     let records = offers.iter().map(|offer| (record::key(&offer.session), offer.version));
     match node.records.take_all(records).await {
         Ok(_) => {
-            node.counters.add("handover", "taken", offers.len() as u64);
+            node.counters.add(family.switchover_counters(), "taken", offers.len() as u64);
             offers.iter().for_each(|offer| router::start(node, &offer.session));
             Taking::Taken
         }

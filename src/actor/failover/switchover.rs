@@ -1,4 +1,4 @@
-//! Moves sessions to another node in groups, as planned.
+//! Moves sessions, or the calls of the trunk, to another node in groups, as planned.
 //!
 //! ```text
 //! this node   serves ─────────────────────▶ stops ─▶ offers a group ─────────────▶ relays what was queued
@@ -21,6 +21,7 @@ use tracing::{info, warn};
 use crate::actor::failover::takeover;
 use crate::actor::messages::StopOutcome;
 use crate::actor::node::Node;
+use crate::actor::node::call_service::Family;
 use crate::actor::node::last_takeover::Takeover;
 use crate::actor::router::relay::{Offer, PeerMessage, Taking, ask_successor};
 use crate::actor::{record, router};
@@ -47,7 +48,7 @@ struct SwitchingOver<'a> {
 
 impl<'a> SwitchingOver<'a> {
     fn begin(node: &'a Arc<Node>, id: &'a SessionId) -> Self {
-        node.routes.switches_over(id, true);
+        node.routes_of(id).switches_over(id, true);
         Self { node, id, is_handled: false }
     }
 
@@ -58,7 +59,7 @@ impl<'a> SwitchingOver<'a> {
 
 impl Drop for SwitchingOver<'_> {
     fn drop(&mut self) {
-        self.node.routes.switches_over(self.id, false);
+        self.node.routes_of(self.id).switches_over(self.id, false);
         router::moved(self.node, self.id);
         if !self.is_handled {
             takeover::take_over_soon(self.node);
@@ -92,8 +93,8 @@ pub async fn hand_over(node: &Arc<Node>, successor: &str, is_wanted: impl Fn() -
     hand_over_some(node, successor, || node.routes.ids(), is_wanted).await
 }
 
-/// As [`hand_over`], for the sessions that `select` returns when an earlier switchover has ended.
-pub(super) async fn hand_over_some(
+/// As [`hand_over`], for the sessions or the calls that `select` returns when an earlier switchover has ended.
+pub(crate) async fn hand_over_some(
     node: &Arc<Node>,
     successor: &str,
     select: impl FnOnce() -> Vec<SessionId>,
@@ -103,12 +104,13 @@ pub(super) async fn hand_over_some(
     let (began, mut sessions) = (Instant::now(), select());
     // So that the simulator can repeat a run.
     sessions.sort_unstable();
+    let family = sessions.first().map_or(Family::Sessions, Family::of);
     let (offers, offered) = mpsc::channel(ON_THE_WAY_MAX);
     let (all, ()) = tokio::join!(
-        switch_over_all(node, successor, sessions, offers, &is_wanted),
-        offer_in_groups(node, successor, offered)
+        switch_over_all(node, successor, family, sessions, offers, &is_wanted),
+        offer_in_groups(node, successor, family, offered)
     );
-    if all != HandedOver::default() {
+    if all != HandedOver::default() && family == Family::Sessions {
         let (moved, stayed, ms) = (all.moved, all.stayed, all.pause_max.as_millis());
         info!(
             heir = successor,
@@ -126,8 +128,9 @@ pub(super) async fn hand_over_some(
 type Offered = (Offer, oneshot::Sender<Result<Taking, String>>);
 
 /// Offers the sessions that have stopped. Those that stop meanwhile form the next group.
-async fn offer_in_groups(node: &Arc<Node>, successor: &str, mut offered: mpsc::Receiver<Offered>) {
-    let (mut group, mut has_groups) = (Vec::new(), true);
+async fn offer_in_groups(node: &Arc<Node>, successor: &str, family: Family, mut offered: mpsc::Receiver<Offered>) {
+    // Calls are offered singly, as every version with a trunk expects them.
+    let (mut group, mut has_groups) = (Vec::new(), family == Family::Sessions);
     while offered.recv_many(&mut group, ON_THE_WAY_MAX).await > 0 {
         let (offers, callers): (Vec<Offer>, Vec<_>) = group.drain(..).unzip();
         let mut answers = Vec::new();
@@ -153,12 +156,13 @@ async fn offer_in_groups(node: &Arc<Node>, successor: &str, mut offered: mpsc::R
 async fn switch_over_all(
     node: &Arc<Node>,
     successor: &str,
+    family: Family,
     sessions: Vec<SessionId>,
     offers: mpsc::Sender<Offered>,
     is_wanted: &impl Fn() -> bool,
 ) -> HandedOver {
     let prepare = |sessions: Vec<SessionId>| async move {
-        if is_wanted() {
+        if family == Family::Sessions && is_wanted() {
             // Err: an older version, whose sessions start their own monitors.
             let _ = ask_successor(node, successor, PeerMessage::Prepare { sessions: sessions.clone() }).await;
         }
@@ -178,7 +182,7 @@ async fn switch_over_all(
             }
             Some(Err(why)) => {
                 all.stayed += 1;
-                warn!(reason = %why, "the other node did not accept a session; it stays here");
+                warn!(reason = %why, "the other node did not accept a session or call; it stays here");
             }
             // It has ended meanwhile, or the switchover was cancelled.
             None => {}
@@ -197,7 +201,7 @@ async fn switch_over_one(
 ) -> Option<Result<Duration, String>> {
     let mut asks = 0;
     let (switching_over, version, stopped) = loop {
-        let entry = node.routes.session(id)?;
+        let entry = node.routes_of(id).session(id)?;
         asks += 1;
         // Begins before the session stops: messages that arrive from then on must be queued.
         let switching_over = SwitchingOver::begin(node, id);
@@ -227,11 +231,12 @@ async fn switch_over_one(
         let _ = node.records.store().catch_up().await;
     }
     switching_over.ends();
+    let counters = Family::of(id).switchover_counters();
     if is_gone || node.records.owner_of(&record::key(id)) != Some(node.records.incarnation()) {
-        node.counters.count("handover", "given");
+        node.counters.count(counters, "given");
         return Some(Ok(pause));
     }
-    node.counters.count("handover", "kept");
+    node.counters.count(counters, "kept");
     router::start(node, id);
     Some(Err(match taken {
         Ok(taking) => format!("it answered {taking:?}"),

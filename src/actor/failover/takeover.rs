@@ -1,5 +1,5 @@
-//! Starts the sessions that this node owns and does not run: inherited from a failed node, or stopped while
-//! there was no quorum. Sessions with calls start first.
+//! Starts the sessions and trunk calls that this node owns and does not run: inherited from a failed node, or stopped
+//! while there was no quorum. Those in which people talk start first.
 
 use std::collections::BTreeMap;
 use std::convert::Infallible;
@@ -18,12 +18,13 @@ use crate::actor::node::Node;
 use crate::actor::node::last_takeover::Takeover;
 use crate::actor::node::takeovers::Lost;
 use crate::actor::{record, router};
-use crate::id::SessionId;
+use crate::id::{CALL_PREFIX, SessionId};
 use crate::machine::input::Retire;
 use crate::machine::session::Session;
+use crate::machine::trunk::Call;
 use crate::runtime;
 use crate::store::peers::Peers;
-use crate::store::{Incarnation, Loaded, Notice, Records, Watch, Watched};
+use crate::store::{Incarnation, Notice, Records, Watch, Watched};
 
 /// Sessions that start together. The next ones follow when these are served. So a session that starts at once,
 /// because its user has sent a request, never waits behind more than these.
@@ -83,7 +84,9 @@ async fn take_over(node: &Arc<Node>) -> Vec<SessionId> {
     let began = Instant::now();
     // On another thread, because this one also serves requests of users.
     let looking = node.clone();
-    let is_served = move |id: &SessionId| looking.routes.is_served(id);
+    // A node without a trunk leaves the calls to the other one.
+    let is_served =
+        move |id: &SessionId| looking.routes_of(id).is_served(id) || (id.call().is_some() && looking.trunk().is_none());
     let records = node.records.clone();
     let looked = runtime::blocking(move || unserved(&records, is_served)).await;
     let unserved: Vec<SessionId> =
@@ -93,9 +96,13 @@ async fn take_over(node: &Arc<Node>) -> Vec<SessionId> {
         until_served(node, some, NEXT_WITHIN).await;
     }
     let took = began.elapsed();
-    if !unserved.is_empty() {
-        info!(sessions = unserved.len(), took_ms = took.as_millis(), "sessions taken over");
-        node.counters.add("session", "taken_over", unserved.len() as u64);
+    let sessions = unserved.iter().filter(|id| id.call().is_none()).count();
+    if sessions > 0 {
+        info!(sessions, took_ms = took.as_millis(), "sessions taken over");
+        node.counters.add("session", "taken_over", sessions as u64);
+    }
+    if unserved.len() > sessions {
+        info!(calls = unserved.len() - sessions, "calls of the trunk taken over");
     }
     unserved
 }
@@ -120,20 +127,22 @@ struct Outline {
     calls: BTreeMap<String, IgnoredAny>,
 }
 
-/// Sessions that this node owns and no actor serves, those with calls first.
+/// Sessions and calls that this node owns and no actor serves, with whether they are idle. Idle ones come last.
 fn unserved(records: &Records, is_served: impl Fn(&SessionId) -> bool) -> Vec<(bool, SessionId)> {
-    let own = records.incarnation();
+    let sessions = records.load_partial::<Session, Outline>(record::PREFIX);
+    let sessions = sessions.map(|found| found.map(|found| (found.key, found.owner, found.value.calls.is_empty())));
+    let calls = records.load_all::<Call>(CALL_PREFIX);
+    let calls = calls.map(|found| found.map(|found| (found.key, found.owner, found.value.has_ended())));
     let mut unserved = Vec::new();
-    for outline in records.load_partial::<Session, Outline>(record::PREFIX) {
-        match outline {
-            Ok(Loaded { key, value, owner, .. }) if owner == own => {
-                let id = SessionId::new(key.strip_prefix(record::PREFIX).unwrap_or(&key));
-                if !is_served(&id) {
-                    unserved.push((value.calls.is_empty(), id));
-                }
+    for found in sessions.chain(calls) {
+        match found {
+            Ok((key, owner, is_idle)) if owner == records.incarnation() => {
+                unserved.extend(record::id_of(&key).filter(|id| !is_served(id)).map(|id| (is_idle, id)));
             }
             Ok(_) => {}
-            Err(problem) => warn!(key = %problem.key, reason = %problem, "a session cannot be read and is not served"),
+            Err(error) => {
+                warn!(key = %error.key, reason = %error, "a session or call cannot be read and is not served")
+            }
         }
     }
     unserved.sort();
@@ -144,7 +153,7 @@ fn unserved(records: &Records, is_served: impl Fn(&SessionId) -> bool) -> Vec<(b
 async fn until_served(node: &Node, ids: &[SessionId], within: Duration) {
     let (own, began) = (node.records.incarnation(), Instant::now());
     for id in ids {
-        let is_so = || node.routes.session(id).is_some() || node.records.owner_of(&record::key(id)) != Some(own);
+        let is_so = || node.routes_of(id).session(id).is_some() || node.records.owner_of(&record::key(id)) != Some(own);
         if !node.routes.until(within.saturating_sub(began.elapsed()), is_so).await {
             return;
         }
@@ -194,8 +203,7 @@ async fn follow_cluster(node: &Arc<Node>, peers: &dyn Peers, mut notices: Watch)
                 take_over_soon(node);
             }
             Some(Watched::Notice(Notice::Taken { key, .. } | Notice::Deleted { key, .. })) => {
-                if let Some(id) = key.strip_prefix(record::PREFIX) {
-                    let id = SessionId::new(id);
+                if let Some(id) = record::id_of(&key) {
                     // A node that rejoins removes the records of the sessions that its own supersede.
                     if let Some(session) = node.routes.session(&id).filter(|_| node.records.owner_of(&key).is_none()) {
                         session.notify(SessionNotice::End(Retire::Superseded));

@@ -74,6 +74,30 @@ impl Routes {
         Entered { last_flows, superseded }
     }
 
+    /// Registers a call, or its new address after a restart.
+    pub(crate) fn enter_call(&self, call: &SessionId, mail: SessionMail) {
+        let mut table = self.write();
+        let _former = table.former(call);
+        table.router.call_started(call, SessionHandle::new(Arc::new(mail), LastFlows::default()));
+        drop(table);
+    }
+
+    /// A response of a call is being sent. If its request was relayed, that is not repeated.
+    pub(crate) fn answered(&self, call: &SessionId, now: Moment, flow: FlowId, response: &Message) {
+        self.write().router.answered(call, now, flow, response);
+    }
+
+    pub(crate) fn has_relayed(&self) -> bool {
+        self.read().router.has_relayed()
+    }
+
+    /// Sends a notice to every actor, in the order of their ids.
+    pub(crate) fn notify_all(&self, notice: &SessionNotice) {
+        let mut ids = self.ids();
+        ids.sort_unstable();
+        ids.iter().filter_map(|id| self.session(id)).for_each(|actor| actor.notify(notice.clone()));
+    }
+
     pub fn leave(&self, session: &Session) {
         let mut table = self.write();
         let _former = table.former(&session.id);
@@ -100,7 +124,7 @@ impl Routes {
         self.write().router.forget_flow(session);
     }
 
-    /// Removes a session whose record cannot be read.
+    /// Removes a call, or a session whose record cannot be read.
     pub fn remove(&self, session: &SessionId) {
         let mut table = self.write();
         let _former = table.former(session);
@@ -208,8 +232,7 @@ impl Routes {
     /// Whether this is the first answer to its request on this connection. A relayed request can be answered
     /// more than once.
     pub fn may_answer(&self, now: Moment, flow: FlowId, response: &Message) -> bool {
-        let has_relayed = self.read().router.has_relayed();
-        !has_relayed || self.write().router.may_answer(now, flow, response)
+        !self.has_relayed() || self.write().router.may_answer(now, flow, response)
     }
 
     /// Waits until `is_so` returns true, and checks it whenever a session has moved. False: not `within` this

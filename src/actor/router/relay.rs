@@ -9,6 +9,7 @@ use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
 use crate::actor::node::Node;
+use crate::actor::node::flows::FlowHandle;
 use crate::actor::router;
 use crate::actor::tasks;
 use crate::id::{Moment, SessionId};
@@ -64,12 +65,16 @@ impl PeerMessage {
     }
 }
 
+/// The aliases are the spelling in replies about calls.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum PeerReply {
+    #[serde(alias = "taken")]
     Taken,
     /// The receiver does not own the session, or the flow has closed.
+    #[serde(alias = "not_mine")]
     NotMine,
     /// The receiver is draining, full, or without a quorum.
+    #[serde(alias = "not_now")]
     NotNow,
 }
 
@@ -100,9 +105,39 @@ pub async fn relay_to(node: &Arc<Node>, owner: &str, flow: FlowId, text: &[u8]) 
     let peer_message = PeerMessage::Message { flow: flow.0, peer, secure };
     let Some(bytes) = peer_message.with(&deadline::for_other_node(text, node.clock.now())) else { return false };
     node.counters.count("relay", "sent");
-    match node.send_to_peer(owner, bytes).await {
-        Ok(answer) => serde_json::from_slice(&answer).is_ok_and(|answer: PeerReply| answer == PeerReply::Taken),
-        Err(_) => false,
+    send(node, owner, bytes).await == Ok(PeerReply::Taken)
+}
+
+/// As [`relay_to`], for a call.
+pub(super) async fn to_call(node: &Arc<Node>, owner: &str, call: &SessionId, flow: FlowId, text: &[u8]) -> bool {
+    let Some(bytes) = node.trunk().map(|trunk| trunk.relay_message(call, flow, text)) else { return false };
+    node.counters.count("trunk", "relayed");
+    send(node, owner, bytes).await == Ok(PeerReply::Taken)
+}
+
+/// Sends the messages that are queued at `handle` to the node that has its connection, in order, until the queue is
+/// closed. Returns the first message that this node has not taken.
+pub(crate) async fn carry(
+    node: &Arc<Node>,
+    to: &str,
+    handle: &FlowHandle,
+    encode: impl Fn(&Bytes) -> Option<Vec<u8>>,
+) -> Option<Bytes> {
+    while let Some(bytes) = std::future::poll_fn(|cx| handle.outgoing.poll_next(cx)).await {
+        let Some(peer_message) = encode(&bytes) else { return Some(bytes) };
+        if !is_taken(node, to, peer_message).await {
+            return Some(bytes);
+        }
+    }
+    None
+}
+
+/// Whether the node takes this message. A frozen node does not answer, so its fence counts as a refusal.
+pub(crate) async fn is_taken(node: &Arc<Node>, to: &str, peer_message: Vec<u8>) -> bool {
+    tokio::select! {
+        biased;
+        () = node.fenced(to) => false,
+        reply = send(node, to, peer_message) => reply == Ok(PeerReply::Taken),
     }
 }
 
@@ -123,13 +158,7 @@ pub async fn send_to_hop(node: &Arc<Node>, hop: &NextHop, message: &[u8]) -> boo
     let NextHop { host, port, secure } = hop.clone();
     let Some(bytes) = (PeerMessage::ToHop { host, port, secure }).with(message) else { return false };
     for name in peers.other_data_nodes() {
-        // A frozen node does not answer. The session's next messages would wait for the time-out.
-        let is_taken = tokio::select! {
-            biased;
-            () = node.fenced(&name) => false,
-            reply = send(node, &name, bytes.clone()) => reply == Ok(PeerReply::Taken),
-        };
-        if is_taken {
+        if is_taken(node, &name, bytes.clone()).await {
             node.counters.count("relay", "to_hop");
             return true;
         }
@@ -139,7 +168,13 @@ pub async fn send_to_hop(node: &Arc<Node>, hop: &NextHop, message: &[u8]) -> boo
 
 /// Sends a message of a switchover to the node that takes the sessions.
 pub async fn ask_successor(node: &Arc<Node>, successor: &str, peer_message: PeerMessage) -> Result<Taking, String> {
-    send(node, successor, peer_message.with(&[]).ok_or("a session that cannot be named")?).await
+    let bytes = match &peer_message {
+        PeerMessage::Take { session, version } if session.call().is_some() => {
+            node.trunk().map(|trunk| trunk.offer_message(session, *version))
+        }
+        _ => peer_message.with(&[]),
+    };
+    send(node, successor, bytes.ok_or("a session that cannot be named")?).await
 }
 
 /// Notifies every other data node of a sign-in. This may end an older session of the same endpoint there.

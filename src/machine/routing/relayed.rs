@@ -4,8 +4,8 @@
 
 use std::collections::BTreeMap;
 
-use super::View;
 use super::queue::Queued;
+use super::{View, is_out_of_dialog};
 use crate::id::{Moment, SessionId};
 use crate::machine::input::FlowId;
 use crate::machine::transaction::client_branch;
@@ -65,7 +65,8 @@ impl Relays {
     /// A request is about to be relayed; [`Relays::taken`] or [`Relays::is_answered`] follows.
     pub fn begin(&mut self, session: &SessionId, queued: &Queued, node: u64, now: Moment) {
         let Queued { flow, message, .. } = queued;
-        if matches!(message.method(), None | Some("ACK")) {
+        // The response to a call's first INVITE or its CANCEL need not have the call's tag.
+        if matches!(message.method(), None | Some("ACK")) || (session.call().is_some() && is_out_of_dialog(message)) {
             return;
         }
         if let Some(relayed) = self.find(session, *flow, message) {
@@ -115,7 +116,12 @@ impl Relays {
             return true;
         }
         let session = response.headers.to().ok().and_then(|to| to.tag().map(SessionId::new));
-        let Some(relayed) = session.and_then(|session| self.find(&session, flow, response)) else { return true };
+        session.is_none_or(|session| self.answered(&session, now, flow, response))
+    }
+
+    /// Notes the response to a request, if that was relayed. False: it had one before.
+    pub fn answered(&mut self, session: &SessionId, now: Moment, flow: FlowId, response: &Message) -> bool {
+        let Some(relayed) = self.find(session, flow, response) else { return true };
         relayed.since = now;
         !matches!(std::mem::replace(&mut relayed.stage, Stage::Answered), Stage::Answered)
     }

@@ -286,6 +286,11 @@ impl Call {
         self.peers().is_empty()
     }
 
+    /// The side of the dialog that this message belongs to.
+    pub(crate) fn side_of(&self, message: &Message) -> Option<Side> {
+        self.legs.iter().find(|leg| leg.owns(message)).map(|leg| leg.side)
+    }
+
     /// The peers that have this call, each once.
     pub fn peers(&self) -> Vec<&str> {
         let of_setup = self.setup.iter().map(|setup| setup.caller_at.0.as_str());

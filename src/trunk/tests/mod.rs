@@ -26,6 +26,7 @@ fn calls_in_both_directions_with_hold_and_hang_up() {
         site.sees(&site.phones, Phase::Talking).await;
         assert_eq!(site.lync.calls().last().map(|call| call.called.clone()), Some("+14255550101".to_owned()));
         let (peer, called, caller) = ("pbx1".to_owned(), "+14255550101".to_owned(), "+14255550199".to_owned());
+        until("it is reported", || !site.at(0).answered_in_lync.borrow().is_empty()).await;
         assert_eq!(*site.at(0).answered_in_lync.borrow(), [AnsweredInLync { peer, called, caller }]);
         site.phones.hang_up(ours).await;
         site.sees(&site.lync, Phase::Ended(200)).await;
@@ -77,7 +78,7 @@ fn a_request_at_the_other_node_reaches_its_call() {
         until("it is held", || site.phones.seen(theirs).unwrap().remote_media.unwrap().1 == "sendonly").await;
         site.phones.hang_up(theirs).await;
         site.sees(&site.lync, Phase::Ended(200)).await;
-        assert!(site.at(1).counts.borrow()["relayed"] >= 2);
+        until("both were relayed", || site.at(1).counts.borrow().get("relayed") >= Some(&2)).await;
         assert_eq!(site.at(1).counts.borrow().get("taken_over"), None, "a healthy node keeps its calls");
         site.is_clean().await;
     });
@@ -177,7 +178,7 @@ fn a_switchover_loses_no_call_in_set_up() {
         let ringing = site.sees(&site.phones, Phase::Ringing).await.id;
         site.phones.answer(ringing, 200);
         until("new calls are served, too", || site.lync.seen(new).unwrap().phase == Phase::Talking).await;
-        assert_eq!(site.at(1).counts.borrow()["taken_over"], 3);
+        until("all three are counted", || site.at(1).counts.borrow().get("taken_over") == Some(&3)).await;
         until("the drained node has none", || site.at(0).state.get().calls == 0).await;
         site.phones.hang_up(theirs).await;
         until("it ends", || site.lync.seen(ours).unwrap().phase == Phase::Ended(200)).await;
@@ -225,15 +226,10 @@ fn a_node_is_busy_while_peers_send_messages_for_calls_that_have_moved() {
 }
 
 #[test]
-fn a_node_without_a_quorum_passes_calls_on() {
+fn a_node_without_a_quorum_refuses_new_calls() {
     test(async {
         let site = Site::start("").await;
         site.at(0).may_act.set(false);
-        let (ours, _) = site.talk().await;
-        site.lync.hang_up(ours).await;
-        site.sees(&site.phones, Phase::Ended(200)).await;
-        until("it is over", || site.at(1).calls() == 0).await;
-        site.at(1).may_act.set(false);
         site.lync.call("+14255550101", "+14255550199").await;
         site.sees(&site.lync, Phase::Ended(503)).await;
         site.is_clean().await;

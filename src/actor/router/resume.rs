@@ -1,4 +1,4 @@
-//! Continues a session that stopped because its record could not be committed.
+//! Continues a session or call that stopped because its record could not be committed.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -17,7 +17,7 @@ const RESUME_PAUSE_MS: u64 = 50;
 /// Waits until the state of the record is known, then starts the session if this node still owns it. The request that
 /// it was handling is routed again to the current owner. If the record already contains the request, it counts as a
 /// retransmission.
-pub fn resume(node: Arc<Node>, id: SessionId, at_work: Option<(FlowId, Box<Message>)>) {
+pub(crate) fn resume(node: Arc<Node>, id: SessionId, at_work: Option<(FlowId, Box<Message>)>) {
     actix_rt::spawn(async move {
         if has_panicked("session begins again", resume_when_known(&node, &id, at_work)).await {
             router::start(&node, &id);
@@ -36,7 +36,7 @@ async fn resume_when_known(node: &Arc<Node>, id: &SessionId, at_work: Option<(Fl
     }
     let is_ours = node.records.owner_of(&record::key(id)) == Some(node.records.incarnation());
     if !is_ours {
-        node.routes.forget_flow(id);
+        node.routes_of(id).forget_flow(id);
     }
     if let Some((flow, message)) = at_work {
         router::send_to(node, id, flow, message);

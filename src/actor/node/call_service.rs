@@ -1,0 +1,48 @@
+//! Calls of the trunk are routed, relayed, taken over and switched over by the same code as sessions. This is all that
+//! differs.
+
+use std::sync::Arc;
+
+use crate::id::SessionId;
+use crate::machine::input::FlowId;
+use crate::machine::routing::{NotRouted, Sequence};
+use crate::sip::Message;
+
+/// The kinds of supervised dialogs. Each has its own routes and its own supervisor.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Family {
+    Sessions,
+    Calls,
+}
+
+impl Family {
+    pub const ALL: [Self; 2] = [Self::Sessions, Self::Calls];
+
+    pub fn of(id: &SessionId) -> Self {
+        if id.call().is_some() { Self::Calls } else { Self::Sessions }
+    }
+
+    /// The group of its counters for switchovers.
+    pub fn switchover_counters(self) -> &'static str {
+        match self {
+            Self::Sessions => "handover",
+            Self::Calls => "trunk_handover",
+        }
+    }
+}
+
+/// The trunk of a node, as the router and the failover need it.
+pub trait CallService: Send + Sync {
+    /// Starts the actor of a call that this node owns. Has no effect if it runs.
+    fn start(&self, call: &SessionId);
+    /// Whether this is an open flow of this node's trunk.
+    fn is_open(&self, flow: FlowId) -> bool;
+    /// Finds the call of a message, and routes it there.
+    fn route(self: Arc<Self>, sequence: Sequence, flow: FlowId, message: Box<Message>);
+    /// Answers a message that has not reached its call.
+    fn not_routed(self: Arc<Self>, flow: FlowId, message: Box<Message>, reason: NotRouted);
+    /// The message to another node that relays `text` to the call there.
+    fn relay_message(&self, call: &SessionId, flow: FlowId, text: &[u8]) -> Vec<u8>;
+    /// The message to another node that offers it a call that has stopped here.
+    fn offer_message(&self, call: &SessionId, version: u64) -> Vec<u8>;
+}

@@ -1,0 +1,147 @@
+//! What the trunks of two nodes send each other, beside the router's relayed messages: new calls that a draining node
+//! does not accept, and responses for the other node's flows.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::future::poll_fn;
+use std::sync::Arc;
+
+use bytes::Bytes;
+
+use super::routing::call_id;
+use super::{Answer, PeerMessage, Trunk, lock};
+use crate::actor::failover::successor;
+use crate::actor::node::flows::FlowHandle;
+use crate::actor::router::relay::{self, Offer, PeerReply};
+use crate::actor::{record, router, tasks};
+use crate::machine::input::FlowId;
+use crate::machine::trunk::{Key, begins_call, key_of};
+use crate::sip::Message;
+
+/// New calls that are being offered to other nodes, and messages for each. Further ones are refused.
+const REDIRECTED_MAX: usize = 4_096;
+const REDIRECTED_MESSAGES_MAX: usize = 8;
+
+/// The messages that wait behind the one that is being offered, so that no CANCEL overtakes its INVITE.
+pub(super) type Redirected = BTreeMap<Key, VecDeque<(FlowId, Box<Message>)>>;
+
+impl Trunk {
+    /// Answers a message of another node's trunk.
+    pub async fn handle(self: Arc<Self>, peer_message: PeerMessage, text: Bytes) -> Answer {
+        let is_taken = match peer_message {
+            PeerMessage::Take { call, version } => {
+                let Some(session) = call_id(&call) else { return Answer::NotMine };
+                match successor::take(&self.node, &[Offer { session, version }]).await {
+                    PeerReply::NotNow => return Answer::NotNow,
+                    reply => reply == PeerReply::Taken,
+                }
+            }
+            PeerMessage::Sent { flow } => {
+                Message::parse(&text).is_ok_and(|sent| self.respond_over(FlowId(flow), &sent))
+            }
+            PeerMessage::Begins { .. } if !self.is_serving() => return Answer::NotNow,
+            PeerMessage::Begins { flow, peer } => self.take_relayed(FlowId(flow), &peer, &text, true),
+            PeerMessage::Received { flow, peer, .. } => self.take_relayed(FlowId(flow), &peer, &text, false),
+        };
+        if is_taken { Answer::Taken } else { Answer::NotMine }
+    }
+
+    /// False: it is not for a call of this node, and must not begin one.
+    fn take_relayed(self: &Arc<Self>, flow: FlowId, peer: &str, text: &Bytes, may_begin: bool) -> bool {
+        let Ok(message) = Message::parse(text).map(Box::new) else { return false };
+        let records = &self.node.records;
+        self.connections.remember(flow, peer);
+        match self.call_of(&message) {
+            Some(call) if records.owner_of(&record::key(&call)) == Some(records.incarnation()) => {
+                router::send_to(&self.node, &call, flow, message);
+            }
+            Some(call) if lock(&self.beginning).contains_key(&call) => {
+                router::send_to(&self.node, &call, flow, message)
+            }
+            None if may_begin && begins_call(&message) => self.begin(flow, message),
+            _ => return false,
+        }
+        true
+    }
+
+    /// Offers an INVITE that this node does not accept, or a CANCEL without a known call, to the other nodes.
+    pub(super) fn redirect(self: &Arc<Self>, flow: FlowId, message: Box<Message>) {
+        // Without the lease the request may be old: it may have waited in a socket of a frozen node.
+        let key = key_of(&message).filter(|_| self.node.peers.is_some() && self.node.may_act());
+        let mut redirected = lock(&self.redirected);
+        let is_full = redirected.len() >= REDIRECTED_MAX;
+        match key.map(|key| (redirected.get_mut(&key), key)) {
+            Some((Some(waiting), _)) if waiting.len() < REDIRECTED_MESSAGES_MAX => waiting.push_back((flow, message)),
+            Some((None, key)) if !is_full => {
+                redirected.insert(key.clone(), VecDeque::from([(flow, message)]));
+                tasks::spawn("new call for another node", self.clone().offer_in_order(key));
+            }
+            _ => {
+                drop(redirected);
+                self.not_redirected(flow, &message);
+            }
+        }
+    }
+
+    async fn offer_in_order(self: Arc<Self>, key: Key) {
+        let next = || {
+            let mut redirected = lock(&self.redirected);
+            let next = redirected.get_mut(&key)?.pop_front();
+            next.or_else(|| redirected.remove(&key).and(None))
+        };
+        while let Some((flow, message)) = next() {
+            if !self.offer(flow, &message).await {
+                self.not_redirected(flow, &message);
+            }
+        }
+    }
+
+    async fn offer(&self, flow: FlowId, message: &Message) -> bool {
+        let (flow, peer) = (flow.0, self.connections.peer_of(flow).unwrap_or_default().to_string());
+        let peer_message = match begins_call(message) {
+            true => PeerMessage::Begins { flow, peer },
+            false => PeerMessage::Received { call: None, flow, peer },
+        };
+        let bytes = peer_message.with(&message.to_bytes());
+        self.count("relayed");
+        for node in self.node.peers.as_ref().map(|peers| peers.other_data_nodes()).unwrap_or_default() {
+            if relay::is_taken(&self.node, &node, bytes.clone()).await {
+                return true;
+            }
+        }
+        false
+    }
+
+    fn not_redirected(self: &Arc<Self>, flow: FlowId, message: &Message) {
+        match begins_call(message) {
+            true => self.refuse(flow, message, 503, None),
+            false => self.answer_stray(flow, message),
+        }
+    }
+
+    /// Sends a response over a flow of another node.
+    pub(super) fn respond_through(self: &Arc<Self>, node: Arc<str>, peer: &str, flow: FlowId, response: Bytes) {
+        self.count("relayed");
+        self.connections.remember(flow, peer);
+        match self.connections.send_remote(flow, response) {
+            Ok(None) => {}
+            Ok(Some(queue)) => tasks::spawn("flow of another node", self.clone().carry(node, peer.into(), flow, queue)),
+            Err(response) => self.respond_here(peer, &response),
+        }
+    }
+
+    async fn carry(self: Arc<Self>, node: Arc<str>, peer: Arc<str>, flow: FlowId, queue: FlowHandle) {
+        let encode = |bytes: &Bytes| Some(PeerMessage::Sent { flow: flow.0 }.with(bytes));
+        let mut refused = relay::carry(&self.node, &node, &queue, encode).await;
+        self.connections.closed(queue.id);
+        while let Some(response) = refused {
+            self.respond_here(&peer, &response);
+            refused = poll_fn(|cx| queue.outgoing.poll_next(cx)).await;
+        }
+    }
+
+    fn respond_here(self: &Arc<Self>, peer: &str, response: &Bytes) {
+        if let Ok(response) = Message::parse(response) {
+            self.respond_to_peer(peer, &response);
+        }
+    }
+}

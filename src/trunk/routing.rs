@@ -1,0 +1,114 @@
+//! Finds the call of a message. The router then takes it there, on this node or another one.
+
+use std::sync::Arc;
+
+use tokio::time::Instant;
+
+use super::{PeerMessage, Trunk, lock};
+use crate::actor::node::call_service::CallService;
+use crate::actor::{record, router};
+use crate::id::SessionId;
+use crate::machine::input::FlowId;
+use crate::machine::routing::{Input, NotRouted, Sequence};
+use crate::machine::trunk::{Call, begins_call, id_of, key_of, key_replaced, refusal, stray};
+use crate::sip::Message;
+
+/// The peer repeats a refused request within a call after this time (RFC 3261 §21.5.1).
+const RETRY_AFTER_S: u32 = 2;
+/// Hex digits of a call's id.
+const ID_DIGITS: usize = 16;
+
+impl Trunk {
+    /// Handles a message from a connection of this node.
+    pub(super) fn receive(self: &Arc<Self>, flow: FlowId, message: Box<Message>) {
+        if self.take_probe_response(&message) {
+            return;
+        }
+        if message.method() != Some("OPTIONS") {
+            *lock(&self.last_message) = Some(Instant::now());
+        }
+        self.clone().route(self.node.call_routes.next_sequence(), flow, message);
+    }
+
+    /// The call that our tag names, or that an INVITE repeats or a CANCEL gives up. A peer that loses its connection
+    /// sends these to the next node (RFC 3263 §4.3), so the calls of all nodes count.
+    pub(super) fn call_of(&self, message: &Message) -> Option<SessionId> {
+        if let Some(call) = id_of(message) {
+            return call_id(&call);
+        }
+        let first = key_of(message).filter(|_| matches!(message.method(), Some("INVITE" | "CANCEL")))?;
+        let prefix = SessionId::of_call(&first.mark());
+        let is_its = |call: &Call| call.keys().contains(&first) && call.claims(message);
+        self.beginning_call(&prefix, is_its).or_else(|| {
+            let mut stored = self.node.records.load_all::<Call>(prefix.as_str()).flatten();
+            record::id_of(&stored.find(|stored| is_its(&stored.value))?.key)
+        })
+    }
+
+    /// The call, of any node, with the dialog that this INVITE or REFER replaces (RFC 3891 §3).
+    pub(super) fn replaced_by(&self, message: &Message) -> Option<Call> {
+        let key = key_replaced(message)?;
+        let (_, our_tag) = key.0.rsplit_once(' ')?;
+        let id = call_id(our_tag.rsplit_once('-')?.0)?;
+        Some(self.node.records.load::<Call>(&record::key(&id)).ok()??.value)
+    }
+
+    /// Answers a request that belongs to no call and begins none.
+    pub(super) fn answer_stray(self: &Arc<Self>, flow: FlowId, message: &Message) {
+        if let Some(response) = stray(message, self.is_serving(), &self.settings()) {
+            self.respond("", flow, &response);
+        }
+    }
+
+    pub(super) fn refuse(self: &Arc<Self>, flow: FlowId, request: &Message, status: u16, retry_after_s: Option<u32>) {
+        if let Some(response) = refusal(request, status, retry_after_s, &self.settings()) {
+            self.count("refused");
+            self.respond("", flow, &response);
+        }
+    }
+}
+
+/// `None`: no call has such an id.
+pub(super) fn call_id(text: &str) -> Option<SessionId> {
+    (text.len() == ID_DIGITS && text.bytes().all(|byte| byte.is_ascii_hexdigit())).then(|| SessionId::of_call(text))
+}
+
+impl CallService for Trunk {
+    fn start(&self, call: &SessionId) {
+        self.start_actor(call);
+    }
+
+    fn is_open(&self, flow: FlowId) -> bool {
+        self.connections.is_open(flow)
+    }
+
+    fn route(self: Arc<Self>, sequence: Sequence, flow: FlowId, message: Box<Message>) {
+        match self.call_of(&message) {
+            Some(call) => router::step(&self.node, &call, Input::Received { sequence, flow, message }),
+            None if begins_call(&message) && self.is_serving() => self.begin(flow, message),
+            None if begins_call(&message) || message.method() == Some("CANCEL") => self.redirect(flow, message),
+            None => self.answer_stray(flow, &message),
+        }
+    }
+
+    fn not_routed(self: Arc<Self>, flow: FlowId, message: Box<Message>, reason: NotRouted) {
+        match reason {
+            // The call has ended while its caller's next INVITE was queued.
+            NotRouted::NoDialog { .. } if begins_call(&message) => self.receive(flow, message),
+            NotRouted::NoDialog { .. } => self.answer_stray(flow, &message),
+            NotRouted::Later(_) => {
+                self.count("not_relayed");
+                self.refuse(flow, &message, 500, Some(RETRY_AFTER_S));
+            }
+        }
+    }
+
+    fn relay_message(&self, call: &SessionId, flow: FlowId, text: &[u8]) -> Vec<u8> {
+        let peer = self.connections.peer_of(flow).unwrap_or_default().to_string();
+        PeerMessage::Received { call: call.call().map(str::to_owned), flow: flow.0, peer }.with(text)
+    }
+
+    fn offer_message(&self, call: &SessionId, version: u64) -> Vec<u8> {
+        PeerMessage::Take { call: call.call().unwrap_or_default().to_owned(), version }.with(&[])
+    }
+}

@@ -1,0 +1,109 @@
+//! The supervisor of a node's call actors. A crash costs one call a restart from its record.
+
+use std::sync::{Arc, Weak};
+
+use actix::AsyncContext;
+use tracing::{error, warn};
+
+use super::actor::{CallActor, Start};
+use super::begin::Beginning;
+use super::load::Counted;
+use super::{Trunk, lock};
+use crate::actor::session::Supervised;
+use crate::actor::{record, router, tasks};
+use crate::id::SessionId;
+use crate::machine::trunk::Call;
+use crate::supervision::child::{Starter, StopSignal};
+use crate::supervision::dynamic::{DynamicEvent, DynamicSupervisor, Executor, NotStarted, Plan};
+use crate::supervision::supervisor::Ended;
+
+pub(super) fn new(trunk: &Weak<Trunk>, executors: Vec<Executor>) -> DynamicSupervisor<SessionId> {
+    let (for_start, for_events) = (trunk.clone(), trunk.clone());
+    let mut plan = Plan::new(move |id: &SessionId, starter| match for_start.upgrade() {
+        Some(trunk) => trunk.run_actor(id, starter),
+        None => starter.ignore(),
+    })
+    .executors(executors)
+    .on(move |event| {
+        if let Some(trunk) = for_events.upgrade() {
+            trunk.on_event(event);
+        }
+    });
+    // The machine limits new calls, except emergency calls. Calls that are taken over have no limit.
+    plan.children_max = usize::MAX;
+    DynamicSupervisor::new(plan)
+}
+
+impl Trunk {
+    /// Restarts the actors of calls until `stop`, then stops them. No call is ended.
+    pub async fn supervise(self: Arc<Self>, stop: StopSignal) -> Ended {
+        self.supervisor.clone().run(stop).await
+    }
+
+    pub(super) fn start_actor(&self, id: &SessionId) {
+        if matches!(self.supervisor.start(id.clone()), Err(NotStarted::Exists)) {
+            lock(&self.to_start).insert(id.clone());
+        }
+    }
+
+    /// Tries the failed starts again. Unlike a session, a call may get no further message that would start it.
+    pub(super) fn start_again(&self) {
+        let waiting = std::mem::take(&mut *lock(&self.to_start));
+        waiting.iter().filter(|id| !self.node.call_routes.is_served(id)).for_each(|id| router::start(&self.node, id));
+    }
+
+    /// Starts a call on this thread: the first time after its INVITE, later from its record alone.
+    fn run_actor(self: Arc<Self>, id: &SessionId, starter: Starter) {
+        let beginning = lock(&self.beginning).remove(id);
+        let (state, counted, start) = match beginning {
+            Some(Beginning { call, effects, version, counted }) => ((call, version), counted, Start::New(effects)),
+            None => match self.node.records.load::<Call>(&record::key(id)) {
+                Ok(Some(loaded)) if loaded.owner == self.node.records.incarnation() => {
+                    self.count("taken_over");
+                    let counted = Counted::new(&self, &loaded.value);
+                    ((Box::new(loaded.value), loaded.version), counted, Start::Resume)
+                }
+                Ok(_) => {
+                    self.node.call_routes.remove(id);
+                    return starter.ignore();
+                }
+                // The starter is dropped, which counts as a failed start.
+                Err(error) => return error!(call = %id, reason = %error, "the call cannot be read"),
+            },
+        };
+        let parked = starter.parked().clone();
+        starter.actor(|ctx, child| {
+            self.node.call_routes.enter_call(id, CallActor::mail(&ctx.address()));
+            CallActor::new(self, state, counted, start, Supervised { child, parked })
+        });
+    }
+
+    fn on_event(&self, event: &DynamicEvent<SessionId>) {
+        match event {
+            DynamicEvent::Exited { key, exit } => {
+                self.count("crashed");
+                error!(call = %key, ?exit, "a call's actor has crashed; restarting it from its record");
+            }
+            DynamicEvent::GivenUp { key, exit } => {
+                error!(call = %key, ?exit, "a call crashes repeatedly and is given up; please report this");
+                self.give_up(key);
+            }
+            // The supervisor has logged them.
+            DynamicEvent::Parked { .. } | DynamicEvent::ExecutorHung { .. } | DynamicEvent::StillRunning { .. } => {}
+        }
+    }
+
+    /// Removes a call that cannot be kept running. Both sides receive 481 for their next request.
+    fn give_up(&self, id: &SessionId) {
+        self.node.call_routes.remove(id);
+        let (records, key) = (&self.node.records, record::key(id));
+        let Some(removal) = records.store().read(&key).map(|record| records.remove(&key, record.version)) else {
+            return;
+        };
+        tasks::spawn("end of a record", async move {
+            if let Err(error) = removal.await {
+                warn!(key, reason = %error, "record not removed");
+            }
+        });
+    }
+}

@@ -1,0 +1,98 @@
+//! The trunk's work that belongs to no call: probes, and reactions to changes in the cluster.
+
+use std::convert::Infallible;
+use std::future::pending;
+use std::sync::Arc;
+use std::time::Duration;
+
+use tokio::time::{Instant, MissedTickBehavior, interval};
+use tracing::warn;
+
+use super::{Trunk, serving_nodes};
+use crate::actor::messages::SessionNotice;
+use crate::actor::tasks;
+use crate::machine::input::FlowId;
+use crate::store::{Notice, Watched};
+
+const TICK: Duration = Duration::from_millis(100);
+/// A node that has just started enters itself within this time. Until then its calls are not taken from it.
+const ENTERS_WITHIN: Duration = Duration::from_secs(5);
+/// After this time without the lease the connections are closed, so that the peers turn to the other node. An election
+/// is shorter.
+const LEASELESS_MAX: Duration = Duration::from_secs(3);
+/// A flow of another node is forgotten after this time without a message.
+const REMOTE_IDLE_MAX: Duration = Duration::from_secs(60);
+
+/// The lease, as the last tick has found it.
+#[derive(Clone, Copy)]
+enum Lease {
+    Valid,
+    Lost {
+        since: Instant,
+    },
+    /// It has been lost for so long that the connections were closed.
+    Disconnected,
+}
+
+impl Trunk {
+    /// Runs as long as the node does. Can be restarted at any time.
+    pub async fn keep_up(self: Arc<Self>) -> Infallible {
+        let mut notices = self.node.records.store().watch();
+        if let Some(peers) = &self.node.peers {
+            tasks::spawn("trunk entered", serving_nodes::enter(self.node.records.clone(), peers.own_name()));
+        }
+        let mut ticks = interval(TICK);
+        ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        let (mut lease, mut orphans_at) = (Lease::Valid, Some(Instant::now() + ENTERS_WITHIN));
+        loop {
+            tokio::select! {
+                biased;
+                _ = ticks.tick() => {}
+                notice = notices.next() => {
+                    match notice {
+                        // A node that restarts quickly is not fenced.
+                        Some(Watched::Notice(Notice::Fenced { .. } | Notice::Joined { .. })) => {
+                            self.flows_closed(false);
+                            orphans_at = Some(Instant::now() + ENTERS_WITHIN);
+                        }
+                        Some(_) => {}
+                        // The store has stopped, and the node with it.
+                        None => return pending().await,
+                    }
+                    continue;
+                }
+            }
+            let now = Instant::now();
+            lease = self.check_lease(lease, now);
+            if orphans_at.take_if(|at| *at <= now && self.is_serving()).is_some() {
+                let trunk = self.clone();
+                tasks::spawn("calls of other nodes", async move { trunk.take_over_orphans().await });
+            }
+            self.probe();
+            self.start_again();
+            now.checked_sub(REMOTE_IDLE_MAX).into_iter().for_each(|since| self.connections.forget_remote(since));
+        }
+    }
+
+    fn check_lease(&self, before: Lease, now: Instant) -> Lease {
+        match (before, self.node.may_act()) {
+            (Lease::Disconnected, true) => {
+                self.flows_closed(true);
+                Lease::Valid
+            }
+            (_, true) => Lease::Valid,
+            (Lease::Valid, false) => Lease::Lost { since: now },
+            (Lease::Lost { since }, false) if now - since >= LEASELESS_MAX => {
+                warn!("no quorum: the trunk's connections are closed, so that its peers use another node");
+                self.connections.close_all();
+                Lease::Disconnected
+            }
+            (_, false) => before,
+        }
+    }
+
+    /// Informs all calls that connections have closed. `is_broken`: messages of any call may be lost.
+    fn flows_closed(&self, is_broken: bool) {
+        self.node.call_routes.notify_all(&SessionNotice::FlowClosed { flow: FlowId::GONE, is_broken });
+    }
+}
