@@ -23,6 +23,7 @@ pub mod report;
 pub mod sim;
 pub mod soak;
 pub mod tally;
+mod trunk;
 pub mod verdict;
 
 pub use lyncpin::lab::random;

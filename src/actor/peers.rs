@@ -1,4 +1,4 @@
-//! Handles the messages of the other nodes: SIP for sessions here, sign-ins, and sessions that are handed over.
+//! Handles the messages of the other nodes: SIP for sessions and calls here, sign-ins, and what is handed over.
 
 use std::net::SocketAddr;
 use std::sync::{Arc, Weak};
@@ -9,8 +9,8 @@ use futures_util::future::BoxFuture;
 
 use crate::actor::failover::{reports, successor};
 use crate::actor::messages::SessionNotice;
-use crate::actor::node::Node;
 use crate::actor::node::flows::FlowHandle;
+use crate::actor::node::{Node, call_service};
 use crate::actor::record;
 use crate::actor::router::relay::{self, Offer, PeerMessage, PeerReply};
 use crate::actor::router::{self, sign_in};
@@ -36,6 +36,14 @@ impl PeerHandler for PeerReceiver {
             let node = node.ok_or("this node has stopped")?;
             if peer_message.starts_with(reports::BEGIN) {
                 return reports::answer(&node, &peer_message).map_err(|why| why.to_string());
+            }
+            if peer_message.starts_with(call_service::BEGIN) {
+                let trunk = node.trunk().ok_or("this node has no trunk")?;
+                return if node.is_member(&from) {
+                    trunk.answer(peer_message).await
+                } else {
+                    Err("the sender was fenced".into())
+                };
             }
             let (peer_message, text) = PeerMessage::read(&peer_message)?;
             let answer = match peer_message {

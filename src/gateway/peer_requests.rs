@@ -16,7 +16,6 @@ use crate::history::{Entry, Kind, Query, Span};
 use crate::logging::AUDIT;
 use crate::store::cluster_node::ClusterNode;
 use crate::store::peers::{PeerHandler, Peers};
-use crate::trunk;
 
 /// Begins every request. The messages of sessions begin differently.
 const BEGIN: &[u8] = b"{\"admin\":";
@@ -49,17 +48,6 @@ pub(super) struct PeerRequests {
 
 impl PeerHandler for PeerRequests {
     fn handle(&self, from: String, message: Vec<u8>) -> BoxFuture<'static, Result<Vec<u8>, String>> {
-        if message.starts_with(trunk::BEGIN) {
-            let backend = self.backend.upgrade();
-            if backend.as_ref().is_some_and(|backend| !backend.node.is_member(&from)) {
-                return Box::pin(async { Err("the sender was fenced".to_owned()) });
-            }
-            let trunk = backend.and_then(|backend| backend.trunk.clone());
-            return match trunk {
-                Some(trunk) => trunk.handle(&message),
-                None => Box::pin(async { Err("this node has no trunk".to_owned()) }),
-            };
-        }
         if message.starts_with(phone_page::BEGIN) {
             let answer = self.backend.upgrade().map(|backend| phone_page::answer(backend.phone_page.clone(), &message));
             return Box::pin(async { Ok(answer.ok_or("this node has stopped")?.await) });

@@ -3,7 +3,6 @@
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use futures_util::future::BoxFuture;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep, timeout};
 
@@ -18,7 +17,7 @@ use crate::supervision::child::Exit;
 use crate::supervision::dynamic::Executor;
 use crate::supervision::spec::ChildSpec;
 use crate::transport::{ConnectOptions, Connector, KeptEngine, Listener};
-use crate::trunk::{self, Moved, Options, PeerMessage, PeerState, connect, is_in_set_up};
+use crate::trunk::{self, Moved, Options, PeerState, connect, is_in_set_up};
 
 /// The calls of a node move within this time, or stay.
 const MOVED_WITHIN: Duration = Duration::from_secs(30);
@@ -130,15 +129,6 @@ impl Trunk {
                 });
                 Ok(())
             }
-        })
-    }
-
-    /// Answers another node.
-    pub fn handle(&self, message: &[u8]) -> BoxFuture<'static, Result<Vec<u8>, String>> {
-        let (read, calls) = (PeerMessage::read(message), self.calls.clone());
-        Box::pin(async move {
-            let (peer_message, text) = read?;
-            serde_json::to_vec(&calls.handle(peer_message, text).await).map_err(|why| why.to_string())
         })
     }
 

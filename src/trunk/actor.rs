@@ -17,7 +17,7 @@ use crate::actor::{record, router};
 use crate::id::{Moment, SessionId};
 use crate::machine::input::FlowId;
 use crate::machine::transaction::fingerprint;
-use crate::machine::trunk::{self, Call, Effect, Input, Note, Side, begins_call};
+use crate::machine::trunk::{self, Call, Effect, Input, Note, begins_call};
 use crate::sip::Message;
 use crate::store::settle::Expected;
 use crate::store::{Claims, CommitRefused};
@@ -25,6 +25,8 @@ use crate::supervision::child::Order;
 
 /// Shortest delay of the timer, so that a deadline that stays in the past cannot keep the thread busy.
 const TIMER_MIN: Duration = Duration::from_millis(20);
+/// Shortest interval between two resumptions for closed connections. A peer may close each connection after one exchange.
+const RESUME_INTERVAL_MS: u64 = 5_000;
 
 /// What an actor does first.
 pub(super) enum Start {
@@ -43,6 +45,10 @@ pub(super) struct CallActor {
     counted: Counted,
     start: Option<Start>,
     timer: Option<(Moment, SpawnHandle)>,
+    /// The flow of the last message from Lync, and from the phone system.
+    last_flows: [FlowId; 2],
+    /// When a closed connection last made the call resume.
+    resumed_at: Moment,
     /// `ctx.wait` holds back the mailbox, but not a timer that is due in the same turn.
     is_committing: bool,
     is_over: bool,
@@ -70,8 +76,20 @@ impl CallActor {
         start: Start,
         supervised: Supervised,
     ) -> Self {
-        let (id, start) = (SessionId::of_call(call.id()), Some(start));
-        Self { trunk, id, call, version, counted, start, timer: None, is_committing: false, is_over: false, supervised }
+        Self {
+            trunk,
+            id: SessionId::of_call(call.id()),
+            call,
+            version,
+            counted,
+            start: Some(start),
+            timer: None,
+            last_flows: [FlowId::GONE; 2],
+            resumed_at: Moment::default(),
+            is_committing: false,
+            is_over: false,
+            supervised,
+        }
     }
 
     pub fn mail(addr: &Addr<Self>) -> SessionMail {
@@ -192,11 +210,24 @@ impl CallActor {
         }
     }
 
-    /// Whether a request names a dialog with Lync and comes from a phone system, or the other way round.
-    fn is_from_wrong_side(&self, flow: FlowId, request: &Message) -> bool {
-        let peer = self.trunk.connections.peer_of(flow);
-        let sender = peer.and_then(|peer| self.trunk.options.config.peer(&peer)).map(|peer| Side::from(peer.side));
-        sender.zip(self.call.side_of(request)).is_some_and(|(sender, side)| sender != side)
+    /// Messages may be lost with a connection, and a peer may keep sending over it. Resuming shows it another one.
+    /// [`FlowId::GONE`]: the flows of another node.
+    fn flow_closed(&mut self, flow: FlowId, is_broken: bool, ctx: &mut Context<Self>) {
+        let is_affected = match flow {
+            FlowId::GONE => {
+                let is_remote = |flow: &FlowId| self.trunk.connections.node_of(*flow).is_some();
+                is_broken || self.call.is_in_set_up() || self.last_flows.iter().any(is_remote)
+            }
+            _ => {
+                let now = self.trunk.node.clock.now();
+                let is_due = self.last_flows.contains(&flow) && self.resumed_at.after_ms(RESUME_INTERVAL_MS) <= now;
+                self.resumed_at = if is_due { now } else { self.resumed_at };
+                is_due
+            }
+        };
+        if is_affected && !self.call.has_ended() {
+            self.step(Input::Resume, ctx);
+        }
     }
 }
 
@@ -230,12 +261,15 @@ impl Handler<Inbound> for CallActor {
         let flow = inbound.flow;
         if begins_call(&message) && !self.call.claims(&message) {
             // The call has had its final response while this INVITE was queued.
-            self.trunk.receive(flow, message);
-        } else if message.method().is_some() && self.is_from_wrong_side(flow, &message) {
-            self.trunk.refuse(flow, &message, 403, None);
-        } else {
-            self.step(Input::Message { flow, message }, ctx);
+            return self.trunk.receive(flow, message);
         }
+        if let Some(sender) = self.trunk.side_of(flow) {
+            if self.call.side_of(&message).is_some_and(|side| side != sender) {
+                return self.trunk.refuse(flow, &message, 403, None);
+            }
+            self.last_flows[sender as usize] = flow;
+        }
+        self.step(Input::Message { flow, message }, ctx);
     }
 }
 
@@ -251,12 +285,8 @@ impl Handler<SessionNotice> for CallActor {
     type Result = ();
 
     fn handle(&mut self, notice: SessionNotice, ctx: &mut Self::Context) {
-        match notice {
-            // A phone that rings would answer over the lost connection. A repeated INVITE shows it another one.
-            SessionNotice::FlowClosed { is_broken, .. } if is_broken || self.call.is_in_set_up() => {
-                self.step(Input::Resume, ctx);
-            }
-            _ => {}
+        if let SessionNotice::FlowClosed { flow, is_broken } = notice {
+            self.flow_closed(flow, is_broken, ctx);
         }
     }
 }

@@ -92,20 +92,20 @@ type Job = Box<dyn FnOnce(&Setup) + Send>;
 /// Reaches a [`Setup`] from any thread.
 struct Bridge {
     name: String,
-    jobs: mpsc::UnboundedSender<Job>,
+    jobs: mpsc::Sender<Job>,
     /// The last results of `may_act` and `others`.
     cluster: Mutex<(bool, Vec<String>)>,
 }
 
 impl Bridge {
-    /// Runs a function of the setup. Each job has a call or a connection that waits for it, which bounds their number.
+    /// Runs a function of the setup. `None`: too many wait, or [`run`] was dropped.
     fn call<T: Send + 'static>(
         &self,
         job: impl FnOnce(&Setup) -> BoxFuture<'static, T> + Send + 'static,
     ) -> impl Future<Output = Option<T>> + 'static {
         let (sender, started) = oneshot::channel();
-        // Err: `run` was dropped, and `started` reports that.
-        let _ = self.jobs.send(Box::new(move |setup| drop(sender.send(job(setup)))));
+        // Err: `started` reports that.
+        let _ = self.jobs.try_send(Box::new(move |setup| drop(sender.send(job(setup)))));
         async { Some(started.await.ok()?.await) }
     }
 }
@@ -146,7 +146,7 @@ impl Drop for Running {
 /// Handles the calls whose records belong to this node. Must run in a `LocalSet`.
 pub async fn run(setup: Setup) -> Infallible {
     let (mut accepted, mut requests) = (setup.accepted.lock().await, setup.requests.lock().await);
-    let (jobs, mut queued) = mpsc::unbounded_channel();
+    let (jobs, mut queued) = mpsc::channel(REQUESTS_MAX);
     let bridge = Arc::new(Bridge { name: setup.name.clone(), jobs, cluster: Mutex::default() });
     let Running(trunk) = &Running(install(&setup, &bridge));
     let (_until_dropped, stop) = StopSignal::new();
@@ -198,7 +198,7 @@ fn install(setup: &Setup, bridge: &Arc<Bridge>) -> Arc<Trunk> {
             Box::pin(async { opening.await.ok_or(io::ErrorKind::ConnectionAborted)? })
         }),
         answered_in_lync: Box::new(move |call| {
-            drop(answering.jobs.send(Box::new(|setup| (setup.answered_in_lync)(call))))
+            drop(answering.jobs.try_send(Box::new(|setup| (setup.answered_in_lync)(call))))
         }),
         executors: vec![Executor::Local],
     };

@@ -34,6 +34,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError, RwLock};
 
 use arc_swap::ArcSwap;
 use futures_util::future::BoxFuture;
+use tokio::sync::Notify;
 use tokio::time::Instant;
 
 pub use self::addresses::connect;
@@ -83,8 +84,9 @@ pub struct Trunk {
     probes: Mutex<Probes>,
     /// Calls from their INVITE until their actor starts.
     beginning: Mutex<BTreeMap<SessionId, Beginning>>,
-    /// Calls that could not start, because their last actor was still exiting.
+    /// Calls whose actor is to be started.
     to_start: Mutex<BTreeSet<SessionId>>,
+    start_requests: Notify,
     redirected: Mutex<Redirected>,
     /// When a peer last sent something other than OPTIONS.
     last_message: Mutex<Option<Instant>>,
@@ -104,6 +106,7 @@ impl Trunk {
             probes: Mutex::new(Probes::new(&options.config)),
             beginning: Mutex::default(),
             to_start: Mutex::default(),
+            start_requests: Notify::new(),
             redirected: Mutex::default(),
             last_message: Mutex::default(),
             options,

@@ -26,7 +26,7 @@ pub(super) type Redirected = BTreeMap<Key, VecDeque<(FlowId, Box<Message>)>>;
 
 impl Trunk {
     /// Answers a message of another node's trunk.
-    pub async fn handle(self: Arc<Self>, peer_message: PeerMessage, text: Bytes) -> Answer {
+    pub(super) async fn handle(self: Arc<Self>, peer_message: PeerMessage, text: Bytes) -> Answer {
         let is_taken = match peer_message {
             PeerMessage::Take { call, version } => {
                 let Some(session) = call_id(&call) else { return Answer::NotMine };

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use futures_util::future::BoxFuture;
 use tokio::time::Instant;
 
 use super::{PeerMessage, Trunk, lock};
@@ -10,7 +11,7 @@ use crate::actor::{record, router};
 use crate::id::SessionId;
 use crate::machine::input::FlowId;
 use crate::machine::routing::{Input, NotRouted, Sequence};
-use crate::machine::trunk::{Call, begins_call, id_of, key_of, key_replaced, refusal, stray};
+use crate::machine::trunk::{Call, Side, begins_call, id_of, key_of, key_replaced, refusal, stray};
 use crate::sip::Message;
 
 /// The peer repeats a refused request within a call after this time (RFC 3261 §21.5.1).
@@ -53,6 +54,11 @@ impl Trunk {
         Some(self.node.records.load::<Call>(&record::key(&id)).ok()??.value)
     }
 
+    /// The side of the peer at the other end of a flow. `None`: it has closed.
+    pub(super) fn side_of(&self, flow: FlowId) -> Option<Side> {
+        Some(self.options.config.peer(&self.connections.peer_of(flow)?)?.side.into())
+    }
+
     /// Answers a request that belongs to no call and begins none.
     pub(super) fn answer_stray(self: &Arc<Self>, flow: FlowId, message: &Message) {
         if let Some(response) = stray(message, self.is_serving(), &self.settings()) {
@@ -75,7 +81,7 @@ pub(super) fn call_id(text: &str) -> Option<SessionId> {
 
 impl CallService for Trunk {
     fn start(&self, call: &SessionId) {
-        self.start_actor(call);
+        self.request_start(call);
     }
 
     fn is_open(&self, flow: FlowId) -> bool {
@@ -101,6 +107,13 @@ impl CallService for Trunk {
                 self.refuse(flow, &message, 500, Some(RETRY_AFTER_S));
             }
         }
+    }
+
+    fn answer(self: Arc<Self>, peer_message: Vec<u8>) -> BoxFuture<'static, Result<Vec<u8>, String>> {
+        Box::pin(async move {
+            let (peer_message, text) = PeerMessage::read(&peer_message)?;
+            serde_json::to_vec(&self.handle(peer_message, text).await).map_err(|error| error.to_string())
+        })
     }
 
     fn relay_message(&self, call: &SessionId, flow: FlowId, text: &[u8]) -> Vec<u8> {

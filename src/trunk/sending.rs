@@ -15,6 +15,7 @@ use super::addresses::{own_address, permitted, whose};
 use super::connections::{NOWHERE, Sending, Target, Waiting};
 use super::routing::call_id;
 use crate::actor::flow;
+use crate::actor::messages::SessionNotice;
 use crate::actor::node::flows::FlowHandle;
 use crate::actor::tasks::{self, has_panicked};
 use crate::config::TrunkPeer;
@@ -54,14 +55,20 @@ impl Trunk {
 
     async fn run_flow(self: &Arc<Self>, stream: Stream, handle: FlowHandle) {
         let (node, stream) = (&self.node, stream.behind(self.node.sip_gate()));
+        let mut has_calls = false;
+        let on_message = |message: Box<Message>| {
+            has_calls |= message.method() != Some("OPTIONS");
+            self.receive(handle.id, message);
+        };
         has_panicked("connection with a peer of the trunk", async {
-            let end =
-                flow::run(stream, &handle, node.flow_options, &node.tap, |message| self.receive(handle.id, message));
-            let reason = end.await.name();
-            debug!(peer = %handle.peer, flow = handle.id.0, reason, "flow of the trunk closed");
+            let end = flow::run(stream, &handle, node.flow_options, &node.tap, on_message).await;
+            debug!(peer = %handle.peer, flow = handle.id.0, reason = end.name(), "flow of the trunk closed");
         })
         .await;
         self.connections.closed(handle.id);
+        if has_calls && node.may_act() {
+            node.call_routes.notify_all(&SessionNotice::FlowClosed { flow: handle.id, is_broken: true });
+        }
     }
 
     /// `call`: informed if the request cannot be sent.

@@ -1,8 +1,11 @@
 //! The supervisor of a node's call actors. A crash costs one call a restart from its record.
 
+use std::convert::Infallible;
 use std::sync::{Arc, Weak};
+use std::time::Duration;
 
 use actix::AsyncContext;
+use tokio::time::timeout;
 use tracing::{error, warn};
 
 use super::actor::{CallActor, Start};
@@ -10,12 +13,14 @@ use super::begin::Beginning;
 use super::load::Counted;
 use super::{Trunk, lock};
 use crate::actor::session::Supervised;
-use crate::actor::{record, router, tasks};
+use crate::actor::{record, tasks};
 use crate::id::SessionId;
 use crate::machine::trunk::Call;
 use crate::supervision::child::{Starter, StopSignal};
 use crate::supervision::dynamic::{DynamicEvent, DynamicSupervisor, Executor, NotStarted, Plan};
 use crate::supervision::supervisor::Ended;
+
+const START_PAUSE: Duration = Duration::from_millis(20);
 
 pub(super) fn new(trunk: &Weak<Trunk>, executors: Vec<Executor>) -> DynamicSupervisor<SessionId> {
     let (for_start, for_events) = (trunk.clone(), trunk.clone());
@@ -35,21 +40,35 @@ pub(super) fn new(trunk: &Weak<Trunk>, executors: Vec<Executor>) -> DynamicSuper
 }
 
 impl Trunk {
-    /// Restarts the actors of calls until `stop`, then stops them. No call is ended.
+    /// Starts and restarts the actors of calls until `stop`, then stops them. No call is ended.
     pub async fn supervise(self: Arc<Self>, stop: StopSignal) -> Ended {
-        self.supervisor.clone().run(stop).await
-    }
-
-    pub(super) fn start_actor(&self, id: &SessionId) {
-        if matches!(self.supervisor.start(id.clone()), Err(NotStarted::Exists)) {
-            lock(&self.to_start).insert(id.clone());
+        tokio::select! {
+            biased;
+            never = self.start_requested() => match never {},
+            ended = self.supervisor.clone().run(stop) => ended,
         }
     }
 
-    /// Tries the failed starts again. Unlike a session, a call may get no further message that would start it.
-    pub(super) fn start_again(&self) {
-        let waiting = std::mem::take(&mut *lock(&self.to_start));
-        waiting.iter().filter(|id| !self.node.call_routes.is_served(id)).for_each(|id| router::start(&self.node, id));
+    /// May be called from any task.
+    pub(super) fn request_start(&self, id: &SessionId) {
+        lock(&self.to_start).insert(id.clone());
+        self.start_requests.notify_one();
+    }
+
+    /// A start fails while the call's last actor is still exiting. It is tried again: unlike a session, a call may get no
+    /// further message that would start it.
+    async fn start_requested(&self) -> Infallible {
+        loop {
+            let mut requested = std::mem::take(&mut *lock(&self.to_start));
+            requested.retain(|id| {
+                !self.node.call_routes.is_served(id)
+                    && matches!(self.supervisor.start(id.clone()), Err(NotStarted::Exists))
+            });
+            let pause = if requested.is_empty() { Duration::MAX } else { START_PAUSE };
+            lock(&self.to_start).append(&mut requested);
+            // Err: the pause is over.
+            let _ = timeout(pause, self.start_requests.notified()).await;
+        }
     }
 
     /// Starts a call on this thread: the first time after its INVITE, later from its record alone.

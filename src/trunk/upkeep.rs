@@ -69,7 +69,6 @@ impl Trunk {
                 tasks::spawn("calls of other nodes", async move { trunk.take_over_orphans().await });
             }
             self.probe();
-            self.start_again();
             now.checked_sub(REMOTE_IDLE_MAX).into_iter().for_each(|since| self.connections.forget_remote(since));
         }
     }

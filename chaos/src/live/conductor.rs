@@ -121,7 +121,7 @@ impl Conductor {
             lab.account(&recorder).await;
         }
         if let Some(lab) = &conductor.site.trunk {
-            lab.account(&recorder).await;
+            lab.account(&*recorder).await;
         }
         recorder.phase(Phase::Over);
         let mut run = run;

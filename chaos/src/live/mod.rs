@@ -44,7 +44,6 @@ mod statuses;
 mod storm;
 mod switch;
 mod trunk;
-mod trunk_calls;
 mod undo;
 mod upgrade;
 mod watch;

@@ -24,9 +24,9 @@ use super::pbx_history::PbxHistory;
 use super::presence::PresenceLab;
 use super::process::{Process, Products, Version, Voter, ended_how};
 use super::recorder::Recorder;
-use super::trunk::TrunkLab;
 use super::{LiveError, preload, shell};
 use crate::history::{ProcessTurn, What};
+use crate::trunk::TrunkLab;
 
 const SERVES_WITHIN_S: u64 = 40;
 
@@ -118,7 +118,7 @@ impl Site {
         let address = has_network.then_some(network::ASTERISK.into());
         let asterisk = if options.has_branch { Some(Arc::new(Exchange::start(&folder, address)?)) } else { None };
         let presence = if options.has_presence { Some(Arc::new(PresenceLab::start(has_network).await?)) } else { None };
-        let trunk = if options.has_trunk { Some(Arc::new(TrunkLab::start(has_network).await?)) } else { None };
+        let trunk = if options.has_trunk { Some(Arc::new(super::trunk::start(has_network).await?)) } else { None };
         let pbx_history = PbxHistory::new(recorder.clone(), Instant::now());
         let links: Vec<Vec<SocketAddr>> = pbx.addresses().chunks(2).map(<[SocketAddr]>::to_vec).collect();
         let mut pair = pair::Addresses { admin: None, ..pair::Addresses::free()? };

@@ -1,88 +1,36 @@
-//! A Mediation Server and a phone system that call each other through the pair.
+//! The two sides of the trunk, on this machine.
 
-use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
-use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
-use std::time::{Duration, Instant};
 
 use lyncpin::lab::ports::free_address;
-use lyncpin::lab::trunk::{Answering, Phase, SeenCall, Sides};
-use tokio::time::sleep;
+use lyncpin::lab::trunk::{Answering, Sides};
 
 use super::recorder::Recorder;
 use super::{LiveError, network};
-use crate::history::{TrunkSeen, What};
+use crate::history::What;
+use crate::trunk::{Observer, TrunkLab};
 
 /// The trunk's port at the nodes, if they have their own networks.
 const PORT: u16 = 5_066;
-/// The last messages of calls that have just ended arrive within this time.
-const QUIET_WITHIN: Duration = Duration::from_secs(10);
-const LOOK: Duration = Duration::from_millis(50);
 
-pub struct TrunkLab {
-    pub sides: Sides,
-    /// Whether each node serves.
-    serving: [AtomicBool; 2],
-    /// Numbers that people have called.
-    numbers: AtomicUsize,
+pub async fn start(has_network: bool) -> Result<TrunkLab, LiveError> {
+    let (hosts, gateways) = match has_network {
+        true => {
+            let gateways = [1, 2].map(|node| SocketAddr::from((network::node(node), PORT)));
+            (network::TRUNK.map(IpAddr::from), gateways)
+        }
+        false => ([2, 3].map(|host| IpAddr::from([127, 0, 0, host])), [free_address()?, free_address()?]),
+    };
+    let sides = Sides::start(hosts, gateways, Answering::Rings).await?;
+    Ok(TrunkLab::new(sides))
 }
 
-impl TrunkLab {
-    pub async fn start(has_network: bool) -> Result<Self, LiveError> {
-        let (hosts, gateways) = match has_network {
-            true => {
-                let gateways = [1, 2].map(|node| SocketAddr::from((network::node(node), PORT)));
-                (network::TRUNK.map(IpAddr::from), gateways)
-            }
-            false => ([2, 3].map(|host| IpAddr::from([127, 0, 0, host])), [free_address()?, free_address()?]),
-        };
-        let sides = Sides::start(hosts, gateways, Answering::Rings).await?;
-        Ok(Self { sides, serving: Default::default(), numbers: AtomicUsize::new(0) })
+impl Observer for Recorder {
+    fn now_us(&self) -> u64 {
+        self.now_us()
     }
 
-    /// The health of the nodes, which both sides check like a balancer.
-    pub fn follow_health(&self, serving: &[bool]) {
-        self.sides.follow_health(serving);
-        for (node, serves) in self.serving.iter().zip(serving) {
-            node.store(*serves, Ordering::Relaxed);
-        }
-    }
-
-    /// The node for a new call; each `turn` gives the next one. `None`: none serves.
-    pub fn node(&self, turn: usize) -> Option<usize> {
-        [turn % 2, (turn + 1) % 2].into_iter().find(|node| self.serving[*node].load(Ordering::Relaxed))
-    }
-
-    /// A number that was never called before.
-    pub fn number(&self) -> String {
-        format!("+4930{:07}", self.numbers.fetch_add(1, Ordering::Relaxed))
-    }
-
-    fn calls(&self) -> impl Iterator<Item = (&'static str, SeenCall)> {
-        let sides = [("Lync", &self.sides.lync), ("the phone system", &self.sides.phones)];
-        sides.into_iter().flat_map(|(name, side)| side.calls().into_iter().map(move |call| (name, call)))
-    }
-
-    /// Calls that ring or are up.
-    fn left(&self) -> Vec<String> {
-        let open = self.calls().filter(|(_, call)| matches!(call.phase, Phase::Ringing | Phase::Talking));
-        open.map(|(side, call)| format!("{side} has {} to {}: {:?}", call.caller, call.called, call.phase)).collect()
-    }
-
-    /// Records what the calls have come to. All people must have ended theirs.
-    pub async fn account(&self, recorder: &Recorder) {
-        let began = Instant::now();
-        while !self.left().is_empty() && began.elapsed() < QUIET_WITHIN {
-            sleep(LOOK).await;
-        }
-        let mut arrived: BTreeMap<String, u64> = BTreeMap::new();
-        for (_, call) in self.calls().filter(|(_, call)| !call.is_ours) {
-            *arrived.entry(call.called).or_default() += 1;
-        }
-        recorder.add(What::Trunk(TrunkSeen::Counted {
-            calls: arrived.values().sum(),
-            left: self.left(),
-            repeated: arrived.into_iter().filter(|(_, times)| *times > 1).map(|(number, _)| number).collect(),
-        }));
+    fn add(&self, what: What) {
+        self.add(what);
     }
 }

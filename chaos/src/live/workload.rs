@@ -20,9 +20,8 @@ use super::population::{Population, sign_in};
 use super::presence::{PEOPLE, PresenceLab};
 use super::recorder::{Recorder, device_of};
 use super::statuses::StatusUser;
-use super::trunk::TrunkLab;
-use super::trunk_calls::{CALLERS, TrunkCaller};
 use crate::random::Rng;
+use crate::trunk::{CALLERS, TrunkCaller, TrunkLab};
 
 /// Longer than any single request of a user.
 const STOPS_WITHIN: Duration = Duration::from_secs(40);

@@ -173,10 +173,15 @@ impl World {
     async fn switch_over(&self) {
         let Some((from, to)) = self.move_leadership().await else { return };
         let Some(node) = self.gateways.node(from) else { return };
+        let trunk = self.gateways.trunks.as_ref().and_then(|trunks| trunks.of(from));
         let asked = self.machine(from).borrow().ask(move |_| async move {
             // Err: there is no leader yet, and the sessions stay.
             let _ = node.records.store().catch_up().await;
-            switchover::hand_over(&node, &voter(to).name, || true).await.moved
+            let moved = switchover::hand_over(&node, &voter(to).name, || true).await.moved;
+            if let Some(trunk) = trunk {
+                trunk.hand_over(&voter(to).name).await;
+            }
+            moved
         });
         let moved = asked.await;
         log_line!(self.run_log, "node {from} has switched over: {moved:?} sessions");

@@ -3,7 +3,7 @@
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::io;
-use std::rc::Weak;
+use std::rc::{Rc, Weak};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -36,6 +36,7 @@ use super::link;
 use super::net::{Answer, Net, Question, machine_of};
 use super::pbx::{Origin, Pbx};
 use super::plan::DATA;
+use super::trunk::Trunks;
 use super::users::Hub;
 
 /// The wall-clock time at which every run begins.
@@ -48,6 +49,8 @@ pub struct Gateways {
     net: Net,
     pbx: Pbx,
     pub hub: Hub,
+    /// `None`: the nodes have no trunk.
+    pub(super) trunks: Option<Rc<Trunks>>,
     /// The current incarnation of each machine that serves.
     nodes: RefCell<BTreeMap<u64, Arc<Node>>>,
     /// The tasks of each machine's present mode, if its node may serve alone. They end with that mode.
@@ -62,9 +65,14 @@ impl Gateways {
             net,
             pbx,
             hub,
+            trunks: None,
             nodes: RefCell::default(),
             tasks: RefCell::default(),
         }
+    }
+
+    pub(super) fn with_trunks(self, trunks: Option<Rc<Trunks>>) -> Self {
+        Self { trunks, ..self }
     }
 
     pub fn node(&self, machine: u64) -> Option<Arc<Node>> {
@@ -74,6 +82,7 @@ impl Gateways {
     /// The machine's process has stopped.
     pub fn remove(&self, machine: u64) {
         self.nodes.borrow_mut().remove(&machine);
+        self.trunks.iter().for_each(|trunks| trunks.remove(machine));
     }
 
     /// Serves on the machine's task set, from the node's join until its process must exit.
@@ -89,6 +98,7 @@ impl Gateways {
             spawn_local(handover::run(node.clone()));
         }
         let (_until_exit, stop) = StopSignal::new();
+        self.trunks.iter().for_each(|trunks| trunks.start(machine, &node, stop.clone()));
         spawn_local(session::supervisor::install(&node, vec![Executor::Local]).run(stop));
         self.nodes.borrow_mut().insert(machine, node.clone());
         if mode == Mode::Alone {

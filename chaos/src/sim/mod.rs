@@ -2,7 +2,7 @@
 //! checkers that judge the recorded history.
 //!
 //! Nothing here waits for real time, opens a file or a socket, or uses randomness of the operating system.
-//! A node runs the product's own code: flows, router, session actors, link actor, takeover, switchover and handover,
+//! A node runs the product's own code: flows, router, session and call actors, link actor, takeover, switchover and handover,
 //! above the cluster's replica, log, failure detector and watchdog. Network, disks, front end, the link's driver and
 //! the phone system are simulated.
 
@@ -29,6 +29,7 @@ mod run;
 pub mod run_log;
 mod serve;
 mod shrink;
+mod trunk;
 mod users;
 mod work_done;
 

@@ -29,11 +29,22 @@ pub enum Profile {
     Alone,
     /// Slow disks, alone or during the faults of `mixed`. Shows whether leases and elections wait for a disk.
     Disks,
+    /// People also call between Lync and the phone system. Shows whether their calls outlast a node.
+    Trunk,
 }
 
 impl Profile {
-    pub const ALL: [Self; 8] =
-        [Self::Mixed, Self::Fence, Self::Stores, Self::Lease, Self::Churn, Self::Links, Self::Alone, Self::Disks];
+    pub const ALL: [Self; 9] = [
+        Self::Mixed,
+        Self::Fence,
+        Self::Stores,
+        Self::Lease,
+        Self::Churn,
+        Self::Links,
+        Self::Alone,
+        Self::Disks,
+        Self::Trunk,
+    ];
 
     /// The name on the command line.
     pub fn name(self) -> &'static str {
@@ -46,6 +57,7 @@ impl Profile {
             Self::Links => "links",
             Self::Alone => "alone",
             Self::Disks => "disks",
+            Self::Trunk => "trunk",
         }
     }
 }
@@ -176,6 +188,7 @@ impl Plan {
         let mut random = Random::new(match profile {
             Profile::Alone => return Self::without_a_quorum(seed),
             Profile::Disks => return Self::on_slow_disks(seed),
+            Profile::Trunk => return Self::with_trunk_calls(seed),
             Profile::Links => return Self::without_a_link(seed),
             Profile::Mixed | Profile::Lease => seed,
             Profile::Fence => seed ^ 0xfe_4ce,

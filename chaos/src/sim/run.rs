@@ -28,6 +28,7 @@ use super::pbx::Pbx;
 use super::plan::{ALL, DATA, Plan, Profile};
 use super::random;
 use super::run_log::{RunLog, log_line};
+use super::trunk::Trunks;
 use super::users::{self, Hub, Machines, Numbers, Person};
 use super::work_done::Did;
 use crate::check::{self, Breach};
@@ -128,7 +129,9 @@ impl World {
         spawn_local(work);
         let spread = if random::happens(300) { Spread::ByMessage } else { Spread::ByUser };
         let (hub, start_hub) = Hub::new(spread, plan.front_us, notes.clone());
-        let gateways = Rc::new(Gateways::new(rules(plan.users), net.clone(), pbx.clone(), hub.clone()));
+        let trunks = (plan.profile == Profile::Trunk).then(|| Rc::new(Trunks::new()));
+        let gateways =
+            Rc::new(Gateways::new(rules(plan.users), net.clone(), pbx.clone(), hub.clone()).with_trunks(trunks));
         let setting = Setting {
             net: net.clone(),
             run_log: run_log.clone(),
@@ -186,6 +189,7 @@ impl World {
             workloads.push(spawn_local(client.write_and_read(plan.clone(), until_ms + 500)));
         }
         workloads.extend(self.people.iter().map(|person| spawn_local(person.clone().live(until_ms, plan.pace_ms))));
+        workloads.extend(self.gateways.trunks.clone().map(|trunks| spawn_local(self.clone().use_trunk(trunks))));
         for (number, planned) in (1..).zip(&plan.faults) {
             spawn_local(self.clone().run_fault(number, *planned));
         }

@@ -19,7 +19,7 @@ use crate::history::What;
 
 /// Flows that the balancer keeps open. The front end lets a node open the others.
 const FLOWS: usize = 2;
-const PIPE_BYTES: usize = 64 * 1024;
+pub(super) const PIPE_BYTES: usize = 64 * 1024;
 /// After a node has closed its connection, its last messages may still be on their way to the front end.
 const GONE_AFTER: Duration = Duration::from_millis(50);
 /// Interval of the balancer's health checks.
@@ -133,7 +133,7 @@ impl Hub {
 
     /// Forwards data from one side to the other, with a delay. If the machine stops, half of the data on its way is
     /// lost, because its kernel resets the connection.
-    async fn forward(
+    pub(super) async fn forward(
         &self,
         mut from: impl AsyncRead + Unpin,
         mut to: impl AsyncWrite + Unpin,

@@ -7,11 +7,12 @@ use std::ops::AddAssign;
 use serde::Serialize;
 
 use super::plan::Profile;
-use crate::history::{Done, History, StoreResult, What};
+use crate::history::{Done, History, StoreResult, TrunkSeen, What};
 
 /// Minimum for each run, on average.
 const ANSWERED_MIN: usize = 10;
 const WRITTEN_MIN: usize = 20;
+const TRUNK_USES_MIN: usize = 20;
 const UNKNOWN_PERCENT_MAX: usize = 20;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
@@ -27,6 +28,8 @@ pub struct Did {
     pub calls: usize,
     /// Sessions for which another incarnation acted than before.
     pub takeovers: usize,
+    /// Holds, transfers and hang-ups in calls of the trunk.
+    pub trunk_uses: usize,
 }
 
 impl Did {
@@ -49,6 +52,7 @@ impl Did {
                     let before = asked.session.as_deref().and_then(|session| owners.insert(session, asked.incarnation));
                     did.takeovers += usize::from(before.is_some_and(|before| before != asked.incarnation));
                 }
+                What::Trunk(TrunkSeen::Used { .. }) => did.trunk_uses += 1,
                 _ => {}
             }
         }
@@ -70,6 +74,9 @@ impl Did {
         if profile != Profile::Lease {
             few("sessions were taken over", self.takeovers, runs / 4);
         }
+        if profile == Profile::Trunk {
+            few("calls of the trunk were held, transferred or ended", self.trunk_uses, runs * TRUNK_USES_MIN);
+        }
         let all = self.answered + self.unknown;
         if self.unknown * 100 > all * UNKNOWN_PERCENT_MAX {
             why.push(format!("{} of {all} results are unknown, more than {UNKNOWN_PERCENT_MAX} %", self.unknown));
@@ -86,6 +93,7 @@ impl AddAssign for Did {
         self.unknown += other.unknown;
         self.calls += other.calls;
         self.takeovers += other.takeovers;
+        self.trunk_uses += other.trunk_uses;
     }
 }
 

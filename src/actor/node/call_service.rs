@@ -3,10 +3,15 @@
 
 use std::sync::Arc;
 
+use futures_util::future::BoxFuture;
+
 use crate::id::SessionId;
 use crate::machine::input::FlowId;
 use crate::machine::routing::{NotRouted, Sequence};
 use crate::sip::Message;
+
+/// Begins every message between the trunks of two nodes.
+pub(crate) const BEGIN: &[u8] = b"{\"trunk\":";
 
 /// The kinds of supervised dialogs. Each has its own routes and its own supervisor.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -41,6 +46,8 @@ pub trait CallService: Send + Sync {
     fn route(self: Arc<Self>, sequence: Sequence, flow: FlowId, message: Box<Message>);
     /// Answers a message that has not reached its call.
     fn not_routed(self: Arc<Self>, flow: FlowId, message: Box<Message>, reason: NotRouted);
+    /// Answers a message of another node's trunk.
+    fn answer(self: Arc<Self>, peer_message: Vec<u8>) -> BoxFuture<'static, Result<Vec<u8>, String>>;
     /// The message to another node that relays `text` to the call there.
     fn relay_message(&self, call: &SessionId, flow: FlowId, text: &[u8]) -> Vec<u8>;
     /// The message to another node that offers it a call that has stopped here.

@@ -328,7 +328,7 @@ fn is_of(one: &Message, other: &Message) -> bool {
 
 /// A text that is not used twice.
 pub fn token() -> String {
-    format!("{:016x}", getrandom::u64().expect("the operating system gives random bytes"))
+    format!("{:016x}", crate::runtime::random().expect("the operating system gives random bytes"))
 }
 
 fn branch_of(message: &Message) -> String {

@@ -15,13 +15,16 @@ use std::net::SocketAddr;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
-use tokio::task::JoinHandle;
+use futures_util::FutureExt;
+use futures_util::future::{AbortHandle, abortable};
 
 pub use self::call::Phase;
 use self::call::{Asked, Call, token};
 use self::media::{Exchange, Media};
 pub use self::sides::Sides;
+pub use self::wire::Dial;
 use self::wire::Wire;
+use crate::runtime;
 use crate::sip::Message;
 
 /// A peer's reaction to a call.
@@ -82,7 +85,7 @@ impl SeenCall {
 /// A running peer. It stops when it is dropped.
 pub struct TrunkPeer {
     shared: Shared,
-    tasks: Vec<JoinHandle<()>>,
+    tasks: Vec<AbortHandle>,
 }
 
 #[derive(Clone)]
@@ -94,6 +97,8 @@ struct State {
     address: SocketAddr,
     inside: Mutex<Inside>,
     wire: Wire,
+    /// `None`: connections are opened over TCP.
+    dial: Option<Dial>,
 }
 
 struct Inside {
@@ -108,13 +113,24 @@ struct Inside {
 
 impl Drop for TrunkPeer {
     fn drop(&mut self) {
-        self.tasks.iter().for_each(JoinHandle::abort);
+        self.tasks.iter().for_each(AbortHandle::abort);
     }
 }
 
 impl TrunkPeer {
     pub async fn start(options: PeerOptions) -> io::Result<Self> {
         let listener = tokio::net::TcpListener::bind(options.listen).await?;
+        let mut peer = Self::without_listener(PeerOptions { listen: listener.local_addr()?, ..options }, None);
+        peer.spawn(wire::accept(peer.shared.clone(), listener));
+        Ok(peer)
+    }
+
+    /// A peer without sockets, for the simulator. [`TrunkPeer::attach`] gives it the connections that a gateway opens.
+    pub fn in_memory(options: PeerOptions, dial: Dial) -> Self {
+        Self::without_listener(options, Some(dial))
+    }
+
+    fn without_listener(options: PeerOptions, dial: Option<Dial>) -> Self {
         let inside = Inside {
             calls: BTreeMap::new(),
             answering: options.answering,
@@ -122,10 +138,17 @@ impl TrunkPeer {
             probes: 0,
             is_mute: false,
         };
-        let (address, inside, wire) = (listener.local_addr()?, Mutex::new(inside), Wire::default());
-        let shared = Shared(Arc::new(State { options, address, inside, wire }));
-        let tasks = vec![tokio::spawn(wire::accept(shared.clone(), listener)), tokio::spawn(repeat(shared.clone()))];
-        Ok(Self { shared, tasks })
+        let (address, inside, wire) = (options.listen, Mutex::new(inside), Wire::default());
+        let mut peer =
+            Self { shared: Shared(Arc::new(State { options, address, inside, wire, dial })), tasks: Vec::new() };
+        peer.spawn(repeat(peer.shared.clone()));
+        peer
+    }
+
+    fn spawn(&mut self, task: impl Future<Output = ()> + Send + 'static) {
+        let (task, handle) = abortable(task);
+        runtime::spawn(Box::pin(task.map(drop)));
+        self.tasks.push(handle);
     }
 
     pub fn address(&self) -> SocketAddr {
@@ -357,10 +380,10 @@ async fn repeat(shared: Shared) {
         };
         for (id, interval_s) in due {
             let shared = shared.clone();
-            tokio::spawn(async move {
+            runtime::spawn(Box::pin(async move {
                 let timer = format!("{interval_s};refresher=uac");
                 shared.request(id, "UPDATE", |update| update.headers.push("SESSION-EXPIRES", timer)).await;
-            });
+            }));
         }
     }
 }

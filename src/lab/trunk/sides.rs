@@ -22,6 +22,11 @@ impl Sides {
         Ok(Self { lync: peer(hosts[0], true).await?, phones: peer(hosts[1], false).await?, gateways })
     }
 
+    /// Two peers that were started for these gateways.
+    pub fn of(lync: TrunkPeer, phones: TrunkPeer, gateways: [SocketAddr; 2]) -> Self {
+        Self { lync, phones, gateways }
+    }
+
     /// The `[trunk]` section of a node. The first one is 0.
     pub fn section(&self, node: usize) -> String {
         let (listen, lync, phones) = (self.gateways[node], self.lync.address(), self.phones.address());

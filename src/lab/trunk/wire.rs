@@ -6,12 +6,14 @@ use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use bytes::Bytes;
-use tokio::io::AsyncWriteExt;
+use futures_util::future::BoxFuture;
+use tokio::io::{AsyncRead, AsyncWrite, AsyncWriteExt, DuplexStream, split};
 use tokio::net::{TcpListener, TcpSocket, TcpStream};
 use tokio::sync::mpsc;
 use tokio::time::timeout;
 
 use super::Shared;
+use crate::runtime;
 use crate::sip::Message;
 use crate::sip::stream::{Frame, Framer, Limits};
 use crate::transport::read_with;
@@ -20,6 +22,9 @@ const WAITING_MAX: usize = 4_096;
 /// A frozen node's kernel accepts connections. Others refuse at once.
 const CONNECTS_WITHIN: Duration = Duration::from_secs(1);
 const PAUSE: Duration = Duration::from_millis(20);
+
+/// Opens a connection in memory to a gateway. `None`: it is refused.
+pub type Dial = Box<dyn Fn(SocketAddr) -> BoxFuture<'static, Option<DuplexStream>> + Send + Sync>;
 
 #[derive(Default)]
 pub struct Wire(Mutex<Flows>);
@@ -40,6 +45,11 @@ impl Wire {
 }
 
 impl super::TrunkPeer {
+    /// Runs a connection in memory that a gateway has opened from this address.
+    pub fn attach(&self, stream: DuplexStream, gateway: SocketAddr) {
+        self.shared.run(stream, gateway);
+    }
+
     /// Sends no further requests to a gateway, or again, like a balancer after its health check. Responses still use
     /// its connections.
     pub fn avoid(&self, node: usize, is_avoided: bool) {
@@ -88,8 +98,12 @@ impl Shared {
                 .enumerate()
                 .filter(|(at, gateway)| node.is_none_or(|node| node == *at) && !avoided.contains(gateway));
             for (_, gateway) in wanted {
-                if let Some(stream) = self.connect(*gateway).await {
-                    return self.run(stream, *gateway);
+                let flow = match &self.0.dial {
+                    Some(dial) => dial(*gateway).await.map(|stream| self.run(stream, *gateway)),
+                    None => self.connect(*gateway).await.map(|stream| self.run(stream, *gateway)),
+                };
+                if let Some(flow) = flow {
+                    return flow;
                 }
             }
             tokio::time::sleep(PAUSE).await;
@@ -102,7 +116,7 @@ impl Shared {
         timeout(CONNECTS_WITHIN, socket.connect(gateway)).await.ok()?.ok()
     }
 
-    fn run(&self, stream: TcpStream, peer: SocketAddr) -> u64 {
+    fn run(&self, stream: impl AsyncRead + AsyncWrite + Send + 'static, peer: SocketAddr) -> u64 {
         let (queue, waiting) = mpsc::channel(WAITING_MAX);
         let flow = self.0.wire.with(|flows| {
             flows.last += 1;
@@ -110,11 +124,11 @@ impl Shared {
             flows.last
         });
         let shared = self.clone();
-        tokio::spawn(async move {
+        runtime::spawn(Box::pin(async move {
             shared.carry(flow, stream, waiting).await;
             shared.0.wire.with(|flows| flows.open.remove(&flow));
             shared.ask_again(flow).await;
-        });
+        }));
         flow
     }
 
@@ -132,8 +146,8 @@ impl Shared {
         }
     }
 
-    async fn carry(&self, flow: u64, stream: TcpStream, mut waiting: mpsc::Receiver<Bytes>) {
-        let (mut reader, mut writer) = stream.into_split();
+    async fn carry(&self, flow: u64, stream: impl AsyncRead + AsyncWrite, mut waiting: mpsc::Receiver<Bytes>) {
+        let (mut reader, mut writer) = split(stream);
         let mut framer = Framer::new(Limits::default());
         let reading = async {
             while let Ok(1..) = read_with(&mut reader, |bytes| {
@@ -165,6 +179,7 @@ impl Shared {
             }
         };
         tokio::select! {
+            biased;
             () = reading => {}
             () = writing => {}
         }

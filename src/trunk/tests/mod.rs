@@ -215,6 +215,7 @@ fn a_node_is_busy_while_peers_send_messages_for_calls_that_have_moved() {
         let is_busy = || site.at(0).state.get().is_busy;
         assert_eq!(site.at(0).hand_over("node2").await.moved, 1);
         until("the exchange is over", || !is_busy()).await;
+        site.lync.avoid(1, true);
         site.lync.offer(ours, "sendonly").await;
         until("there is another one", is_busy).await;
         until("it is held", || site.phones.seen(theirs).unwrap().remote_media.unwrap().1 == "sendonly").await;

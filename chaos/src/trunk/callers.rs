@@ -1,14 +1,13 @@
 //! People who call each other between Lync and the phone system. Some calls last for seconds, others for minutes.
 
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use lyncpin::lab::trunk::{Phase, TrunkPeer};
 use lyncpin::lab::workload::Shift;
-use tokio::time::{sleep, timeout};
+use tokio::time::{Instant, sleep, timeout};
 
-use super::recorder::Recorder;
-use super::trunk::TrunkLab;
+use super::{Observer, TrunkLab};
 use crate::history::{TrunkSeen, What};
 use crate::random::Rng;
 
@@ -27,7 +26,7 @@ pub struct TrunkCaller {
     pub lab: Arc<TrunkLab>,
     /// Its number among the [`CALLERS`].
     pub nth: usize,
-    pub recorder: Arc<Recorder>,
+    pub recorder: Arc<dyn Observer>,
     pub rng: Rng,
     pub shift: Shift,
 }
