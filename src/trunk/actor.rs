@@ -113,6 +113,8 @@ impl CallActor {
             return self.trunk.refuse(*flow, message, 500, None);
         }
         self.supervised.child.begin_input(print);
+        #[cfg(test)]
+        super::tests::panic_if_planted(&input);
         let other = message.as_ref().and_then(|(_, message)| self.trunk.replaced_by(message));
         let other = other.as_ref().filter(|other| other.id() != self.call.id());
         let (now, settings) = (self.trunk.node.clock.now(), self.trunk.settings());

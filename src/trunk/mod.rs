@@ -88,6 +88,8 @@ pub struct Trunk {
     to_start: Mutex<BTreeSet<SessionId>>,
     start_requests: Notify,
     redirected: Mutex<Redirected>,
+    /// When the lease was last found valid.
+    lease_seen_at: Mutex<Instant>,
     /// When a peer last sent something other than OPTIONS.
     last_message: Mutex<Option<Instant>>,
 }
@@ -108,6 +110,7 @@ impl Trunk {
             to_start: Mutex::default(),
             start_requests: Notify::new(),
             redirected: Mutex::default(),
+            lease_seen_at: Mutex::new(Instant::now()),
             last_message: Mutex::default(),
             options,
         });

@@ -4,6 +4,7 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::future::poll_fn;
 use std::sync::Arc;
+use std::time::Duration;
 
 use bytes::Bytes;
 
@@ -20,6 +21,8 @@ use crate::sip::Message;
 /// New calls that are being offered to other nodes, and messages for each. Further ones are refused.
 const REDIRECTED_MAX: usize = 4_096;
 const REDIRECTED_MESSAGES_MAX: usize = 8;
+/// A new call waits this long for the lease. Lync tries its next gateway after 10 s without an answer.
+const LEASE_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The messages that wait behind the one that is being offered, so that no CANCEL overtakes its INVITE.
 pub(super) type Redirected = BTreeMap<Key, VecDeque<(FlowId, Box<Message>)>>;
@@ -63,10 +66,11 @@ impl Trunk {
         true
     }
 
-    /// Offers an INVITE that this node does not accept, or a CANCEL without a known call, to the other nodes.
+    /// Offers an INVITE that this node does not accept, or a CANCEL without a known call, to the other nodes. During an
+    /// election it waits for the lease.
     pub(super) fn redirect(self: &Arc<Self>, flow: FlowId, message: Box<Message>) {
-        // Without the lease the request may be old: it may have waited in a socket of a frozen node.
-        let key = key_of(&message).filter(|_| self.node.peers.is_some() && self.node.may_act());
+        // After a freeze the request may be old: it may have waited in the socket.
+        let key = key_of(&message).filter(|_| self.node.peers.is_some() && !self.is_cut_off());
         let mut redirected = lock(&self.redirected);
         let is_full = redirected.len() >= REDIRECTED_MAX;
         match key.map(|key| (redirected.get_mut(&key), key)) {
@@ -89,7 +93,10 @@ impl Trunk {
             next.or_else(|| redirected.remove(&key).and(None))
         };
         while let Some((flow, message)) = next() {
-            if !self.offer(flow, &message).await {
+            let has_lease = self.node.gate().pass_within(LEASE_TIMEOUT).await.is_ok();
+            if has_lease && (self.call_of(&message).is_some() || (begins_call(&message) && self.is_serving())) {
+                self.receive(flow, message);
+            } else if !has_lease || !self.offer(flow, &message).await {
                 self.not_redirected(flow, &message);
             }
         }

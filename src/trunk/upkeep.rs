@@ -8,7 +8,7 @@ use std::time::Duration;
 use tokio::time::{Instant, MissedTickBehavior, interval};
 use tracing::warn;
 
-use super::{Trunk, serving_nodes};
+use super::{Trunk, lock, serving_nodes};
 use crate::actor::messages::SessionNotice;
 use crate::actor::tasks;
 use crate::machine::input::FlowId;
@@ -23,17 +23,6 @@ const LEASELESS_MAX: Duration = Duration::from_secs(3);
 /// A flow of another node is forgotten after this time without a message.
 const REMOTE_IDLE_MAX: Duration = Duration::from_secs(60);
 
-/// The lease, as the last tick has found it.
-#[derive(Clone, Copy)]
-enum Lease {
-    Valid,
-    Lost {
-        since: Instant,
-    },
-    /// It has been lost for so long that the connections were closed.
-    Disconnected,
-}
-
 impl Trunk {
     /// Runs as long as the node does. Can be restarted at any time.
     pub async fn keep_up(self: Arc<Self>) -> Infallible {
@@ -43,7 +32,7 @@ impl Trunk {
         }
         let mut ticks = interval(TICK);
         ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
-        let (mut lease, mut orphans_at) = (Lease::Valid, Some(Instant::now() + ENTERS_WITHIN));
+        let (mut is_disconnected, mut orphans_at) = (false, Some(Instant::now() + ENTERS_WITHIN));
         loop {
             tokio::select! {
                 biased;
@@ -63,7 +52,7 @@ impl Trunk {
                 }
             }
             let now = Instant::now();
-            lease = self.check_lease(lease, now);
+            is_disconnected = self.check_lease(is_disconnected);
             if orphans_at.take_if(|at| *at <= now && self.is_serving()).is_some() {
                 let trunk = self.clone();
                 tasks::spawn("calls of other nodes", async move { trunk.take_over_orphans().await });
@@ -73,21 +62,26 @@ impl Trunk {
         }
     }
 
-    fn check_lease(&self, before: Lease, now: Instant) -> Lease {
-        match (before, self.node.may_act()) {
-            (Lease::Disconnected, true) => {
+    /// Whether the lease has been missing for longer than an election takes, or the process was frozen that long.
+    pub(super) fn is_cut_off(&self) -> bool {
+        !self.node.may_act() && lock(&self.lease_seen_at).elapsed() >= LEASELESS_MAX
+    }
+
+    /// Returns whether the connections were closed, and the lease has not returned since.
+    fn check_lease(&self, is_disconnected: bool) -> bool {
+        if self.node.may_act() {
+            *lock(&self.lease_seen_at) = Instant::now();
+            if is_disconnected {
                 self.flows_closed(true);
-                Lease::Valid
             }
-            (_, true) => Lease::Valid,
-            (Lease::Valid, false) => Lease::Lost { since: now },
-            (Lease::Lost { since }, false) if now - since >= LEASELESS_MAX => {
-                warn!("no quorum: the trunk's connections are closed, so that its peers use another node");
-                self.connections.close_all();
-                Lease::Disconnected
-            }
-            (_, false) => before,
+            return false;
         }
+        if !is_disconnected && self.is_cut_off() {
+            warn!("no quorum: the trunk's connections are closed, so that its peers use another node");
+            self.connections.close_all();
+            return true;
+        }
+        is_disconnected
     }
 
     /// Informs all calls that connections have closed. `is_broken`: messages of any call may be lost.

@@ -11,9 +11,11 @@ import tempfile
 from contextlib import AsyncExitStack
 from pathlib import Path
 
-from cases import CASES
+import cases
+import scripted
 from customer import Site
 
+CASES = cases.CASES | scripted.CASES
 # Between the starts of two sites. A site needs the processor only while it starts.
 START_INTERVAL = 3.0
 CASE_TIMEOUT = 600.0

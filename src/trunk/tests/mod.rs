@@ -3,9 +3,34 @@
 mod rig;
 
 use crate::lab::trunk::{Answering, Phase};
-use crate::machine::trunk::AnsweredInLync;
+use crate::machine::trunk::{AnsweredInLync, Input};
 use crate::store::Records;
 use rig::{Site, test, until};
+
+/// A transfer to this number crashes its call.
+const PLANTED: &str = "+14255550666";
+
+pub(super) fn panic_if_planted(input: &Input) {
+    let Input::Message { message, .. } = input else { return };
+    assert!(!message.headers.get("Refer-To").is_some_and(|target| target.contains(PLANTED)), "planted");
+}
+
+#[test]
+fn a_crashed_call_continues_from_its_record_and_disturbs_no_other() {
+    test(async {
+        let site = Site::start("").await;
+        let calls = [site.talk().await, site.talk().await];
+        site.lync.transfer(calls[0].0, PLANTED).await;
+        until("it is restarted", || site.at(0).counts.borrow().contains_key("taken_over")).await;
+        for (ours, theirs) in calls {
+            site.lync.offer(ours, "sendonly").await;
+            until("it is held", || site.phones.seen(theirs).unwrap().remote_media.unwrap().1 == "sendonly").await;
+            site.phones.hang_up(theirs).await;
+            until("it ends", || site.lync.seen(ours).unwrap().phase == Phase::Ended(200)).await;
+        }
+        assert_eq!(["crashed", "taken_over"].map(|name| site.at(0).counts.borrow()[name]), [1, 1]);
+    });
+}
 
 #[test]
 fn calls_in_both_directions_with_hold_and_hang_up() {

@@ -1,0 +1,206 @@
+"""Cases in which the peers are scripted message by message, because no real one can be made to do this."""
+
+import asyncio
+import signal
+import subprocess
+from collections.abc import Callable, Coroutine
+from typing import Any
+
+from customer import Site
+from guide import NODES, PHONE_SYSTEM, whole
+from mediation import response_to
+from pair import SIMULATED_LINK, Settings
+from phones import Headers, Message, token
+from waiting import require, until, until_reported, within
+
+GATEWAY, LYNC, PHONES = "127.0.0.1", "127.0.0.12", "127.0.0.21"
+# The phone system's second server, and machines that are not listed.
+SECOND_SERVER, STRANGERS = "127.0.0.45", ["127.0.0.44", "127.0.0.46"]
+CONFIGURATION = f"""
+[node]
+data_dir = "data"
+[trunk]
+listen = ["tcp://{GATEWAY}:5066"]
+options_s = 1
+[[trunk.peers]]
+name = "med01"
+side = "lync"
+address = "tcp://{LYNC}:5060"
+networks = ["127.0.0.0/27"]
+[[trunk.peers]]
+name = "pbx1"
+address = "tcp://{PHONES}:5060"
+networks = ["{PHONES}", "{SECOND_SERVER}"]
+[[trunk.peers]]
+name = "pbx2"
+address = "tcp://127.0.0.50:5060"
+networks = ["127.0.0.50"]
+priority = 90
+{SIMULATED_LINK}
+"""
+
+
+class Server:
+    """Collects the messages of all its connections, and answers only OPTIONS."""
+
+    def __init__(self, address: str, port: int = 5060) -> None:
+        self.address, self.port = address, port
+        self.received: list[tuple[Message, asyncio.StreamWriter]] = []
+        self.tasks: list[asyncio.Future[None]] = []
+
+    async def listen(self) -> "Server":
+        await asyncio.start_server(self.serve, self.address, self.port)
+        return self
+
+    async def connect(self, gateway: str = GATEWAY) -> asyncio.StreamWriter:
+        reader, writer = await asyncio.open_connection(gateway, 5066, local_addr=(self.address, 0))
+        self.serve(reader, writer)
+        return writer
+
+    def serve(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+        self.tasks.append(asyncio.ensure_future(self.read(reader, writer)))
+
+    async def read(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+        try:
+            while True:
+                message = Message.parse(await reader.readuntil(b"\r\n\r\n"))
+                message.body = (await reader.readexactly(int(message.get("content-length")))).decode()
+                if message.first.startswith("OPTIONS"):
+                    writer.write(response_to(message, "200 OK").bytes())
+                self.received.append((message, writer))
+        except (asyncio.IncompleteReadError, OSError):
+            writer.close()
+
+    def find(self, *words: str) -> list[tuple[Message, asyncio.StreamWriter]]:
+        return [(message, writer) for message, writer in self.received if all(word in message.bytes().decode() for word in words)]
+
+    async def next(self, *words: str) -> tuple[Message, asyncio.StreamWriter]:
+        await until(f"{self.address}:{self.port} receives {' and '.join(words)}", lambda: self.find(*words))
+        return self.find(*words)[0]
+
+    def request(self, method: str, number: str, to: str = "", cseq: int = 1) -> Message:
+        """The number is also the Call-ID."""
+        headers: Headers = [
+            ("Via", f"SIP/2.0/TCP {self.address}:{self.port};branch={token()}"),
+            ("Max-Forwards", "70"),
+            ("From", "<sip:+14255550100@contoso.com>;tag=caller"),
+            ("To", to or f"<sip:{number}@gw.contoso.com>"),
+            ("Call-ID", number),
+            ("CSeq", f"{cseq} {method}"),
+            ("Contact", f"<sip:{self.address}:{self.port};transport=tcp>"),
+        ]
+        return Message(f"{method} sip:{number}@gw.contoso.com SIP/2.0", headers)
+
+
+class Scripted:
+    """One node, and the servers around it."""
+
+    def __init__(self, site: Site) -> None:
+        self.site, self.log = site, site.folder / "voter1.log"
+        self.lync, self.phones = Server(LYNC), Server(PHONES)
+
+    async def start(self) -> None:
+        await self.lync.listen()
+        await self.phones.listen()
+        (self.site.folder / "node.toml").write_text(CONFIGURATION)
+        with self.log.open("a") as log:
+            await asyncio.create_subprocess_exec(*self.command("serve"), stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+        await self.phones.next("OPTIONS")
+
+    def command(self, *arguments: str) -> list[str]:
+        return [str(self.site.pair.program), arguments[0], "--config", f"{self.site.folder}/node.toml", *arguments[1:]]
+
+    async def status(self) -> str:
+        process = await asyncio.create_subprocess_exec(*self.command("ctl", "status"), stdout=subprocess.PIPE)
+        return (await process.communicate())[0].decode()
+
+    async def answered_call(self, number: str, contact: str) -> str:
+        """Lync calls, and the phone system answers with this Contact. Returns the To of Lync's dialog."""
+        flow = await self.lync.connect()
+        flow.write(self.lync.request("INVITE", number).bytes())
+        invite, from_gateway = await self.phones.next("INVITE", number)
+        response = response_to(invite, "200 OK")
+        response.headers = [(name, contact if name == "Contact" else value) for name, value in response.headers]
+        from_gateway.write(response.bytes())
+        to = (await self.lync.next("SIP/2.0 200", number))[0].get("to")
+        flow.write(self.lync.request("ACK", number, to).bytes())
+        return to
+
+    async def narrowest_network_wins(self) -> None:
+        (await self.phones.connect()).write(self.phones.request("INVITE", "+14255550201").bytes())
+        await until("the call arrives", lambda: any(side.find("INVITE sip:", "0201") for side in (self.lync, self.phones)))
+        require(bool(self.lync.find("INVITE sip:", "0201")), "the phone system's call goes to Lync")
+
+    async def only_listed_address_is_used(self) -> None:
+        servers = [await Server(address).listen() for address in [STRANGERS[0], SECOND_SERVER, STRANGERS[1]]]
+        self.site.names.names["mixed.contoso.com"] = [server.address for server in servers]
+        await self.answered_call("+14255550202", "<sip:mixed.contoso.com;transport=tcp>")
+        await until("the ACK arrives", lambda: any(server.find("ACK sip:") for server in servers))
+        require([bool(server.received) for server in servers] == [False, True, False], "only the listed address is contacted")
+
+    async def port_of_contact_counts(self) -> None:
+        other_port = await Server(PHONES, 5080).listen()
+        await self.answered_call("+14255550203", f"<sip:{PHONES}:5080;transport=tcp>")
+        await until("the ACK arrives", lambda: any(server.find("ACK sip:", "0203") for server in (other_port, self.phones)))
+        require(bool(other_port.find("ACK sip:")), "the ACK goes to port 5080")
+
+    async def dialog_accepts_only_its_side(self) -> None:
+        number, intruder = "+14255550204", Server("127.0.0.50")
+        to = await self.answered_call(number, f"<sip:{PHONES};transport=tcp>")
+        flow = await intruder.connect()
+        flow.write(intruder.request("BYE", number, to, 2).bytes())
+        await until("the BYE has an effect", lambda: intruder.find("SIP/2.0 ", "2 BYE") or self.phones.find("BYE sip:"))
+        flow.close()
+        require(bool(intruder.find("SIP/2.0 403")), "a phone system cannot end Lync's dialog")
+
+    async def refused_gateway_is_reported(self) -> None:
+        (await self.lync.connect()).write(self.lync.request("INVITE", "+14255550205").bytes())
+        invite, flow = await self.phones.next("INVITE", "0205")
+        flow.write(response_to(invite, "401 Unauthorized").bytes())
+
+        async def is_shown() -> bool:
+            return "pbx1 refuses the gateway's calls: it answers 401" in await self.status()
+
+        await until_reported("the status names the cause", is_shown)
+        require("refuses the gateway's calls" in self.log.read_text(), "the log names the cause")
+
+    async def unreachable_peer_is_logged_once(self) -> None:
+        await until("pbx2 is down", lambda: "gets no calls until" in self.log.read_text())
+        require(self.log.read_text().count("cannot connect to a peer") == 1, "five failed attempts are one warning")
+
+
+async def addresses(site: Site) -> None:
+    scripted = Scripted(site)
+    await scripted.start()
+    await site.checks(
+        unreachable_peer_is_logged_once=scripted.unreachable_peer_is_logged_once(),
+        only_listed_address_is_used=scripted.only_listed_address_is_used(),
+        port_of_contact_counts=scripted.port_of_contact_counts(),
+        dialog_accepts_only_its_side=scripted.dialog_accepts_only_its_side(),
+    )
+    await site.checks(narrowest_network_wins=scripted.narrowest_network_wins())
+    # Last, because an accepted call ends the report.
+    await site.checks(refused_gateway_is_reported=scripted.refused_gateway_is_reported())
+
+
+async def woken(site: Site) -> None:
+    """A node is frozen with an INVITE in its socket, and runs again after the other one has replaced it."""
+    await site.pair.start(Settings())
+    phones = await Server(PHONE_SYSTEM).listen()
+    flow = await phones.connect(NODES[1])
+    flow.write(phones.request("OPTIONS", "first").bytes())
+    await phones.next("SIP/2.0 200", "first")
+    site.pair.freeze(1)
+    flow.write(phones.request("INVITE", whole(7001)).bytes())
+
+    await until("node 1 is fenced", lambda: "a node was fenced" in (site.folder / "voter2.log").read_text())
+    site.pair.processes[1].send_signal(signal.SIGCONT)
+
+    async def old_call_does_not_ring() -> None:
+        await until("node 1 exits", lambda: site.pair.processes[1].returncode is not None)
+        require(not await within(3, lambda: site.lync.ringing(7001)), "Lync does not ring")
+
+    await site.checks(old_call_does_not_ring=old_call_does_not_ring())
+
+
+CASES: dict[str, Callable[[Site], Coroutine[Any, Any, None]]] = {"addresses": addresses, "woken": woken}
