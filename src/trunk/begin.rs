@@ -97,14 +97,19 @@ impl Trunk {
         }
     }
 
+    /// Another attempt is safe: only one of them can create the record.
     async fn commit_first(&self, key: &str, call: &Call) -> Option<u64> {
         let (records, may_act) = (&self.node.records, || self.node.may_act());
         loop {
-            match records.commit(key, 0, Claims::default(), call).await {
-                Ok(version) if may_act() => return Some(version),
-                Err(CommitRefused::Failed(error)) if error.is_definite() => sleep(COMMIT_PAUSE).await,
-                _ => return records.settle::<Call>(key, &Expected::written(call), may_act).await,
+            let result = records.commit(key, 0, Claims::default(), call).await;
+            let version = match result {
+                Ok(version) if may_act() => Some(version),
+                _ => records.settle::<Call>(key, &Expected::written(call), may_act).await,
+            };
+            if version.is_some() || !matches!(result, Err(CommitRefused::Failed(_))) {
+                return version;
             }
+            sleep(COMMIT_PAUSE).await;
         }
     }
 

@@ -16,6 +16,8 @@ from waiting import require, until, until_reported, within
 GATEWAY, LYNC, PHONES = "127.0.0.1", "127.0.0.12", "127.0.0.21"
 # The phone system's second server, and machines that are not listed.
 SECOND_SERVER, STRANGERS = "127.0.0.45", ["127.0.0.44", "127.0.0.46"]
+# By then the voters have closed their connections with a frozen node, so it learns late that it was replaced.
+FROZEN = 27.0
 CONFIGURATION = f"""
 [node]
 data_dir = "data"
@@ -194,6 +196,7 @@ async def woken(site: Site) -> None:
     flow.write(phones.request("INVITE", whole(7001)).bytes())
 
     await until("node 1 is fenced", lambda: "a node was fenced" in (site.folder / "voter2.log").read_text())
+    await asyncio.sleep(FROZEN)
     site.pair.processes[1].send_signal(signal.SIGCONT)
 
     async def old_call_does_not_ring() -> None:
