@@ -8,7 +8,9 @@ use super::rules::Rules;
 use super::session_timer::{Agreed, Asked, Refresher};
 use super::transaction::{OpenRequest, RemoteCSeq};
 use crate::id::Moment;
-use crate::sip::{Malformed, Message, NameAddr, Uri};
+pub use crate::sip::dialog::ROUTES_MAX;
+use crate::sip::dialog::{self, DialogId, Request};
+use crate::sip::{Malformed, Message, transaction};
 
 pub const ALLOW: &str = "INVITE, ACK, BYE, CANCEL, INFO, UPDATE, OPTIONS";
 pub const CSTA_TYPE: &str = "application/csta+xml";
@@ -18,8 +20,6 @@ pub const DISPOSITION: &str = "signal;handling=required";
 pub const SUPPORTED: &str = "timer, ms-dialog-route-set-update";
 /// Option tags we understand in Require.
 pub const UNDERSTOOD: [&str; 2] = ["timer", "ms-dialog-route-set-update"];
-/// A dialog refuses a route set longer than this.
-pub const ROUTES_MAX: usize = 16;
 
 /// The replicated state of a dialog.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -82,7 +82,7 @@ impl Dialog {
     /// Begins the dialog an INVITE asks for (RFC 3261 §12.1.1).
     pub fn begin(invite: &Message, local_tag: &str, rules: &Rules, now: Moment) -> Result<Self, NotADialog> {
         let from = invite.headers.from()?;
-        let contact = invite.headers.contact()?.ok_or(NotADialog::NoContact)?;
+        let target = dialog::remote_target(invite)?.ok_or(NotADialog::NoContact)?;
         let remote_tag = from.tag().ok_or(NotADialog::NoFromTag)?.to_owned();
         let routes = routes_of(invite)?;
         let cseq = invite.headers.cseq()?;
@@ -93,7 +93,7 @@ impl Dialog {
             local: invite.headers.get("To").unwrap_or_default().to_owned(),
             epid: from.param("epid").map(str::to_owned),
             remote: from.text,
-            target: contact.uri.text,
+            target,
             routes,
             local_cseq: 0,
             remote_cseq: RemoteCSeq::starting_at(cseq.number),
@@ -101,7 +101,7 @@ impl Dialog {
             timer_supported: false,
             expires_at: now,
             user_agent: invite.headers.get("User-Agent").unwrap_or_default().to_owned(),
-            invite_branch: invite.headers.top_via().ok().and_then(|via| via.branch),
+            invite_branch: transaction::branch(invite),
             began_cseq: cseq.number,
             refresh: None,
         };
@@ -112,14 +112,8 @@ impl Dialog {
     /// Whether a message belongs to this dialog, by Call-ID and both tags (RFC 3261 §12). A retransmitted
     /// INVITE and its CANCEL do not have our tag, like the first INVITE.
     pub fn owns(&self, message: &Message) -> bool {
-        let headers = &message.headers;
-        let (Ok(call_id), Ok(from), Ok(to)) = (headers.call_id(), headers.from(), headers.to()) else { return false };
-        let (far, ours) = if message.method().is_some() { (from, to) } else { (to, from) };
-        let is_ours = match ours.tag() {
-            Some(tag) => tag == self.local_tag,
-            None => matches!(message.method(), Some("INVITE" | "CANCEL")),
-        };
-        is_ours && call_id == self.call_id && far.tag() == Some(self.remote_tag.as_str())
+        let id = DialogId { call_id: &self.call_id, local_tag: &self.local_tag, remote_tag: &self.remote_tag };
+        id.matches(message) || id.matches_first_invite(message)
     }
 
     /// Whether this request shows that the client has abandoned the dialog: a later INVITE without To tag, sent
@@ -134,13 +128,7 @@ impl Dialog {
     /// Updates route set, target and expiry from a target refresh (UPDATE, re-INVITE). If the request has
     /// Record-Route, the route set is replaced: this is how Lync repairs it.
     pub fn refresh(&mut self, request: &Message, rules: &Rules, now: Moment) -> Result<(), NotADialog> {
-        if let Some(contact) = request.headers.contact()? {
-            self.target = contact.uri.text;
-        }
-        let routes = routes_of(request)?;
-        if !routes.is_empty() {
-            self.routes = routes;
-        }
+        self.reroute(request)?;
         self.agree_expiry(request, rules, now);
         Ok(())
     }
@@ -148,14 +136,7 @@ impl Dialog {
     /// Updates route set, target and expiry from the 2xx to our UPDATE. We are the caller in that transaction, so the
     /// order of the routes (RFC 3261 §12.1.2) and the roles of the session timer (RFC 4028 §7.2) are reversed.
     pub fn refreshed_by(&mut self, response: &Message, rules: &Rules, now: Moment) -> Result<(), NotADialog> {
-        if let Some(contact) = response.headers.contact()? {
-            self.target = contact.uri.text;
-        }
-        let mut routes = routes_of(response)?;
-        if !routes.is_empty() {
-            routes.reverse();
-            self.routes = routes;
-        }
+        self.reroute(response)?;
         let mut agreed = self.agreed();
         if let Ok(Some((seconds, refresher))) = response.headers.session_expires() {
             let refresher = match refresher.and_then(|name| Refresher::read(&name)) {
@@ -166,6 +147,17 @@ impl Dialog {
             agreed = Some(Agreed { interval_s: seconds.max(rules.min_se_s), refresher });
         }
         self.expire_as(agreed, rules, now);
+        Ok(())
+    }
+
+    fn reroute(&mut self, message: &Message) -> Result<(), NotADialog> {
+        if let Some(target) = dialog::remote_target(message)? {
+            self.target = target;
+        }
+        let routes = routes_of(message)?;
+        if !routes.is_empty() {
+            self.routes = routes;
+        }
         Ok(())
     }
 
@@ -198,14 +190,7 @@ impl Dialog {
 
     /// The 200 to INVITE or UPDATE (RFC 4028 §9): Record-Route of the request, Contact, Allow and the session timer.
     pub fn accept(&self, open: &OpenRequest, record_routes: &[String], rules: &Rules, body: Option<&str>) -> Message {
-        let mut message = Message::response(200, "OK");
-        for route in record_routes {
-            message.headers.push("Record-Route", route);
-        }
-        let plain = open.response(200, "OK", Some(&self.local_tag));
-        for (name, value) in plain.headers.iter() {
-            message.headers.push(name, value);
-        }
+        let mut message = open.response_along(record_routes, 200, "OK", Some(&self.local_tag));
         message.headers.push("Server", &rules.product);
         message.headers.push("Contact", &rules.contact);
         message.headers.push("Allow", ALLOW);
@@ -233,24 +218,18 @@ impl Dialog {
     /// without Route, the proxies record a new route set.
     pub fn request(&mut self, method: &str, rules: &Rules, body: Option<&str>, routed: bool) -> (Message, NextHop) {
         self.local_cseq += 1;
-        let mut message = Message::request(method, self.target.as_str());
-        message.headers.push(
-            "Via",
-            format!(
-                "SIP/2.0/{} {};branch=z9hG4bK{}-{}",
-                rules.via_transport, rules.sent_by, self.local_tag, self.local_cseq
-            ),
-        );
-        if routed {
-            for route in &self.routes {
-                message.headers.push("Route", route);
-            }
-        }
-        message.headers.push("Max-Forwards", "70");
-        message.headers.push("From", format!("{};tag={}", self.local, self.local_tag));
-        message.headers.push("To", &self.remote);
-        message.headers.push("Call-ID", &self.call_id);
-        message.headers.push("CSeq", format!("{} {method}", self.local_cseq));
+        let request = Request {
+            method,
+            target: &self.target,
+            routes: if routed { &self.routes } else { &[] },
+            from: &dialog::tagged(&self.local, &self.local_tag),
+            to: &self.remote,
+            call_id: &self.call_id,
+            cseq: self.local_cseq,
+        };
+        let mut message = request.build();
+        let id = format!("{}-{}", self.local_tag, self.local_cseq);
+        message.headers.insert_first("Via", transaction::via(rules.via_transport, &rules.sent_by, &id));
         message.headers.push("User-Agent", &rules.product);
         message.headers.push("Supported", SUPPORTED);
         if method == "UPDATE" {
@@ -270,26 +249,17 @@ impl Dialog {
 
     /// First Route, else the target (RFC 3261 §8.1.2).
     pub(super) fn next_hop(&self, routed: bool, secure_by_default: bool) -> NextHop {
-        let route = if routed { self.routes.first() } else { None };
-        let uri = match route {
-            Some(value) => NameAddr::parse(value).map(|address| address.uri),
-            None => Uri::parse(&self.target),
-        };
-        let Ok(uri) = uri else {
+        let route = self.routes.first().filter(|_| routed);
+        let Some(uri) = dialog::next_hop(route.map(String::as_str), &self.target) else {
             return NextHop { host: String::new(), port: 0, secure: secure_by_default };
         };
-        let secure = match uri.param("transport") {
-            Some(transport) => transport.eq_ignore_ascii_case("tls"),
-            None => uri.scheme == "sips" || secure_by_default,
-        };
-        let host = uri.param("maddr").map_or_else(|| uri.host.clone(), str::to_owned);
-        NextHop { host, port: uri.port.unwrap_or(if secure { 5061 } else { 5060 }), secure }
+        let secure = uri.is_secure().unwrap_or(secure_by_default);
+        NextHop { host: uri.target_host().to_owned(), port: uri.port.unwrap_or(dialog::default_port(secure)), secure }
     }
 }
 
 fn routes_of(message: &Message) -> Result<Vec<String>, NotADialog> {
-    let routes: Vec<String> = message.headers.values("Record-Route").map(str::to_owned).collect();
-    if routes.len() > ROUTES_MAX { Err(NotADialog::TooManyRoutes) } else { Ok(routes) }
+    if dialog::has_too_many_routes(message) { Err(NotADialog::TooManyRoutes) } else { Ok(dialog::route_set(message)) }
 }
 
 fn is_zero(number: &u32) -> bool {

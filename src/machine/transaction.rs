@@ -1,11 +1,13 @@
-//! Open requests, and responses kept for retransmissions (RFC 3261 §17.2, over reliable transports).
+//! The server transactions that a session stores: open requests, and responses kept for retransmissions (RFC 3261
+//! §17.2).
 
 use std::collections::VecDeque;
 
 use serde::{Deserialize, Serialize};
 
 use super::input::FlowId;
-use crate::sip::{Malformed, Message, Via};
+pub use crate::sip::transaction::{fingerprint, invite_key};
+use crate::sip::{Malformed, Message, Via, transaction};
 
 /// Most other flows kept for one open request.
 const WAYS_MAX: usize = 4;
@@ -92,44 +94,17 @@ impl OpenRequest {
     /// A final response without a body. A To without a tag gets one (RFC 3261 §8.2.6.2): the dialog's, or
     /// outside a dialog one that is computed from the request, so every node gives the same.
     pub fn response(&self, status: u16, reason: &str, tag: Option<&str>) -> Message {
-        let mut message = Message::response(status, reason);
-        for via in &self.vias {
-            message.headers.push("Via", via);
-        }
-        message.headers.push("From", &self.from);
-        let to = match tag {
-            _ if has_tag(&self.to) => self.to.clone(),
-            Some(tag) => format!("{};tag={tag}", self.to),
-            None => format!("{};tag={}", self.to, self.tag_outside()),
-        };
-        message.headers.push("To", to);
-        message.headers.push("Call-ID", &self.call_id);
-        message.headers.push("CSeq", format!("{} {}", self.cseq, self.method));
-        message
+        self.response_along(&[], status, reason, tag)
     }
-}
 
-impl OpenRequest {
-    /// The same for an INVITE and its CANCEL (RFC 3261 §9.2). It is longer than a session id, so it is never
-    /// taken for one.
-    fn tag_outside(&self) -> String {
-        let request = format!("{}\n{}\n{}", self.call_id, self.from, self.cseq);
-        format!("none{:016x}", fingerprint(request.as_bytes()))
+    /// [`Self::response`], with the request's Record-Route.
+    pub(super) fn response_along(&self, routes: &[String], status: u16, reason: &str, tag: Option<&str>) -> Message {
+        let tag = tag.map_or_else(|| transaction::stateless_tag(&self.call_id, &self.from, self.cseq), str::to_owned);
+        let cseq = format!("{} {}", self.cseq, self.method);
+        let others = [("From", &self.from), ("To", &self.to), ("Call-ID", &self.call_id), ("CSeq", &cseq)];
+        let copied = self.vias.iter().map(|via| ("Via", via)).chain(others);
+        transaction::response(status, reason, routes, copied.map(|(name, value)| (name, value.as_str())), Some(&tag))
     }
-}
-
-/// A key that an INVITE and its CANCEL share (RFC 3261 §9.2, §17.2.3). It is made from the top Via, which both
-/// have. If that has no valid branch, the headers that RFC 2543 compares are added.
-pub fn invite_key(request: &Message) -> Option<u64> {
-    let via = request.headers.top_via().ok()?;
-    let key = match via.transaction_branch() {
-        Some(branch) => format!("{}\n{branch}", via.sent_by),
-        None => {
-            let (from, call_id) = (request.headers.get("From")?, request.headers.call_id().ok()?);
-            format!("{}\n{from}\n{call_id}\n{}", via.text, request.headers.cseq().ok()?.number)
-        }
-    };
-    Some(fingerprint(key.as_bytes()))
 }
 
 /// Identifies a retransmission by number, method and body, because the Vias change on another flow. After the
@@ -155,16 +130,6 @@ pub fn client_branch(message: &Message) -> u64 {
     let vias: Vec<&str> = message.headers.values("Via").collect();
     let branch = vias.iter().rev().find_map(|via| Some(Via::parse(via).ok()?.transaction_branch()?.to_owned()));
     branch.map_or(0, |branch| fingerprint(branch.as_bytes()))
-}
-
-fn has_tag(value: &str) -> bool {
-    crate::sip::NameAddr::parse(value).is_ok_and(|address| address.tag().is_some())
-}
-
-/// FNV-1a. Records need a hash that is the same in all versions and on all nodes. A client that provokes a
-/// collision only gets the recorded response to its own request.
-pub fn fingerprint(bytes: &[u8]) -> u64 {
-    bytes.iter().fold(0xcbf2_9ce4_8422_2325, |hash, byte| (hash ^ u64::from(*byte)).wrapping_mul(0x0100_0000_01b3))
 }
 
 /// A final response, kept for retransmissions.

@@ -22,6 +22,7 @@ pub enum Malformed {
     #[error("line {line} holds a control character")]
     Control { line: usize },
     /// Text that is not UTF-8 cannot be compared, logged or copied reliably, so it is rejected (RFC 3261 §7).
+    /// A flow converts it, unless it is in an identifier.
     #[error("the header is not UTF-8")]
     NotUtf8,
     #[error("more than {max} header fields")]

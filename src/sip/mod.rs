@@ -7,7 +7,9 @@
 //! [`Message::check`] requires the headers that every response needs. A [`stream::Framer`] only returns messages that
 //! pass both, so `call_id()`, `cseq()`, `from()`, `to()` and `top_via()` of such a message do not fail.
 
+pub(crate) mod dialog;
 mod header;
+mod latin1;
 mod length;
 mod malformed;
 mod message;
@@ -17,6 +19,7 @@ mod reply;
 mod status;
 pub mod stream;
 mod text;
+pub(crate) mod transaction;
 mod uri;
 mod via;
 mod view;

@@ -2,22 +2,14 @@
 
 use super::header::is_named;
 use super::text::has_stray_control;
+use super::transaction::{self, COPIED};
 use super::{Headers, Malformed, Message};
-
-/// Headers that a response copies, in the order in which they are written.
-const COPIED: [&str; 5] = ["Via", "From", "To", "Call-ID", "CSeq"];
 
 impl Message {
     /// A response with every Via, From, To, Call-ID and CSeq of the request, values verbatim (RFC 3261 §8.2.6.2). The
     /// caller adds a To tag ([`Headers::tag_to`]) and, in a dialog-forming answer, Record-Route. Never answer an ACK.
     pub fn reply_to(request: &Message, status: u16, reason: impl Into<String>) -> Self {
-        let mut reply = Self::response(status, reason);
-        for name in COPIED {
-            for value in request.headers.fields(name) {
-                reply.headers.push(name, value);
-            }
-        }
-        reply
+        transaction::response(status, reason, &[], transaction::copied(&request.headers), None)
     }
 }
 
@@ -52,8 +44,8 @@ pub(super) fn refusal(head: &[u8], status: u16, reason: String) -> Option<Box<Me
             values.for_each(|via| reply.headers.push(name, via));
         }
     }
-    let tag = fingerprint(&reply.headers);
-    reply.headers.tag_to(&format!("{tag:016x}"));
+    let tag = transaction::stateless_tag_of(&reply.headers);
+    reply.headers.tag_to(&tag);
     Some(Box::new(reply))
 }
 
@@ -66,12 +58,6 @@ fn take(field: &[u8], found: &mut Headers) {
         // An invalid field is omitted like an unreadable one.
         let _: Result<(), Malformed> = found.append_line(text, 0);
     }
-}
-
-/// A To tag that is the same for a repeated request (RFC 3261 §8.2.7): FNV-1a over what the response copies.
-fn fingerprint(headers: &Headers) -> u64 {
-    let bytes = headers.iter().flat_map(|(_, value)| value.bytes());
-    bytes.fold(0xcbf2_9ce4_8422_2325, |hash, byte| (hash ^ u64::from(byte)).wrapping_mul(0x0100_0000_01b3))
 }
 
 #[cfg(test)]
@@ -103,7 +89,7 @@ mod tests {
         let vias = [("Via", "SIP/2.0/TCP a ;branch=1"), ("Via", "SIP/2.0/TCP b")];
         assert_eq!(copied[..2], vias);
         assert_eq!(copied[2..], [("From", "<sip:b>;tag=1"), ("Call-ID", "x"), ("CSeq", "99999999999 INFO")]);
-        assert!(reply.headers.get("To").is_some_and(|to| to.starts_with("sip:c;tag=") && to.len() == 26));
+        assert!(reply.headers.get("To").is_some_and(|to| to.starts_with("sip:c;tag=") && to.len() == 30));
     }
 
     #[test]

@@ -3,18 +3,19 @@
 //! If another parser could see the end of a message elsewhere, the stream is closed, so that no bytes can pass
 //! as a different message.
 
+use std::borrow::Cow;
 use std::fmt;
 
 use bytes::{Buf, Bytes, BytesMut};
 use memchr::memchr;
 
 use super::text::{is_blank, is_token_byte};
-use super::{Malformed, Message, length, parse, reason_of, reply};
+use super::{Malformed, Message, latin1, length, parse, reason_of, reply};
 
 /// The next part of the stream.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Frame {
-    /// A message that passed [`Message::check`].
+    /// A message that passed [`Message::check`]. Names in ISO 8859-1 were converted to UTF-8.
     Message(Box<Message>),
     /// A double CRLF between messages (RFC 5626 §3.5.1 ping): the flow answers a single CRLF. A single CRLF is skipped.
     Ping,
@@ -268,12 +269,16 @@ impl Framer {
 
     fn cut(&self, head_bytes: usize, body_bytes: usize) -> Frame {
         let head = &self.buffer[..head_bytes];
-        let parsed = parse::head(head, self.limits.headers_max).and_then(|(start, headers)| {
+        let text = latin1::to_utf8(head);
+        let parsed = parse::head(text.as_bytes(), self.limits.headers_max).and_then(|(start, headers)| {
             // The body is copied, so that a stored message does not keep the flow's buffer in memory.
             let body = Bytes::copy_from_slice(&self.buffer[head_bytes..head_bytes + body_bytes]);
             let message = Message { start, headers, body };
             message.headers.content_length()?;
             message.check()?;
+            if let Cow::Owned(_) = text {
+                latin1::check_identifiers(&message)?;
+            }
             Ok(message)
         });
         match parsed {

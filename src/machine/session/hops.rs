@@ -3,6 +3,7 @@
 use super::Session;
 use crate::machine::effect::NextHop;
 use crate::machine::rules::Rules;
+use crate::sip::dialog::default_port;
 use crate::sip::{Message, Uri, Via};
 
 impl Session {
@@ -23,5 +24,5 @@ fn sender(via: &Via) -> Option<NextHop> {
     let sent_by = Uri::parse(&format!("sip:{}", via.sent_by)).ok()?;
     let secure = via.transport.eq_ignore_ascii_case("TLS");
     let host = via.param("received").map_or(sent_by.host, str::to_owned);
-    Some(NextHop { host, port: sent_by.port.unwrap_or(if secure { 5061 } else { 5060 }), secure })
+    Some(NextHop { host, port: sent_by.port.unwrap_or(default_port(secure)), secure })
 }

@@ -9,9 +9,10 @@ use crate::machine::effect::{Effect, EndReason, Note};
 use crate::machine::input::FlowId;
 use crate::machine::media;
 use crate::machine::refusal::TryLater;
-use crate::machine::rules::{T1_MS, T2_MS};
+use crate::machine::rules::{RETRANSMIT, T1_MS};
 use crate::machine::session_timer::Asked;
 use crate::machine::transaction::{AnswerBody, Answered, OpenRequest, Order, RemoteCSeq, ReplyPath};
+use crate::sip::transaction::branch;
 use crate::sip::{Message, reason_of};
 
 impl Session {
@@ -54,7 +55,7 @@ impl Session {
             return;
         }
         if is_invite {
-            self.dialog.invite_branch = branch_of(request);
+            self.dialog.invite_branch = branch(request);
         }
         self.client_is_reachable();
         let refused = unknown_extension(request);
@@ -114,7 +115,7 @@ impl Session {
         let answer = self.answered.find(open).or_else(|| self.questions.answered.find(open));
         let Some(answer) = answer.cloned() else { return false };
         // pidgin-sipe starts again at CSeq 1 with every re-INVITE: same number, same body, another transaction.
-        if open.method == "INVITE" && self.dialog.invite_branch != branch_of(request) {
+        if open.method == "INVITE" && self.dialog.invite_branch != branch(request) {
             return false;
         }
         if is_gone {
@@ -188,12 +189,12 @@ impl Session {
     fn is_merged(&self, open: &OpenRequest, request: &Message) -> bool {
         open.method == "INVITE"
             && request.headers.to().is_ok_and(|to| to.tag().is_none())
-            && self.dialog.invite_branch != branch_of(request)
+            && self.dialog.invite_branch != branch(request)
     }
 
     /// The INVITE was answered at once, so a CANCEL has no effect (RFC 3261 §9.2). It has the INVITE's CSeq.
     fn on_cancel(&mut self, cx: Context<'_>, open: &OpenRequest, request: &Message, effects: &mut Vec<Effect>) {
-        let status = if self.dialog.invite_branch == branch_of(request) { 200 } else { 481 };
+        let status = if self.dialog.invite_branch == branch(request) { 200 } else { 481 };
         let message = self.dialog.answer(open, status, reason_of(status), cx.rules, None);
         effects.push(reply(open, message));
     }
@@ -370,7 +371,7 @@ impl Session {
             let open = &unconfirmed.open;
             let message = self.dialog.accept(open, &unconfirmed.record_routes, cx.rules, Some(&unconfirmed.body));
             effects.push(reply(open, message));
-            unconfirmed.interval_ms = (unconfirmed.interval_ms * 2).clamp(T1_MS, T2_MS);
+            unconfirmed.interval_ms = RETRANSMIT.after_ms(unconfirmed.interval_ms);
             unconfirmed.repeat_at = cx.now.after_ms(unconfirmed.interval_ms);
         }
         self.unconfirmed = Some(unconfirmed);
@@ -415,10 +416,6 @@ pub(in crate::machine) fn unknown_extension(request: &Message) -> Vec<String> {
 
 pub(in crate::machine) fn record_routes(request: &Message) -> Vec<String> {
     request.headers.fields("Record-Route").map(str::to_owned).collect()
-}
-
-pub(in crate::machine) fn branch_of(request: &Message) -> Option<String> {
-    request.headers.top_via().ok().and_then(|via| via.branch)
 }
 
 /// RFC 3261 §20.43: 399 is the code for a miscellaneous warning meant for people.

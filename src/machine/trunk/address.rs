@@ -8,7 +8,7 @@ use crate::machine::dial_plan::By;
 use crate::machine::effect::NextHop;
 use crate::machine::number::Numbers;
 use crate::machine::tel::Tel;
-use crate::sip::{Message, NameAddr, Uri};
+use crate::sip::{Message, NameAddr, Uri, dialog, transaction};
 
 pub(super) const ANONYMOUS: &str = "\"Anonymous\" <sip:anonymous@anonymous.invalid>";
 
@@ -29,8 +29,7 @@ impl<'s> Own<'s> {
     }
 
     pub fn via(&self, branch: &str) -> String {
-        let transport = if self.is_secure { "TLS" } else { "TCP" };
-        format!("SIP/2.0/{transport} {};branch=z9hG4bK{branch}", self.sent_by)
+        transaction::via(if self.is_secure { "TLS" } else { "TCP" }, self.sent_by, branch)
     }
 
     pub fn contact(&self) -> String {
@@ -73,19 +72,21 @@ pub(super) fn bare(value: &str) -> String {
 
 /// The address of a peer's next hop (RFC 3261 §8.1.2): the first Route, else the Request-URI.
 pub(super) fn hop(message: &Message, peer: &str, settings: &Settings) -> NextHop {
-    let peer = settings.trunk.peer(peer);
-    let route = message.headers.values("Route").next().and_then(|route| NameAddr::parse(route).ok());
-    let uri = route.map(|route| route.uri).or_else(|| Uri::parse(message.request_uri()?).ok());
-    let secure = peer.is_some_and(|peer| peer.address.secure);
-    let known = peer.map(|peer| NextHop { host: peer.address.host.clone(), port: peer.address.port, secure });
-    let Some(uri) = uri.filter(|uri| !uri.host.is_empty()) else {
-        return known.unwrap_or(NextHop { host: String::new(), port: 0, secure });
+    hop_over(message.headers.values("Route").next(), message, peer, settings)
+}
+
+/// [`hop`] with the first route of the message's dialog. The transport is always the configured one, and so is the
+/// port if the URI names the peer without one.
+pub(super) fn hop_over(route: Option<&str>, message: &Message, peer: &str, settings: &Settings) -> NextHop {
+    let peer = settings.trunk.peer(peer).map(|peer| &peer.address);
+    let secure = peer.is_some_and(|peer| peer.secure);
+    let Some(uri) = dialog::next_hop(route, message.request_uri().unwrap_or_default()) else {
+        let (host, port) = peer.map(|peer| (peer.host.clone(), peer.port)).unwrap_or_default();
+        return NextHop { host, port, secure };
     };
-    let host = uri.host.trim_matches(['[', ']']).to_owned();
-    match known {
-        Some(known) if uri.port.is_none() && known.host == host => known,
-        _ => NextHop { host, port: uri.port.unwrap_or(if secure { 5061 } else { 5060 }), secure },
-    }
+    let [named, host] = [uri.host.as_str(), uri.target_host()].map(|host| host.trim_matches(['[', ']']));
+    let configured = peer.filter(|peer| peer.host == named || peer.host == host).map(|peer| peer.port);
+    NextHop { host: host.to_owned(), port: uri.port.or(configured).unwrap_or(dialog::default_port(secure)), secure }
 }
 
 /// The Request-URI of a call to a peer.

@@ -9,6 +9,7 @@ use super::stored_message::StoredMessage;
 use super::{Context, Outgoing, Settings, Side, code, header};
 use crate::id::Moment;
 use crate::machine::rules::TIMER_F_MS;
+use crate::sip::transaction;
 use crate::sip::{Message, Uri};
 
 /// INVITEs of one call to one peer, each corrected as the last refusal demands.
@@ -139,17 +140,7 @@ impl Attempt {
 
 /// The CANCEL of an INVITE (RFC 3261 §9.1), or the ACK to its refusal (§17.1.1.3), which has the To of the response.
 pub(super) fn companion(invite: &Message, method: &str, to: Option<&str>, side: Side, settings: &Settings) -> Message {
-    let mut message = Message::request(method, invite.request_uri().unwrap_or_default());
-    let first = |name: &'static str| invite.headers.get(name).unwrap_or_default();
-    message.headers.push("Via", first("Via"));
-    for route in invite.headers.fields("Route") {
-        message.headers.push("Route", route);
-    }
-    message.headers.push("Max-Forwards", "70");
-    message.headers.push("From", first("From"));
-    message.headers.push("To", to.unwrap_or(first("To")));
-    message.headers.push("Call-ID", first("Call-ID"));
-    message.headers.push("CSeq", format!("{} {method}", invite.headers.cseq().map_or(1, |cseq| cseq.number)));
+    let mut message = transaction::cancel_or_ack(invite, method, to);
     header::sign(&mut message, side, settings);
     message
 }

@@ -12,6 +12,7 @@ use super::{Call, Context, Effect, Side, header, stray};
 use crate::machine::input::FlowId;
 use crate::machine::session_timer::Asked;
 use crate::machine::tel::Tel;
+use crate::sip::dialog;
 use crate::sip::{Message, Uri};
 
 #[derive(Clone, Debug, PartialEq)]
@@ -99,6 +100,9 @@ impl Setup {
         }
         let uri = Uri::parse(invite.request_uri().unwrap_or_default()).map_err(|_| (400, None))?;
         let is_emergency = is_emergency(invite, &uri, settings);
+        if !is_emergency && dialog::has_too_many_routes(invite) {
+            return Err((400, Some(("Warning", "399 lyncpin \"Too many Record-Route values\"".to_owned()))));
+        }
         if !is_emergency && !peers.admits(settings, now) {
             return Err((503, None));
         }

@@ -11,9 +11,7 @@ use super::{Reason, Settings, Side};
 use crate::id::Moment;
 use crate::machine::session_timer::{Agreed, Refresher};
 use crate::sip::Message;
-
-/// A dialog refuses a longer route set.
-const ROUTES_MAX: usize = 16;
+use crate::sip::dialog::{self, DialogId, Request};
 
 /// ```text
 /// Early ──2xx──▶ Up ──BYE──▶ Ending ──answer──▶ removed
@@ -136,7 +134,7 @@ impl Leg {
             local: text("To"),
             remote: text("From"),
             target: String::new(),
-            routes: invite.headers.values("Record-Route").take(ROUTES_MAX).map(str::to_owned).collect(),
+            routes: dialog::route_set(invite),
             local_cseq: 0,
             remote_cseq: invite.headers.cseq().ok().map(|cseq| cseq.number),
             state: State::Early,
@@ -164,9 +162,6 @@ impl Leg {
         let tag = |address: Result<crate::sip::NameAddr, _>| {
             address.ok().and_then(|address| address.tag().map(str::to_owned)).unwrap_or_default()
         };
-        let mut routes: Vec<String> =
-            response.headers.values("Record-Route").take(ROUTES_MAX).map(str::to_owned).collect();
-        routes.reverse();
         let mut leg = Self {
             no,
             peer: peer.0.to_owned(),
@@ -177,7 +172,7 @@ impl Leg {
             local: text("From"),
             remote: text("To"),
             target: invite.request_uri().unwrap_or_default().to_owned(),
-            routes,
+            routes: dialog::route_set(response),
             local_cseq: invite.headers.cseq().map_or(1, |cseq| cseq.number),
             remote_cseq: None,
             state: State::Early,
@@ -201,12 +196,15 @@ impl Leg {
 
     /// Whether a request or response belongs to this dialog (RFC 3261 §12).
     pub fn owns(&self, message: &Message) -> bool {
-        let headers = &message.headers;
-        let (Ok(call_id), Ok(from), Ok(to)) = (headers.call_id(), headers.from(), headers.to()) else { return false };
-        let (theirs, ours) = if message.method().is_some() { (from, to) } else { (to, from) };
-        call_id == self.call_id
-            && ours.tag() == Some(self.local_tag.as_str())
-            && theirs.tag().unwrap_or_default() == self.remote_tag
+        DialogId { call_id: &self.call_id, local_tag: &self.local_tag, remote_tag: &self.remote_tag }.matches(message)
+    }
+
+    /// The first route of a request that this dialog has made. The request itself does not show a strict router.
+    pub fn first_route_of(&self, request: &Message) -> Option<&str> {
+        let route = self.routes.first()?;
+        let is_own = request.headers.call_id() == Ok(self.call_id.as_str())
+            && request.headers.to().is_ok_and(|to| to.tag().unwrap_or_default() == self.remote_tag);
+        is_own.then_some(route.as_str())
     }
 
     /// Whether the gateway has begun the dialog, and made its Call-ID.
@@ -216,8 +214,15 @@ impl Leg {
 
     /// Takes over the peer's Contact and its abilities from a message that may change them (RFC 3261 §12.2).
     pub fn learn(&mut self, message: &Message) {
-        if let Ok(Some(contact)) = message.headers.contact() {
-            self.target = contact.uri.text;
+        if let Ok(Some(target)) = dialog::remote_target(message) {
+            self.target = target;
+        }
+        // The 2xx that confirms an early dialog sets its routes again (RFC 3261 §13.2.2.4).
+        if self.state == State::Early
+            && message.status().is_some_and(|status| (200..300).contains(&status))
+            && message.headers.cseq().is_ok_and(|cseq| cseq.method == "INVITE")
+        {
+            self.routes = dialog::route_set(message);
         }
         self.is_withheld = super::identity::withholds(message).unwrap_or(self.is_withheld);
         for (name, known) in [("Allow", &mut self.allows), ("Supported", &mut self.supports)] {
@@ -259,20 +264,17 @@ impl Leg {
     /// The ACK to a 2xx has the CSeq of the INVITE (RFC 3261 §13.2.2.4).
     pub fn request_as(&self, method: &str, cseq: u32, names: &mut Names, settings: &Settings) -> Message {
         let own = Own::towards(&self.peer, settings);
-        let mut message = Message::request(method, self.target.as_str());
-        message.headers.push("Via", own.via(&names.name()));
-        for route in &self.routes {
-            message.headers.push("Route", route);
-        }
-        message.headers.push("Max-Forwards", "70");
-        message.headers.push("From", format!("{};tag={}", self.local, self.local_tag));
-        let to = match self.remote_tag.as_str() {
-            "" => self.remote.clone(),
-            tag => format!("{};tag={tag}", self.remote),
+        let request = Request {
+            method,
+            target: &self.target,
+            routes: &self.routes,
+            from: &dialog::tagged(&self.local, &self.local_tag),
+            to: &dialog::tagged(&self.remote, &self.remote_tag),
+            call_id: &self.call_id,
+            cseq,
         };
-        message.headers.push("To", to);
-        message.headers.push("Call-ID", &self.call_id);
-        message.headers.push("CSeq", format!("{cseq} {method}"));
+        let mut message = request.build();
+        message.headers.insert_first("Via", own.via(&names.name()));
         if matches!(method, "INVITE" | "UPDATE" | "NOTIFY") {
             message.headers.push("Contact", own.contact());
         }

@@ -35,6 +35,7 @@ mod refresh;
 mod relay;
 mod repeated_invite;
 mod resume;
+mod route_limit;
 pub mod sdp;
 mod sent;
 mod served;

@@ -6,9 +6,10 @@ use super::Effect;
 use super::sent::Why;
 use super::step::Step;
 use super::stored_message::StoredMessage;
+use crate::backoff::Backoff;
 use crate::id::Moment;
 use crate::machine::input::FlowId;
-use crate::machine::rules::{T1_MS, T2_MS, TIMER_F_MS};
+use crate::machine::rules::{RETRANSMIT, T1_MS, TIMER_F_MS};
 use crate::sip::Message;
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -91,10 +92,8 @@ impl Pending {
     /// Sends it again, and doubles the pause. A reliable provisional response has no upper limit for the pause.
     pub fn again(&mut self, now: Moment) -> Effect {
         if self.again_at.is_some() {
-            self.gap_ms *= 2;
-            if self.is_final() {
-                self.gap_ms = self.gap_ms.min(T2_MS);
-            }
+            let backoff = if self.is_final() { RETRANSMIT } else { Backoff { ceiling_ms: u64::MAX, ..RETRANSMIT } };
+            self.gap_ms = backoff.after_ms(self.gap_ms);
             self.again_at = Some(now.after_ms(self.gap_ms));
         }
         Effect::Respond { peer: self.peer.clone(), flow: self.flow, message: Message::clone(&self.message) }

@@ -8,7 +8,7 @@ use super::step::Step;
 use super::stored_message::StoredMessage;
 use super::{Call, header};
 use crate::machine::input::FlowId;
-use crate::sip::Message;
+use crate::sip::{Message, transaction};
 
 impl Step<'_> {
     /// The INVITE comes over another connection, with another branch (RFC 3263 §4.3). The caller gets what it may have
@@ -24,10 +24,7 @@ impl Step<'_> {
             self.trying();
             is_again = true;
         }
-        let is_its = |response: &Message| {
-            response.headers.get("Call-ID") == invite.headers.get("Call-ID")
-                && response.headers.get("CSeq") == invite.headers.get("CSeq")
-        };
+        let is_its = |response: &Message| transaction::is_repeated(invite, response);
         let open = self.call.pending.iter_mut().filter(|pending| !pending.is_retired());
         for pending in open.filter(|pending| pending.flow != flow && is_its(&pending.message)) {
             (pending.flow, pending.message) = (flow, StoredMessage::new(answer_to(invite, &pending.message)));

@@ -6,7 +6,8 @@ use super::leg::Timer;
 use super::stored_message::StoredMessage;
 use super::{Effect, Settings, Side, header};
 use crate::machine::input::FlowId;
-use crate::sip::{Message, reason_of};
+pub(super) use crate::sip::transaction::response_again as answer_to;
+use crate::sip::{Message, reason_of, transaction};
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(super) struct Served {
@@ -45,13 +46,12 @@ impl Served {
 
     /// Whether a request is this one again, or cancels it (RFC 3261 §9.2, §17.2.3).
     pub fn is_named_by(&self, request: &Message) -> bool {
-        let branch = |message: &Message| message.headers.top_via().ok().map(|via| (via.sent_by, via.branch));
-        request.headers.cseq().is_ok_and(|cseq| cseq.number == self.cseq()) && branch(&self.reply) == branch(request)
+        transaction::is_same_transaction(request, &self.reply)
     }
 
     /// Whether a request of the same dialog is this one again, perhaps with another branch.
     pub fn is_same(&self, request: &Message) -> bool {
-        request.headers.get("CSeq") == self.reply.headers.get("CSeq")
+        transaction::is_repeated(request, &self.reply)
     }
 
     /// The response goes where the request came from last.
@@ -61,18 +61,10 @@ impl Served {
 
     /// `tag`: ours in this dialog; `None` for 100 Trying.
     pub fn response(&self, status: u16, tag: Option<&str>, settings: &Settings) -> Message {
-        let mut response = Message::response(status, reason_of(status));
-        if (101..300).contains(&status) && matches!(self.method().as_str(), "INVITE" | "UPDATE") {
-            for route in &self.record_routes {
-                response.headers.push("Record-Route", route);
-            }
-        }
-        for (name, value) in self.reply.headers.iter().filter(|(name, _)| *name != "Content-Length") {
-            response.headers.push(name, value);
-        }
-        if let Some(tag) = tag {
-            response.headers.tag_to(tag);
-        }
+        let has_routes = (101..300).contains(&status) && matches!(self.method().as_str(), "INVITE" | "UPDATE");
+        let routes = if has_routes { &self.record_routes[..] } else { &[] };
+        let copied = transaction::copied(&self.reply.headers);
+        let mut response = transaction::response(status, reason_of(status), routes, copied, tag);
         header::sign(&mut response, self.side, settings);
         if let Some((timer, is_understood)) = self.timer.filter(|_| (200..300).contains(&status)) {
             if is_understood {
@@ -88,13 +80,4 @@ impl Served {
     pub fn respond(&self, message: Message) -> Effect {
         Effect::Respond { peer: self.peer.clone(), flow: self.flow, message }
     }
-}
-
-/// The response to the same request with another branch.
-pub(super) fn answer_to(request: &Message, response: &Message) -> Message {
-    let mut answer = response.clone();
-    answer.headers.remove("Via");
-    let vias: Vec<&str> = request.headers.fields("Via").collect();
-    vias.iter().rev().for_each(|via| answer.headers.insert_first("Via", via));
-    answer
 }

@@ -1,6 +1,6 @@
 //! One input of a call: which dialog it concerns, and the rule that ends the other side.
 
-use super::address::hop;
+use super::address::hop_over;
 use super::leg::{Leg, State};
 use super::pending::Pending;
 use super::sent::{Sent, Why};
@@ -11,7 +11,7 @@ use super::{Call, Context, Effect, Input, Outgoing, Reason, code, stray};
 use crate::id::Moment;
 use crate::machine::input::FlowId;
 use crate::machine::rules::TIMER_F_MS;
-use crate::sip::Message;
+use crate::sip::{Message, transaction};
 
 /// The call, and what has been decided so far.
 pub(super) struct Step<'s> {
@@ -69,7 +69,7 @@ impl Step<'_> {
     /// A request that was received before, or too late (RFC 3261 §12.2.2). If the peer has lost the connection, the
     /// request comes over another one, with the same CSeq and a new branch (RFC 3263 §4.3).
     fn comes_again(&mut self, no: u32, flow: FlowId, message: &Message) {
-        let is_its = |response: &Message| response.headers.get("CSeq") == message.headers.get("CSeq");
+        let is_its = |response: &Message| transaction::is_repeated(message, response);
         for sent in &mut self.call.sent {
             if let Why::Relay { from, served } = &mut sent.why
                 && *from == no
@@ -141,7 +141,7 @@ impl Step<'_> {
     }
 
     fn response(&mut self, message: &Message) {
-        let is_its = |request: &Message| is_answer(request, message);
+        let is_its = |request: &Message| transaction::is_response_to(message, request);
         let sent = self.call.sent.iter().position(|sent| !sent.is_refused && is_its(&sent.message));
         let attempt = self.call.attempts.iter().position(|attempt| is_its(&attempt.invite));
         if let Some(text) = message.headers.get("ms-diagnostics") {
@@ -153,7 +153,10 @@ impl Step<'_> {
         match (sent, attempt) {
             (Some(at), _) if message.status() < Some(200) => self.sent_answered(at, message),
             (Some(at), _) => self.sent_completed(at, message),
-            (None, Some(at)) => self.attempt_answered(at, message),
+            (None, Some(at)) => {
+                self.check_route_set(at, message);
+                self.attempt_answered(at, message);
+            }
             (None, None) => self.acknowledge_again(message),
         }
     }
@@ -191,7 +194,8 @@ impl Step<'_> {
     }
 
     pub fn send(&mut self, peer: &str, message: Message) {
-        let hop = hop(&message, peer, self.at.settings);
+        let route = self.call.legs.iter().find_map(|leg| leg.first_route_of(&message));
+        let hop = hop_over(route.or(message.headers.values("Route").next()), &message, peer, self.at.settings);
         self.effects.push(Effect::Request(Outgoing { peer: peer.to_owned(), hop, message }));
     }
 
@@ -269,18 +273,11 @@ impl Step<'_> {
     }
 }
 
-/// Whether a response belongs to a request of ours, by branch and method (RFC 3261 §17.1.3).
-fn is_answer(request: &Message, response: &Message) -> bool {
-    let branch = |message: &Message| message.headers.top_via().ok().and_then(|via| via.branch);
-    let method = |message: &Message| message.headers.cseq().map(|cseq| cseq.method).ok();
-    branch(request) == branch(response) && method(request) == method(response)
-}
-
 impl Call {
     /// The tag of our final response to the INVITE that this request repeats or cancels, if it waits for its ACK.
     pub(super) fn answered_as(&self, request: &Message) -> Option<String> {
-        let via = |message: &Message| message.headers.top_via().ok().map(|via| (via.sent_by, via.branch));
-        let is_its = |pending: &&Pending| pending.is_final() && via(&pending.message) == via(request);
+        let is_its =
+            |pending: &&Pending| pending.is_final() && transaction::is_same_transaction(request, &pending.message);
         let answer = self.pending.iter().find(is_its)?;
         answer.message.headers.to().ok()?.tag().map(str::to_owned)
     }

@@ -2,8 +2,7 @@
 
 use super::address::{Own, hop, host_text};
 use super::{Outgoing, Settings, Side, header};
-use crate::machine::transaction::fingerprint;
-use crate::sip::{Message, reason_of};
+use crate::sip::{Message, reason_of, transaction};
 
 /// A response to a request without a call. `None`: an ACK and a response get none.
 pub fn refusal(request: &Message, status: u16, retry_after_s: Option<u32>, settings: &Settings) -> Option<Message> {
@@ -11,9 +10,7 @@ pub fn refusal(request: &Message, status: u16, retry_after_s: Option<u32>, setti
         return None;
     }
     let mut response = Message::reply_to(request, status, reason_of(status));
-    let first = format!("{:?}{:?}", request.headers.call_id(), request.headers.get("From"));
-    // Longer than the number after a call's id, so it leads to no call.
-    response.headers.tag_to(&format!("none{:016x}", fingerprint(first.as_bytes())));
+    response.headers.tag_to(&transaction::stateless_tag_of(&request.headers));
     // The sender of the request may be of either side. The header means nothing to a phone system.
     header::sign(&mut response, Side::Lync, settings);
     if status >= 300 {

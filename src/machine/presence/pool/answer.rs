@@ -1,5 +1,6 @@
 //! The meaning of each response of the pool: one table for all requests.
 
+use crate::sip::dialog;
 use crate::sip::{Message, NameAddr};
 
 /// The consequence of a final answer.
@@ -46,6 +47,9 @@ impl Verdict {
             None => format!("the pool answers {status} {}", crate::sip::reason_of(status)),
         };
         match status {
+            200..=299 if dialog::has_too_many_routes(answer) => {
+                Self::Refused { why: format!("the pool's answer has more than {} routes", dialog::ROUTES_MAX) }
+            }
             200..=299 => Self::Done,
             301 | 302 => moved(answer, pool),
             401 | 407 => Self::NotTrusted {

@@ -1,9 +1,7 @@
 //! Requests that belong together: those of a registration, or of a subscription's dialog (RFC 3261 §10.2, §12.2.1).
 
+use crate::sip::dialog::{self, Request};
 use crate::sip::{Message, NameAddr};
-
-/// More routes are not kept.
-const ROUTES_MAX: usize = 16;
 
 #[derive(Clone, Debug)]
 pub(super) struct Series {
@@ -35,34 +33,28 @@ impl Series {
     /// The next request. `uri` is used until the dialog has another target.
     pub fn request(&mut self, method: &str, uri: &str, from: (&str, &str), to: &str) -> Message {
         self.cseq += 1;
-        let target = self.dialog.as_ref().and_then(|dialog| dialog.target.as_deref());
-        let mut message = Message::request(method, target.unwrap_or(uri));
-        let (from, endpoint) = from;
-        message.headers.push("From", format!("<{from}>;tag={};epid={endpoint}", self.tag));
-        match &self.dialog {
-            Some(dialog) => message.headers.push("To", format!("<{to}>;tag={}", dialog.tag)),
-            None => message.headers.push("To", format!("<{to}>")),
-        }
-        message.headers.push("Call-ID", &self.call_id);
-        message.headers.push("CSeq", format!("{} {method}", self.cseq));
-        for route in self.dialog.iter().flat_map(|dialog| &dialog.routes) {
-            message.headers.push("Route", route);
-        }
-        message
+        let ((from, endpoint), remote) = (from, self.dialog.as_ref());
+        let request = Request {
+            method,
+            target: remote.and_then(|remote| remote.target.as_deref()).unwrap_or(uri),
+            routes: remote.map_or(&[], |remote| &remote.routes),
+            from: &format!("<{from}>;tag={};epid={endpoint}", self.tag),
+            to: &dialog::tagged(&format!("<{to}>"), remote.map_or("", |remote| &remote.tag)),
+            call_id: &self.call_id,
+            cseq: self.cseq,
+        };
+        request.build()
     }
 
     /// The first 2xx begins the dialog (RFC 3261 §12.1.2). Later ones only change its target.
     pub fn established_by(&mut self, answer: &Message) {
-        let target = answer.headers.contact().ok().flatten().map(|contact| contact.uri.text);
+        let target = dialog::remote_target(answer).ok().flatten();
         if let Some(dialog) = &mut self.dialog {
             dialog.target = target.or(dialog.target.take());
             return;
         }
         let Some(tag) = answer.headers.to().ok().as_ref().and_then(NameAddr::tag).map(str::to_owned) else { return };
-        let mut routes: Vec<String> = answer.headers.values("Record-Route").map(str::to_owned).collect();
-        routes.truncate(ROUTES_MAX);
-        routes.reverse();
-        self.dialog = Some(Dialog { tag, target, routes });
+        self.dialog = Some(Dialog { tag, target, routes: dialog::route_set(answer) });
     }
 }
 
@@ -103,12 +95,13 @@ mod tests {
         assert_eq!(next.request_uri(), Some("sip:fe01:5061"));
         let headers: Vec<_> = next.headers.iter().collect();
         let expected = [
+            ("Route", "<sip:two;lr>"),
+            ("Route", "<sip:one;lr>"),
+            ("Max-Forwards", "70"),
             ("From", "<sip:a@b>;tag=12host;epid=e1"),
             ("To", "<sip:a@b>;tag=far"),
             ("Call-ID", "1-2@host"),
             ("CSeq", "2 SUBSCRIBE"),
-            ("Route", "<sip:two;lr>"),
-            ("Route", "<sip:one;lr>"),
         ];
         assert_eq!(headers, expected);
     }

@@ -8,10 +8,9 @@ use super::io::{Effect, PoolEvent, Settings};
 use super::series::Series;
 use super::timers::Timers;
 use crate::id::Moment;
-use crate::sip::Message;
+use crate::machine::rules::TIMER_F_MS;
+use crate::sip::{Message, transaction};
 
-/// Without an answer in this time, a request has failed (RFC 3261 §17.1.2.2, timer F).
-const ANSWER_MS_MAX: u64 = 32_000;
 /// How often an idle connection is kept alive if the server names no time.
 const KEEP_ALIVE_MS: u64 = 120_000;
 const KEEP_ALIVE_MS_MIN: u64 = 10_000;
@@ -114,7 +113,7 @@ impl Wire {
 
     /// Whether the server has sent nothing for as long as a request may wait.
     pub fn is_silent(&self) -> bool {
-        self.line.as_ref().is_some_and(|line| line.received_at.after_ms(ANSWER_MS_MAX) <= self.now)
+        self.line.as_ref().is_some_and(|line| line.received_at.after_ms(TIMER_F_MS) <= self.now)
     }
 
     /// Forgets everything that belongs to the connection.
@@ -188,22 +187,20 @@ impl Wire {
         let Some(line) = &mut self.line else { return };
         line.last += 1;
         let transport = if self.settings.is_secure { "TLS" } else { "TCP" };
-        let via = format!("SIP/2.0/{transport} {};branch=z9hG4bK{}.{}", line.local, line.token, line.last);
-        request.headers.insert_first("Max-Forwards", "70");
+        let via = transaction::via(transport, &line.local, &format!("{}.{}", line.token, line.last));
         request.headers.insert_first("Via", via);
         request.headers.push("User-Agent", &self.settings.product);
         let number = line.last;
         self.requests.insert(number, (owner, purpose));
-        self.timers.set(Timer::Request(number), Some(self.now.after_ms(ANSWER_MS_MAX)));
+        self.timers.set(Timer::Request(number), Some(self.now.after_ms(TIMER_F_MS)));
         self.effects.push(Effect::Send(request));
         self.touched();
     }
 
     /// The request of an answer. `None`: we have not sent it, or its time is over.
     pub fn request_of(&mut self, answer: &Message) -> Option<(Owner, Purpose)> {
-        let branch = answer.headers.top_via().ok()?.branch?;
         let token = &self.line.as_ref()?.token;
-        let number = branch.strip_prefix("z9hG4bK")?.strip_prefix(token.as_str())?.strip_prefix('.')?.parse().ok()?;
+        let number = transaction::own_id(answer)?.strip_prefix(token.as_str())?.strip_prefix('.')?.parse().ok()?;
         self.timers.set(Timer::Request(number), None);
         self.requests.remove(&number)
     }
