@@ -3,6 +3,7 @@
 pub(crate) mod backup;
 pub mod cluster_node;
 pub(crate) mod detached_store;
+pub(crate) mod job;
 pub mod lone_store;
 mod parts;
 pub mod peers;

@@ -1,51 +1,26 @@
 //! Which node synchronises presence: one of all, until it is lost or drained.
 
-use std::convert::Infallible;
 use std::time::Duration;
 
-use serde::{Deserialize, Serialize};
+use crate::store::job::Roster;
+use crate::store::{Notice, Records, Watched};
 
-use crate::store::site::Edit;
-use crate::store::{Notice, RecordBody, Records, Watched};
-
-/// This record names the node.
-const KEY: &str = "site/presence/node";
+/// It has one seat, without a name.
+const ROSTER: Roster<41> = Roster { prefix: "site/presence/node" };
 /// A node that was not chosen looks again after this time, beside every change in the cluster.
 const LOOK: Duration = Duration::from_secs(1);
 
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-struct WorkingNode {
-    /// Of the node that works. It counts as long as this incarnation is a member.
-    incarnation: u64,
-}
-
-impl RecordBody for WorkingNode {
-    const KIND: u8 = 41;
-}
-
-/// The incarnation that works at present. `None`: none.
-fn chosen(records: &Records) -> Option<u64> {
-    let chosen = records.load::<WorkingNode>(KEY).ok().flatten()?.value.incarnation;
-    records.store().members().iter().any(|member| member.incarnation.0 == chosen).then_some(chosen)
-}
-
 /// Resolves when this node is chosen. `may_work`: whether it wants to be.
 pub async fn until_chosen(records: &Records, may_work: impl Fn() -> bool) {
-    let own = records.incarnation().0;
     let mut notices = records.store().watch();
     loop {
-        let present = chosen(records);
         if may_work() {
-            if present.is_none() {
-                let claim = |_: Option<&WorkingNode>| match chosen(records) {
-                    None => Ok::<_, Infallible>(Edit::Put(WorkingNode { incarnation: own })),
-                    Some(_) => Ok(Edit::Keep),
-                };
-                if let Err(why) = records.edit(KEY, claim).await {
-                    tracing::debug!(reason = %why, "this node cannot synchronise presence yet");
-                }
+            if ROSTER.worker(records).is_none()
+                && let Err(why) = ROSTER.enter(records, "").await
+            {
+                tracing::debug!(reason = %why, "this node cannot synchronise presence yet");
             }
-            if chosen(records) == Some(own) {
+            if ROSTER.worker(records).is_some_and(|node| node.incarnation == records.incarnation()) {
                 return;
             }
         }
@@ -60,7 +35,7 @@ pub async fn until_chosen(records: &Records, may_work: impl Fn() -> bool) {
 async fn changes(notices: &mut crate::store::Watch) {
     loop {
         match notices.next().await {
-            Some(Watched::Notice(Notice::Deleted { key, .. })) if *key == *KEY => return,
+            Some(Watched::Notice(Notice::Deleted { key, .. })) if *key == *ROSTER.prefix => return,
             Some(Watched::Notice(Notice::Fenced { .. } | Notice::Replaced) | Watched::Missed(_)) => return,
             Some(Watched::Notice(_)) => {}
             None => return std::future::pending().await,
@@ -70,12 +45,7 @@ async fn changes(notices: &mut crate::store::Watch) {
 
 /// Lets another node work.
 pub async fn release(records: &Records) {
-    let own = records.incarnation().0;
-    let leave = |present: Option<&WorkingNode>| {
-        let is_own = present.is_some_and(|node| node.incarnation == own);
-        Ok::<_, Infallible>(if is_own { Edit::Remove } else { Edit::Keep })
-    };
-    if let Err(why) = records.edit(KEY, leave).await {
+    if let Err(why) = ROSTER.leave(records, "").await {
         tracing::warn!(reason = %why, "presence stays at this node until it has stopped");
     }
 }

@@ -22,6 +22,7 @@ use crate::directory::{Directory, FileUsers, digest};
 use crate::machine::directory::{AppearanceRef, user_hash};
 use crate::machine::user_list::Source;
 use crate::machine::user_list::merge::Conflict;
+use crate::store::job;
 use crate::store::site::{Edit, EditError};
 use crate::store::{Notice, RecordBody, Records, Watched};
 
@@ -158,8 +159,7 @@ impl UserList {
     /// Whether this node reads Active Directory: the one that has run longest. While a node is being replaced,
     /// two may do so, or none.
     pub fn reads_active_directory(&self) -> bool {
-        let first = self.records.store().members().into_iter().map(|member| member.incarnation).min();
-        first == Some(self.records.incarnation())
+        job::worker(&self.records).is_some_and(|node| node.incarnation == self.records.incarnation())
     }
 
     /// Merges the list again, on a thread that serves no session. If nothing has changed, it costs little.

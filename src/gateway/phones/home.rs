@@ -19,7 +19,7 @@ use tracing::info;
 use super::Phones;
 use crate::admin::NodeTime;
 use crate::id::Moment;
-use crate::store::Incarnation;
+use crate::store::{Incarnation, job};
 
 /// Interval between two checks of the members.
 const CHECK_EVERY: Duration = Duration::from_millis(100);
@@ -119,7 +119,7 @@ impl Phones {
 
     /// `None`: this node is the oldest.
     fn older_node(&self) -> Option<(Incarnation, String)> {
-        let oldest = self.node.records.store().members().into_iter().min_by_key(|member| member.incarnation)?;
+        let oldest = job::worker(&self.node.records)?;
         (oldest.incarnation < self.node.records.incarnation()).then(|| (oldest.incarnation, oldest.node.to_string()))
     }
 
