@@ -8,15 +8,16 @@
 //! | 0 | [`sip`], [`csta`], [`config`], [`id`] | messages, settings and identifiers as data; no decisions |
 //! | 1 | [`machine`] | decisions, `step(state, input, now) -> effects`: no clock, no I/O, no randomness |
 //! | 1 | [`clock`] | the time, which decisions get as an argument |
-//! | 2 | [`transport`], [`cti`], [`directory`], [`client`], [`store`], [`history`] | connections, files and records |
+//! | 2 | [`transport`], [`cti`], [`directory`], [`store`], [`history`] | connections, files and records |
 //! | 2 | [`supervision`], [`runtime`] | restarts, tasks |
 //! | 2 | [`telemetry`], [`trace`], [`logging`] | counters, traces, log |
-//! | 3 | [`actor`], [`admin`] | carry out the decisions; contain no rules of their own |
-//! | 3 | [`users`] | the list of users that all nodes share |
-//! | 3 | [`presence`] | statuses of the contact centre, calls and Lync's presence |
-//! | 4 | [`trunk`] | calls between Mediation Servers and phone systems |
-//! | 5 | [`gateway`], [`lab`] | one complete node; simulated phone systems and users, which no node needs |
-//! | 6 | [`cli`], `main.rs` | the commands |
+//! | 3 | [`client`] | signs in like Lync, for the phone page and for tests |
+//! | 4 | [`actor`], [`admin`] | carry out the decisions; contain no rules of their own |
+//! | 4 | [`users`] | the list of users that all nodes share |
+//! | 4 | [`presence`] | statuses of the contact centre, calls and Lync's presence |
+//! | 5 | [`trunk`] | calls between Mediation Servers and phone systems |
+//! | 6 | [`gateway`], [`lab`] | one complete node; simulated phone systems and users, which no node needs |
+//! | 7 | [`cli`], `main.rs` | the commands |
 //!
 //! A request takes this path: flow → `sip::stream` → router → session actor → `csta` → `machine::session` →
 //! `store` (commit) → `Effect::Invoke` → link actor → `cti` → PBX. An event takes the same path back and leaves
@@ -33,7 +34,6 @@ pub mod sip;
 pub mod clock;
 pub mod machine;
 // layer 2: I/O
-pub mod client;
 pub mod cti;
 pub mod directory;
 pub mod history;
@@ -44,15 +44,17 @@ pub mod supervision;
 pub mod telemetry;
 pub mod trace;
 pub mod transport;
-// layer 3: actors and services
+// layer 3: a Lync client
+pub mod client;
+// layer 4: actors and services
 pub mod actor;
 pub mod admin;
 pub mod presence;
 pub mod users;
-// layer 4: calls, on the actors' router and failover
+// layer 5: calls, on the actors' router and failover
 pub mod trunk;
-// layer 5: the node
+// layer 6: the node
 pub mod gateway;
 pub mod lab;
-// layer 6: commands
+// layer 7: commands
 pub mod cli;

@@ -1,21 +1,19 @@
-//! The task of one connection: converts bytes to messages and back, over any stream.
+//! One connection of a front end: passes its requests to the loop of `transport`, and its messages back.
 
 use std::future::poll_fn;
 use std::io;
-use std::mem::MaybeUninit;
-use std::pin::Pin;
-use std::task::{Context, Poll, ready};
+use std::sync::Arc;
+use std::task::Poll;
 
-use bytes::{Buf, Bytes, BytesMut};
-use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
+use bytes::Bytes;
+use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::sync::mpsc;
 
 use crate::sip::Message;
-use crate::sip::stream::{Frame, Framer, Limits};
+use crate::sip::stream::Limits;
+use crate::transport::flow::{Closed, Event, Flow, FlowOptions, Outgoing};
 
-/// Size of one read. The buffer is on the stack and exists only while reading, so an idle flow needs none.
-const READ_BYTES: usize = 8 * 1024;
-/// If more bytes than this are unsent, the flow reads nothing and takes nothing from its queue: the peer is slow.
+/// If more bytes than this are unsent, the flow takes nothing from its queue, so requesters wait for a slow peer.
 const UNSENT_BYTES_MAX: usize = 256 * 1024;
 
 /// Why a flow ended.
@@ -39,124 +37,60 @@ pub(super) struct Replies {
     pub opens_queue: bool,
 }
 
-pub(super) struct Flow<S> {
-    stream: S,
-    queue: mpsc::Receiver<Bytes>,
-    framer: Framer,
-    unsent: BytesMut,
-    is_held: bool,
-    is_closing: bool,
-    must_flush: bool,
-}
-
-impl<S: AsyncRead + AsyncWrite + Unpin> Flow<S> {
-    /// `first` is sent at once; with `is_held` the queue waits until a reply opens it.
-    pub fn new(stream: S, queue: mpsc::Receiver<Bytes>, limits: Limits, first: Bytes, is_held: bool) -> Self {
-        Self {
-            stream,
-            queue,
-            framer: Framer::new(limits),
-            unsent: BytesMut::from(&first[..]),
-            is_held,
-            is_closing: false,
-            must_flush: false,
+/// Runs until either side closes the connection. Messages still in the queue are lost then.
+///
+/// `negotiate` is sent first, and the queue waits until a reply opens it. `receive` gets every message, and `None` for
+/// a malformed one.
+pub(super) async fn carry(
+    stream: impl AsyncRead + AsyncWrite + Unpin,
+    mut queue: mpsc::Receiver<Bytes>,
+    limits: Limits,
+    negotiate: Option<Bytes>,
+    mut receive: impl FnMut(Option<Message>) -> Replies,
+) -> FlowEnd {
+    let outgoing = Arc::<Outgoing>::default();
+    let (mut is_held, mut is_closing) = (negotiate.is_some_and(|request| outgoing.push(request)), false);
+    // Each request has its own time-out.
+    let options = FlowOptions { limits, ..FlowOptions::default() };
+    let mut flow = Flow::new(stream, outgoing.clone(), options, None).without_timeouts();
+    let closed = poll_fn(|cx| {
+        let takes_requests = |is_held: bool| !is_held && outgoing.backlog().bytes < UNSENT_BYTES_MAX;
+        while !is_closing && takes_requests(is_held) {
+            match queue.poll_recv(cx) {
+                Poll::Ready(Some(request)) => _ = outgoing.push(request),
+                Poll::Ready(None) => {
+                    is_closing = true;
+                    outgoing.close();
+                }
+                Poll::Pending => break,
+            }
         }
-    }
-
-    /// Runs until either side closes the connection. Messages still in the queue are lost then. `receive`
-    /// gets every message, and `None` for a malformed one.
-    pub async fn carry(mut self, mut receive: impl FnMut(Option<Message>) -> Replies) -> FlowEnd {
-        poll_fn(|cx| self.poll(cx, &mut receive)).await
-    }
-
-    fn poll(&mut self, cx: &mut Context<'_>, receive: &mut impl FnMut(Option<Message>) -> Replies) -> Poll<FlowEnd> {
-        loop {
-            let moved = match self.poll_once(cx, receive) {
-                Ok(moved) => moved,
-                Err(end) => return Poll::Ready(end),
+        let was_waiting = !takes_requests(is_held);
+        let polled = flow.poll(cx, &mut |event| {
+            let replies = match event {
+                Event::Received(message) => receive(Some(*message)),
+                Event::Malformed => receive(None),
+                Event::Sending(_) => return,
             };
-            if !moved {
-                if self.unsent.is_empty() {
-                    self.unsent = BytesMut::new();
-                }
-                return Poll::Pending;
+            is_held &= !replies.opens_queue;
+            for reply in replies.messages {
+                outgoing.push(reply.to_bytes());
             }
+        });
+        if was_waiting && takes_requests(is_held) {
+            cx.waker().wake_by_ref();
         }
-    }
-
-    fn poll_once(
-        &mut self,
-        cx: &mut Context<'_>,
-        receive: &mut impl FnMut(Option<Message>) -> Replies,
-    ) -> Result<bool, FlowEnd> {
-        let mut moved = false;
-        if !self.is_held && !self.is_closing && self.unsent.len() < UNSENT_BYTES_MAX {
-            match self.queue.poll_recv(cx) {
-                Poll::Ready(Some(bytes)) => {
-                    self.unsent.extend_from_slice(&bytes);
-                    moved = true;
-                }
-                Poll::Ready(None) => self.is_closing = true,
-                Poll::Pending => {}
-            }
+        polled
+    })
+    .await;
+    match closed {
+        Closed::Malformed(error) => FlowEnd::NotSip(error),
+        _ if is_closing => {
+            flow.shut_down().await;
+            FlowEnd::ClosedHere
         }
-        moved |= self.poll_send(cx)?;
-        if self.is_closing && self.unsent.is_empty() {
-            return match Pin::new(&mut self.stream).poll_shutdown(cx) {
-                Poll::Ready(_) => Err(FlowEnd::ClosedHere),
-                Poll::Pending => Ok(false),
-            };
-        }
-        if self.unsent.len() < UNSENT_BYTES_MAX
-            && let Poll::Ready(read) = self.poll_read(cx)
-        {
-            if read? == 0 {
-                return Err(FlowEnd::ClosedByGateway);
-            }
-            moved = true;
-            while let Some(frame) = self.framer.next_frame()? {
-                match frame {
-                    Frame::Ping => self.unsent.extend_from_slice(b"\r\n"),
-                    Frame::Malformed { reply, .. } => {
-                        receive(None);
-                        reply.iter().for_each(|m| self.unsent.extend_from_slice(&m.to_bytes()));
-                    }
-                    Frame::Message(message) => {
-                        let replies = receive(Some(*message));
-                        self.is_held &= !replies.opens_queue;
-                        replies.messages.iter().for_each(|m| self.unsent.extend_from_slice(&m.to_bytes()));
-                    }
-                }
-            }
-        }
-        Ok(moved)
-    }
-
-    fn poll_send(&mut self, cx: &mut Context<'_>) -> Result<bool, FlowEnd> {
-        if !self.unsent.is_empty() {
-            if let Poll::Ready(sent) = Pin::new(&mut self.stream).poll_write(cx, &self.unsent) {
-                let sent = sent?;
-                if sent == 0 {
-                    return Err(FlowEnd::ClosedByGateway);
-                }
-                self.unsent.advance(sent);
-                self.must_flush = true;
-                return Ok(true);
-            }
-        } else if self.must_flush
-            && let Poll::Ready(flushed) = Pin::new(&mut self.stream).poll_flush(cx)
-        {
-            flushed?;
-            self.must_flush = false;
-        }
-        Ok(false)
-    }
-
-    fn poll_read(&mut self, cx: &mut Context<'_>) -> Poll<io::Result<usize>> {
-        let mut buffer = [const { MaybeUninit::uninit() }; READ_BYTES];
-        let mut read = ReadBuf::uninit(&mut buffer);
-        ready!(Pin::new(&mut self.stream).poll_read(cx, &mut read))?;
-        self.framer.push(read.filled());
-        Poll::Ready(Ok(read.filled().len()))
+        Closed::ByPeer => FlowEnd::ClosedByGateway,
+        Closed::Broken(error) => FlowEnd::Broken(error),
+        other => FlowEnd::Broken(io::Error::other(other)),
     }
 }

@@ -14,7 +14,7 @@ use tokio::task::AbortHandle;
 use tokio::time::{Instant, timeout};
 
 use super::dialog::{self, Path};
-use super::flow::{Flow, FlowEnd, Replies};
+use super::flow::{self, FlowEnd, Replies};
 use super::history::{Entry, Origin, What};
 use super::ids::Ids;
 use super::options::{Direction, FrontEndOptions, Spread};
@@ -139,13 +139,12 @@ impl FrontEnd {
     where
         S: AsyncRead + AsyncWrite + Send + Unpin + 'static,
     {
-        let first = negotiate.as_ref().map(Message::to_bytes).unwrap_or_default();
-        let flow = Flow::new(stream, outgoing, self.shared.options.limits, first, negotiate.is_some());
+        let (limits, negotiate) = (self.shared.options.limits, negotiate.as_ref().map(Message::to_bytes));
         let weak = Arc::downgrade(&self.shared);
         async move {
             let receiver = weak.clone();
-            let end =
-                flow.carry(move |message| receiver.upgrade().map(|s| s.receive(id, message)).unwrap_or_default()).await;
+            let receive = move |message| receiver.upgrade().map(|s| s.receive(id, message)).unwrap_or_default();
+            let end = flow::carry(stream, outgoing, limits, negotiate, receive).await;
             if let Some(shared) = weak.upgrade() {
                 shared.flow_ended(id, &end);
             }

@@ -1,4 +1,5 @@
-//! Byte streams: listening, connecting, TLS, and the check of peers. Contains no SIP.
+//! Byte streams: listening, connecting, TLS, and the check of peers. Only `flow`, the loop that runs a connection,
+//! contains SIP.
 //!
 //! The way of an incoming connection: `listen` accepts it → its address is checked against the allow-list →
 //! behind a load balancer, `proxy` reads the client's address → `tls` does the handshake and checks the
@@ -14,6 +15,7 @@ mod client_tls;
 mod connect;
 mod descriptors;
 mod file_form;
+pub(crate) mod flow;
 mod gate;
 mod kept;
 #[cfg(feature = "legacy-tls")]

@@ -115,11 +115,15 @@ impl Counters {
     pub(super) fn count(&self, reason: Refused) -> bool {
         self.refused[reason as usize].fetch_add(1, Ordering::Relaxed);
         let now_ms = u64::try_from(self.since.elapsed().as_millis()).unwrap_or(u64::MAX - 1) + 1;
-        let last = &self.logged_ms[reason as usize];
-        let last_ms = last.load(Ordering::Relaxed);
-        (last_ms == 0 || now_ms >= last_ms + 1000)
-            && last.compare_exchange(last_ms, now_ms, Ordering::Relaxed, Ordering::Relaxed).is_ok()
+        is_log_due(&self.logged_ms[reason as usize], now_ms)
     }
+}
+
+/// Allows one log line a second. `last`: the time of the last line; 0: there was none.
+pub(super) fn is_log_due(last: &AtomicU64, now_ms: u64) -> bool {
+    let last_ms = last.load(Ordering::Relaxed);
+    (last_ms == 0 || now_ms.abs_diff(last_ms) >= 1000)
+        && last.compare_exchange(last_ms, now_ms, Ordering::Relaxed, Ordering::Relaxed).is_ok()
 }
 
 #[cfg(test)]

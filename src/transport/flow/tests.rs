@@ -5,9 +5,9 @@ use std::cell::Cell;
 use tokio::io::{AsyncReadExt, AsyncWriteExt, DuplexStream};
 use tokio::time::Instant;
 
+use super::queue::RESERVE_BYTES_MAX;
 use super::throttle::{STALL, UNANSWERED_MAX};
 use super::*;
-use crate::actor::node::flows::{Flows, RESERVE_BYTES_MAX, WAITING_BYTES_MAX};
 
 const ANSWER_BYTES: usize = 4_096;
 /// What one turn of reading can add to the queue.
@@ -26,26 +26,35 @@ fn infos(count: usize) -> Vec<u8> {
 
 /// One flow, and the most that was ever queued for it.
 struct Rig {
-    handle: FlowHandle,
+    outgoing: Arc<Outgoing>,
     answer: Bytes,
     peak_bytes: Cell<usize>,
 }
 
 impl Rig {
     fn new() -> Self {
-        let handle = Flows::default().open(None, ([127, 0, 0, 1], 5060).into(), false);
-        Self { handle, answer: format!("{:ANSWER_BYTES$}", "SIP/2.0 200 OK").into(), peak_bytes: Cell::new(0) }
+        Self {
+            outgoing: Arc::default(),
+            answer: format!("{:ANSWER_BYTES$}", "SIP/2.0 200 OK").into(),
+            peak_bytes: Cell::new(0),
+        }
     }
 
     fn answer(&self) {
-        self.handle.outgoing.push(self.answer.clone());
-        self.peak_bytes.set(self.peak_bytes.get().max(self.handle.outgoing.backlog().bytes));
+        self.outgoing.push(self.answer.clone());
+        self.peak_bytes.set(self.peak_bytes.get().max(self.outgoing.backlog().bytes));
     }
 
     /// Runs the flow and its peer until both have ended.
-    async fn run(&self, peer: impl AsyncFnOnce(DuplexStream), mut on_request: impl FnMut()) -> FlowEnd {
-        let ((near, far), tap) = (tokio::io::duplex(64 * 1024), Tap::new(0, None));
-        tokio::join!(run(near, &self.handle, FlowOptions::default(), &tap, |_| on_request()), peer(far)).0
+    async fn run(&self, peer: impl AsyncFnOnce(DuplexStream), mut on_request: impl FnMut()) -> Closed {
+        let (near, far) = tokio::io::duplex(64 * 1024);
+        let on_event = |event: Event<'_>| {
+            if let Event::Received(_) = event {
+                on_request();
+            }
+        };
+        let flow = async { Flow::new(near, self.outgoing.clone(), FlowOptions::default(), None).run(on_event).await };
+        tokio::join!(flow, peer(far)).0
     }
 }
 
@@ -81,7 +90,7 @@ async fn a_peer_that_reads_slowly_is_slowed_down_and_gets_every_answer() {
         let ((read, mut write), requests) = (tokio::io::split(far), infos(3_000));
         tokio::join!(write.write_all(&requests), read_answers(read, 3_000, 50)).0.unwrap();
     };
-    assert_eq!(rig.run(peer, || rig.answer()).await, FlowEnd::ClosedByPeer);
+    assert!(matches!(rig.run(peer, || rig.answer()).await, Closed::ByPeer));
     assert!(rig.peak_bytes.get() <= WAITING_BYTES_MAX + TURN_BYTES, "{:?}", rig.peak_bytes);
 }
 
@@ -94,14 +103,14 @@ async fn a_peer_that_reads_only_after_it_has_written_is_served() {
             read_answers(&mut far, 3_000, 0).await;
         }
     };
-    assert_eq!(rig.run(peer, || rig.answer()).await, FlowEnd::ClosedByPeer);
+    assert!(matches!(rig.run(peer, || rig.answer()).await, Closed::ByPeer));
 }
 
 #[tokio::test(start_paused = true)]
 async fn a_peer_that_reads_nothing_fills_only_the_reserve_and_is_closed_after_the_time_out() {
     let (rig, began) = (Rig::new(), Instant::now());
     let peer = async |mut far: DuplexStream| assert!(far.write_all(&infos(20_000)).await.is_err());
-    assert_eq!(rig.run(peer, || rig.answer()).await, FlowEnd::WriteTimeout);
+    assert!(matches!(rig.run(peer, || rig.answer()).await, Closed::WriteTimeout));
     assert_eq!(began.elapsed(), Duration::from_millis(WRITE_TIMEOUT_MS));
     assert!(rig.peak_bytes.get() <= RESERVE_BYTES_MAX + TURN_BYTES, "{:?}", rig.peak_bytes);
 }
@@ -125,7 +134,7 @@ async fn answers_that_are_still_to_come_slow_the_peer_down_too() {
             () = answering => {}
         }
     };
-    assert_eq!(rig.run(peer, || owed.set(owed.get() + 1)).await, FlowEnd::ClosedByPeer);
+    assert!(matches!(rig.run(peer, || owed.set(owed.get() + 1)).await, Closed::ByPeer));
 }
 
 #[tokio::test(start_paused = true)]

@@ -16,7 +16,7 @@ use std::time::Duration;
 
 use tokio::time::{Instant, Sleep, sleep};
 
-use crate::actor::node::flows::{Backlog, WAITING_BYTES_MAX};
+use super::queue::{Backlog, WAITING_BYTES_MAX};
 use crate::machine::rules::TIMER_F_MS;
 use crate::sip::Message;
 
