@@ -118,10 +118,6 @@ impl Stream {
         self.socket()?.local_addr().ok()
     }
 
-    pub(crate) fn peer_address(&self) -> Option<SocketAddr> {
-        self.socket()?.peer_addr().ok()
-    }
-
     /// The remote address of the socket: a load balancer's, if there is one.
     pub fn remote_address(&self) -> Option<SocketAddr> {
         self.socket()?.peer_addr().ok()

@@ -9,7 +9,7 @@ use crate::machine::effect::{Effect, EndReason, Note};
 use crate::machine::input::FlowId;
 use crate::machine::media;
 use crate::machine::refusal::TryLater;
-use crate::machine::rules::{RETRANSMIT, T1_MS};
+use crate::machine::rules::RETRANSMIT;
 use crate::machine::session_timer::Asked;
 use crate::machine::transaction::{AnswerBody, Answered, OpenRequest, Order, RemoteCSeq, ReplyPath};
 use crate::sip::transaction::branch;

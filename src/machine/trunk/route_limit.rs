@@ -1,6 +1,5 @@
 //! A call whose route set is too long is refused. An emergency call is not: it keeps all its routes.
 
-use super::address::is_emergency;
 use super::attempt::Stage;
 use super::step::Step;
 use crate::machine::rules::TIMER_F_MS;
@@ -11,12 +10,12 @@ impl Step<'_> {
     /// or ACK and BYE along all its routes.
     pub fn check_route_set(&mut self, at: usize, response: &Message) {
         let begins_dialog = response.status().is_some_and(|status| (101..300).contains(&status));
-        let attempt = &mut self.call.attempts[at];
         if begins_dialog
-            && attempt.is_live()
+            && self.call.attempts[at].is_live()
             && dialog::has_too_many_routes(response)
-            && !is_emergency(&self.call.called, self.at.settings)
+            && !self.is_emergency()
         {
+            let attempt = &mut self.call.attempts[at];
             (attempt.stage, attempt.until) = (Stage::GivenUp { is_cancelled: false }, self.at.now.after_ms(TIMER_F_MS));
             self.refuse(502, None);
         }
