@@ -32,8 +32,8 @@ impl Described {
 
     /// Gives an offer or answer the origin of this dialog, and stores it. Call it just before the message is sent.
     pub fn send(&mut self, message: &mut Message) {
-        let is_info = message.headers.cseq().is_ok_and(|cseq| cseq.method == "INFO");
-        if message.body.is_empty() || is_info || message.status().is_some_and(|status| status >= 300) {
+        let is_info = || message.headers.cseq().is_ok_and(|cseq| cseq.method == "INFO");
+        if message.body.is_empty() || is_info() || message.status().is_some_and(|status| status >= 300) {
             return;
         }
         if !self.is_empty() {

@@ -5,10 +5,12 @@
 use std::ops::RangeInclusive;
 
 use super::identity::{self, Parties, SENDER};
+use super::key::unescaped;
 use super::leg::has;
 use super::step::Step;
 use super::{Settings, Side, sdp};
-use crate::sip::{Message, long_form};
+use crate::config::TrunkPeer;
+use crate::sip::{Message, Uri, long_form};
 
 /// What the gateway does with a header, and why.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -25,7 +27,7 @@ enum Rule {
     Extension,
     /// Passes in a response with one of these statuses, which needs it. Otherwise it concerns one side only.
     Explains(RangeInclusive<u16>),
-    /// Names a party, and passes in the form of the other side.
+    /// Names a party or hides it, and passes in the form of the other side.
     Party,
     /// Describes the body, and passes with it.
     Body,
@@ -35,7 +37,7 @@ enum Rule {
     Essential,
 }
 
-static TABLE: [(Rule, &[&str]); 15] = [
+static TABLE: [(Rule, &[&str]); 16] = [
     (Rule::HopByHop, &["Via", "Route", "Record-Route", "Max-Forwards", "Content-Length", "Timestamp"]),
     (Rule::HopByHop, &["Path", "Service-Route", "Proxy-Require", "Flow-Timer", "Feature-Caps"]),
     (Rule::Dialog, &["Call-ID", "From", "To", "CSeq", "Contact", "RAck", "Replaces", "Join", "Target-Dialog"]),
@@ -59,16 +61,19 @@ static TABLE: [(Rule, &[&str]); 15] = [
     (Rule::Explains(401..=407), &["WWW-Authenticate", "Proxy-Authenticate"]),
     // RFC 3261 §21.4.13, §21.4.15, RFC 4028 §6. The gateway could not find media keys in a compressed body.
     (Rule::Explains(415..=422), &["Accept-Encoding", "Unsupported", "Min-SE"]),
+    (Rule::Party, &["Privacy"]),
     (Rule::Party, &SENDER),
-    (Rule::Party, &["Diversion", "History-Info", "Referred-By", "P-Called-Party-ID"]),
+    (Rule::Party, &OTHER_PARTIES),
     (
         Rule::Body,
         &["Content-Type", "Content-Disposition", "Content-Encoding", "Content-Language", "Content-ID", "MIME-Version"],
     ),
     (Rule::Personal, &["Organization", "Reply-To", "In-Reply-To"]),
     // RFC 6442 §4: the location of an emergency call.
-    (Rule::Essential, &["Geolocation", "Geolocation-Routing", "Priority", "Privacy", "Reason", "User-to-User"]),
+    (Rule::Essential, &["Geolocation", "Geolocation-Routing", "Priority", "Reason", "User-to-User"]),
 ];
+
+const OTHER_PARTIES: [&str; 4] = ["Diversion", "History-Info", "Referred-By", "P-Called-Party-ID"];
 
 /// Prefixes of Lync's own headers. They name its servers and users, and mean nothing to a phone system.
 const LYNC_PREFIXES: [&str; 2] = ["ms-", "x-ms-"];
@@ -121,8 +126,9 @@ impl<'s> Crossing<'s> {
     /// Copies the headers that pass, and the body.
     pub fn pass(&self, from: &Message, to: &mut Message) {
         let is_withheld = identity::withholds(from).unwrap_or(self.is_withheld);
-        let withheld = if is_withheld { identity::number_tails(from) } else { Vec::new() };
-        let mut parties = Vec::new();
+        self.pass_parties(SENDER.into_iter().chain(OTHER_PARTIES), is_withheld, from, to);
+        // The number in the forms of both sides.
+        let withheld = if is_withheld { [from, to].map(identity::number_tails).concat() } else { Vec::new() };
         for (name, value) in from.headers.iter() {
             let (rule, name) = rule_of(name);
             let passes = match rule {
@@ -130,17 +136,12 @@ impl<'s> Crossing<'s> {
                 Some(Rule::Essential) => true,
                 Some(Rule::Personal) => !is_withheld,
                 Some(Rule::Explains(statuses)) => to.status().is_some_and(|status| statuses.contains(&status)),
-                Some(Rule::Party) if !parties.contains(&name) => {
-                    parties.push(name);
-                    false
-                }
                 Some(_) => false,
             };
             if passes {
                 to.headers.push(name, value);
             }
         }
-        self.pass_parties(&parties, is_withheld, from, to);
         // RFC 3261 §21.4.16: a 421 lists what the other side demands.
         let is_demanded = to.status() == Some(421);
         for extension in from.headers.values("Require").filter(|one| is_demanded || is_in(&END_TO_END, one)) {
@@ -155,8 +156,7 @@ impl<'s> Crossing<'s> {
 
     /// Copies who has sent a message, and the body: for a message of another kind.
     pub fn pass_sender_and_body(&self, from: &Message, to: &mut Message) {
-        from.headers.fields("Privacy").for_each(|value| to.headers.push("Privacy", value));
-        self.pass_parties(&SENDER, identity::withholds(from).unwrap_or(self.is_withheld), from, to);
+        self.pass_parties(SENDER.into_iter(), identity::withholds(from).unwrap_or(self.is_withheld), from, to);
         self.pass_body(from, to);
     }
 
@@ -176,7 +176,14 @@ impl<'s> Crossing<'s> {
     }
 
     /// Both peers are trusted with a withheld number, if it has the mark that forbids showing it (RFC 3325 §5).
-    fn pass_parties(&self, names: &[&str], is_withheld: bool, from: &Message, to: &mut Message) {
+    fn pass_parties(
+        &self,
+        names: impl Iterator<Item = &'static str>,
+        is_withheld: bool,
+        from: &Message,
+        to: &mut Message,
+    ) {
+        from.headers.fields("Privacy").for_each(|value| to.headers.push("Privacy", value));
         let Some(peer) = self.settings.trunk.peer(&self.to.0) else { return };
         let parties = Parties { from: (&self.from.0, self.from.1), to: peer, settings: self.settings };
         for name in names {
@@ -217,6 +224,26 @@ pub(super) fn repeat(from: &Message, to: &mut Message) {
         }
     }
     to.body = from.body.clone();
+}
+
+/// Adds the headers in the URI of a transfer or redirection, which `peer` has named, to the INVITE for that URI. They
+/// cannot change who calls, the location or the body (RFC 3261 §19.1.5).
+pub(super) fn add_embedded(uri: &Uri, peer: &TrunkPeer, invite: &mut Message) {
+    for (name, value) in uri.headers().unwrap_or_default().split('&').filter_map(|header| header.split_once('=')) {
+        let (name, value) = (unescaped(name), unescaped(value));
+        // Writing a header removes other characters, so the name could become one of the table.
+        if name.is_empty() || !name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_".contains(&byte)) {
+            continue;
+        }
+        match rule_of(&name) {
+            (None, name) if name.eq_ignore_ascii_case("body") => {}
+            (None, name) | (_, name @ "User-to-User") => invite.headers.set(name, value),
+            (_, name @ ("Diversion" | "History-Info" | "Referred-By")) if invite.headers.get(name).is_none() => {
+                identity::written_by(&value, peer).into_iter().for_each(|value| invite.headers.push(name, value));
+            }
+            _ => {}
+        }
+    }
 }
 
 /// Why the gateway answers 488 to an offer for which [`Crossing::loses_media_of`] holds.

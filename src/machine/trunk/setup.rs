@@ -113,11 +113,12 @@ impl Step<'_> {
             }
         };
         let crossing = Crossing::new(caller_at, (name, peer.side.into()), settings);
-        if crossing.loses_media_of(&setup.invite) {
+        let invite = setup.invite_for(peer, settings);
+        if crossing.loses_media_of(&invite) {
             return None;
         }
         let wanted = Wanted {
-            invite: &setup.invite,
+            invite: &invite,
             loop_mark: loop_mark(&Uri::parse(&uri).ok()?.user),
             uri,
             caller: caller(setup.invite.headers.get("From").unwrap_or_default(), caller_at, peer, settings),

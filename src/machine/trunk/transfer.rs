@@ -12,6 +12,8 @@
 //! description of `with`, and its answer becomes the offer to `with`. If `with` then changes its media, the target
 //! gets a re-INVITE.
 
+use std::borrow::Cow;
+
 use super::address::{ANONYMOUS, called, subscriber, with_configured_host};
 use super::key::Replaces;
 use super::leg::{Leg, Offer, State};
@@ -21,9 +23,26 @@ use super::served::Served;
 use super::setup::{Exact, Origin, Setup};
 use super::step::Step;
 use super::stored_message::StoredMessage;
-use super::{Note, Reason, Side, header, identity};
+use super::{Note, Reason, Settings, Side, header, identity};
+use crate::config::TrunkPeer;
 use crate::machine::rules::TIMER_F_MS;
-use crate::sip::{Message, NameAddr};
+use crate::sip::{Message, NameAddr, Uri};
+
+impl Setup {
+    /// The caller's INVITE, as it applies to the address that is called now and to this peer.
+    pub fn invite_for(&self, peer: &TrunkPeer, settings: &Settings) -> Cow<'_, Message> {
+        let mut invite = Cow::Borrowed(&*self.invite);
+        if matches!(self.origin, Origin::Refer { .. }) && Side::from(peer.side) == Side::Phones {
+            invite.to_mut().body.clear();
+        }
+        if self.asked.contains('?')
+            && let Some((uri, named_by)) = Uri::parse(&self.asked).ok().zip(settings.trunk.peer(&self.called_as.0))
+        {
+            header::add_embedded(&uri, named_by, invite.to_mut());
+        }
+        invite
+    }
+}
 
 impl Step<'_> {
     /// A REFER of leg `by`. If it cannot be carried out, 603 makes Lync connect the parties itself.
@@ -63,12 +82,10 @@ impl Step<'_> {
             let can_dial = |peer| beyond.is_some() || called(&number, (&by.peer, by.side), peer, settings).is_some();
             settings.trunk.peer(name).is_some_and(can_dial)
         });
-        let mut invite = self.transfer_invite(by, with, refer, target);
-        if Side::from(settings.trunk.peer(targets.first()?)?.side) == Side::Lync
-            && let Some(description) = by.described.in_force()
-        {
-            description.resumed().put_into(&mut invite);
+        if targets.is_empty() {
+            return None;
         }
+        let invite = self.transfer_invite(by, with, refer, target);
         Some(Setup {
             origin: Origin::Refer { by: by.no, with: with.no },
             invite: StoredMessage::new(invite),
@@ -95,6 +112,9 @@ impl Step<'_> {
             }
         } else {
             invite.headers.push("From", &with.remote);
+        }
+        if let Some(description) = by.described.in_force() {
+            description.resumed().put_into(&mut invite);
         }
         // RFC 3892 §2.2.
         let referrer =
@@ -220,11 +240,12 @@ impl Step<'_> {
         self.notify(by, status);
     }
 
-    /// If leg `no` has asked for the transfer and now takes the other party off hold, the target stops ringing.
+    /// If leg `no` has asked for the transfer and now takes the other party off hold, the target stops ringing. Some
+    /// phone systems end a hold with a re-INVITE that has no offer.
     pub fn take_back(&mut self, no: u32, request: &Message) {
         let Some(&Origin::Refer { by, with }) = self.call.setup.as_ref().map(|setup| &setup.origin) else { return };
         let was_on_hold = self.up(with).and_then(|leg| leg.described.in_force()).is_some_and(Description::is_on_hold);
-        if by == no && was_on_hold && Description::of(request).is_some_and(|offer| !offer.is_on_hold()) {
+        if by == no && was_on_hold && Description::of(request).is_none_or(|offer| !offer.is_on_hold()) {
             self.give_up_attempts();
             self.refuse(487, None);
         }
