@@ -23,6 +23,7 @@
 //! `LYNCPIN_BLESS=1 cargo test --test protocol trunk_flows` writes the `< ` lines again: read the difference before you keep it.
 
 mod claims;
+mod passwords;
 mod phone;
 mod property;
 mod rig;

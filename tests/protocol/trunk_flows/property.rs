@@ -191,7 +191,9 @@ fn descriptions_are_consistent(rig: &Rig) {
     let mut contents = BTreeMap::new();
     for raw in rig.sent.iter().map(|packet| Raw::read(&packet.text)) {
         assert!(!raw.body.contains("KEY"), "a key in clear text\n{}", rig.transcript);
-        let Some(origin) = raw.body.lines().find(|line| line.starts_with("o=")) else { continue };
+        // RFC 6337 §2.1: a body in INFO is neither offer nor answer.
+        let origin = raw.body.lines().find(|line| line.starts_with("o="));
+        let Some(origin) = origin.filter(|_| raw.method() != "INFO") else { continue };
         let mut tags = [raw.tag("From"), raw.tag("To")].map(str::to_owned);
         tags.sort();
         let dialog = (raw.get("Call-ID").to_owned(), tags);

@@ -93,11 +93,3 @@ fn only_the_500_of_an_ended_dialog_ends_the_call() {
         }
     }
 }
-
-#[test]
-fn a_record_has_no_password() {
-    let challenge = "pbx1 401 WWW-Authenticate: Digest realm=\"pbx\", nonce=\"n\"";
-    let rig = after(&["pbx1 password gw hunter2", ANSWERED[0], challenge]);
-    let stored = format!("{} {:?}", serde_json::to_string(&rig.calls).expect("JSON"), rig.peers);
-    assert!(stored.contains("Authorization") && !stored.contains("hunter2"), "{stored}");
-}
