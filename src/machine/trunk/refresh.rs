@@ -18,9 +18,10 @@ impl Leg {
         self.allows("UPDATE") || self.timer.is_agreed && self.allows.is_empty()
     }
 
-    /// Whether the gateway must refresh the session, and only a re-INVITE can do that.
+    /// Whether the gateway must refresh the session, and only a re-INVITE can do that. A record of an older version
+    /// has no description to repeat, and without one the gateway could not answer the peer's offer.
     pub fn is_refreshed_by_invite(&self) -> bool {
-        self.timer.is_agreed && self.timer.is_ours && !self.has_update()
+        self.timer.is_agreed && self.timer.is_ours && !self.has_update() && !self.described.is_empty()
     }
 }
 

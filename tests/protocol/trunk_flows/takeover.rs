@@ -93,3 +93,18 @@ fn only_the_500_of_an_ended_dialog_ends_the_call() {
         }
     }
 }
+
+/// A re-INVITE without an offer would make the peer offer, and the gateway has no answer that keeps the media.
+#[test]
+fn a_call_from_an_older_node_is_not_refreshed_without_an_offer() {
+    let answer =
+        "pbx1 200 Contact: <sip:pbx1.phones.example> | Allow: INVITE | Session-Expires: 90;refresher=uac || v=0";
+    let mut rig = after(&["lync calls 5202 || v=0", answer, "lync ack"]);
+    let mut record = serde_json::to_value(&rig.calls["c1"]).expect("JSON");
+    for leg in record["legs"].as_array_mut().expect("two legs") {
+        leg.as_object_mut().expect("a leg").remove("described").expect("this version stores it");
+    }
+    rig.calls.insert("c1".to_owned(), serde_json::from_value(record).expect("an older record"));
+    rig.wait(45_000);
+    assert_eq!(rig.transcript, "< pbx1: OPTIONS sip:pbx1.phones.example | 2 OPTIONS\n");
+}
