@@ -42,7 +42,7 @@ use crate::actor::node::links::LinkEntry;
 use crate::clock::Clock;
 use crate::config::{Cti, Secret};
 use crate::csta::{Event, EventBody};
-use crate::cti::centre::CentreReport;
+use crate::cti::centre::{CentreFault, CentreReport};
 use crate::cti::{Connector, Driver, LinkFailed};
 use crate::id::{Moment, SessionId};
 use crate::machine::link::{Effect, Input, Link, LinkRequest, LinkState, LinkTiming, Ticket, Trouble};
@@ -88,6 +88,7 @@ pub struct LinkActor {
     last_unreadable: Option<Box<str>>,
     on_unreadable: Arc<dyn Fn() + Send + Sync>,
     on_centre: Arc<dyn Fn(CentreReport) + Send + Sync>,
+    on_faults: Box<dyn Fn(Vec<CentreFault>) + Send>,
     on_phones: OnPhones,
     on_sent: OnSent,
     /// Advice for the phone system's administrator. The link works without it.
@@ -128,6 +129,7 @@ impl LinkActor {
             last_unreadable: None,
             on_unreadable: Arc::new(|| {}),
             on_centre: Arc::new(|_| {}),
+            on_faults: Box::new(drop),
             on_phones: Arc::new(|_, _| {}),
             on_sent: Box::new(|_, _| {}),
             advice: None,

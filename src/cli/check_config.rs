@@ -109,6 +109,8 @@ impl Report {
             problems.extend(filter_fault(&checked.config));
             problems.extend(attribute_faults(&checked.config));
             problems.extend(presence::check(&checked.config.presence));
+            let (users, pools) = (directory.as_ref().map(|users| users.current()), &checked.config.presence.pools);
+            problems.extend(users.and_then(|users| presence::domains_without_pool(&users, pools)));
             for problem in problems.iter_mut().filter(|problem| problem.file.is_none()) {
                 problem.line = problem.line.or_else(|| checked.lines.of(&problem.key));
             }

@@ -73,7 +73,7 @@ pub struct BalancerPart {
 /// Runs until Ctrl-C.
 #[derive(Debug, Args)]
 pub struct PoolPart {
-    /// Address for SIP over TCP; may be repeated, for several servers.
+    /// Address for SIP over TCP; may be repeated, for several front ends that redirect to each other.
     #[arg(long = "listen", value_name = "HOST:PORT", default_values = ["127.0.0.1:5090"])]
     pub listen: Vec<SocketAddr>,
     /// SIP domain of the users.

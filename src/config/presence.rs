@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use super::Config;
-use super::address::Host;
+use super::address::{Host, PeerName};
 use super::pool_address::PoolAddress;
 use super::problem::Problem;
 use super::reader::settings;
@@ -44,6 +44,9 @@ settings! {
         key: Option<PathBuf> = None;
         /// Authorities that sign the pool's certificates, PEM. Default: those of [sip.tls].
         ca: Option<PathBuf> = None;
+        /// Further names that the pool may redirect to: ["*.contoso.local"]. Names in the SIP domain and in the DNS
+        /// domain of `address` are always allowed. A server's certificate must have its name.
+        server_names_allowed: Vec<PeerName> = Vec::new();
     }
 }
 

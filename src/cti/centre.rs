@@ -45,6 +45,15 @@ impl CentreReport {
     }
 }
 
+/// A fault that a link works around until it ends, or until an administrator fixes it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct CentreFault {
+    /// For programs. It never changes.
+    pub name: &'static str,
+    pub text: String,
+    pub remedy: &'static str,
+}
+
 /// A person's account, without its password.
 #[derive(Clone, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub struct CentreAccount {
@@ -61,6 +70,8 @@ pub struct CentreBoard {
     pub is_read: bool,
     news: Mutex<BTreeMap<(Phone, bool), CentreReport>>,
     changed: Notify,
+    /// By link.
+    faults: Mutex<BTreeMap<String, Vec<CentreFault>>>,
 }
 
 /// A phone's name, after that of its phone system. `None`: the default one.
@@ -81,6 +92,16 @@ impl CentreBoard {
     pub fn take(&self) -> Vec<(Phone, CentreReport)> {
         let news = std::mem::take(&mut *self.news.lock().unwrap_or_else(PoisonError::into_inner));
         news.into_iter().map(|((phone, _), news)| (phone, news)).collect()
+    }
+
+    pub(crate) fn set_faults(&self, link: &str, faults: Vec<CentreFault>) {
+        self.faults.lock().unwrap_or_else(PoisonError::into_inner).insert(link.to_owned(), faults);
+    }
+
+    /// The present faults, each with its link's name.
+    pub(crate) fn faults(&self) -> Vec<(String, CentreFault)> {
+        let all = self.faults.lock().unwrap_or_else(PoisonError::into_inner);
+        all.iter().flat_map(|(link, faults)| faults.iter().map(move |fault| (link.clone(), fault.clone()))).collect()
     }
 
     /// Resolves when there is something to take. For one waiter only. Cancel-safe.

@@ -1,7 +1,7 @@
 //! The interface of a driver: a codec that tracks its open requests and does no I/O.
 
 use super::asterisk::block::BlockError;
-use super::centre::{CentreAsk, CentreReport};
+use super::centre::{CentreAsk, CentreFault, CentreReport};
 use super::csta::frame::{FrameError, TooLong};
 use super::csta::invoke::NoInvokeId;
 use super::icws::wire::LineError;
@@ -95,6 +95,11 @@ pub trait Driver: Send {
     /// after `received` and `tick`, and masks numbers.
     fn take_warnings(&mut self) -> Vec<String> {
         Vec::new()
+    }
+
+    /// All present faults of a contact centre, for the node's status. `None`: they are the same as at the last call.
+    fn take_changed_faults(&mut self) -> Option<Vec<CentreFault>> {
+        None
     }
 
     /// When to call `tick` next; `None`: this driver has no timers of its own.

@@ -1,10 +1,13 @@
 //! The node's child that synchronises presence, and what administrators see of it.
 
-use std::sync::Arc;
+use std::convert::Infallible;
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 
+use arc_swap::ArcSwapOption;
 use tokio::sync::mpsc::{Receiver, Sender};
-use tokio::time::sleep;
+use tokio::task::spawn_blocking;
+use tokio::time::{Instant, sleep};
 
 use super::settings::seconds;
 use super::tls::Engines;
@@ -12,29 +15,41 @@ use super::{NodeBackend, StartError};
 use crate::actor::messages::AskCentre;
 use crate::actor::node::Node;
 use crate::admin::{PresencePoolView, PresenceView, TroubleView};
-use crate::config::{Config, LastGood, PresencePool};
+use crate::config::{Config, LastGood, PresencePool, Problem};
 use crate::cti::centre::CentreAsk;
-use crate::presence::pool::{PoolEvent, PoolRequest, connect};
-use crate::presence::{ConnectPool, PresenceState, RulesFile, Setup, run};
+use crate::machine::presence::pool::Delayed;
+use crate::presence::pool::{Control, PoolEvent, PoolRequest, connect_among};
+use crate::presence::{ConnectPool, PoolState, PresenceState, RulesFile, Setup, domains_without_pool, run};
 use crate::supervision::child::Exit;
 use crate::supervision::spec::ChildSpec;
 use crate::transport::{ConnectOptions, Connector, Gate, TlsClient, TlsEngine, TlsError, chain, watch};
 
 /// Pause before a pool's certificate is loaded again.
 const CERTIFICATE_PAUSE: Duration = Duration::from_secs(5);
+/// How often the list of users is checked for a change.
+const DOMAINS_EVERY: Duration = Duration::from_secs(2);
+/// Silence after which the kernel probes a front end. An idle connection carries the choices that people make in Lync.
+const PROBE_AFTER_S: u64 = 2;
 
 /// The synchronisation of a node that has Lync pools.
 #[derive(Clone)]
 pub(super) struct Presence {
     rules: Arc<RulesFile>,
     state: PresenceState,
+    control: Control,
+    without_pool: Arc<ArcSwapOption<Problem>>,
 }
 
 impl Presence {
     /// `None`: no pool is configured. `copies`: where this node keeps the last good rules.
     pub fn of(config: &Config, copies: Option<&LastGood>) -> Option<Self> {
         let open = || RulesFile::open(&config.presence, copies.cloned());
-        config.presence.is_used().then(|| Self { rules: Arc::new(open()), state: PresenceState::default() })
+        config.presence.is_used().then(|| Self {
+            rules: Arc::new(open()),
+            state: PresenceState::default(),
+            control: Control::default(),
+            without_pool: Arc::default(),
+        })
     }
 
     fn view(&self) -> PresenceView {
@@ -64,27 +79,69 @@ impl Presence {
                 remedy: format!("{}; `lyncpin check-config` lists every fault", first.remedy),
             });
         }
-        for pool in self.state.get().pools {
-            if let Some(why) = pool.why.filter(|_| !pool.is_up) {
-                troubles.push(TroubleView {
-                    what: "presence_pool".to_owned(),
-                    says: format!("the Lync pool {} gets no presence: {why}", pool.name),
-                    remedy: "see PRESENCE.md, \"If it does not work\"; the node retries automatically".to_owned(),
-                });
-            }
-            if let Some(why) = pool.last_refusal {
-                let (name, refused) = (&pool.name, pool.refused);
-                troubles.push(TroubleView {
-                    what: "presence_person".to_owned(),
-                    says: format!(
-                        "the Lync pool {name} accepts no presence for {refused} people, the last one because {why}"
-                    ),
-                    remedy: "check whether these people are enabled for Lync, and at this pool".to_owned(),
-                });
-            }
-        }
+        troubles.extend(self.without_pool.load().iter().map(|problem| TroubleView {
+            what: "presence_domain".to_owned(),
+            says: problem.allowed.clone(),
+            remedy: problem.remedy.clone(),
+        }));
+        troubles.extend(self.state.get().pools.into_iter().flat_map(|pool| self.troubles_of(pool)));
         troubles
     }
+
+    fn troubles_of(&self, pool: PoolState) -> Vec<TroubleView> {
+        let (name, progress) = (&pool.name, self.control.progress(&pool.name));
+        let down = pool.why.filter(|_| !pool.is_up).map(|why| {
+            let wait_s = progress.next_attempt.map_or(0, |at| (at - Instant::now()).as_millis().div_ceil(1_000));
+            TroubleView {
+                what: "presence_pool".to_owned(),
+                says: format!("the Lync pool {name} gets no presence: {why}"),
+                remedy: format!(
+                    "see PRESENCE.md, \"If it does not work\"; the next attempt is in {wait_s} s, or at once after \
+                     `lyncpin ctl reload`"
+                ),
+            }
+        });
+        let refused = pool.last_refusal.map(|why| TroubleView {
+            what: "presence_person".to_owned(),
+            says: format!(
+                "the Lync pool {name} accepts no presence for {}, the last one because {why}",
+                people(pool.refused)
+            ),
+            remedy: "remove that cause, then run `lyncpin ctl reload`; otherwise the next attempt is within an hour"
+                .to_owned(),
+        });
+        let delayed = progress.delayed.map(|Delayed { count, sip, why }| TroubleView {
+            what: "presence_delayed".to_owned(),
+            says: format!(
+                "the presence of {} is delayed at the Lync pool {name}, that of {sip} because {why}",
+                people(count)
+            ),
+            remedy: "the node retries automatically; if this lasts, see the event log of the pool".to_owned(),
+        });
+        [down, refused, delayed].into_iter().flatten().collect()
+    }
+
+    /// Looks for users without a pool whenever the list of users changes.
+    async fn check_domains(&self, node: &Node, pools: &[PresencePool]) -> Infallible {
+        let mut checked = Weak::new();
+        loop {
+            let (users, pools) = (node.rules.load().directory.clone(), pools.to_vec());
+            if !Weak::ptr_eq(&checked, &Arc::downgrade(&users)) {
+                checked = Arc::downgrade(&users);
+                // Err: it has panicked.
+                let found = spawn_blocking(move || domains_without_pool(&users, &pools)).await.unwrap_or_default();
+                if let Some(new) = found.as_ref().filter(|new| self.without_pool.load().as_deref() != Some(*new)) {
+                    tracing::error!("{}; {}", new.allowed, new.remedy);
+                }
+                self.without_pool.store(found.map(Arc::new));
+            }
+            sleep(DOMAINS_EVERY).await;
+        }
+    }
+}
+
+fn people(count: usize) -> String {
+    format!("{count} {}", if count == 1 { "person" } else { "people" })
 }
 
 impl NodeBackend {
@@ -93,7 +150,16 @@ impl NodeBackend {
     }
 
     pub(super) fn presence_troubles(&self) -> Vec<TroubleView> {
-        self.presence.as_ref().map(Presence::troubles).unwrap_or_default()
+        let of_links = self.node.centre.faults().into_iter().map(|(link, fault)| TroubleView {
+            what: fault.name.to_owned(),
+            says: format!("CTI link {link}: {}", fault.text),
+            remedy: fault.remedy.to_owned(),
+        });
+        of_links.chain(self.presence.iter().flat_map(Presence::troubles)).collect()
+    }
+
+    pub(super) fn retry_presence(&self) {
+        self.presence.iter().for_each(|presence| presence.control.retry());
     }
 }
 
@@ -107,6 +173,7 @@ pub(super) fn presence_child(
     let (config, period) = (config.clone(), seconds(config.presence.reload_s));
     ChildSpec::new("presence", move |starter| {
         let (rules, setup) = (presence.rules.clone(), setup(&config, &node, &presence, engine.clone()));
+        let (presence, node, pools) = (presence.clone(), node.clone(), config.presence.pools.clone());
         async move {
             starter.local_task(move |mut stop, _| async move {
                 let reading = async {
@@ -117,12 +184,13 @@ pub(super) fn presence_child(
                         }
                         let rules = rules.clone();
                         // Err: it has panicked. The former rules stay in force.
-                        let _ = tokio::task::spawn_blocking(move || rules.look()).await;
+                        let _ = spawn_blocking(move || rules.look()).await;
                     }
                 };
                 tokio::select! {
                     () = stop.stopped() => Exit::Normal,
                     never = run(setup) => match never {},
+                    never = presence.check_domains(&node, &pools) => match never {},
                     () = reading => Exit::Failed,
                 }
             });
@@ -154,7 +222,7 @@ fn setup(config: &Arc<Config>, node: &Arc<Node>, presence: &Presence, engine: Op
                 let _ = mail.centre.try_send(AskCentre(ask.clone()));
             }
         }),
-        connect: connect_pool(config.clone(), engine, node.gate()),
+        connect: connect_pool(config.clone(), engine, node.gate(), presence.control.clone()),
         may_act: Box::new(move || acting.may_act()),
         is_leaving: Box::new(move || leaving.is_draining() && leaving.records.store().members().len() > 1),
         count: Box::new(move |way| counting.counters.count("presence", way)),
@@ -162,9 +230,9 @@ fn setup(config: &Arc<Config>, node: &Arc<Node>, presence: &Presence, engine: Op
     }
 }
 
-fn connect_pool(config: Arc<Config>, shared: Option<Arc<dyn TlsEngine>>, gate: Gate) -> ConnectPool {
+fn connect_pool(config: Arc<Config>, shared: Option<Arc<dyn TlsEngine>>, gate: Gate, control: Control) -> ConnectPool {
     Box::new(move |pool, requests, events| {
-        Box::pin(serve(config.clone(), shared.clone(), gate.clone(), pool, requests, events))
+        Box::pin(serve(config.clone(), shared.clone(), gate.clone(), control.clone(), pool, requests, events))
     })
 }
 
@@ -172,6 +240,7 @@ async fn serve(
     config: Arc<Config>,
     shared: Option<Arc<dyn TlsEngine>>,
     gate: Gate,
+    control: Control,
     pool: PresencePool,
     requests: Receiver<PoolRequest>,
     events: Sender<PoolEvent>,
@@ -205,8 +274,10 @@ async fn serve(
             _ => std::future::pending().await,
         }
     };
+    let options = ConnectOptions { keepalive_s: PROBE_AFTER_S, ..ConnectOptions::default() };
+    let connector = Connector::new(options, engine).behind(gate);
     tokio::select! {
-        () = connect(&pool, Connector::new(ConnectOptions::default(), engine).behind(gate), requests, events) => {}
+        () = connect_among(&config.presence.pools, &pool, connector, &control, requests, events) => {}
         () = renewing => {}
     }
 }

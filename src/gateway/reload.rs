@@ -1,5 +1,5 @@
 //! Reloads users and certificates from their files, on `lyncpin ctl reload` or SIGHUP. Links then try refused
-//! passwords again.
+//! passwords again, and presence ends its pauses.
 
 use super::NodeBackend;
 use super::children::take_reload;
@@ -21,6 +21,7 @@ impl NodeBackend {
 
     pub(super) async fn reload(&self) -> Result<Done, NotDone> {
         self.node.links.iter().for_each(|link| link.check_soon(LinkCheck::RetryPasswords));
+        self.retry_presence();
         let (directory, engines, pair) = (self.directory.clone(), self.engines.clone(), self.node.pair.clone());
         let shared = self.users.users_of_newer_file();
         let looking = tokio::task::spawn_blocking(move || {

@@ -11,6 +11,7 @@
 //! continues with the same records.
 
 mod calls;
+mod domains;
 mod home_pools;
 mod lync_presences;
 mod person;
@@ -23,6 +24,7 @@ mod tests;
 mod worker;
 mod working_node;
 
+pub(crate) use domains::domains_without_pool;
 pub use lync_presences::LyncPresences;
 pub use rules_file::{RulesFile, check};
 pub use state::{PoolState, PresenceState, State};

@@ -150,6 +150,11 @@ impl Member {
         !self.waits() || self.version > 0
     }
 
+    /// The person's account is no longer synchronised, so they leave at once.
+    pub fn dismiss(&mut self) {
+        (self.centre, self.leaves_at) = (None, Some(Instant::now()));
+    }
+
     pub fn has_left(&self) -> bool {
         self.leaves_at.is_some_and(|at| at <= Instant::now())
     }

@@ -315,7 +315,7 @@ impl<'s> Worker<'s> {
         }
         match news {
             CentreReport::Shown { account, status, .. } => member.centre = Some((phone, account, status)),
-            CentreReport::Gone { .. } => member.centre = None,
+            CentreReport::Gone { .. } => return member.dismiss(),
             CentreReport::NotSet { status, why, .. } => {
                 warn!(user = %address, status, reason = %why, "the contact centre does not accept the status");
                 member.take(Input::NotSet { status });

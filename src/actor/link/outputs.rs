@@ -34,6 +34,9 @@ impl LinkActor {
             let masked: Vec<String> = warning.split_whitespace().map(crate::trace::masked).collect();
             tracing::warn!(link = %self.config.name, "{}", masked.join(" "));
         }
+        if let Some(faults) = self.driver.take_changed_faults() {
+            (self.on_faults)(faults);
+        }
         match outputs {
             Ok(outputs) => {
                 for output in outputs {

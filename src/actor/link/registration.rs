@@ -34,8 +34,12 @@ impl LinkActor {
             let (node, system) = (node.clone(), entry.system.as_deref().map(Arc::from));
             Arc::new(move |news| node.centre.put(system.clone(), news))
         };
+        let on_faults = {
+            let (board, name) = (node.centre.clone(), entry.name.clone());
+            Box::new(move |faults| board.set_faults(&name, faults))
+        };
         let leave_after = Some(Duration::from_secs(self.config.leave_after_s.into())).filter(|after| !after.is_zero());
-        let link = Self { clock: node.clock, in_pair: node.peers.is_some().then(|| entry.clone()), ..self };
+        let link = Self { clock: node.clock, in_pair: node.peers.is_some().then(|| entry.clone()), on_faults, ..self };
         let link = link.counting(entry.times_up()).tapped(node.tap.clone());
         let link = link.while_it_may(may_act).on_unreadable(on_unreadable).on_centre(on_centre);
         let state = link.watch_state();

@@ -395,6 +395,7 @@ const INPUTS: &[&str] = &[
     "domain_sign_ins",
     "attribute_file",
     "contacts_file",
+    "accounts_file",
     "address_book_rules",
     "sip_certificate",
     "voter_certificate",

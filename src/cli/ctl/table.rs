@@ -118,7 +118,8 @@ fn presence(out: &mut impl Write, node: &NodeView) -> io::Result<()> {
     let Some(presence) = presence.filter(|presence| presence.works_here) else { return Ok(()) };
     let pool = |pool: &PresencePoolView| format!("{} ({})", pool.name, if pool.is_up { "up" } else { "DOWN" });
     let pools: Vec<String> = presence.pools.iter().map(pool).collect();
-    writeln!(out, "{} synchronises the presence of {} people with {}.", node.name, presence.people, pools.join(", "))
+    let (count, people) = (presence.people, if presence.people == 1 { "person" } else { "people" });
+    writeln!(out, "{} synchronises the presence of {count} {people} with {}.", node.name, pools.join(", "))
 }
 
 /// "node1 handles 12 calls between Lync and the phone systems: med01 (up), pbx1 (DOWN)."

@@ -88,11 +88,14 @@ pub enum AccountsError {
 /// By device. `None`: the file has several accounts for this phone.
 type Table = HashMap<String, Option<Account>>;
 
-/// The file, read again when it has changed.
+/// The time of a file's last change, and its size.
+type Version = (SystemTime, u64);
+
+/// The file, read again when it has changed. While it cannot be used, the last good accounts stay in use.
 #[derive(Debug)]
 pub struct Accounts {
     path: PathBuf,
-    read: Mutex<Option<(SystemTime, u64, Arc<Table>)>>,
+    read: Mutex<Option<(Version, Arc<Table>)>>,
 }
 
 impl Accounts {
@@ -102,7 +105,12 @@ impl Accounts {
 
     /// Whether the file can be used.
     pub fn check(&self) -> Result<(), AccountsError> {
-        self.table().map(drop)
+        self.read().map(drop)
+    }
+
+    /// The version of the file, if it can be used.
+    pub(super) fn version(&self) -> Result<Version, AccountsError> {
+        self.read().map(|(version, _)| version)
     }
 
     /// `None`: the phone does not have exactly one account.
@@ -120,20 +128,21 @@ impl Accounts {
     }
 
     fn table(&self) -> Result<Arc<Table>, AccountsError> {
+        let last_good = |fault| self.read.lock().unwrap_or_else(PoisonError::into_inner).clone().ok_or(fault);
+        self.read().or_else(last_good).map(|(_, table)| table)
+    }
+
+    fn read(&self) -> Result<(Version, Arc<Table>), AccountsError> {
         let state = std::fs::metadata(&self.path)?;
-        let (changed, bytes) = (state.modified()?, state.len());
+        let version = (state.modified()?, state.len());
         let mut read = self.read.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some((of, size, table)) = &*read
-            && (*of, *size) == (changed, bytes)
-        {
-            return Ok(table.clone());
+        if let Some(known) = read.as_ref().filter(|(known, _)| *known == version) {
+            return Ok(known.clone());
         }
-        if bytes > FILE_BYTES_MAX {
+        if state.len() > FILE_BYTES_MAX {
             return Err(AccountsError::TooLarge);
         }
-        let table = Arc::new(table(&std::fs::read(&self.path)?)?);
-        *read = Some((changed, bytes, table.clone()));
-        Ok(table)
+        Ok(read.insert((version, Arc::new(table(&std::fs::read(&self.path)?)?))).clone())
     }
 }
 
@@ -147,6 +156,10 @@ fn table(bytes: &[u8]) -> Result<Table, AccountsError> {
     let mut table = Table::new();
     let fault = |fault: csv::Error| AccountsError::Row(fault.position().map_or(1, csv::Position::line));
     let columns: csv::StringRecord = reader.headers().map_err(fault)?.iter().map(str::to_ascii_lowercase).collect();
+    // An empty file is being written.
+    if !["device", "user", "password"].iter().all(|needed| columns.iter().any(|column| column == *needed)) {
+        return Err(AccountsError::Row(1));
+    }
     for record in reader.records() {
         let record = record.map_err(fault)?;
         let line = record.position().map_or(1, csv::Position::line);
@@ -195,11 +208,16 @@ mod tests {
         let kinds: Vec<_> = people.values().map(|account| (&*account.user, account.kind)).collect();
         assert_eq!(kinds, [("a", UserType::Rcc), ("c", UserType::EnterpriseVoice), ("d", UserType::ImOnly)]);
         std::fs::write(&path, "device,user,password\n5102,bob\n").unwrap();
-        let why = accounts.of("5102").unwrap_err().to_string();
+        assert_eq!(accounts.people().unwrap(), people, "the last good file stays in use");
+        let why = accounts.check().unwrap_err().to_string();
         assert!(why.contains("line 2") && !why.contains("bob"), "{why}");
         // Excel in Germany, "CSV": semicolons, and a code page that the file does not name.
         std::fs::write(&path, b"Device;User;Password;Station\r\n5101;ann;x;\r\n5102;bob;Gr\xfc\xdfe;\r\n").unwrap();
-        assert!(matches!(accounts.of("5101").unwrap_err(), AccountsError::Encoding(3)));
+        assert!(matches!(accounts.check().unwrap_err(), AccountsError::Encoding(3)));
+        std::fs::write(&path, "").unwrap();
+        assert!(matches!(accounts.check().unwrap_err(), AccountsError::Row(1)));
+        std::fs::remove_file(&path).unwrap();
+        assert_eq!(accounts.people().unwrap(), people);
         std::fs::write(&path, "Device;User;Password\r\n5102;bob;Grüße\r\n").unwrap();
         assert_eq!(accounts.of("5102").unwrap().unwrap().password.reveal(), "Grüße");
     }

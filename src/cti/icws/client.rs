@@ -23,7 +23,7 @@ use self::login::{Logins, Refusals};
 use super::accounts::Accounts;
 use super::http::{Answer, Call, Http, NoAnswer};
 use super::sse::{Event, EventReader};
-use super::wire::{Arrival, Method, Reply, Request, What, written};
+use super::wire::{ACCOUNTS_FILE, Arrival, Method, Reply, Request, What, written};
 use crate::config::Cti;
 use crate::cti::{BoxedStream, Connecting, Connector, CtiAddress};
 
@@ -31,6 +31,9 @@ use crate::cti::{BoxedStream, Connecting, Connector, CtiAddress};
 const PIPE_BYTES: usize = 256 * 1024;
 /// Replies that wait to be written.
 const REPLIES_MAX: usize = 1_024;
+
+/// How often the accounts file is checked for a change.
+const CHECK_EVERY: Duration = Duration::from_secs(2);
 
 const LANGUAGE: &str = "en-US";
 const JSON: &str = "application/vnd.inin.icws+JSON; charset=utf-8";
@@ -156,10 +159,29 @@ async fn serve(stream: DuplexStream, client: Arc<Client>) {
     tokio::select! {
         () = read => {}
         () = write => {}
+        () = client.check_accounts(&replies) => {}
     }
 }
 
 impl Client {
+    /// Reports the state of the accounts file, and each change of it. Returns when the link has gone.
+    async fn check_accounts(&self, replies: &mpsc::Sender<Reply>) {
+        let mut reported = None;
+        loop {
+            let accounts = self.accounts.clone();
+            let Ok(state) = tokio::task::spawn_blocking(move || accounts.version()).await else { return };
+            let state = state.map_err(|fault| Arrival::Failed { why: fault.to_string() });
+            if reported.as_ref() != Some(&state) {
+                let arrival = state.clone().err().unwrap_or(Arrival::Alive);
+                if replies.send(Reply { id: ACCOUNTS_FILE, arrival }).await.is_err() {
+                    return;
+                }
+                reported = Some(state);
+            }
+            tokio::time::sleep(CHECK_EVERY).await;
+        }
+    }
+
     /// The session of a request. A user's log-in and a log-out end the former one for all later requests.
     fn session_for(&self, request: &Request) -> Option<Arc<Session>> {
         let mut sessions = self.sessions.lock().unwrap_or_else(PoisonError::into_inner);

@@ -124,8 +124,7 @@ impl IcwsDriver {
         if let Some(days) = body["daysUntilPasswordExpiration"].as_i64().filter(|days| *days <= EXPIRY_WARNED_DAYS) {
             self.warnings.push(format!("the password of the gateway's account expires in {days} days; change it"));
         }
-        let list = "/status/status-messages";
-        outputs.push(Output::Write(self.resource("", Purpose::StatusList, Method::Get, list, Value::Null)));
+        outputs.extend(self.read_status_list());
         match streams {
             true => outputs.push(self.listen(now)),
             false => self.poll(now, outputs),

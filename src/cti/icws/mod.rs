@@ -27,7 +27,9 @@ mod sign_in;
 pub mod sse;
 mod station;
 mod status;
+mod status_list;
 mod system;
+mod user_watch;
 mod watch;
 pub mod wire;
 
@@ -50,9 +52,11 @@ pub use self::refusal::Refusal;
 use self::refusal::words;
 use self::servers::Servers;
 use self::status::Statuses;
+use self::status_list::StatusList;
 pub use self::system::SYSTEM;
-use self::wire::{Arrival, LineReader, Method, Reply, Request, What};
-use super::centre::CentreAsk;
+use self::user_watch::UserWatch;
+use self::wire::{ACCOUNTS_FILE, Arrival, LineReader, Method, Reply, Request, What};
+use super::centre::{CentreAsk, CentreFault};
 use super::{Driver, EncodeError, LinkBroken, Output};
 use crate::config::Cti;
 use crate::csta::{ConnectionId, DeviceRef, EventBody, Failure, MonitorObject, Outcome, Service};
@@ -73,14 +77,17 @@ pub struct IcwsDriver {
     /// Phones by the cross-reference ids of their monitors.
     monitors: BTreeMap<String, Arc<str>>,
     last_xref: u64,
-    /// When to send the list of watched users.
-    watch_at: Option<Moment>,
+    user_watch: UserWatch,
+    status_list: StatusList,
     jobs: BTreeMap<Ticket, Job>,
     people: People,
     names: Names,
     request_timeout_ms: u64,
     /// Until the link takes them, after each call of the driver.
     warnings: Vec<String>,
+    /// By name.
+    faults: BTreeMap<&'static str, CentreFault>,
+    have_faults_changed: bool,
 }
 
 /// The purpose of an open request.
@@ -88,6 +95,7 @@ pub struct IcwsDriver {
 enum Purpose {
     LogIn,
     StatusList,
+    WatchStatusList,
     Listen,
     Poll,
     Check,
@@ -120,12 +128,16 @@ impl IcwsDriver {
             due: BTreeSet::new(),
             monitors: BTreeMap::new(),
             last_xref: 0,
-            watch_at: None,
+            user_watch: UserWatch::default(),
+            status_list: StatusList::default(),
             jobs: BTreeMap::new(),
             people: People::default(),
             names: Names::default(),
             request_timeout_ms: link.request_timeout_ms,
             warnings: Vec::new(),
+            faults: BTreeMap::new(),
+            // Those of the link's former driver are over.
+            have_faults_changed: true,
         }
     }
 
@@ -140,7 +152,20 @@ impl IcwsDriver {
         self.request(session, purpose, What::Resource { method, path: path.to_owned(), body })
     }
 
+    /// Begins, changes or ends a fault. The log gets each new text.
+    fn set_fault(&mut self, name: &'static str, fault: Option<CentreFault>) {
+        if self.faults.get(name) != fault.as_ref() {
+            self.have_faults_changed = true;
+            self.warnings.extend(fault.iter().map(|fault| format!("{}; {}", fault.text, fault.remedy)));
+            self.faults.remove(name);
+            self.faults.extend(fault.map(|fault| (name, fault)));
+        }
+    }
+
     fn on_reply(&mut self, reply: Reply, now: Moment, outputs: &mut Vec<Output>) {
+        if reply.id == ACCOUNTS_FILE {
+            return self.accounts_file_checked(reply.arrival, now, outputs);
+        }
         // A message arrives with the id of the request for all messages, which stays open.
         let purpose = match reply.arrival {
             Arrival::Message { .. } | Arrival::Alive => self.open.get(&reply.id).cloned(),
@@ -148,13 +173,8 @@ impl IcwsDriver {
         };
         match purpose {
             Some(Purpose::LogIn) => self.logged_in(reply.id, reply.arrival, now, outputs),
-            Some(Purpose::StatusList) => {
-                if let Arrival::Answer { status: 200, body } = &reply.arrival {
-                    self.statuses.read(body);
-                }
-                self.login.has_statuses = true;
-                outputs.extend(self.login.granted());
-            }
+            Some(Purpose::StatusList) => self.status_list_read(&reply.arrival, now, outputs),
+            Some(Purpose::WatchStatusList) => self.status_list_watched(&reply.arrival, now),
             Some(Purpose::Listen) => self.listened(reply.id, reply.arrival, now, outputs),
             Some(Purpose::Poll) => self.polled(reply.arrival, now, outputs),
             Some(Purpose::Check) => outputs.extend(checked(&reply.arrival)),
@@ -162,7 +182,7 @@ impl IcwsDriver {
             Some(Purpose::SignIn(device, stage)) => self.signed_in(&device, stage, reply.arrival, now, outputs),
             Some(Purpose::KeepAlive(device)) => self.kept_alive(&device, &reply.arrival, now, outputs),
             Some(Purpose::WatchQueue(device)) => self.queue_watched(&device, &reply.arrival, now, outputs),
-            Some(Purpose::WatchUsers) => self.users_watched(&reply.arrival, now),
+            Some(Purpose::WatchUsers) => outputs.extend(self.users_watched(&reply.arrival, now)),
             Some(Purpose::Job(ticket)) => self.job_answered(ticket, reply.arrival, outputs),
             Some(Purpose::Accounts) => self.accounts_read(reply.arrival, outputs),
             Some(Purpose::Names) => outputs.extend(names_read(reply.arrival)),
@@ -189,6 +209,7 @@ impl IcwsDriver {
                     self.person_changed(status, outputs);
                 }
             }
+            "statusMessagesMessage" => outputs.extend(self.read_status_list()),
             "queueSubscriptionStateMessage" => self.subscription_changed(message, now, outputs),
             "connectionStateChangeMessage" if is_down(&message["newConnectionState"]) => {
                 let reason = words(&message["reason"]);
@@ -277,7 +298,8 @@ impl Driver for IcwsDriver {
         self.phones.clear();
         self.due.clear();
         self.monitors.clear();
-        self.watch_at = None;
+        self.user_watch = UserWatch::default();
+        self.status_list = StatusList::default();
         self.jobs.clear();
         self.people.forget_connection();
         self.names = Names::default();
@@ -357,17 +379,22 @@ impl Driver for IcwsDriver {
         std::mem::take(&mut self.warnings)
     }
 
+    fn take_changed_faults(&mut self) -> Option<Vec<CentreFault>> {
+        std::mem::take(&mut self.have_faults_changed).then(|| self.faults.values().cloned().collect())
+    }
+
     fn deadline(&self) -> Option<Moment> {
         let of_phones = self.due.first().map(|(at, _)| *at);
-        let of_lists = [self.people.deadline(), self.names.deadline()];
-        [of_phones, self.watch_at, self.login.deadline()].into_iter().chain(of_lists).flatten().min()
+        let of_lists = [self.people.deadline(), self.names.deadline(), self.status_list.deadline()];
+        [of_phones, self.user_watch.deadline(), self.login.deadline()].into_iter().chain(of_lists).flatten().min()
     }
 
     fn tick(&mut self, now: Moment) -> Result<Vec<Output>, LinkBroken> {
         let mut outputs = Vec::new();
         self.login_tick(now, &mut outputs);
-        if self.watch_at.is_some_and(|at| at <= now) {
-            outputs.push(self.watch_users());
+        outputs.extend(self.user_watch_tick(now));
+        if self.status_list.deadline().is_some_and(|at| at <= now) {
+            outputs.extend(self.read_status_list());
         }
         if self.people.deadline().is_some_and(|at| at <= now) {
             outputs.extend(self.read_accounts(now));

@@ -9,7 +9,7 @@ use super::refusal::words;
 use super::status::Statuses;
 use super::wire::{Arrival, Method, Reply, What, segment};
 use super::{IcwsDriver, Output, Purpose};
-use crate::cti::centre::{CentreAccount, CentreAsk, CentreReport};
+use crate::cti::centre::{CentreAccount, CentreAsk, CentreFault, CentreReport};
 use crate::id::Moment;
 use crate::machine::presence::CentreStatus;
 use crate::mutant::{Mutant, mutant};
@@ -94,9 +94,8 @@ impl IcwsDriver {
             CentreAsk::Follow => {
                 self.people.is_followed = true;
                 self.people.reported.clear();
-                let known: Vec<String> = self.people.statuses.keys().cloned().collect();
                 let mut outputs = Vec::new();
-                known.iter().for_each(|user| self.report_status(user, &mut outputs));
+                self.report_all(&mut outputs);
                 outputs.extend(self.read_accounts(now));
                 outputs
             }
@@ -133,6 +132,17 @@ impl IcwsDriver {
         Some(Output::Write(self.request("", Purpose::Accounts, What::Accounts)))
     }
 
+    /// The file has changed, or is checked for the first time on this connection.
+    pub(super) fn accounts_file_checked(&mut self, arrival: Arrival, now: Moment, outputs: &mut Vec<Output>) {
+        let name = "accounts_file";
+        let Arrival::Failed { why } = arrival else {
+            outputs.extend(self.read_accounts(now));
+            return self.set_fault(name, None);
+        };
+        let remedy = "correct that file; until then the last good one stays in use, if this process has read one";
+        self.set_fault(name, Some(CentreFault { name, text: why, remedy }));
+    }
+
     /// `None`: the file cannot be read now, and the former accounts stay in use.
     pub(super) fn accounts_read(&mut self, arrival: Arrival, outputs: &mut Vec<Output>) {
         let Arrival::Accounts { accounts } = arrival else { return };
@@ -150,7 +160,7 @@ impl IcwsDriver {
             people.phones.entry(account.user.to_lowercase()).or_default().push(device.clone());
         }
         (people.accounts, people.is_subscribed) = (accounts, true);
-        outputs.push(self.watch_users());
+        outputs.extend(self.watch_users());
     }
 
     pub(super) fn person_changed(&mut self, status: &Value, outputs: &mut Vec<Output>) {
@@ -168,7 +178,16 @@ impl IcwsDriver {
         self.report_status(&user, outputs);
     }
 
+    /// Reports each person whose status differs from their last report.
+    pub(super) fn report_all(&mut self, outputs: &mut Vec<Output>) {
+        let known: Vec<String> = self.people.statuses.keys().cloned().collect();
+        known.iter().for_each(|user| self.report_status(user, outputs));
+    }
+
     fn report_status(&mut self, user: &str, outputs: &mut Vec<Output>) {
+        if self.status_list.is_awaited() {
+            return;
+        }
         let people = &mut self.people;
         let Some(known) = people.statuses.get(user).filter(|known| people.is_followed && !known.id.is_empty()) else {
             return;

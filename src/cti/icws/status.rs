@@ -85,8 +85,7 @@ impl Statuses {
         self.0.iter().any(|status| status.id.eq_ignore_ascii_case(&user.id) && is_meant(status))
     }
 
-    /// Text of a status, and whether calls of a queue are delivered. A status that was added since the log-in has
-    /// neither.
+    /// Text of a status, and whether calls of a queue are delivered. A status that is not in the list has neither.
     pub fn shown(&self, id: &str) -> (&str, bool) {
         let found = self.0.iter().find(|status| status.id.eq_ignore_ascii_case(id));
         found.map_or(("", false), |status| (&status.text, status.is_acd))

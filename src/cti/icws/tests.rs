@@ -3,6 +3,7 @@
 mod login;
 mod sessions;
 mod set_status;
+mod subscriptions;
 
 use serde_json::{Value, json};
 
@@ -114,6 +115,7 @@ impl Talk {
         assert_eq!(talk.answer("", "GET /status/status-messages", 200, statuses), []);
         let (stream, _) = talk.next("", "Listen");
         assert_eq!(talk.reply(stream, Arrival::Answer { status: 200, body: Value::Null }), [GRANTED]);
+        talk.answer("", "Put /messaging/subscriptions/status/status-messages", 200, Value::Null);
         assert_eq!(talk.tick(), []);
         let (names, _) = talk.next("", "Names");
         let phones = vec![NamedPhone { device: "5101".into(), name: "Ann Beck".into(), number: "5101".into() }];
@@ -224,7 +226,8 @@ fn a_stream_that_a_proxy_ends_is_opened_again_and_one_that_fails_at_once_is_repl
     let ended = || Arrival::Failed { why: "the stream of messages has ended".into() };
     let lists_everything = |talk: &mut Talk| {
         talk.next("", "Put /messaging/subscriptions/queues/5101");
-        talk.next("", "Put /messaging/subscriptions/status/user-statuses");
+        talk.answer("", "Put /messaging/subscriptions/status/user-statuses", 200, Value::Null);
+        talk.answer("", "GET /status/status-messages", 200, json!({"statusMessageList": []}));
     };
     talk.now = talk.now.after_ms(60_000);
     assert_eq!(talk.reply(stream, ended()), []);

@@ -1,4 +1,4 @@
-//! The gateway's subscriptions to the users' queues and statuses. The contact centre can refuse or end them.
+//! The gateway's subscriptions to the users' queues. The contact centre can refuse or end them.
 
 use std::sync::Arc;
 
@@ -6,15 +6,13 @@ use serde_json::{Value, json};
 
 use super::phone::Stage;
 use super::queue::ATTRIBUTES;
-use super::refusal::{message_of, words};
+use super::refusal::words;
 use super::sign_in::KEEP_ALIVE_MS;
 use super::wire::{Arrival, Method, segment};
 use super::{IcwsDriver, Output, Purpose, is_value};
 use crate::csta::Failure;
 use crate::id::Moment;
 
-/// Delay before the list of watched users is sent, so that many sign-ins cause one request.
-const WATCH_AFTER_MS: u64 = 200;
 /// Delay before a subscription that has worked is requested again. Later attempts have the keep-alive's interval.
 const AGAIN_AFTER_MS: u64 = 2_000;
 
@@ -35,8 +33,8 @@ impl IcwsDriver {
         now: Moment,
         outputs: &mut Vec<Output>,
     ) {
-        if let Some(why) = fault(answer) {
-            self.queue_lost(device, &why, now, outputs);
+        if matches!(answer, Arrival::Answer { status: 300.., .. } | Arrival::Failed { .. }) {
+            self.queue_lost(device, &answer.reason(), now, outputs);
         }
     }
 
@@ -82,36 +80,8 @@ impl IcwsDriver {
         for (device, (path, queue)) in watched {
             outputs.push(Output::Write(self.resource("", Purpose::WatchQueue(device), Method::Put, &path, queue)));
         }
-        outputs.push(self.watch_users());
-    }
-
-    pub(super) fn watch_users_soon(&mut self, now: Moment) {
-        let soon = now.after_ms(WATCH_AFTER_MS);
-        self.watch_at = Some(self.watch_at.map_or(soon, |at| at.min(soon)));
-    }
-
-    /// Subscribes to the statuses of all users who are watched.
-    pub(super) fn watch_users(&mut self) -> Output {
-        self.watch_at = None;
-        let body = json!({"userIds": self.watched_users()});
-        let path = "/messaging/subscriptions/status/user-statuses";
-        Output::Write(self.resource("", Purpose::WatchUsers, Method::Put, path, body))
-    }
-
-    pub(super) fn users_watched(&mut self, answer: &Arrival, now: Moment) {
-        if let Some(why) = fault(answer).filter(|_| !self.watched_users().is_empty()) {
-            self.warnings.push(format!("the users' statuses cannot be watched: {why}"));
-            self.watch_at.get_or_insert(now.after_ms(KEEP_ALIVE_MS));
-        }
-    }
-}
-
-/// Why a subscription was not granted.
-fn fault(answer: &Arrival) -> Option<String> {
-    match answer {
-        Arrival::Answer { status: status @ 300.., body } => Some(message_of(*status, body)),
-        Arrival::Failed { why } => Some(why.clone()),
-        _ => None,
+        outputs.extend(self.watch_users());
+        outputs.extend(self.read_status_list());
     }
 }
 

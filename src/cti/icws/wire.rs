@@ -8,11 +8,15 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
+use super::refusal::message_of;
 use crate::cti::centre::CentreAccount;
 use crate::machine::phone_book::NamedPhone;
 
 /// Longest line. It is longer than the longest answer that the client accepts.
 pub const LINE_BYTES_MAX: usize = 8 * 1024 * 1024;
+
+/// The id of the client's own reports about the accounts file: `Failed`, or `Alive` if it is good. No request has it.
+pub(super) const ACCOUNTS_FILE: u64 = 0;
 
 /// A request of the driver.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -71,6 +75,17 @@ pub enum Arrival {
     Names { phones: Vec<NamedPhone> },
     /// No answer: the server was not reached, or the connection broke.
     Failed { why: String },
+}
+
+impl Arrival {
+    /// Why this is not the expected answer.
+    pub(super) fn reason(&self) -> String {
+        match self {
+            Self::Answer { status, body } => message_of(*status, body),
+            Self::Failed { why } => why.clone(),
+            _ => "the answer does not fit the request".to_owned(),
+        }
+    }
 }
 
 /// The client's bytes are no message. The connection is unusable.

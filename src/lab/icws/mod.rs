@@ -65,6 +65,12 @@ struct State {
     login_delay: Duration,
     /// The `state` of subscriptions to these users' queues, if it is not normal.
     queue_faults: BTreeMap<String, u64>,
+    /// The status of the next requests whose path has this end, and how many get it.
+    refusals: BTreeMap<String, (u16, u32)>,
+    /// Time until the list of statuses is sent.
+    status_list_delay: Duration,
+    /// The texts of statuses that an administrator has changed, by id.
+    status_texts: BTreeMap<String, String>,
     /// The kinds of requests that ICWS does not have.
     complaints: BTreeSet<&'static str>,
 }

@@ -97,6 +97,11 @@ impl Centre {
         }
         let mut state = self.state();
         state.remove_idle();
+        let is_due = |end: &str, left: u32| left > 0 && asked.uri.path().ends_with(end);
+        if let Some((_, (status, left))) = state.refusals.iter_mut().find(|(end, (_, left))| is_due(end, *left)) {
+            *left -= 1;
+            return Err(Answer::refused(*status, "error.server", "The request cannot be served."));
+        }
         let gone = || Answer::refused(401, "error.request.sessionNotFound", "the session does not exist any more");
         let id = asked.session_id().to_owned();
         let session = state.sessions.get_mut(&id).filter(|session| session.server == asked.server).ok_or_else(gone)?;
@@ -125,11 +130,19 @@ impl Centre {
             (method, ["messaging", "subscriptions", "queues", name]) => subscribe(session, method, name, asked),
             ("PUT", ["messaging", "subscriptions", "status", "user-statuses"]) => {
                 let users = asked.body["userIds"].as_array().into_iter().flatten().filter_map(Value::as_str);
+                // The documents leave the answer to an unknown name open. This is the worst case.
+                if users.clone().any(|user| self.0.pbx.device(user.trim_end_matches(WITHOUT_LICENCE)).is_none()) {
+                    return Err(Answer::refused(400, "error.request.invalidRepresentation", "A user does not exist."));
+                }
                 session.users = users.map(|user| (user.to_owned(), None)).collect();
                 done()
             }
+            ("PUT", ["messaging", "subscriptions", "status", "status-messages"]) => {
+                session.follows_status_list = true;
+                done()
+            }
             ("GET", ["configuration", "users"]) => users::page(&self.0.pbx, asked),
-            ("GET", ["status", "status-messages"]) => Ok(Answer::new(200, statuses::list())),
+            ("GET", ["status", "status-messages"]) => Ok(Answer::new(200, statuses::list(&state.status_texts))),
             (method, ["status", "user-statuses", user]) => self.status(&mut state, &id, method, user, asked),
             ("POST", ["interactions", rest @ ..]) | ("PUT", ["interactions", rest @ ..]) => {
                 self.interaction(&mut state, &id, rest, asked)

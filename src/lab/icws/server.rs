@@ -76,6 +76,13 @@ impl Centre {
                 }
                 response(answer)
             }
+            Ok(answer) if answer.body.get("statusMessageList").is_some() => {
+                let delay = self.state().status_list_delay;
+                if !delay.is_zero() {
+                    tokio::time::sleep(delay).await;
+                }
+                response(answer)
+            }
             Ok(answer) | Err(answer) => response(answer),
         }
     }

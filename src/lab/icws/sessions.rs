@@ -35,6 +35,7 @@ pub struct Session {
     pub queues: BTreeMap<String, Queue>,
     /// Users whose status is watched, and what was last sent of each.
     pub users: BTreeMap<String, Option<UserStatus>>,
+    pub follows_status_list: bool,
     pub messages: VecDeque<Value>,
     pub has_messages: Arc<Notify>,
 }
@@ -67,6 +68,7 @@ impl Session {
             streams: 0,
             queues: BTreeMap::new(),
             users: BTreeMap::new(),
+            follows_status_list: false,
             messages: VecDeque::new(),
             has_messages: Arc::default(),
         }

@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use serde_json::json;
+
 use super::Centre;
 use super::sessions::Session;
 
@@ -44,6 +46,32 @@ impl Centre {
     /// A log-in that succeeds takes this long.
     pub fn set_login_delay(&self, delay: Duration) {
         self.state().login_delay = delay;
+    }
+
+    /// The next `count` requests in a session whose path has this end get this status.
+    pub fn refuse(&self, path_end: &str, status: u16, count: u32) {
+        self.state().refusals.insert(path_end.to_owned(), (status, count));
+    }
+
+    /// The answer with the list of statuses takes this long.
+    pub fn set_status_list_delay(&self, delay: Duration) {
+        self.state().status_list_delay = delay;
+    }
+
+    /// Whether a session has subscribed to the list of statuses.
+    pub fn is_status_list_followed(&self) -> bool {
+        self.state().sessions.values().any(|session| session.follows_status_list)
+    }
+
+    /// An administrator changes the text of a status.
+    pub fn set_status_text(&self, id: &str, text: &str) {
+        let mut state = self.state();
+        state.status_texts.insert(id.to_owned(), text.to_owned());
+        let message = json!({
+            "__type": "urn:inin.com:status:statusMessagesMessage", "isDelta": true,
+            "statusMessagesChanged": [{"statusId": id, "messageText": text}],
+        });
+        state.sessions.values_mut().filter(|one| one.follows_status_list).for_each(|one| one.send(message.clone()));
     }
 
     /// The number of the account's open sessions, and of all log-ins that have succeeded.

@@ -1,5 +1,7 @@
 //! The statuses of users. Those that concern calls are settings of the phone in the simulated PBX.
 
+use std::collections::BTreeMap;
+
 use serde_json::{Value, json};
 
 use crate::csta::LocalState;
@@ -30,10 +32,12 @@ pub struct UserStatus {
     pub station: Option<String>,
 }
 
-pub fn list() -> Value {
+/// `texts`: those that differ from their id.
+pub fn list(texts: &BTreeMap<String, String>) -> Value {
     let status = |(id, no_calls, forwards, selectable): (&str, bool, bool, bool)| {
+        let text = texts.get(id).map_or(id, String::as_str);
         json!({
-            "statusId": id, "messageText": id, "isDoNotDisturbStatus": no_calls, "isForwardStatus": forwards,
+            "statusId": id, "messageText": text, "isDoNotDisturbStatus": no_calls, "isForwardStatus": forwards,
             "isSelectableStatus": selectable, "isAcdStatus": id == AVAILABLE,
         })
     };

@@ -1,17 +1,22 @@
 //! A Lync pool for tests and trials: registrations, published presence and subscriptions (MS-PRES).
 //!
-//! It is strict: an endpoint that is not registered, a wrong version, the same key twice and a body of the wrong type
-//! are refused as by a real pool. Standard clients can sign in, because no password is requested.
+//! It refuses what the specifications refuse: an instance that does not follow from the epid, an endpoint that is not
+//! registered, a wrong version, the same key twice and a body of the wrong type. Of several servers, only a person's home
+//! server registers them. Standard clients can sign in, because no password is requested.
 
+mod front_ends;
+mod instance;
+mod mishaps;
 mod model;
 mod own_clients;
+mod registrar;
 mod requests;
 mod server;
 mod subscriptions;
 
 use std::collections::BTreeMap;
 use std::io;
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::sync::atomic::AtomicU64;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
@@ -19,12 +24,13 @@ use bytes::Bytes;
 use tokio::sync::{mpsc, watch};
 use tokio::task::JoinHandle;
 
+use self::front_ends::FrontEnd;
 use self::requests::Inside;
 use crate::machine::presence::LyncPresence;
 use crate::transport::{ListenOptions, Listener, Network, TlsEngine};
 
 pub struct PoolOptions {
-    /// The servers. Port 0: the system chooses.
+    /// The front ends. Port 0: the system chooses.
     pub listen: Vec<SocketAddr>,
     /// The users' SIP domain.
     pub domain: String,
@@ -81,18 +87,26 @@ impl PoolLab {
         let mut inside = Inside::default();
         inside.domain = options.domain.to_ascii_lowercase();
         inside.contacts = options.contacts;
+        inside.front_ends.is_secure = options.tls.is_some();
         let elsewhere = options.elsewhere.into_iter().map(|(person, pool)| (person.to_ascii_lowercase(), pool));
         inside.elsewhere = elsewhere.collect();
         let shared = Shared(Arc::new(State { inside: Mutex::new(inside), ..State::default() }));
         let mut lab = Self { shared, addresses: Vec::new(), is_down: Vec::new(), tasks: Vec::new() };
-        for address in options.listen {
+        for (at, address) in options.listen.into_iter().enumerate() {
             // A laboratory on a network of its own takes clients from all of it.
             let all_networks = ["0.0.0.0/0", "::/0"].into_iter().filter_map(|network| network.parse::<Network>().ok());
             let listen = ListenOptions { peers_allowed: all_networks.collect(), ..ListenOptions::new(address) };
             let listener = Listener::bind(listen, options.tls.clone()).await?;
             lab.addresses.push(listener.address());
+            let host = match address.ip() {
+                ip if ip.is_unspecified() => "localhost".to_owned(),
+                IpAddr::V4(ip) => ip.to_string(),
+                IpAddr::V6(ip) => format!("[{ip}]"),
+            };
+            let port = listener.address().port();
+            lab.inside().front_ends.all.push(FrontEnd { host, port, is_down: false, connections: 0 });
             let is_down = watch::Sender::new(false);
-            lab.tasks.push(tokio::spawn(server::serve(lab.shared.clone(), listener, is_down.subscribe())));
+            lab.tasks.push(tokio::spawn(server::serve(lab.shared.clone(), at, listener, is_down.subscribe())));
             lab.is_down.push(is_down);
         }
         lab.tasks.push(tokio::spawn(server::expire(lab.shared.clone())));
@@ -104,7 +118,7 @@ impl PoolLab {
     }
 
     fn inside(&self) -> MutexGuard<'_, Inside> {
-        self.shared.0.inside.lock().unwrap_or_else(PoisonError::into_inner)
+        self.shared.inside()
     }
 
     /// A person's presence as colleagues see it.
@@ -137,8 +151,33 @@ impl PoolLab {
         self.inside().is_mute = is_mute;
     }
 
-    /// Stops one server or starts it again. Its connections end.
+    /// Makes this server the person's home. By default, the people are spread over all servers.
+    pub fn set_home(&self, person: &str, server: usize) {
+        self.inside().front_ends.homes.insert(person.to_ascii_lowercase(), server);
+    }
+
+    /// The server's name in redirects. Default: its address.
+    pub fn set_name(&self, server: usize, host: &str) {
+        host.clone_into(&mut self.inside().front_ends.all[server].host);
+    }
+
+    /// The server redirects the person to this Contact, wherever their home is. `None` ends that.
+    pub fn set_redirect(&self, server: usize, person: &str, contact: Option<String>) {
+        let (key, redirects) = ((server, person.to_ascii_lowercase()), &mut self.inside().front_ends.redirects);
+        match contact {
+            Some(contact) => redirects.insert(key, contact),
+            None => redirects.remove(&key),
+        };
+    }
+
+    /// How many connections the server has accepted.
+    pub fn connections(&self, server: usize) -> u64 {
+        self.inside().front_ends.all[server].connections
+    }
+
+    /// Stops one server or starts it again. Its connections end, and the next server takes over its people.
     pub fn set_down(&self, server: usize, is_down: bool) {
+        self.inside().front_ends.all[server].is_down = is_down;
         self.is_down[server].send_replace(is_down);
     }
 

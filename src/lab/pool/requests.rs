@@ -1,10 +1,11 @@
 //! The responses of the simulated pool. It refuses what a real one refuses.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::time::Duration;
 
 use tokio::time::Instant;
 
+use super::front_ends::FrontEnds;
+use super::mishaps::Mishaps;
 use super::model::{Changed, Published, Unpublished};
 use super::subscriptions::{Subscription, Topic};
 use crate::csta::writer::Writer;
@@ -15,7 +16,7 @@ use crate::machine::presence::document::{
 };
 use crate::sip::{Message, reason_of};
 
-const ROAMING_CONTACTS: &str = "vnd-microsoft-roaming-contacts";
+pub(super) const ROAMING_CONTACTS: &str = "vnd-microsoft-roaming-contacts";
 const CONTACTS_TYPE: &str = "application/vnd-microsoft-roaming-contacts+xml";
 /// More complaints about clients are not kept.
 const FAULTS_MAX: usize = 1_000;
@@ -26,6 +27,8 @@ pub(super) type Outgoing = Vec<(u64, Message)>;
 #[derive(Default)]
 pub(super) struct Inside {
     pub domain: String,
+    pub front_ends: FrontEnds,
+    pub mishaps: Mishaps,
     /// The contact list of each person.
     pub contacts: Vec<String>,
     /// People at home in another pool, in lower case, with that pool's host name.
@@ -42,7 +45,7 @@ pub(super) struct Inside {
     pub answers: BTreeMap<String, u64>,
     /// By address, in lower case.
     pub people: BTreeMap<String, Person>,
-    subscriptions: BTreeMap<String, Subscription>,
+    pub subscriptions: BTreeMap<String, Subscription>,
     tags: u64,
 }
 
@@ -50,24 +53,27 @@ pub(super) struct Inside {
 pub(super) struct Person {
     pub published: Published,
     /// By epid.
-    endpoints: BTreeMap<String, Endpoint>,
+    pub endpoints: BTreeMap<String, Endpoint>,
 }
 
-struct Endpoint {
-    flow: u64,
-    until: Instant,
+pub(super) struct Endpoint {
+    pub flow: u64,
+    pub until: Instant,
 }
 
 /// The caller of a request, from its From header.
-struct Caller {
-    person: String,
-    endpoint: String,
-    flow: u64,
+pub(super) struct Caller {
+    pub person: String,
+    pub endpoint: String,
+    pub flow: u64,
 }
 
 impl Inside {
-    /// Handles a message of a client.
-    pub fn received(&mut self, flow: u64, message: &Message) -> Outgoing {
+    /// Handles a message that a client has sent to this server.
+    pub fn received(&mut self, server: usize, flow: u64, message: &Message) -> Outgoing {
+        if flow <= self.mishaps.silent_flows {
+            return Vec::new();
+        }
         let Some(method) = message.method() else {
             if message.headers.cseq().is_ok_and(|cseq| cseq.method == "BENOTIFY") {
                 self.record_fault("a BENOTIFY was answered".to_owned());
@@ -80,7 +86,7 @@ impl Inside {
         let (mut answer, then) = match self.refusals.pop() {
             Some(status) => (self.answer(message, status), Vec::new()),
             None if self.is_strange => (self.challenge(message), Vec::new()),
-            None => self.asked(flow, method, message),
+            None => self.asked(server, flow, method, message),
         };
         answer.headers.push("Server", "RTC/5.0");
         *self.answers.entry(format!("{method} {}", answer.status().unwrap_or(0))).or_default() += 1;
@@ -93,14 +99,14 @@ impl Inside {
         }
     }
 
-    fn answer(&mut self, request: &Message, status: u16) -> Message {
+    pub fn answer(&mut self, request: &Message, status: u16) -> Message {
         let mut answer = Message::reply_to(request, status, reason_of(status));
         self.tags += 1;
         answer.headers.tag_to(&format!("pool{}", self.tags));
         answer
     }
 
-    fn refuse(&mut self, request: &Message, status: u16, reason: &str) -> (Message, Outgoing) {
+    pub fn refuse(&mut self, request: &Message, status: u16, reason: &str) -> (Message, Outgoing) {
         let mut answer = self.answer(request, status);
         answer.headers.push("ms-diagnostics", format!("2000;reason=\"{reason}\";source=\"pool.{}\"", self.domain));
         (answer, Vec::new())
@@ -113,7 +119,7 @@ impl Inside {
         answer
     }
 
-    fn asked(&mut self, flow: u64, method: &str, request: &Message) -> (Message, Outgoing) {
+    fn asked(&mut self, server: usize, flow: u64, method: &str, request: &Message) -> (Message, Outgoing) {
         let Ok(from) = request.headers.from() else { return self.refuse(request, 400, "no From") };
         let caller = Caller {
             person: from.uri.text.to_ascii_lowercase(),
@@ -126,10 +132,13 @@ impl Inside {
         if !caller.person.ends_with(&format!("@{}", self.domain)) {
             return self.refuse(request, 404, "the user does not exist");
         }
+        if let Some(status) = self.mishaps.refusal(method, &caller.person) {
+            return (self.answer(request, status), Vec::new());
+        }
         match method {
-            "REGISTER" => self.register(&caller, request),
+            "REGISTER" => self.register(server, &caller, request),
             "SUBSCRIBE" | "SERVICE" if !self.is_registered(&caller) => {
-                self.refuse(request, 403, "the endpoint is not registered")
+                self.refuse(request, 488, "the endpoint is not registered")
             }
             "SUBSCRIBE" => self.subscribe(&caller, request),
             "SERVICE" => self.service(&caller, request),
@@ -138,87 +147,16 @@ impl Inside {
         }
     }
 
-    fn is_registered(&self, caller: &Caller) -> bool {
-        let endpoints = self.people.get(&caller.person).map(|person| &person.endpoints);
-        endpoints.and_then(|held| held.get(&caller.endpoint)).is_some_and(|held| held.flow == caller.flow)
-    }
-
-    fn register(&mut self, caller: &Caller, request: &Message) -> (Message, Outgoing) {
-        let to = request.headers.to().map(|to| to.uri.text.to_ascii_lowercase());
-        if to.as_ref() != Ok(&caller.person) {
-            return self.refuse(request, 403, "To and From differ");
-        }
-        if let Some(pool) = self.elsewhere.get(&caller.person) {
-            let contact = format!("<sip:{pool}:5061;transport=tls>");
-            let mut answer = self.answer(request, 301);
-            answer.headers.push("Contact", contact);
-            return (answer, Vec::new());
-        }
-        let contact = request.headers.get("Contact").unwrap_or_default().to_owned();
-        if !contact.contains("+sip.instance=\"<urn:uuid:") || request.headers.get("Event") != Some("registration") {
-            return self.refuse(request, 400, "the registration has no instance or no event");
-        }
-        let expires = request.headers.get("Expires").and_then(|seconds| seconds.trim().parse().ok());
-        let expires_s: u64 = expires.unwrap_or(600).min(600);
-        if expires_s == 0 {
-            let then = self.sign_out(&caller.person, &caller.endpoint);
-            return (self.answer(request, 200), then);
-        }
-        let person = self.people.entry(caller.person.clone()).or_default();
-        let until = Instant::now() + Duration::from_secs(expires_s);
-        person.endpoints.insert(caller.endpoint.clone(), Endpoint { flow: caller.flow, until });
-        let mut answer = self.answer(request, 200);
-        let gruu = format!("{};opaque=user:epid:{};gruu", caller.person, caller.endpoint);
-        for (name, value) in [
-            ("Contact", format!("{contact};expires={expires_s};gruu=\"{gruu}\"")),
-            ("Expires", expires_s.to_string()),
-            // Clients look for each of these alone on a line.
-            ("Supported", "msrtc-event-categories".to_owned()),
-            ("Supported", "adhoclist".to_owned()),
-            ("Allow-Events", format!("{ROAMING_CONTACTS},{ROAMING_SELF},{PRESENCE}")),
-            ("ms-keep-alive", "UAS; tcp=no; hop-hop=yes; end-end=no; timeout=300".to_owned()),
-        ] {
-            answer.headers.push(name, value);
-        }
-        (answer, Vec::new())
-    }
-
-    /// Ends a registration, with its subscriptions and the values that depend on it.
-    fn sign_out(&mut self, person: &str, endpoint: &str) -> Outgoing {
-        self.subscriptions.retain(|_, held| held.person != person || held.endpoint != endpoint);
-        let Some(held) = self.people.get_mut(person) else { return Vec::new() };
-        if held.endpoints.remove(endpoint).is_none() {
-            return Vec::new();
-        }
-        let changed = held.published.sign_out(endpoint, held.endpoints.is_empty());
-        self.notify(person, &changed)
-    }
-
-    /// Ends registrations that were not refreshed.
-    pub fn expire(&mut self, now: Instant) -> Outgoing {
-        self.end_endpoints(|endpoint| endpoint.until <= now)
-    }
-
-    /// The server has restarted, or lost its connections.
-    pub fn end_all(&mut self) -> Outgoing {
-        self.end_endpoints(|_| true)
-    }
-
-    fn end_endpoints(&mut self, ends: impl Fn(&Endpoint) -> bool) -> Outgoing {
-        let mut ended = Vec::new();
-        for (name, person) in &self.people {
-            let all = person.endpoints.iter().filter(|(_, endpoint)| ends(endpoint));
-            ended.extend(all.map(|(id, _)| (name.clone(), id.clone())));
-        }
-        ended.iter().flat_map(|(person, endpoint)| self.sign_out(person, endpoint)).collect()
-    }
-
     fn subscribe(&mut self, caller: &Caller, request: &Message) -> (Message, Outgoing) {
         let event = request.headers.get("Event").unwrap_or_default().to_ascii_lowercase();
         let call_id = request.headers.call_id().unwrap_or_default().to_owned();
         let is_within = request.headers.to().is_ok_and(|to| to.tag().is_some());
         if is_within && !self.subscriptions.get(&call_id).is_some_and(|held| held.continues(request)) {
             return self.refuse(request, 481, "no such subscription");
+        }
+        if is_within && request.headers.get("Expires").is_some_and(|seconds| seconds.trim() == "0") {
+            self.subscriptions.remove(&call_id);
+            return (self.answer(request, 200), Vec::new());
         }
         let answered = match event.as_str() {
             ROAMING_SELF => self.own_data(caller, request),
@@ -237,6 +175,10 @@ impl Inside {
         let same = |held: &Subscription| {
             held.person == caller.person && held.endpoint == caller.endpoint && held.topic == topic
         };
+        let is_second = !is_within && self.subscriptions.values().any(|held| same(held) && held.flow == caller.flow);
+        if is_second && topic == Topic::Own {
+            self.record_fault(format!("an endpoint of {} has opened a second subscription to own data", caller.person));
+        }
         self.subscriptions.retain(|_, held| !same(held));
         if let Some(subscription) = Subscription::new(request, &answer, caller.flow, topic) {
             self.subscriptions.insert(call_id, subscription);
@@ -369,7 +311,11 @@ impl Inside {
             return self.refuse(request, 403, "the publication belongs to another person, or is empty");
         }
         let person = self.people.entry(caller.person.clone()).or_default();
-        match person.published.publish(&caller.endpoint, &publish.all) {
+        let published = match self.mishaps.conflict(&caller.person, &publish.all) {
+            Some(fault) => Err(Unpublished::WrongVersions(fault)),
+            None => person.published.publish(&caller.endpoint, &publish.all),
+        };
+        match published {
             Ok(changed) => {
                 let categories = person.published.own(&caller.person, &changed);
                 let mut answer = self.answer(request, 200);

@@ -1,17 +1,17 @@
 //! The pool's servers: connections, and the messages on them.
 
-use std::sync::PoisonError;
 use std::sync::atomic::Ordering;
+use std::sync::{MutexGuard, PoisonError};
 use std::time::Duration;
 
 use bytes::Bytes;
 use tokio::io::{AsyncWriteExt, split};
 use tokio::sync::{mpsc, watch};
 use tokio::task::JoinSet;
-use tokio::time::{Instant, interval};
+use tokio::time::{Instant, interval, sleep};
 
 use super::Shared;
-use super::requests::Outgoing;
+use super::requests::{Inside, Outgoing};
 use crate::sip::stream::{Frame, Framer, Limits};
 use crate::transport::{Accepted, Listener, Stream, read_with};
 
@@ -20,7 +20,7 @@ const WAITING_MAX: usize = 10_000;
 const LIMITS: Limits = Limits { head_bytes_max: 32 * 1024, headers_max: 256, body_bytes_max: 5_000 * 1024 };
 
 /// Serves one address until the pool stops. `is_down`: it accepts nothing, and its connections end.
-pub(super) async fn serve(pool: Shared, mut listener: Listener, mut is_down: watch::Receiver<bool>) {
+pub(super) async fn serve(pool: Shared, server: usize, mut listener: Listener, mut is_down: watch::Receiver<bool>) {
     let mut connections = JoinSet::new();
     loop {
         tokio::select! {
@@ -34,7 +34,7 @@ pub(super) async fn serve(pool: Shared, mut listener: Listener, mut is_down: wat
             accepted = listener.accept() => {
                 let Some(Accepted { stream, .. }) = accepted else { return };
                 if !*is_down.borrow() {
-                    connections.spawn(carry(pool.clone(), stream));
+                    connections.spawn(carry(pool.clone(), server, stream));
                 }
             }
         }
@@ -50,7 +50,8 @@ pub(super) async fn expire(pool: Shared) {
     }
 }
 
-async fn carry(pool: Shared, stream: Stream) {
+async fn carry(pool: Shared, server: usize, stream: Stream) {
+    pool.inside().front_ends.all[server].connections += 1;
     let (queue, mut waiting) = mpsc::channel::<Bytes>(WAITING_MAX);
     let flow = pool.open(queue);
     let (mut reader, mut writer) = split(stream);
@@ -66,7 +67,13 @@ async fn carry(pool: Shared, stream: Stream) {
         {
             loop {
                 match framer.next_frame() {
-                    Ok(Some(Frame::Message(message))) => pool.with(|inside| inside.received(flow.0, &message)),
+                    Ok(Some(Frame::Message(message))) => {
+                        let delay = pool.inside().mishaps.delay;
+                        if !delay.is_zero() {
+                            sleep(delay).await;
+                        }
+                        pool.with(|inside| inside.received(server, flow.0, &message));
+                    }
                     Ok(Some(Frame::Ping)) => pool.send(flow.0, Bytes::from_static(b"\r\n")),
                     Ok(Some(Frame::Malformed { error, .. })) => pool.record_fault(format!("malformed: {error}")),
                     Ok(None) => break,
@@ -98,6 +105,10 @@ impl Drop for Flow {
 }
 
 impl Shared {
+    pub fn inside(&self) -> MutexGuard<'_, Inside> {
+        self.0.inside.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
     fn open(&self, queue: mpsc::Sender<Bytes>) -> Flow {
         let mut flows = self.0.flows.lock().unwrap_or_else(PoisonError::into_inner);
         let number = self.0.opened.fetch_add(1, Ordering::Relaxed) + 1;
@@ -106,15 +117,17 @@ impl Shared {
     }
 
     fn record_fault(&self, fault: String) {
-        self.0.inside.lock().unwrap_or_else(PoisonError::into_inner).faults.push(fault);
+        self.inside().faults.push(fault);
     }
 
     /// Changes the pool's state, and sends what follows from it. The lock is held until everything is queued, so that
     /// notifications keep their order.
-    pub fn with(&self, change: impl FnOnce(&mut super::requests::Inside) -> Outgoing) {
-        let mut inside = self.0.inside.lock().unwrap_or_else(PoisonError::into_inner);
+    pub fn with(&self, change: impl FnOnce(&mut Inside) -> Outgoing) {
+        let mut inside = self.inside();
         for (flow, message) in change(&mut inside) {
-            self.send(flow, message.to_bytes());
+            if flow > inside.mishaps.silent_flows {
+                self.send(flow, message.to_bytes());
+            }
         }
     }
 

@@ -1,7 +1,9 @@
-//! The connection to a Lync pool, as its trusted application. Carries out what
+//! The connections to a Lync pool, as its trusted application. Carries out what
 //! [`machine::presence::pool`](crate::machine::presence::pool) decides.
 
 mod connection;
+mod control;
+mod trust;
 
 use std::collections::VecDeque;
 use std::future::pending;
@@ -9,37 +11,63 @@ use std::io;
 use std::pin::Pin;
 use std::time::Duration;
 
+use futures_util::future::select_all;
 use tokio::sync::mpsc;
-use tokio::time::sleep;
+use tokio::time::{Instant, MissedTickBehavior, interval, sleep};
 use tracing::{error, info, warn};
 
 use self::connection::{Connection, Ended};
+use self::control::Progress;
+use self::trust::Trust;
 use crate::clock::Clock;
 use crate::config::PresencePool;
-use crate::machine::presence::pool::{Effect, Input, Pool, Settings};
+use crate::id::Moment;
+use crate::machine::presence::pool::{
+    Delayed, Effect, Effects, FrontEnd, FrontEnds, Input, Server, Settings, Topology,
+};
 use crate::transport::{Connector, Stream};
 
+pub(crate) use self::control::Control;
 pub use crate::machine::presence::pool::{PoolEvent, PoolMemory, PoolRequest};
 
 /// While more events wait for their receiver, nothing is read from the pool.
 const EVENTS_WAITING_MAX: usize = 1_000;
+/// How often the people whose requests fail are counted, and how often the log names them.
+const COUNT_EVERY: Duration = Duration::from_millis(500);
+const WARN_EVERY: Duration = Duration::from_secs(300);
 
 type Connecting = Pin<Box<dyn Future<Output = io::Result<Stream>> + Send>>;
 
-/// Serves a pool until the requests end or the events have no receiver. Then only the connection is closed:
+/// Serves a pool until the requests end or the events have no receiver. Then only the connections are closed:
 /// registrations and published values stay for the node that takes over.
 pub async fn connect(
     pool: &PresencePool,
     connector: Connector,
+    requests: mpsc::Receiver<PoolRequest>,
+    events: mpsc::Sender<PoolEvent>,
+) {
+    connect_among(&[], pool, connector, &Control::default(), requests, events).await;
+}
+
+/// [`connect`], for one of `all` configured pools.
+pub(crate) async fn connect_among(
+    all: &[PresencePool],
+    pool: &PresencePool,
+    connector: Connector,
+    control: &Control,
     mut requests: mpsc::Receiver<PoolRequest>,
     events: mpsc::Sender<PoolEvent>,
 ) {
-    let mut link = Link::new(pool, connector);
+    let (mut link, mut retries) = (Link::new(all, pool, connector, control), control.retries());
+    let mut counts = interval(COUNT_EVERY);
+    counts.set_missed_tick_behavior(MissedTickBehavior::Delay);
     loop {
-        let deadline = link.machine.deadline().map(|at| Duration::from_millis(at.ms_from(link.clock.now())));
-        let input = tokio::select! {
+        let is_reading = link.events.len() < EVENTS_WAITING_MAX;
+        // While nothing is read, no server is to blame for a missing answer.
+        let deadline = link.machine.deadline().filter(|_| is_reading).map(|at| link.time_until(at));
+        let effects = tokio::select! {
             request = requests.recv() => match request {
-                Some(request) => Input::Request(request),
+                Some(request) => link.machine.request(request, link.clock.now()),
                 None => return,
             },
             permit = events.reserve(), if !link.events.is_empty() => {
@@ -49,11 +77,26 @@ pub async fn connect(
                 }
                 continue;
             }
-            input = link.line.next(), if link.events.len() < EVENTS_WAITING_MAX => input,
-            () = wait(deadline) => Input::Tick,
+            (at, input) = next_input(&mut link.lines), if is_reading => link.machine.step(&at, input, link.clock.now()),
+            () = wait(deadline) => link.machine.tick(link.clock.now()),
+            Ok(()) = retries.changed() => link.machine.retry(link.clock.now()),
+            _ = counts.tick() => {
+                link.report_delayed();
+                continue;
+            }
         };
-        link.step(input);
+        link.carry_out(effects);
     }
+}
+
+/// The next input of any connection. It can be dropped at any await without loss.
+async fn next_input(lines: &mut Vec<(FrontEnd, Line)>) -> (FrontEnd, Input) {
+    if lines.is_empty() {
+        return pending().await;
+    }
+    // A busy connection must not keep the others from being read.
+    lines.rotate_left(1);
+    select_all(lines.iter_mut().map(|(at, line)| Box::pin(async move { (at.clone(), line.next().await) }))).await.0
 }
 
 async fn wait(duration: Option<Duration>) {
@@ -66,11 +109,13 @@ async fn wait(duration: Option<Duration>) {
 struct Link<'a> {
     pool: &'a PresencePool,
     connector: Connector,
+    control: &'a Control,
     clock: Clock,
-    machine: Pool,
-    line: Line,
+    machine: FrontEnds,
+    lines: Vec<(FrontEnd, Line)>,
     /// Events that their receiver has not taken.
     events: VecDeque<PoolEvent>,
+    warned_at: Option<Instant>,
 }
 
 /// The connection at its present stage.
@@ -105,7 +150,7 @@ impl Line {
 }
 
 impl<'a> Link<'a> {
-    fn new(pool: &'a PresencePool, connector: Connector) -> Self {
+    fn new(all: &[PresencePool], pool: &'a PresencePool, connector: Connector, control: &'a Control) -> Self {
         let settings = Settings {
             name: pool.name.clone(),
             host: pool.address.host.clone(),
@@ -113,34 +158,68 @@ impl<'a> Link<'a> {
             watcher: pool.watcher.clone(),
             product: format!("Lyncpin/{}", env!("CARGO_PKG_VERSION")),
         };
-        let (machine, line) = (Pool::new(settings), Line::Closed);
-        Self { pool, connector, clock: Clock::start(), machine, line, events: VecDeque::new() }
+        let trust = Trust::of(pool);
+        let others = all.iter().filter(|other| other.name != pool.name);
+        let topology = Topology {
+            address: Some(Server { host: pool.address.host.clone(), port: pool.address.port }),
+            other_pools: others.map(|other| other.address.host.clone()).collect(),
+            is_trusted: Box::new(move |host| trust.admits(host)),
+        };
+        control.update(&pool.name, |progress| *progress = Progress::default());
+        let (machine, clock) = (FrontEnds::new(settings, topology), Clock::start());
+        Self { pool, connector, control, clock, machine, lines: Vec::new(), events: VecDeque::new(), warned_at: None }
     }
 
-    fn step(&mut self, input: Input) {
-        for effect in self.machine.step(input, self.clock.now()) {
+    fn time_until(&self, at: Moment) -> Duration {
+        Duration::from_millis(at.ms_from(self.clock.now()))
+    }
+
+    fn carry_out(&mut self, effects: Effects) {
+        for (at, effect) in effects {
             match effect {
-                Effect::Connect { turn } => self.line = Line::Connecting(self.open(turn)),
-                Effect::Disconnect => self.line = Line::Closed,
-                Effect::Send(message) => self.send(&message.to_bytes()),
-                Effect::KeepAlive => self.send(b"\r\n\r\n"),
+                Effect::Connect { turn } => {
+                    let line = Line::Connecting(self.open(&at, turn));
+                    self.lines.retain(|(other, _)| *other != at);
+                    self.lines.push((at, line));
+                }
+                Effect::Disconnect => self.lines.retain(|(other, _)| *other != at),
+                Effect::Send(message) => self.send(&at, &message.to_bytes()),
+                Effect::KeepAlive => self.send(&at, b"\r\n\r\n"),
                 Effect::Report(event) => {
                     self.log(&event);
                     self.events.push_back(event);
                 }
             }
         }
+        let next_attempt = self.machine.next_attempt().map(|at| Instant::now() + self.time_until(at));
+        self.control.update(&self.pool.name, |progress| progress.next_attempt = next_attempt);
     }
 
-    fn open(&self, turn: usize) -> Connecting {
-        let (connector, address) = (self.connector.clone(), self.pool.address.clone());
-        Box::pin(async move { connector.connect_in_turn(&address.host, address.port, address.secure, turn).await })
+    /// With TLS, the server's certificate must have the name that is connected to.
+    fn open(&self, at: &FrontEnd, turn: usize) -> Connecting {
+        let (connector, address) = (self.connector.clone(), &self.pool.address);
+        let (host, port, is_secure) = match at {
+            FrontEnd::First => (address.host.clone(), address.port, address.secure),
+            FrontEnd::Home(server) => (server.host.clone(), server.port, address.secure),
+        };
+        Box::pin(async move { connector.connect_in_turn(&host, port, is_secure, turn).await })
     }
 
-    fn send(&mut self, bytes: &[u8]) {
-        if let Line::Open(connection) = &mut self.line {
+    fn send(&mut self, at: &FrontEnd, bytes: &[u8]) {
+        if let Some((_, Line::Open(connection))) = self.lines.iter_mut().find(|(other, _)| other == at) {
             connection.send(bytes);
         }
+    }
+
+    fn report_delayed(&mut self) {
+        let (pool, delayed) = (&self.pool.name, self.machine.delayed());
+        if let Some(Delayed { count, sip, why }) = &delayed
+            && self.warned_at.is_none_or(|at| at.elapsed() >= WARN_EVERY)
+        {
+            warn!(%pool, %sip, count, reason = %why, "the presence of some people is delayed");
+            self.warned_at = Some(Instant::now());
+        }
+        self.control.update(pool, |progress| progress.delayed = delayed);
     }
 
     fn log(&self, event: &PoolEvent) {

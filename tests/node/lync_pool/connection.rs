@@ -151,7 +151,16 @@ async fn people_of_two_pools_are_watched() {
     assert_eq!(pool.faults(), Vec::<String>::new());
 }
 
-fn engine(folder: &Path, name: &str) -> Arc<dyn TlsEngine> {
+/// Certificates of the gateway (`sip`) and of a pool (`client-localhost`).
+pub fn certificates() -> tempfile::TempDir {
+    let folder = tempfile::tempdir().expect("a folder");
+    let mut certs = Command::new(env!("CARGO_BIN_EXE_lyncpin"));
+    certs.args(["certs", "--fqdn", "rccgw.contoso.com", "--client", "localhost", "--dir"]).arg(folder.path());
+    assert!(certs.output().expect("it runs").status.success());
+    folder
+}
+
+pub fn engine(folder: &Path, name: &str) -> Arc<dyn TlsEngine> {
     let file = |end: &str| folder.join(format!("{name}.{end}"));
     let files = TlsFiles { certificate: file("pem"), key: file("key"), authorities: folder.join("sip-ca.pem") };
     let options = TlsOptions {
@@ -163,10 +172,7 @@ fn engine(folder: &Path, name: &str) -> Arc<dyn TlsEngine> {
 
 #[tokio::test]
 async fn both_sides_show_their_certificates() {
-    let folder = tempfile::tempdir().expect("a folder");
-    let mut certs = Command::new(env!("CARGO_BIN_EXE_lyncpin"));
-    certs.args(["certs", "--fqdn", "rccgw.contoso.com", "--client", "localhost", "--dir"]).arg(folder.path());
-    assert!(certs.output().expect("it runs").status.success());
+    let folder = certificates();
     let tls = Some(engine(folder.path(), "client-localhost"));
     let pool = PoolLab::start(PoolOptions { tls, ..PoolOptions::default() }).await.expect("the pool starts");
     let mut target = settings(pool.addresses()[0]);

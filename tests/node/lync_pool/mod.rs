@@ -2,5 +2,9 @@
 
 mod client;
 mod connection;
+mod contact_centre;
+mod front_ends;
+mod recovery;
 mod sipe;
+mod site;
 mod strict;

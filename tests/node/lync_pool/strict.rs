@@ -31,11 +31,11 @@ impl Raw {
         let mut request = Message::request(method, ALICE);
         for (name, value) in [
             ("Via", format!("SIP/2.0/TCP here;branch=z9hG4bK{}", self.sent)),
-            ("From", format!("<{ALICE}>;tag=1;epid=aa")),
+            ("From", format!("<{ALICE}>;tag=1;epid=01010101")),
             ("To", format!("<{ALICE}>")),
             ("Call-ID", self.sent.to_string()),
             ("CSeq", format!("1 {method}")),
-            ("Contact", "<sip:here:5061>;+sip.instance=\"<urn:uuid:1>\"".to_owned()),
+            ("Contact", contact("4b1682a8-f968-5701-83fc-7c6741dc6697")),
         ] {
             request.headers.push(name, value);
         }
@@ -70,6 +70,41 @@ impl Raw {
     }
 }
 
+fn contact(instance: &str) -> String {
+    format!("<sip:here:5061>;+sip.instance=\"<urn:uuid:{instance}>\"")
+}
+
+/// The example of MS-SIPRE §4.2, and a trace of Skype for Business Server 2015.
+#[tokio::test]
+async fn the_instance_must_follow_from_the_epid() {
+    let pool = pool().await;
+    let mut raw = Raw::connect(&pool).await;
+    for (epid, instance, status) in [
+        ("01010101", "4b1682a8-f968-5701-83fc-7c6741dc6697", 200),
+        ("451e9252b6", "E0DE506B-A705-59CC-9BFA-D37593141231", 200),
+        ("451e9252b6", "4b1682a8-f968-5701-83fc-7c6741dc6697", 400),
+        ("01010101", "4b1682a8f968570183fc7c6741dc6697", 400),
+    ] {
+        let (from, contact) = (format!("<{ALICE}>;tag=1;epid={epid}"), contact(instance));
+        let headers = [("Event", "registration"), ("From", &from), ("Contact", &contact)];
+        assert_eq!(raw.answer("REGISTER", &headers, Vec::new()).await, status, "{epid} {instance}");
+    }
+}
+
+#[tokio::test]
+async fn only_the_home_server_registers_and_an_endpoint_has_one_subscription() {
+    let pool = PoolLab::start(super::site::front_ends(2)).await.expect("the pool starts");
+    pool.set_home(ALICE, 1);
+    let mut raw = Raw::connect(&pool).await;
+    assert_eq!(raw.answer("REGISTER", &[("Event", "registration")], Vec::new()).await, 301);
+    pool.set_down(1, true);
+    raw.register().await;
+    for faults in [0, 1] {
+        assert_eq!(raw.answer("SUBSCRIBE", &[("Event", ROAMING_SELF)], Vec::new()).await, 200);
+        assert_eq!(pool.faults().len(), faults);
+    }
+}
+
 fn publish(uri: &str, versions: &[u32]) -> Vec<u8> {
     let all = versions.iter().map(|version| Publication {
         category: "note".to_owned(),
@@ -88,7 +123,7 @@ async fn a_publication_needs_registration_type_owner_and_version() {
     let pool = pool().await;
     let mut raw = Raw::connect(&pool).await;
     let good = [("Content-Type", PUBLISH_TYPE)];
-    assert_eq!(raw.answer("SERVICE", &good, publish(ALICE, &[0])).await, 403, "not registered");
+    assert_eq!(raw.answer("SERVICE", &good, publish(ALICE, &[0])).await, 488, "not registered");
     assert_eq!(raw.answer("REGISTER", &[], Vec::new()).await, 400, "no event");
     raw.register().await;
     for (headers, body, status) in [
@@ -106,7 +141,7 @@ async fn a_publication_needs_registration_type_owner_and_version() {
         assert_eq!(raw.answer("SERVICE", headers, body).await, status, "{headers:?} {text}");
     }
     assert_eq!(raw.answer("REGISTER", &[("Event", "registration"), ("Expires", "0")], Vec::new()).await, 200);
-    assert_eq!(raw.answer("SERVICE", &good, publish(ALICE, &[2])).await, 403, "signed out");
+    assert_eq!(raw.answer("SERVICE", &good, publish(ALICE, &[2])).await, 488, "signed out");
 }
 
 #[tokio::test]

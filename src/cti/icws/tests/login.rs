@@ -26,7 +26,8 @@ fn a_slow_server_is_awaited_while_the_next_one_is_tried() {
     let (mut talk, slow) = waiting_for_ic2();
     assert_eq!(talk.answer("", "LogIn ic3", 503, Value::Null), []);
     talk.reply(slow, Arrival::LoggedIn { body: Value::Null, station: None, remote_number: None });
-    assert_eq!(talk.answer("", "GET /status/status-messages", 200, Value::Null), [GRANTED]);
+    assert_eq!(talk.answer("", "GET /status/status-messages", 200, json!({"statusMessageList": []})), [GRANTED]);
+    talk.next("", "Put /messaging/subscriptions/status/status-messages");
     talk.send(1, &monitor());
     talk.next("5101", "LogIn ic2");
 }
@@ -35,7 +36,7 @@ fn a_slow_server_is_awaited_while_the_next_one_is_tried() {
 fn a_silent_server_does_not_delay_the_active_one() {
     let (mut talk, silent) = waiting_for_ic2();
     talk.logged_in("", "ic3", Value::Null);
-    assert_eq!(talk.answer("", "GET /status/status-messages", 200, Value::Null), [GRANTED]);
+    assert_eq!(talk.answer("", "GET /status/status-messages", 200, json!({"statusMessageList": []})), [GRANTED]);
     assert_eq!(talk.reply(silent, failed("no answer in time")), []);
 }
 

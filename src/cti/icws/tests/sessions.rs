@@ -126,11 +126,12 @@ fn subscriptions_that_cannot_be_renewed_are_requested_again() {
     talk.next("", "Listen");
     assert_eq!(talk.answer("", QUEUE, 500, Value::Null).last(), Some(&service(false)));
     talk.answer("", USERS, 500, Value::Null);
+    talk.next("", "GET /status/status-messages");
+    talk.tick();
+    talk.next("", USERS);
     talk.tick();
     talk.next("5101", POLL);
     talk.next("", QUEUE);
-    talk.tick();
-    talk.next("", USERS);
 }
 
 #[test]

@@ -9,7 +9,7 @@ pub(super) enum Verdict {
     Done,
     /// The versions of a publication are not the present ones.
     Conflict,
-    /// The dialog is gone, or its route: begin a new one.
+    /// The registration, the dialog or its route is gone: sign in again.
     Lost {
         why: String,
     },
@@ -24,7 +24,7 @@ pub(super) enum Verdict {
     NotTrusted {
         why: String,
     },
-    /// The person is at home in the pool with this host name.
+    /// The person is at home at the front end or pool with this host name.
     Elsewhere {
         host: String,
         why: String,
@@ -63,7 +63,8 @@ impl Verdict {
                 Self::Refused { why: format!("{}. The address is not enabled for Lync: see Get-CsUser", why()) }
             }
             409 => Self::Conflict,
-            408 | 480 | 481 | 504 => Self::Lost { why: why() },
+            // MS-PRES: 488 is the answer to an endpoint that is not registered.
+            408 | 480 | 481 | 488 | 504 => Self::Lost { why: why() },
             420 => Self::Simpler,
             500 | 502 | 503 | 580 => Self::Later { why: why(), after_ms: retry_after_ms(answer) },
             _ => Self::Refused { why: why() },
@@ -121,11 +122,7 @@ mod tests {
             (409, None, Verdict::Conflict),
             (420, None, Verdict::Simpler),
             (403, None, refused("the pool answers 403 Forbidden")),
-            (
-                488,
-                Some(("ms-diagnostics", "1;reason=\"policy\";source=\"a\"")),
-                refused("the pool answers 488: policy"),
-            ),
+            (488, Some(("ms-diagnostics", "1;reason=\"policy\";source=\"a\"")), lost("the pool answers 488: policy")),
             (480, None, lost("the pool answers 480 Temporarily Unavailable")),
             (481, None, lost("the pool answers 481 Call/Transaction Does Not Exist")),
             (504, None, lost("the pool answers 504 Server Time-out")),

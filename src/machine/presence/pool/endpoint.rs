@@ -5,6 +5,10 @@ use std::fmt::Write;
 
 use blake2::{Blake2s256, Digest};
 
+use super::sha1::sha1;
+
+/// The GUID `fcacfb03-8a73-46ef-91b1-e5ebeeaba4fe`, field by field.
+const NAMESPACE: (u32, u16, u16, u64) = (0xfcac_fb03, 0x8a73, 0x46ef, 0x91b1_e5eb_eeab_a4fe);
 /// Instances of the devices' states are in this range (MS-PRES).
 const DEVICE: u32 = 0x3000_0000;
 
@@ -12,7 +16,7 @@ const DEVICE: u32 = 0x3000_0000;
 pub(super) struct Endpoint {
     /// `epid` in From: hex digits.
     pub id: String,
-    /// The UUID in `+sip.instance`.
+    /// The UUID in `+sip.instance`. The pool checks that it follows from the epid.
     pub instance: String,
     /// The instance of the device's state.
     pub device: u32,
@@ -28,16 +32,34 @@ impl Endpoint {
             hex
         });
         let number = u32::from_be_bytes([digest[0], digest[1], digest[2], digest[3]]);
-        // RFC 9562 §5.8: version 8 has our own content.
-        let instance =
-            format!("{}-{}-8{}-8{}-{}", &hex[10..18], &hex[18..22], &hex[22..25], &hex[25..28], &hex[28..40]);
-        Self { id: hex[..10].to_owned(), instance, device: DEVICE | (number >> 4) }
+        Self { id: hex[..10].to_owned(), instance: instance_of(&hex[..10]), device: DEVICE | (number >> 4) }
     }
+}
+
+/// A UUID of version 5, but with little-endian fields as Windows stores them (MS-SIPRE §3.3.3.1).
+fn instance_of(epid: &str) -> String {
+    let (low, middle, high, rest) = NAMESPACE;
+    let name =
+        [&low.to_le_bytes()[..], &middle.to_le_bytes(), &high.to_le_bytes(), &rest.to_be_bytes(), epid.as_bytes()];
+    let hash = sha1(&name.concat());
+    let low = u32::from_le_bytes([hash[0], hash[1], hash[2], hash[3]]);
+    let middle = u16::from_le_bytes([hash[4], hash[5]]);
+    let version = (u16::from_le_bytes([hash[6], hash[7]]) & 0x0fff) | 0x5000;
+    let variant = (u16::from_be_bytes([hash[8], hash[9]]) & 0x3fff) | 0x8000;
+    let node = u64::from_be_bytes([0, 0, hash[10], hash[11], hash[12], hash[13], hash[14], hash[15]]);
+    format!("{low:08x}-{middle:04x}-{version:04x}-{variant:04x}-{node:012x}")
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    /// The example of MS-SIPRE §4.2, and a trace of Skype for Business Server 2015.
+    #[test]
+    fn the_instance_follows_from_the_epid() {
+        assert_eq!(instance_of("01010101"), "4b1682a8-f968-5701-83fc-7c6741dc6697");
+        assert_eq!(instance_of("451e9252b6"), "e0de506b-a705-59cc-9bfa-d37593141231");
+    }
 
     #[test]
     fn both_nodes_make_the_same_ids_and_two_people_have_different_ones() {

@@ -64,7 +64,7 @@ pub enum PoolEvent {
         sip: Arc<str>,
         presence: LyncPresence,
     },
-    /// Permanent: an administrator must act. It is tried again every hour.
+    /// Permanent: an administrator must act. It is tried again every hour, and on a reload.
     Refused {
         sip: Arc<str>,
         why: String,

@@ -2,15 +2,19 @@
 //!
 //! The machine has no clock and no I/O: [`Pool::step`] takes one input and returns the effects. Each person is signed in
 //! with an endpoint of their own ([`person`]), which reads and publishes their presence ([`own`]). People who are only
-//! watched share one subscription ([`watch`]).
+//! watched share one subscription ([`watch`]). A [`Pool`] has one connection; `front_ends` has one of them for each server
+//! that people are redirected to.
 
 mod answer;
 mod endpoint;
+mod front_ends;
 mod incoming;
 mod io;
 mod own;
 mod person;
 mod series;
+pub(crate) mod sha1;
+mod silence;
 mod table;
 mod timers;
 mod watch;
@@ -24,20 +28,22 @@ use std::sync::Arc;
 
 use self::answer::Verdict;
 use self::person::Person;
+use self::silence::Silence;
 use self::watch::Watch;
 use self::wire::{Owner, Purpose, Timer, Wire};
 use crate::backoff::Backoff;
 use crate::id::Moment;
 use crate::sip::{Message, reason_of};
 
+pub(crate) use self::front_ends::{Delayed, Effects, FrontEnd, FrontEnds, Server, Topology};
 pub use self::io::{Choice, Effect, Input, PoolEvent, PoolMemory, PoolRequest, Settings};
 
 /// Sign-ins that are open at the same time.
 const SIGN_INS_MAX: usize = 50;
 /// The wait before the next attempt to connect.
-const RECONNECT: Backoff = Backoff { first_ms: 500, ceiling_ms: 30_000 };
-/// The topology must be changed first.
-const NOT_TRUSTED_MS: u64 = 300_000;
+const RECONNECT: Backoff = Backoff { first_ms: 500, ceiling_ms: 3_000 };
+/// The same if the topology must be changed first.
+const NOT_TRUSTED: Backoff = Backoff { first_ms: 2_000, ceiling_ms: 60_000 };
 /// Refusals without a served request after which another server is tried.
 const UNSERVED_MAX: u32 = 3;
 
@@ -56,36 +62,91 @@ pub struct Pool {
     /// Requests refused for now, before any was served.
     unserved: u32,
     last_trouble: Option<String>,
+    silence: Silence,
+    /// When to connect. `None`: the connection is open, or being opened.
+    attempt_at: Option<Moment>,
+    /// Redirects are left to the caller.
+    is_front_end: bool,
+    /// The redirect of this step, with the person's key.
+    redirect: Option<(Arc<str>, Message)>,
 }
 
 impl Pool {
     /// The first deadline has already passed: the first [`Input::Tick`] connects.
     pub fn new(settings: Settings) -> Self {
-        let mut wire = Wire::new(settings);
-        wire.timers.set(Timer::Link, Some(Moment(0)));
-        Self { wire, people: BTreeMap::new(), watch: Watch::default(), tries: 0, unserved: 0, last_trouble: None }
+        let mut pool = Self {
+            wire: Wire::new(settings),
+            people: BTreeMap::new(),
+            watch: Watch::default(),
+            tries: 0,
+            unserved: 0,
+            last_trouble: None,
+            silence: Silence::default(),
+            attempt_at: None,
+            is_front_end: false,
+            redirect: None,
+        };
+        pool.connect_at(Moment(0));
+        pool
+    }
+
+    fn of_front_end(settings: Settings) -> Self {
+        Self { is_front_end: true, ..Self::new(settings) }
     }
 
     /// When the next [`Input::Tick`] is due.
     pub fn deadline(&self) -> Option<Moment> {
-        self.wire.timers.next()
+        self.wire.timers.next().into_iter().chain(self.silence.deadline()).min()
     }
 
     pub fn step(&mut self, input: Input, now: Moment) -> Vec<Effect> {
+        self.stepping(now, |pool| pool.handle(input)).1
+    }
+
+    /// Makes a change at this time, and returns its effects.
+    fn stepping<T>(&mut self, now: Moment, change: impl FnOnce(&mut Self) -> T) -> (T, Vec<Effect>) {
         self.wire.now = now;
+        let result = change(self);
+        self.admit();
+        let effects = std::mem::take(&mut self.wire.effects);
+        let is_request = |effect: &&Effect| matches!(effect, Effect::Send(message) if message.method().is_some());
+        if self.wire.is_open() {
+            effects.iter().filter(is_request).for_each(|_| self.silence.sent(now));
+        }
+        (result, effects)
+    }
+
+    fn handle(&mut self, input: Input) {
+        let now = self.wire.now;
         match input {
             Input::Request(request) => self.request(request),
             Input::Connected { local, token } => self.connected(local, token),
-            Input::Lost { why } => self.lost(why, None),
+            Input::Lost { why } => self.lost(why, RECONNECT),
             Input::Received(message) => self.received(&message),
             Input::Tick => {
+                if self.silence.expire(now) {
+                    self.leave_server("the server has stopped answering".to_owned(), RECONNECT);
+                }
                 while let Some(timer) = self.wire.timers.pop_due(now) {
                     self.due(timer);
                 }
             }
         }
-        self.admit();
-        std::mem::take(&mut self.wire.effects)
+    }
+
+    /// Ends the pauses of the connection and of all people.
+    fn retry(&mut self) {
+        if self.attempt_at.is_some() {
+            self.connect_at(self.wire.now);
+        }
+        self.people.values_mut().for_each(|person| person.retry(&mut self.wire));
+        self.watch.retry();
+        self.proceed_watching();
+    }
+
+    fn connect_at(&mut self, at: Moment) {
+        self.attempt_at = Some(at);
+        self.wire.timers.set(Timer::Link, Some(at));
     }
 
     fn request(&mut self, request: PoolRequest) {
@@ -159,22 +220,21 @@ impl Pool {
         }
     }
 
-    /// The connection is gone. `wait_ms`: before the next attempt; by default it grows with each one.
-    fn lost(&mut self, why: String, wait_ms: Option<u64>) {
+    /// The connection is gone.
+    fn lost(&mut self, why: String, backoff: Backoff) {
         if self.wire.is_up() {
             (self.tries, self.last_trouble) = (0, None);
         }
         self.wire.closed();
+        self.silence.closed();
         for person in self.people.values_mut() {
             person.disconnected(&mut self.wire);
         }
         self.people.retain(|_, person| !person.is_gone());
         let home = self.wire.settings.watcher.as_deref().map(Arc::from);
         self.watch.disconnected(home.as_ref(), &mut self.wire);
-        let growing_ms = RECONNECT.delay_ms(self.tries + 1);
-        let at = self.wire.now.after_ms(wait_ms.unwrap_or(growing_ms));
-        self.wire.timers.set(Timer::Link, Some(at));
-        self.tries += 1;
+        self.tries = self.tries.saturating_add(1);
+        self.connect_at(self.wire.now.after_ms(backoff.delay_ms(self.tries)));
         // The same trouble is reported once, not at every attempt.
         if self.last_trouble.as_ref() != Some(&why) {
             self.last_trouble = Some(why.clone());
@@ -182,22 +242,23 @@ impl Pool {
         }
     }
 
-    fn leave_server(&mut self, why: String, wait_ms: Option<u64>) {
+    fn leave_server(&mut self, why: String, backoff: Backoff) {
         self.wire.effects.push(Effect::Disconnect);
-        self.lost(why, wait_ms);
+        self.lost(why, backoff);
     }
 
     fn due(&mut self, timer: Timer) {
         match timer {
-            Timer::Link => self.wire.effects.push(Effect::Connect { turn: self.tries as usize }),
+            Timer::Link => {
+                self.attempt_at = None;
+                self.wire.effects.push(Effect::Connect { turn: self.tries as usize });
+            }
             Timer::KeepAlive => {
                 self.wire.effects.push(Effect::KeepAlive);
                 self.wire.touched();
             }
             Timer::Request(number) => {
-                if self.wire.is_silent() {
-                    self.leave_server("the server has stopped answering".to_owned(), None);
-                } else if let Some((owner, purpose)) = self.wire.overdue(number) {
+                if let Some((owner, purpose)) = self.wire.overdue(number) {
                     self.answered(&owner, purpose, &Message::response(408, reason_of(408)));
                 }
             }
@@ -215,7 +276,7 @@ impl Pool {
     }
 
     fn received(&mut self, message: &Message) {
-        self.wire.received();
+        self.silence.received(self.wire.now);
         match message.status() {
             Some(100..200) => {}
             Some(_) => {
@@ -228,18 +289,24 @@ impl Pool {
     }
 
     fn answered(&mut self, owner: &Owner, purpose: Purpose, answer: &Message) {
-        match Verdict::of(answer, &self.wire.settings.host) {
-            Verdict::NotTrusted { why } => return self.leave_server(why, Some(NOT_TRUSTED_MS)),
+        self.silence.answered();
+        let verdict = Verdict::of(answer, &self.wire.settings.host);
+        let is_redirect = purpose == Purpose::Register && matches!(verdict, Verdict::Elsewhere { .. });
+        match verdict {
+            Verdict::NotTrusted { why } => return self.leave_server(why, NOT_TRUSTED),
             Verdict::Later { why, .. } | Verdict::Lost { why } if !self.wire.is_up() => {
                 self.unserved += 1;
                 // Others who wait may have more luck.
                 if self.unserved >= UNSERVED_MAX.min(u32::try_from(self.people.len()).unwrap_or(u32::MAX)) {
-                    return self.leave_server(why, None);
+                    return self.leave_server(why, RECONNECT);
                 }
             }
             _ => self.wire.served(),
         }
         match owner {
+            Owner::Person(key) if is_redirect && self.is_front_end => {
+                self.redirect = Some((Arc::clone(key), answer.clone()));
+            }
             Owner::Person(key) => {
                 if let Some(person) = self.people.get_mut(key) {
                     person.answered(purpose, answer, &mut self.wire);

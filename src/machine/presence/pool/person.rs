@@ -1,14 +1,16 @@
-//! One registered person: sign-in, refreshes, and the way back after trouble.
+//! One registered person: sign-in, refreshes and publications.
+
+mod recovery;
 
 use std::sync::Arc;
 
+use self::recovery::Failures;
 use super::answer::Verdict;
 use super::endpoint::Endpoint;
 use super::io::{PoolEvent, PoolMemory};
 use super::own::{Next, OwnPresence, Repair};
 use super::series::{Series, add_notification_extensions, expires_s};
 use super::wire::{Owner, Purpose, Timer, Wire};
-use crate::backoff::Backoff;
 use crate::id::Moment;
 use crate::machine::presence::LyncPresence;
 use crate::machine::presence::document::{
@@ -17,11 +19,6 @@ use crate::machine::presence::document::{
 use crate::sip::{Message, NameAddr};
 
 const REGISTRATION_S: u64 = 600;
-const RETRY: Backoff = Backoff { first_ms: 1_000, ceiling_ms: 60_000 };
-/// MS-PRES: a lost subscription is made again within 10 s.
-const LOST_MS_MAX: u64 = 8_000;
-/// An administrator must act first.
-const REFUSED_MS: u64 = 3_600_000;
 /// The first notification must arrive in this time.
 const TABLE_MS_MAX: u64 = 32_000;
 /// The methods that this endpoint receives. Without INVITE and MESSAGE, the pool offers it no calls and no conversations.
@@ -64,11 +61,15 @@ pub(super) struct Person {
     gruu: Option<String>,
     register_at: Option<Moment>,
     subscription: Option<Series>,
+    /// The pool has accepted the subscription.
+    is_subscribed: bool,
+    /// The subscription's refresh is open. Its answer has the whole table, so notifications before it are outdated.
+    is_refreshing: bool,
     subscribe_at: Option<Moment>,
     /// The pool has refused the extension for notifications without answers.
     is_plain: bool,
     own: OwnPresence,
-    failures: u32,
+    failures: Failures,
     is_leaving: bool,
 }
 
@@ -86,9 +87,11 @@ impl Person {
             gruu: None,
             register_at: None,
             subscription: None,
+            is_subscribed: false,
+            is_refreshing: false,
             subscribe_at: None,
             is_plain: false,
-            failures: 0,
+            failures: Failures::default(),
             is_leaving: false,
         }
     }
@@ -148,7 +151,8 @@ impl Person {
 
     /// The connection has ended, and all dialogs with it.
     pub fn disconnected(&mut self, wire: &mut Wire) {
-        (self.registration, self.subscription, self.gruu) = (None, None, None);
+        (self.registration, self.gruu) = (None, None);
+        self.drop_subscription(wire);
         (self.register_at, self.subscribe_at) = (None, None);
         self.own.failed(false);
         self.phase = if self.is_leaving && self.own.memory.published.is_none() { Phase::Gone } else { Phase::Queued };
@@ -201,8 +205,7 @@ impl Person {
         wire.send(request, self.owner.clone(), purpose);
     }
 
-    /// Subscribes to the person's own data, or refreshes that subscription. The answer holds the whole table.
-    fn read_table(&mut self, wire: &mut Wire) {
+    fn subscribe_request(&mut self, wire: &mut Wire) -> Message {
         let contact = format!("<{}>", self.identity(wire).2);
         let owner = self.owner.clone();
         let subscription = self.subscription.get_or_insert_with(|| wire.series(owner));
@@ -211,6 +214,13 @@ impl Person {
         headers.push("Contact", contact);
         headers.push("Event", ROAMING_SELF);
         headers.push("Accept", ROAMING_SELF_TYPE);
+        request
+    }
+
+    /// Subscribes to the person's own data, or refreshes that subscription. The answer holds the whole table.
+    fn read_table(&mut self, wire: &mut Wire) {
+        let mut request = self.subscribe_request(wire);
+        self.is_refreshing = self.is_subscribed;
         add_notification_extensions(&mut request, self.is_plain);
         request.headers.push("Content-Type", ROAMING_SELF_TYPE);
         request.body = roaming_list(&["categories"]).into();
@@ -220,7 +230,11 @@ impl Person {
     }
 
     pub fn answered(&mut self, purpose: Purpose, answer: &Message, wire: &mut Wire) {
-        let verdict = Verdict::of(answer, &wire.settings.host);
+        let verdict = match Verdict::of(answer, &wire.settings.host) {
+            // The answer to a REGISTER shows where the person is at home.
+            Verdict::Elsewhere { why, .. } if purpose != Purpose::Register => Verdict::Lost { why },
+            verdict => verdict,
+        };
         match (purpose, verdict) {
             (Purpose::Register, Verdict::Done) => self.registered(answer, wire),
             (Purpose::Subscribe, Verdict::Done) => self.subscribed(answer, wire),
@@ -228,6 +242,10 @@ impl Person {
                 self.is_plain = true;
                 self.read_table(wire);
             }
+            (Purpose::Subscribe, Verdict::Lost { why }) if self.is_subscribed => {
+                self.subscription_lost(why, answer, wire);
+            }
+            (Purpose::Unsubscribe, _) => {}
             (Purpose::Publish, verdict) => self.publish_answered(verdict, answer, wire),
             (Purpose::Clear, _) => self.register(0, Purpose::Unregister, wire),
             (Purpose::Unregister, _) => self.left(wire),
@@ -254,7 +272,7 @@ impl Person {
             return;
         }
         if self.is_watcher {
-            self.failures = 0;
+            self.failures.signed_in();
             self.enter(Phase::Ready, wire);
         } else {
             self.read_table(wire);
@@ -265,6 +283,7 @@ impl Person {
         if let Some(subscription) = &mut self.subscription {
             subscription.established_by(answer);
         }
+        (self.is_subscribed, self.is_refreshing) = (self.subscription.is_some(), false);
         let expires_s = expires_s(answer).filter(|seconds| *seconds > 0).unwrap_or(REGISTRATION_S);
         self.subscribe_at = Some(wire.now.after_ms(expires_s.saturating_mul(750)));
         if !answer.body.is_empty() {
@@ -276,26 +295,13 @@ impl Person {
     pub fn notified(&mut self, notification: &Message, wire: &mut Wire) {
         let state = notification.headers.get("Subscription-State").unwrap_or_default();
         if state.trim().to_ascii_lowercase().starts_with("terminated") {
+            self.drop_subscription(wire);
             if matches!(self.phase, Phase::Reading { .. } | Phase::Ready) {
                 self.trouble(Verdict::Lost { why: "the pool has ended the subscription".to_owned() }, wire);
             }
-            return;
+        } else if !self.is_refreshing && matches!(self.phase, Phase::Reading { .. } | Phase::Ready) {
+            self.take_table(notification, wire);
         }
-        self.take_table(notification, wire);
-    }
-
-    /// The pool has ended the registration (MS-SIPREGE).
-    pub fn unregistered(&mut self, notification: &Message, wire: &mut Wire) {
-        if matches!(self.phase, Phase::Leaving | Phase::Gone) {
-            return;
-        }
-        let is_rejected = memchr::memmem::find(&notification.body, b"event=rejected").is_some();
-        let why = "the pool has ended the registration".to_owned();
-        let verdict = match is_rejected {
-            true => Verdict::Refused { why: format!("{why}: the account is disabled for Lync. See Get-CsUser") },
-            false => Verdict::Lost { why },
-        };
-        self.trouble(verdict, wire);
     }
 
     fn take_table(&mut self, message: &Message, wire: &mut Wire) {
@@ -307,7 +313,7 @@ impl Person {
         let is_first = matches!(self.phase, Phase::Reading { .. });
         self.own.notified(&data.categories, is_first);
         if is_first {
-            self.failures = 0;
+            self.failures.signed_in();
             self.enter(Phase::Ready, wire);
         }
         self.proceed(wire);
@@ -326,8 +332,10 @@ impl Person {
             }
             return;
         }
-        let next = self.own.next(&self.sip);
-        self.act(next, wire);
+        if !self.failures.is_paused {
+            let next = self.own.next(&self.sip);
+            self.act(next, wire);
+        }
         if let Some((presence, is_own)) = self.own.report(wire.now) {
             wire.report(PoolEvent::Presence { sip: Arc::clone(&self.sip), presence, is_own });
         }
@@ -350,6 +358,7 @@ impl Person {
     }
 
     fn report_published(&mut self, presence: LyncPresence, wire: &mut Wire) {
+        self.failures.published();
         self.report_memory(wire);
         wire.report(PoolEvent::Published { sip: Arc::clone(&self.sip), presence });
     }
@@ -365,11 +374,13 @@ impl Person {
     fn publish_answered(&mut self, verdict: Verdict, answer: &Message, wire: &mut Wire) {
         match verdict {
             Verdict::Done => {
+                self.failures.published();
                 let data = RoamingData::read(&answer.body).ok();
                 if let Some(presence) = self.own.published(data.as_ref().map(|data| &data.categories), wire.now) {
                     self.report_published(presence, wire);
                 }
             }
+            Verdict::Conflict if self.pause_if_contested(wire) => {}
             Verdict::Conflict => match self.own.conflict(&Fault::read(&answer.body).unwrap_or_default(), &self.sip) {
                 Repair::Continue(next) => return self.act(next, wire),
                 Repair::ReadTable => return self.read_table(wire),
@@ -380,7 +391,7 @@ impl Person {
                 self.report_refused(why, wire);
             }
             verdict => {
-                self.own.failed(false);
+                self.failures.not_published();
                 return self.trouble(verdict, wire);
             }
         }
@@ -391,36 +402,11 @@ impl Person {
         wire.report(PoolEvent::Refused { sip: Arc::clone(&self.sip), why });
     }
 
-    /// Signs in again after a while.
-    fn trouble(&mut self, verdict: Verdict, wire: &mut Wire) {
-        if let Some(subscription) = self.subscription.take() {
-            wire.end(&subscription);
-        }
-        (self.register_at, self.subscribe_at) = (None, None);
-        self.own.failed(false);
-        self.failures += 1;
-        let growing_ms = RETRY.delay_ms(self.failures);
-        let wait_ms = match verdict {
-            Verdict::Elsewhere { host, why } if !self.is_watcher => {
-                self.own.memory = PoolMemory::default();
-                wire.report(PoolEvent::Elsewhere { sip: Arc::clone(&self.sip), host, why });
-                REFUSED_MS
-            }
-            Verdict::Refused { why } | Verdict::Elsewhere { why, .. } => {
-                self.report_refused(why, wire);
-                REFUSED_MS
-            }
-            Verdict::Lost { .. } => growing_ms.min(LOST_MS_MAX),
-            Verdict::Later { after_ms, .. } => after_ms.unwrap_or(growing_ms).max(1_000),
-            Verdict::Done | Verdict::Conflict | Verdict::Simpler | Verdict::NotTrusted { .. } => growing_ms,
-        };
-        self.enter(Phase::Waiting { until: wire.now.after_ms(wait_ms) }, wire);
-    }
-
     fn left(&mut self, wire: &mut Wire) {
-        for series in self.registration.take().iter().chain(&self.subscription.take()) {
-            wire.end(series);
+        if let Some(registration) = self.registration.take() {
+            wire.end(&registration);
         }
+        self.drop_subscription(wire);
         (self.register_at, self.subscribe_at) = (None, None);
         self.own.memory = PoolMemory::default();
         self.enter(if self.is_leaving { Phase::Gone } else { Phase::Queued }, wire);
@@ -434,6 +420,7 @@ impl Person {
             Phase::Waiting { .. } => return self.enter(Phase::Queued, wire),
             Phase::Reading { until } if until <= now => {
                 let why = "the pool does not send the list of publications".to_owned();
+                self.end_subscription(wire);
                 return self.trouble(Verdict::Lost { why }, wire);
             }
             _ => {}

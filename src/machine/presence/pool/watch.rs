@@ -21,7 +21,9 @@ use crate::sip::Message;
 const PEOPLE_MAX: usize = 1_000;
 /// People added or removed with one request. It bounds the size of the answer.
 const ADDED_MAX: usize = 100;
-const RETRY_MS: u64 = 10_000;
+const RETRY_MS: u64 = 4_000;
+/// Pause for a person whose part of the subscription the pool has ended.
+const TERMINATED_MS: u64 = 10_000;
 const REFUSED_MS: u64 = 3_600_000;
 const SUBSCRIPTION_S: u64 = 3_600;
 /// The person cannot be seen.
@@ -218,6 +220,11 @@ impl Watch {
         wire.timers.set(Timer::Owner(Owner::Batch(Arc::clone(at))), times.and_then(Iterator::min));
     }
 
+    /// Ends all pauses.
+    pub fn retry(&mut self) {
+        self.subscriptions.values_mut().for_each(|subscription| subscription.retry_at = None);
+    }
+
     /// The deadline of this subscription has passed.
     pub fn due(&mut self, at: &Arc<str>, wire: &Wire) {
         if let Some(subscription) = self.subscriptions.get_mut(at) {
@@ -246,7 +253,7 @@ impl Watch {
                     // Only this person waits: the others of the subscription are active.
                     let at = Arc::clone(&watched.at);
                     let subscription = self.subscriptions.entry(Arc::clone(&at)).or_default();
-                    subscription.retry_at = Some(wire.now.after_ms(RETRY_MS));
+                    subscription.retry_at = Some(wire.now.after_ms(TERMINATED_MS));
                     self.set_timer(&at, wire);
                 }
             }

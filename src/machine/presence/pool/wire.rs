@@ -38,6 +38,7 @@ pub(super) enum Timer {
 pub(super) enum Purpose {
     Register,
     Subscribe,
+    Unsubscribe,
     Publish,
     /// Our publications are deleted, because the person leaves.
     Clear,
@@ -65,8 +66,6 @@ struct Line {
     /// Number of the last request, Call-ID or tag.
     last: u64,
     keep_alive_ms: u64,
-    /// When the last message was received.
-    received_at: Moment,
     /// A request has been served.
     is_up: bool,
 }
@@ -99,21 +98,8 @@ impl Wire {
     }
 
     pub fn opened(&mut self, local: String, token: String) {
-        let received_at = self.now;
-        self.line = Some(Line { local, token, last: 0, keep_alive_ms: KEEP_ALIVE_MS, received_at, is_up: false });
+        self.line = Some(Line { local, token, last: 0, keep_alive_ms: KEEP_ALIVE_MS, is_up: false });
         self.touched();
-    }
-
-    /// A message has been received.
-    pub fn received(&mut self) {
-        if let Some(line) = &mut self.line {
-            line.received_at = self.now;
-        }
-    }
-
-    /// Whether the server has sent nothing for as long as a request may wait.
-    pub fn is_silent(&self) -> bool {
-        self.line.as_ref().is_some_and(|line| line.received_at.after_ms(TIMER_F_MS) <= self.now)
     }
 
     /// Forgets everything that belongs to the connection.

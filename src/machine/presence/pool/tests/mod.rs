@@ -1,7 +1,9 @@
 //! Conversations with a pool, step by step. Each effect is one line: see `rig.rs`.
 
+mod front_ends;
 mod lost;
 mod publish;
+mod recovery;
 mod rig;
 mod watch;
 
@@ -49,7 +51,11 @@ fn an_unknown_application_is_reported_and_retries_rarely() {
     rig.follow(ALICE);
     let output = rig.answer(401);
     assert!(output[0] == "disconnect" && output[1].contains("Get-CsTrustedApplicationPool"), "{output:?}");
-    assert_eq!(rig.until_next(), (300_000, vec!["connect 1".to_owned()]));
+    for wait_ms in [2_000, 4_000, 8_000, 16_000, 32_000, 60_000, 60_000] {
+        assert_eq!(rig.until_next().0, wait_ms);
+        rig.connect();
+        assert_eq!(rig.answer(401), ["disconnect"]);
+    }
 }
 
 #[test]
@@ -117,7 +123,7 @@ fn the_wait_grows_with_each_failure_and_ends_with_a_success() {
         rig.answer(500);
         waits.push(rig.until_next().0);
     }
-    assert_eq!(waits, [1_000, 2_000, 4_000, 8_000, 16_000, 32_000, 60_000, 60_000]);
+    assert_eq!(waits, [1_000, 2_000, 4_000, 4_000, 4_000, 4_000, 4_000, 4_000]);
     rig.answer(200);
     rig.table(&[]);
     rig.pass(450_000);
@@ -131,7 +137,7 @@ fn a_silent_server_is_left() {
     rig.follow(ALICE);
     assert_eq!(
         rig.until_next(),
-        (32_000, vec!["disconnect".to_owned(), "down: the server has stopped answering".to_owned()])
+        (3_000, vec!["disconnect".to_owned(), "down: the server has stopped answering".to_owned()])
     );
 }
 

@@ -85,7 +85,7 @@ fn publications(publish: &Publish) -> String {
     all.collect()
 }
 
-fn line(effect: &Effect) -> Option<String> {
+pub fn line(effect: &Effect) -> Option<String> {
     Some(match effect {
         Effect::Connect { turn } => format!("connect {turn}"),
         Effect::Disconnect => "disconnect".to_owned(),

@@ -70,7 +70,7 @@ fn a_lost_subscription_is_made_again_for_all_people() {
     rig.answer(200);
     watch(&mut rig, "eve");
     rig.answer(481);
-    assert_eq!(rig.until_next(), (10_000, vec!["SUBSCRIBE lyncpin +bob,eve".to_owned()]));
+    assert_eq!(rig.until_next(), (4_000, vec!["SUBSCRIBE lyncpin +bob,eve".to_owned()]));
     assert!(rig.open[0].headers.get("To").is_some_and(|to| !to.contains("tag=")), "in a new dialog");
     rig.answer(200);
     assert_eq!(rig.step(Input::Lost { why: "closed".to_owned() }), ["down: closed"]);

@@ -1,0 +1,78 @@
+//! The subscriptions to the users' statuses and to the list of statuses.
+
+use super::*;
+
+const USERS: &str = "Put /messaging/subscriptions/status/user-statuses";
+const LIST: &str = "GET /status/status-messages";
+
+/// Follows the users `u0`, `u1` and so on. The subscription is requested.
+fn following(count: usize) -> (Talk, u64) {
+    let (mut talk, stream) = Talk::up();
+    let outputs = talk.driver.ask_centre(CentreAsk::Follow, talk.now);
+    talk.kept(outputs);
+    let (id, _) = talk.next("", "Accounts");
+    let account = |n| (format!("{n}").into(), CentreAccount { user: format!("u{n}").into(), kind: Default::default() });
+    talk.reply(id, Arrival::Accounts { accounts: (0..count).map(account).collect() });
+    (talk, stream)
+}
+
+/// Refuses each request with an unknown name. Returns the number of requests, and of the users in the last one.
+fn serve(talk: &mut Talk, is_unknown: impl Fn(&str) -> bool) -> (usize, usize) {
+    let (mut requests, mut users) = (0, 0);
+    while !talk.asked.is_empty() {
+        let (id, body) = talk.next("", USERS);
+        let names: Vec<&str> = body["userIds"].as_array().unwrap().iter().filter_map(Value::as_str).collect();
+        (requests, users) = (requests + 1, names.len());
+        let status = if names.into_iter().any(&is_unknown) { 400 } else { 200 };
+        talk.reply(id, Arrival::Answer { status, body: json!({"message": "unknown"}) });
+    }
+    (requests, users)
+}
+
+fn faults(talk: &Talk) -> Vec<&str> {
+    talk.driver.faults.values().map(|fault| fault.text.as_str()).collect()
+}
+
+#[test]
+fn an_unknown_name_costs_one_person_until_it_is_known() {
+    let (mut talk, _) = following(1_000);
+    let (requests, users) = serve(&mut talk, |user| ["u17", "u900"].contains(&user));
+    assert!(requests < 100 && users == 998, "{requests} requests, {users} users");
+    assert_eq!(faults(&talk), ["the contact centre does not report the status of u17, u900: unknown"]);
+    talk.tick();
+    assert_eq!(serve(&mut talk, |_| false), (1, 1_000));
+    assert_eq!(faults(&talk), [""; 0]);
+}
+
+#[test]
+fn a_user_who_is_deleted_later_is_found_too() {
+    let (mut talk, _) = following(8);
+    serve(&mut talk, |_| false);
+    talk.driver.watch_users_soon(talk.now);
+    talk.tick();
+    assert_eq!(serve(&mut talk, |user| user == "u3").1, 7);
+}
+
+#[test]
+fn the_search_ends_if_every_name_is_refused() {
+    let (mut talk, _) = following(8);
+    assert_eq!(serve(&mut talk, |_| true), (12, 0));
+    assert!(faults(&talk)[0].contains("u4 and 3 more"));
+}
+
+#[test]
+fn a_new_status_is_reported_with_its_text() {
+    let (mut talk, stream) = following(1);
+    serve(&mut talk, |_| false);
+    talk.message(stream, json!({"__type": "urn:inin.com:status:statusMessagesMessage", "isDelta": true}));
+    let users = json!([{"userId": "u0", "statusId": "Training"}]);
+    let chosen = json!({"__type": "urn:inin.com:status:userStatusMessage", "userStatusList": users});
+    assert_eq!(talk.message(stream, chosen), []);
+    assert_eq!(talk.answer("", LIST, 503, Value::Null), []);
+    talk.tick();
+    let list = json!({"statusMessageList": [{"statusId": "Training", "messageText": "Schulung"}]});
+    let outputs = talk.answer("", LIST, 200, list);
+    let is_shown =
+        matches!(&outputs[..], [Output::Centre(CentreReport::Shown { status, .. })] if status.text == "Schulung");
+    assert!(is_shown, "{outputs:?}");
+}

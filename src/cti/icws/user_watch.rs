@@ -1,0 +1,155 @@
+//! The subscription to the users' statuses.
+//!
+//! One request names all users, so one unknown name can have it refused for all. Such names are found by halving, and
+//! left out until the next search.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde_json::json;
+
+use super::refusal::message_of;
+use super::wire::{Arrival, Method};
+use super::{IcwsDriver, Output, Purpose};
+use crate::backoff::Backoff;
+use crate::cti::centre::CentreFault;
+use crate::id::Moment;
+
+/// Delay before the list is sent, so that many sign-ins cause one request.
+const GATHER_MS: u64 = 200;
+/// After a fault of the server.
+const RETRY: Backoff = Backoff { first_ms: 500, ceiling_ms: 4_000 };
+/// Until refused names are tried again.
+const SEARCH: Backoff = Backoff { first_ms: 4_000, ceiling_ms: 300_000 };
+/// More refused names are counted, but not shown.
+const NAMED_MAX: usize = 5;
+const FAULT: &str = "centre_statuses";
+
+#[derive(Debug, Default)]
+pub struct UserWatch {
+    /// Names that were in a granted request.
+    accepted: BTreeSet<String>,
+    /// Names that are left out, with the server's words.
+    refused: BTreeMap<String, String>,
+    /// The other names of the open request. One is open at a time: a later one could arrive first.
+    on_trial: Option<Vec<String>>,
+    /// How many other names the next request may have. `None`: all.
+    trial_max: Option<usize>,
+    /// The list must be sent again when the open request is answered.
+    is_outdated: bool,
+    send_at: Option<Moment>,
+    search_at: Option<Moment>,
+    failures: u32,
+    searches: u32,
+}
+
+impl UserWatch {
+    pub fn deadline(&self) -> Option<Moment> {
+        [self.send_at, self.search_at].into_iter().flatten().min()
+    }
+
+    fn refused_names(&self) -> Option<CentreFault> {
+        let (_, why) = self.refused.first_key_value()?;
+        let mut names = self.refused.keys().take(NAMED_MAX).cloned().collect::<Vec<_>>().join(", ");
+        if self.refused.len() > NAMED_MAX {
+            names += &format!(" and {} more", self.refused.len() - NAMED_MAX);
+        }
+        Some(CentreFault {
+            name: FAULT,
+            text: format!("the contact centre does not report the status of {names}: {why}"),
+            remedy: "correct or remove these users in accounts_file, or let the gateway's user view their status",
+        })
+    }
+}
+
+impl IcwsDriver {
+    pub(super) fn watch_users_soon(&mut self, now: Moment) {
+        let (soon, send_at) = (now.after_ms(GATHER_MS), &mut self.user_watch.send_at);
+        *send_at = Some(send_at.map_or(soon, |at| at.min(soon)));
+    }
+
+    pub(super) fn user_watch_tick(&mut self, now: Moment) -> Option<Output> {
+        let watch = &mut self.user_watch;
+        let is_search = watch.search_at.take_if(|at| *at <= now).is_some();
+        if is_search {
+            watch.refused.clear();
+        }
+        (is_search || watch.send_at.is_some_and(|at| at <= now)).then(|| self.watch_users())?
+    }
+
+    /// Subscribes to the statuses of all users who are watched.
+    pub(super) fn watch_users(&mut self) -> Option<Output> {
+        self.user_watch.send_at = None;
+        self.user_watch.is_outdated = self.user_watch.on_trial.is_some();
+        if self.user_watch.is_outdated {
+            return None;
+        }
+        let mut on_trial = self.untried_users();
+        let watch = &mut self.user_watch;
+        on_trial.truncate(watch.trial_max.unwrap_or(usize::MAX));
+        let body = json!({"userIds": watch.accepted.iter().chain(&on_trial).collect::<BTreeSet<_>>()});
+        watch.on_trial = Some(on_trial);
+        let path = "/messaging/subscriptions/status/user-statuses";
+        Some(Output::Write(self.resource("", Purpose::WatchUsers, Method::Put, path, body)))
+    }
+
+    /// Also forgets the users who are no longer watched.
+    fn untried_users(&mut self) -> Vec<String> {
+        let wanted: BTreeSet<String> = self.watched_users().into_iter().map(str::to_owned).collect();
+        let UserWatch { accepted, refused, .. } = &mut self.user_watch;
+        accepted.retain(|user| wanted.contains(user));
+        refused.retain(|user, _| wanted.contains(user));
+        wanted.into_iter().filter(|user| !accepted.contains(user) && !refused.contains_key(user)).collect()
+    }
+
+    pub(super) fn users_watched(&mut self, answer: &Arrival, now: Moment) -> Option<Output> {
+        let watch = &mut self.user_watch;
+        let on_trial = watch.on_trial.take()?;
+        match answer {
+            Arrival::Answer { status: 200..300, .. } => {
+                watch.trial_max = watch.trial_max.map(|count| count.saturating_mul(2));
+                watch.accepted.extend(on_trial);
+            }
+            Arrival::Answer { status: status @ (400 | 403 | 404), body } => match &on_trial[..] {
+                // The server refuses an empty list, and nobody is left to watch.
+                [] if watch.accepted.is_empty() => {}
+                // A name that it had accepted is unknown now.
+                [] => {
+                    (watch.accepted, watch.refused, watch.trial_max) = Default::default();
+                    watch.is_outdated = true;
+                }
+                // The next request shows whether the accepted names are still good.
+                [user] => {
+                    watch.refused.insert(user.clone(), message_of(*status, body));
+                    (watch.trial_max, watch.is_outdated) = (Some(1), true);
+                }
+                several => watch.trial_max = Some(several.len() / 2),
+            },
+            failed => {
+                watch.failures = watch.failures.saturating_add(1);
+                watch.send_at = Some(now.after_ms(RETRY.delay_ms(watch.failures)));
+                let text = format!("the users' statuses cannot be watched: {}", failed.reason());
+                let remedy = "the request is repeated every few seconds; if this lasts, see the contact centre's log";
+                self.set_fault(FAULT, Some(CentreFault { name: FAULT, text, remedy }));
+                return None;
+            }
+        }
+        if !self.untried_users().is_empty() || self.user_watch.is_outdated {
+            return self.watch_users();
+        }
+        self.search_ended(now);
+        None
+    }
+
+    fn search_ended(&mut self, now: Moment) {
+        let watch = &mut self.user_watch;
+        (watch.trial_max, watch.failures) = (None, 0);
+        if watch.refused.is_empty() {
+            (watch.search_at, watch.searches) = (None, 0);
+        } else if watch.search_at.is_none() {
+            watch.searches = watch.searches.saturating_add(1);
+            watch.search_at = Some(now.after_ms(SEARCH.delay_ms(watch.searches)));
+        }
+        let fault = watch.refused_names();
+        self.set_fault(FAULT, fault);
+    }
+}

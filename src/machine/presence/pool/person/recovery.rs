@@ -1,0 +1,176 @@
+//! The way back after a person's request has failed. Each repetition has a pause, and a lasting failure has a report.
+
+use std::sync::Arc;
+
+use super::{Person, Phase};
+use crate::backoff::Backoff;
+use crate::machine::presence::pool::answer::Verdict;
+use crate::machine::presence::pool::io::{PoolEvent, PoolMemory};
+use crate::machine::presence::pool::wire::{Purpose, Wire};
+use crate::sip::Message;
+
+/// A server that needs longer pauses names them in `Retry-After`.
+const RETRY: Backoff = Backoff { first_ms: 1_000, ceiling_ms: 4_000 };
+/// An administrator must act first.
+const REFUSED_MS: u64 = 3_600_000;
+/// Failures in a row after which the status names the person.
+const FAILURES_UNREPORTED_MAX: u32 = 2;
+/// Conflicts in a row without a pause. The table is read again after half of them.
+const CONFLICTS_MAX: u32 = 6;
+/// A director, a pool and its home server need two.
+const REDIRECTS_MAX: u32 = 4;
+
+/// Failures since the last success of each kind.
+#[derive(Default)]
+pub(super) struct Failures {
+    sign_ins: u32,
+    publications: u32,
+    redirects: u32,
+    /// The reason of the last one. `None`: it was reported as a refusal.
+    why: Option<String>,
+    /// Nothing is published until the table has been read again.
+    pub is_paused: bool,
+}
+
+impl Failures {
+    pub fn signed_in(&mut self) {
+        (self.sign_ins, self.redirects, self.is_paused) = (0, 0, false);
+    }
+
+    pub fn published(&mut self) {
+        self.publications = 0;
+    }
+
+    pub fn not_published(&mut self) {
+        self.publications = self.publications.saturating_add(1);
+    }
+
+    fn in_a_row(&self) -> u32 {
+        self.sign_ins.max(self.publications)
+    }
+}
+
+impl Person {
+    /// The person's address, and why their requests fail again and again. `None`: they do not.
+    pub fn lasting_failure(&self) -> Option<(&Arc<str>, &str)> {
+        let waits = self.phase != Phase::Ready || self.failures.is_paused;
+        let is_lasting = waits && self.failures.in_a_row() > FAILURES_UNREPORTED_MAX;
+        Some((&self.sip, self.failures.why.as_deref().filter(|_| is_lasting)?))
+    }
+
+    /// Signs in again after a while. The subscription is refreshed then, because an endpoint may have only one.
+    pub fn trouble(&mut self, verdict: Verdict, wire: &mut Wire) {
+        if !self.is_subscribed {
+            self.drop_subscription(wire);
+        }
+        (self.register_at, self.subscribe_at) = (None, None);
+        self.own.failed(false);
+        self.failures.sign_ins = self.failures.sign_ins.saturating_add(1);
+        self.failures.redirects = 0;
+        let growing_ms = RETRY.delay_ms(self.failures.in_a_row());
+        let (wait_ms, why) = match verdict {
+            Verdict::Elsewhere { host, why } if !self.is_watcher => {
+                self.own.memory = PoolMemory::default();
+                wire.report(PoolEvent::Elsewhere { sip: Arc::clone(&self.sip), host, why });
+                (REFUSED_MS, None)
+            }
+            Verdict::Refused { why } | Verdict::Elsewhere { why, .. } => {
+                self.end_subscription(wire);
+                self.report_refused(why, wire);
+                (REFUSED_MS, None)
+            }
+            Verdict::Later { why, after_ms } => (after_ms.unwrap_or(growing_ms).max(RETRY.first_ms), Some(why)),
+            Verdict::Lost { why } | Verdict::NotTrusted { why } => (growing_ms, Some(why)),
+            Verdict::Done | Verdict::Conflict | Verdict::Simpler => {
+                (growing_ms, Some("the pool's answer does not fit the request".to_owned()))
+            }
+        };
+        self.failures.why = why;
+        self.enter(Phase::Waiting { until: wire.now.after_ms(wait_ms) }, wire);
+    }
+
+    /// The pool has ended the registration (MS-SIPREGE).
+    pub fn unregistered(&mut self, notification: &Message, wire: &mut Wire) {
+        if matches!(self.phase, Phase::Leaving | Phase::Gone) {
+            return;
+        }
+        self.drop_subscription(wire);
+        let is_rejected = memchr::memmem::find(&notification.body, b"event=rejected").is_some();
+        let why = "the pool has ended the registration".to_owned();
+        let verdict = match is_rejected {
+            true => Verdict::Refused { why: format!("{why}: the account is disabled for Lync. See Get-CsUser") },
+            false => Verdict::Lost { why },
+        };
+        self.trouble(verdict, wire);
+    }
+
+    /// The refresh of the subscription has failed, because its dialog or its route is gone.
+    pub(super) fn subscription_lost(&mut self, why: String, answer: &Message, wire: &mut Wire) {
+        if answer.status() == Some(481) && matches!(self.phase, Phase::Reading { .. }) {
+            self.drop_subscription(wire);
+            return self.read_table(wire);
+        }
+        self.end_subscription(wire);
+        self.trouble(Verdict::Lost { why }, wire);
+    }
+
+    /// Ends a subscription that the pool may still have (RFC 6665 §4.1.2.3).
+    pub(super) fn end_subscription(&mut self, wire: &mut Wire) {
+        if self.is_subscribed {
+            let mut request = self.subscribe_request(wire);
+            request.headers.push("Expires", "0");
+            wire.send(request, self.owner.clone(), Purpose::Unsubscribe);
+        }
+        self.drop_subscription(wire);
+    }
+
+    /// Forgets a subscription that the pool does not have.
+    pub(super) fn drop_subscription(&mut self, wire: &mut Wire) {
+        (self.is_subscribed, self.is_refreshing) = (false, false);
+        if let Some(subscription) = self.subscription.take() {
+            wire.end(&subscription);
+        }
+    }
+
+    /// Handles a conflict. True: there were too many, so the table is read again after a pause.
+    pub(super) fn pause_if_contested(&mut self, wire: &Wire) -> bool {
+        self.failures.not_published();
+        let Some(excess) = self.failures.publications.checked_sub(CONFLICTS_MAX) else { return false };
+        self.own.failed(false);
+        self.failures.is_paused = true;
+        self.failures.why = Some("the pool answers each publication with 409 and another version".to_owned());
+        self.subscribe_at = Some(wire.now.after_ms(RETRY.delay_ms(excess + 1)));
+        true
+    }
+
+    /// Counts a redirect. False: there were too many in a row, and the person waits here.
+    pub fn may_follow_redirect(&mut self, to: &str, wire: &mut Wire) -> bool {
+        self.failures.redirects += 1;
+        let may_follow = self.failures.redirects <= REDIRECTS_MAX;
+        if !may_follow {
+            self.failures.sign_ins = self.failures.sign_ins.max(FAILURES_UNREPORTED_MAX);
+            self.trouble(Verdict::Lost { why: format!("the front ends redirect in a circle, last to {to}") }, wire);
+        }
+        may_follow
+    }
+
+    /// The person leaves this connection for another one. `is_new_start`: not because of a redirect.
+    pub fn detach(&mut self, is_new_start: bool, wire: &mut Wire) {
+        self.drop_subscription(wire);
+        if let Some(registration) = &self.registration {
+            wire.end(registration);
+        }
+        wire.signing_in.remove(&self.key());
+        self.disconnected(wire);
+        if is_new_start {
+            self.failures.redirects = 0;
+        }
+    }
+
+    /// Ends a pause: an administrator may have removed its cause.
+    pub fn retry(&mut self, wire: &mut Wire) {
+        if matches!(self.phase, Phase::Waiting { .. }) {
+            self.enter(Phase::Queued, wire);
+        }
+    }
+}

@@ -1,0 +1,43 @@
+//! What administrators see of the pools' connections beside their events, and what they can ask of them.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, PoisonError};
+
+use tokio::sync::watch;
+use tokio::time::Instant;
+
+use crate::machine::presence::pool::Delayed;
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Progress {
+    /// When the connection that is down is tried again.
+    pub next_attempt: Option<Instant>,
+    pub delayed: Option<Delayed>,
+}
+
+/// Clones share one state.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Control {
+    /// By the pool's name.
+    progress: Arc<Mutex<BTreeMap<String, Progress>>>,
+    retries: watch::Sender<()>,
+}
+
+impl Control {
+    pub fn progress(&self, pool: &str) -> Progress {
+        self.progress.lock().unwrap_or_else(PoisonError::into_inner).get(pool).cloned().unwrap_or_default()
+    }
+
+    /// Ends the pauses of all connections and people.
+    pub fn retry(&self) {
+        self.retries.send_replace(());
+    }
+
+    pub(super) fn retries(&self) -> watch::Receiver<()> {
+        self.retries.subscribe()
+    }
+
+    pub(super) fn update(&self, pool: &str, change: impl FnOnce(&mut Progress)) {
+        change(self.progress.lock().unwrap_or_else(PoisonError::into_inner).entry(pool.to_owned()).or_default());
+    }
+}

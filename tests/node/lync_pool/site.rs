@@ -1,0 +1,167 @@
+//! A node as a process, between a simulated contact centre and a simulated pool.
+
+use std::fs;
+use std::net::SocketAddr;
+use std::time::{Duration, Instant};
+
+use lyncpin::client::{FrontEnd, FrontEndOptions, RccUser, UserOptions};
+use lyncpin::lab::pbx::{DeviceRange, PbxLab, PbxOptions, Reply, Request};
+use lyncpin::lab::pool::{PoolLab, PoolOptions};
+use lyncpin::lab::ports::free_address;
+
+use crate::process::node::Node;
+
+pub const PEOPLE: usize = 3;
+/// Only ends a broken test.
+const PATIENCE: Duration = Duration::from_secs(45);
+
+pub struct Site {
+    pub node: Node,
+    pub centre: PbxLab,
+    pub pool: PoolLab,
+    sip: SocketAddr,
+}
+
+/// The parts of a site before its node starts.
+pub struct Plan {
+    pub centre: PbxLab,
+    pub pool: PoolLab,
+    /// Lines of `[[presence.pools]]`, and further tables.
+    pub pool_keys: String,
+    pub accounts: String,
+}
+
+pub fn person(n: usize) -> String {
+    format!("sip:user{n}@contoso.com")
+}
+
+fn device(n: usize) -> String {
+    (5101 + n).to_string()
+}
+
+fn line(n: usize) -> String {
+    format!("tel:+1425555010{n};ext={}", device(n))
+}
+
+/// The accounts file, with another row for the first person.
+pub fn accounts(first: &str) -> String {
+    let others: String = (1..PEOPLE).map(|n| format!("{0},{0},secret,\n", device(n))).collect();
+    format!("device,user,password,presence\n{first}\n{others}")
+}
+
+pub fn front_ends(count: usize) -> PoolOptions {
+    PoolOptions { listen: vec![SocketAddr::from(([127, 0, 0, 1], 0)); count], ..PoolOptions::default() }
+}
+
+impl Plan {
+    /// The pool accepts any instance, so that each test has one reason to fail.
+    pub async fn new(pool: PoolOptions) -> Self {
+        let plan = Self::strict(pool).await;
+        plan.pool.accept_any_instance();
+        plan
+    }
+
+    pub async fn strict(pool: PoolOptions) -> Self {
+        let mut options = PbxOptions::default();
+        options.icws = std::mem::take(&mut options.links);
+        options.devices = vec![DeviceRange { first: device(0), count: PEOPLE }];
+        options.credentials = Some(("lyncpin".into(), "secret".into()));
+        let (centre, pool) = (PbxLab::start(options).await.unwrap(), PoolLab::start(pool).await.unwrap());
+        let pool_keys = format!("address = \"tcp://{}\"\n", pool.addresses()[0]);
+        Self { centre, pool, pool_keys, accounts: accounts("5101,5101,secret,") }
+    }
+
+    pub async fn start(self) -> Site {
+        let (folder, admin, sip) = (tempfile::tempdir().unwrap(), free_address().unwrap(), free_address().unwrap());
+        let user = |n| format!("[[user]]\nsip = {:?}\nline = {:?}\ndevice = {:?}\n", person(n), line(n), device(n));
+        let text = format!(
+            "[admin]\nlisten = [\"tcp://{admin}\"]\n[sip]\nlisten = [\"tcp://{sip}\"]\n\
+             [[cti]]\nname = \"ic\"\naddress = \"icws://lyncpin@{}\"\npassword_file = \"password\"\n\
+             accounts_file = \"accounts.csv\"\nrequest_timeout_ms = 20000\n{}\
+             [[presence.pools]]\nname = \"pool01\"\ndomain = \"contoso.com\"\n{}",
+            self.centre.icws_addresses()[0],
+            (0..PEOPLE).map(user).collect::<String>(),
+            self.pool_keys
+        );
+        for (name, text) in [("node.toml", text.as_str()), ("password", "secret\n"), ("accounts.csv", &self.accounts)] {
+            fs::write(folder.path().join(name), text).unwrap();
+        }
+        let log = fs::File::create(folder.path().join("node.log")).unwrap();
+        let site = Site { node: Node::spawn(folder, admin, log.into()), centre: self.centre, pool: self.pool, sip };
+        site.until("the node listens", || site.has_logged("listening for operators")).await;
+        site
+    }
+}
+
+impl Site {
+    pub async fn until(&self, what: &str, mut holds: impl FnMut() -> bool) {
+        let began = Instant::now();
+        while !holds() {
+            assert!(began.elapsed() < PATIENCE, "never: {what}\n{}\n{}", self.status(), self.node.lines().concat());
+            tokio::time::sleep(Duration::from_millis(100)).await;
+        }
+    }
+
+    pub fn status(&self) -> String {
+        self.node.ctl(&["status"]).1
+    }
+
+    pub fn has_logged(&self, text: &str) -> bool {
+        self.node.lines().iter().any(|line| line.contains(text))
+    }
+
+    pub async fn until_status_has(&self, text: &str) {
+        self.until(&format!("the status has {text:?}"), || self.status().contains(text)).await;
+    }
+
+    pub async fn until_nothing_to_fix(&self) {
+        self.until("nothing is to fix", || !self.status().contains("TO FIX")).await;
+    }
+
+    /// Waits until Lync shows this text for the person.
+    pub async fn until_shown(&self, n: usize, text: &str) {
+        self.until(&format!("Lync shows {text:?} for person {n}"), || self.pool.seen(&person(n)).text == text).await;
+    }
+
+    pub async fn until_all_are_available(&self) {
+        for n in 0..PEOPLE {
+            self.until_shown(n, "Available (In Queue)").await;
+        }
+    }
+
+    pub async fn set_status(&self, n: usize, status: &str) {
+        assert!(self.centre.control(Request::SetStatus { user: device(n), status: status.to_owned() }).await.is_ok());
+    }
+
+    /// The person chooses a status in the contact centre, and Lync shows it.
+    pub async fn change(&self, n: usize, status: &str) {
+        self.set_status(n, status).await;
+        self.until_shown(n, status).await;
+    }
+
+    pub async fn status_of(&self, n: usize) -> String {
+        match self.centre.control(Request::Statuses { users: vec![device(n)] }).await {
+            Reply::Statuses { mut statuses } => statuses.remove(0).status,
+            other => panic!("{other:?}"),
+        }
+    }
+
+    pub fn write_accounts(&self, text: &str) {
+        let new = self.node.path("accounts.new");
+        fs::write(&new, text).unwrap();
+        fs::rename(new, self.node.path("accounts.csv")).unwrap();
+    }
+
+    /// The person's Lync client, not signed in.
+    pub async fn client(&self, n: usize) -> RccUser {
+        self.until("the link is up", || self.node.ctl(&["links"]).1.split_whitespace().any(|word| word == "up")).await;
+        let front_end = FrontEnd::new(FrontEndOptions::front_end("fe01.contoso.com"));
+        front_end.connect(self.sip).await.unwrap();
+        front_end.user(UserOptions::new(person(n), line(n), "sip:rccgw@localhost"))
+    }
+}
+
+/// Runs a test whose simulated peers keep serving while it waits for `lyncpin ctl`.
+pub fn run(test: impl Future<Output = ()>) {
+    tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build().unwrap().block_on(test);
+}
