@@ -8,7 +8,7 @@ use super::address::{Invalid, host_and_port, is_loopback};
 /// Where a Lync pool listens for trusted applications.
 const PORT: u16 = 5061;
 
-/// `tls://pool01.contoso.com:5061`. TLS always means certificates of both sides.
+/// `tls://pool01.contoso.com:5061`. TLS always means certificates of both sides. The default one is empty.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct PoolAddress {
     pub secure: bool,
@@ -46,6 +46,7 @@ impl fmt::Display for PoolAddress {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let scheme = if self.secure { "tls" } else { "tcp" };
         match self.host.contains(':') {
+            false if self.host.is_empty() => Ok(()),
             true => write!(f, "{scheme}://[{}]:{}", self.host, self.port),
             false => write!(f, "{scheme}://{}:{}", self.host, self.port),
         }

@@ -1,6 +1,7 @@
 //! `[presence]`: a person's status in the contact centre, or a call on their phone, and their presence in Lync.
 
 use std::collections::BTreeMap;
+use std::net::SocketAddr;
 use std::path::PathBuf;
 
 use super::Config;
@@ -29,8 +30,9 @@ settings! {
     pub struct PresencePool {
         /// Name of the pool in logs, metrics and commands.
         name: String;
-        /// The pool's front ends: "tls://pool01.contoso.com:5061".
-        address: PoolAddress;
+        /// The pool's front ends: "tls://pool01.contoso.com:5061". Default: the targets of the DNS SRV records
+        /// `_sipinternaltls._tcp.` and `domain`.
+        address: PoolAddress = PoolAddress::default();
         /// The SIP domain of its users: "contoso.com". Several pools can have the same one: the first of them reports a
         /// person's home pool.
         domain: Host;
@@ -44,9 +46,27 @@ settings! {
         key: Option<PathBuf> = None;
         /// Authorities that sign the pool's certificates, PEM. Default: those of [sip.tls].
         ca: Option<PathBuf> = None;
-        /// Further names that the pool may redirect to: ["*.contoso.local"]. Names in the SIP domain and in the DNS
-        /// domain of `address` are always allowed. A server's certificate must have its name.
+        /// Further names that a redirect or an SRV record may lead to: ["*.contoso.local"]. Names in the SIP domain and
+        /// in the DNS domain of `address` are always allowed. A server's certificate must have its name.
         server_names_allowed: Vec<PeerName> = Vec::new();
+        /// The DNS servers for the SRV records: ["10.1.0.53:53"]. Default: those in /etc/resolv.conf.
+        dns_servers: Vec<SocketAddr> = Vec::new();
+    }
+}
+
+impl PresencePool {
+    pub(crate) fn has_address(&self) -> bool {
+        !self.address.host.is_empty()
+    }
+
+    /// A pool that is found in DNS always uses TLS.
+    pub(crate) fn is_secure(&self) -> bool {
+        self.address.secure || !self.has_address()
+    }
+
+    /// The pool in messages.
+    pub(crate) fn subject(&self) -> String {
+        if self.has_address() { self.address.to_string() } else { format!("the pool of {}", self.domain) }
     }
 }
 
@@ -108,8 +128,8 @@ fn is_sip_address(text: &str) -> bool {
 fn certificates(config: &Config, n: usize, found: &mut Vec<Problem>) {
     let (pool, tls) = (&config.presence.pools[n], &config.sip.tls);
     let key = |name: &str| format!("presence.pools[{n}].{name}");
-    if !pool.address.secure {
-        if !pool.address.is_loopback() && !pool.address.host.is_empty() {
+    if !pool.is_secure() {
+        if !pool.address.is_loopback() {
             found.push(
                 Problem::warning("pool_without_tls", key("address"))
                     .value(format!("{:?}", pool.address.to_string()))
@@ -126,7 +146,7 @@ fn certificates(config: &Config, n: usize, found: &mut Vec<Problem>) {
         if own.is_none() && (general.is_none() || is_half) {
             found.push(
                 Problem::fault("no_certificate", key(name))
-                    .allowed(format!("{} needs certificates of both sides", pool.address))
+                    .allowed(format!("{} needs certificates of both sides", pool.subject()))
                     .remedy(format!("name the PEM file: {name} = \"{name}.pem\"")),
             );
         }

@@ -1,6 +1,6 @@
 //! How each kind of value is read: numbers, texts, lists, choices.
 
-use std::net::IpAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::path::PathBuf;
 
 use toml::Spanned;
@@ -64,7 +64,7 @@ macro_rules! texts {
             }
 
             fn show(&self) -> Option<String> {
-                Some(toml::Value::from(self.to_string()).to_string())
+                Some(self.to_string()).filter(|text| !text.is_empty()).map(|text| toml::Value::from(text).to_string())
             }
         }
     )*};
@@ -78,6 +78,7 @@ texts! {
     PoolAddress => PoolAddress::FORMS,
     HepAddress => "\"udp://host:port\"",
     IpAddr => "an IP address",
+    SocketAddr => "an IP address with a port, such as \"10.1.0.53:53\"",
     Network => "an IP address or a network such as \"10.1.0.0/16\", with zeros behind the prefix",
     Host => "a host name such as \"rccgw.contoso.com\", or an IP address",
     PeerName => "a certificate name such as \"fe01.contoso.com\" or \"*.contoso.com\", or \"*\"",

@@ -246,7 +246,7 @@ async fn serve(
     events: Sender<PoolEvent>,
 ) {
     let has_own = pool.cert.is_some() || pool.ca.is_some();
-    let (engine, own) = match has_own && pool.address.secure {
+    let (engine, own) = match has_own && pool.is_secure() {
         false => (shared, None),
         true => loop {
             match engines(&config, &pool) {
@@ -296,7 +296,7 @@ fn engines(config: &Config, pool: &PresencePool) -> Result<Engines, StartError> 
 
 /// Loads the certificates of every pool, as the connections do.
 pub fn check_pool_certificates(config: &Config) -> Vec<(usize, StartError)> {
-    let has_own = |pool: &PresencePool| pool.address.secure && (pool.cert.is_some() || pool.ca.is_some());
+    let has_own = |pool: &PresencePool| pool.is_secure() && (pool.cert.is_some() || pool.ca.is_some());
     let pools = config.presence.pools.iter().enumerate().filter(|(_, pool)| has_own(pool));
     pools.filter_map(|(at, pool)| Some((at, engines(config, pool).err()?))).collect()
 }

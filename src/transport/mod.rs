@@ -28,6 +28,7 @@ mod refused;
 mod rustls_engine;
 mod slot;
 mod slow_peer;
+mod srv;
 mod stream;
 mod tls;
 mod verifier;
@@ -53,6 +54,7 @@ pub use proxy::{Announced, read_header as read_proxy_header};
 pub use refused::{Counters, Refused};
 pub use rustls_engine::RustlsEngine;
 pub(crate) use slow_peer::Patient;
+pub(crate) use srv::{SrvError, lookup_srv};
 pub use stream::{Stream, poll_read_with, read_with};
 pub use tls::{
     ClientCertificates, Reloaded, Secured, TlsClient, TlsEngine, TlsError, TlsFiles, TlsOptions, TlsRefused,

@@ -1,6 +1,6 @@
 //! The check of an endpoint's two ids (MS-SIPRE §3.3.3.1, §3.3.5.2). It shares no code with the gateway's side.
 
-use crate::machine::presence::pool::sha1::sha1;
+use ring::digest::{SHA1_FOR_LEGACY_USE_ONLY, digest};
 
 const NAMESPACE: u128 = 0xfcacfb03_8a73_46ef_91b1_e5ebeeaba4fe;
 
@@ -11,7 +11,8 @@ pub(super) fn follows_from(contact: &str, epid: &str) -> bool {
         return false;
     };
     let Ok(instance) = u128::from_str_radix(&text.replace('-', ""), 16) else { return false };
-    let mut expected = sha1(&[&as_windows_stores(NAMESPACE), epid.as_bytes()].concat());
+    let name = [&as_windows_stores(NAMESPACE), epid.as_bytes()].concat();
+    let mut expected = digest(&SHA1_FOR_LEGACY_USE_ONLY, &name).as_ref().to_vec();
     // Version and variant, at their places in that order of bytes.
     expected[7] = (expected[7] & 0x0f) | 0x50;
     expected[8] = (expected[8] & 0x3f) | 0x80;

@@ -3,12 +3,14 @@
 
 mod connection;
 mod control;
+mod discovery;
 mod trust;
 
 use std::collections::VecDeque;
 use std::future::pending;
 use std::io;
 use std::pin::Pin;
+use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::select_all;
@@ -18,6 +20,7 @@ use tracing::{error, info, warn};
 
 use self::connection::{Connection, Ended};
 use self::control::Progress;
+use self::discovery::Discovery;
 use self::trust::Trust;
 use crate::clock::Clock;
 use crate::config::PresencePool;
@@ -109,6 +112,8 @@ async fn wait(duration: Option<Duration>) {
 struct Link<'a> {
     pool: &'a PresencePool,
     connector: Connector,
+    /// `None`: the pool has an address.
+    discovery: Option<Arc<Discovery>>,
     control: &'a Control,
     clock: Clock,
     machine: FrontEnds,
@@ -153,21 +158,32 @@ impl<'a> Link<'a> {
     fn new(all: &[PresencePool], pool: &'a PresencePool, connector: Connector, control: &'a Control) -> Self {
         let settings = Settings {
             name: pool.name.clone(),
-            host: pool.address.host.clone(),
-            is_secure: pool.address.secure,
+            host: if pool.has_address() { pool.address.host.clone() } else { pool.subject() },
+            is_secure: pool.is_secure(),
             watcher: pool.watcher.clone(),
             product: format!("Lyncpin/{}", env!("CARGO_PKG_VERSION")),
         };
         let trust = Trust::of(pool);
-        let others = all.iter().filter(|other| other.name != pool.name);
+        let others = all.iter().filter(|other| other.name != pool.name && other.has_address());
         let topology = Topology {
-            address: Some(Server { host: pool.address.host.clone(), port: pool.address.port }),
+            address: pool.has_address().then(|| Server { host: pool.address.host.clone(), port: pool.address.port }),
             other_pools: others.map(|other| other.address.host.clone()).collect(),
             is_trusted: Box::new(move |host| trust.admits(host)),
         };
         control.update(&pool.name, |progress| *progress = Progress::default());
         let (machine, clock) = (FrontEnds::new(settings, topology), Clock::start());
-        Self { pool, connector, control, clock, machine, lines: Vec::new(), events: VecDeque::new(), warned_at: None }
+        let discovery = (!pool.has_address()).then(|| Arc::new(Discovery::new(pool)));
+        Self {
+            pool,
+            connector,
+            discovery,
+            control,
+            clock,
+            machine,
+            lines: Vec::new(),
+            events: VecDeque::new(),
+            warned_at: None,
+        }
     }
 
     fn time_until(&self, at: Moment) -> Duration {
@@ -186,6 +202,9 @@ impl<'a> Link<'a> {
                 Effect::Send(message) => self.send(&at, &message.to_bytes()),
                 Effect::KeepAlive => self.send(&at, b"\r\n\r\n"),
                 Effect::Report(event) => {
+                    if let (PoolEvent::Up, Some(discovery)) = (&event, &self.discovery) {
+                        discovery.served();
+                    }
                     self.log(&event);
                     self.events.push_back(event);
                 }
@@ -197,10 +216,13 @@ impl<'a> Link<'a> {
 
     /// With TLS, the server's certificate must have the name that is connected to.
     fn open(&self, at: &FrontEnd, turn: usize) -> Connecting {
-        let (connector, address) = (self.connector.clone(), &self.pool.address);
-        let (host, port, is_secure) = match at {
-            FrontEnd::First => (address.host.clone(), address.port, address.secure),
-            FrontEnd::Home(server) => (server.host.clone(), server.port, address.secure),
+        let (connector, is_secure) = (self.connector.clone(), self.pool.is_secure());
+        let (host, port) = match (at, self.discovery.clone()) {
+            (FrontEnd::Home(server), _) => (server.host.clone(), server.port),
+            (FrontEnd::First, None) => (self.pool.address.host.clone(), self.pool.address.port),
+            (FrontEnd::First, Some(discovery)) => {
+                return Box::pin(async move { discovery.connect(&connector, turn).await });
+            }
         };
         Box::pin(async move { connector.connect_in_turn(&host, port, is_secure, turn).await })
     }

@@ -3,6 +3,7 @@
 mod client;
 mod connection;
 mod contact_centre;
+mod dns;
 mod front_ends;
 mod recovery;
 mod sipe;

@@ -4,8 +4,7 @@
 use std::fmt::Write;
 
 use blake2::{Blake2s256, Digest};
-
-use super::sha1::sha1;
+use ring::digest::{SHA1_FOR_LEGACY_USE_ONLY, digest};
 
 /// The GUID `fcacfb03-8a73-46ef-91b1-e5ebeeaba4fe`, field by field.
 const NAMESPACE: (u32, u16, u16, u64) = (0xfcac_fb03, 0x8a73, 0x46ef, 0x91b1_e5eb_eeab_a4fe);
@@ -41,7 +40,8 @@ fn instance_of(epid: &str) -> String {
     let (low, middle, high, rest) = NAMESPACE;
     let name =
         [&low.to_le_bytes()[..], &middle.to_le_bytes(), &high.to_le_bytes(), &rest.to_be_bytes(), epid.as_bytes()];
-    let hash = sha1(&name.concat());
+    let hash = digest(&SHA1_FOR_LEGACY_USE_ONLY, &name.concat());
+    let hash = hash.as_ref();
     let low = u32::from_le_bytes([hash[0], hash[1], hash[2], hash[3]]);
     let middle = u16::from_le_bytes([hash[4], hash[5]]);
     let version = (u16::from_le_bytes([hash[6], hash[7]]) & 0x0fff) | 0x5000;

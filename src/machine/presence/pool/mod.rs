@@ -13,7 +13,6 @@ mod io;
 mod own;
 mod person;
 mod series;
-pub(crate) mod sha1;
 mod silence;
 mod table;
 mod timers;
