@@ -16,6 +16,7 @@ mod connections;
 mod embedded;
 mod load;
 mod other_node;
+mod passwords;
 mod peer_message;
 mod probes;
 mod routing;
@@ -114,6 +115,7 @@ impl Trunk {
             last_message: Mutex::default(),
             options,
         });
+        trunk.read_passwords(true);
         node.trunk.get_or_init(|| Arc::downgrade(&(trunk.clone() as Arc<dyn CallService>)));
         trunk
     }

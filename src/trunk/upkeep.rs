@@ -8,7 +8,7 @@ use std::time::Duration;
 use tokio::time::{Instant, MissedTickBehavior, interval};
 use tracing::warn;
 
-use super::{Trunk, lock, serving_nodes};
+use super::{Trunk, lock, passwords, serving_nodes};
 use crate::actor::messages::SessionNotice;
 use crate::actor::tasks;
 use crate::machine::input::FlowId;
@@ -33,6 +33,7 @@ impl Trunk {
         let mut ticks = interval(TICK);
         ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
         let (mut is_disconnected, mut orphans_at) = (false, Some(Instant::now() + ENTERS_WITHIN));
+        let mut passwords_at = Instant::now() + passwords::READ_INTERVAL;
         loop {
             tokio::select! {
                 biased;
@@ -58,6 +59,10 @@ impl Trunk {
                 tasks::spawn("calls of other nodes", async move { trunk.take_over_orphans().await });
             }
             self.probe();
+            if passwords_at <= now {
+                passwords_at = now + passwords::READ_INTERVAL;
+                self.read_passwords(false);
+            }
             now.checked_sub(REMOTE_IDLE_MAX).into_iter().for_each(|since| self.connections.forget_remote(since));
         }
     }

@@ -23,3 +23,4 @@ mod softphone;
 mod systems;
 mod transfers;
 mod trunk;
+mod trunk_password;
