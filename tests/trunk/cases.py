@@ -1,7 +1,6 @@
 """The cases. Each has a site of its own, and its checks run side by side."""
 
 import asyncio
-import os
 import time
 from collections.abc import Awaitable, Callable, Coroutine
 from functools import partial
@@ -25,9 +24,9 @@ AFTER_TIMEOUT = 120.0
 ASKED_AND_TIMED_OUT = 82.0
 
 
-async def start_with_asterisk(site: Site, settings: Settings) -> None:
+async def start_with_asterisk(site: Site, settings: Settings, without: str = "") -> None:
     await site.pair.start(settings)
-    site.phones = await phone_systems.asterisk(site.stack, site.folder, int(os.environ.get("LYNCPIN_ASTERISK", "22")))
+    site.phones = await phone_systems.asterisk(site.stack, site.folder, without)
 
 
 async def held_then_ended_by_lync(call: Ends) -> None:
@@ -112,6 +111,17 @@ async def continues_or_ends(site: Site, call: Ends) -> None:
     require(has_ended, f"it ends on both sides: {call}")
 
 
+async def ends_on_both_sides(call: Ends, by_phone: bool) -> None:
+    """The hang-up may go into a dead connection."""
+    await asyncio.sleep(LATER)
+    require(call.is_up(), f"the call continues: {call}")
+    if by_phone:
+        call.phone.do("hangup", [])
+    else:
+        call.lync.hang_up()
+    require(await within(AFTER_TIMEOUT, call.has_ended), f"it ends on both sides: {call}")
+
+
 async def new_calls_arrive(site: Site, other: int) -> None:
     await (await site.phone_calls()).lync_hangs_up()
     await (await site.phone_calls()).phone_hangs_up()
@@ -133,26 +143,33 @@ async def loss(fail: Callable[[Pair, int], None], site: Site) -> None:
     for call in up[:-1] + ringing:
         call.lync.node = other
 
-    async def ends_on_both_sides(call: Ends, hang_up: Callable[[], object]) -> None:
-        await asyncio.sleep(LATER)
-        require(call.is_up(), f"the call continues: {call}")
-        hang_up()
-        require(await within(AFTER_TIMEOUT, call.has_ended), f"it ends on both sides: {call}")
-
     async def later(check: Coroutine[Any, Any, None]) -> None:
         await asyncio.sleep(LATER)
         await check
 
     await site.checks(
-        phone_ends_its_own_call=ends_on_both_sides(up[0], lambda: up[0].phone.do("hangup", [])),
-        phone_ends_a_call_from_lync=ends_on_both_sides(up[2], lambda: up[2].phone.do("hangup", [])),
-        lync_ends_a_call_over_its_old_connection=ends_on_both_sides(up[-1], up[-1].lync.hang_up),
+        phone_ends_its_own_call=ends_on_both_sides(up[0], by_phone=True),
+        phone_ends_a_call_from_lync=ends_on_both_sides(up[2], by_phone=True),
+        lync_ends_a_call_over_its_old_connection=ends_on_both_sides(up[-1], by_phone=False),
         lync_holds_and_ends_a_call_from_a_phone=later(held_then_ended_by_lync(up[1])),
         lync_holds_and_ends_its_own_call=later(held_then_ended_by_lync(up[3])),
         lync_connects_two_phones=later(lync_connects(up[4], up[5])),
         call_that_rings_in_lync_continues_or_ends=continues_or_ends(site, ringing[0]),
         call_that_rings_at_a_phone_continues_or_ends=continues_or_ends(site, ringing[1]),
         new_calls_work=new_calls_arrive(site, other),
+    )
+
+
+async def old_connection(site: Site) -> None:
+    """Asterisk without one line of the guide, as a phone system that sends BYE to the unplugged node."""
+    await start_with_asterisk(site, Settings(), without="rewrite_contact = yes")
+    calls = [await site.phone_calls(), await site.lync_calls(1)]
+    await asyncio.gather(*(call.settled() for call in calls))
+    site.pair.unplug(1)
+    await site.pair.until_calls(2, range(2, 3))
+    await site.checks(
+        phone_ends_its_own_call=ends_on_both_sides(calls[0], by_phone=True),
+        phone_ends_a_call_from_lync=ends_on_both_sides(calls[1], by_phone=True),
     )
 
 
@@ -299,6 +316,7 @@ CASES: dict[str, Callable[[Site], Coroutine[Any, Any, None]]] = {
     "frozen": partial(loss, Pair.freeze),
     "cut_off": partial(loss, Pair.cut_off),
     "killed": partial(loss, Pair.kill),
+    "old_connection": old_connection,
     "restarts": restarts,
     "own_names": own_names,
     "transfers": transfers,

@@ -1,6 +1,7 @@
 """The real programs that are the guide's phone system `pbx1`, one at a site."""
 
 import asyncio
+import os
 import subprocess
 from contextlib import AsyncExitStack
 from pathlib import Path
@@ -43,15 +44,15 @@ DIAL_PLAN = "[from-internal]\ninclude => to-lync\n"
 MODULES = "res_pj* res_sorcery_* res_rtp_asterisk.* res_timing_* chan_pjsip.* pbx_config.* app_dial.* app_exec.* bridge_* codec_?law.*"
 
 
-async def asterisk(stack: AsyncExitStack, folder: Path, version: int) -> Wire:
-    """Asterisk with the blocks of the guide's step 4. Returns its phones."""
-    if not (installed := system.installed(version)):
+async def asterisk(stack: AsyncExitStack, folder: Path, without: str) -> Wire:
+    """Asterisk with the blocks of the guide's step 4, but for the line `without`. Returns its phones."""
+    if not (installed := system.installed(int(os.environ.get("LYNCPIN_ASTERISK", "22")))):
         raise Failed("Asterisk is not installed: tests/asterisk/lab.py --install")
     root = system.root_of(installed)
     node = Node(root, await stack.enter_async_context(folder_of_ours(root)) / "pbx1", PHONE_SYSTEM, EXTENSIONS)
     node.configure()
     trunk, routes = guide.blocks("ini", 4)
-    (node.folder / "etc/pjsip.conf").write_text(PHONES + trunk)
+    (node.folder / "etc/pjsip.conf").write_text(PHONES + trunk.replace(without, ""))
     (node.folder / "etc/extensions.conf").write_text(DIAL_PLAN + routes)
     modules_folder = next(path for folder in ["usr/lib", "usr/lib/*"] for path in root.glob(f"{folder}/asterisk/modules"))
     modules = [file.name for pattern in MODULES.split() for file in modules_folder.glob(pattern)]
