@@ -8,7 +8,7 @@ from typing import Any
 
 import phone_systems
 from customer import Ends, Site, states
-from guide import NODES, whole
+from guide import NODES, blocks, whole
 from mediation import Call
 from network import own_name, reset_connections
 from pair import DEAD_LINK, SIMULATED_LINK, WITNESS, Pair, Settings
@@ -24,9 +24,9 @@ AFTER_TIMEOUT = 120.0
 ASKED_AND_TIMED_OUT = 82.0
 
 
-async def start_with_asterisk(site: Site, settings: Settings, without: str = "") -> None:
+async def start_with_asterisk(site: Site, settings: Settings, change: Callable[[str], str] = str) -> None:
     await site.pair.start(settings)
-    site.phones = await phone_systems.asterisk(site.stack, site.folder, without)
+    site.phones = await phone_systems.asterisk(site.stack, site.folder, change)
 
 
 async def held_then_ended_by_lync(call: Ends) -> None:
@@ -162,7 +162,7 @@ async def loss(fail: Callable[[Pair, int], None], site: Site) -> None:
 
 async def old_connection(site: Site) -> None:
     """Asterisk without one line of the guide, as a phone system that sends BYE to the unplugged node."""
-    await start_with_asterisk(site, Settings(), without="rewrite_contact = yes")
+    await start_with_asterisk(site, Settings(), lambda trunk: trunk.replace("rewrite_contact = yes", ""))
     calls = [await site.phone_calls(), await site.lync_calls(1)]
     await asyncio.gather(*(call.settled() for call in calls))
     site.pair.unplug(1)
@@ -205,6 +205,24 @@ async def restarts(site: Site) -> None:
 
     await site.checks(phones_hang_up_after_lost_connections=phones_hang_up_after(partial(asyncio.to_thread, reset_connections, 1)))
     await site.checks(phones_hang_up_after_a_planned_stop=phones_hang_up_after(partial(site.pair.stop, 1)))
+
+
+async def password(site: Site) -> None:
+    """Asterisk, which challenges each request that it may."""
+    [block] = blocks("ini", 4, section=1)
+    (site.folder / "pbx1-password").write_text(block.partition("password = ")[2])
+    settings = Settings(phone_system='user = "gateway"\npassword_file = "pbx1-password"')
+    await start_with_asterisk(site, settings, lambda trunk: trunk + block)
+    calls = [await site.lync_calls(1) for _ in range(3)] + [await site.phone_calls()]
+    await asyncio.gather(*(call.settled() for call in calls))
+    require("401 Unauthorized" in (site.folder / "asterisk.log").read_text(), "Asterisk has demanded the password")
+    site.pair.kill(1)
+    await site.pair.until_calls(2, range(len(calls), len(calls) + 1))
+    await site.checks(
+        lync_holds_and_ends_its_own_call=held_then_ended_by_lync(calls[0]),
+        lync_connects_two_phones=lync_connects(calls[1], calls[2]),
+        lync_holds_and_ends_a_call_from_a_phone=held_then_ended_by_lync(calls[3]),
+    )
 
 
 async def without_update(site: Site) -> None:
@@ -320,6 +338,7 @@ CASES: dict[str, Callable[[Site], Coroutine[Any, Any, None]]] = {
     "restarts": restarts,
     "own_names": own_names,
     "transfers": transfers,
+    "password": password,
     "proxy": proxy,
     "trunk_only": partial(handed_over, {}),
     "links_down": partial(handed_over, dict.fromkeys(NODES, DEAD_LINK)),

@@ -15,10 +15,10 @@ PHONE_SYSTEM = "192.0.2.21"
 TLS_PORT = 5067
 
 
-def blocks(language: str, step: int) -> list[str]:
-    """The code blocks of one step."""
+def blocks(language: str, step: int, section: int = 0) -> list[str]:
+    """The code blocks of one step, or of one of its further sections."""
     [text] = [part for part in GUIDE.read_text().split("\n## ") if part.startswith(f"{step}. ")]
-    return re.findall(rf"```{language}\n(.*?)```", text.split("\n### ")[0], re.DOTALL)
+    return re.findall(rf"```{language}\n(.*?)```", text.split("\n### ")[section], re.DOTALL)
 
 
 def whole(extension: int) -> str:

@@ -28,6 +28,7 @@ class Settings:
     node: str = ""
     trunk: str = ""
     cluster: str = ""
+    phone_system: str = ""
     # The CTI link of each node.
     links: dict[int, str] = field(default_factory=lambda: dict.fromkeys(NODES, SIMULATED_LINK))
 
@@ -56,6 +57,7 @@ class Pair:
         if voter == WITNESS:
             return text
         tables = "".join(guide.blocks("toml", 2)).replace("[trunk]\n", f"[trunk]\n{settings.trunk}\n").replace("/etc/lyncpin/", "")
+        tables = tables.replace('name = "pbx1"\n', f'name = "pbx1"\n{settings.phone_system}\n')
         if settings.has_name_for_each_node:
             name = network.own_name(voter)
             cert, key = self.certificate(name)

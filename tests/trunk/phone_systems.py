@@ -2,7 +2,9 @@
 
 import asyncio
 import os
+import shutil
 import subprocess
+from collections.abc import Callable
 from contextlib import AsyncExitStack
 from pathlib import Path
 
@@ -44,20 +46,23 @@ DIAL_PLAN = "[from-internal]\ninclude => to-lync\n"
 MODULES = "res_pj* res_sorcery_* res_rtp_asterisk.* res_timing_* chan_pjsip.* pbx_config.* app_dial.* app_exec.* bridge_* codec_?law.*"
 
 
-async def asterisk(stack: AsyncExitStack, folder: Path, without: str) -> Wire:
-    """Asterisk with the blocks of the guide's step 4, but for the line `without`. Returns its phones."""
+async def asterisk(stack: AsyncExitStack, folder: Path, change: Callable[[str], str]) -> Wire:
+    """Asterisk with the blocks of the guide's step 4. `change` edits the block for `pjsip.conf`. Returns its phones."""
     if not (installed := system.installed(int(os.environ.get("LYNCPIN_ASTERISK", "22")))):
         raise Failed("Asterisk is not installed: tests/asterisk/lab.py --install")
     root = system.root_of(installed)
     node = Node(root, await stack.enter_async_context(folder_of_ours(root)) / "pbx1", PHONE_SYSTEM, EXTENSIONS)
     node.configure()
     trunk, routes = guide.blocks("ini", 4)
-    (node.folder / "etc/pjsip.conf").write_text(PHONES + trunk.replace(without, ""))
+    (node.folder / "etc/pjsip.conf").write_text(PHONES + change(trunk))
     (node.folder / "etc/extensions.conf").write_text(DIAL_PLAN + routes)
     modules_folder = next(path for folder in ["usr/lib", "usr/lib/*"] for path in root.glob(f"{folder}/asterisk/modules"))
     modules = [file.name for pattern in MODULES.split() for file in modules_folder.glob(pattern)]
     (node.folder / "etc/modules.conf").write_text("[modules]\n" + "".join(f"load = {name}\n" for name in modules))
-    stack.callback(lambda: (folder / "asterisk.log").write_bytes((node.folder / "log/full").read_bytes()))
+    log = folder / "asterisk.log"
+    log.symlink_to(node.folder / "log/full")
+    # Its own folder is removed at the end.
+    stack.callback(lambda: Path(shutil.copy(log, folder / "copy")).replace(log))
     stack.push_async_callback(node.close)
     await node.wire.open()
     await node.start()
