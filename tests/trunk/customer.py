@@ -19,6 +19,8 @@ from waiting import PATIENCE, Failed, require, until, within
 
 # A caller hangs up if the call does not ring within this time.
 GIVES_UP_AFTER = 10.0
+# A file in the folder of a site whose checks have begun.
+PREPARED = "prepared"
 
 
 def states(phone: Phone) -> list[str]:
@@ -137,4 +139,5 @@ class Site:
 
     async def checks(self, **checks: Coroutine[Any, Any, None]) -> None:
         """Runs them side by side."""
+        (self.folder / PREPARED).touch()
         await asyncio.gather(*(self.check(name, check) for name, check in checks.items()))

@@ -62,7 +62,7 @@ async def asterisk(stack: AsyncExitStack, folder: Path, change: Callable[[str], 
     log = folder / "asterisk.log"
     log.symlink_to(node.folder / "log/full")
     # Its own folder is removed at the end.
-    stack.callback(lambda: Path(shutil.copy(log, folder / "copy")).replace(log))
+    stack.callback(lambda: log.exists() and Path(shutil.copy(log, folder / "copy")).replace(log))
     stack.push_async_callback(node.close)
     await node.wire.open()
     await node.start()

@@ -13,11 +13,13 @@ from pathlib import Path
 
 import cases
 import scripted
-from customer import Site
+from customer import PREPARED, Site
+from waiting import within
 
 CASES = cases.CASES | scripted.CASES
-# Between the starts of two sites. A site needs the processor only while it starts.
-START_INTERVAL = 3.0
+# A site needs the processor mostly while it starts. With more sites at a time, a busy machine would fence their nodes.
+STARTING_MAX, RUNNING_MAX = 2, 7
+starting, running = asyncio.Semaphore(STARTING_MAX), asyncio.Semaphore(RUNNING_MAX)
 CASE_TIMEOUT = 600.0
 LOG_TAIL = 25
 
@@ -31,12 +33,14 @@ async def run_inside(name: str, program: Path, folder: Path) -> bool:
         return not site.has_failed
 
 
-async def run(name: str, program: Path, delay: float, keeps_logs: bool) -> bool:
-    await asyncio.sleep(delay)
+async def run(name: str, program: Path, keeps_logs: bool) -> bool:
     folder = Path(tempfile.mkdtemp(prefix=f"trunk-{name}."))
     namespaces = ["setpriv", "--pdeathsig", "KILL", "unshare", "--net", "--mount", "--pid", "--mount-proc", "--kill-child"]
-    process = await asyncio.create_subprocess_exec(*namespaces, sys.executable, __file__, "--inside", folder, program, name)
-    has_passed = await process.wait() == 0
+    async with running:
+        async with starting:
+            process = await asyncio.create_subprocess_exec(*namespaces, sys.executable, __file__, "--inside", folder, program, name)
+            await within(CASE_TIMEOUT, lambda: process.returncode is not None or (folder / PREPARED).exists())
+        has_passed = await process.wait() == 0
     if has_passed and not keeps_logs:
         shutil.rmtree(folder)
         return True
@@ -47,7 +51,7 @@ async def run(name: str, program: Path, delay: float, keeps_logs: bool) -> bool:
 
 
 async def run_all(names: list[str], program: Path, keeps_logs: bool) -> bool:
-    results = await asyncio.gather(*(run(name, program, n * START_INTERVAL, keeps_logs) for n, name in enumerate(names)))
+    results = await asyncio.gather(*(run(name, program, keeps_logs) for name in names))
     print(f"{sum(results)} of {len(results)} cases passed")
     return all(results)
 
