@@ -60,7 +60,7 @@ class Call:
     target: str
     # Requests go to this node, if the target's name leads to it and it accepts connections.
     node: int
-    # The INVITE that has begun a received call, the flow for its responses, and the last of them.
+    # The INVITE that has begun a received call, the flow of either kind of call, and the last response to that INVITE.
     invite: Message | None = None
     flow: Flow | None = None
     response: Message | None = None
@@ -89,6 +89,7 @@ class Call:
     async def request(self, method: str, body: str = "", more: Headers | None = None) -> int:
         """Sends a request and returns its final status, or 408 if none arrives."""
         flow = await self.server.flow_to(self.target, self.node)
+        self.flow = self.flow or flow
         self.cseq += 1
         cseq, branch, responses = self.cseq, token(), asyncio.Queue[Message]()
         self.server.transactions[branch] = responses
@@ -252,6 +253,10 @@ class MediationServer:
         except (asyncio.IncompleteReadError, OSError):
             self.log(f"a connection with node {flow.node} is closed")
             flow.writer.close()
+            # RFC 3261 §8.1.3.1. A call that rings may continue over another connection.
+            for call in self.calls:
+                if call.flow is flow and call.state == "dialling" and call.status <= 100:
+                    call.state, call.status = "ended", 503
 
     def on_request(self, request: Message, flow: Flow) -> None:
         method, is_in_dialog = request.first.split()[0], bool(tag_of(request.get("to")))
