@@ -1,6 +1,6 @@
 <?xml version="1.0" encoding="utf-8"?>
 <!--
-  The rules of presence, in the format of Genesys' Lync integration. They apply as they are here if [presence] names no
+  The rules of presence, with the names of Genesys' Lync integration. They apply as they are here if [presence] names no
   file of its own. PRESENCE.md explains them.
 
   icStatus               name of the status in the contact centre. "On Phone" stands for everybody whose phone is in a

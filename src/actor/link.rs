@@ -91,6 +91,7 @@ pub struct LinkActor {
     on_faults: Box<dyn Fn(Vec<CentreFault>) + Send>,
     on_phones: OnPhones,
     on_sent: OnSent,
+    on_status_ids: Box<dyn Fn(Vec<String>) + Send>,
     /// Advice for the phone system's administrator. The link works without it.
     advice: Option<&'static str>,
     /// The link's entry in the registry, if its node has peers.
@@ -132,6 +133,7 @@ impl LinkActor {
             on_faults: Box::new(drop),
             on_phones: Arc::new(|_, _| {}),
             on_sent: Box::new(|_, _| {}),
+            on_status_ids: Box::new(drop),
             advice: None,
             in_pair: None,
         }

@@ -1,6 +1,7 @@
 //! The statuses of people in a contact centre.
 
 use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 
 use tokio::sync::Notify;
@@ -69,6 +70,9 @@ pub struct CentreBoard {
     /// Whether the reports have a reader. Links to a contact centre then follow the status of all people.
     pub is_read: bool,
     news: Mutex<BTreeMap<(Phone, bool), CentreReport>>,
+    /// The ids of all statuses of each contact centre.
+    statuses: Mutex<BTreeMap<Option<Arc<str>>, Vec<String>>>,
+    are_statuses_changed: AtomicBool,
     changed: Notify,
     /// By link.
     faults: Mutex<BTreeMap<String, Vec<CentreFault>>>,
@@ -87,6 +91,22 @@ impl CentreBoard {
         let key = ((system, news.device().clone()), is_refusal);
         self.news.lock().unwrap_or_else(PoisonError::into_inner).insert(key, news);
         self.changed.notify_one();
+    }
+
+    pub(crate) fn put_statuses(&self, system: Option<Arc<str>>, ids: Vec<String>) {
+        self.statuses.lock().unwrap_or_else(PoisonError::into_inner).insert(system, ids);
+        self.are_statuses_changed.store(true, Ordering::Release);
+        self.changed.notify_one();
+    }
+
+    pub(crate) fn take_statuses_changed(&self) -> bool {
+        self.are_statuses_changed.swap(false, Ordering::AcqRel)
+    }
+
+    /// The ids of all statuses. `None`: not every one of these `centres` has sent its list.
+    pub(crate) fn statuses(&self, centres: usize) -> Option<Vec<String>> {
+        let statuses = self.statuses.lock().unwrap_or_else(PoisonError::into_inner);
+        (statuses.len() >= centres.max(1)).then(|| statuses.values().flatten().cloned().collect())
     }
 
     pub fn take(&self) -> Vec<(Phone, CentreReport)> {

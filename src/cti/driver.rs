@@ -102,6 +102,11 @@ pub trait Driver: Send {
         None
     }
 
+    /// The ids of a contact centre's statuses. `None`: they have not been read since the last call.
+    fn take_status_ids(&mut self) -> Option<Vec<String>> {
+        None
+    }
+
     /// When to call `tick` next; `None`: this driver has no timers of its own.
     fn deadline(&self) -> Option<Moment> {
         None

@@ -19,7 +19,7 @@ use crate::config::{Config, LastGood, PresencePool, Problem};
 use crate::cti::centre::CentreAsk;
 use crate::machine::presence::pool::Delayed;
 use crate::presence::pool::{Control, PoolEvent, PoolRequest, connect_among};
-use crate::presence::{ConnectPool, PoolState, PresenceState, RulesFile, Setup, domains_without_pool, run};
+use crate::presence::{ConnectPool, PoolState, PresenceState, RulesFile, Setup, domains_without_pool, run_until};
 use crate::supervision::child::Exit;
 use crate::supervision::spec::ChildSpec;
 use crate::transport::{ConnectOptions, Connector, Gate, TlsClient, TlsEngine, TlsError, chain, watch};
@@ -85,6 +85,9 @@ impl Presence {
             remedy: problem.remedy.clone(),
         }));
         troubles.extend(self.state.get().pools.into_iter().flat_map(|pool| self.troubles_of(pool)));
+        for (what, says, remedy) in self.state.notices().lines() {
+            troubles.push(TroubleView { what: what.to_owned(), says, remedy: remedy.to_owned() });
+        }
         troubles
     }
 
@@ -188,8 +191,7 @@ pub(super) fn presence_child(
                     }
                 };
                 tokio::select! {
-                    () = stop.stopped() => Exit::Normal,
-                    never = run(setup) => match never {},
+                    () = run_until(setup, stop.stopped()) => Exit::Normal,
                     never = presence.check_domains(&node, &pools) => match never {},
                     () = reading => Exit::Failed,
                 }

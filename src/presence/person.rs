@@ -9,18 +9,23 @@ use tokio::time::Instant;
 
 use super::calls::SignedIn;
 use super::pool::PoolMemory;
+use super::worker::Setup;
 use crate::cti::centre::{CentreAccount, Phone};
 use crate::machine::directory::address_of_record;
-use crate::machine::presence::CentreStatus;
 use crate::machine::presence::rules::{Person, UserState};
 use crate::machine::presence::sync::{Effect, Input, Sync};
-use crate::store::{Claims, CommitRefused, RecordBody, Records};
+use crate::machine::presence::{CentreStatus, EndpointStates, Origin};
+use crate::store::settle::Expected;
+use crate::store::{Claims, CommitRefused, RecordBody};
 
 pub const PREFIX: &str = "site/presence/people/";
 /// Longest address of a person who is synchronised. It is a part of the record's key.
 const ADDRESS_BYTES_MAX: usize = 200;
 /// How long a person stays registered after the last source has lost them: they may be signing in again.
 const LEAVES_AFTER: Duration = Duration::from_secs(30);
+/// After this many crashes within [`CRASH_WINDOW`], the person is stopped on this node.
+const CRASHES_MAX: usize = 3;
+const CRASH_WINDOW: Duration = Duration::from_secs(60);
 
 /// The state that another node needs to continue.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -46,6 +51,16 @@ pub fn address_of(sip: &str) -> Option<Arc<str>> {
     (address.len() <= ADDRESS_BYTES_MAX).then(|| address.into())
 }
 
+/// A step whose record is being written.
+pub struct Step {
+    /// The stored record and the inputs, to repeat the step if its commit is lost.
+    pub before: PersonRecord,
+    pub inputs: Vec<Input>,
+    /// Carried out when the record is written.
+    pub effects: Vec<Effect>,
+    pub states: EndpointStates,
+}
+
 pub struct Member {
     pub record: PersonRecord,
     /// Version of the stored record; 0: there is none.
@@ -59,8 +74,17 @@ pub struct Member {
     /// Inputs that arrived while the record was being written.
     pub inputs: Vec<Input>,
     pub memory: Option<PoolMemory>,
-    /// Carried out when the record is written. `None`: it is not being written.
-    pub effects: Option<Vec<Effect>>,
+    /// The cause of the next presence that the pool reports.
+    pub origin: Origin,
+    /// The states that the pool's connection was given last.
+    pub states: Option<EndpointStates>,
+    pub step: Option<Step>,
+    /// Consecutive commits that were lost.
+    pub failed_commits: u32,
+    /// The times of the latest crashes.
+    pub crashes: Vec<Instant>,
+    /// A step must be repeated at the next tick.
+    pub must_retry: bool,
     leaves_at: Option<Instant>,
 }
 
@@ -70,14 +94,28 @@ impl Member {
         if let Some(account) = &record.account {
             (who.user, who.kind) = (account.user.to_string(), account.kind);
         }
-        let (centre, given, inputs, memory, effects) = (None, None, Vec::new(), None, None);
-        let leaves_at = Some(Instant::now() + LEAVES_AFTER);
-        Self { record, version, is_own, who, centre, given, inputs, memory, effects, leaves_at }
+        Self {
+            record,
+            version,
+            is_own,
+            who,
+            centre: None,
+            given: None,
+            inputs: Vec::new(),
+            memory: None,
+            origin: Origin::Unknown,
+            states: None,
+            step: None,
+            failed_commits: 0,
+            crashes: Vec::new(),
+            must_retry: false,
+            leaves_at: Some(Instant::now() + LEAVES_AFTER),
+        }
     }
 
     /// Only the last of several equal reports counts, so few wait.
     pub fn take(&mut self, input: Input) {
-        if self.waits() {
+        if self.waits() || self.is_stopped() {
             self.inputs.retain(|known| discriminant(known) != discriminant(&input));
         }
         let is_replaced =
@@ -91,6 +129,32 @@ impl Member {
     /// There is a new connection to the pool: what is not confirmed is repeated before anything else.
     pub fn resume(&mut self) {
         self.inputs.insert(0, Input::Resume);
+        self.states = None;
+    }
+
+    /// The record was not written. The step is repeated, with the inputs that have arrived since.
+    pub fn undo_step(&mut self) {
+        let Some(Step { before, mut inputs, .. }) = self.step.take() else { return };
+        let undone = std::mem::replace(&mut self.record, before);
+        self.memory.get_or_insert(undone.memory);
+        inputs.append(&mut self.inputs);
+        (self.inputs, self.must_retry) = (inputs, true);
+        self.failed_commits += 1;
+    }
+
+    /// After a crash the person continues as after a takeover: with the record, and the present state of both sides.
+    pub fn restart(&mut self) {
+        self.crashes.retain(|at| at.elapsed() < CRASH_WINDOW);
+        self.crashes.push(Instant::now());
+        let lync = self.inputs.drain(..).rfind(|input| matches!(input, Input::LyncBecause { .. }));
+        self.inputs.extend(self.given.clone().map(Input::Centre).into_iter().chain(lync));
+        self.resume();
+        self.must_retry = true;
+    }
+
+    /// Whether this node has given up on the person.
+    pub fn is_stopped(&self) -> bool {
+        self.crashes.len() >= CRASHES_MAX
     }
 
     /// Whether nothing has shown what the person does since this node began. Until then nothing is decided: in the
@@ -123,6 +187,7 @@ impl Member {
             None => is_on_phone.map(|is_on_phone| CentreStatus { is_on_phone, ..CentreStatus::default() }),
         };
         let is_at_centre = status.as_ref().is_some_and(|status| status.is_logged_in);
+        let state_before = self.who.state;
         self.who.state = match (is_signed_in, is_at_centre) {
             (true, _) => UserState::LoggedInToRcc,
             (false, true) => UserState::LoggedInToClient,
@@ -133,6 +198,7 @@ impl Member {
             (false, None) => self.leaves_at = Some(Instant::now() + LEAVES_AFTER),
             (false, Some(_)) => {}
         }
+        let has_other_rules = self.who.state != state_before && !self.waits();
         let is_news = |status: &CentreStatus| self.given.as_ref() != Some(status) || self.record.sync.is_behind();
         if let Some(status) = status.filter(is_news) {
             if self.given.replace(status.clone()).is_some() {
@@ -142,6 +208,9 @@ impl Member {
                 let at = usize::from(self.inputs.first() == Some(&Input::Resume));
                 self.inputs.insert(at, Input::Centre(status));
             }
+        }
+        if has_other_rules {
+            self.take(Input::RulesChanged);
         }
     }
 
@@ -162,18 +231,35 @@ impl Member {
 
 /// Writes a person's record. A record of another node is taken first.
 pub async fn store(
-    records: Records,
+    setup: &Setup,
     address: Arc<str>,
     (version, is_own): (u64, bool),
     record: PersonRecord,
 ) -> Result<u64, CommitRefused> {
-    let key = format!("{PREFIX}{address}");
+    let (records, key) = (&setup.records, format!("{PREFIX}{address}"));
     let version = if is_own || version == 0 { version } else { records.take(&key, version).await? };
-    records.commit_to_act(&key, version, Claims::default(), &record).await
+    let result = records.commit_to_act(&key, version, Claims::default(), &record).await;
+    settled(setup, &key, result, || Expected::written(&record)).await
 }
 
-pub async fn remove(records: Records, address: Arc<str>, (version, is_own): (u64, bool)) -> Result<u64, CommitRefused> {
-    let key = format!("{PREFIX}{address}");
+pub async fn remove(setup: &Setup, address: Arc<str>, (version, is_own): (u64, bool)) -> Result<u64, CommitRefused> {
+    let (records, key) = (&setup.records, format!("{PREFIX}{address}"));
     let version = if is_own { version } else { records.take(&key, version).await? };
-    records.remove(&key, version).await
+    let result = records.remove(&key, version).await;
+    settled(setup, &key, result, || Expected::Removed).await
+}
+
+/// A commit with an unknown result has succeeded if the record is as expected.
+async fn settled(
+    setup: &Setup,
+    key: &str,
+    result: Result<u64, CommitRefused>,
+    expected: impl FnOnce() -> Expected,
+) -> Result<u64, CommitRefused> {
+    match result {
+        Err(why) if !why.is_definite() => {
+            setup.records.settle::<PersonRecord>(key, &expected(), &setup.may_act).await.ok_or(why)
+        }
+        result => result,
+    }
 }

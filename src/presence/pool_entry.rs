@@ -8,7 +8,7 @@ use tokio::sync::mpsc::error::TrySendError;
 
 use super::pool::PoolRequest;
 use super::state::PoolState;
-use crate::machine::presence::LyncPresence;
+use crate::machine::presence::{EndpointStates, LyncPresence};
 
 /// How a person is known at the pool.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -19,10 +19,18 @@ pub enum Known {
     Watched,
 }
 
+/// The kinds of requests for one person, in the order in which they are sent.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Slot {
+    Registration,
+    Endpoint,
+    Choice,
+}
+
 pub struct PoolEntry {
     requests: Sender<PoolRequest>,
-    /// For each person the last request about their registration, then the last publication.
-    waiting: BTreeMap<(Arc<str>, bool), PoolRequest>,
+    /// For each person the last request of each kind.
+    waiting: BTreeMap<(Arc<str>, Slot), PoolRequest>,
     /// All people at this pool, with the reason if it accepts nothing for them.
     people: BTreeMap<Arc<str>, (Known, Option<String>)>,
     pub state: PoolState,
@@ -42,21 +50,29 @@ impl PoolEntry {
     /// Registers a person, or watches them.
     pub fn add(&mut self, sip: &Arc<str>, known: Known, request: PoolRequest) {
         self.people.insert(sip.clone(), (known, None));
-        self.waiting.insert((sip.clone(), false), request);
+        self.waiting.insert((sip.clone(), Slot::Registration), request);
         self.send();
     }
 
     pub fn remove(&mut self, sip: &Arc<str>) {
         if self.people.remove(sip).is_some() {
-            self.waiting.remove(&(sip.clone(), true));
-            self.waiting.insert((sip.clone(), false), PoolRequest::Forget { sip: sip.clone() });
+            self.waiting.remove(&(sip.clone(), Slot::Choice));
+            self.waiting.remove(&(sip.clone(), Slot::Endpoint));
+            self.waiting.insert((sip.clone(), Slot::Registration), PoolRequest::Forget { sip: sip.clone() });
             self.send();
         }
     }
 
     pub fn publish(&mut self, sip: &Arc<str>, presence: LyncPresence) {
         if self.known_as(sip) == Some(Known::Followed) {
-            self.waiting.insert((sip.clone(), true), PoolRequest::Publish { sip: sip.clone(), presence });
+            self.waiting.insert((sip.clone(), Slot::Choice), PoolRequest::Publish { sip: sip.clone(), presence });
+            self.send();
+        }
+    }
+
+    pub fn publish_states(&mut self, sip: &Arc<str>, states: EndpointStates) {
+        if self.known_as(sip) == Some(Known::Followed) {
+            self.waiting.insert((sip.clone(), Slot::Endpoint), PoolRequest::Endpoint { sip: sip.clone(), states });
             self.send();
         }
     }

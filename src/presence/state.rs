@@ -2,6 +2,8 @@
 
 use std::sync::{Arc, Mutex, PoisonError};
 
+use super::notices::Notices;
+
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct State {
     /// Whether this node does the work.
@@ -25,14 +27,18 @@ pub struct PoolState {
 
 /// Clones share one state.
 #[derive(Clone, Debug, Default)]
-pub struct PresenceState(Arc<Mutex<State>>);
+pub struct PresenceState(Arc<Mutex<(State, Notices)>>);
 
 impl PresenceState {
     pub fn get(&self) -> State {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        self.0.lock().unwrap_or_else(PoisonError::into_inner).0.clone()
     }
 
-    pub(super) fn set(&self, state: State) {
-        *self.0.lock().unwrap_or_else(PoisonError::into_inner) = state;
+    pub(crate) fn notices(&self) -> Notices {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner).1.clone()
+    }
+
+    pub(super) fn set(&self, state: State, notices: Notices) {
+        *self.0.lock().unwrap_or_else(PoisonError::into_inner) = (state, notices);
     }
 }

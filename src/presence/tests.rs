@@ -1,5 +1,7 @@
 //! Workers of two nodes with one store, one contact centre and one Lync pool, all in memory.
 
+mod crashes;
+
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -28,6 +30,10 @@ const BOB: &str = "sip:bob@contoso.com";
 /// A pool that shows what was published last, or what the person has chosen since.
 struct Lync {
     shown: RefCell<BTreeMap<Arc<str>, LyncPresence>>,
+    /// It hides the rest.
+    calls: RefCell<BTreeMap<Arc<str>, LyncPresence>>,
+    /// Whether the next publication panics.
+    crashes: Cell<bool>,
     publications: Cell<usize>,
     changes: watch::Sender<u64>,
     /// The pool that Alice is at home in.
@@ -44,7 +50,7 @@ impl Lync {
     }
 
     fn shows(&self, sip: &str) -> String {
-        let shown = self.shown.borrow().get(sip).cloned().unwrap_or_default();
+        let shown = self.calls.borrow().get(sip).or(self.shown.borrow().get(sip)).cloned().unwrap_or_default();
         format!("{} {}{}", shown.availability, shown.text, shown.token).trim().to_owned()
     }
 
@@ -74,6 +80,10 @@ impl Lync {
                     }
                     // It waits for the registration.
                     Some(PoolRequest::Publish { sip, .. }) if !people.contains_key(&sip) => {}
+                    Some(PoolRequest::Publish { sip, .. }) if self.crashes.replace(false) => {
+                        people.remove(&sip);
+                        reply(PoolEvent::Crashed { sip }).await;
+                    }
                     Some(PoolRequest::Publish { sip, presence }) => {
                         self.publications.set(self.publications.get() + 1);
                         self.shown.borrow_mut().insert(sip.clone(), presence.clone());
@@ -81,6 +91,12 @@ impl Lync {
                         people.entry(sip.clone()).or_default().0 = memory.clone();
                         reply(PoolEvent::Remember { sip: sip.clone(), memory }).await;
                         reply(PoolEvent::Published { sip, presence }).await;
+                    }
+                    Some(PoolRequest::Endpoint { sip, states }) => {
+                        let mut calls = self.calls.borrow_mut();
+                        let is_changed = calls.remove(&sip) != states.call;
+                        calls.extend(states.call.map(|call| (sip, call)));
+                        self.publications.set(self.publications.get() + usize::from(is_changed));
                     }
                     Some(PoolRequest::Forget { sip }) => {
                         if people.remove(&sip).is_some() {
@@ -171,6 +187,8 @@ impl Site {
     fn new() -> Self {
         let lync = Lync {
             shown: RefCell::default(),
+            calls: RefCell::default(),
+            crashes: Cell::new(false),
             publications: Cell::new(0),
             changes: watch::Sender::new(0),
             home: Cell::new("pool01"),

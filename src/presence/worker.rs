@@ -1,35 +1,43 @@
 //! Carries out the synchronisation of all people, while this node is the one that does so.
 //!
 //! A person's record is written before the effects that follow from it are carried out. Meanwhile the person's next
-//! inputs wait. If the store refuses a change, the worker begins again with what is stored.
+//! inputs wait. If the store refuses a change, the worker begins again with what is stored. No panic leaves the worker.
+
+mod centres;
+mod steps;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::convert::Infallible;
+use std::future::pending;
+use std::panic::AssertUnwindSafe;
+use std::pin::{Pin, pin};
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures_util::StreamExt;
 use futures_util::future::LocalBoxFuture;
 use futures_util::stream::FuturesUnordered;
+use futures_util::{FutureExt, StreamExt};
 use tokio::sync::mpsc::{Receiver, Sender, channel};
 use tokio::task::JoinSet;
 use tokio::time::{MissedTickBehavior, interval, sleep};
-use tracing::{info, warn};
+use tracing::{error, info, warn};
 
 use super::RulesFile;
 use super::calls::Calls;
 use super::home_pools::HomePools;
-use super::person::{Member, PREFIX, PersonRecord, address_of, remove, store};
+use super::notices::Notices;
+use super::person::{Member, PREFIX, PersonRecord, address_of};
 use super::pool::{PoolEvent, PoolMemory, PoolRequest};
 use super::pool_entry::{Known, PoolEntry};
 use super::state::{PresenceState, State};
 use super::working_node::{release, until_chosen};
 use crate::clock::Clock;
 use crate::config::PresencePool;
-use crate::cti::centre::{CentreAsk, CentreBoard, CentreReport, Phone};
+use crate::cti::centre::{CentreAsk, CentreBoard, Phone};
 use crate::machine::directory::Directory;
+use crate::machine::presence::EndpointStates;
 use crate::machine::presence::rules::Rules;
-use crate::machine::presence::sync::{Context, Effect, Input, Sync};
+use crate::machine::presence::sync::{Input, Sync};
 use crate::store::{CommitRefused, Records, Watch};
 
 /// Requests and reports that wait for a pool's connection.
@@ -38,6 +46,10 @@ const POOL_QUEUE_MAX: usize = 1_024;
 const LOOK: Duration = Duration::from_millis(100);
 /// Pause after the store has refused a change.
 const PAUSE: Duration = Duration::from_millis(100);
+/// Pause after a panic that belongs to no single person.
+const CRASH_PAUSE: Duration = Duration::from_secs(2);
+/// The last node of a site waits this many times [`LOOK`] for its last publications.
+const STOP_LOOKS: u32 = 10;
 
 /// Sends a request to the contact centre of this name.
 pub type AskCentre = Box<dyn Fn(&Option<Arc<str>>, CentreAsk)>;
@@ -68,19 +80,33 @@ pub struct Setup {
 
 /// Why a worker has ended.
 enum End {
+    Stops,
     Leaves,
+    Crashed,
     Refused(CommitRefused),
     Closed,
 }
 
 /// Synchronises presence whenever this node is chosen.
 pub async fn run(setup: Setup) -> Infallible {
+    run_until(setup, pending()).await;
+    pending().await
+}
+
+/// The same, until the node stops.
+pub(crate) async fn run_until(setup: Setup, stop: impl Future<Output = ()>) {
+    let mut stop = pin!(stop);
     loop {
-        until_chosen(&setup.records, || (setup.may_act)() && !(setup.is_leaving)()).await;
+        tokio::select! {
+            () = &mut stop => return,
+            () = until_chosen(&setup.records, || (setup.may_act)() && !(setup.is_leaving)()) => {}
+        }
         info!("this node synchronises presence");
-        let end = Worker::new(&setup).run().await;
-        setup.state.set(State::default());
+        let working = AssertUnwindSafe(async { Worker::new(&setup).run(stop.as_mut()).await });
+        let end = working.catch_unwind().await.unwrap_or(End::Crashed);
+        setup.state.set(State::default(), Notices::default());
         match end {
+            End::Stops => return,
             End::Leaves => {
                 info!("another node synchronises presence");
                 release(&setup.records).await;
@@ -88,6 +114,10 @@ pub async fn run(setup: Setup) -> Infallible {
             End::Refused(why) => {
                 warn!(reason = %why, "presence begins again with what is stored");
                 sleep(PAUSE).await;
+            }
+            End::Crashed => {
+                error!("presence has crashed and begins again with what is stored: report this as a bug");
+                sleep(CRASH_PAUSE).await;
             }
             End::Closed => sleep(PAUSE).await,
         }
@@ -98,7 +128,7 @@ type Stored = (Arc<str>, Result<u64, CommitRefused>);
 
 struct Worker<'s> {
     setup: &'s Setup,
-    notices: Watch,
+    changes: Watch,
     rules: Arc<Rules>,
     directory: Arc<Directory>,
     /// The person of each phone of a contact centre.
@@ -108,15 +138,16 @@ struct Worker<'s> {
     homes: HomePools,
     pool_entries: Vec<PoolEntry>,
     events: Receiver<(usize, PoolEvent)>,
-    storing: FuturesUnordered<LocalBoxFuture<'static, Stored>>,
+    storing: FuturesUnordered<LocalBoxFuture<'s, Stored>>,
+    notices: Notices,
     /// The connections to the pools. They end with the worker.
-    _connections: JoinSet<()>,
+    connections: JoinSet<()>,
 }
 
 impl<'s> Worker<'s> {
     fn new(setup: &'s Setup) -> Self {
         // Before anything is read, so that no change is missed.
-        let notices = setup.records.store().watch();
+        let changes = setup.records.store().watch();
         let (report, events) = channel(POOL_QUEUE_MAX);
         let (mut pool_entries, mut connections) = (Vec::new(), JoinSet::new());
         for (at, pool) in setup.pools.iter().enumerate() {
@@ -134,7 +165,7 @@ impl<'s> Worker<'s> {
         }
         let mut worker = Self {
             setup,
-            notices,
+            changes,
             rules: setup.rules.current(),
             directory: Arc::default(),
             phones: BTreeMap::new(),
@@ -144,9 +175,11 @@ impl<'s> Worker<'s> {
             pool_entries,
             events,
             storing: FuturesUnordered::new(),
-            _connections: connections,
+            notices: Notices::default(),
+            connections,
         };
         worker.resume();
+        worker.check_statuses();
         worker
     }
 
@@ -169,12 +202,22 @@ impl<'s> Worker<'s> {
         known.iter().for_each(|address| self.look(address));
     }
 
-    async fn run(mut self) -> End {
+    async fn run(mut self, mut stop: Pin<&mut impl Future<Output = ()>>) -> End {
         let mut ticks = interval(LOOK);
         ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
         loop {
             tokio::select! {
-                noticed = self.notices.next() => {
+                () = &mut stop => {
+                    // Otherwise another node continues with the same endpoints.
+                    if self.setup.records.store().members().len() == 1 {
+                        self.end_endpoints().await;
+                        // A single node writes its file at once for this change.
+                        release(&self.setup.records).await;
+                    }
+                    return End::Stops;
+                }
+                Some(Err(_)) = self.connections.join_next() => return End::Crashed,
+                noticed = self.changes.next() => {
                     let Some(noticed) = noticed else { return End::Closed };
                     for address in self.calls.noticed(&noticed, &self.setup.records) {
                         self.look(&address);
@@ -184,10 +227,13 @@ impl<'s> Worker<'s> {
                     for (phone, news) in self.setup.board.take() {
                         self.centre_reported(phone, news);
                     }
+                    if self.setup.board.take_statuses_changed() {
+                        self.check_statuses();
+                    }
                 }
                 Some((at, event)) = self.events.recv() => self.pool_reported(at, event),
                 Some((address, stored)) = self.storing.next(), if !self.storing.is_empty() => {
-                    if let Err(why) = stored.map(|version| self.stored(&address, version)) {
+                    if let Err(why) = self.committed(&address, stored) {
                         return End::Refused(why);
                     }
                 }
@@ -230,7 +276,7 @@ impl<'s> Worker<'s> {
         let Some(member) = self.people.get_mut(address).filter(|member| member.is_known()) else { return };
         let (entry, sip) = (&mut self.pool_entries[at], &member.record.sip);
         let must_be_followed = self.setup.pools[at].watcher.is_none() || self.rules.may_publish_for(&member.who);
-        let wanted = match self.rules.apply_to(&member.who) {
+        let wanted = match self.rules.apply_to(&member.who) && !member.is_stopped() {
             false => None,
             true if must_be_followed => Some(Known::Followed),
             true => Some(Known::Watched),
@@ -249,81 +295,6 @@ impl<'s> Worker<'s> {
         }
     }
 
-    /// Lets the machine decide on what has happened, and stores the result.
-    fn advance(&mut self, address: &Arc<str>) {
-        let Some(member) = self.people.get_mut(address).filter(|member| member.effects.is_none()) else { return };
-        let is_changed = member.memory.is_some() || !member.inputs.is_empty();
-        if !is_changed || member.waits() || !self.rules.apply_to(&member.who) {
-            return;
-        }
-        let before = member.record.clone();
-        if let Some(memory) = member.memory.take() {
-            member.record.memory = memory;
-        }
-        let context = Context { rules: &self.rules, person: &member.who, now: self.setup.clock.now() };
-        let mut effects = Vec::new();
-        for input in std::mem::take(&mut member.inputs) {
-            effects.extend(member.record.sync.step(input, &context));
-        }
-        if effects.is_empty() && member.version > 0 && member.record == before {
-            return;
-        }
-        member.effects = Some(effects);
-        let version = (member.version, member.is_own);
-        let writing = store(self.setup.records.clone(), address.clone(), version, member.record.clone());
-        let address = address.clone();
-        self.storing.push(Box::pin(async move { (address, writing.await) }));
-    }
-
-    /// The record is written: its effects may be carried out.
-    fn stored(&mut self, address: &Arc<str>, version: u64) {
-        let Some(member) = self.people.get_mut(address).filter(|_| version > 0) else { return };
-        (member.version, member.is_own) = (version, true);
-        let (sip, phone) = (member.record.sip.clone(), member.centre.as_ref().map(|(phone, ..)| phone.clone()));
-        for effect in member.effects.take().unwrap_or_default() {
-            match effect {
-                Effect::Publish(presence) => {
-                    (self.setup.count)("to_lync");
-                    if let Some(at) = self.pool_of(address) {
-                        self.pool_entries[at].publish(&sip, presence);
-                    }
-                }
-                Effect::SetStatus(status) => {
-                    // Without a phone, the status is set when the contact centre reports the person again.
-                    let Some((system, device)) = phone.clone() else { continue };
-                    (self.setup.count)("to_centre");
-                    (self.setup.ask_centre)(&system, CentreAsk::SetStatus { device, status });
-                }
-                Effect::NeverSet(status) => {
-                    warn!(user = %address, status, "the contact centre does not show this status yet");
-                }
-            }
-        }
-        self.advance(address);
-    }
-
-    fn centre_reported(&mut self, phone: Phone, news: CentreReport) {
-        let Some(sip) = self.phones.get(&phone).cloned() else { return };
-        let Some(address) = address_of(&sip) else { return };
-        if matches!(news, CentreReport::Shown { .. }) {
-            self.enter(&address, sip);
-        }
-        let Some(member) = self.people.get_mut(&address) else { return };
-        // A person with two phones has two accounts. The first one counts.
-        if member.centre.as_ref().is_some_and(|(known, ..)| *known != phone) {
-            return;
-        }
-        match news {
-            CentreReport::Shown { account, status, .. } => member.centre = Some((phone, account, status)),
-            CentreReport::Gone { .. } => return member.dismiss(),
-            CentreReport::NotSet { status, why, .. } => {
-                warn!(user = %address, status, reason = %why, "the contact centre does not accept the status");
-                member.take(Input::NotSet { status });
-            }
-        }
-        self.look(&address);
-    }
-
     fn pool_reported(&mut self, at: usize, event: PoolEvent) {
         if let PoolEvent::Elsewhere { sip, host, .. } = &event
             && self.homes.moved(sip, at, host, &self.setup.pools)
@@ -334,7 +305,21 @@ impl<'s> Worker<'s> {
         let (sip, input) = match event {
             PoolEvent::Up => return entry.is_up(None),
             PoolEvent::Down { why } => return entry.is_up(Some(why)),
-            PoolEvent::Presence { sip, presence, is_own } => (sip, Input::Lync { presence, is_own }),
+            PoolEvent::Crashed { sip } => {
+                entry.remove(&sip);
+                return address_of(&sip).iter().for_each(|address| self.crashed(address));
+            }
+            PoolEvent::Origin { sip, origin } => {
+                if let Some(member) = address_of(&sip).and_then(|address| self.people.get_mut(&address)) {
+                    member.origin = origin;
+                }
+                return;
+            }
+            PoolEvent::Presence { sip, presence, is_own } => {
+                let member = address_of(&sip).and_then(|address| self.people.get_mut(&address));
+                let origin = member.map(|member| std::mem::take(&mut member.origin)).unwrap_or_default();
+                (sip, Input::LyncBecause { presence, is_own, origin })
+            }
             PoolEvent::Published { sip, presence } => {
                 entry.refused(&sip, None);
                 (sip, Input::Published(presence))
@@ -364,19 +349,25 @@ impl<'s> Worker<'s> {
         let (rules, directory) = (self.setup.rules.current(), (self.setup.directory)());
         let is_new = !Arc::ptr_eq(&rules, &self.rules);
         self.rules = rules;
+        if is_new {
+            self.check_statuses();
+        }
         if !Arc::ptr_eq(&directory, &self.directory) {
             self.read_directory();
         }
         let now = self.setup.clock.now();
         let is_due = |member: &Member| member.record.sync.deadline().is_some_and(|at| at <= now);
-        let due = self.people.iter().filter(|(_, member)| is_new || member.has_left() || is_due(member));
+        let due =
+            self.people.iter().filter(|(_, member)| is_new || member.must_retry || member.has_left() || is_due(member));
         for address in due.map(|(address, _)| address.clone()).collect::<Vec<_>>() {
             let Some(member) = self.people.get_mut(&address) else { continue };
             if member.has_left() {
                 self.leave(&address);
                 continue;
             }
+            member.must_retry = false;
             if is_new {
+                member.crashes.clear();
                 member.take(Input::RulesChanged);
             }
             if is_due(member) {
@@ -395,52 +386,22 @@ impl<'s> Worker<'s> {
         }
         let people = self.pool_entries.iter().map(|entry| entry.state.people).sum();
         let pools = self.pool_entries.iter().map(|entry| entry.state.clone()).collect();
-        self.setup.state.set(State { works_here: true, people, pools });
+        let stopped = self.people.iter().filter(|(_, member)| member.is_stopped());
+        self.notices.stopped = stopped.map(|(address, _)| address.clone()).collect();
+        self.setup.state.set(State { works_here: true, people, pools }, self.notices.clone());
     }
 
-    /// The person is in no source any more.
-    fn leave(&mut self, address: &Arc<str>) {
-        // While the record is being written, the person stays until the next time.
-        if self.people.get(address).is_none_or(|member| member.effects.is_some()) {
-            return;
+    /// Deletes the calls and computers of all people. The pool would keep them until our registrations expire.
+    async fn end_endpoints(&mut self) {
+        let has_states =
+            |member: &&Member| member.states.as_ref().is_some_and(|states| *states != EndpointStates::default());
+        let people: Vec<_> = self.people.values().filter(has_states).map(|member| member.record.sip.clone()).collect();
+        for entry in &mut self.pool_entries {
+            people.iter().for_each(|sip| entry.publish_states(sip, EndpointStates::default()));
         }
-        let (Some(member), at) = (self.people.remove(address), self.pool_of(address)) else { return };
-        if let Some(at) = at {
-            self.pool_entries[at].remove(&member.record.sip);
-        }
-        self.homes.forget(address);
-        if member.version > 0 {
-            let version = (member.version, member.is_own);
-            let (removing, address) = (remove(self.setup.records.clone(), address.clone(), version), address.clone());
-            // Version 0: there is no record any more.
-            self.storing.push(Box::pin(async move { (address, removing.await.map(|_| 0)) }));
-        }
-    }
-
-    /// The list of users has changed, or is read for the first time.
-    fn read_directory(&mut self) {
-        self.directory = (self.setup.directory)();
-        self.phones.clear();
-        if self.setup.centres.is_empty() {
-            return;
-        }
-        for entry in self.directory.iter() {
-            let system: Option<Arc<str>> = entry.system.map(Arc::from);
-            if self.setup.centres.contains(&system) {
-                self.phones.entry((system, entry.device.into())).or_insert_with(|| entry.sip.into());
-            }
-        }
-        let (phones, mut changed) = (&self.phones, Vec::new());
-        for (address, member) in &mut self.people {
-            let is_theirs = |phone: &Phone| phones.get(phone).and_then(|sip| address_of(sip)).as_ref() == Some(address);
-            if member.centre.as_ref().is_some_and(|(phone, ..)| !is_theirs(phone)) {
-                member.centre = None;
-                changed.push(address.clone());
-            }
-        }
-        changed.iter().for_each(|address| self.look(address));
-        for system in &self.setup.centres {
-            (self.setup.ask_centre)(system, CentreAsk::Follow);
+        for _ in (0..STOP_LOOKS).filter(|_| !people.is_empty()) {
+            sleep(LOOK).await;
+            self.pool_entries.iter_mut().for_each(PoolEntry::send);
         }
     }
 }

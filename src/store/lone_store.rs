@@ -4,11 +4,13 @@ use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::time::Duration;
 
 use lyncpin_cluster::{SITE, backup};
 use tokio::runtime::Handle;
 use tokio::sync::Mutex;
+use tokio::time::{Instant, sleep};
 
 use super::{Command, FencedStore, Member, MemoryStore, Pending, Record, Reply, Watch};
 use crate::config::write_private_with;
@@ -16,10 +18,13 @@ use crate::config::write_private_with;
 /// Longest file that is read. The limits of users and accounts keep it far below.
 const FILE_BYTES_MAX: u64 = 1024 * 1024 * 1024;
 
-/// Records of the site that are not worth a write: both sides are compared after a restart.
-const COMPARED: &str = "site/presence/";
+/// Records that change often, and are saved later: both sides are compared after a restart, so an older copy does no harm.
+const SAVED_LATER: &str = "site/presence/people/";
+const SAVE_DELAY: Duration = Duration::from_secs(1);
+/// After a late save, the next one waits this many times as long as it took.
+const SAVE_PAUSE_FACTOR: u32 = 20;
 
-/// Users and accounts survive a restart; sessions do not.
+/// Users, accounts and presence survive a restart; sessions do not.
 pub struct LoneStore {
     memory: MemoryStore,
     file: Arc<SiteFile>,
@@ -34,6 +39,8 @@ struct SiteFile {
     changes: AtomicU64,
     /// How many of them the file has. Locked while it is written, so concurrent changes share one write.
     saved: Mutex<u64>,
+    /// A task will save the changes that can wait.
+    is_save_planned: AtomicBool,
 }
 
 impl LoneStore {
@@ -54,7 +61,13 @@ impl LoneStore {
             }
         };
         let (changes, saved) = (AtomicU64::new(0), Mutex::new(0));
-        let file = SiteFile { path: path.to_owned(), memory: memory.clone(), changes, saved };
+        let file = SiteFile {
+            path: path.to_owned(),
+            memory: memory.clone(),
+            changes,
+            saved,
+            is_save_planned: AtomicBool::new(false),
+        };
         Self { memory, file: Arc::new(file), runtime: Handle::current() }
     }
 }
@@ -88,6 +101,21 @@ impl SiteFile {
         }
     }
 
+    /// Saves from time to time, until no change is left.
+    async fn save_later(self: Arc<Self>) {
+        let mut pause = SAVE_DELAY;
+        loop {
+            sleep(pause).await;
+            let (began, change) = (Instant::now(), self.changes.load(Ordering::SeqCst));
+            self.clone().save(change).await;
+            pause = SAVE_DELAY.max(began.elapsed() * SAVE_PAUSE_FACTOR);
+            self.is_save_planned.store(false, Ordering::SeqCst);
+            if self.changes.load(Ordering::SeqCst) == change || self.is_save_planned.swap(true, Ordering::SeqCst) {
+                return;
+            }
+        }
+    }
+
     fn write(&self) -> io::Result<()> {
         if let Some(folder) = self.path.parent() {
             fs::create_dir_all(folder)?;
@@ -98,13 +126,21 @@ impl SiteFile {
 
 impl FencedStore for LoneStore {
     fn propose(&self, command: Command) -> Pending<Reply> {
-        let is_of_site = match &command {
-            Command::Batch { changes } => {
-                changes.iter().any(|change| change.key().starts_with(SITE) && !change.key().starts_with(COMPARED))
-            }
-            _ => false,
+        let (is_of_site, can_wait) = match &command {
+            Command::Batch { changes } => (
+                changes.iter().any(|change| change.key().starts_with(SITE)),
+                changes.iter().all(|change| change.key().starts_with(SAVED_LATER)),
+            ),
+            _ => (false, false),
         };
         match self.memory.propose(command).now() {
+            Ok(Ok(reply @ Reply::Applied { .. })) if can_wait => {
+                self.file.changes.fetch_add(1, Ordering::SeqCst);
+                if !self.file.is_save_planned.swap(true, Ordering::SeqCst) {
+                    self.runtime.spawn(self.file.clone().save_later());
+                }
+                Pending::ready(Ok(reply))
+            }
             Ok(Ok(reply @ Reply::Applied { .. })) if is_of_site => {
                 let change = self.file.changes.fetch_add(1, Ordering::AcqRel) + 1;
                 // A task, so that the file is written even if the caller no longer waits for the reply.

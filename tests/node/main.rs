@@ -13,6 +13,7 @@ mod lync_pool;
 mod metrics;
 mod monitoring;
 mod people;
+mod presence;
 mod process;
 mod refresh;
 #[path = "../support/mod.rs"]

@@ -37,6 +37,9 @@ impl LinkActor {
         if let Some(faults) = self.driver.take_changed_faults() {
             (self.on_faults)(faults);
         }
+        if let Some(ids) = self.driver.take_status_ids() {
+            (self.on_status_ids)(ids);
+        }
         match outputs {
             Ok(outputs) => {
                 for output in outputs {

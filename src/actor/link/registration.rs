@@ -42,6 +42,8 @@ impl LinkActor {
         let link = Self { clock: node.clock, in_pair: node.peers.is_some().then(|| entry.clone()), on_faults, ..self };
         let link = link.counting(entry.times_up()).tapped(node.tap.clone());
         let link = link.while_it_may(may_act).on_unreadable(on_unreadable).on_centre(on_centre);
+        let (board, system) = (node.centre.clone(), entry.system.as_deref().map(Arc::from));
+        let link = Self { on_status_ids: Box::new(move |ids| board.put_statuses(system.clone(), ids)), ..link };
         let state = link.watch_state();
         let addr = start(link);
         let mail = Arc::new(Self::mail(&addr));

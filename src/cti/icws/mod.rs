@@ -371,6 +371,10 @@ impl Driver for IcwsDriver {
         }
     }
 
+    fn take_status_ids(&mut self) -> Option<Vec<String>> {
+        self.statuses.take_ids()
+    }
+
     fn ask_centre(&mut self, ask: CentreAsk, now: Moment) -> Vec<Output> {
         self.centre_asked(ask, now)
     }

@@ -64,6 +64,7 @@ impl Known {
             is_in_queue: is_acd && self.is_logged_in,
             is_logged_in: self.is_logged_in,
             is_on_phone: self.is_on_phone,
+            is_forwarding: statuses.forwards(&self.id),
         }
     }
 }

@@ -54,7 +54,11 @@ struct Status {
 
 /// The statuses of this contact centre.
 #[derive(Debug, Default)]
-pub struct Statuses(Vec<Status>);
+pub struct Statuses {
+    all: Vec<Status>,
+    /// The list has been read since its ids were taken.
+    is_new: bool,
+}
 
 impl Statuses {
     /// Reads the answer to `/status/status-messages`.
@@ -72,23 +76,32 @@ impl Statuses {
             })
         };
         let listed = body["statusMessageList"].as_array().into_iter().flatten();
-        self.0 = listed.filter_map(status).take(STATUSES_MAX).collect();
+        self.all = listed.filter_map(status).take(STATUSES_MAX).collect();
+        self.is_new = true;
+    }
+
+    pub(super) fn take_ids(&mut self) -> Option<Vec<String>> {
+        std::mem::take(&mut self.is_new).then(|| self.all.iter().map(|status| status.id.clone()).collect())
     }
 
     fn of(&self, is_meant: impl Fn(&Status) -> bool) -> Option<&str> {
-        let meant = || self.0.iter().filter(|status| status.is_selectable && is_meant(status));
+        let meant = || self.all.iter().filter(|status| status.is_selectable && is_meant(status));
         let is_usual = |status: &&Status| USUAL.iter().any(|usual| usual.eq_ignore_ascii_case(&status.id));
         meant().find(is_usual).or_else(|| meant().next()).map(|status| status.id.as_str())
     }
 
     fn is(&self, user: &UserStatus, is_meant: impl Fn(&Status) -> bool) -> bool {
-        self.0.iter().any(|status| status.id.eq_ignore_ascii_case(&user.id) && is_meant(status))
+        self.all.iter().any(|status| status.id.eq_ignore_ascii_case(&user.id) && is_meant(status))
     }
 
     /// Text of a status, and whether calls of a queue are delivered. A status that is not in the list has neither.
     pub fn shown(&self, id: &str) -> (&str, bool) {
-        let found = self.0.iter().find(|status| status.id.eq_ignore_ascii_case(id));
+        let found = self.all.iter().find(|status| status.id.eq_ignore_ascii_case(id));
         found.map_or(("", false), |status| (&status.text, status.is_acd))
+    }
+
+    pub(super) fn forwards(&self, id: &str) -> bool {
+        self.all.iter().any(|status| status.is_forward && status.id.eq_ignore_ascii_case(id))
     }
 
     pub fn is_do_not_disturb(&self, user: &UserStatus) -> bool {

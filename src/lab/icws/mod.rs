@@ -122,6 +122,13 @@ impl Centre {
                 self.refresh();
                 return Some(if is_set { Reply::Done } else { Reply::Error { error: RequestError::NoSuchStatus } });
             }
+            Request::LoggedIn { user, on } => {
+                let mut state = self.state();
+                let status = statuses::of(&self.0.pbx, user, state.statuses.get(user));
+                state.statuses.insert(user.clone(), UserStatus { is_logged_in: *on, ..status });
+                drop(state);
+                self.refresh();
+            }
             Request::Statuses { users } => {
                 let state = self.state();
                 let seen = |user: &String| StatusSeen {

@@ -284,7 +284,8 @@ impl Centre {
             self.0.pbx.serve(&self.0.servers[server].name, peer, user, service);
         }
         let (id, forward_number) = (wanted.to_owned(), to.unwrap_or_default());
-        let status = statuses::UserStatus { id, forward_number, is_on_phone: false, station: None };
+        let status =
+            statuses::UserStatus { id, forward_number, ..statuses::of(&self.0.pbx, user, state.statuses.get(user)) };
         state.statuses.insert(user.to_owned(), status);
         Some(())
     }

@@ -29,6 +29,7 @@ pub struct UserStatus {
     pub id: String,
     pub forward_number: String,
     pub is_on_phone: bool,
+    pub is_logged_in: bool,
     pub station: Option<String>,
 }
 
@@ -67,12 +68,13 @@ pub fn of(pbx: &SharedPbx, user: &str, chosen: Option<&UserStatus>) -> UserStatu
         own.is_some_and(|own| matches!(own.state, LocalState::Connected | LocalState::Hold))
     };
     let is_on_phone = pbx.calls_of(user).is_some_and(|calls| calls.iter().any(is_call));
-    UserStatus { id: id.to_owned(), forward_number, is_on_phone, station: None }
+    let is_logged_in = chosen.is_none_or(|chosen| chosen.is_logged_in);
+    UserStatus { id: id.to_owned(), forward_number, is_on_phone, is_logged_in, station: None }
 }
 
 pub fn written(user: &str, status: &UserStatus) -> Value {
     json!({
-        "userId": user, "statusId": status.id, "forwardNumber": status.forward_number, "loggedIn": true,
+        "userId": user, "statusId": status.id, "forwardNumber": status.forward_number, "loggedIn": status.is_logged_in,
         "onPhone": status.is_on_phone, "stations": status.station.as_slice(),
     })
 }

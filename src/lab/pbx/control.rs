@@ -103,6 +103,11 @@ pub enum Request {
         user: String,
         status: String,
     },
+    /// The user logs in to the contact centre's client, or out.
+    LoggedIn {
+        user: String,
+        on: bool,
+    },
     /// The statuses of these users in the contact centre.
     Statuses {
         users: Vec<String>,

@@ -4,6 +4,7 @@
 //! registered, a wrong version, the same key twice and a body of the wrong type. Of several servers, only a person's home
 //! server registers them. Standard clients can sign in, because no password is requested.
 
+mod aggregation;
 mod front_ends;
 mod instance;
 mod mishaps;
@@ -25,6 +26,7 @@ use tokio::sync::{mpsc, watch};
 use tokio::task::JoinHandle;
 
 use self::front_ends::FrontEnd;
+pub use self::own_clients::ClientAction;
 use self::requests::Inside;
 use crate::machine::presence::LyncPresence;
 use crate::transport::{ListenOptions, Listener, Network, TlsEngine};

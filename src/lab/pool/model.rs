@@ -2,17 +2,17 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::aggregation::{Input, aggregate};
 use crate::clock::{Clock, utc};
 use crate::machine::presence::LyncPresence;
 use crate::machine::presence::document::{
-    Categories, Category, ExpireType, Fault, Publication, State, StateKind, WRONG_VERSION, WrongVersion, class_of,
+    Categories, Category, ExpireType, Fault, Publication, State, StateKind, WRONG_VERSION, WrongVersion,
 };
 
 /// The instance of the server's own state.
 const AGGREGATE: u32 = 1;
 /// Containers from which the server computes what others see.
 const INPUTS: [u32; 2] = [2, 3];
-const OFFLINE: u32 = 18_500;
 
 /// Category, container and instance.
 type Key = (String, u32, u32);
@@ -23,6 +23,8 @@ pub(super) struct Published {
     values: BTreeMap<Key, Value>,
     /// Number of accepted publications: the version of the server's own state.
     changes: u32,
+    /// Time of the last publication. Each one is later than the one before.
+    last_ms: u64,
 }
 
 struct Value {
@@ -30,14 +32,14 @@ struct Value {
     expire_type: ExpireType,
     /// The endpoint that has published it.
     endpoint: String,
-    published_at: String,
-    /// Values of other categories than `state` are counted, but not kept.
+    published_ms: u64,
+    /// Values other than states are counted, but not kept.
     state: Option<State>,
+    input: Option<Input>,
 }
 
-/// The server's clock: `2026-11-20T10:00:00.123`.
-fn now() -> String {
-    let at_ms = Clock::start().now().0;
+/// `2026-11-20T10:00:00.123`.
+fn publish_time(at_ms: u64) -> String {
     format!("{}.{:03}", utc(at_ms).replace(' ', "T"), at_ms % 1_000)
 }
 
@@ -53,8 +55,8 @@ pub(super) enum Unpublished {
 pub(super) type Changed = BTreeSet<(String, u32)>;
 
 impl Published {
-    /// All or nothing.
-    pub fn publish(&mut self, endpoint: &str, all: &[Publication]) -> Result<Changed, Unpublished> {
+    /// All or nothing. `body`: the document that holds `all`.
+    pub fn publish(&mut self, endpoint: &str, all: &[Publication], body: &[u8]) -> Result<Changed, Unpublished> {
         let key =
             |publication: &Publication| (publication.category.clone(), publication.container, publication.instance);
         if all.iter().map(key).collect::<BTreeSet<_>>().len() < all.len() {
@@ -68,7 +70,10 @@ impl Published {
         if !versions.is_empty() {
             return Err(Unpublished::WrongVersions(Fault { code: WRONG_VERSION.to_owned(), versions }));
         }
+        self.last_ms = Clock::start().now().0.max(self.last_ms + 1);
+        let mut inputs = Input::all_in(body).into_iter();
         for publication in all {
+            let input = inputs.next().flatten().filter(|_| publication.category == "state");
             if publication.expires_s == Some(0) {
                 self.values.remove(&key(publication));
                 continue;
@@ -77,7 +82,8 @@ impl Published {
                 version: publication.version + 1,
                 expire_type: publication.expire_type,
                 endpoint: endpoint.to_owned(),
-                published_at: now(),
+                published_ms: self.last_ms,
+                input,
                 state: publication.state.clone(),
             };
             self.values.insert(key(publication), value);
@@ -120,7 +126,7 @@ impl Published {
                 container: Some(*container),
                 version: value.version,
                 expire_type: Some(value.expire_type),
-                published_at: value.published_at.clone(),
+                published_at: publish_time(value.published_ms),
                 state: value.state.clone(),
             }));
             if category == "state" && INPUTS.contains(container) {
@@ -147,24 +153,17 @@ impl Published {
         Category { name: "state".to_owned(), instance: Some(AGGREGATE), state: Some(state), ..Category::default() }
     }
 
-    /// Without a device that is on, the person is offline. Otherwise the least available state counts. An idle device
-    /// makes a person less available, but leaves a busy one busy.
+    /// The server's own state in one of the aggregation containers.
     pub fn aggregate(&self, container: u32) -> LyncPresence {
-        let states =
-            || self.values.iter().filter(|((_, held, _), _)| *held == container).filter_map(|(_, v)| v.state.as_ref());
-        let of = |kind: StateKind| states().filter(move |state| state.kind == kind).map(|state| &state.presence);
-        let device = of(StateKind::Machine).min_by_key(|presence| presence.availability);
-        let Some(device) = device.filter(|presence| class_of(presence.availability) < 18_000) else {
-            return LyncPresence { availability: OFFLINE, ..LyncPresence::default() };
-        };
-        let chosen = of(StateKind::User).next();
-        let others = of(StateKind::Phone).chain(of(StateKind::Calendar));
-        let least = chosen.into_iter().chain(others).max_by_key(|presence| presence.availability);
-        match least {
-            Some(least) if class_of(least.availability) > 3_000 => least.clone(),
-            Some(least) if device.availability <= least.availability => least.clone(),
-            _ => device.clone(),
-        }
+        let values = self.values.iter().filter(|((_, held, _), _)| *held == container);
+        let states = values.filter_map(|(_, value)| Some((value.published_ms, value.input.as_ref()?)));
+        aggregate(&states.collect::<Vec<_>>())
+    }
+
+    /// Whether calls from the members of this container are blocked. Only `dndState` counts, not the availability.
+    pub fn blocks_calls(&self, container: u32) -> bool {
+        let state = self.values.get(&("dndState".to_owned(), container, 0)).and_then(|value| value.state.as_ref());
+        state.is_some_and(|state| state.presence.availability == 9_500)
     }
 
     /// The present version of a value; 0: there is none.
@@ -176,7 +175,11 @@ impl Published {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::machine::presence::document::USER_STATE;
+    use crate::machine::presence::document::{Publish, USER_STATE};
+
+    fn publish(published: &mut Published, all: &[Publication]) -> Result<Changed, Unpublished> {
+        published.publish("e", all, &Publish { uri: String::new(), all: all.to_vec() }.write())
+    }
 
     fn state(kind: StateKind, availability: u32) -> Option<State> {
         Some(State { kind, presence: LyncPresence { availability, ..LyncPresence::default() } })
@@ -189,52 +192,25 @@ mod tests {
     }
 
     #[test]
-    fn aggregated_presence_needs_a_device_and_is_the_least_available() {
-        for (device, user, phone, seen) in [
-            (None, Some(3_500), None, OFFLINE),
-            (Some(3_500), None, None, 3_500),
-            (Some(3_500), Some(6_500), None, 6_500),
-            (Some(3_500), Some(3_500), Some(6_500), 6_500),
-            (Some(3_500), Some(9_500), Some(6_500), 9_500),
-            (Some(5_000), Some(3_500), None, 5_000),
-            (Some(15_500), Some(3_500), None, 15_500),
-            (Some(15_500), Some(6_500), None, 6_500),
-            (Some(18_500), Some(6_500), None, OFFLINE),
-        ] {
-            let mut published = Published::default();
-            let states = [
-                (1 << 28, StateKind::Machine, device),
-                (USER_STATE, StateKind::User, user),
-                (5, StateKind::Phone, phone),
-            ];
-            for (instance, kind, availability) in states {
-                let Some(availability) = availability else { continue };
-                published.publish("e", &[publication(instance, 0, state(kind, availability))]).expect("new");
-            }
-            assert_eq!(published.aggregate(2).availability, seen, "{device:?} {user:?} {phone:?}");
-        }
-    }
-
-    #[test]
     fn a_wrong_version_publishes_nothing_and_a_deleted_value_begins_again() {
         let mut published = Published::default();
         let user = |version| publication(USER_STATE, version, state(StateKind::User, 3_500));
-        published.publish("e", &[user(0)]).expect("new");
+        publish(&mut published, &[user(0)]).expect("new");
         let both = [publication(7, 0, state(StateKind::Machine, 3_500)), user(0)];
         let versions = vec![WrongVersion { index: 2, sent: 0, current: 1 }];
         let fault = Fault { code: WRONG_VERSION.to_owned(), versions };
-        assert_eq!(published.publish("e", &both), Err(Unpublished::WrongVersions(fault)));
+        assert_eq!(publish(&mut published, &both), Err(Unpublished::WrongVersions(fault)));
         assert_eq!(published.version("state", 2, 7), 0);
-        assert_eq!(published.publish("e", &[user(1), user(1)]), Err(Unpublished::Duplicate));
-        published.publish("e", &[publication(USER_STATE, 1, None)]).expect("the present version");
-        published.publish("e", &[user(0)]).expect("new again");
+        assert_eq!(publish(&mut published, &[user(1), user(1)]), Err(Unpublished::Duplicate));
+        publish(&mut published, &[publication(USER_STATE, 1, None)]).expect("the present version");
+        publish(&mut published, &[user(0)]).expect("new again");
     }
 
     #[test]
     fn a_device_ends_with_its_endpoint_and_a_choice_stays() {
         let mut published = Published::default();
         let device = publication(7, 0, state(StateKind::Machine, 3_500));
-        published.publish("e", &[device, publication(USER_STATE, 0, state(StateKind::User, 6_500))]).expect("new");
+        publish(&mut published, &[device, publication(USER_STATE, 0, state(StateKind::User, 6_500))]).expect("new");
         assert!(published.sign_out("other", false).is_empty());
         assert_eq!(published.sign_out("e", true), Changed::from([("state".to_owned(), 2)]));
         assert_eq!((published.version("state", 2, 7), published.version("state", 2, USER_STATE)), (0, 1));

@@ -313,7 +313,7 @@ impl Inside {
         let person = self.people.entry(caller.person.clone()).or_default();
         let published = match self.mishaps.conflict(&caller.person, &publish.all) {
             Some(fault) => Err(Unpublished::WrongVersions(fault)),
-            None => person.published.publish(&caller.endpoint, &publish.all),
+            None => person.published.publish(&caller.endpoint, &publish.all, &request.body),
         };
         match published {
             Ok(changed) => {

@@ -8,12 +8,21 @@
 //! Our own change comes back as a change, and must not be forwarded again. So each side's changes are
 //! compared with what was sent there. The state is stored before an effect is carried out: another node continues with
 //! it, and compares both sides with what they showed last.
+//!
+//! Three rules keep a presence from outlasting its cause:
+//!
+//! * A call is a state of our endpoint, see [`Sync::endpoint`]. It is never a choice, and never sets a status.
+//! * A status that came from Lync is never published.
+//! * When Lync returns to what it showed before, so does the status.
+
+mod from_lync;
 
 use serde::{Deserialize, Serialize};
 
+use self::from_lync::Interruption;
 use super::document::class_of;
 use super::rules::{CALL_TOKEN, Person, Rules, UserState, is_same};
-use super::{CentreStatus, LyncPresence};
+use super::{CentreStatus, EndpointStates, LyncPresence, Origin};
 use crate::id::Moment;
 use crate::mutant::{Mutant, mutant};
 
@@ -23,10 +32,6 @@ const CONFIRMED_WITHIN_MS: u64 = 2_000;
 const ATTEMPTS_MAX: u32 = 5;
 /// Statuses that are being set at the same time. Of more, the oldest is forgotten.
 const BEING_SET_MAX: usize = 8;
-
-const BUSY: u32 = 6_000;
-const DO_NOT_DISTURB: u32 = 9_000;
-const BE_RIGHT_BACK: u32 = 12_000;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Sync {
@@ -40,7 +45,7 @@ pub struct Sync {
     being_set: Vec<BeingSet>,
     /// The status that the person has chosen in the contact centre while another one was being set.
     insists: Option<String>,
-    /// The presence in Lync before a call.
+    /// Only an earlier release sets it: the presence that its call had replaced.
     before_call: Option<LyncPresence>,
     /// Another node, or another connection, has not seen yet what Lync shows now.
     #[serde(default)]
@@ -51,6 +56,21 @@ pub struct Sync {
     /// Where the person has made their last choice. `None`: both sides show what they showed at first.
     #[serde(default)]
     chosen_in: Option<Side>,
+    /// The presence that colleagues see instead of `lync`, because of our endpoint's states.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    displayed: Option<LyncPresence>,
+    /// The state to return to when the cause of Lync's present presence ends.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    interruption: Option<Interruption>,
+    /// Lync has found out `lync` by itself.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    is_automatic: bool,
+    /// The person runs a Lync client.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    has_client: bool,
+    /// `publication` has ended, but the pool may still hold it below another state.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    has_hidden_choice: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -69,6 +89,12 @@ struct Publication {
     over: Option<LyncPresence>,
 }
 
+impl Publication {
+    fn is_withdrawal(&self) -> bool {
+        self.presence.availability == 0
+    }
+}
+
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 struct BeingSet {
     status: String,
@@ -85,6 +111,12 @@ pub enum Input {
         presence: LyncPresence,
         is_own: bool,
     },
+    /// The same with its cause.
+    LyncBecause {
+        presence: LyncPresence,
+        is_own: bool,
+        origin: Origin,
+    },
     Published(LyncPresence),
     /// Lync does not accept presences for this person.
     NotPublished,
@@ -94,7 +126,7 @@ pub enum Input {
     },
     /// Another node, or another connection, must repeat what is not confirmed.
     Resume,
-    /// Other rules are in force.
+    /// Other rules are in force, or the person has logged in or out.
     RulesChanged,
     /// The deadline has passed.
     Tick,
@@ -118,7 +150,16 @@ pub struct Context<'c> {
 impl Sync {
     /// The last presence in Lync. `None`: it is not known, or Lync finds it out by itself.
     pub fn shown(&self) -> Option<&LyncPresence> {
-        self.lync.as_ref().filter(|shown| class_of(shown.availability) > 0)
+        self.displayed.as_ref().or(self.lync.as_ref()).filter(|shown| class_of(shown.availability) > 0)
+    }
+
+    /// The states that our endpoint must have. They follow from the present state alone, so nothing can be left over.
+    pub(crate) fn endpoint(&self, context: &Context<'_>) -> EndpointStates {
+        let call = self.centre.as_ref().and_then(|status| context.rules.call(context.person, status));
+        // Our computer would bring back the choice below "away" or "offline", which is not the person's status now.
+        let is_status_shown = !(self.is_automatic && self.interruption.is_some());
+        let is_present = context.person.state != UserState::LoggedOut && (is_status_shown || call.is_some());
+        EndpointStates { call, is_present }
     }
 
     /// Whether the contact centre's status must be looked at again, although it is the same.
@@ -133,15 +174,21 @@ impl Sync {
 
     pub fn step(&mut self, input: Input, context: &Context<'_>) -> Vec<Effect> {
         let mut effects = Vec::new();
+        self.take_back_chosen_call(context, &mut effects);
         match input {
             Input::Centre(status) => self.centre_shows(status, context, &mut effects),
-            Input::Lync { presence, is_own } => self.lync_shows(presence, is_own, context, &mut effects),
+            Input::Lync { presence, is_own } => {
+                self.lync_shows(presence, is_own, Origin::Unknown, context, &mut effects)
+            }
+            Input::LyncBecause { presence, is_own, origin } => {
+                self.lync_shows(presence, is_own, origin, context, &mut effects)
+            }
             Input::Published(presence) => {
                 if let Some(publication) =
                     self.publication.as_mut().filter(|publication| publication.presence == presence)
                 {
                     publication.is_published = true;
-                    self.lync = Some(presence);
+                    (self.lync, self.is_automatic) = (Some(presence), false);
                 }
             }
             Input::NotPublished => self.publication = None,
@@ -150,6 +197,7 @@ impl Sync {
                 self.must_see_lync = true;
                 let waits = self.publication.iter().filter(|publication| !publication.is_published);
                 effects.extend(waits.map(|publication| Effect::Publish(publication.presence.clone())));
+                effects.dedup();
                 self.set_again(context.now, &mut effects);
             }
             Input::RulesChanged => self.apply_rules(context, &mut effects),
@@ -162,12 +210,28 @@ impl Sync {
         effects
     }
 
+    /// An earlier release published a call as the person's choice.
+    fn take_back_chosen_call(&mut self, context: &Context<'_>, effects: &mut Vec<Effect>) {
+        self.before_call = None;
+        if self.publication.take_if(|publication| publication.presence.token == CALL_TOKEN).is_some() {
+            (self.lync, self.has_hidden_choice) = (None, true);
+            match self.chosen_in {
+                Some(Side::Lync) => self.withdraw(effects),
+                Some(Side::Centre) | None => self.publish(context, effects),
+            }
+        }
+    }
+
     /// Translates the person's last choice, which stays as it is. Without a choice the contact centre counts, if a rule
     /// covers its status.
     fn apply_rules(&mut self, context: &Context<'_>, effects: &mut Vec<Effect>) {
         let Some(status) = &self.centre else { return };
-        let has_rule = context.rules.to_lync(context.person, status).is_some();
+        let has_rule = context.rules.choice(context.person, status).is_some();
+        if self.has_hidden_choice && !context.rules.are_active_for(context.person) {
+            self.withdraw(effects);
+        }
         match (&self.publication, self.chosen_in) {
+            (Some(publication), Some(Side::Lync)) if publication.is_withdrawal() => self.follow_lync(context, effects),
             // The person may have chosen something in Lync since. If not, the first look at Lync applies the rules.
             (Some(publication), _) if publication.is_published && self.must_see_lync => {}
             (Some(_), _) | (None, Some(Side::Centre)) => self.publish(context, effects),
@@ -182,7 +246,6 @@ impl Sync {
             return self.apply_rules(context, effects);
         };
         let is_behind = std::mem::take(&mut self.is_behind);
-        let is_call_changed = before.is_on_phone != status.is_on_phone;
         if !is_same(&before.id, &status.id) {
             let own = self.being_set.iter().position(|one| is_same(&one.status, &status.id));
             if let Some(at) = own.filter(|_| !mutant(Mutant::StatusEchoed)) {
@@ -193,13 +256,10 @@ impl Sync {
                 {
                     self.set(chosen, context.now, effects);
                 }
-                if !is_call_changed {
-                    return;
-                }
-            } else {
-                self.insists = (!self.being_set.is_empty()).then(|| status.id.clone());
-                self.chosen_in = Some(Side::Centre);
+                return self.publish_restored(context, effects);
             }
+            self.insists = (!self.being_set.is_empty()).then(|| status.id.clone());
+            (self.chosen_in, self.interruption) = (Some(Side::Centre), None);
             return self.publish(context, effects);
         }
         if is_behind {
@@ -209,117 +269,43 @@ impl Sync {
             self.being_set.drain(..=at);
         }
         let is_text_changed = (&before.text, before.is_in_queue) != (&status.text, status.is_in_queue);
-        let shows_call = self.publication.as_ref().is_some_and(|publication| publication.presence.token == CALL_TOKEN);
         // The person may have chosen something in Lync since. A new text must not replace that.
-        let may_follow =
-            self.publication.as_ref().is_some_and(|publication| !publication.is_published || !self.must_see_lync);
-        if is_call_changed && (status.is_on_phone || shows_call) || (is_text_changed && may_follow) {
+        let publication = self.publication.as_ref().filter(|publication| !publication.is_withdrawal());
+        let may_follow = publication.is_some_and(|publication| !publication.is_published || !self.must_see_lync);
+        if is_text_changed && may_follow {
             self.publish(context, effects);
         }
     }
 
-    /// Lets Lync show the status or the call.
+    /// Lets Lync show the status. If no rule applies to it, Lync must not show the former one either.
     fn publish(&mut self, context: &Context<'_>, effects: &mut Vec<Effect>) {
         let Some(status) = &self.centre else { return };
-        let presence = match context.rules.to_lync(context.person, status) {
-            Some(presence) if presence.token == CALL_TOKEN => {
-                // Callers may be there nevertheless, but colleagues must not think that they may disturb.
-                if self.lync.as_ref().is_some_and(|shown| class_of(shown.availability) == DO_NOT_DISTURB) {
-                    return;
-                }
-                if self.before_call.is_none() {
-                    self.before_call = Some(self.lync.clone().unwrap_or_default());
-                }
-                presence
-            }
-            Some(presence) => {
-                self.before_call = None;
-                presence
-            }
-            None => match self.before_call.take() {
-                Some(before) => after_call(before),
-                None => return,
-            },
-        };
+        let Some(presence) = context.rules.choice(context.person, status) else { return self.withdraw(effects) };
         if self.publication.as_ref().is_some_and(|publication| publication.presence == presence) {
             return;
         }
-        let is_shown = self.publication.is_none() && self.lync.as_ref() == Some(&presence);
+        let is_shown = self.publication.is_none() && self.has_hidden_choice && self.lync.as_ref() == Some(&presence);
         if !is_shown {
             effects.push(Effect::Publish(presence.clone()));
         }
+        (self.has_hidden_choice, self.interruption) = (false, None);
         self.publication = Some(Publication { presence, is_published: is_shown, is_shown, over: self.lync.clone() });
     }
 
-    fn lync_shows(&mut self, shown: LyncPresence, is_own: bool, context: &Context<'_>, effects: &mut Vec<Effect>) {
-        if !is_own && shown.token == CALL_TOKEN && context.person.state == UserState::LoggedInToRcc {
-            // The call of the phone that Lync controls. It hides what the person has chosen.
-            return;
+    /// Deletes our choice, if the pool may hold one.
+    fn withdraw(&mut self, effects: &mut Vec<Effect>) {
+        let is_published = self.publication.as_ref().is_some_and(|publication| !publication.is_withdrawal());
+        if std::mem::take(&mut self.has_hidden_choice) || is_published {
+            let (presence, over) = (LyncPresence::default(), self.lync.clone());
+            effects.push(Effect::Publish(presence.clone()));
+            self.publication = Some(Publication { presence, is_published: false, is_shown: false, over });
         }
-        let is_first = std::mem::take(&mut self.must_see_lync);
-        if !is_own && self.is_expected(&shown, context) {
-            return self.publish_new_text(is_first, context, effects);
-        }
-        let before = self.lync.replace(shown.clone());
-        if let Some(publication) = self.publication.as_mut().filter(|_| is_own) {
-            publication.is_shown |= publication.presence.availability == shown.availability;
-            return self.publish_new_text(is_first, context, effects);
-        }
-        match &before {
-            Some(before) if is_alike(before, &shown, context) => return,
-            Some(_) => self.chosen_in = Some(Side::Lync),
-            None => {
-                let status = self.centre.as_ref();
-                if status.is_some_and(|status| context.rules.to_lync(context.person, status).is_some()) {
-                    return;
-                }
-            }
-        }
-        (self.publication, self.before_call) = (None, None);
-        self.follow_lync(context, effects);
     }
 
-    /// Publishes a text that changed before `is_first`, the first look at Lync: the person has chosen nothing else since.
-    fn publish_new_text(&mut self, is_first: bool, context: &Context<'_>, effects: &mut Vec<Effect>) {
-        if is_first && self.publication.is_some() {
+    /// If the status has returned to the one that the person chose in the contact centre, its text follows it again.
+    fn publish_restored(&mut self, context: &Context<'_>, effects: &mut Vec<Effect>) {
+        if self.being_set.is_empty() && self.chosen_in == Some(Side::Centre) && !self.must_see_lync {
             self.publish(context, effects);
-        }
-    }
-
-    /// Whether the person has not chosen this presence: it follows from what we published.
-    fn is_expected(&mut self, shown: &LyncPresence, context: &Context<'_>) -> bool {
-        let Some(publication) = &mut self.publication else { return false };
-        if !publication.is_published {
-            // Of two changes at the same time, that of the contact centre counts: it is being published.
-            return true;
-        }
-        let is_chosen = publication.presence != LyncPresence::default();
-        if is_chosen && is_alike(&publication.presence, shown, context) {
-            publication.is_shown = true;
-        } else if publication.is_shown
-            || (is_chosen && !publication.over.as_ref().is_none_or(|over| is_alike(over, shown, context)))
-        {
-            return false;
-        }
-        self.lync = Some(shown.clone());
-        if !is_chosen {
-            self.publication = None;
-        }
-        true
-    }
-
-    /// Lets the contact centre show what the person has chosen in Lync.
-    fn follow_lync(&mut self, context: &Context<'_>, effects: &mut Vec<Effect>) {
-        self.is_behind = false;
-        let (Some(shown), Some(status)) = (&self.lync, &self.centre) else { return };
-        if status.id.is_empty() {
-            return;
-        }
-        let Some(wanted) = context.rules.to_centre(context.person, shown) else { return };
-        let present = self.being_set.last().map_or(&status.id, |last| &last.status);
-        self.insists = None;
-        if !is_same(present, wanted) {
-            self.set(wanted.to_owned(), context.now, effects);
         }
     }
 
@@ -347,20 +333,6 @@ impl Sync {
         last.sent_at = now;
         effects.push(Effect::SetStatus(last.status.clone()));
     }
-}
-
-/// Whether both mean the same to colleagues and to the rules. Lync itself changes 6500 to 7500 when no one touches the
-/// computer.
-fn is_alike(one: &LyncPresence, other: &LyncPresence, context: &Context<'_>) -> bool {
-    let status = |presence| context.rules.to_centre(context.person, presence);
-    class_of(one.availability) == class_of(other.availability) && status(one) == status(other)
-}
-
-/// The person's choice before a call. Everything else was found out by Lync, which does so again.
-fn after_call(before: LyncPresence) -> LyncPresence {
-    let is_choice = [BUSY, BE_RIGHT_BACK].contains(&class_of(before.availability));
-    let is_manual = ["", "busy", "be-right-back"].contains(&before.token.as_str());
-    if is_choice && is_manual { before } else { LyncPresence::default() }
 }
 
 #[cfg(test)]

@@ -251,6 +251,8 @@ impl<'a> Link<'a> {
             PoolEvent::Down { why } => warn!(%pool, reason = %why, "the Lync pool is not connected"),
             PoolEvent::Refused { sip, why } => error!(%pool, %sip, reason = %why, "no presence for this person"),
             PoolEvent::Presence { .. }
+            | PoolEvent::Crashed { .. }
+            | PoolEvent::Origin { .. }
             | PoolEvent::Published { .. }
             | PoolEvent::Elsewhere { .. }
             | PoolEvent::Remember { .. } => {}

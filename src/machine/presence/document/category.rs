@@ -2,7 +2,7 @@
 
 use super::publish::ExpireType;
 use super::state::State;
-use super::{DocumentError, number, text};
+use super::{DND_STATE, DocumentError, number, text};
 use crate::csta::tree::Element;
 use crate::csta::writer::Writer;
 
@@ -19,14 +19,14 @@ pub struct Category {
     pub expire_type: Option<ExpireType>,
     /// `2026-11-20T10:00:00.123`, the server's clock.
     pub published_at: String,
-    /// The value of a `state`. Values of other categories are not read.
+    /// The value of a `state` or `dndState`. Values of other categories are not read.
     pub state: Option<State>,
 }
 
 impl Category {
     fn read(element: Element<'_, '_>) -> Self {
         let name = text(element, "name");
-        let state = element.child("state").filter(|_| name == "state").map(State::read);
+        let state = element.child("state").filter(|_| name == "state" || name == DND_STATE).map(State::read);
         Self {
             instance: number(element, "instance"),
             container: number(element, "container"),

@@ -1,5 +1,7 @@
 //! `state`: availability and activity of a person or device.
 
+use std::ops::RangeInclusive;
+
 use crate::csta::tree::Element;
 use crate::csta::writer::Writer;
 use crate::machine::presence::LyncPresence;
@@ -81,11 +83,20 @@ impl State {
         let attributes = if self.kind == StateKind::Aggregate { &attributes[..3] } else { &attributes[..] };
         writer.tagged("state", attributes, |writer| {
             let LyncPresence { availability, text, token } = &self.presence;
+            if self.presence == LyncPresence::default() {
+                return;
+            }
             writer.text("availability", &availability.to_string());
+            // Outside its range an activity is not shown. Of two, the one with the higher minimum is shown, so a call
+            // comes before the text of a status (MS-PRES 3.8.5.1.2.3).
+            let class = class_range(*availability);
+            let min = if token.is_empty() { class.start() } else { availability }.to_string();
+            let max = class.end().to_string();
+            let attributes = [("token", &**token), ("minAvailability", &min), ("maxAvailability", &max)];
             if !token.is_empty() {
-                writer.tagged("activity", &[("token", token)], |_| {});
+                writer.tagged("activity", &attributes, |_| {});
             } else if !text.is_empty() {
-                writer.element("activity", |writer| {
+                writer.tagged("activity", &attributes[1..], |writer| {
                     writer.tagged("custom", &[("LCID", ENGLISH)], |writer| writer.escaped(text));
                 });
             }
@@ -104,13 +115,18 @@ fn custom_text(activity: Element<'_, '_>) -> Option<String> {
 /// The availability that stands for all with the same meaning: 6500, 6900 and 7500 are all 6000, busy. Idle devices
 /// count as what they were before. 0: not known.
 pub fn class_of(availability: u32) -> u32 {
+    *class_range(availability).start()
+}
+
+/// All availabilities with the same meaning.
+fn class_range(availability: u32) -> RangeInclusive<u32> {
     match availability {
-        0..3_000 => 0,
-        3_000..6_000 => 3_000,
-        6_000..9_000 => 6_000,
-        9_000..12_000 => 9_000,
-        12_000..15_000 => 12_000,
-        15_000..18_000 => 15_000,
-        18_000.. => 18_000,
+        0..3_000 => 0..=2_999,
+        3_000..6_000 => 3_000..=5_999,
+        6_000..9_000 => 6_000..=8_999,
+        9_000..12_000 => 9_000..=11_999,
+        12_000..15_000 => 12_000..=14_999,
+        15_000..18_000 => 15_000..=17_999,
+        18_000.. => 18_000..=u32::MAX,
     }
 }

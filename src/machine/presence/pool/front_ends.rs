@@ -102,9 +102,10 @@ impl FrontEnds {
         let watcher = self.home_of(self.settings.watcher.as_deref().unwrap_or_default());
         let at = match &request {
             PoolRequest::Watch { .. } => watcher.clone(),
-            PoolRequest::Follow { sip, .. } | PoolRequest::Publish { sip, .. } | PoolRequest::Forget { sip } => {
-                self.home_of(sip)
-            }
+            PoolRequest::Follow { sip, .. }
+            | PoolRequest::Publish { sip, .. }
+            | PoolRequest::Endpoint { sip, .. }
+            | PoolRequest::Forget { sip } => self.home_of(sip),
         };
         if matches!(request, PoolRequest::Forget { .. }) && watcher != at {
             self.run(&watcher, Input::Request(request.clone()), now);
@@ -158,7 +159,7 @@ impl FrontEnds {
     }
 
     /// Changes the machine of one connection, and collects its effects. `None`: there is no such connection.
-    fn change<T>(&mut self, at: &FrontEnd, now: Moment, change: impl FnOnce(&mut Pool) -> T) -> Option<T> {
+    fn change<T: Default>(&mut self, at: &FrontEnd, now: Moment, change: impl FnOnce(&mut Pool) -> T) -> Option<T> {
         let pool = self.connections.get_mut(at)?;
         let (result, effects) = pool.stepping(now, change);
         let is_unused = *at != FrontEnd::First && pool.people.is_empty();

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use crate::machine::presence::LyncPresence;
+use crate::machine::presence::{EndpointStates, LyncPresence, Origin};
 use crate::sip::Message;
 
 /// State that the connection needs to continue after a takeover. Stored with the person's record. The registration needs
@@ -43,6 +43,8 @@ pub enum PoolRequest {
     /// Replaces an older one that still waits. Availability 0: nothing is chosen. Our publications are deleted, and Lync
     /// finds out the presence by itself.
     Publish { sip: Arc<str>, presence: LyncPresence },
+    /// Replaces the states of our endpoint. Before the first one, a call that another node has published stays.
+    Endpoint { sip: Arc<str>, states: EndpointStates },
 }
 
 /// A report of the connection.
@@ -60,6 +62,11 @@ pub enum PoolEvent {
         presence: LyncPresence,
         is_own: bool,
     },
+    /// The cause of the next [`Self::Presence`] of a registered person.
+    Origin {
+        sip: Arc<str>,
+        origin: Origin,
+    },
     Published {
         sip: Arc<str>,
         presence: LyncPresence,
@@ -75,6 +82,11 @@ pub enum PoolEvent {
         sip: Arc<str>,
         host: String,
         why: String,
+    },
+    /// The person's step has panicked, and the connection has dropped them. Their registration is left to the next
+    /// [`PoolRequest::Follow`].
+    Crashed {
+        sip: Arc<str>,
     },
     /// Store this with the person's record.
     Remember {

@@ -6,11 +6,13 @@
 //! that people are redirected to.
 
 mod answer;
+mod changes;
 mod endpoint;
 mod front_ends;
 mod incoming;
 mod io;
 mod own;
+mod people;
 mod person;
 mod series;
 mod silence;
@@ -22,10 +24,10 @@ mod wire;
 #[cfg(test)]
 mod tests;
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use self::answer::Verdict;
+use self::people::People;
 use self::person::Person;
 use self::silence::Silence;
 use self::watch::Watch;
@@ -54,7 +56,7 @@ const UNSERVED_MAX: u32 = 3;
 /// ```
 pub struct Pool {
     wire: Wire,
-    people: BTreeMap<Arc<str>, Person>,
+    people: People,
     watch: Watch,
     /// Attempts to connect since the pool last served us.
     tries: u32,
@@ -75,7 +77,7 @@ impl Pool {
     pub fn new(settings: Settings) -> Self {
         let mut pool = Self {
             wire: Wire::new(settings),
-            people: BTreeMap::new(),
+            people: People::default(),
             watch: Watch::default(),
             tries: 0,
             unserved: 0,
@@ -103,10 +105,10 @@ impl Pool {
     }
 
     /// Makes a change at this time, and returns its effects.
-    fn stepping<T>(&mut self, now: Moment, change: impl FnOnce(&mut Self) -> T) -> (T, Vec<Effect>) {
+    fn stepping<T: Default>(&mut self, now: Moment, change: impl FnOnce(&mut Self) -> T) -> (T, Vec<Effect>) {
         self.wire.now = now;
-        let result = change(self);
-        self.admit();
+        let result = self.isolating(change);
+        self.isolating(Self::admit);
         let effects = std::mem::take(&mut self.wire.effects);
         let is_request = |effect: &&Effect| matches!(effect, Effect::Send(message) if message.method().is_some());
         if self.wire.is_open() {
@@ -171,6 +173,11 @@ impl Pool {
             PoolRequest::Publish { sip, presence } => {
                 if let Some(person) = self.people.get_mut(&key_of(&sip)) {
                     person.want(presence, &mut self.wire);
+                }
+            }
+            PoolRequest::Endpoint { sip, states } => {
+                if let Some(person) = self.people.get_mut(&key_of(&sip)) {
+                    person.want_states(states, &mut self.wire);
                 }
             }
         }

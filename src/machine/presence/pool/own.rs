@@ -1,24 +1,22 @@
 //! One person's presence: what Lync has, what we want there, and what we have reported.
 
-use super::io::{Choice, PoolMemory};
-use super::table::Table;
+use std::sync::Arc;
+
+use super::changes::{Changes, is_shown_as};
+use super::io::{Choice, PoolEvent, PoolMemory};
+use super::table::{SELF, Table};
 use crate::id::Moment;
-use crate::machine::presence::LyncPresence;
 use crate::machine::presence::document::{
-    CONTAINERS, Categories, ExpireType, Fault, Publication, Publish, State, StateKind, USER_STATE, WRONG_VERSION,
-    class_of,
+    Categories, Fault, Publication, Publish, USER_STATE, WRONG_VERSION, class_of,
 };
+use crate::machine::presence::rules::CALL_TOKEN;
+use crate::machine::presence::{EndpointStates, LyncPresence, Origin};
 
 /// Consecutive conflicts after which the table is read again.
 const CONFLICTS_MAX: u32 = 3;
 /// After a publication, a different presence is only reported if it stays. The server computes what it shows, and can
 /// still show the former one.
 const SETTLE_MS: u64 = 2_000;
-/// Clients cut longer texts.
-const TEXT_CHARS_MAX: usize = 64;
-const AVAILABLE: u32 = 3_500;
-/// "Urgent interruptions only": what a person's work group sees instead of "Do not disturb".
-const URGENT_ONLY: (u32, &str) = (6_900, "urgent-interruptions-only");
 
 /// ```text
 ///           want                  changes of the table
@@ -42,14 +40,27 @@ pub(super) struct OwnPresence {
     is_refused: bool,
     /// The newest presence that has not been sent.
     wanted: Option<LyncPresence>,
+    /// The wanted states of our endpoint. `None`: not known yet.
+    states: Option<EndpointStates>,
     open: Option<Open>,
     settled_at: Moment,
-    reported: Option<(LyncPresence, bool)>,
+    reported: Option<Shown>,
+    /// The choice that was in force at the last report.
+    reported_choice: Option<Choice>,
+}
+
+/// The presence that others see, and our part in it.
+#[derive(Debug, PartialEq, Eq)]
+struct Shown {
+    presence: LyncPresence,
+    is_own: bool,
+    /// `None`: the person's own client has caused it.
+    origin: Option<Origin>,
 }
 
 #[derive(Debug)]
 struct Open {
-    /// `None`: only our device changes, or a lost choice comes back.
+    /// `None`: only our endpoint's states change, or a lost choice comes back.
     presence: Option<LyncPresence>,
     sent: Vec<Publication>,
     conflicts: u32,
@@ -83,14 +94,21 @@ impl OwnPresence {
             is_restored: false,
             is_refused: false,
             wanted: None,
+            states: None,
             open: None,
             settled_at: Moment(0),
             reported: None,
+            reported_choice: None,
         }
     }
 
     pub fn want(&mut self, presence: LyncPresence) {
         self.wanted = Some(presence);
+    }
+
+    pub fn want_states(&mut self, states: EndpointStates) {
+        self.is_refused &= self.states.as_ref() == Some(&states);
+        self.states = Some(states);
     }
 
     /// The whole table, or a change of it.
@@ -101,14 +119,24 @@ impl OwnPresence {
         self.table.replace(categories);
         if is_whole {
             self.lost = self.table.lost(&self.memory.chosen, categories);
+            self.lost.retain(|choice| choice.presence.token != CALL_TOKEN);
             self.is_refused = false;
+            self.take_back_chosen_call();
         }
         self.note_choices();
     }
 
+    /// An earlier release published calls as choices, which outlast the call. No Lync client does that.
+    fn take_back_chosen_call(&mut self) {
+        if let Some(state) = self.table.state(SELF, USER_STATE).filter(|state| state.presence.token == CALL_TOKEN) {
+            self.memory.published = Some(state.presence.clone());
+            self.wanted.get_or_insert_default();
+        }
+    }
+
     /// Remembers what is chosen. While the pool lacks a lost choice, that one stays remembered.
     fn note_choices(&mut self) {
-        if self.lost.iter().any(|choice| self.table.version(choice.container, USER_STATE) > 0) {
+        if self.lost.iter().any(|choice| self.table.has_choice(choice.container)) {
             self.lost.clear();
         }
         if self.lost.is_empty() {
@@ -134,8 +162,7 @@ impl OwnPresence {
         if let Some(presence) = self.wanted.take_if(|wanted| wanted.availability > 0 || self.lost.is_empty()) {
             return self.send(uri, presence, 0);
         }
-        let device = self.device_changes(self.memory.published.as_ref());
-        let sent: Vec<_> = self.restored().chain(device).collect();
+        let sent = self.changes().to_maintain(&self.lost);
         if sent.is_empty() || self.is_refused {
             return Next::Nothing;
         }
@@ -144,17 +171,18 @@ impl OwnPresence {
         Next::Send(Publish { uri: uri.to_owned(), all: sent })
     }
 
-    /// Lost choices, each as it was.
-    fn restored(&self) -> impl Iterator<Item = Publication> {
-        self.lost.iter().map(move |choice| {
-            let state = State { kind: StateKind::User, presence: choice.presence.clone() };
-            self.publication(choice.container, USER_STATE, ExpireType::Static, Some(state))
-        })
+    fn changes(&self) -> Changes<'_> {
+        let (published, states) = (self.memory.published.as_ref(), self.states.as_ref());
+        Changes { table: &self.table, device: self.device, published, states }
     }
 
     fn send(&mut self, uri: &str, presence: LyncPresence, conflicts: u32) -> Next {
         self.is_restored = false;
-        let sent = self.changes(&presence);
+        let sent = self.changes().to_publish(&presence);
+        if presence.availability == 0 {
+            // The next report shows what Lync has without us, also if that is the same.
+            self.reported = None;
+        }
         if sent.is_empty() {
             self.memory.published = Some(presence.clone());
             return Next::Published(presence);
@@ -171,6 +199,9 @@ impl OwnPresence {
             self.table.add(categories);
         }
         self.note_choices();
+        if open.presence.is_some() {
+            self.reported_choice = self.table.choice(SELF);
+        }
         self.is_refused = false;
         self.settled_at = now.after_ms(SETTLE_MS);
         if open.presence.is_some() {
@@ -194,7 +225,7 @@ impl OwnPresence {
         }
         let presence = self.wanted.take().or(open.presence);
         // The person has chosen something else instead of the lost choice. The table shows what.
-        let is_overtaken = self.lost.iter().any(|choice| self.table.version(choice.container, USER_STATE) > 0);
+        let is_overtaken = self.lost.iter().any(|choice| self.table.has_choice(choice.container));
         if open.conflicts + 1 >= CONFLICTS_MAX || (is_overtaken && presence.is_none()) {
             self.wanted = presence;
             return Repair::ReadTable;
@@ -223,64 +254,28 @@ impl OwnPresence {
         }
     }
 
-    /// The changes that the table needs, so that Lync shows this presence. Availability 0 means that nothing is chosen, so
-    /// only what we published is deleted.
-    fn changes(&self, presence: &LyncPresence) -> Vec<Publication> {
-        let user = CONTAINERS.into_iter().filter_map(|container| {
-            let wanted = user_state(presence, container);
-            let is_due = match &wanted {
-                Some(_) => self.table.state(container, USER_STATE) != wanted.as_ref(),
-                None => self.is_ours(container),
-            };
-            is_due.then(|| self.publication(container, USER_STATE, ExpireType::Static, wanted))
-        });
-        user.chain(self.device_changes(Some(presence))).collect()
-    }
-
-    /// Whether the person's choice in this container is what we published.
-    fn is_ours(&self, container: u32) -> bool {
-        let ours = self.memory.published.as_ref().and_then(|presence| user_state(presence, container));
-        ours.is_some() && self.table.state(container, USER_STATE) == ours.as_ref()
-    }
-
-    /// Without a device in use, Lync shows the person as offline, whatever they have chosen. So we publish one, but only
-    /// while the person has no other: otherwise Lync would never show that they have left their desk.
-    fn device_changes(&self, presence: Option<&LyncPresence>) -> Vec<Publication> {
-        let is_there = presence.is_some_and(|presence| (3_000..18_000).contains(&class_of(presence.availability)));
-        let is_needed = is_there && !self.table.has_other_device(self.device);
-        let change = |container| {
-            let is_published = self.table.version(container, self.device) > 0;
-            let presence = LyncPresence { availability: AVAILABLE, ..LyncPresence::default() };
-            let state = is_needed.then_some(State { kind: StateKind::Machine, presence });
-            (is_published != is_needed).then(|| self.publication(container, self.device, ExpireType::Endpoint, state))
-        };
-        CONTAINERS.into_iter().filter_map(change).collect()
-    }
-
-    /// Without a state, the value is deleted.
-    fn publication(&self, container: u32, instance: u32, expire_type: ExpireType, state: Option<State>) -> Publication {
-        let version = self.table.version(container, instance);
-        let expires_s = if state.is_none() { Some(0) } else { None };
-        Publication { category: "state".to_owned(), instance, container, version, expire_type, expires_s, state }
-    }
-
     /// Deletes what we published. The person's choice since then stays.
     pub fn withdrawal(&self, uri: &str) -> Option<Publish> {
-        let user = CONTAINERS.into_iter().filter(|container| self.is_ours(*container));
-        let user = user.map(|container| self.publication(container, USER_STATE, ExpireType::Static, None));
-        let all: Vec<_> = user.chain(self.device_changes(None)).collect();
+        let all =
+            Changes { states: Some(&EndpointStates::default()), ..self.changes() }.to_publish(&LyncPresence::default());
         (!all.is_empty()).then(|| Publish { uri: uri.to_owned(), all })
     }
 
-    /// The person's presence in Lync, and whether it is ours. `None`: it has been reported, or could still change.
-    pub fn report(&mut self, now: Moment) -> Option<(LyncPresence, bool)> {
+    /// The person's presence in Lync, after its cause. `None`: it has been reported, or could still change.
+    pub fn report(&mut self, sip: &Arc<str>, now: Moment) -> Option<[PoolEvent; 2]> {
         let shown = self.unreported()?;
-        let is_certain = shown.1 && !self.is_restored && self.lost.is_empty();
+        let is_certain = shown.is_own && !self.is_restored && self.lost.is_empty();
         if !is_certain && (self.open.is_some() || now < self.settled_at) {
             return None;
         }
-        self.reported = Some(shown.clone());
-        Some(shown)
+        let choice = self.table.choice(SELF);
+        let is_shown =
+            |choice: &Choice| class_of(choice.presence.availability) == class_of(shown.presence.availability);
+        let is_chosen = choice != self.reported_choice && choice.as_ref().is_none_or(is_shown);
+        let origin = shown.origin.unwrap_or(if is_chosen { Origin::Choice } else { Origin::Automatic });
+        let presence = PoolEvent::Presence { sip: sip.clone(), presence: shown.presence.clone(), is_own: shown.is_own };
+        (self.reported, self.reported_choice) = (Some(shown), choice);
+        Some([PoolEvent::Origin { sip: sip.clone(), origin }, presence])
     }
 
     /// When to ask for the report again.
@@ -288,40 +283,18 @@ impl OwnPresence {
         self.unreported().filter(|_| self.open.is_none()).map(|_| self.settled_at)
     }
 
-    fn unreported(&self) -> Option<(LyncPresence, bool)> {
-        let shown = self.table.shown()?;
+    fn unreported(&self) -> Option<Shown> {
+        let presence = self.table.shown()?.clone();
         let sent = self.open.as_ref().and_then(|open| open.presence.as_ref());
-        let is_own = sent.into_iter().chain(&self.memory.published).any(|presence| is_shown_as(presence, shown));
-        let shown = (shown.clone(), is_own);
-        (self.reported.as_ref() != Some(&shown)).then_some(shown)
+        let is_our_choice = sent.into_iter().chain(&self.memory.published).any(|ours| is_shown_as(ours, &presence));
+        let is_our_call = presence.token == CALL_TOKEN && self.changes().has_call();
+        let origin = match (self.table.has_other_device(self.device), is_our_call) {
+            (false, _) => Some(Origin::NoClient),
+            (true, true) => Some(Origin::OwnCall),
+            (true, false) => None,
+        };
+        // After our call is deleted, the server or the person's client can show it a little longer.
+        let is_own = if presence.token == CALL_TOKEN { is_our_call } else { is_our_choice };
+        Some(Shown { presence, is_own, origin }).filter(|shown| self.reported.as_ref() != Some(shown))
     }
-}
-
-/// The published form of a presence. `None`: nothing is chosen.
-fn user_state(presence: &LyncPresence, container: u32) -> Option<State> {
-    if presence.availability == 0 {
-        return None;
-    }
-    let (text, mut availability, mut token) =
-        (cut(&presence.text).to_owned(), presence.availability, presence.token.clone());
-    if container == 3 && class_of(availability) == 9_000 {
-        availability = URGENT_ONLY.0;
-        if text.is_empty() {
-            token = URGENT_ONLY.1.to_owned();
-        }
-    }
-    // Lync ignores the text beside a token.
-    let text = if token.is_empty() { text } else { String::new() };
-    Some(State { kind: StateKind::User, presence: LyncPresence { availability, text, token } })
-}
-
-fn cut(text: &str) -> &str {
-    let text = text.trim_ascii();
-    text.char_indices().nth(TEXT_CHARS_MAX).map_or(text, |(end, _)| text[..end].trim_ascii_end())
-}
-
-/// Whether Lync shows what we published. A shown text must be ours.
-fn is_shown_as(published: &LyncPresence, shown: &LyncPresence) -> bool {
-    class_of(published.availability) == class_of(shown.availability)
-        && (shown.text.is_empty() || shown.text == cut(&published.text))
 }

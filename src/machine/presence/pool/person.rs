@@ -12,10 +12,10 @@ use super::own::{Next, OwnPresence, Repair};
 use super::series::{Series, add_notification_extensions, expires_s};
 use super::wire::{Owner, Purpose, Timer, Wire};
 use crate::id::Moment;
-use crate::machine::presence::LyncPresence;
 use crate::machine::presence::document::{
     Fault, PUBLISH_TYPE, Publish, ROAMING_SELF, ROAMING_SELF_TYPE, RoamingData, roaming_list,
 };
+use crate::machine::presence::{EndpointStates, LyncPresence};
 use crate::sip::{Message, NameAddr};
 
 const REGISTRATION_S: u64 = 600;
@@ -169,6 +169,11 @@ impl Person {
 
     pub fn want(&mut self, presence: LyncPresence, wire: &mut Wire) {
         self.own.want(presence);
+        self.proceed(wire);
+    }
+
+    pub fn want_states(&mut self, states: EndpointStates, wire: &mut Wire) {
+        self.own.want_states(states);
         self.proceed(wire);
     }
 
@@ -336,9 +341,7 @@ impl Person {
             let next = self.own.next(&self.sip);
             self.act(next, wire);
         }
-        if let Some((presence, is_own)) = self.own.report(wire.now) {
-            wire.report(PoolEvent::Presence { sip: Arc::clone(&self.sip), presence, is_own });
-        }
+        self.own.report(&self.sip, wire.now).into_iter().flatten().for_each(|event| wire.report(event));
         self.report_memory(wire);
         self.set_timer(wire);
     }

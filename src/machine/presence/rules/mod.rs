@@ -4,7 +4,7 @@
 //! profile (for whom) ─▶ configuration (in which state) ─▶ mappings (status ↔ availability)
 //! ```
 //!
-//! The file has the format of Genesys' Lync integration, so an existing one works unchanged.
+//! The file has the elements and values that the guide of Genesys' Lync integration names.
 
 mod read;
 mod warnings;
@@ -125,14 +125,31 @@ impl Rules {
         configurations.any(|configuration| configuration.mappings.iter().any(|mapping| mapping.to_lync.is_some()))
     }
 
-    /// The presence in Lync for a status. `None`: no rule applies.
+    /// The presence in Lync for a call, or else for the status. `None`: no rule applies.
     pub fn to_lync(&self, person: &Person, status: &CentreStatus) -> Option<LyncPresence> {
+        self.call(person, status).or_else(|| self.choice(person, status))
+    }
+
+    /// The phone state for a person who is in a call.
+    pub(super) fn call(&self, person: &Person, status: &CentreStatus) -> Option<LyncPresence> {
+        let availability = self.configuration(person)?.availability(ON_PHONE).filter(|_| status.is_on_phone)?;
+        Some(LyncPresence { availability, text: String::new(), token: CALL_TOKEN.to_owned() })
+    }
+
+    /// Whether a configuration applies to the person in their present state.
+    pub(super) fn are_active_for(&self, person: &Person) -> bool {
+        self.configuration(person).is_some()
+    }
+
+    /// Whether a mapping publishes or sets this status.
+    pub(super) fn cover(&self, person: &Person, status: &str) -> bool {
+        let mut mappings = self.configuration(person).into_iter().flat_map(|configuration| &configuration.mappings);
+        mappings.any(|one| is_same(&one.status, status) && (one.to_lync.is_some() || one.to_centre.is_some()))
+    }
+
+    /// The choice in Lync that stands for a status.
+    pub(super) fn choice(&self, person: &Person, status: &CentreStatus) -> Option<LyncPresence> {
         let configuration = self.configuration(person)?;
-        if status.is_on_phone
-            && let Some(availability) = configuration.availability(ON_PHONE)
-        {
-            return Some(LyncPresence { availability, text: String::new(), token: CALL_TOKEN.to_owned() });
-        }
         let availability = configuration.availability(&status.id)?;
         let shown = if status.text.is_empty() { &status.id } else { &status.text };
         let in_queue = if configuration.adds_in_queue && status.is_in_queue { IN_QUEUE } else { "" };
@@ -156,6 +173,11 @@ impl Rules {
         let configurations = self.profiles.iter().flat_map(|profile| &profile.configurations);
         let names = configurations.flat_map(|configuration| &configuration.mappings).map(|mapping| &*mapping.status);
         names.filter(|name| *name != ON_PHONE)
+    }
+
+    /// The statuses of the rules that are not among these.
+    pub(crate) fn statuses_beyond<'r>(&'r self, known: &'r [String]) -> impl Iterator<Item = &'r str> {
+        self.statuses().filter(|status| !known.iter().any(|known| is_same(known, status)))
     }
 
     fn profile(&self, person: &Person) -> Option<&Profile> {

@@ -43,6 +43,8 @@ const PROFILE: [&str; 5] = ["scope", "qualifier", "users", "augmentationConfigur
 const CONFIGURATION: [&str; 7] =
     ["order", "enableIcToLyncSync", "enableLyncToIcSync", "addInQueueText", "conditions", "presenceMap", "name"];
 const CONDITION: [&str; 2] = ["name", "qualifications"];
+const QUALIFICATION: [&str; 2] = ["value", "name"];
+const USER: [&str; 2] = ["name", "value"];
 const MAPPING: [&str; 5] =
     ["icStatus", "direction", "lyncPresenceFromIc", "lyncPresenceToIcStart", "lyncPresenceToIcEnd"];
 
@@ -103,7 +105,7 @@ impl<'t> Reader<'t> {
 
     fn rules(&mut self, root: Element<'_, '_>) -> Option<Rules> {
         // The file may be the configuration of a whole .NET program. Its other sections are not ours.
-        let profiles = if root.name() == "profiles" { Some(root) } else { root.descendant("profiles") };
+        let profiles = find(root, "profiles");
         let Some(profiles) = profiles else {
             let problem = Problem::fault("missing", "profiles").allowed("the file has no <profiles>");
             self.report(root, problem.remedy("check that it is the file of the presence service"));
@@ -133,7 +135,8 @@ impl<'t> Reader<'t> {
 
     /// The children of this name. Others are reported: a misspelt one would have no effect.
     fn children<'e, 'a>(&mut self, element: Element<'e, 'a>, name: &str) -> Vec<Element<'e, 'a>> {
-        let (known, others): (Vec<_>, Vec<_>) = element.children().partition(|child| child.name() == name);
+        let (known, others): (Vec<_>, Vec<_>) =
+            element.children().partition(|child| child.name().eq_ignore_ascii_case(name));
         for other in others {
             let problem = Problem::warning("unknown_element", other.name());
             let problem = problem.allowed(format!("only <{name}> has an effect in <{}>", element.name()));
@@ -142,9 +145,9 @@ impl<'t> Reader<'t> {
         known
     }
 
-    /// Reports parts that have no effect: unknown or repeated elements, and attributes that look misspelt. Other
-    /// attributes may belong to the program for which the file was written.
+    /// Reports parts that have no effect: unknown attributes, and unknown or repeated elements.
     fn check_parts(&mut self, element: Element<'_, '_>, known: &[&str]) {
+        let is_known = |name: &str| known.iter().any(|known| known.eq_ignore_ascii_case(name));
         let near = |name: &str| {
             let (name, mut known) = (name.to_lowercase(), known.iter());
             known.find(|known| {
@@ -154,13 +157,13 @@ impl<'t> Reader<'t> {
         let mut seen = BTreeSet::new();
         for child in element.children() {
             let (name, parent) = (child.name(), element.name());
-            let problem = if !known.contains(&name) {
+            let problem = if !is_known(name) {
                 let remedy = near(name)
                     .map_or("correct its name, or remove it".to_owned(), |near| format!("did you mean <{near}>?"));
                 Problem::warning("unknown_element", name)
                     .allowed(format!("it has no effect in <{parent}>"))
                     .remedy(remedy)
-            } else if !seen.insert(name) {
+            } else if !seen.insert(name.to_ascii_lowercase()) {
                 let problem = Problem::warning("element_twice", name).remedy("join the two");
                 problem.allowed(format!("only the first one has an effect in <{parent}>"))
             } else {
@@ -168,11 +171,21 @@ impl<'t> Reader<'t> {
             };
             self.report(child, problem);
         }
-        for name in element.attribute_names().iter().filter(|name| !known.contains(&name.as_str())) {
-            if let Some(near) = near(name) {
-                let problem = Problem::warning("unknown_attribute", format!("{}.{name}", element.name()));
-                self.report(element, problem.allowed("it has no effect").remedy(format!("did you mean {near}?")));
-            }
+        let mut seen = BTreeSet::new();
+        // Attributes with a prefix, and the namespace, belong to XML itself.
+        for name in element.attribute_names().iter().filter(|name| *name != "xmlns" && !name.contains(':')) {
+            let key = format!("{}.{name}", element.name());
+            let problem = if !is_known(name) {
+                let remedy = near(name).map_or("remove it".to_owned(), |near| format!("did you mean {near}?"));
+                Problem::warning("unknown_attribute", key).allowed("it has no effect").remedy(remedy)
+            } else if !seen.insert(name.to_ascii_lowercase()) {
+                Problem::warning("attribute_twice", key)
+                    .allowed("only the first one has an effect")
+                    .remedy("remove one")
+            } else {
+                continue;
+            };
+            self.report(element, problem);
         }
     }
 
@@ -204,9 +217,9 @@ impl<'t> Reader<'t> {
     }
 
     fn users(&mut self, element: Element<'_, '_>) -> Vec<String> {
-        let list = element.child("users").map(|users| self.children(users, "user")).unwrap_or_default();
-        let users = list.into_iter().map(|user| user.token().trim_start_matches("sip:").to_owned());
-        let users: Vec<String> = users.filter(|user| !user.is_empty()).collect();
+        let list = child(element, "users").map(|users| self.children(users, "user")).unwrap_or_default();
+        let names = list.into_iter().filter_map(|user| self.item(user, &USER));
+        let users: Vec<String> = names.map(|name| name.trim_start_matches("sip:").to_owned()).collect();
         if users.is_empty() {
             let problem = Problem::warning("no_users", "users").allowed("a custom profile applies to its <users> only");
             self.report(element, problem.remedy("name them, or remove the profile"));
@@ -227,7 +240,7 @@ impl<'t> Reader<'t> {
             None => Some(false),
         };
         let mut conditions = Vec::new();
-        for one in element.child("conditions").map(|all| self.children(all, "condition")).unwrap_or_default() {
+        for one in child(element, "conditions").map(|all| self.children(all, "condition")).unwrap_or_default() {
             conditions.extend(self.condition(one));
         }
         let map = self.child(element, "presenceMap")?;
@@ -255,9 +268,24 @@ impl<'t> Reader<'t> {
         }
         let each = qualifications.into_iter();
         Some(match is_state {
-            true => Condition::State(each.filter_map(|one| self.choice(one, "value", &STATES)).collect()),
-            false => Condition::Type(each.filter_map(|one| self.choice(one, "value", &TYPES)).collect()),
+            true => Condition::State(each.filter_map(|one| self.qualification(one, &STATES)).collect()),
+            false => Condition::Type(each.filter_map(|one| self.qualification(one, &TYPES)).collect()),
         })
+    }
+
+    fn qualification<T: Copy>(&mut self, element: Element<'_, '_>, words: &[(&str, T)]) -> Option<T> {
+        let Some(text) = self.item(element, &QUALIFICATION) else {
+            self.missing(element, "value");
+            return None;
+        };
+        self.word(element, "value", &text, words)
+    }
+
+    /// The one value of a list's item: under one of these names, or as its text.
+    fn item(&mut self, element: Element<'_, '_>, names: &[&str]) -> Option<String> {
+        self.check_parts(element, names);
+        let text = || Some(element.token().into_owned()).filter(|text| !text.is_empty());
+        names.iter().find_map(|name| value(element, name)).or_else(text)
     }
 
     /// `to_lync` and `to_centre`: whether the configuration allows that direction.
@@ -295,7 +323,7 @@ impl<'t> Reader<'t> {
     }
 
     fn child<'e, 'a>(&mut self, element: Element<'e, 'a>, name: &'static str) -> Option<Element<'e, 'a>> {
-        let child = element.child(name);
+        let child = child(element, name);
         if child.is_none() {
             self.missing(element, name);
         }
@@ -318,10 +346,14 @@ impl<'t> Reader<'t> {
     /// One of these words. Upper and lower case do not count, because the guide itself mixes them.
     fn choice<T: Copy>(&mut self, element: Element<'_, '_>, name: &'static str, words: &[(&str, T)]) -> Option<T> {
         let text = self.required(element, name)?;
-        let found = words.iter().find(|(word, _)| word.eq_ignore_ascii_case(&text)).map(|(_, value)| *value);
+        self.word(element, name, &text, words)
+    }
+
+    fn word<T: Copy>(&mut self, element: Element<'_, '_>, name: &str, text: &str, words: &[(&str, T)]) -> Option<T> {
+        let found = words.iter().find(|(word, _)| word.eq_ignore_ascii_case(text)).map(|(_, value)| *value);
         if found.is_none() {
             let words: Vec<&str> = words.iter().map(|(word, _)| *word).collect();
-            self.wrong(element, name, &text, &words.join(" or "));
+            self.wrong(element, name, text, &words.join(" or "));
         }
         found
     }
@@ -350,9 +382,23 @@ impl<'t> Reader<'t> {
 
 /// A value that is written as an attribute or as a child element. `None`: missing or empty.
 fn value(element: Element<'_, '_>, name: &str) -> Option<String> {
-    let attribute = element.attribute(name).map(|text| text.trim().to_owned());
-    let found = attribute.or_else(|| element.child(name).map(|child| child.token().into_owned()));
+    let written = element.attribute_names().into_iter().find(|written| written.eq_ignore_ascii_case(name));
+    let attribute = written.and_then(|name| element.attribute(&name)).map(|text| text.trim().to_owned());
+    let found = attribute.or_else(|| child(element, name).map(|child| child.token().into_owned()));
     found.filter(|text| !text.is_empty())
+}
+
+/// Names are compared without regard to case, because Genesys' guide prints them in both ways.
+fn child<'e, 'a>(element: Element<'e, 'a>, name: &str) -> Option<Element<'e, 'a>> {
+    element.children().find(|child| child.name().eq_ignore_ascii_case(name))
+}
+
+/// The element itself, or the first one of this name below it. The parser limits the depth.
+fn find<'e, 'a>(element: Element<'e, 'a>, name: &str) -> Option<Element<'e, 'a>> {
+    if element.name().eq_ignore_ascii_case(name) {
+        return Some(element);
+    }
+    element.children().find_map(|child| find(child, name))
 }
 
 fn word_of<T: PartialEq>(words: &[(&'static str, T)], value: T) -> &'static str {

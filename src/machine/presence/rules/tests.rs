@@ -103,7 +103,7 @@ fn a_person_without_a_profile_is_not_synchronised() {
 
 #[test]
 fn a_custom_profile_comes_before_the_global_one() {
-    let users = "<users><user>ALICE</user><user>sip:bob@contoso.com</user></users>";
+    let users = "<users><user Name=\"ALICE\"/><user>sip:bob@contoso.com</user></users>";
     let custom = profile("scope=\"Custom\" qualifier=\"Supervisors\"", &configuration(1, "", &available(3_001)));
     let custom = custom.replacen(">\n", &format!(">{users}\n"), 1);
     let rules = good(&file(&(profile(RCC, &configuration(1, "", &available(3_002))) + &custom)));
@@ -293,4 +293,23 @@ fn a_misspelt_element_is_a_warning() {
     assert_eq!(problems(&text), (vec![(8, "unknown_element")], false));
     let without_users = profile("scope=\"Custom\" qualifier=\"x\"", &configuration(1, "", ""));
     assert_eq!(problems(&file(&without_users)), (vec![(3, "no_users")], false));
+}
+
+#[test]
+fn names_are_read_without_regard_to_case() {
+    let one = configuration(1, &condition("UserState", &["LoggedOut"]), &available(3_500));
+    let text = file(&profile(RCC, &one.replace("order=", "addInQueueText=\"true\" order=")));
+    assert_eq!(good(&text.to_uppercase().replace("AVAILABLE", "Available")), good(&text));
+    let as_text = text.replace("<qualification value=\"LoggedOut\"/>", "<qualification>LoggedOut</qualification>");
+    assert_eq!(good(&as_text), good(&text));
+}
+
+#[test]
+fn every_unknown_attribute_is_a_warning() {
+    let one = configuration(1, &condition("UserState", &["LoggedOut"]), &available(3_500));
+    let text = file(&profile(RCC, &one));
+    for (before, line) in [("scope=", 3), ("order=", 5), ("value=", 6), ("icStatus=", 8)] {
+        let text = text.replace(before, &format!("colour=\"red\" {before}"));
+        assert_eq!(problems(&text), (vec![(line, "unknown_attribute")], false), "{before}");
+    }
 }

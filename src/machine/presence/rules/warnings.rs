@@ -1,4 +1,4 @@
-//! Mappings that can be used, but hardly do what was meant. The rules that Genesys ships have some of them.
+//! Mappings that can be used, but hardly do what was meant.
 
 use super::{Mapping, is_same};
 use crate::config::Problem;

@@ -1,5 +1,6 @@
 //! Which side follows the other, as transcripts in the notation of [`player`].
 
+mod causes;
 mod changed_rules;
 mod player;
 
@@ -56,18 +57,6 @@ fn the_text_follows_whether_calls_are_delivered() {
          -> set Available
          centre Available +queue
          centre Available",
-    );
-}
-
-#[test]
-fn a_status_without_a_rule_changes_nothing_on_either_side() {
-    play(
-        "centre Available
-         -> publish 3500 Available
-         done
-         centre Gone Home
-         lync 18500
-         centre Vacation",
     );
 }
 
@@ -289,52 +278,6 @@ fn a_new_text_does_not_replace_what_the_person_has_chosen_during_a_takeover() {
     );
 }
 
-#[test]
-fn lync_shows_a_call_and_then_finds_the_presence_out_again() {
-    play(
-        "phone off
-         lync 3500
-         phone on
-         -> publish 6500 on-the-phone
-         done
-         phone off
-         -> publish nothing
-         published
-         lync 5000
-         phone on
-         -> publish 6500 on-the-phone",
-    );
-}
-
-#[test]
-fn after_a_call_lync_shows_what_the_person_had_chosen() {
-    play("phone off\n lync 12500\n phone on\n -> publish 6500 on-the-phone\n done\n phone off\n -> publish 12500");
-    play(
-        "phone off\n lync 6500 in-a-meeting\n phone on\n -> publish 6500 on-the-phone\n done\n phone off\n -> publish nothing",
-    );
-    // Callers still reach the person, but Lync shows "do not disturb".
-    play("phone off\n lync 9500\n phone on\n phone off");
-    // They choose something during the call.
-    play("phone on\n -> publish 6500 on-the-phone\n done\n lync 12500\n phone off");
-}
-
-#[test]
-fn a_call_at_a_contact_centre_is_shown_before_the_status() {
-    play(
-        "centre At Lunch
-         -> publish 15500 At Lunch
-         done
-         centre At Lunch +phone
-         -> publish 6500 on-the-phone
-         done
-         lync 6500 on-the-phone
-         centre Available +phone
-         centre Available
-         -> publish 3500 Available
-         done",
-    );
-}
-
 /// Lync shows the calls of the phone that it controls by itself, earlier or later than we do.
 #[test]
 fn lyncs_own_view_of_the_call_is_not_a_choice() {
@@ -344,11 +287,9 @@ fn lyncs_own_view_of_the_call_is_not_a_choice() {
          done
          lync 6500 on-the-phone
          centre At Lunch +phone
-         -> publish 6500 on-the-phone
-         done
+         -> call 6500
          centre At Lunch
-         -> publish 15500 At Lunch
-         published
+         -> call ends
          lync 6500 on-the-phone
          lync 15500 own",
     );

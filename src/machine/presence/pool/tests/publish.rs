@@ -1,8 +1,9 @@
 //! Publications: versions, conflicts with the person's own client, and what counts as ours.
 
 use super::rig::{ALICE, Rig, categories, chosen, device, our_device, presence, shown};
-use crate::machine::presence::document::{FAULT_TYPE, Fault, WRONG_VERSION, WrongVersion};
+use crate::machine::presence::document::{Category, FAULT_TYPE, Fault, WRONG_VERSION, WrongVersion};
 use crate::machine::presence::pool::{Input, PoolRequest};
+use crate::machine::presence::{EndpointStates, LyncPresence};
 
 const NOTHING: [&str; 0] = [];
 
@@ -24,7 +25,7 @@ fn a_status_is_published_for_colleagues_and_work_group_with_a_device() {
     assert_eq!(rig.answer(200), ["published alice 6500 On Phone"]);
     assert_eq!(rig.memory.published, Some(presence(6_500, "On Phone")));
     // An empty 200 counts every version up by one.
-    let sent = "SERVICE alice 2:user@8=9500 3:user@9=6900 urgent-interruptions-only";
+    let sent = "SERVICE alice 2:user@8=9500 3:user@9=6900 urgent-interruptions-only 2:dnd@0=9500";
     assert_eq!(rig.publish(9_500, ""), [sent]);
 }
 
@@ -211,4 +212,69 @@ fn people_who_leave_keep_only_their_own_choices() {
         assert_eq!(rig.publish(3_500, ""), NOTHING, "the person is gone");
         assert_eq!(rig.follow(ALICE), ["REGISTER alice"]);
     }
+}
+
+fn call() -> LyncPresence {
+    LyncPresence { token: "on-the-phone".to_owned(), ..presence(6_500, "") }
+}
+
+fn endpoint(rig: &mut Rig, call: Option<LyncPresence>, is_present: bool) -> Vec<String> {
+    rig.step(Input::Request(PoolRequest::Endpoint { sip: ALICE.into(), states: EndpointStates { call, is_present } }))
+}
+
+#[test]
+fn a_call_is_published_again_with_a_new_choice_and_deleted_at_its_end() {
+    let mut rig = Rig::signed_in(&[device(3_500)]);
+    let phone = |version| format!("2:phone@{version}=6500 on-the-phone 3:phone@{version}=6500 on-the-phone");
+    assert_eq!(endpoint(&mut rig, Some(call()), true), [format!("SERVICE alice {}", phone(0))]);
+    assert_eq!(rig.answer(200), NOTHING);
+    assert_eq!(rig.publish(3_500, ""), [format!("SERVICE alice 2:user@0=3500 3:user@0=3500 {}", phone(1))]);
+    rig.answer(200);
+    assert_eq!(endpoint(&mut rig, None, true), ["SERVICE alice 2:phone@2 gone 3:phone@2 gone"]);
+}
+
+#[test]
+fn our_device_ends_when_the_person_logs_out() {
+    let mut rig = Rig::signed_in(&[]);
+    rig.publish(3_500, "");
+    rig.answer(200);
+    assert_eq!(endpoint(&mut rig, None, false), ["SERVICE alice 2:device@1 gone 3:device@1 gone"]);
+}
+
+/// A single node of that release has no record of it.
+#[test]
+fn a_call_that_an_earlier_release_published_as_a_choice_is_deleted() {
+    let mut table = [2, 3].map(|container| chosen(container, 4, 0, ""));
+    table.iter_mut().flat_map(|category| &mut category.state).for_each(|state| state.presence = call());
+    let mut rig = Rig::connected();
+    rig.follow(ALICE);
+    rig.answer(200);
+    assert_eq!(rig.table(&[&table[..], &[device(3_500)]].concat()), ["SERVICE alice 2:user@4 gone 3:user@4 gone"]);
+}
+
+#[test]
+fn a_status_deletes_the_choice_for_a_day() {
+    let timed = Category { instance: Some(0x2400_0000), ..chosen(2, 1, 9_500, "") };
+    let mut rig =
+        Rig::signed_in(&[shown(9_500, ""), chosen(2, 7, 3_500, ""), chosen(3, 7, 3_500, ""), timed, device(3_500)]);
+    assert_eq!(rig.publish(3_500, ""), ["SERVICE alice 2:user@7=3500 3:user@7=3500 2:timed@1 gone"]);
+}
+
+#[test]
+fn the_blocking_of_calls_ends_if_a_client_only_replaces_our_choice() {
+    let mut rig = Rig::signed_in(&[device(3_500)]);
+    rig.publish(9_500, "");
+    rig.answer(200);
+    let replaced = categories(&[chosen(2, 2, 3_500, ""), chosen(3, 2, 3_500, ""), device(3_500)]);
+    assert_eq!(rig.notify("BENOTIFY", &replaced), ["SERVICE alice 2:dnd@1=0"]);
+}
+
+#[test]
+fn a_panic_costs_one_person_who_can_sign_in_again() {
+    let mut rig = Rig::signed_in(&[device(3_500)]);
+    assert_eq!(rig.follow("sip:bob@lab.example"), ["REGISTER bob"]);
+    crate::machine::presence::crash::plant("pool", ALICE, 1);
+    assert_eq!(rig.publish(6_500, ""), ["alice has crashed"]);
+    assert_eq!(rig.answer(200), ["SUBSCRIBE bob"]);
+    assert_eq!(rig.follow(ALICE), ["REGISTER alice"]);
 }

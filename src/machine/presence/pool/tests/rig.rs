@@ -74,8 +74,15 @@ fn describe(presence: &LyncPresence) -> String {
 
 /// `2:user@7=6500 On Phone`: container, instance, version and value. `2:device@1 gone` deletes it.
 fn publications(publish: &Publish) -> String {
-    let all = publish.all.iter().map(|publication| {
-        let instance = if publication.instance == USER_STATE { "user" } else { "device" };
+    // One container stands for the five of `dndState`.
+    let all = publish.all.iter().filter(|one| one.category == "state" || one.container == 2).map(|publication| {
+        let instance = match publication.instance {
+            0 => "dnd",
+            USER_STATE => "user",
+            0x2400_0000 => "timed",
+            0x8000_0000.. => "phone",
+            _ => "device",
+        };
         let key = format!("{}:{instance}@{}", publication.container, publication.version);
         match &publication.state {
             Some(state) => format!(" {key}={}", describe(&state.presence)),
@@ -112,7 +119,8 @@ pub fn line(effect: &Effect) -> Option<String> {
             PoolEvent::Published { sip, presence } => format!("published {} {}", name(sip), describe(presence)),
             PoolEvent::Refused { sip, why } => format!("refused {}: {why}", name(sip)),
             PoolEvent::Elsewhere { sip, host, .. } => format!("{} is at home in {host}", name(sip)),
-            PoolEvent::Remember { .. } => return None,
+            PoolEvent::Crashed { sip } => format!("{} has crashed", name(sip)),
+            PoolEvent::Remember { .. } | PoolEvent::Origin { .. } => return None,
         },
     })
 }

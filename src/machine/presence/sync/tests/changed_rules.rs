@@ -27,6 +27,8 @@ fn a_status_that_had_no_rule_is_published() {
          -> set Do Not disturb
          centre Do Not disturb
          centre Gone Home
+         -> publish nothing
+         published
          rules 3500 3600
          rules None OneWayToLync
          -> publish 18500 Gone Home",

@@ -1,0 +1,205 @@
+//! One person, their phone system, a Lync pool, and the node between them.
+
+use std::fs;
+use std::net::SocketAddr;
+use std::process::{Child, Command, Stdio};
+use std::time::{Duration, Instant};
+
+use lyncpin::client::{FrontEnd, FrontEndOptions, RccUser};
+use lyncpin::lab::accounts::{account, users_csv};
+use lyncpin::lab::pbx::{DeviceRange, LinkOptions, PbxLab, PbxOptions, Reply, Request};
+use lyncpin::lab::pool::{ClientAction, PoolLab, PoolOptions};
+use lyncpin::lab::ports::free_address;
+use lyncpin::machine::presence::LyncPresence;
+use tempfile::TempDir;
+use tokio::time::sleep;
+
+use super::QUIET;
+use crate::support::voters::{FIRST, PATIENCE, PROGRAM, device, until};
+
+const PERSON: &str = "sip:user10001@contoso.com";
+
+pub enum System<'a> {
+    /// With the column `presence` of the person's account. A second account is not in the list of users.
+    Centre(&'a str),
+    Pbx,
+}
+
+pub struct Site {
+    node: Child,
+    folder: TempDir,
+    phones: PbxLab,
+    pool: PoolLab,
+    sip: SocketAddr,
+    admin: SocketAddr,
+}
+
+impl Drop for Site {
+    fn drop(&mut self) {
+        // Err: it has already ended.
+        let _ = (self.node.kill(), self.node.wait());
+    }
+}
+
+impl Site {
+    /// `rules`: the text of the rules file, if there is one.
+    pub async fn start(system: System<'_>, rules: Option<String>) -> Self {
+        let folder = tempfile::tempdir().unwrap();
+        let write = |name: &str, text: &str| fs::write(folder.path().join(name), text).unwrap();
+        let [sip, admin, centre] = [(); 3].map(|()| free_address().unwrap());
+        let mut options = PbxOptions::with_links(1);
+        options.devices = vec![DeviceRange { first: device(0), count: 2 }];
+        if let System::Centre(kind) = system {
+            (options.links, options.icws) = (Vec::new(), vec![LinkOptions { name: "ic".into(), address: centre }]);
+            options.credentials = Some(("lyncpin".into(), "secret".into()));
+            write("password", "secret");
+            write("accounts.csv", &format!("device,user,password,presence\n10001,10001,,{kind}\n10002,10002,,\n"));
+        }
+        let (phones, pool) =
+            (PbxLab::start(options).await.unwrap(), PoolLab::start(PoolOptions::default()).await.unwrap());
+        // The last release can then be tried in place of this one.
+        pool.accept_any_instance();
+        let link = match system {
+            System::Centre(_) => format!(
+                "address = \"icws://lyncpin@{centre}\"\npassword_file = \"password\"\naccounts_file = \"accounts.csv\""
+            ),
+            System::Pbx => format!("address = \"csta://{}\"", phones.addresses()[0]),
+        };
+        let rules = rules.map_or("", |rules| {
+            write("rules.xml", &rules);
+            "rules = \"rules.xml\""
+        });
+        write("users.csv", &users_csv(FIRST..FIRST + 1));
+        let config = format!(
+            "[node]\ndata_dir = \"data\"\n[admin]\nlisten = [\"tcp://{admin}\"]\n[sip]\nlisten = [\"tcp://{sip}\"]\n\
+             [users]\nfile = \"users.csv\"\n[[cti]]\nname = \"phones\"\n{link}\n[presence]\n{rules}\n\
+             [[presence.pools]]\nname = \"pool01\"\naddress = \"tcp://{}\"\ndomain = \"contoso.com\"\n",
+            pool.addresses()[0]
+        );
+        write("node.toml", &config);
+        Self { node: Self::spawn(&folder), folder, phones, pool, sip, admin }
+    }
+
+    fn spawn(folder: &TempDir) -> Child {
+        let log = fs::File::create(folder.path().join("node.log")).unwrap();
+        let mut command = Command::new(PROGRAM);
+        command.arg("serve").arg("--config").arg(folder.path().join("node.toml"));
+        command.stdout(Stdio::null()).stderr(log).spawn().unwrap()
+    }
+
+    fn log(&self) -> String {
+        fs::read_to_string(self.folder.path().join("node.log")).unwrap()
+    }
+
+    /// With SIGTERM, as a service manager does.
+    pub async fn stop(&mut self) {
+        assert!(Command::new("kill").arg(self.node.id().to_string()).status().unwrap().success());
+        let began = Instant::now();
+        while self.node.try_wait().unwrap().is_none() {
+            assert!(began.elapsed() < PATIENCE, "the node does not stop\n{}", self.log());
+            sleep(Duration::from_millis(20)).await;
+        }
+    }
+
+    pub fn start_again(&mut self) {
+        self.node = Self::spawn(&self.folder);
+    }
+
+    pub fn ctl_status(&self) -> String {
+        let admin = format!("http://{}", self.admin);
+        let run = Command::new(PROGRAM).args(["ctl", "--admin", &admin, "status"]).output().unwrap();
+        String::from_utf8([run.stdout, run.stderr].concat()).unwrap()
+    }
+
+    /// The person signs in to Remote Call Control.
+    pub async fn sign_in(&self) -> (FrontEnd, RccUser) {
+        let front_end = FrontEnd::new(FrontEndOptions::front_end("fe01.contoso.com"));
+        until("the link is up", async || self.log().contains("link up")).await;
+        until("the node listens", async || front_end.connect(self.sip).await.is_ok()).await;
+        let user = front_end.user(account(FIRST));
+        user.sign_in().await.expect("the user signs in");
+        (front_end, user)
+    }
+
+    pub fn phone(&self) -> String {
+        device(0)
+    }
+
+    pub async fn order(&self, request: Request) {
+        let reply = self.phones.control(request).await;
+        assert!(reply.is_ok(), "{reply:?}");
+    }
+
+    pub async fn set_status(&self, status: &str) {
+        self.order(Request::SetStatus { user: self.phone(), status: status.to_owned() }).await;
+    }
+
+    /// The person calls a colleague. They could not be called in every status.
+    pub async fn begin_call(&self) {
+        self.order(Request::Dial { device: self.phone(), to: device(1) }).await;
+        self.order(Request::Answer { device: Some(device(1)), call: None }).await;
+    }
+
+    /// Begins a call, and waits until the pool has taken it and shows this presence.
+    pub async fn call_is_published(&self, presence: &str) {
+        until("the person is registered", async || self.pool.endpoints(PERSON) == 1).await;
+        self.begin_call().await;
+        until("the call is published", async || self.pool.answers("SERVICE", 200) > 0).await;
+        assert_eq!(self.seen(), presence);
+    }
+
+    pub async fn end_call(&self) {
+        self.order(Request::Hangup { device: self.phone(), call: None }).await;
+    }
+
+    pub fn lync(&self, action: ClientAction) {
+        self.pool.act(PERSON, action);
+    }
+
+    pub fn choose(&self, availability: u32) {
+        self.pool.choose(PERSON, &LyncPresence { availability, ..LyncPresence::default() });
+    }
+
+    pub fn blocks_calls(&self) -> bool {
+        self.pool.blocks_calls(PERSON)
+    }
+
+    /// The presence that colleagues see: `3500 Available`.
+    pub fn seen(&self) -> String {
+        let LyncPresence { availability, text, token } = self.pool.seen(PERSON);
+        format!("{availability} {text}{token}").trim().to_owned()
+    }
+
+    /// Empty without a contact centre.
+    pub async fn status(&self) -> String {
+        match self.phones.control(Request::Statuses { users: vec![self.phone()] }).await {
+            Reply::Statuses { mut statuses } if !self.phones.icws_addresses().is_empty() => statuses.remove(0).status,
+            _ => String::new(),
+        }
+    }
+
+    pub async fn has_status(&self, status: &str) {
+        until(status, async || self.status().await == status).await;
+    }
+
+    /// Waits until both sides show this.
+    pub async fn shows(&self, status: &str, presence: &str) {
+        let began = Instant::now();
+        loop {
+            let shown = (self.status().await, self.seen());
+            if (&*shown.0, &*shown.1) == (status, presence) {
+                return;
+            }
+            assert!(began.elapsed() < PATIENCE, "{shown:?} instead of {:?}\n{}", (status, presence), self.log());
+            sleep(Duration::from_millis(20)).await;
+        }
+    }
+
+    /// The same, and they still show it after the gateway has had time to react.
+    pub async fn stays(&self, status: &str, presence: &str) {
+        self.shows(status, presence).await;
+        sleep(QUIET).await;
+        self.shows(status, presence).await;
+        assert_eq!(self.pool.faults(), Vec::<String>::new());
+    }
+}
