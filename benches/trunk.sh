@@ -87,10 +87,19 @@ called=(127.0.0.1 "${common[@]}" -i 127.0.0.3 -p "$((PORT + 3))")
 # Ends SIPp without a word to the server.
 end() { { kill -9 "$@" && wait "$@"; } 2>/dev/null || true; }
 
-measure() { # name port pid
-    local name=$1 port=$2 pid=$3 used memory began far near
+run_lyncpin() { exec "$lyncpin" serve --config "$work/lyncpin.toml" >"$work/lyncpin.log" 2>&1; }
+run_kamailio() { exec kamailio -DD -E -m 1024 -M 32 -f "$work/kamailio.cfg" -Y "$work" >"$work/kamailio.log" 2>&1; }
+
+measure() { # name port server
+    local name=$1 port=$2 server=$3 pid used memory began far near
+    start() {
+        "$server" &
+        pid=$!
+        sleep 3
+    }
+    stop() { kill "$pid" && { wait "$pid" || true; }; }
     local caller=("127.0.0.1:$port" "${common[@]}" -i 127.0.0.2)
-    # Memory first: later calls would use what earlier ones have freed.
+    start
     sipp "${called[@]}" -sf "$work/trunk-called.xml" >"$work/called.out" 2>&1 &
     far=$!
     sleep 1
@@ -100,7 +109,10 @@ measure() { # name port pid
     sleep "$((LASTING / RATE + 2))"
     memory=$(($(kib "$pid") - memory))
     end "$near" "$far"
+    # The calls that SIPp has abandoned would keep the server busy.
+    stop
 
+    start
     sipp "${called[@]}" -sf tests/sipp/trunk-called.xml >"$work/called.out" 2>&1 &
     far=$!
     sleep 1
@@ -119,15 +131,11 @@ measure() { # name port pid
         -v kib="$memory" -v lasting="$LASTING" \
         'BEGIN { printf "| %s | %.2f ms | %.0f | %.1f KiB |\n", name, 1000 * ticks / hz / calls, calls / (now - began), kib / lasting }'
     end "$far"
+    stop
 }
 
 echo "$LASTING calls that last, $CALLS at $RATE/s, and $CALLS as fast as possible"
 echo "| server | processor time for a call | calls a second | memory for a call |"
 echo "|---|---|---|---|"
-"$lyncpin" serve --config "$work/lyncpin.toml" >"$work/lyncpin.log" 2>&1 &
-gateway=$!
-kamailio -DD -E -m 1024 -M 32 -f "$work/kamailio.cfg" -Y "$work" >"$work/kamailio.log" 2>&1 &
-kamailio=$!
-sleep 3
-measure "Kamailio $(kamailio -v | sed -n 's/^version: kamailio \([^ ]*\).*/\1/p'), dialog module" "$((PORT + 1))" "$kamailio"
-measure "Lyncpin, one node" "$PORT" "$gateway"
+measure "Kamailio $(kamailio -v | sed -n 's/^version: kamailio \([^ ]*\).*/\1/p'), dialog module" "$((PORT + 1))" run_kamailio
+measure "Lyncpin, one node" "$PORT" run_lyncpin
