@@ -222,7 +222,7 @@ impl Gateway {
         if let Some(presence) = presence.clone() {
             plan = plan.child(presence_child(&Arc::new(config.clone()), node.clone(), presence, engines.client()));
         }
-        let install = |listeners| Trunk::install(&config, &node, listeners, threads.executors(), phone_page.clone());
+        let install = |listeners| Trunk::install(&config, &node, listeners, phone_page.clone());
         let trunk = trunk_listeners.as_ref().map(install);
         if let Some(trunk) = &trunk {
             plan = plan.child(trunk.child());

@@ -14,7 +14,6 @@ use crate::admin::{TroubleView, TrunkPeerView, TrunkView};
 use crate::config::{self, Config, LastGood};
 use crate::machine::trunk::AnsweredInLync;
 use crate::supervision::child::Exit;
-use crate::supervision::dynamic::Executor;
 use crate::supervision::spec::ChildSpec;
 use crate::transport::{ConnectOptions, Connector, KeptEngine, Listener};
 use crate::trunk::{self, Moved, Options, PeerState, connect, is_in_set_up};
@@ -88,13 +87,7 @@ impl Listeners {
 
 impl Trunk {
     /// `phones`: the phone page, if it is on.
-    pub fn install(
-        config: &Config,
-        node: &Arc<Node>,
-        listeners: &Listeners,
-        executors: Vec<Executor>,
-        phones: Option<Arc<Phones>>,
-    ) -> Self {
+    pub fn install(config: &Config, node: &Arc<Node>, listeners: &Listeners, phones: Option<Arc<Phones>>) -> Self {
         let config = Arc::new(config.trunk.clone());
         let (connector, peers) =
             (Connector::new(ConnectOptions::default(), listeners.engines.client()), config.clone());
@@ -110,7 +103,6 @@ impl Trunk {
             tls: listeners.tls.clone(),
             connect: Box::new(move |peer, hop| Box::pin(connect(connector.clone(), peer, hop))),
             answered_in_lync: Box::new(answered_in_lync),
-            executors,
         };
         Self { calls: trunk::Trunk::install(node, options), config, in_set_up: Arc::default() }
     }

@@ -26,7 +26,6 @@ use crate::sip::stream::Limits;
 use crate::store::peers::Peers;
 use crate::store::{Incarnation, Records};
 use crate::supervision::child::StopSignal;
-use crate::supervision::dynamic::Executor;
 use crate::trace::Tap;
 use crate::transport::{Accepted, Stream};
 
@@ -200,7 +199,6 @@ fn install(setup: &Setup, bridge: &Arc<Bridge>) -> Arc<Trunk> {
         answered_in_lync: Box::new(move |call| {
             drop(answering.jobs.try_send(Box::new(|setup| (setup.answered_in_lync)(call))))
         }),
-        executors: vec![Executor::Local],
     };
     Trunk::install(&node, options)
 }

@@ -54,7 +54,7 @@ use crate::config::{self, TrunkPeer};
 use crate::id::SessionId;
 use crate::machine::effect::NextHop;
 use crate::machine::trunk::{AnsweredInLync, Settings};
-use crate::supervision::dynamic::{DynamicSupervisor, Executor};
+use crate::supervision::dynamic::DynamicSupervisor;
 use crate::transport::Stream;
 
 /// Prefix of the keys of calls' records.
@@ -70,8 +70,6 @@ pub struct Options {
     pub connect: Box<dyn Fn(TrunkPeer, NextHop) -> BoxFuture<'static, io::Result<Stream>> + Send + Sync>,
     /// Receives the calls that were answered in Lync, for the missed calls of desk phones.
     pub answered_in_lync: Box<dyn Fn(AnsweredInLync) + Send + Sync>,
-    /// The threads of the calls' actors.
-    pub executors: Vec<Executor>,
 }
 
 /// The state that the calls and connections of one node share. No lock here is held while the router is called.
@@ -103,7 +101,7 @@ impl Trunk {
         let trunk = Arc::new_cyclic(|trunk| Self {
             node: node.clone(),
             settings: ArcSwap::from_pointee(settings),
-            supervisor: supervisor::new(trunk, options.executors.clone()),
+            supervisor: supervisor::new(trunk),
             connections: Connections::new(node.records.incarnation()),
             load: RwLock::default(),
             probes: Mutex::new(Probes::new(&options.config)),

@@ -17,18 +17,18 @@ use crate::actor::{record, tasks};
 use crate::id::SessionId;
 use crate::machine::trunk::Call;
 use crate::supervision::child::{Starter, StopSignal};
-use crate::supervision::dynamic::{DynamicEvent, DynamicSupervisor, Executor, NotStarted, Plan};
+use crate::supervision::dynamic::{DynamicEvent, DynamicSupervisor, NotStarted, Plan};
 use crate::supervision::supervisor::Ended;
 
 const START_PAUSE: Duration = Duration::from_millis(20);
 
-pub(super) fn new(trunk: &Weak<Trunk>, executors: Vec<Executor>) -> DynamicSupervisor<SessionId> {
+/// The actors run on the thread of their connections: waking another thread for each message costs more than the step.
+pub(super) fn new(trunk: &Weak<Trunk>) -> DynamicSupervisor<SessionId> {
     let (for_start, for_events) = (trunk.clone(), trunk.clone());
     let mut plan = Plan::new(move |id: &SessionId, starter| match for_start.upgrade() {
         Some(trunk) => trunk.run_actor(id, starter),
         None => starter.ignore(),
     })
-    .executors(executors)
     .on(move |event| {
         if let Some(trunk) = for_events.upgrade() {
             trunk.on_event(event);

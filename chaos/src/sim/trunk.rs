@@ -14,7 +14,6 @@ use lyncpin::config::{self, TrunkSide};
 use lyncpin::lab::trunk::{Answering, PeerOptions, Sides, TrunkPeer};
 use lyncpin::lab::workload::Shift;
 use lyncpin::supervision::child::StopSignal;
-use lyncpin::supervision::dynamic::Executor;
 use lyncpin::transport::{Accepted, Peer};
 use lyncpin::trunk::{Options, Trunk};
 use tokio::io::{DuplexStream, duplex, split};
@@ -132,7 +131,6 @@ impl Trunks {
                 Box::pin(async { opening.await.map(Into::into).ok_or(io::ErrorKind::ConnectionRefused.into()) })
             }),
             answered_in_lync: Box::new(drop),
-            executors: vec![Executor::Local],
         };
         let trunk = Trunk::install(node, options);
         spawn_local(trunk.clone().supervise(stop));
