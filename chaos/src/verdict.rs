@@ -164,10 +164,11 @@ fn too_little(history: &History, operations: &Operations, findings: &[Finding]) 
     if faults.iter().any(|fault| fault.kind == Kind::Intruders) && attempts < ATTEMPTS_MIN {
         why.push(format!("{attempts} intruders tried, fewer than {ATTEMPTS_MIN}"));
     }
-    if faults.iter().any(|fault| fault.kind == Kind::PoolRestart) && changes < CHANGES_MIN {
+    let has = |kind, upgrade| faults.iter().any(|fault| fault.kind == kind) || history.run.scenario == upgrade;
+    if has(Kind::PoolRestart, "presence-upgrade") && changes < CHANGES_MIN {
         why.push(format!("{changes} changes of a status were followed, fewer than {CHANGES_MIN}"));
     }
-    if faults.iter().any(|fault| fault.kind == Kind::PlannedRestart) && uses < USES_MIN {
+    if has(Kind::PlannedRestart, "trunk-upgrade") && uses < USES_MIN {
         why.push(format!("calls of the trunk were held, transferred or ended {uses} times, fewer than {USES_MIN}"));
     }
     if check::alone::was_never_alone(history) {

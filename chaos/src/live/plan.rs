@@ -111,6 +111,10 @@ scenarios! {
         (PoolRestart, NoNode), (PoolLoss, NoNode)];
     "trunk", "twelve calls between Lync and the phone system, some of them ringing; their nodes are killed, frozen, drained and restarted", [
         (Kill, Owner), (Restarts, Owner), (Pause, Owner), (PlannedRestart, Owner)];
+    "trunk-upgrade", "calls as in trunk, while the voters are upgraded from --previous; then the nodes go back", [
+        (Upgrade, Next), (Upgrade, Next), (Upgrade, Next), (RollBack, Next), (RollBack, Next), (RollBack, Next)];
+    "presence-upgrade", "people as in presence, while the voters are upgraded from --previous; then the nodes go back", [
+        (Upgrade, Next), (Upgrade, Next), (Upgrade, Next), (RollBack, Next), (RollBack, Next), (RollBack, Next)];
     "last-node", "the witness and the owner are killed; the other node serves alone", [(VotersLost, Owner)];
     "two-machines", "the owner of a pair without a witness is killed; the other node serves alone", [(VotersLost, Owner)];
     "cut-off", "the owner is cut off from the other voters; it is alone, and must get no users", [(CutFromVoters, Owner)];
@@ -210,7 +214,7 @@ impl Scenario {
 
     /// Whether the pair also synchronises presence, with a contact centre and a Lync pool.
     pub fn has_presence(&self) -> bool {
-        self.name == "presence"
+        matches!(self.name, "presence" | "presence-upgrade")
     }
 
     /// Whether people also use the phone page.
@@ -220,7 +224,7 @@ impl Scenario {
 
     /// Whether the pair also has a trunk between a Mediation Server and a phone system.
     pub fn has_trunk(&self) -> bool {
-        self.name == "trunk"
+        matches!(self.name, "trunk" | "trunk-upgrade")
     }
 }
 
