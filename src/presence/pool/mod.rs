@@ -93,7 +93,7 @@ pub(crate) async fn connect_among(
 }
 
 /// The next input of any connection. It can be dropped at any await without loss.
-async fn next_input(lines: &mut Vec<(FrontEnd, Line)>) -> (FrontEnd, Input) {
+async fn next_input(lines: &mut [(FrontEnd, Line)]) -> (FrontEnd, Input) {
     if lines.is_empty() {
         return pending().await;
     }
