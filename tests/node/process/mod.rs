@@ -4,4 +4,5 @@ mod files;
 mod log_level;
 pub mod node;
 mod signals;
+mod sip_peers;
 mod start;
