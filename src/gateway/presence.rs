@@ -4,7 +4,6 @@ use std::convert::Infallible;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
-use arc_swap::ArcSwapOption;
 use tokio::sync::mpsc::{Receiver, Sender};
 use tokio::task::spawn_blocking;
 use tokio::time::{Instant, sleep};
@@ -15,7 +14,7 @@ use super::{NodeBackend, StartError};
 use crate::actor::messages::AskCentre;
 use crate::actor::node::Node;
 use crate::admin::{PresencePoolView, PresenceView, TroubleView};
-use crate::config::{Config, LastGood, PresencePool, Problem};
+use crate::config::{Config, LastGood, PresencePool};
 use crate::cti::centre::CentreAsk;
 use crate::machine::presence::pool::Delayed;
 use crate::presence::pool::{Control, PoolEvent, PoolRequest, connect_among};
@@ -37,7 +36,6 @@ pub(super) struct Presence {
     rules: Arc<RulesFile>,
     state: PresenceState,
     control: Control,
-    without_pool: Arc<ArcSwapOption<Problem>>,
 }
 
 impl Presence {
@@ -48,7 +46,6 @@ impl Presence {
             rules: Arc::new(open()),
             state: PresenceState::default(),
             control: Control::default(),
-            without_pool: Arc::default(),
         })
     }
 
@@ -79,11 +76,6 @@ impl Presence {
                 remedy: format!("{}; `lyncpin check-config` lists every fault", first.remedy),
             });
         }
-        troubles.extend(self.without_pool.load().iter().map(|problem| TroubleView {
-            what: "presence_domain".to_owned(),
-            says: problem.allowed.clone(),
-            remedy: problem.remedy.clone(),
-        }));
         troubles.extend(self.state.get().pools.into_iter().flat_map(|pool| self.troubles_of(pool)));
         for (what, says, remedy) in self.state.notices().lines() {
             troubles.push(TroubleView { what: what.to_owned(), says, remedy: remedy.to_owned() });
@@ -124,19 +116,20 @@ impl Presence {
         [down, refused, delayed].into_iter().flatten().collect()
     }
 
-    /// Looks for users without a pool whenever the list of users changes.
-    async fn check_domains(&self, node: &Node, pools: &[PresencePool]) -> Infallible {
-        let mut checked = Weak::new();
+    /// Logs the users without a pool whenever they change. A site may intend that, so it is no trouble of the status:
+    /// a trouble forbids upgrades.
+    async fn check_domains(node: &Node, pools: &[PresencePool]) -> Infallible {
+        let (mut checked, mut logged) = (Weak::new(), None);
         loop {
             let (users, pools) = (node.rules.load().directory.clone(), pools.to_vec());
             if !Weak::ptr_eq(&checked, &Arc::downgrade(&users)) {
                 checked = Arc::downgrade(&users);
                 // Err: it has panicked.
                 let found = spawn_blocking(move || domains_without_pool(&users, &pools)).await.unwrap_or_default();
-                if let Some(new) = found.as_ref().filter(|new| self.without_pool.load().as_deref() != Some(*new)) {
-                    tracing::error!("{}; {}", new.allowed, new.remedy);
+                if let Some(new) = found.as_ref().filter(|new| logged.as_ref() != Some(*new)) {
+                    tracing::warn!("{}; {}", new.allowed, new.remedy);
                 }
-                self.without_pool.store(found.map(Arc::new));
+                logged = found;
             }
             sleep(DOMAINS_EVERY).await;
         }
@@ -192,7 +185,7 @@ pub(super) fn presence_child(
                 };
                 tokio::select! {
                     () = run_until(setup, stop.stopped()) => Exit::Normal,
-                    never = presence.check_domains(&node, &pools) => match never {},
+                    never = Presence::check_domains(&node, &pools) => match never {},
                     () = reading => Exit::Failed,
                 }
             });

@@ -31,7 +31,9 @@ pub fn check(history: &History) -> Checked {
             }
             PresenceSeen::Counted { people, at_centre, in_lync, sets, publications, complaints } => {
                 // Lync needs a device for each person: ours, until they use their own. What a pool has lost, it gets again.
-                let is_restart = |kind| matches!(kind, Kind::PoolRestart | Kind::PoolLoss);
+                // Two versions publish different states.
+                let is_restart =
+                    |kind: Kind| matches!(kind, Kind::PoolRestart | Kind::PoolLoss) || kind.replaces_program();
                 let restarts = history.faults().iter().filter(|fault| is_restart(fault.kind)).count() as u64;
                 for (what, sent, changes, more) in [
                     ("publications", publications, at_centre, people * (1 + restarts)),

@@ -224,6 +224,8 @@ impl Site {
         self.phones.answer(theirs, 200);
         self.sees(&self.lync, Phase::Talking).await;
         self.sees(&self.phones, Phase::Talking).await;
+        // RFC 3261 §14.1: before that, another INVITE would be refused.
+        until("the phone has the ACK", || self.phones.faults().is_empty()).await;
         (ours, theirs)
     }
 

@@ -79,7 +79,6 @@ fn a_sip_domain_without_a_pool_is_named() {
         let named = "no pool has their SIP domain: fabrikam.com";
         let (is_good, report) = site.node.run(&["check-config", "node.toml"]);
         assert!(is_good && report.contains(named), "{report}");
-        site.until_status_has(named).await;
         site.until("the log names it", || site.has_logged(named)).await;
     });
 }
