@@ -169,7 +169,7 @@ pub(super) fn presence_child(
     let (config, period) = (config.clone(), seconds(config.presence.reload_s));
     ChildSpec::new("presence", move |starter| {
         let (rules, setup) = (presence.rules.clone(), setup(&config, &node, &presence, engine.clone()));
-        let (presence, node, pools) = (presence.clone(), node.clone(), config.presence.pools.clone());
+        let (node, pools) = (node.clone(), config.presence.pools.clone());
         async move {
             starter.local_task(move |mut stop, _| async move {
                 let reading = async {
