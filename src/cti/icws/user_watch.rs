@@ -110,7 +110,7 @@ impl IcwsDriver {
                 watch.accepted.extend(on_trial);
             }
             Arrival::Answer { status: status @ (400 | 403 | 404), body } => match &on_trial[..] {
-                // The server refuses an empty list, and nobody is left to watch.
+                // The server refuses an empty list, and no user is left to watch.
                 [] if watch.accepted.is_empty() => {}
                 // A name that it had accepted is unknown now.
                 [] => {

@@ -57,7 +57,7 @@ fn the_pool_is_the_best_trusted_target_of_the_domains_records() {
         site.until_status_has(&format!("names 127.0.0.1 (port {second}), which is not trusted")).await;
         drop(dns);
 
-        // Too many for one datagram. The best one has nobody listening.
+        // Too many for one datagram. No server listens at the best one.
         let mut records: Vec<String> = (1..30).map(|port| format!("127.0.0.2,{port},0,0")).collect();
         records.extend(
             [(unused.port(), 5), (first, 10), (second, 20)].map(|(port, at)| format!("localhost,{port},{at},1")),
