@@ -280,9 +280,10 @@ async def handed_over(links: dict[int, str], site: Site) -> None:
     """A drain and a stop, where the other node cannot take users."""
     site.phones = await phone_systems.kamailio(site.folder)
     await site.pair.start(Settings(links=links, node="stop_linger_s = 60"))
-    if not links:
-        await site.pair.until_service(1, "is_ready", True)
     has_users_to_keep = links.get(1) == SIMULATED_LINK
+    # A node that has just started waits a while for its links, and takes no users meanwhile.
+    for node in [] if has_users_to_keep else NODES:
+        await site.pair.until_service(node, "is_ready", True)
 
     async def by_drain() -> None:
         call = await site.lync_calls(1)
