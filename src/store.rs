@@ -20,6 +20,7 @@ use std::task::{Context, Poll};
 
 use lyncpin_cluster::compression::{COMPRESSED_SINCE, compress, expand};
 use lyncpin_cluster::envelope;
+pub(crate) use lyncpin_cluster::replica::PROPOSAL_MS;
 pub use lyncpin_cluster::{
     Change, Claims, Command, CommitError, EnvelopeError, FencedStore, Incarnation, Member, MemoryStore, Notice,
     Pending, Record, Refusal, Reply, Unknown, Watch, Watched,

@@ -14,7 +14,7 @@ use std::future::pending;
 use std::sync::Arc;
 use std::time::Duration;
 
-use tokio::time::sleep;
+use tokio::time::{Instant, sleep, sleep_until};
 use tracing::{info, warn};
 
 use self::merge::Merge;
@@ -24,10 +24,12 @@ use crate::machine::alone::{Mode, QuorumTimer};
 use crate::mutant::{Mutant, mutant};
 use crate::store::detached_store::DetachedStore;
 use crate::store::voter::LocalVoter;
-use crate::store::{CommitRefused, FencedStore, Records};
+use crate::store::{CommitRefused, FencedStore, PROPOSAL_MS, Records};
 
 /// Interval between two checks of the quorum.
 const LOOK: Duration = Duration::from_millis(50);
+/// A join that was given up is still proposed for this long. If it followed the next one, it would fence this node.
+const JOIN_LINGERS: Duration = Duration::from_millis(PROPOSAL_MS + 200);
 
 /// The modes of one process, one after the other.
 pub struct Modes<V> {
@@ -38,13 +40,16 @@ pub struct Modes<V> {
     copy: Option<Arc<DetachedStore>>,
     /// The incarnation with which the node has joined while it still served alone.
     joined: Option<Result<Records, CommitRefused>>,
+    /// No join begins before this time. See [`JOIN_LINGERS`].
+    join_after: Instant,
     /// After the node has rejoined, until its sessions run.
     merge: Option<Merge>,
 }
 
 impl<V: LocalVoter> Modes<V> {
     pub fn new(voter: V, clock: Clock) -> Self {
-        Self { voter, clock, timer: QuorumTimer::new(clock.now()), copy: None, joined: None, merge: None }
+        let (timer, join_after) = (QuorumTimer::new(clock.now()), Instant::now());
+        Self { voter, clock, timer, copy: None, joined: None, join_after, merge: None }
     }
 
     pub fn voter(&self) -> &V {
@@ -53,7 +58,7 @@ impl<V: LocalVoter> Modes<V> {
 
     /// Waits until the node can serve in either mode. `Err`: the store has failed, and the process must exit.
     pub async fn begin(&mut self) -> Result<(Mode, Records), CommitRefused> {
-        let Self { voter, clock, timer, copy, joined, merge } = self;
+        let Self { voter, clock, timer, copy, joined, join_after, merge } = self;
         *merge = None;
         // Dropped if the quorum is lost again. Some may be replicated by then, and must not continue here.
         let local = copy.take().map(|copy| copy.close());
@@ -71,7 +76,7 @@ impl<V: LocalVoter> Modes<V> {
             tokio::select! {
                 biased;
                 joined = joining => return joined,
-                () = until(Mode::Alone, timer, voter, *clock) => {}
+                () = until(Mode::Alone, timer, voter, *clock) => *join_after = Instant::now() + JOIN_LINGERS,
             }
         }
         warn!("no quorum: this node serves alone, with the users and accounts that it last stored");
@@ -82,7 +87,7 @@ impl<V: LocalVoter> Modes<V> {
 
     /// Resolves when the actors of `node` must stop, because the mode changes.
     pub async fn until_over(&mut self, node: &Node) {
-        let Self { voter, clock, timer, copy, joined, merge } = self;
+        let Self { voter, clock, timer, copy, joined, join_after, merge } = self;
         if copy.is_none() {
             let finishing = async {
                 if let Some(merge) = merge.take() {
@@ -98,6 +103,9 @@ impl<V: LocalVoter> Modes<V> {
         }
         // The node serves alone until a commit has succeeded.
         while joined.is_none() {
+            if *join_after > Instant::now() {
+                sleep_until(*join_after).await;
+            }
             until(Mode::Paired, timer, voter, *clock).await;
             if mutant(Mutant::MergesOldCopy) {
                 *copy = copy.as_ref().map(|copy| Arc::new(copy.outdated()));
@@ -107,7 +115,7 @@ impl<V: LocalVoter> Modes<V> {
             tokio::select! {
                 biased;
                 records = voter.join() => *joined = Some(records),
-                () = until(Mode::Alone, timer, voter, *clock) => {}
+                () = until(Mode::Alone, timer, voter, *clock) => *join_after = Instant::now() + JOIN_LINGERS,
             }
         }
         info!("the quorum is back: this node rejoins the pair");
