@@ -31,7 +31,9 @@ impl Users {
     pub async fn lose_their_dialogs(self) -> Self {
         let is_lost = async |user: &RccUser| {
             tokio::time::sleep(Duration::from_millis(100)).await;
-            matches!(user.refresh().await, Err(Unanswered::Sip { status: 481, .. }))
+            // A request gets no response if the proxy cuts its connection just then.
+            let refreshed = tokio::time::timeout(Duration::from_secs(8), user.refresh()).await;
+            matches!(refreshed, Ok(Err(Unanswered::Sip { status: 481, .. })))
         };
         join_all(self.all.iter().map(|user| until("the user gets 481", async || is_lost(user).await))).await;
         self
