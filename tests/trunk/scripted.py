@@ -73,12 +73,14 @@ class Server:
         except (asyncio.IncompleteReadError, OSError):
             writer.close()
 
-    def find(self, *words: str) -> list[tuple[Message, asyncio.StreamWriter]]:
-        return [(message, writer) for message, writer in self.received if all(word in message.bytes().decode() for word in words)]
+    def find(self, start: str, number: str = "") -> list[tuple[Message, asyncio.StreamWriter]]:
+        """By the start of the first line, and the whole number in To. The gateway's tags are random, and may contain any digits."""
+        of_kind = [(message, writer) for message, writer in self.received if message.first.startswith(start)]
+        return [(message, writer) for message, writer in of_kind if not number or f"sip:{number}@" in message.get("to")]
 
-    async def next(self, *words: str) -> tuple[Message, asyncio.StreamWriter]:
-        await until(f"{self.address}:{self.port} receives {' and '.join(words)}", lambda: self.find(*words))
-        return self.find(*words)[0]
+    async def next(self, start: str, number: str = "") -> tuple[Message, asyncio.StreamWriter]:
+        await until(f"{self.address}:{self.port} receives {start} {number}", lambda: self.find(start, number))
+        return self.find(start, number)[0]
 
     def request(self, method: str, number: str, to: str = "", cseq: int = 1) -> Message:
         """The number is also the Call-ID."""
@@ -129,36 +131,39 @@ class Scripted:
         return to
 
     async def narrowest_network_wins(self) -> None:
-        (await self.phones.connect()).write(self.phones.request("INVITE", "+14255550201").bytes())
-        await until("the call arrives", lambda: any(side.find("INVITE sip:", "0201") for side in (self.lync, self.phones)))
-        require(bool(self.lync.find("INVITE sip:", "0201")), "the phone system's call goes to Lync")
+        number = "+14255550201"
+        (await self.phones.connect()).write(self.phones.request("INVITE", number).bytes())
+        await until("the call arrives", lambda: any(side.find("INVITE", number) for side in (self.lync, self.phones)))
+        require(bool(self.lync.find("INVITE", number)), "the phone system's call goes to Lync")
 
     async def only_listed_address_is_used(self) -> None:
         servers = [await Server(address).listen() for address in [STRANGERS[0], SECOND_SERVER, STRANGERS[1]]]
         self.site.names.names["mixed.contoso.com"] = [server.address for server in servers]
         await self.answered_call("+14255550202", "<sip:mixed.contoso.com;transport=tcp>")
-        await until("the ACK arrives", lambda: any(server.find("ACK sip:") for server in servers))
+        await until("the ACK arrives", lambda: any(server.find("ACK") for server in servers))
         require([bool(server.received) for server in servers] == [False, True, False], "only the listed address is contacted")
 
     async def port_of_contact_counts(self) -> None:
-        other_port = await Server(PHONES, 5080).listen()
-        await self.answered_call("+14255550203", f"<sip:{PHONES}:5080;transport=tcp>")
-        await until("the ACK arrives", lambda: any(server.find("ACK sip:", "0203") for server in (other_port, self.phones)))
-        require(bool(other_port.find("ACK sip:")), "the ACK goes to port 5080")
+        number, other_port = "+14255550203", await Server(PHONES, 5080).listen()
+        await self.answered_call(number, f"<sip:{PHONES}:5080;transport=tcp>")
+        await until("the ACK arrives", lambda: any(server.find("ACK", number) for server in (other_port, self.phones)))
+        require(bool(other_port.find("ACK")), "the ACK goes to port 5080")
 
     async def dialog_accepts_only_its_side(self) -> None:
         number, intruder = "+14255550204", Server("127.0.0.50")
         to = await self.answered_call(number, f"<sip:{PHONES};transport=tcp>")
         flow = await intruder.connect()
         flow.write(intruder.request("BYE", number, to, 2).bytes())
-        await until("the BYE has an effect", lambda: intruder.find("SIP/2.0 ", "2 BYE") or self.phones.find("BYE sip:"))
+        await until("the BYE has an effect", lambda: intruder.find("SIP/2.0 ", number) or self.phones.find("BYE"))
         flow.close()
         require(bool(intruder.find("SIP/2.0 403")), "a phone system cannot end Lync's dialog")
 
     async def refused_gateway_is_reported(self) -> None:
-        (await self.lync.connect()).write(self.lync.request("INVITE", "+14255550205").bytes())
-        invite, flow = await self.phones.next("INVITE", "0205")
+        number = "+14255550205"
+        (await self.lync.connect()).write(self.lync.request("INVITE", number).bytes())
+        invite, flow = await self.phones.next("INVITE", number)
         flow.write(response_to(invite, "401 Unauthorized").bytes())
+        await self.phones.next("ACK", number)
 
         async def is_shown() -> bool:
             return "pbx1 refuses the gateway's calls: it answers 401" in await self.status()
