@@ -40,7 +40,7 @@ impl PeerHandler for PeerReceiver {
             if peer_message.starts_with(call_service::BEGIN) {
                 let trunk = node.trunk().ok_or("this node has no trunk")?;
                 return if node.is_member(&from) {
-                    trunk.answer(peer_message).await
+                    trunk.answer(peer_message).await.map_err(|error| error.to_string())
                 } else {
                     Err("the sender was fenced".into())
                 };

@@ -46,8 +46,13 @@ impl PeerMessage {
     }
 
     pub fn read(bytes: &[u8]) -> Result<(Self, Bytes), String> {
-        let end = memchr::memchr(b'\n', bytes).ok_or("a peer message without its JSON line")?;
-        let Envelope { trunk } = serde_json::from_slice(&bytes[..end]).map_err(|why| why.to_string())?;
+        Self::parse(bytes).map_err(|error| error.to_string())
+    }
+
+    pub(super) fn parse(bytes: &[u8]) -> Result<(Self, Bytes), serde_json::Error> {
+        let no_line = || serde::de::Error::custom("a peer message without its JSON line");
+        let end = memchr::memchr(b'\n', bytes).ok_or_else::<serde_json::Error, _>(no_line)?;
+        let Envelope { trunk } = serde_json::from_slice(&bytes[..end])?;
         Ok((trunk, Bytes::copy_from_slice(&bytes[end + 1..])))
     }
 }

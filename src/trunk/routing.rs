@@ -109,10 +109,10 @@ impl CallService for Trunk {
         }
     }
 
-    fn answer(self: Arc<Self>, peer_message: Vec<u8>) -> BoxFuture<'static, Result<Vec<u8>, String>> {
+    fn answer(self: Arc<Self>, peer_message: Vec<u8>) -> BoxFuture<'static, Result<Vec<u8>, serde_json::Error>> {
         Box::pin(async move {
-            let (peer_message, text) = PeerMessage::read(&peer_message)?;
-            serde_json::to_vec(&self.handle(peer_message, text).await).map_err(|error| error.to_string())
+            let (peer_message, text) = PeerMessage::parse(&peer_message)?;
+            serde_json::to_vec(&self.handle(peer_message, text).await)
         })
     }
 

@@ -46,8 +46,8 @@ pub trait CallService: Send + Sync {
     fn route(self: Arc<Self>, sequence: Sequence, flow: FlowId, message: Box<Message>);
     /// Answers a message that has not reached its call.
     fn not_routed(self: Arc<Self>, flow: FlowId, message: Box<Message>, reason: NotRouted);
-    /// Answers a message of another node's trunk.
-    fn answer(self: Arc<Self>, peer_message: Vec<u8>) -> BoxFuture<'static, Result<Vec<u8>, String>>;
+    /// Answers a message of another node's trunk. `Err`: it cannot be read.
+    fn answer(self: Arc<Self>, peer_message: Vec<u8>) -> BoxFuture<'static, Result<Vec<u8>, serde_json::Error>>;
     /// The message to another node that relays `text` to the call there.
     fn relay_message(&self, call: &SessionId, flow: FlowId, text: &[u8]) -> Vec<u8>;
     /// The message to another node that offers it a call that has stopped here.
