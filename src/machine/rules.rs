@@ -8,7 +8,6 @@ use super::dial_plan::DialPlan;
 use super::directory::Directory;
 use super::number::Numbers;
 use super::profile::Switches;
-use crate::backoff::Backoff;
 use crate::csta::Features;
 
 /// Immutable; a reload makes a new one.
@@ -97,5 +96,3 @@ pub const T1_MS: u64 = 500;
 pub const T2_MS: u64 = 4_000;
 /// 64 × T1: Timer B, F, H.
 pub const TIMER_F_MS: u64 = 32_000;
-/// The intervals at which a 2xx to an INVITE is sent until its ACK arrives (RFC 3261 §13.3.1.4).
-pub(crate) const RETRANSMIT: Backoff = Backoff { first_ms: T1_MS, ceiling_ms: T2_MS };

@@ -8,11 +8,9 @@ use super::media;
 use super::personal_phone::Choice;
 use super::profile::Profile;
 use super::refusal::Refusal;
-use super::rules::T1_MS;
-use super::rules::TIMER_F_MS;
 use super::session::{Context, Session, Unconfirmed};
 use super::session::{interval_too_short, record_routes, unknown_extension, warning};
-use super::transaction::{AnswerBody, OpenRequest};
+use super::transaction::{AnswerBody, OpenRequest, Retransmission, timeout_at};
 use crate::csta::{Payload, Service, decode};
 use crate::id::SessionId;
 use crate::sip::{Message, NameAddr, reason_of};
@@ -103,13 +101,14 @@ pub fn sign_in_as_chosen(
     let routes = record_routes(invite);
     let message = session.dialog.accept(open, &routes, cx.rules, Some(&body));
     session.remember(open, 200, AnswerBody::Xml(body.clone()));
+    let retransmission = Retransmission::first(cx.now);
     session.unconfirmed = Some(Box::new(Unconfirmed {
         open: open.clone(),
         record_routes: routes,
         body,
-        repeat_at: cx.now.after_ms(T1_MS),
-        interval_ms: T1_MS,
-        give_up_at: cx.now.after_ms(TIMER_F_MS),
+        repeat_at: retransmission.at,
+        interval_ms: retransmission.interval_ms,
+        give_up_at: timeout_at(cx.now),
     }));
     SignIn::Welcome { session: Box::new(session), effects: vec![Effect::Respond { flow, message, others: Vec::new() }] }
 }

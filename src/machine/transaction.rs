@@ -1,11 +1,15 @@
 //! The server transactions that a session stores: open requests, and responses kept for retransmissions (RFC 3261
-//! §17.2).
+//! §17.2). Calls and subscriptions share the timers and the order of CSeq numbers.
+
+mod timers;
 
 use std::collections::VecDeque;
 
 use serde::{Deserialize, Serialize};
 
+pub(crate) use self::timers::{Retransmission, timeout_at};
 use super::input::FlowId;
+use crate::sip::transaction::RequestId;
 pub use crate::sip::transaction::{fingerprint, invite_key};
 use crate::sip::{Malformed, Message, Via, transaction};
 
@@ -83,12 +87,11 @@ impl OpenRequest {
 
     /// Whether `later` is a retransmission of this request.
     pub fn is_repeated_by(&self, later: &OpenRequest) -> bool {
-        self.as_fingerprint().is_repeated_by(later)
+        self.id().is_repeated_by(later.id(), self.is_past)
     }
 
-    fn as_fingerprint(&self) -> Fingerprint<'_> {
-        let Self { cseq, method, fingerprint, branch, is_past, .. } = self;
-        Fingerprint { cseq: *cseq, method, fingerprint: *fingerprint, branch: *branch, is_past: *is_past }
+    fn id(&self) -> RequestId<'_> {
+        RequestId { cseq: self.cseq, method: &self.method, body: self.fingerprint, branch: self.branch }
     }
 
     /// A final response without a body. A To without a tag gets one (RFC 3261 §8.2.6.2): the dialog's, or
@@ -104,23 +107,6 @@ impl OpenRequest {
         let others = [("From", &self.from), ("To", &self.to), ("Call-ID", &self.call_id), ("CSeq", &cseq)];
         let copied = self.vias.iter().map(|via| ("Via", via)).chain(others);
         transaction::response(status, reason, routes, copied.map(|(name, value)| (name, value.as_str())), Some(&tag))
-    }
-}
-
-/// Identifies a retransmission by number, method and body, because the Vias change on another flow. After the
-/// client has restarted its CSeq, the client's branch must be the same too.
-struct Fingerprint<'a> {
-    cseq: u32,
-    method: &'a str,
-    fingerprint: u64,
-    branch: u64,
-    is_past: bool,
-}
-
-impl Fingerprint<'_> {
-    fn is_repeated_by(&self, later: &OpenRequest) -> bool {
-        let is_same = self.cseq == later.cseq && self.method == later.method && self.fingerprint == later.fingerprint;
-        is_same && (!self.is_past || (self.branch != 0 && self.branch == later.branch))
     }
 }
 
@@ -149,9 +135,8 @@ pub struct Answered {
 
 impl Answered {
     fn is_repeated_by(&self, later: &OpenRequest) -> bool {
-        let Self { cseq, method, fingerprint, branch, is_past, .. } = self;
-        let own = Fingerprint { cseq: *cseq, method, fingerprint: *fingerprint, branch: *branch, is_past: *is_past };
-        own.is_repeated_by(later)
+        let id = RequestId { cseq: self.cseq, method: &self.method, body: self.fingerprint, branch: self.branch };
+        id.is_repeated_by(later.id(), self.is_past)
     }
 }
 

@@ -2,7 +2,7 @@
 //! responses, its CANCEL and its ACK are built.
 //!
 //! Sessions, calls and subscriptions each store their open transactions in their own form, and all use these rules.
-//! The timers are in `machine::rules`.
+//! The timers need the time, so they are in `machine::transaction`.
 
 use super::dialog::Request;
 use super::{Headers, Message};
@@ -53,10 +53,32 @@ pub(crate) fn is_same_transaction(request: &Message, response: &Message) -> bool
     number(request) == number(response) && invite_key(request) == invite_key(response)
 }
 
-/// Whether a request of the same dialog repeats the request that `response` answers, over any path. A peer that has
-/// lost its connection sends it again with the same CSeq and a new branch (RFC 3263 §4.3).
+/// Identifies a request within its dialog, over any path. A peer that has lost its connection sends the request again
+/// with the same CSeq and a new top Via (RFC 3263 §4.3).
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct RequestId<'a> {
+    pub cseq: u32,
+    pub method: &'a str,
+    /// The [`fingerprint`] of the body. 0 for all requests, if the receiver stores none.
+    pub body: u64,
+    /// The fingerprint of the branch nearest to the sender. 0: not known.
+    pub branch: u64,
+}
+
+impl RequestId<'_> {
+    /// `has_restarted`: the sender has restarted its CSeq since this request. The branch must then be the same too.
+    pub fn is_repeated_by(self, later: RequestId<'_>, has_restarted: bool) -> bool {
+        let is_same = (self.cseq, self.method, self.body) == (later.cseq, later.method, later.body);
+        is_same && (!has_restarted || (self.branch != 0 && self.branch == later.branch))
+    }
+}
+
+/// Whether a request of the same dialog repeats the request that `response` answers. See [`RequestId`].
 pub(crate) fn is_repeated(request: &Message, response: &Message) -> bool {
-    request.headers.call_id() == response.headers.call_id() && request.headers.cseq() == response.headers.cseq()
+    let (Ok(first), Ok(later)) = (response.headers.cseq(), request.headers.cseq()) else { return false };
+    let [first, later] =
+        [&first, &later].map(|cseq| RequestId { cseq: cseq.number, method: &cseq.method, body: 0, branch: 0 });
+    request.headers.call_id() == response.headers.call_id() && first.is_repeated_by(later, false)
 }
 
 /// The headers that a response copies, from its request or from another response to it.

@@ -5,8 +5,8 @@ use crate::id::Moment;
 use crate::machine::dialog::Refresh;
 use crate::machine::effect::{Effect, EndReason};
 use crate::machine::outbox::Lane;
-use crate::machine::rules::TIMER_F_MS;
 use crate::machine::session_timer::{Agreed, Refresher};
+use crate::machine::transaction::timeout_at;
 use crate::sip::Message;
 
 impl Session {
@@ -23,7 +23,7 @@ impl Session {
         }
         let (message, next_hop) = self.dialog.request("UPDATE", cx.rules, None, true);
         // Repeated without an answer, until the session ends.
-        self.dialog.refresh = Some(Refresh { at: cx.now.after_ms(TIMER_F_MS), asked: Some(self.dialog.local_cseq) });
+        self.dialog.refresh = Some(Refresh { at: timeout_at(cx.now), asked: Some(self.dialog.local_cseq) });
         effects.push(Effect::Send { message, next_hop });
     }
 

@@ -9,9 +9,8 @@ use crate::machine::effect::{Effect, EndReason, Note};
 use crate::machine::input::FlowId;
 use crate::machine::media;
 use crate::machine::refusal::TryLater;
-use crate::machine::rules::RETRANSMIT;
 use crate::machine::session_timer::Asked;
-use crate::machine::transaction::{AnswerBody, Answered, OpenRequest, Order, RemoteCSeq, ReplyPath};
+use crate::machine::transaction::{AnswerBody, Answered, OpenRequest, Order, RemoteCSeq, ReplyPath, Retransmission};
 use crate::sip::transaction::branch;
 use crate::sip::{Message, reason_of};
 
@@ -371,8 +370,8 @@ impl Session {
             let open = &unconfirmed.open;
             let message = self.dialog.accept(open, &unconfirmed.record_routes, cx.rules, Some(&unconfirmed.body));
             effects.push(reply(open, message));
-            unconfirmed.interval_ms = RETRANSMIT.after_ms(unconfirmed.interval_ms);
-            unconfirmed.repeat_at = cx.now.after_ms(unconfirmed.interval_ms);
+            let next = Retransmission::next(200, unconfirmed.interval_ms, cx.now);
+            (unconfirmed.repeat_at, unconfirmed.interval_ms) = (next.at, next.interval_ms);
         }
         self.unconfirmed = Some(unconfirmed);
     }

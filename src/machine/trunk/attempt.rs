@@ -8,7 +8,7 @@ use super::key::Names;
 use super::stored_message::StoredMessage;
 use super::{Context, Outgoing, Settings, Side, code, header};
 use crate::id::Moment;
-use crate::machine::rules::TIMER_F_MS;
+use crate::machine::transaction::timeout_at;
 use crate::sip::transaction;
 use crate::sip::{Message, Uri};
 
@@ -68,7 +68,7 @@ impl Attempt {
         }
         let may_cancel = self.stage != Stage::Calling;
         self.stage = Stage::GivenUp { is_cancelled: may_cancel };
-        self.until = now.after_ms(TIMER_F_MS);
+        self.until = timeout_at(now);
         may_cancel.then(|| self.cancel(settings))
     }
 
@@ -78,7 +78,7 @@ impl Attempt {
             return None;
         }
         self.stage = Stage::GivenUp { is_cancelled: true };
-        self.until = now.after_ms(TIMER_F_MS);
+        self.until = timeout_at(now);
         Some(self.cancel(settings))
     }
 

@@ -18,7 +18,7 @@ use super::step::Step;
 use super::stored_message::StoredMessage;
 use super::{Context, Note};
 use crate::config::Secret;
-use crate::machine::rules::TIMER_F_MS;
+use crate::machine::transaction::timeout_at;
 use crate::sip::Message;
 
 /// The header of a challenge, and the header of its credentials.
@@ -182,7 +182,7 @@ impl Step<'_> {
             self.send(&peer, ack);
         }
         let sent = &mut self.call.sent[at];
-        (sent.message, sent.until) = (StoredMessage::new(request.clone()), context.now.after_ms(TIMER_F_MS));
+        (sent.message, sent.until) = (StoredMessage::new(request.clone()), timeout_at(context.now));
         (sent.has_response, sent.retry_at) = (false, None);
         self.send(&peer, request);
         true

@@ -5,7 +5,7 @@ use super::sent::Why;
 use super::served::Served;
 use super::step::Step;
 use super::{Reason, code};
-use crate::machine::rules::TIMER_F_MS;
+use crate::machine::transaction::timeout_at;
 use crate::sip::Message;
 
 impl Step<'_> {
@@ -107,7 +107,7 @@ impl Step<'_> {
     /// Answers the open requests that this leg has sent, and those that were passed on to it (RFC 3261 §15.1.2). The
     /// peer still answers ours.
     fn settle(&mut self, no: u32) {
-        let until = self.now().after_ms(TIMER_F_MS);
+        let until = timeout_at(self.now());
         let mut open = Vec::new();
         for sent in &mut self.call.sent {
             let is_its = match &sent.why {

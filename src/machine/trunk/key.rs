@@ -206,7 +206,7 @@ impl Call {
         let is_its = |pending: &&Pending| pending.leg == Some(leg.no) && pending.is_success();
         match self.pending.iter().find(is_its) {
             Some(answer) => answer.message.headers.get("CSeq") == invite.headers.get("CSeq"),
-            None => leg.remote_cseq.is_some_and(|last| cseq.number <= last),
+            None => !leg.is_next(cseq.number),
         }
     }
 

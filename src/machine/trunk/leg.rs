@@ -10,6 +10,7 @@ use super::stored_message::StoredMessage;
 use super::{Reason, Settings, Side};
 use crate::id::Moment;
 use crate::machine::session_timer::{Agreed, Refresher};
+use crate::machine::transaction::{Order, RemoteCSeq};
 use crate::sip::Message;
 use crate::sip::dialog::{self, DialogId, Request};
 
@@ -192,6 +193,11 @@ impl Leg {
         };
         leg.learn(response);
         leg
+    }
+
+    /// Whether a request with this number is new and in order (RFC 3261 §12.2.2). Only the highest one is stored.
+    pub fn is_next(&self, cseq: u32) -> bool {
+        self.remote_cseq.is_none_or(|highest| RemoteCSeq::starting_at(highest).order(cseq) == Order::Next)
     }
 
     /// Whether a request or response belongs to this dialog (RFC 3261 §12).

@@ -6,10 +6,9 @@ use super::Effect;
 use super::sent::Why;
 use super::step::Step;
 use super::stored_message::StoredMessage;
-use crate::backoff::Backoff;
 use crate::id::Moment;
 use crate::machine::input::FlowId;
-use crate::machine::rules::{RETRANSMIT, T1_MS, TIMER_F_MS};
+use crate::machine::transaction::{Retransmission, timeout_at};
 use crate::sip::Message;
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -37,14 +36,15 @@ impl Pending {
         now: Moment,
     ) -> Self {
         let is_repeated = message.status().is_some_and(|status| status < 300);
+        let retransmission = Retransmission::first(now);
         Self {
             leg,
             peer: to.0.to_owned(),
             flow: to.1,
             message: StoredMessage::new(message),
-            again_at: is_repeated.then(|| now.after_ms(T1_MS)),
-            gap_ms: T1_MS,
-            until: now.after_ms(TIMER_F_MS),
+            again_at: is_repeated.then_some(retransmission.at),
+            gap_ms: retransmission.interval_ms,
+            until: timeout_at(now),
             source,
         }
     }
@@ -89,12 +89,11 @@ impl Pending {
         is_named && tag(&self.message) == tag(request)
     }
 
-    /// Sends it again, and doubles the pause. A reliable provisional response has no upper limit for the pause.
+    /// Sends it again.
     pub fn again(&mut self, now: Moment) -> Effect {
         if self.again_at.is_some() {
-            let backoff = if self.is_final() { RETRANSMIT } else { Backoff { ceiling_ms: u64::MAX, ..RETRANSMIT } };
-            self.gap_ms = backoff.after_ms(self.gap_ms);
-            self.again_at = Some(now.after_ms(self.gap_ms));
+            let next = Retransmission::next(self.status(), self.gap_ms, now);
+            (self.again_at, self.gap_ms) = (Some(next.at), next.interval_ms);
         }
         Effect::Respond { peer: self.peer.clone(), flow: self.flow, message: Message::clone(&self.message) }
     }
@@ -108,7 +107,7 @@ impl Step<'_> {
         if let Some(leg) = self.call.legs.iter().find(|leg| leg.owns(prack) && leg.mate.is_some()) {
             // A PRACK that is out of order confirms nothing.
             let cseq = prack.headers.cseq().map_or(0, |cseq| cseq.number);
-            self.call.pending[at].leg = leg.remote_cseq.is_none_or(|last| cseq > last).then_some(leg.no);
+            self.call.pending[at].leg = leg.is_next(cseq).then_some(leg.no);
             return false;
         }
         self.call.pending.remove(at);

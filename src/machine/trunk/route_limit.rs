@@ -2,7 +2,7 @@
 
 use super::attempt::Stage;
 use super::step::Step;
-use crate::machine::rules::TIMER_F_MS;
+use crate::machine::transaction::timeout_at;
 use crate::sip::{Message, dialog};
 
 impl Step<'_> {
@@ -16,7 +16,7 @@ impl Step<'_> {
             && !self.is_emergency()
         {
             let attempt = &mut self.call.attempts[at];
-            (attempt.stage, attempt.until) = (Stage::GivenUp { is_cancelled: false }, self.at.now.after_ms(TIMER_F_MS));
+            (attempt.stage, attempt.until) = (Stage::GivenUp { is_cancelled: false }, timeout_at(self.at.now));
             self.refuse(502, None);
         }
     }

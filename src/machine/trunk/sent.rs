@@ -9,8 +9,7 @@ use super::step::Step;
 use super::stored_message::StoredMessage;
 use super::{Side, header};
 use crate::id::Moment;
-use crate::machine::rules::TIMER_F_MS;
-use crate::machine::transaction::fingerprint;
+use crate::machine::transaction::{fingerprint, timeout_at};
 use crate::sip::Message;
 
 /// A refresh that was refused, perhaps because of a crossing request, is sent again after this time.
@@ -124,7 +123,7 @@ impl Step<'_> {
             *tries += 1;
         }
         (sent.is_refused, sent.has_response) = (true, false);
-        (sent.retry_at, sent.until) = (Some(retry_at), retry_at.after_ms(TIMER_F_MS));
+        (sent.retry_at, sent.until) = (Some(retry_at), timeout_at(retry_at));
         self.call.sent.push(sent);
     }
 

@@ -15,7 +15,7 @@ use super::step::Step;
 use super::stored_message::StoredMessage;
 use super::{Effect, Note, Reason, Side, emergency};
 use crate::id::Moment;
-use crate::machine::rules::TIMER_F_MS;
+use crate::machine::transaction::timeout_at;
 use crate::sip::{Message, Uri};
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -89,7 +89,7 @@ impl Step<'_> {
         let last =
             self.call.setup.as_ref().filter(|setup| setup.targets.is_empty() && self.call.alternatives.is_empty());
         match (last, stage) {
-            (Some(_), Stage::Calling) if !self.is_emergency() => sent_at.after_ms(TIMER_F_MS),
+            (Some(_), Stage::Calling) if !self.is_emergency() => timeout_at(sent_at),
             (Some(setup), _) => setup.rings_until,
             (None, Stage::Calling) => sent_at.after_ms(trunk.trying_timeout_ms),
             (None, _) => sent_at.after_ms(trunk.answer_timeout_ms),
@@ -258,7 +258,7 @@ impl Step<'_> {
             return self.end_leg(no, Reason::Cancelled);
         }
         let attempt = &mut self.call.attempts[at];
-        (attempt.stage, attempt.until) = (Stage::Answered, now.after_ms(TIMER_F_MS));
+        (attempt.stage, attempt.until) = (Stage::Answered, timeout_at(now));
         let peer = attempt.peer.clone();
         self.effects.push(Effect::Tried { peer, is_good: true });
         let mate = self.mate_of(no);

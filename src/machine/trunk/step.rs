@@ -10,7 +10,7 @@ use super::stored_message::StoredMessage;
 use super::{Call, Context, Effect, Input, Outgoing, Reason, code, stray};
 use crate::id::Moment;
 use crate::machine::input::FlowId;
-use crate::machine::rules::TIMER_F_MS;
+use crate::machine::transaction::timeout_at;
 use crate::sip::{Message, transaction};
 
 /// The call, and what has been decided so far.
@@ -59,7 +59,7 @@ impl Step<'_> {
         if message.method() == Some("CANCEL") {
             return self.cancels_request(no, flow, message);
         }
-        if leg.remote_cseq.is_some_and(|last| cseq <= last) {
+        if !leg.is_next(cseq) {
             return self.comes_again(no, flow, message);
         }
         leg.remote_cseq = Some(cseq);
@@ -203,7 +203,7 @@ impl Step<'_> {
     pub fn ask(&mut self, no: u32, message: Message, why: Why) {
         let Some(leg) = self.leg(no) else { return };
         let peer = leg.peer.clone();
-        let until = self.now().after_ms(TIMER_F_MS);
+        let until = timeout_at(self.now());
         self.call.sent.push(Sent::new(no, StoredMessage::new(message.clone()), until, why));
         self.send(&peer, message);
     }

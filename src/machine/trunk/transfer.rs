@@ -25,7 +25,7 @@ use super::step::Step;
 use super::stored_message::StoredMessage;
 use super::{Note, Reason, Settings, Side, header, identity};
 use crate::config::TrunkPeer;
-use crate::machine::rules::TIMER_F_MS;
+use crate::machine::transaction::timeout_at;
 use crate::sip::{Message, NameAddr, Uri};
 
 impl Setup {
@@ -142,7 +142,7 @@ impl Step<'_> {
         }
         let mut offer = Message::request("INVITE", "sip:waiting.invalid");
         crossing.pass_sender_and_body(message, &mut offer);
-        let (until, why) = (self.now().after_ms(TIMER_F_MS), Why::Join { by, target, tries: 0 });
+        let (until, why) = (timeout_at(self.now()), Why::Join { by, target, tries: 0 });
         // It is not open yet: see `Self::send_waiting_join`.
         self.call.sent.push(Sent { is_refused: true, ..Sent::new(with, StoredMessage::new(offer), until, why) });
     }

@@ -8,7 +8,7 @@ use super::io::{Effect, PoolEvent, Settings};
 use super::series::Series;
 use super::timers::Timers;
 use crate::id::Moment;
-use crate::machine::rules::TIMER_F_MS;
+use crate::machine::transaction::timeout_at;
 use crate::sip::{Message, transaction};
 
 /// How often an idle connection is kept alive if the server names no time.
@@ -178,7 +178,7 @@ impl Wire {
         request.headers.push("User-Agent", &self.settings.product);
         let number = line.last;
         self.requests.insert(number, (owner, purpose));
-        self.timers.set(Timer::Request(number), Some(self.now.after_ms(TIMER_F_MS)));
+        self.timers.set(Timer::Request(number), Some(timeout_at(self.now)));
         self.effects.push(Effect::Send(request));
         self.touched();
     }
