@@ -3,6 +3,7 @@
 
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
+use time::UtcDateTime;
 use tokio::time::Instant;
 
 use crate::id::Moment;
@@ -54,17 +55,9 @@ impl Clock {
 
 /// "2025-12-21 06:41:43", for tables.
 pub fn utc(at_ms: u64) -> String {
-    let (days, seconds) = (at_ms / 86_400_000, at_ms / 1_000 % 86_400);
-    // Days since 0000-03-01, so that a leap day ends its year. A cycle of the calendar has 146,097 days.
-    let since_march = days + 719_468;
-    let (cycle, day) = (since_march / 146_097, since_march % 146_097);
-    let year = (day - day / 1_460 + day / 36_524 - day / 146_096) / 365;
-    let day = day - (365 * year + year / 4 - year / 100);
-    let month = (5 * day + 2) / 153;
-    let day = day - (153 * month + 2) / 5 + 1;
-    let (year, month) = (cycle * 400 + year + u64::from(month >= 10), if month < 10 { month + 3 } else { month - 9 });
-    let (hour, minute, second) = (seconds / 3_600, seconds / 60 % 60, seconds % 60);
-    format!("{year:04}-{month:02}-{day:02} {hour:02}:{minute:02}:{second:02}")
+    let at = UtcDateTime::UNIX_EPOCH.saturating_add(time::Duration::seconds((at_ms / 1_000).cast_signed()));
+    let ((year, month, day), (hour, minute, second)) = (at.to_calendar_date(), at.as_hms());
+    format!("{year:04}-{:02}-{day:02} {hour:02}:{minute:02}:{second:02}", u8::from(month))
 }
 
 #[cfg(test)]
@@ -80,6 +73,7 @@ mod tests {
             (1_709_251_200, "2024-03-01 00:00:00"),
             (1_767_225_599, "2025-12-31 23:59:59"),
             (4_107_542_400, "2100-03-01 00:00:00"),
+            (u64::MAX / 1_000, "9999-12-31 23:59:59"),
         ] {
             assert_eq!(utc(at_s * 1_000), text);
         }

@@ -15,7 +15,7 @@ pub mod voter;
 use std::collections::BTreeMap;
 use std::future::Future;
 use std::pin::Pin;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::task::{Context, Poll};
 
 use lyncpin_cluster::compression::{COMPRESSED_SINCE, compress, expand};
@@ -25,6 +25,7 @@ pub use lyncpin_cluster::{
     Change, Claims, Command, CommitError, EnvelopeError, FencedStore, Incarnation, Member, MemoryStore, Notice,
     Pending, Record, Refusal, Reply, Unknown, Watch, Watched,
 };
+use parking_lot::{Mutex, MutexGuard};
 pub use parts::Parts;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -272,7 +273,7 @@ impl Records {
 
     fn unknown(&self) -> MutexGuard<'_, BTreeMap<Arc<str>, Unknown>> {
         // Each lock covers one operation on the map, so a panic leaves the map intact.
-        self.0.unknown.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.unknown.lock()
     }
 }
 

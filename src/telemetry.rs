@@ -2,7 +2,8 @@
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Mutex, PoisonError};
+
+use parking_lot::Mutex;
 
 /// Counters of one node. Names are closed lists of `&'static str`, so the table is bounded.
 #[derive(Debug, Default)]
@@ -22,27 +23,27 @@ impl Counters {
     }
 
     pub fn add(&self, group: &'static str, name: &'static str, count: u64) {
-        *self.named.lock().unwrap_or_else(PoisonError::into_inner).entry((group, name)).or_default() += count;
+        *self.named.lock().entry((group, name)).or_default() += count;
     }
 
     pub fn value(&self, group: &'static str, name: &'static str) -> u64 {
-        self.named.lock().unwrap_or_else(PoisonError::into_inner).get(&(group, name)).copied().unwrap_or_default()
+        self.named.lock().get(&(group, name)).copied().unwrap_or_default()
     }
 
     /// Counts a service that a user requested from the phone system, by its outcome: `MakeCall`/`refused`.
     pub fn count_service(&self, service: &'static str, outcome: &'static str) {
-        *self.services.lock().unwrap_or_else(PoisonError::into_inner).entry((service, outcome)).or_default() += 1;
+        *self.services.lock().entry((service, outcome)).or_default() += 1;
     }
 
     /// Service, outcome, count, in order.
     pub fn services(&self) -> Vec<(&'static str, &'static str, u64)> {
-        let services = self.services.lock().unwrap_or_else(PoisonError::into_inner);
+        let services = self.services.lock();
         services.iter().map(|((service, outcome), count)| (*service, *outcome, *count)).collect()
     }
 
     /// All named counters, in order.
     pub fn snapshot(&self) -> Vec<(&'static str, &'static str, u64)> {
-        let named = self.named.lock().unwrap_or_else(PoisonError::into_inner);
+        let named = self.named.lock();
         let mut all: Vec<_> = named.iter().map(|((group, name), value)| (*group, *name, *value)).collect();
         let totals = [("sip", "requests", &self.requests), ("sip", "responses", &self.responses)];
         all.extend(totals.map(|(group, name, value)| (group, name, value.load(Ordering::Relaxed))));

@@ -3,12 +3,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
-use std::sync::{Mutex, PoisonError};
 use std::time::Instant;
 
 use anyhow::ensure;
 use clap::Args;
 use lyncpin::mutant::Mutant;
+use parking_lot::Mutex;
 use serde::Serialize;
 use serde_json::json;
 
@@ -114,18 +114,18 @@ pub fn mutants(args: &MutantsArgs) -> anyhow::Result<()> {
     std::thread::scope(|scope| {
         for _ in 0..args.threads.max(1) {
             scope.spawn(|| {
-                let take = || next.lock().unwrap_or_else(PoisonError::into_inner).next();
+                let take = || next.lock().next();
                 while let Some(planted) = take() {
                     let proof = planted.prove();
                     if !args.json {
                         println!("{proof}");
                     }
-                    reply.lock().unwrap_or_else(PoisonError::into_inner).add(planted, proof);
+                    reply.lock().add(planted, proof);
                 }
             });
         }
     });
-    let Tally { found, survived, ran } = reply.into_inner().unwrap_or_else(PoisonError::into_inner);
+    let Tally { found, survived, ran } = reply.into_inner();
     let mut unclean = Vec::new();
     for (profile, seeds) in ran {
         let batch = Batch { shows_progress: !args.json, ..Batch::new(profile, seeds, args.threads) };

@@ -9,9 +9,9 @@
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use tokio::sync::Notify;
 use tokio::time::Instant;
 
@@ -92,13 +92,13 @@ impl Lease {
 
     /// Another voter has reported the length of its lease.
     pub fn set_peer_lease(&self, id: u64, length: Duration) {
-        self.peer_lengths.lock().unwrap_or_else(PoisonError::into_inner).insert(id, length);
+        self.peer_lengths.lock().insert(id, length);
     }
 
     /// After this time without contact, that voter has stopped acting. Voters may differ while their
     /// settings are being changed.
     pub fn peer_lease(&self, id: Option<u64>) -> Duration {
-        let peer_lengths = self.peer_lengths.lock().unwrap_or_else(PoisonError::into_inner);
+        let peer_lengths = self.peer_lengths.lock();
         id.and_then(|id| peer_lengths.get(&id).copied()).unwrap_or_default().max(self.length)
     }
 

@@ -13,10 +13,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::BoxFuture;
+use parking_lot::Mutex;
 use tokio::net::TcpListener;
 use tokio::runtime::Handle;
 use tokio::sync::{mpsc, watch};
@@ -259,7 +260,7 @@ impl Node {
             }
             _ => node.begin_task("asking to vote", join::ask_to_vote(node.clone())),
         };
-        node.0.tasks.lock().unwrap_or_else(PoisonError::into_inner).push(asking);
+        node.0.tasks.lock().push(asking);
         Ok(node)
     }
 
@@ -278,7 +279,7 @@ impl Node {
             // Keeps `service` alive: the listener answers requests while it exists.
             tokio::spawn(async move { service.closed().await }),
         ];
-        *self.0.tasks.lock().unwrap_or_else(PoisonError::into_inner) = tasks;
+        *self.0.tasks.lock() = tasks;
     }
 
     /// The node cannot run without this task: if it panics, the node exits.

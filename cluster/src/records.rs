@@ -2,8 +2,8 @@
 
 use std::pin::pin;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{PoisonError, RwLock, RwLockReadGuard};
 
+use parking_lot::{RwLock, RwLockReadGuard};
 use tokio::sync::{Notify, broadcast};
 
 use crate::machine::{Command, Machine, Reply, Snapshot};
@@ -40,11 +40,11 @@ impl Records {
         }
         let removed = Removed::by(&command);
         // Notices are sent under the lock, so they are in log order.
-        let mut machine = self.machine.write().expect("applying does not panic; records half changed are not served");
+        let mut machine = self.machine.write();
         let reply = self.apply_to(&mut machine, command);
         if !removed.is_empty() {
             // Still under the lock: a reader that no longer finds the record finds its removal.
-            self.removed.write().unwrap_or_else(PoisonError::into_inner).note(removed, &reply);
+            self.removed.write().note(removed, &reply);
         }
         reply
     }
@@ -63,7 +63,7 @@ impl Records {
 
     /// Replaces all records by another node's snapshot.
     pub fn install(&self, snapshot: Snapshot) {
-        let mut machine = self.machine.write().unwrap_or_else(PoisonError::into_inner);
+        let mut machine = self.machine.write();
         *machine = Machine::restore(snapshot);
         let _ = self.notices.send(Notice::Replaced);
     }
@@ -89,7 +89,7 @@ impl Records {
     }
 
     pub fn machine(&self) -> RwLockReadGuard<'_, Machine> {
-        self.machine.read().expect("applying does not panic; records half changed are not served")
+        self.machine.read()
     }
 
     pub fn read(&self, key: &str) -> Option<Record> {
@@ -112,7 +112,7 @@ impl Records {
 
     /// Whether this node has recently applied the removal of this key.
     pub fn was_removed(&self, key: &str) -> bool {
-        self.removed.read().unwrap_or_else(PoisonError::into_inner).has(key)
+        self.removed.read().has(key)
     }
 
     pub fn scan(&self, prefix: &str) -> Vec<Record> {

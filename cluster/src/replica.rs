@@ -5,8 +5,8 @@ mod group_commit;
 mod votes;
 
 use std::io;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
-use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use futures_util::future::BoxFuture;
@@ -16,6 +16,7 @@ use openraft::network::{NetSnapshot, RaftNetworkFactory};
 use openraft::raft::ReadPolicy;
 use openraft::storage::RaftLogStorage;
 use openraft::{Instant as _, ServerState};
+use parking_lot::Mutex;
 use tokio::runtime::Handle;
 use tokio::sync::oneshot;
 use tokio::time::Instant;

@@ -1,13 +1,14 @@
 //! Checks the token of `[admin] secret_file`, in constant time or with its Argon2 hash.
 
 use std::net::IpAddr;
-use std::sync::{Mutex, OnceLock, PoisonError};
+use std::sync::OnceLock;
 use std::time::Instant;
 
 use argon2::Params;
 use argon2::password_hash::PasswordHash;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
+use parking_lot::Mutex;
 
 use super::lock_out::LockOut;
 use super::password::{Access, PasswordCheck};
@@ -120,13 +121,13 @@ impl Authenticator {
         let access =
             self.hashes.check(|| self.lock_out.count(from, now), token.to_owned(), Some(hash.to_owned())).await;
         if access == Access::Granted {
-            *self.known.lock().unwrap_or_else(PoisonError::into_inner) = Some(Secret::new(token));
+            *self.known.lock() = Some(Secret::new(token));
         }
         access
     }
 
     fn is_known(&self, token: &str) -> bool {
-        let known = self.known.lock().unwrap_or_else(PoisonError::into_inner);
+        let known = self.known.lock();
         known.as_ref().is_some_and(|known| are_same(known.reveal().as_bytes(), token.as_bytes()))
     }
 }

@@ -3,8 +3,9 @@
 use std::collections::HashMap;
 use std::hash::Hash;
 use std::net::IpAddr;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
+
+use parking_lot::{Mutex, MutexGuard};
 
 /// Wrong guesses from one client until it is locked out.
 pub const FAILURES_MAX: u32 = 10;
@@ -60,7 +61,7 @@ impl<K: Eq + Hash + Copy, const MAX: u32> LockOut<K, MAX> {
     }
 
     fn failures(&self) -> MutexGuard<'_, HashMap<K, (u32, Instant)>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 }
 

@@ -3,8 +3,9 @@
 use std::collections::HashMap;
 use std::hash::Hash;
 use std::net::IpAddr;
-use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
+
+use parking_lot::Mutex;
 
 /// Requests at once: several pages behind one address, each of which reads everything when it is opened.
 const BURST: u32 = 400;
@@ -33,7 +34,7 @@ impl<K> Default for RateLimit<K> {
 impl<K: Copy + Eq + Hash> RateLimit<K> {
     /// Counts one request. `Err`: the limit is reached for this time.
     pub fn check(&self, from: K, now: Instant) -> Result<(), Duration> {
-        let mut full_at = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut full_at = self.0.lock();
         let next = full_at.get(&from).map_or(now, |at| now.max(*at)) + REFILL;
         let over = next.duration_since(now).saturating_sub(REFILL * BURST);
         if !over.is_zero() {
@@ -76,7 +77,7 @@ mod tests {
         for n in 0..5_000_u32 {
             assert_eq!(rate_limit.check(std::net::Ipv4Addr::from(0x0a00_0000 + n).into(), now), Ok(()));
         }
-        assert_eq!(rate_limit.0.lock().unwrap().len(), ADDRESSES_MAX);
+        assert_eq!(rate_limit.0.lock().len(), ADDRESSES_MAX);
         assert!(rate_limit.check(HERE, now).is_err());
     }
 }

@@ -1,7 +1,9 @@
 //! Limits the event streams of each person, because a stream holds its connection for as long as the page is open.
 
 use std::collections::HashMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
+
+use parking_lot::{Mutex, MutexGuard};
 
 /// Streams of one person at one listener.
 const OF_PERSON_MAX: usize = 12;
@@ -48,7 +50,7 @@ impl StreamLimit {
     }
 
     fn counts(&self) -> MutexGuard<'_, HashMap<Reader, usize>> {
-        self.open.lock().unwrap_or_else(PoisonError::into_inner)
+        self.open.lock()
     }
 }
 

@@ -264,6 +264,12 @@ pub(super) enum Failed {
     Output(io::Error),
 }
 
+impl From<super::password::PasswordError> for Failed {
+    fn from(error: super::password::PasswordError) -> Self {
+        Self::Reason(error.to_string())
+    }
+}
+
 impl From<io::Error> for Failed {
     fn from(error: io::Error) -> Self {
         Self::Output(error)

@@ -1,4 +1,6 @@
-//! Notifies systemd that the service is ready, running or stopping (`sd_notify(3)`). Three datagrams need no library.
+//! Notifies systemd that the service is ready, running or stopping (`sd_notify(3)`).
+//!
+//! The crate `sd-notify` cannot reach an abstract socket, which some container runtimes pass.
 
 use std::os::linux::net::SocketAddrExt;
 use std::os::unix::net::{SocketAddr, UnixDatagram};

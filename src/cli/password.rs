@@ -1,20 +1,25 @@
 //! Reads passwords from the terminal without showing them, or from standard input. Never from an argument: other
 //! users of the machine can see those.
 
-use std::io::{self, IsTerminal, Write};
+use std::io::{self, IsTerminal};
 
-use rustix::termios::{LocalModes, OptionalActions, tcgetattr, tcsetattr};
+use rpassword::ConfigBuilder;
 
-/// With the terminal's interrupt key off, it arrives as this character.
-const INTERRUPT: char = '\u{3}';
+#[derive(Debug, thiserror::Error)]
+#[error("no password was read: {0}")]
+pub struct PasswordError(#[from] io::Error);
 
-/// Err: why none was read.
-pub fn read(prompt: &str) -> Result<String, String> {
-    typed(prompt).map_err(|why| format!("no password was read: {why}"))
+pub fn read(prompt: &str) -> Result<String, PasswordError> {
+    if !io::stdin().is_terminal() {
+        return Ok(line()?);
+    }
+    let mut stderr = io::stderr();
+    let config = ConfigBuilder::new().output_writer(&mut stderr).build();
+    Ok(rpassword::prompt_password_with_config(format!("{prompt}: "), config)?)
 }
 
 /// A new password, which must be typed twice at a terminal.
-pub fn read_new(name: &str) -> Result<String, String> {
+pub fn read_new(name: &str) -> Result<String, PasswordError> {
     loop {
         let password = read(&format!("New password of {name}"))?;
         if !io::stdin().is_terminal() || read("The same again")? == password {
@@ -22,25 +27,6 @@ pub fn read_new(name: &str) -> Result<String, String> {
         }
         eprintln!("They differ.");
     }
-}
-
-fn typed(prompt: &str) -> io::Result<String> {
-    let stdin = io::stdin();
-    if !stdin.is_terminal() {
-        return line();
-    }
-    let mut err = io::stderr();
-    write!(err, "{prompt}: ")?;
-    err.flush()?;
-    let former = tcgetattr(&stdin)?;
-    let mut hidden = former.clone();
-    // An interrupt would end the program and leave the terminal without echo.
-    hidden.local_modes.remove(LocalModes::ECHO | LocalModes::ISIG);
-    tcsetattr(&stdin, OptionalActions::Flush, &hidden)?;
-    let typed = line();
-    tcsetattr(&stdin, OptionalActions::Now, &former)?;
-    writeln!(err)?;
-    typed.and_then(|typed| if typed.contains(INTERRUPT) { Err(io::ErrorKind::Interrupted.into()) } else { Ok(typed) })
 }
 
 /// One line, without its line end.

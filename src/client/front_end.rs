@@ -3,10 +3,11 @@
 use std::collections::HashMap;
 use std::io;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use bytes::Bytes;
+use parking_lot::{Mutex, MutexGuard};
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::{TcpListener, TcpStream, ToSocketAddrs};
 use tokio::sync::{Notify, mpsc};
@@ -161,7 +162,7 @@ impl FrontEnd {
                 front_end.accept(stream);
             }
         });
-        *self.shared.listening.lock().unwrap_or_else(PoisonError::into_inner) = Some(listening.abort_handle());
+        *self.shared.listening.lock() = Some(listening.abort_handle());
     }
 
     /// Serves one connection that a gateway has opened.
@@ -228,7 +229,7 @@ impl FrontEnd {
 
     /// Why the last connection failed, or ended without being closed here.
     pub fn trouble(&self) -> Option<String> {
-        self.shared.trouble.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        self.shared.trouble.lock().clone()
     }
 }
 
@@ -273,7 +274,7 @@ async fn redial(shared: Weak<Shared>, addresses: Vec<String>, nth: usize) {
 impl Drop for Shared {
     fn drop(&mut self) {
         self.flows_changed.notify_waiters();
-        if let Some(listening) = self.listening.get_mut().unwrap_or_else(PoisonError::into_inner) {
+        if let Some(listening) = self.listening.get_mut() {
             listening.abort();
         }
     }
@@ -281,11 +282,11 @@ impl Drop for Shared {
 
 impl Shared {
     fn flows(&self) -> MutexGuard<'_, Vec<FlowSender>> {
-        self.flows.lock().unwrap_or_else(PoisonError::into_inner)
+        self.flows.lock()
     }
 
     fn users(&self) -> MutexGuard<'_, HashMap<Arc<str>, Weak<UserState>>> {
-        self.users.lock().unwrap_or_else(PoisonError::into_inner)
+        self.users.lock()
     }
 
     pub fn register_user(&self, call_id: Arc<str>, state: &Arc<UserState>) {
@@ -411,7 +412,7 @@ impl Shared {
     }
 
     fn set_trouble(&self, why: String) {
-        *self.trouble.lock().unwrap_or_else(PoisonError::into_inner) = Some(why);
+        *self.trouble.lock() = Some(why);
     }
 
     fn flow_ended(&self, id: FlowId, end: &FlowEnd) {

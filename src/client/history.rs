@@ -1,9 +1,10 @@
 //! Records users' requests and events, so that a checker need not rely on the gateway.
 
 use std::collections::VecDeque;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 
+use parking_lot::Mutex;
 use serde::Serialize;
 use tokio::sync::mpsc;
 use tokio::time::Instant;
@@ -72,7 +73,7 @@ impl RecentHistory {
     }
 
     pub fn entries(&self) -> Vec<Entry> {
-        self.entries.lock().unwrap_or_else(PoisonError::into_inner).iter().cloned().collect()
+        self.entries.lock().iter().cloned().collect()
     }
 
     /// Number of entries that were dropped for newer ones.
@@ -83,7 +84,7 @@ impl RecentHistory {
 
 impl History for RecentHistory {
     fn note(&self, entry: Entry) {
-        let mut entries = self.entries.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut entries = self.entries.lock();
         if entries.len() >= self.entries_max {
             entries.pop_front();
             self.lost.fetch_add(1, Ordering::Relaxed);

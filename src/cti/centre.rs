@@ -1,9 +1,10 @@
 //! The statuses of people in a contact centre.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 
+use parking_lot::Mutex;
 use tokio::sync::Notify;
 
 use crate::machine::presence::CentreStatus;
@@ -89,12 +90,12 @@ impl CentreBoard {
     pub fn put(&self, system: Option<Arc<str>>, news: CentreReport) {
         let is_refusal = matches!(news, CentreReport::NotSet { .. });
         let key = ((system, news.device().clone()), is_refusal);
-        self.news.lock().unwrap_or_else(PoisonError::into_inner).insert(key, news);
+        self.news.lock().insert(key, news);
         self.changed.notify_one();
     }
 
     pub(crate) fn put_statuses(&self, system: Option<Arc<str>>, ids: Vec<String>) {
-        self.statuses.lock().unwrap_or_else(PoisonError::into_inner).insert(system, ids);
+        self.statuses.lock().insert(system, ids);
         self.are_statuses_changed.store(true, Ordering::Release);
         self.changed.notify_one();
     }
@@ -105,22 +106,22 @@ impl CentreBoard {
 
     /// The ids of all statuses. `None`: not every one of these `centres` has sent its list.
     pub(crate) fn statuses(&self, centres: usize) -> Option<Vec<String>> {
-        let statuses = self.statuses.lock().unwrap_or_else(PoisonError::into_inner);
+        let statuses = self.statuses.lock();
         (statuses.len() >= centres.max(1)).then(|| statuses.values().flatten().cloned().collect())
     }
 
     pub fn take(&self) -> Vec<(Phone, CentreReport)> {
-        let news = std::mem::take(&mut *self.news.lock().unwrap_or_else(PoisonError::into_inner));
+        let news = std::mem::take(&mut *self.news.lock());
         news.into_iter().map(|((phone, _), news)| (phone, news)).collect()
     }
 
     pub(crate) fn set_faults(&self, link: &str, faults: Vec<CentreFault>) {
-        self.faults.lock().unwrap_or_else(PoisonError::into_inner).insert(link.to_owned(), faults);
+        self.faults.lock().insert(link.to_owned(), faults);
     }
 
     /// The present faults, each with its link's name.
     pub(crate) fn faults(&self) -> Vec<(String, CentreFault)> {
-        let all = self.faults.lock().unwrap_or_else(PoisonError::into_inner);
+        let all = self.faults.lock();
         all.iter().flat_map(|(link, faults)| faults.iter().map(move |fault| (link.clone(), fault.clone()))).collect()
     }
 

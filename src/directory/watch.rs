@@ -1,11 +1,12 @@
 //! Reloads the directory when its file changes, without a restart.
 
 use std::io;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use arc_swap::ArcSwap;
+use parking_lot::{Mutex, MutexGuard};
 
 use super::copy;
 use super::file_users::FileUsers;
@@ -160,7 +161,7 @@ impl DirectoryWatch {
     }
 
     fn seen(&self) -> MutexGuard<'_, Seen> {
-        self.seen.lock().unwrap_or_else(PoisonError::into_inner)
+        self.seen.lock()
     }
 
     fn of(config: &Config, file: SeenFile, users: FileUsers, problems: Vec<Problem>) -> Self {

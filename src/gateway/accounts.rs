@@ -1,8 +1,9 @@
 //! The accounts of the admin API in the record store.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use futures_util::future::BoxFuture;
+use parking_lot::Mutex;
 
 use super::backup::right_of;
 use crate::admin::{AccountBook, AccountStore, AccountsChange, NotDone};
@@ -39,7 +40,7 @@ impl SiteAccounts {
 impl AccountStore for SiteAccounts {
     fn load(&self) -> Result<Arc<AccountBook>, NotDone> {
         let version = self.records.store().read(KEY).map_or(0, |record| record.version);
-        let mut decoded = self.decoded.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut decoded = self.decoded.lock();
         if decoded.1 != version {
             let loaded = self.records.load::<AccountBook>(KEY).map_err(|why| NotDone::Failed(why.to_string()))?;
             *decoded = loaded.map_or_else(Default::default, |loaded| (Arc::new(loaded.value), loaded.version));

@@ -1,7 +1,7 @@
 //! The contacts file of a node: read again after each change, and sent to the other nodes.
 
 use std::convert::Infallible;
-use std::sync::{Arc, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use tokio::sync::Mutex;
@@ -22,7 +22,7 @@ const RETRY: Duration = Duration::from_secs(5);
 pub(super) struct Contacts {
     list: Arc<UserList>,
     troubles: Arc<Troubles>,
-    file: Arc<std::sync::Mutex<ContactsFile>>,
+    file: Arc<parking_lot::Mutex<ContactsFile>>,
     own: Mutex<Own>,
 }
 
@@ -39,7 +39,7 @@ struct Own {
 
 impl Contacts {
     pub fn new(config: &Config, plan: Arc<DialPlan>, list: Arc<UserList>, troubles: Arc<Troubles>) -> Arc<Self> {
-        let file = Arc::new(std::sync::Mutex::new(ContactsFile::new(config, plan)));
+        let file = Arc::new(parking_lot::Mutex::new(ContactsFile::new(config, plan)));
         Arc::new(Self { list, troubles, file, own: Mutex::default() })
     }
 
@@ -52,9 +52,7 @@ impl Contacts {
     /// of a new file.
     pub async fn look(&self, is_ordered: bool) -> Result<usize, Vec<Problem>> {
         let (file, in_use) = (self.file.clone(), self.list.people_of_contacts_file());
-        let reading = tokio::task::spawn_blocking(move || {
-            file.lock().unwrap_or_else(PoisonError::into_inner).look_replacing(is_ordered, in_use)
-        });
+        let reading = tokio::task::spawn_blocking(move || file.lock().look_replacing(is_ordered, in_use));
         // Err: it has panicked. The people of before stay.
         let read = reading.await.unwrap_or_default();
         let mut own = self.own.lock().await;

@@ -1,8 +1,8 @@
 //! The company directory, with the state of each phone.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, PoisonError};
 
+use parking_lot::Mutex;
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 
@@ -65,7 +65,7 @@ impl PhoneSummary {
 impl PhoneStates {
     /// The state of all signed-in users. Reads every session that has changed since the last call.
     fn all(&self, records: &Records) -> BTreeMap<String, PhoneState> {
-        let mut sessions = self.sessions.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut sessions = self.sessions.lock();
         sessions.refresh(records, record::PREFIX);
         let mut all: BTreeMap<String, PhoneState> = BTreeMap::new();
         for session in sessions.iter() {

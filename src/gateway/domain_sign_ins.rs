@@ -4,9 +4,10 @@
 //! `sign_in_grace_s`. The start of that time is stored, so a restart or a takeover does not extend it.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
+use parking_lot::{Mutex, MutexGuard};
 use tracing::warn;
 
 use super::SiteAccounts;
@@ -114,7 +115,7 @@ impl DomainSignIns {
     }
 
     fn faults(&self) -> MutexGuard<'_, Faults> {
-        self.faults.lock().unwrap_or_else(PoisonError::into_inner)
+        self.faults.lock()
     }
 
     /// Whether the last question had no answer.

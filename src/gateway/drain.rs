@@ -1,10 +1,11 @@
 //! Drain and planned switchover: moves users to the other node. A drain ends by itself if no other node serves.
 //! So stopping the wrong machine leaves no user without service.
 
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
+use parking_lot::Mutex;
 use tracing::warn;
 
 use super::backend::{NodeBackend, ms};
@@ -54,11 +55,11 @@ impl DrainState {
     }
 
     pub fn ended(&self) -> Option<DrainEndedView> {
-        self.ended.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        self.ended.lock().clone()
     }
 
     fn set_ended(&self, ended: Option<DrainEndedView>) {
-        *self.ended.lock().unwrap_or_else(PoisonError::into_inner) = ended;
+        *self.ended.lock() = ended;
     }
 }
 

@@ -13,8 +13,9 @@ pub(super) mod peer;
 mod view;
 
 use std::collections::HashMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 
+use parking_lot::{Mutex, MutexGuard};
 use tokio::runtime::Handle;
 use tokio::task::AbortHandle;
 use tracing::warn;
@@ -94,7 +95,7 @@ impl Phones {
     }
 
     fn clients(&self) -> MutexGuard<'_, HashMap<String, Running>> {
-        self.clients.lock().unwrap_or_else(PoisonError::into_inner)
+        self.clients.lock()
     }
 
     /// The client of a person, which is started if there is none. Call it on the runtime that will run the client.

@@ -1,7 +1,9 @@
 //! Refused sign-ins, each with the entry of the list that was probably meant.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
+
+use parking_lot::Mutex;
 
 use super::NodeBackend;
 use crate::admin::{NearestView, RefusalView};
@@ -39,7 +41,7 @@ impl NearestEntries {
     fn fill(&self, users: &UserList, refusals: &mut [RefusalView]) {
         let in_use = users.in_use();
         let book = users.phone_book_at_hand();
-        let mut known = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut known = self.0.lock();
         if known.list != in_use.digest || known.found.len() > KNOWN_MAX {
             *known = Known { list: in_use.digest, found: BTreeMap::new() };
         }

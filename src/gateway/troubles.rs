@@ -2,7 +2,9 @@
 //! used.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use std::sync::{Arc, OnceLock};
+
+use parking_lot::Mutex;
 
 use crate::admin::{RefusalView, SeenNode, ServiceView, TroubleSource, TroubleView, UsersFileView, UsersView};
 use crate::config::Problem;
@@ -38,7 +40,7 @@ impl Troubles {
 
     /// `None`: the password has been read.
     pub fn link_waits(&self, name: &str, why: Option<String>) {
-        let mut links = self.links.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut links = self.links.lock();
         match why {
             Some(why) => links.insert(name.to_owned(), why),
             None => links.remove(name),
@@ -46,12 +48,12 @@ impl Troubles {
     }
 
     pub fn of_link(&self, name: &str) -> Option<String> {
-        self.links.lock().unwrap_or_else(PoisonError::into_inner).get(name).cloned()
+        self.links.lock().get(name).cloned()
     }
 
     /// `None`: the file is good, or not used.
     pub fn set_file(&self, what: &'static str, trouble: Option<TroubleView>) {
-        let mut files = self.files.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut files = self.files.lock();
         match trouble {
             Some(trouble) => files.insert(what, trouble),
             None => files.remove(what),
@@ -69,13 +71,13 @@ impl Troubles {
 
     /// All problems of a witness.
     pub fn of_witness(&self) -> Vec<TroubleView> {
-        let files = self.files.lock().unwrap_or_else(PoisonError::into_inner);
+        let files = self.files.lock();
         files.values().cloned().chain(self.of_admin()).collect()
     }
 
     /// All problems of a node that serves users.
     pub fn all(&self, directory: &DirectoryWatch) -> Vec<TroubleView> {
-        let links = self.links.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        let links = self.links.lock().clone();
         let link = |(name, why): (String, String)| TroubleView {
             what: "link_password".to_owned(),
             says: format!("CTI link {name} stays down, because its password cannot be read: {why}"),
@@ -83,7 +85,7 @@ impl Troubles {
         };
         let mut all: Vec<TroubleView> = of_users(directory).into_iter().chain(self.of_sip()).collect();
         all.extend(links.into_iter().map(link));
-        all.extend(self.files.lock().unwrap_or_else(PoisonError::into_inner).values().cloned());
+        all.extend(self.files.lock().values().cloned());
         all.extend(self.of_admin());
         all
     }

@@ -1,8 +1,9 @@
 //! The trunk of a node: its listeners, its place among the node's parts, and what administrators see of it.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep, timeout};
 
@@ -128,7 +129,7 @@ impl Trunk {
     pub async fn hand_over(&self, successor: &str) -> usize {
         match timeout(MOVED_WITHIN, self.calls.hand_over(successor)).await {
             Ok(Moved { stayed, in_set_up, .. }) => {
-                self.in_set_up.lock().unwrap_or_else(PoisonError::into_inner).extend(in_set_up);
+                self.in_set_up.lock().extend(in_set_up);
                 stayed
             }
             Err(_) => self.calls.state().calls,
@@ -139,7 +140,7 @@ impl Trunk {
     /// passes them on.
     pub async fn until_quiet(&self, node: &Node, within: Duration) {
         let began = Instant::now();
-        let mut waiting = std::mem::take(&mut *self.in_set_up.lock().unwrap_or_else(PoisonError::into_inner));
+        let mut waiting = std::mem::take(&mut *self.in_set_up.lock());
         while began.elapsed() < within {
             waiting.retain(|key| is_in_set_up(&node.records, key));
             if waiting.is_empty() && !self.calls.state().is_busy {

@@ -2,8 +2,10 @@
 
 use std::collections::VecDeque;
 use std::path::PathBuf;
-use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
+
+use parking_lot::{Condvar, Mutex, MutexGuard};
 
 use super::entry::{Entry, Kind, Query};
 use super::figures::{Figures, Point, Slot, Span};
@@ -71,7 +73,7 @@ struct Inner {
 
 impl Shared {
     fn lock(&self) -> MutexGuard<'_, Inner> {
-        self.inner.lock().unwrap_or_else(PoisonError::into_inner)
+        self.inner.lock()
     }
 }
 
@@ -189,7 +191,7 @@ impl History {
         self.shared.wake.notify_all();
         if self.shared.folder.is_some() {
             let is_open = |inner: &mut Inner| !inner.is_written;
-            drop(self.shared.wake.wait_timeout_while(inner, CLOSE_TIMEOUT, is_open));
+            self.shared.wake.wait_while_for(&mut inner, is_open, CLOSE_TIMEOUT);
         }
     }
 }
@@ -218,7 +220,8 @@ impl Writer {
             while self.write() {}
             if is_closed {
                 self.shared.lock().is_written = true;
-                return self.shared.wake.notify_all();
+                self.shared.wake.notify_all();
+                return;
             }
             let has_failed = self.shared.lock().trouble.is_some();
             self.wait(if has_failed { WRITE_EVERY } else { WRITE_PAUSE }, |inner| !inner.is_closed);
@@ -227,7 +230,7 @@ impl Writer {
 
     /// Waits while this is true, but no longer than `most`.
     fn wait(&self, most: Duration, is_so: impl FnMut(&mut Inner) -> bool) {
-        drop(self.shared.wake.wait_timeout_while(self.shared.lock(), most, is_so));
+        self.shared.wake.wait_while_for(&mut self.shared.lock(), is_so, most);
     }
 
     /// True: more entries wait.

@@ -5,8 +5,10 @@ use std::io;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
+
+use parking_lot::{Mutex, MutexGuard};
 
 use super::balancer;
 use super::ports::free_address;
@@ -118,7 +120,7 @@ pub struct Pair {
 type Part = (String, Process);
 
 fn lock(parts: &Mutex<Vec<Part>>) -> MutexGuard<'_, Vec<Part>> {
-    parts.lock().unwrap_or_else(PoisonError::into_inner)
+    parts.lock()
 }
 
 fn restart_the_ended(parts: &Mutex<Vec<Part>>) -> io::Result<()> {

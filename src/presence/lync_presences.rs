@@ -1,8 +1,9 @@
 //! People's presence in Lync, read from the records of the synchronisation, for the company directory of any node.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
+use parking_lot::Mutex;
 use serde::Deserialize;
 
 use super::person::{PREFIX, PersonRecord, address_of};
@@ -24,7 +25,7 @@ impl LyncPresences {
     /// The presences that are known, by address: `alice@contoso.com` in lower case. Reads every record that has changed since
     /// the last call.
     pub fn all(&self, records: &Records) -> BTreeMap<Arc<str>, LyncPresence> {
-        let mut people = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut people = self.0.lock();
         people.refresh(records, PREFIX);
         let shown = people.iter().filter_map(|person| Some((address_of(&person.sip)?, person.sync.shown()?.clone())));
         shown.collect()

@@ -3,10 +3,11 @@
 
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::SystemTime;
 
 use arc_swap::ArcSwap;
+use parking_lot::Mutex;
 
 use crate::config::{LastGood, Presence, Problem, SAVE_AS_UTF8, Text};
 use crate::machine::presence::rules::{RULES_BYTES_MAX, Rules, read};
@@ -113,7 +114,7 @@ impl RulesFile {
                 file.rules.store(Arc::new(rules));
             }
             let now = file.print();
-            let mut seen = file.seen.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut seen = file.seen.lock();
             seen.last = now;
             file.read(&mut seen, now);
         }
@@ -134,7 +135,7 @@ impl RulesFile {
 
     /// Reads the file if it has changed and is no longer being written. Blocks while it reads.
     pub fn look(&self) {
-        let mut seen = self.seen.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut seen = self.seen.lock();
         let now = self.print();
         let is_at_rest = std::mem::replace(&mut seen.last, now) == now;
         if self.path.is_some() && now != seen.read && is_at_rest {

@@ -1,6 +1,8 @@
 //! The state of the synchronisation, as the page and `lyncpin ctl` show it.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
+
+use parking_lot::Mutex;
 
 use super::notices::Notices;
 
@@ -31,14 +33,14 @@ pub struct PresenceState(Arc<Mutex<(State, Notices)>>);
 
 impl PresenceState {
     pub fn get(&self) -> State {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).0.clone()
+        self.0.lock().0.clone()
     }
 
     pub(crate) fn notices(&self) -> Notices {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).1.clone()
+        self.0.lock().1.clone()
     }
 
     pub(super) fn set(&self, state: State, notices: Notices) {
-        *self.0.lock().unwrap_or_else(PoisonError::into_inner) = (state, notices);
+        *self.0.lock() = (state, notices);
     }
 }

@@ -10,8 +10,8 @@ use std::collections::BTreeMap;
 use std::io;
 use std::net::SocketAddr;
 use std::path::PathBuf;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use futures_util::future::BoxFuture;
@@ -23,6 +23,7 @@ use lyncpin_cluster::peer::{Relay, Security};
 use lyncpin_cluster::raft::{Role, Voter};
 use lyncpin_cluster::timers::Timers;
 use lyncpin_cluster::wire::Kind;
+use parking_lot::Mutex;
 use tokio::sync::watch;
 use tokio::time::Instant;
 
@@ -96,7 +97,7 @@ impl Relay for PeerRequests {
     fn handle(&self, from: u64, body: Vec<u8>) -> BoxFuture<'static, Result<Vec<u8>, String>> {
         let from = membership::node_number(from);
         let name = self.names.get(&from).cloned().unwrap_or_else(|| Cluster::voter_name(from as u32));
-        let peer_handler = self.handlers.peer_handler.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        let peer_handler = self.handlers.peer_handler.lock().clone();
         match peer_handler {
             Some(peer_handler) => peer_handler.handle(name, body),
             None => Box::pin(async { Err("this node is starting".to_owned()) }),
@@ -104,7 +105,7 @@ impl Relay for PeerRequests {
     }
 
     fn status(&self) -> BoxFuture<'static, Vec<u8>> {
-        let status_source = self.handlers.status_source.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        let status_source = self.handlers.status_source.lock().clone();
         let status = status_source.map(|source| source.status());
         Box::pin(async move { status.unwrap_or_default() })
     }
@@ -183,12 +184,12 @@ impl ClusterNode {
 
     /// Receives the messages of the other nodes.
     pub fn set_peer_handler(&self, peer_handler: Arc<dyn PeerHandler>) {
-        *self.0.handlers.peer_handler.lock().unwrap_or_else(PoisonError::into_inner) = Some(peer_handler);
+        *self.0.handlers.peer_handler.lock() = Some(peer_handler);
     }
 
     /// Replaces the source of the status that other nodes can request.
     pub fn set_status_source(&self, status_source: Arc<dyn StatusSource>) {
-        *self.0.handlers.status_source.lock().unwrap_or_else(PoisonError::into_inner) = Some(status_source);
+        *self.0.handlers.status_source.lock() = Some(status_source);
     }
 
     /// The cluster's name and epoch.
@@ -201,13 +202,13 @@ impl ClusterNode {
         self.0.security.reload()?;
         self.0.reloads.fetch_add(1, Ordering::Relaxed);
         certificates::keep(&self.0.tls, &self.0.copies);
-        *self.0.trouble.lock().unwrap_or_else(PoisonError::into_inner) = None;
+        *self.0.trouble.lock() = None;
         Ok(())
     }
 
     /// Why copies of the last good certificates are in use. `None`: the files themselves are.
     pub fn certificate_trouble(&self) -> Option<String> {
-        self.0.trouble.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        self.0.trouble.lock().clone()
     }
 
     /// The status of every other voter; `None`: it did not answer.

@@ -1,9 +1,10 @@
 //! The store of a node of a pair while it serves alone: a copy of the replicated records, in memory.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, PoisonError, RwLock};
+use std::sync::Arc;
 
 use lyncpin_cluster::{Body, SITE, Snapshot};
+use parking_lot::RwLock;
 
 use super::{Change, Command, CommitError, FencedStore, Member, MemoryStore, Pending, Record, Reply, Watch};
 use crate::machine::alone::RecordKind;
@@ -46,7 +47,7 @@ impl DetachedStore {
 
     /// Refuses all further changes, so no command is sent that the result lacks. Returns the records to merge.
     pub fn close(&self) -> Vec<LocalRecord> {
-        *self.is_closed.write().unwrap_or_else(PoisonError::into_inner) = true;
+        *self.is_closed.write() = true;
         let members = self.memory.members();
         let is_local = |record: &Record| members.iter().any(|member| member.incarnation == record.owner);
         let records = self.memory.scan("").into_iter();
@@ -57,7 +58,7 @@ impl DetachedStore {
     }
 
     fn if_open<T>(&self, work: impl FnOnce() -> Pending<T>) -> Pending<T> {
-        let is_closed = self.is_closed.read().unwrap_or_else(PoisonError::into_inner);
+        let is_closed = self.is_closed.read();
         if *is_closed { Pending::ready(Err(CommitError::Closed)) } else { work() }
     }
 }

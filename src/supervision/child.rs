@@ -3,11 +3,12 @@
 use std::future::Future;
 use std::pin::Pin;
 use std::sync::atomic::{AtomicBool, AtomicU8, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use std::sync::{Arc, OnceLock};
 use std::task::{self, Poll, ready};
 
 use actix::{Actor, Addr, AsyncContext, Context, Handler, Message, Recipient};
 use futures_util::task::AtomicWaker;
+use parking_lot::Mutex;
 use tokio::sync::{Notify, watch};
 
 /// Sent by a supervisor to an actor. `stopping` and `stopped` of a supervised actor must not panic: they also run
@@ -62,12 +63,12 @@ pub(super) struct ExitReports {
 
 impl ExitReports {
     fn report(&self, report: ExitReport) {
-        self.list.lock().unwrap_or_else(PoisonError::into_inner).push(report);
+        self.list.lock().push(report);
         self.notify.notify_one();
     }
 
     pub fn take(&self) -> Vec<ExitReport> {
-        std::mem::take(&mut *self.list.lock().unwrap_or_else(PoisonError::into_inner))
+        std::mem::take(&mut *self.list.lock())
     }
 
     /// Makes [`ExitReports::changed`] resolve without a report.

@@ -23,11 +23,12 @@
 //! start, and the child must reject it.
 
 use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use actix_rt::ArbiterHandle;
+use parking_lot::{Mutex, MutexGuard};
 use tokio::time::{Instant, sleep_until, timeout_at};
 
 use super::child::{ExitReports, Starter, StopSignal};
@@ -319,11 +320,11 @@ impl<K: Key> DynamicSupervisor<K> {
     }
 
     fn children(&self) -> MutexGuard<'_, Children<K>> {
-        self.0.children.lock().expect("no code of others runs under this lock, and ours does not panic")
+        self.0.children.lock()
     }
 
     fn executors(&self) -> MutexGuard<'_, Vec<Heartbeat>> {
-        self.0.executors.lock().expect("no code of others runs under this lock, and ours does not panic")
+        self.0.executors.lock()
     }
 }
 

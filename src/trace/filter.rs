@@ -1,7 +1,8 @@
 //! The users and devices of a trace.
 
 use std::collections::HashSet;
-use std::sync::{Mutex, PoisonError};
+
+use parking_lot::Mutex;
 
 use crate::id::SessionId;
 use crate::machine::directory::address_of_record;
@@ -39,14 +40,14 @@ impl Filter {
 
     /// Adds a session for which [`Self::has`] returned true.
     pub fn meet(&self, session: SessionId) {
-        let mut sessions = self.sessions.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut sessions = self.sessions.lock();
         if sessions.len() < SESSIONS_MAX {
             sessions.insert(session);
         }
     }
 
     pub(super) fn has_session(&self, session: &SessionId) -> bool {
-        self.sessions.lock().unwrap_or_else(PoisonError::into_inner).contains(session)
+        self.sessions.lock().contains(session)
     }
 
     /// Whether a message is from or to one of the users. Both addresses stay the same throughout a dialog.

@@ -1,10 +1,11 @@
 //! Receives each message from the actors and copies it to traces and the collector.
 
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use bytes::Bytes;
+use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::mpsc;
 use tokio::time::{Instant, timeout_at};
 
@@ -161,7 +162,7 @@ impl Tap {
     }
 
     fn lock(&self) -> MutexGuard<'_, Vec<Arc<Trace>>> {
-        self.traces.lock().unwrap_or_else(PoisonError::into_inner)
+        self.traces.lock()
     }
 }
 

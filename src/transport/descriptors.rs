@@ -3,9 +3,9 @@
 
 use std::io;
 use std::os::fd::{AsFd, AsRawFd, OwnedFd};
-use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
+use parking_lot::Mutex;
 use rlimit::Resource;
 
 /// Descriptors reserved for everything but SIP connections. If the limit is small, an eighth of it.
@@ -59,7 +59,7 @@ pub(super) fn is_of_reserve(descriptor: &impl AsRawFd) -> bool {
 
 /// A connection was refused for lack of descriptors.
 pub(super) fn turned_away() {
-    *TURNED_AWAY.lock().unwrap_or_else(PoisonError::into_inner) = Some(Instant::now());
+    *TURNED_AWAY.lock() = Some(Instant::now());
 }
 
 /// Occupies one descriptor by duplicating one that is always open.
@@ -69,6 +69,6 @@ pub(super) fn spare() -> io::Result<OwnedFd> {
 
 /// Whether the next SIP connection would be refused.
 pub fn are_short() -> bool {
-    let was_turned_away = *TURNED_AWAY.lock().unwrap_or_else(PoisonError::into_inner);
+    let was_turned_away = *TURNED_AWAY.lock();
     was_turned_away.is_some_and(|at| at.elapsed() < SHORT_FOR) || spare().map_or(true, |spare| is_of_reserve(&spare))
 }

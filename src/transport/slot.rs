@@ -2,7 +2,9 @@
 
 use std::collections::HashMap;
 use std::net::IpAddr;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
+
+use parking_lot::Mutex;
 
 use super::Refused;
 
@@ -33,7 +35,7 @@ impl Slots {
 
     pub(super) fn take(self: &Arc<Self>, address: IpAddr) -> Result<Slot, Refused> {
         let address = address.to_canonical();
-        let mut taken = self.taken.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut taken = self.taken.lock();
         if taken.total >= self.total_max {
             return Err(Refused::TooManyConnections);
         }
@@ -46,13 +48,13 @@ impl Slots {
     }
 
     pub(super) fn taken(&self) -> usize {
-        self.taken.lock().unwrap_or_else(PoisonError::into_inner).total
+        self.taken.lock().total
     }
 }
 
 impl Drop for Slot {
     fn drop(&mut self) {
-        let mut taken = self.slots.taken.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut taken = self.slots.taken.lock();
         taken.total -= 1;
         if let Some(count) = taken.per_peer.get_mut(&self.address) {
             *count -= 1;
@@ -80,6 +82,6 @@ mod tests {
         let fourth = slots.take(a).unwrap();
         drop((second, third, fourth));
         assert_eq!(slots.taken(), 0);
-        assert!(slots.taken.lock().unwrap().per_peer.is_empty());
+        assert!(slots.taken.lock().per_peer.is_empty());
     }
 }

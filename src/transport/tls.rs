@@ -7,10 +7,11 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 use std::io;
 use std::path::{Path, PathBuf};
 use std::pin::Pin;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use arc_swap::ArcSwap;
+use parking_lot::Mutex;
 use tokio::net::TcpStream;
 
 use super::{CertificateFacts, ClientPurpose, FileForm, NamePattern, Refused, RustlsEngine, Stream};
@@ -285,7 +286,7 @@ impl<M: Material> Reloading<M> {
     }
 
     pub(super) fn reload(&self) -> Result<Reloaded, TlsError> {
-        let mut fingerprint = self.fingerprint.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut fingerprint = self.fingerprint.lock();
         let pem = Pem::read(&self.options.files)?;
         if pem.fingerprint() == *fingerprint {
             return Ok(Reloaded::Unchanged);

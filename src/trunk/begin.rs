@@ -7,8 +7,8 @@ use std::time::Duration;
 use tokio::time::{sleep, timeout};
 use tracing::{error, info};
 
+use super::Trunk;
 use super::load::Counted;
-use super::{Trunk, lock};
 use crate::actor::{record, router, tasks};
 use crate::id::SessionId;
 use crate::machine::input::FlowId;
@@ -53,7 +53,8 @@ impl Trunk {
                 self.load_mut().peers.began(now);
                 let (id, counted) = (SessionId::of_call(&name), Counted::new(self, &call));
                 self.node.call_routes.sign_ins(|first_commits| first_commits.begin(id.clone(), None));
-                lock(&self.beginning)
+                self.beginning
+                    .lock()
                     .insert(id.clone(), Beginning { call: call.clone(), effects, version: 0, counted });
                 tasks::spawn("first record of a call", self.clone().commit_and_start(id, call, flow, invite));
             }
@@ -73,7 +74,7 @@ impl Trunk {
 
     /// Searches the calls whose id has this prefix, and whose actor has not started.
     pub(super) fn beginning_call(&self, prefix: &SessionId, is_meant: impl Fn(&Call) -> bool) -> Option<SessionId> {
-        let beginning = lock(&self.beginning);
+        let beginning = self.beginning.lock();
         let mut marked =
             beginning.range(prefix.clone()..).take_while(|(id, _)| id.as_str().starts_with(prefix.as_str()));
         marked.find(|(_, beginning)| is_meant(&beginning.call)).map(|(id, _)| id.clone())
@@ -83,10 +84,10 @@ impl Trunk {
         let key = record::key(&id);
         let version = timeout(COMMIT_TIMEOUT, self.commit_first(&key, &call)).await.ok().flatten();
         match version {
-            Some(version) => drop(lock(&self.beginning).entry(id.clone()).and_modify(|call| call.version = version)),
+            Some(version) => drop(self.beginning.lock().entry(id.clone()).and_modify(|call| call.version = version)),
             None => {
                 info!(call = %id, "a new call is refused: its record cannot be committed");
-                drop(lock(&self.beginning).remove(&id));
+                drop(self.beginning.lock().remove(&id));
                 self.refuse(flow, &invite, 503, None);
                 self.remove_late_record(&key).await;
             }

@@ -2,13 +2,13 @@
 
 use std::collections::{BTreeMap, HashMap};
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
 use actix::Recipient;
 use bytes::Bytes;
+use parking_lot::Mutex;
 use tokio::time::Instant;
 
-use super::lock;
 use super::sending::Undeliverable;
 use crate::actor::node::flows::{FlowHandle, Flows};
 use crate::machine::effect::NextHop;
@@ -91,7 +91,8 @@ impl Connections {
     /// Adds a connection that this peer has opened.
     pub fn accepted(&self, peer: &str, local: Option<SocketAddr>, remote: SocketAddr, is_secure: bool) -> FlowHandle {
         let handle = self.queues.open(local, remote, is_secure);
-        lock(&self.table)
+        self.table
+            .lock()
             .local
             .insert(handle.id, Local { peer: peer.into(), handle: handle.clone(), is_accepted: true });
         handle
@@ -100,7 +101,7 @@ impl Connections {
     /// Adds a connection that was opened to this target, and queues the messages that have waited for it.
     pub fn opened(&self, target: Target, local: Option<SocketAddr>, remote: SocketAddr) -> FlowHandle {
         let handle = self.queues.open(local, remote, target.hop.secure);
-        let mut table = lock(&self.table);
+        let mut table = self.table.lock();
         table.local.insert(handle.id, Local { peer: target.peer.clone(), handle: handle.clone(), is_accepted: false });
         if let Some(Leads::Opening(waiting)) = table.targets.insert(target, Leads::Flow(handle.id)) {
             waiting.iter().for_each(|one| _ = handle.outgoing.push(one.message.to_bytes()));
@@ -110,7 +111,7 @@ impl Connections {
 
     /// No connection could be opened. Returns the messages that have waited for it.
     pub fn not_opened(&self, target: &Target) -> Vec<Waiting> {
-        match lock(&self.table).targets.remove(target) {
+        match self.table.lock().targets.remove(target) {
             Some(Leads::Opening(waiting)) => waiting,
             _ => Vec::new(),
         }
@@ -118,7 +119,7 @@ impl Connections {
 
     pub fn closed(&self, flow: FlowId) {
         self.queues.closed(flow);
-        let mut table = lock(&self.table);
+        let mut table = self.table.lock();
         table.local.remove(&flow);
         table.targets.retain(|_, leads| !matches!(leads, Leads::Flow(known) if *known == flow));
     }
@@ -129,27 +130,27 @@ impl Connections {
     }
 
     pub fn is_empty(&self) -> bool {
-        lock(&self.table).local.is_empty()
+        self.table.lock().local.is_empty()
     }
 
     pub fn is_open(&self, flow: FlowId) -> bool {
-        lock(&self.table).local.contains_key(&flow)
+        self.table.lock().local.contains_key(&flow)
     }
 
     /// The peer of a flow of any node. `None`: it has closed.
     pub fn peer_of(&self, flow: FlowId) -> Option<Arc<str>> {
-        let table = lock(&self.table);
+        let table = self.table.lock();
         table.local.get(&flow).map(|local| &local.peer).or_else(|| Some(&table.remote.get(&flow)?.peer)).cloned()
     }
 
     /// False: this node has no such flow.
     pub fn send(&self, flow: FlowId, bytes: Bytes) -> bool {
-        lock(&self.table).local.get(&flow).is_some_and(|local| local.handle.outgoing.push(bytes))
+        self.table.lock().local.get(&flow).is_some_and(|local| local.handle.outgoing.push(bytes))
     }
 
     /// Sends over the newest connection with a peer. False: there is none.
     pub fn send_to_peer(&self, peer: &str, bytes: &Bytes) -> bool {
-        lock(&self.table).send_over_newest(bytes, |local| *local.peer == *peer)
+        self.table.lock().send_over_newest(bytes, |local| *local.peer == *peer)
     }
 
     /// Sends over a connection that leads to the target. One that the peer has opened leads to its source port, and to
@@ -161,7 +162,7 @@ impl Connections {
                 local.handle.peer.port() == target.hop.port || (local.is_accepted && target.hop.port == usual_port);
             local.peer == target.peer && Some(local.handle.peer.ip().to_canonical()) == address && is_port
         };
-        let table = &mut *lock(&self.table);
+        let table = &mut *self.table.lock();
         let is_sent = match table.targets.get_mut(target) {
             Some(Leads::Opening(others)) if others.len() >= WAITING_MAX => return Sending::Refused(waiting),
             Some(Leads::Opening(others)) => {
@@ -189,7 +190,7 @@ impl Connections {
 
     /// Notes the peer of another node's flow.
     pub fn remember(&self, flow: FlowId, peer: &str) {
-        let mut table = lock(&self.table);
+        let mut table = self.table.lock();
         if let Some(remote) = table.remote.get_mut(&flow) {
             remote.used_at = Instant::now();
         } else if self.node_of(flow).is_some() && table.remote.len() < REMOTE_MAX {
@@ -200,7 +201,7 @@ impl Connections {
     /// Queues a response for another node's flow. `Ok(Some)`: the queue is new, and the caller must carry its messages
     /// there. `Err`: too many flows are known.
     pub fn send_remote(&self, flow: FlowId, bytes: Bytes) -> Result<Option<FlowHandle>, Bytes> {
-        let mut table = lock(&self.table);
+        let mut table = self.table.lock();
         let Some(remote) = table.remote.get_mut(&flow) else { return Err(bytes) };
         if remote.queue.as_ref().is_some_and(|queue| queue.outgoing.push(bytes.clone())) {
             return Ok(None);
@@ -212,7 +213,7 @@ impl Connections {
 
     /// Forgets the flows of other nodes that were not used since this time. Their nodes do not report closed ones.
     pub fn forget_remote(&self, unused_since: Instant) {
-        lock(&self.table).remote.retain(|_, remote| {
+        self.table.lock().remote.retain(|_, remote| {
             let is_kept = remote.used_at >= unused_since;
             remote.queue.iter().filter(|_| !is_kept).for_each(|queue| queue.outgoing.close());
             is_kept

@@ -3,16 +3,17 @@
 use std::convert::Infallible;
 use std::future::pending;
 use std::io;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
+use parking_lot::Mutex;
 use tokio::sync::{mpsc, oneshot};
 use tokio::task::spawn_local;
 use tokio::time::Instant;
 
-use super::{Answer, Moved, Options, PeerMessage, Trunk, TrunkState, lock};
+use super::{Answer, Moved, Options, PeerMessage, Trunk, TrunkState};
 use crate::actor::failover::takeover;
 use crate::actor::node::Node;
 use crate::actor::node::flows::FlowOptions;
@@ -115,11 +116,11 @@ impl Peers for Bridge {
     }
 
     fn may_act(&self) -> bool {
-        lock(&self.cluster).0 && !self.jobs.is_closed()
+        self.cluster.lock().0 && !self.jobs.is_closed()
     }
 
     fn other_data_nodes(&self) -> Vec<String> {
-        lock(&self.cluster).1.clone()
+        self.cluster.lock().1.clone()
     }
 
     fn send(&self, to: &str, message: Vec<u8>) -> BoxFuture<'static, Result<Vec<u8>, String>> {
@@ -159,7 +160,7 @@ pub async fn run(setup: Setup) -> Infallible {
                 Some(accepted) = accepted.recv() => drop(spawn_local(trunk.clone().accept(accepted))),
                 Some(request) = requests.recv() => drop(spawn_local(answer(trunk.clone(), request))),
             }
-            *lock(&bridge.cluster) = ((setup.may_act)(), (setup.others)());
+            *bridge.cluster.lock() = ((setup.may_act)(), (setup.others)());
             trunk.node.is_draining.store((setup.is_leaving)(), std::sync::atomic::Ordering::Relaxed);
         }
     };
@@ -177,7 +178,7 @@ pub async fn run(setup: Setup) -> Infallible {
 }
 
 fn install(setup: &Setup, bridge: &Arc<Bridge>) -> Arc<Trunk> {
-    *lock(&bridge.cluster) = ((setup.may_act)(), (setup.others)());
+    *bridge.cluster.lock() = ((setup.may_act)(), (setup.others)());
     let links = Links::new([(String::new(), None)]).expect("one link is allowed, and it is never started");
     let no_front_ends = Arc::new(|_| -> BoxFuture<'static, _> { Box::pin(pending()) });
     let head_timeout_ms = setup.reading.head_timeout.as_millis() as u64;

@@ -1,8 +1,9 @@
 //! The health of the peers, and how many calls each has at this node.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, PoisonError, RwLockReadGuard, RwLockWriteGuard};
+use std::sync::Arc;
 
+use parking_lot::{RwLockReadGuard, RwLockWriteGuard};
 use tracing::{info, warn};
 
 use super::Trunk;
@@ -65,11 +66,11 @@ impl Drop for Counted {
 
 impl Trunk {
     pub(super) fn load(&self) -> RwLockReadGuard<'_, Load> {
-        self.load.read().unwrap_or_else(PoisonError::into_inner)
+        self.load.read()
     }
 
     pub(super) fn load_mut(&self) -> RwLockWriteGuard<'_, Load> {
-        self.load.write().unwrap_or_else(PoisonError::into_inner)
+        self.load.write()
     }
 
     /// `is_good`: the peer has accepted a call, or refused it for a reason of the call.

@@ -9,7 +9,7 @@ use std::time::Duration;
 use bytes::Bytes;
 
 use super::routing::call_id;
-use super::{Answer, PeerMessage, Trunk, lock};
+use super::{Answer, PeerMessage, Trunk};
 use crate::actor::failover::successor;
 use crate::actor::node::flows::FlowHandle;
 use crate::actor::router::relay::{self, Offer, PeerReply};
@@ -57,7 +57,7 @@ impl Trunk {
             Some(call) if records.owner_of(&record::key(&call)) == Some(records.incarnation()) => {
                 router::send_to(&self.node, &call, flow, message);
             }
-            Some(call) if lock(&self.beginning).contains_key(&call) => {
+            Some(call) if self.beginning.lock().contains_key(&call) => {
                 router::send_to(&self.node, &call, flow, message)
             }
             None if may_begin && begins_call(&message) => self.begin(flow, message),
@@ -71,7 +71,7 @@ impl Trunk {
     pub(super) fn redirect(self: &Arc<Self>, flow: FlowId, message: Box<Message>) {
         // After a freeze the request may be old: it may have waited in the socket.
         let key = key_of(&message).filter(|_| self.node.peers.is_some() && !self.is_cut_off());
-        let mut redirected = lock(&self.redirected);
+        let mut redirected = self.redirected.lock();
         let is_full = redirected.len() >= REDIRECTED_MAX;
         match key.map(|key| (redirected.get_mut(&key), key)) {
             Some((Some(waiting), _)) if waiting.len() < REDIRECTED_MESSAGES_MAX => waiting.push_back((flow, message)),
@@ -88,7 +88,7 @@ impl Trunk {
 
     async fn offer_in_order(self: Arc<Self>, key: Key) {
         let next = || {
-            let mut redirected = lock(&self.redirected);
+            let mut redirected = self.redirected.lock();
             let next = redirected.get_mut(&key)?.pop_front();
             next.or_else(|| redirected.remove(&key).and(None))
         };

@@ -8,8 +8,8 @@ use std::time::Duration;
 use tokio::time::Instant;
 use tracing::{debug, info, warn};
 
+use super::Trunk;
 use super::connections::Target;
-use super::{Trunk, lock};
 use crate::config;
 use crate::machine::trunk::probe;
 use crate::sip::Message;
@@ -54,7 +54,7 @@ impl Trunk {
     /// Sends the requests that are due, and ends those without an answer.
     pub(super) fn probe(self: &Arc<Self>) {
         let (now, mut requests, mut silent) = (Instant::now(), Vec::new(), Vec::new());
-        let mut probes = lock(&self.probes);
+        let mut probes = self.probes.lock();
         let Probes { interval: Some(interval), peers, sent } = &mut *probes else { return };
         for (name, peer) in peers {
             if peer.open.take_if(|(_, until)| *until <= now).is_some() {
@@ -76,7 +76,7 @@ impl Trunk {
     /// Whether this is the response to an open probe. Calls send OPTIONS, too.
     pub(super) fn take_probe_response(&self, message: &Message) -> bool {
         let (Some(status), Ok(call_id)) = (message.status(), message.headers.call_id()) else { return false };
-        let mut probes = lock(&self.probes);
+        let mut probes = self.probes.lock();
         let is_open = |peer: &Peer| peer.open.as_ref().is_some_and(|(open, _)| open == call_id);
         let Some((name, peer)) = probes.peers.iter_mut().find(|(_, peer)| is_open(peer)) else { return false };
         if status >= 200 {
@@ -97,21 +97,21 @@ impl Trunk {
         if is_up && !was_up {
             info!(peer, "a peer of the trunk answers again and gets calls");
         } else if was_up && !is_up {
-            let reason = lock(&self.probes).error(peer);
+            let reason = self.probes.lock().error(peer);
             let reason = reason.unwrap_or_else(|| format!("it answers {}", status.unwrap_or_default()));
             warn!(peer, reason, "a peer of the trunk gets no calls until it answers OPTIONS");
         }
     }
 
     pub(super) fn connected(&self, peer: &str) {
-        if let Some(peer) = lock(&self.probes).peers.get_mut(peer) {
+        if let Some(peer) = self.probes.lock().peers.get_mut(peer) {
             peer.is_unreachable = false;
         }
     }
 
     /// Ends the peer's open probe. Only the first of several failures in a row is a warning.
     pub(super) fn cannot_connect(&self, Target { peer: name, hop }: &Target, error: &io::Error) {
-        let mut probes = lock(&self.probes);
+        let mut probes = self.probes.lock();
         let Some(peer) = probes.peers.get_mut(&**name) else { return };
         peer.error = Some(error.to_string());
         peer.open.iter_mut().for_each(|(_, until)| *until = Instant::now());

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use futures_util::future::BoxFuture;
 use tokio::time::Instant;
 
-use super::{PeerMessage, Trunk, lock};
+use super::{PeerMessage, Trunk};
 use crate::actor::node::call_service::CallService;
 use crate::actor::{record, router};
 use crate::id::SessionId;
@@ -26,7 +26,7 @@ impl Trunk {
             return;
         }
         if message.method() != Some("OPTIONS") {
-            *lock(&self.last_message) = Some(Instant::now());
+            *self.last_message.lock() = Some(Instant::now());
         }
         self.clone().route(self.node.call_routes.next_sequence(), flow, message);
     }

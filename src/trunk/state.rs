@@ -1,9 +1,11 @@
 //! The trunk's state at one node, for administrators.
 
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
-use super::{Trunk, lock};
+use parking_lot::Mutex;
+
+use super::Trunk;
 
 /// After this time without a message of a peer, no exchange is in progress.
 const BUSY_FOR: Duration = Duration::from_secs(1);
@@ -34,22 +36,22 @@ pub struct TrunkState(Arc<Mutex<State>>);
 
 impl TrunkState {
     pub fn get(&self) -> State {
-        lock(&self.0).clone()
+        self.0.lock().clone()
     }
 
     pub(super) fn set(&self, state: State) {
-        *lock(&self.0) = state;
+        *self.0.lock() = state;
     }
 }
 
 impl Trunk {
     pub fn state(&self) -> State {
         let peer = |name: &String| {
-            let (why, load) = (lock(&self.probes).error(name), self.load());
+            let (why, load) = (self.probes.lock().error(name), self.load());
             PeerState { name: name.clone(), is_up: load.peers.is_up(name), why, calls: load.calls_of(name) }
         };
         let peers = self.options.config.peers.iter().map(|known| peer(&known.name)).collect();
-        let is_busy = lock(&self.last_message).is_some_and(|at| at.elapsed() < BUSY_FOR);
+        let is_busy = self.last_message.lock().is_some_and(|at| at.elapsed() < BUSY_FOR);
         State { calls: self.load().calls, peers, is_busy }
     }
 }

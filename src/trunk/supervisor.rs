@@ -8,10 +8,10 @@ use actix::AsyncContext;
 use tokio::time::timeout;
 use tracing::{error, warn};
 
+use super::Trunk;
 use super::actor::{CallActor, Start};
 use super::begin::Beginning;
 use super::load::Counted;
-use super::{Trunk, lock};
 use crate::actor::session::Supervised;
 use crate::actor::{record, tasks};
 use crate::id::SessionId;
@@ -51,7 +51,7 @@ impl Trunk {
 
     /// May be called from any task.
     pub(super) fn request_start(&self, id: &SessionId) {
-        lock(&self.to_start).insert(id.clone());
+        self.to_start.lock().insert(id.clone());
         self.start_requests.notify_one();
     }
 
@@ -59,13 +59,13 @@ impl Trunk {
     /// further message that would start it.
     async fn start_requested(&self) -> Infallible {
         loop {
-            let mut requested = std::mem::take(&mut *lock(&self.to_start));
+            let mut requested = std::mem::take(&mut *self.to_start.lock());
             requested.retain(|id| {
                 !self.node.call_routes.is_served(id)
                     && matches!(self.supervisor.start(id.clone()), Err(NotStarted::Exists))
             });
             let pause = if requested.is_empty() { Duration::MAX } else { START_PAUSE };
-            lock(&self.to_start).append(&mut requested);
+            self.to_start.lock().append(&mut requested);
             // Err: the pause is over.
             let _ = timeout(pause, self.start_requests.notified()).await;
         }
@@ -73,7 +73,7 @@ impl Trunk {
 
     /// Starts a call on this thread: the first time after its INVITE, later from its record alone.
     fn run_actor(self: Arc<Self>, id: &SessionId, starter: Starter) {
-        let beginning = lock(&self.beginning).remove(id);
+        let beginning = self.beginning.lock().remove(id);
         let (state, counted, start) = match beginning {
             Some(Beginning { call, effects, version, counted }) => ((call, version), counted, Start::New(effects)),
             None => match self.node.records.load::<Call>(&record::key(id)) {

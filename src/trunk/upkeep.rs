@@ -8,7 +8,7 @@ use std::time::Duration;
 use tokio::time::{Instant, MissedTickBehavior, interval};
 use tracing::warn;
 
-use super::{Trunk, lock, passwords, serving_nodes};
+use super::{Trunk, passwords, serving_nodes};
 use crate::actor::messages::SessionNotice;
 use crate::actor::tasks;
 use crate::machine::input::FlowId;
@@ -69,13 +69,13 @@ impl Trunk {
 
     /// Whether the lease has been missing for longer than an election takes, or the process was frozen that long.
     pub(super) fn is_cut_off(&self) -> bool {
-        !self.node.may_act() && lock(&self.lease_seen_at).elapsed() >= LEASELESS_MAX
+        !self.node.may_act() && self.lease_seen_at.lock().elapsed() >= LEASELESS_MAX
     }
 
     /// Returns whether the connections were closed, and the lease has not returned since.
     fn check_lease(&self, is_disconnected: bool) -> bool {
         if self.node.may_act() {
-            *lock(&self.lease_seen_at) = Instant::now();
+            *self.lease_seen_at.lock() = Instant::now();
             if is_disconnected {
                 self.flows_closed(true);
             }

@@ -1,7 +1,6 @@
 //! Which account of Active Directory an address belongs to.
 
 use std::collections::BTreeSet;
-use std::sync::PoisonError;
 
 use super::UserList;
 use super::records::{Bucket, Outline, OutlineOfBucket, bucket_key, prefix};
@@ -29,7 +28,7 @@ impl UserList {
     /// Waits while the list is merged: call it on a thread that serves no session.
     pub(crate) fn account_of(&self, user: &str) -> Option<String> {
         let (user, prefix) = (user_hash(user)?, prefix(Source::ActiveDirectory));
-        let keys = self.index.lock().unwrap_or_else(PoisonError::into_inner).records_of(&BTreeSet::from([user]));
+        let keys = self.index.lock().records_of(&BTreeSet::from([user]));
         let records = keys.iter().filter(|key| key.starts_with(&prefix)).filter_map(|key| self.accounts_in(key).ok());
         records.flatten().find(|listed| user_hash(&listed.appearance.sip) == Some(user)).map(|listed| listed.id)
     }

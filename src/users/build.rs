@@ -1,7 +1,7 @@
 //! Merges the records of all sources, and this node's own file, into one directory.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, PoisonError};
+use std::sync::Arc;
 
 use super::file_source::{OwnFile, source_users, source_users_of};
 use super::index::Index;
@@ -68,7 +68,7 @@ impl UserList {
         if basis == former.basis {
             return None;
         }
-        let mut index = self.index.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut index = self.index.lock();
         if own_counts && !has_others {
             index.clear();
             let directory = own.users.directory;

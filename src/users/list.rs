@@ -1,11 +1,12 @@
 //! The list in use on this node.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use arc_swap::ArcSwap;
 use futures_util::future::join_all;
+use parking_lot::Mutex;
 use tokio::sync::Notify;
 
 use super::UserRefused;
@@ -144,7 +145,7 @@ impl UserList {
     }
 
     pub(super) fn own_file(&self) -> OwnFile {
-        self.own_file.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        self.own_file.lock().clone()
     }
 
     /// Whether the users of this node's file are in use.
@@ -153,7 +154,7 @@ impl UserList {
     }
 
     pub(super) fn with_own_file(&self, change: impl FnOnce(&mut OwnFile)) {
-        change(&mut self.own_file.lock().unwrap_or_else(PoisonError::into_inner));
+        change(&mut self.own_file.lock());
     }
 
     /// Whether this node reads Active Directory: the one that has run longest. While a node is being replaced,

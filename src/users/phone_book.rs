@@ -1,9 +1,10 @@
 //! The company directory, made from the list of users when it is needed.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Instant;
 
 use arc_swap::ArcSwap;
+use parking_lot::Mutex;
 use tokio::sync::Notify;
 
 use super::build::Basis;
@@ -43,7 +44,7 @@ impl UserList {
 
     /// Reads every record, if the list has changed.
     fn make_phone_book(&self) -> Arc<PhoneBook> {
-        let _one = self.book.making.lock().unwrap_or_else(PoisonError::into_inner);
+        let _one = self.book.making.lock();
         let in_use = self.in_use();
         let basis = (in_use.basis.clone(), self.contacts_version(), self.phone_names.changes());
         let made = self.book.made.load();

@@ -1,7 +1,8 @@
 //! The phones that phone systems name. Each node learns them over its own links.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, PoisonError};
+
+use parking_lot::Mutex;
 
 use super::UserList;
 use crate::machine::directory::Directory;
@@ -27,11 +28,11 @@ struct OfLink {
 
 impl PhoneNames {
     pub fn changes(&self) -> u64 {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).changes
+        self.0.lock().changes
     }
 
     pub fn users_and_others(&self, directory: &Directory) -> (NamesOfUsers, Vec<Contact>) {
-        let known = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let known = self.0.lock();
         let phones = known
             .links
             .values()
@@ -44,7 +45,7 @@ impl UserList {
     /// The phone system behind a link names these phones. `is_all`: it names no others.
     pub fn name_phones(&self, link: &str, system: Option<String>, phones: Vec<NamedPhone>, is_all: bool) {
         let named = phones.into_iter().map(|phone| (phone.device.clone(), phone));
-        let mut known = self.phone_names.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut known = self.phone_names.0.lock();
         let of_link = known.links.entry(link.to_owned()).or_default();
         of_link.system = system;
         let mut is_news = false;

@@ -2,7 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{DefaultHasher, Hash, Hasher};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
+
+use parking_lot::Mutex;
 
 use super::records::{Bucket, Head, SourceTrouble, SourceUser, bucket_key, head_key, prefix};
 use super::{UserList, UserRefused};
@@ -125,7 +127,7 @@ pub(super) fn changed<B: RecordBody + PartialEq + Hash>(
     compared: &Compared,
 ) -> BTreeMap<Arc<str>, Option<B>> {
     let mut plan = BTreeMap::new();
-    let mut compared = compared.lock().unwrap_or_else(PoisonError::into_inner);
+    let mut compared = compared.lock();
     for record in records.store().scan(prefix) {
         let wanted = buckets.remove(&record.key);
         let seen = (record.version, hash_of(&wanted));

@@ -8,12 +8,13 @@ use std::net::IpAddr;
 use std::ops::Range;
 use std::path::Path;
 use std::process::Command;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use lyncpin::client::{self, CallView, Phase, RccUser};
 use lyncpin::lab::workload::{CallFailure, Caller, PATIENCE, Shift};
+use parking_lot::Mutex;
 use serde_json::Value;
 use tokio::task::JoinSet;
 
@@ -162,7 +163,7 @@ impl BranchOffice {
 
     /// A new outside number, which answers.
     fn number(&self) -> String {
-        let mut numbers = self.numbers.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut numbers = self.numbers.lock();
         *numbers += 1;
         format!("tel:+19005{:05}0", *numbers)
     }

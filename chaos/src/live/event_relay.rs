@@ -4,8 +4,10 @@
 use std::collections::{HashMap, VecDeque};
 use std::io::{self, BufRead, BufReader, Write};
 use std::net::{Ipv4Addr, Shutdown, SocketAddr, TcpListener, TcpStream};
-use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
+
+use parking_lot::{Condvar, Mutex, MutexGuard};
 
 /// Rate of a burst.
 const BURST_EVENTS_PER_S: u64 = 5_000;
@@ -90,7 +92,7 @@ impl EventRelay {
 
 impl Shared {
     fn state(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+        self.state.lock()
     }
 
     /// Serves one connection until either side closes it.
@@ -149,12 +151,11 @@ impl Shared {
             if state.is_over {
                 return None;
             }
-            let is_burst = state.burst.is_some();
-            state = if is_burst {
-                self.changed.wait_timeout(state, PIECE).unwrap_or_else(PoisonError::into_inner).0
+            if state.burst.is_some() {
+                self.changed.wait_for(&mut state, PIECE);
             } else {
-                self.changed.wait(state).unwrap_or_else(PoisonError::into_inner)
-            };
+                self.changed.wait(&mut state);
+            }
         }
     }
 }

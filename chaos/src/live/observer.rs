@@ -6,12 +6,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, BufRead, BufReader, Read, Write};
 use std::net::{SocketAddr, TcpStream};
 use std::process::{Child, Command, Stdio};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use clap::Args;
 use lyncpin::admin::{ClusterView, SeenNode, SessionView};
 use lyncpin::lab::views::PhoneCalls;
+use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 
 use super::network;
@@ -205,7 +206,7 @@ impl Observers {
             std::thread::Builder::new().name(format!("operator{node}")).spawn(move || {
                 for line in printed.into_iter().flat_map(BufRead::lines).map_while(Result::ok) {
                     if let Ok(look) = serde_json::from_str(&line) {
-                        looks.lock().unwrap_or_else(PoisonError::into_inner).insert(node, (Instant::now(), look));
+                        looks.lock().insert(node, (Instant::now(), look));
                     }
                 }
             })?;
@@ -215,7 +216,7 @@ impl Observers {
 
     /// The last reading of each node, without outdated ones.
     pub fn looks(&self) -> BTreeMap<u32, Look> {
-        let looks = self.looks.lock().unwrap_or_else(PoisonError::into_inner);
+        let looks = self.looks.lock();
         looks
             .iter()
             .filter(|(_, (at, _))| at.elapsed() < FRESH)
@@ -225,7 +226,7 @@ impl Observers {
 
     /// The last reading of each node, if it is newer than `since`.
     pub fn looks_since(&self, since: Instant) -> BTreeMap<u32, Look> {
-        let looks = self.looks.lock().unwrap_or_else(PoisonError::into_inner);
+        let looks = self.looks.lock();
         looks.iter().filter(|(_, (at, _))| *at > since).map(|(node, (_, look))| (*node, look.clone())).collect()
     }
 

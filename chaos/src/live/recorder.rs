@@ -1,12 +1,13 @@
 //! Records the events of a run: one clock, one list.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::{Instant, SystemTime, UNIX_EPOCH};
 
 use lyncpin::client::{self, Direction, FlowId, RccUser, Tap};
 use lyncpin::lab::workload::Results;
 use lyncpin::sip::Message as SipMessage;
+use parking_lot::Mutex;
 
 pub use crate::history::convert::device_of;
 use crate::history::convert::of_client;
@@ -56,7 +57,7 @@ impl Recorder {
     }
 
     pub fn add_at(&self, at_us: u64, what: What) {
-        let mut book = self.book.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut book = self.book.lock();
         let count = match &what {
             What::Operation(operation) => match operation.result {
                 Done::Ok | Done::Failed(0, _) => "ok",
@@ -77,12 +78,12 @@ impl Recorder {
 
     /// For the progress line.
     pub fn count(&self, of: &'static str) -> u64 {
-        self.book.lock().unwrap_or_else(PoisonError::into_inner).counts.get(of).copied().unwrap_or(0)
+        self.book.lock().counts.get(of).copied().unwrap_or(0)
     }
 
     /// All entries so far, and how many were lost.
     pub fn take(&self) -> (Vec<Entry>, u64) {
-        let mut book = self.book.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut book = self.book.lock();
         (std::mem::take(&mut book.entries), book.lost)
     }
 

@@ -3,10 +3,11 @@
 
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use tokio::runtime::{Builder, Handle, Runtime};
 use tokio::sync::mpsc;
 use tokio::time::{Instant, sleep_until};
@@ -104,8 +105,8 @@ impl Switch {
         Self { table, out, _power: power }
     }
 
-    fn table(&self) -> std::sync::MutexGuard<'_, Table> {
-        self.table.lock().unwrap_or_else(PoisonError::into_inner)
+    fn table(&self) -> parking_lot::MutexGuard<'_, Table> {
+        self.table.lock()
     }
 
     /// Adds a rule. Returns its number, and a counter of the frames it has matched.
@@ -170,8 +171,8 @@ async fn receive(
         };
         for target in targets.into_iter().filter(|target| *target < out.len() && *target != port) {
             let sends = {
-                let mut table = table.lock().unwrap_or_else(PoisonError::into_inner);
-                let mut rng = rng.lock().unwrap_or_else(PoisonError::into_inner);
+                let mut table = table.lock();
+                let mut rng = rng.lock();
                 table.decide(port, target, frame, &mut rng, Instant::now())
             };
             for at in sends {

@@ -3,11 +3,12 @@
 
 use std::collections::BTreeMap;
 use std::io;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use lyncpin_cluster::log::disk::{Disk, Visitor, Write};
 use lyncpin_cluster::mutant::{Mutant, mutant};
+use parking_lot::{Mutex, MutexGuard};
 
 type Pairs = BTreeMap<Vec<u8>, Vec<u8>>;
 
@@ -95,7 +96,7 @@ impl SimDisk {
     }
 
     fn lock(&self) -> MutexGuard<'_, Platter> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 }
 

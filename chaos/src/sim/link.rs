@@ -5,7 +5,7 @@
 use std::collections::VecDeque;
 use std::io;
 use std::pin::Pin;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::task::{Context, Poll, ready};
 
 use actix::Actor;
@@ -18,6 +18,7 @@ use lyncpin::cti::{BoxedStream, Connecting, CtiAddress, Driver, EncodeError, Lin
 use lyncpin::id::{Moment, SessionId};
 use lyncpin::machine::link::{LinkRequest, Received, Ticket};
 use lyncpin::machine::session::Session;
+use parking_lot::{Mutex, MutexGuard};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 
 use super::pbx::{Caller, Connection, Origin, Port, ToPbx};
@@ -73,7 +74,7 @@ struct Queues {
 
 impl Wire {
     fn lock(&self) -> MutexGuard<'_, Queues> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 
     fn write(&self, message: ToPbx) -> Result<Vec<Output>, EncodeError> {

@@ -2,7 +2,7 @@
 //! and released long after.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::BoxFuture;
@@ -18,6 +18,7 @@ use openraft::raft::{
     VoteRequest, VoteResponse,
 };
 use openraft::storage::Snapshot;
+use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::{sleep, timeout};
 
@@ -92,7 +93,7 @@ pub struct Arrived {
 type ReplySlot = Arc<Mutex<Option<oneshot::Sender<Result<Answer, NoAnswer>>>>>;
 
 fn settle(reply_slot: &ReplySlot, answer: Result<Answer, NoAnswer>) {
-    if let Some(reply_slot) = reply_slot.lock().unwrap_or_else(PoisonError::into_inner).take() {
+    if let Some(reply_slot) = reply_slot.lock().take() {
         // Err: the task no longer waits.
         let _ = reply_slot.send(answer);
     }
@@ -156,7 +157,7 @@ impl Net {
     }
 
     fn lock(&self) -> MutexGuard<'_, State> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 
     pub fn packets(&self) -> u64 {
@@ -255,7 +256,7 @@ impl Net {
         }
         if question.is_streamed() {
             let mut state = self.lock();
-            let waits = |reply_slot: &ReplySlot| reply_slot.lock().unwrap_or_else(PoisonError::into_inner).is_some();
+            let waits = |reply_slot: &ReplySlot| reply_slot.lock().is_some();
             state.asked.retain(|(_, _, reply_slot)| waits(reply_slot));
             state.asked.push((machine_of(from), machine_of(to), reply_slot.clone()));
         }

@@ -1,9 +1,10 @@
 //! Collects the observations of a run in one list, on the run's clock.
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use lyncpin::client::{self, Direction, FlowId, Tap};
 use lyncpin::sip;
+use parking_lot::{Mutex, MutexGuard};
 use tokio::time::Instant;
 
 use crate::history::convert::of_client;
@@ -46,7 +47,7 @@ impl Notes {
     }
 
     fn lock(&self) -> MutexGuard<'_, Vec<Entry>> {
-        self.entries.lock().unwrap_or_else(PoisonError::into_inner)
+        self.entries.lock()
     }
 }
 

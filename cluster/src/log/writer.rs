@@ -2,10 +2,11 @@
 
 use std::collections::VecDeque;
 use std::io;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 
 use openraft::storage::IOFlushed;
+use parking_lot::{Condvar, Mutex, MutexGuard};
 use tokio::sync::{Notify, oneshot, watch};
 
 use super::disk::{Disk, Write};
@@ -150,15 +151,14 @@ impl Queue {
     /// replaces the one before.
     pub fn push_with_next(&self, job: Job) {
         match self.writer.as_ref().filter(|_| self.is_inline) {
-            Some(writer) => writer.lock().unwrap_or_else(PoisonError::into_inner).write(vec![job]),
+            Some(writer) => writer.lock().write(vec![job]),
             None => self.lock().with_next = Some(job),
         }
     }
 
     pub fn push(&self, mut job: Job) {
         if let Some(writer) = self.writer.as_ref().filter(|_| self.is_inline) {
-            let (followers, mut writer) =
-                (job.done.take_followers(), writer.lock().unwrap_or_else(PoisonError::into_inner));
+            let (followers, mut writer) = (job.done.take_followers(), writer.lock());
             return std::iter::once(job).chain(followers).for_each(|job| writer.write(vec![job]));
         }
         let mut waiting = self.lock();
@@ -203,7 +203,7 @@ impl Queue {
     pub fn write_waiting(&self) {
         let batch = self.lock().batch();
         if let Some(writer) = &self.writer {
-            writer.lock().unwrap_or_else(PoisonError::into_inner).write(batch);
+            writer.lock().write(batch);
         }
     }
 
@@ -223,12 +223,12 @@ impl Queue {
             if waiting.is_closed {
                 return None;
             }
-            waiting = self.wake.wait(waiting).unwrap_or_else(PoisonError::into_inner);
+            self.wake.wait(&mut waiting);
         }
     }
 
     fn lock(&self) -> MutexGuard<'_, Waiting> {
-        self.waiting.lock().unwrap_or_else(PoisonError::into_inner)
+        self.waiting.lock()
     }
 }
 

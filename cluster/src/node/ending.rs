@@ -1,6 +1,5 @@
 //! Stopping a voter: in order with a stop notice, at once, or after a failure.
 
-use std::sync::PoisonError;
 use std::time::Duration;
 
 use super::Node;
@@ -31,7 +30,7 @@ impl Node {
     }
 
     async fn end(&self, sends_stop_notice: bool) {
-        for task in self.0.tasks.lock().unwrap_or_else(PoisonError::into_inner).drain(..) {
+        for task in self.0.tasks.lock().drain(..) {
             task.abort();
         }
         self.0.local.replica().leave();
@@ -42,7 +41,7 @@ impl Node {
         }
         self.0.links.close();
         self.0.log.close().await;
-        let acceptor = self.0.acceptor.lock().unwrap_or_else(PoisonError::into_inner).take();
+        let acceptor = self.0.acceptor.lock().take();
         if let Some(acceptor) = acceptor {
             acceptor.stop().await;
         }

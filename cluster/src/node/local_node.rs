@@ -1,8 +1,8 @@
 //! This voter, for its own tasks: the replica, and the incarnation it has joined with.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, PoisonError};
 
+use parking_lot::Mutex;
 use tokio::time::Instant;
 
 use crate::machine::{Command, Reply};
@@ -47,11 +47,11 @@ impl LocalNode {
 
     /// The incarnation for which the failure detector fences others.
     pub fn set_incarnation(&self, incarnation: Incarnation) {
-        *self.incarnation.lock().unwrap_or_else(PoisonError::into_inner) = Some(incarnation);
+        *self.incarnation.lock() = Some(incarnation);
     }
 
     pub fn incarnation(&self) -> Option<Incarnation> {
-        *self.incarnation.lock().unwrap_or_else(PoisonError::into_inner)
+        *self.incarnation.lock()
     }
 
     /// Whether this incarnation may carry out effects: its lease is valid, and it is not known to be fenced.
@@ -62,11 +62,11 @@ impl LocalNode {
 
     /// This node is about to fence an incarnation that last answered at this time.
     pub fn set_lost(&self, incarnation: Incarnation, received: Instant) {
-        *self.lost.lock().unwrap_or_else(PoisonError::into_inner) = Some((incarnation, received));
+        *self.lost.lock() = Some((incarnation, received));
     }
 
     pub fn lost(&self) -> Option<(Incarnation, Instant)> {
-        *self.lost.lock().unwrap_or_else(PoisonError::into_inner)
+        *self.lost.lock()
     }
 
     pub fn voters(&self) -> BTreeMap<u64, Voter> {

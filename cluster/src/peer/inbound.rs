@@ -3,8 +3,9 @@
 //! also reach the leader.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 
+use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::watch;
 
 use super::channel::Channel;
@@ -54,7 +55,7 @@ impl Inbound {
     }
 
     fn channels(&self) -> MutexGuard<'_, BTreeMap<u64, Channel>> {
-        self.0.channels.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.channels.lock()
     }
 }
 

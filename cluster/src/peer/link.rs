@@ -1,11 +1,12 @@
 //! The link to one other voter: reconnects as needed, and carries many requests at once.
 
 use std::io;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use futures_util::future::BoxFuture;
+use parking_lot::{Mutex, MutexGuard};
 use socket2::SockRef;
 use tokio::io::BufReader;
 use tokio::net::TcpStream;
@@ -107,7 +108,7 @@ impl Link {
 
     /// The peer's last `Hello`.
     pub fn peer_hello(&self) -> Option<Hello> {
-        self.0.peer_hello.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        self.0.peer_hello.lock().clone()
     }
 
     /// Reconnects whenever the connection is lost, until the link is closed or dropped.
@@ -165,7 +166,7 @@ impl Link {
 
 impl Shared {
     fn channel(&self) -> MutexGuard<'_, Option<Channel>> {
-        self.channel.lock().unwrap_or_else(PoisonError::into_inner)
+        self.channel.lock()
     }
 
     /// This link's connection, if it is open.
@@ -250,7 +251,7 @@ impl Shared {
             tracing::warn!(node = self.options.to, %why, "the other voter does not match this node");
             return Err(io::Error::new(io::ErrorKind::PermissionDenied, why));
         }
-        *self.peer_hello.lock().unwrap_or_else(PoisonError::into_inner) = Some(peer_hello);
+        *self.peer_hello.lock() = Some(peer_hello);
         let (outbox, waiting) = mpsc::channel(OUTBOX_MAX);
         let (to, inbound) = (self.options.to, self.options.inbound.clone());
         let weak = outbox.downgrade();

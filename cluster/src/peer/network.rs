@@ -1,7 +1,7 @@
 //! The links to the other voters, as openraft and the replica use them.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::BoxFuture;
@@ -12,6 +12,7 @@ use openraft::raft::{
     VoteRequest, VoteResponse,
 };
 use openraft::storage::Snapshot;
+use parking_lot::{Mutex, MutexGuard};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use tokio::sync::{mpsc, watch};
@@ -181,11 +182,11 @@ impl Links {
     }
 
     fn open(&self) -> MutexGuard<'_, BTreeMap<(u64, Purpose), Link>> {
-        self.0.open.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.open.lock()
     }
 
     fn addresses(&self) -> MutexGuard<'_, BTreeMap<u64, String>> {
-        self.0.addresses.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.addresses.lock()
     }
 
     fn network(&self, target: u64, node: &Voter, purpose: Purpose) -> Network {

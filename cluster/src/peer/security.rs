@@ -3,8 +3,9 @@
 use std::io;
 use std::net::{IpAddr, SocketAddr};
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, PoisonError, RwLock};
+use std::sync::Arc;
 
+use parking_lot::RwLock;
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName};
 use rustls::server::WebPkiClientVerifier;
@@ -55,7 +56,7 @@ struct Material {
 
 impl Mutual {
     fn in_use(&self) -> Material {
-        self.in_use.read().unwrap_or_else(PoisonError::into_inner).clone()
+        self.in_use.read().clone()
     }
 }
 
@@ -132,7 +133,7 @@ impl Security {
         if let Some(missing) = missing {
             return Err(unreadable(&mutual.certificate, &format!("it is not for {missing}, as the one in use is")));
         }
-        *mutual.in_use.write().unwrap_or_else(PoisonError::into_inner) = next;
+        *mutual.in_use.write() = next;
         Ok(())
     }
 

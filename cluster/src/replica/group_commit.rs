@@ -4,9 +4,9 @@
 //! further batches wait. The next entry takes them all.
 
 use std::collections::VecDeque;
-use std::sync::{MutexGuard, PoisonError};
 
 use openraft::errors::{ClientWriteError, RaftError};
+use parking_lot::MutexGuard;
 use tokio::sync::oneshot;
 
 use super::{Proposed, Replica};
@@ -131,7 +131,7 @@ impl Replica {
     }
 
     fn queue(&self) -> MutexGuard<'_, Queue> {
-        self.0.queue.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.queue.lock()
     }
 }
 

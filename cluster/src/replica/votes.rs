@@ -11,11 +11,11 @@
 //!
 //! This changes only when a vote is stored and which pre-votes are refused. Raft is safe with any timing of both.
 
-use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use openraft::errors::RaftError;
 use openraft::raft::{VoteRequest, VoteResponse};
+use parking_lot::Mutex;
 use tokio::time::{Instant, sleep};
 
 use super::Replica;
@@ -45,11 +45,11 @@ struct Support {
 
 impl Votes {
     pub(super) fn note_slow_disk(&self) {
-        *self.slow_at.lock().unwrap_or_else(PoisonError::into_inner) = Some(Instant::now());
+        *self.slow_at.lock() = Some(Instant::now());
     }
 
     fn is_disk_slow(&self) -> bool {
-        self.slow_at.lock().unwrap_or_else(PoisonError::into_inner).is_some_and(|at| at.elapsed() < SLOW_FOR)
+        self.slow_at.lock().is_some_and(|at| at.elapsed() < SLOW_FOR)
     }
 }
 

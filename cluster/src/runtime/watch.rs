@@ -2,11 +2,12 @@
 //! and that randomness cannot be seeded.
 
 use std::ops::Deref;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard};
 
 use openraft::rt::watch::{RecvError, SendError, Watch, WatchReceiver, WatchSender};
 use openraft::rt::{OptionalSend, OptionalSync};
+use parking_lot::{RwLock, RwLockReadGuard};
 use tokio::sync::Notify;
 
 pub struct FifoWatch;
@@ -38,7 +39,7 @@ impl<T> Deref for Guard<'_, T> {
 
 impl<T> Shared<T> {
     fn read(&self) -> Guard<'_, T> {
-        Guard(self.value.read().unwrap_or_else(PoisonError::into_inner))
+        Guard(self.value.read())
     }
 
     fn version(&self) -> usize {
@@ -46,7 +47,7 @@ impl<T> Shared<T> {
     }
 
     fn modify(&self, modify: impl FnOnce(&mut T) -> bool) -> bool {
-        let is_modified = modify(&mut self.value.write().unwrap_or_else(PoisonError::into_inner));
+        let is_modified = modify(&mut self.value.write());
         if is_modified {
             self.version.fetch_add(1, Ordering::AcqRel);
             self.changed.notify_waiters();

@@ -1,8 +1,8 @@
 //! Parts of this node that handle dialogs of another kind than sessions, for example presence subscriptions.
 
 use std::collections::HashMap;
-use std::sync::{PoisonError, RwLock};
 
+use parking_lot::RwLock;
 use tokio::sync::mpsc;
 
 use super::flows::FlowHandle;
@@ -30,7 +30,7 @@ impl DialogServices {
     /// Sends all requests of this kind to the returned receiver until it is dropped. A later one replaces it.
     pub fn register(&self, kind: DialogKind) -> mpsc::Receiver<DialogRequest> {
         let (sender, receiver) = mpsc::channel(WAITING_MAX);
-        self.0.write().unwrap_or_else(PoisonError::into_inner).insert(kind, sender);
+        self.0.write().insert(kind, sender);
         receiver
     }
 
@@ -47,6 +47,6 @@ impl DialogServices {
     }
 
     fn service(&self, kind: DialogKind) -> Option<mpsc::Sender<DialogRequest>> {
-        self.0.read().unwrap_or_else(PoisonError::into_inner).get(&kind).cloned()
+        self.0.read().get(&kind).cloned()
     }
 }

@@ -1,7 +1,8 @@
 //! Flows between a client at one node and its session at another.
 
 use std::collections::{BTreeMap, HashSet};
-use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use parking_lot::{Mutex, MutexGuard};
 
 use super::flows::{FlowHandle, Flows};
 use crate::machine::input::FlowId;
@@ -17,11 +18,11 @@ pub struct FarFlows {
 
 impl FarFlows {
     pub(in crate::actor) fn lock(&self) -> MutexGuard<'_, BTreeMap<(String, u64), FlowHandle>> {
-        self.far.lock().unwrap_or_else(PoisonError::into_inner)
+        self.far.lock()
     }
 
     pub(in crate::actor) fn known(&self) -> MutexGuard<'_, HashSet<FlowId>> {
-        self.known.lock().unwrap_or_else(PoisonError::into_inner)
+        self.known.lock()
     }
 
     /// Closes all flows of a failed node. Returns those that sessions here have used.

@@ -1,11 +1,11 @@
 //! Front ends to which no connection leads, and the messages that wait for one.
 
 use std::collections::{BTreeMap, HashMap};
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use actix::{Message, Recipient};
 use bytes::Bytes;
+use parking_lot::{Mutex, MutexGuard};
 use tokio::time::Instant;
 
 use crate::id::SessionId;
@@ -57,7 +57,7 @@ struct Connecting {
 
 impl Hops {
     fn lock(&self) -> MutexGuard<'_, HashMap<NextHop, Connecting>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 
     /// Queues a message until a connection is open. `Ok(true)`: the caller must open one. `Err`: no connection

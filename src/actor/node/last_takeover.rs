@@ -1,7 +1,8 @@
 //! The last takeover or switchover, and its effect on users.
 
-use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
+
+use parking_lot::Mutex;
 
 use crate::id::Moment;
 
@@ -24,10 +25,10 @@ pub struct LastTakeover(Mutex<Option<Takeover>>);
 
 impl LastTakeover {
     pub fn was(&self, takeover: Takeover) {
-        *self.0.lock().unwrap_or_else(PoisonError::into_inner) = Some(takeover);
+        *self.0.lock() = Some(takeover);
     }
 
     pub fn last(&self) -> Option<Takeover> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        self.0.lock().clone()
     }
 }

@@ -1,11 +1,12 @@
 //! The CTI links of this node as sessions see them: by name, in configured order, with their last known state.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 
 use actix::Recipient;
 use arc_swap::ArcSwapOption;
+use parking_lot::Mutex;
 
 use super::link_status::{AskStatus, LinkCheck};
 use crate::actor::messages::{AskCentre, Bind, HasCalls, Invoke, Lease, Prepare, Recovered, Unbind};
@@ -75,11 +76,11 @@ impl LinkEntry {
 
     /// `None`: the link is not up.
     fn contact(&self) -> Option<Contact> {
-        self.contact.lock().unwrap_or_else(PoisonError::into_inner).filter(|_| self.is_up())
+        self.contact.lock().filter(|_| self.is_up())
     }
 
     pub(crate) fn set_contact(&self, contact: Option<Contact>) {
-        *self.contact.lock().unwrap_or_else(PoisonError::into_inner) = contact;
+        *self.contact.lock() = contact;
     }
 
     pub fn is_up(&self) -> bool {
@@ -176,12 +177,12 @@ impl Links {
     /// Begins to track which phone systems this node reaches. A second call has no effect.
     pub(crate) fn begin_handover(&self, now: Moment) {
         let begin = || Handover::new(self.systems().cloned(), now);
-        self.handover.lock().unwrap_or_else(PoisonError::into_inner).get_or_insert_with(begin);
+        self.handover.lock().get_or_insert_with(begin);
     }
 
     /// Decides with the present state of the links. `None`: before [`Links::begin_handover`].
     pub(crate) fn handover<T>(&self, now: Moment, decide: impl FnOnce(&mut Handover) -> T) -> Option<T> {
-        let mut handover = self.handover.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut handover = self.handover.lock();
         let handover = handover.as_mut()?;
         for system in &self.systems {
             handover.observe(&system.name, system.entries.iter().filter_map(|entry| entry.contact()), now);
@@ -203,7 +204,7 @@ impl Links {
     pub fn pick(&self, system: Option<&str>) -> Option<&Arc<LinkEntry>> {
         let system = self.systems.iter().find(|known| known.name.as_deref() == system)?;
         let up: Vec<bool> = system.entries.iter().map(|entry| entry.is_up()).collect();
-        let picked = system.selection.lock().unwrap_or_else(PoisonError::into_inner).pick(&up);
+        let picked = system.selection.lock().pick(&up);
         system.entries.get(picked.unwrap_or(0))
     }
 

@@ -2,7 +2,9 @@
 //! once.
 
 use std::collections::HashMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
+
+use parking_lot::{Mutex, MutexGuard};
 
 /// Call ids as assigned by the PBX, with the number of sessions that have each. Bounded by the calls of all
 /// sessions.
@@ -46,7 +48,7 @@ impl LiveCalls {
 
     fn lock(&self) -> MutexGuard<'_, HashMap<Arc<str>, usize>> {
         // Only counters: after a panic at most one of them is wrong.
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 }
 

@@ -1,7 +1,8 @@
 //! The latest refused sign-ins. They show an administrator why a user cannot sign in.
 
 use std::collections::VecDeque;
-use std::sync::{Mutex, PoisonError};
+
+use parking_lot::Mutex;
 
 use crate::csta::{Payload, Service, decode};
 use crate::id::Moment;
@@ -30,7 +31,7 @@ impl Refusals {
     /// `invite`: the refused request.
     pub fn add(&self, at: Moment, user: &str, reason: &'static str, invite: &Message) {
         let cut = |text: &str| text.chars().take(TEXT_BYTES_MAX / 4).collect();
-        let mut kept = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut kept = self.0.lock();
         if kept.len() >= KEPT_MAX {
             kept.pop_back();
         }
@@ -40,7 +41,7 @@ impl Refusals {
 
     /// Newest first.
     pub fn latest(&self) -> Vec<RefusedSignIn> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).iter().cloned().collect()
+        self.0.lock().iter().cloned().collect()
     }
 }
 

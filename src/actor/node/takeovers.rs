@@ -1,7 +1,6 @@
 //! Requests to start the sessions that this node owns and no actor serves.
 
-use std::sync::{Mutex, MutexGuard, PoisonError};
-
+use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::Notify;
 use tokio::time::Instant;
 
@@ -38,6 +37,6 @@ impl Takeovers {
     }
 
     fn lock(&self) -> MutexGuard<'_, Vec<Lost>> {
-        self.lost.lock().unwrap_or_else(PoisonError::into_inner)
+        self.lost.lock()
     }
 }

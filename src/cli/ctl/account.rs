@@ -65,13 +65,13 @@ impl Account {
                 let new = NewAccount {
                     name: name.clone(),
                     role: *role,
-                    password: password::read_new(name).map_err(Failed::Reason)?,
+                    password: password::read_new(name)?,
                     user: user.clone(),
                 };
                 ctl.done(&read(call.send(Method::Post, PATH, &body(&new))?)?, out)
             }
             Self::Password { name } => {
-                let password = Some(password::read_new(name).map_err(Failed::Reason)?);
+                let password = Some(password::read_new(name)?);
                 let change = AccountChange { password, ..AccountChange::default() };
                 ctl.done(&read(call.send(Method::Put, &of(name), &body(&change))?)?, out)
             }

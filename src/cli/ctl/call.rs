@@ -6,6 +6,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::Args;
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::{Value, json};
 use ureq::tls::{Certificate, RootCerts, TlsConfig};
 use ureq::typestate::WithBody;
@@ -129,7 +130,7 @@ impl Call {
         let base = base.unwrap_or_else(|| DEFAULT.to_owned()).trim_end_matches('/').to_owned();
         let mut call = Self { agent: config.into(), base, token, is_signed_in: false, missing };
         if let Some(name) = &node.sign_in {
-            call.sign_in(name, &password::read(&format!("Password of {name}")).map_err(Failed::Reason)?)?;
+            call.sign_in(name, &password::read(&format!("Password of {name}"))?)?;
         }
         Ok(call)
     }
@@ -315,9 +316,8 @@ fn reachable(host: &str) -> String {
 
 /// Percent-encodes a text for a query.
 pub fn escaped(text: &str) -> String {
-    let plain = |byte: u8| byte.is_ascii_alphanumeric() || b"-._~".contains(&byte);
-    let one = |byte: u8| if plain(byte) { (byte as char).to_string() } else { format!("%{byte:02X}") };
-    text.bytes().map(one).collect()
+    const RESERVED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
+    utf8_percent_encode(text, RESERVED).to_string()
 }
 
 #[cfg(test)]

@@ -3,9 +3,10 @@
 use std::collections::{BTreeMap, HashMap};
 use std::io;
 use std::path::PathBuf;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::SystemTime;
 
+use parking_lot::Mutex;
 use serde::Deserialize;
 
 use crate::config::{NotText, Secret, Text};
@@ -128,14 +129,14 @@ impl Accounts {
     }
 
     fn table(&self) -> Result<Arc<Table>, AccountsError> {
-        let last_good = |fault| self.read.lock().unwrap_or_else(PoisonError::into_inner).clone().ok_or(fault);
+        let last_good = |fault| self.read.lock().clone().ok_or(fault);
         self.read().or_else(last_good).map(|(_, table)| table)
     }
 
     fn read(&self) -> Result<(Version, Arc<Table>), AccountsError> {
         let state = std::fs::metadata(&self.path)?;
         let version = (state.modified()?, state.len());
-        let mut read = self.read.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut read = self.read.lock();
         if let Some(known) = read.as_ref().filter(|(known, _)| *known == version) {
             return Ok(known.clone());
         }

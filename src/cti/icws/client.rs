@@ -6,7 +6,7 @@ mod users;
 use std::collections::HashMap;
 use std::io;
 use std::pin::Pin;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::task::{Context, Poll};
 use std::time::Duration;
 
@@ -14,6 +14,7 @@ use http_body_util::{BodyExt, Full};
 use hyper::body::Bytes;
 use hyper::header::{ACCEPT, ACCEPT_LANGUAGE, CONTENT_LENGTH, CONTENT_TYPE, COOKIE};
 use hyper::{Request as HttpRequest, StatusCode};
+use parking_lot::Mutex;
 use serde_json::Value;
 use tokio::io::{AsyncBufReadExt, AsyncRead, AsyncWrite, AsyncWriteExt, BufReader, DuplexStream, ReadBuf, split};
 use tokio::sync::mpsc;
@@ -184,7 +185,7 @@ impl Client {
 
     /// The session of a request. A user's log-in and a log-out end the former one for all later requests.
     fn session_for(&self, request: &Request) -> Option<Arc<Session>> {
-        let mut sessions = self.sessions.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut sessions = self.sessions.lock();
         match &request.what {
             What::LogIn { .. } if request.session.is_empty() => {
                 sessions.entry(String::new()).or_default();

@@ -2,7 +2,7 @@
 
 use std::collections::HashMap;
 use std::io;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use http_body_util::{BodyExt, Full, Limited};
@@ -11,6 +11,7 @@ use hyper::client::conn::http1::{SendRequest, handshake};
 use hyper::header::{HOST, HeaderMap};
 use hyper::{Request, Response, StatusCode};
 use hyper_util::rt::TokioIo;
+use parking_lot::Mutex;
 use tokio::sync::Semaphore;
 use tokio::task::JoinSet;
 use tokio::time::timeout;
@@ -57,10 +58,6 @@ pub struct Http {
     tasks: Mutex<JoinSet<()>>,
 }
 
-pub fn lock<T>(value: &Mutex<T>) -> MutexGuard<'_, T> {
-    value.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
 impl Http {
     pub fn new(network: Arc<dyn Connector>, address: CtiAddress, answer_within: Duration) -> Self {
         Self {
@@ -77,7 +74,7 @@ impl Http {
         let address = CtiAddress { host: host.to_owned(), ..self.address.clone() };
         let stream = self.network.connect(&address).await?;
         let (sender, connection) = handshake(TokioIo::new(stream)).await?;
-        let mut tasks = lock(&self.tasks);
+        let mut tasks = self.tasks.lock();
         while tasks.try_join_next().is_some() {}
         tasks.spawn(async move {
             // Err: its request has got the same error.
@@ -104,7 +101,7 @@ impl Http {
     async fn exchange(&self, host: &str, mut call: Call) -> Result<Answer, NoAnswer> {
         self.address(host, &mut call);
         loop {
-            let idle = lock(&self.idle).get_mut(host).and_then(Vec::pop);
+            let idle = self.idle.lock().get_mut(host).and_then(Vec::pop);
             let is_new = idle.is_none();
             let mut sender = match idle {
                 Some(sender) => sender,
@@ -124,7 +121,7 @@ impl Http {
             let (head, body) = response.into_parts();
             let body = Limited::new(body, BODY_BYTES_MAX).collect().await.map_err(NoAnswer::Body)?.to_bytes();
             if sender.ready().await.is_ok() {
-                lock(&self.idle).entry(host.to_owned()).or_default().push(sender);
+                self.idle.lock().entry(host.to_owned()).or_default().push(sender);
             }
             return Ok(Answer { status: head.status, headers: head.headers, body });
         }

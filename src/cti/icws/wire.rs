@@ -5,6 +5,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
@@ -127,13 +128,7 @@ impl LineReader {
 
 /// One segment of a path (RFC 3986 §3.3).
 pub fn segment(text: &str) -> String {
-    let mut written = String::with_capacity(text.len());
-    for byte in text.bytes() {
-        match byte {
-            b'A'..=b'Z' | b'a'..=b'z' | b'0'..=b'9' | b'-' | b'_' | b'~' => written.push(char::from(byte)),
-            // A segment of dots alone would mean another path.
-            _ => written.push_str(&format!("%{byte:02X}")),
-        }
-    }
-    written
+    // Dots are escaped too: a segment of dots alone would mean another path.
+    const RESERVED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_').remove(b'~');
+    utf8_percent_encode(text, RESERVED).to_string()
 }

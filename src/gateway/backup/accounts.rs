@@ -1,6 +1,8 @@
 //! Adds the accounts of a backup to those that are here, by name and without their sign-ins.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
+
+use parking_lot::Mutex;
 
 use super::interrupted;
 use crate::admin::{Account, AccountBook, AccountStore, NotDone};
@@ -28,11 +30,11 @@ pub(super) async fn restore(
     let outcome = Arc::new(Mutex::new(tally));
     let latest = outcome.clone();
     let change = move |book: &mut AccountBook| {
-        *latest.lock().unwrap_or_else(PoisonError::into_inner) = merge(book, &saved, &is_removed);
+        *latest.lock() = merge(book, &saved, &is_removed);
         Ok(())
     };
     accounts.change(Box::new(change)).await.map_err(interrupted)?;
-    Ok(outcome.lock().unwrap_or_else(PoisonError::into_inner).clone())
+    Ok(outcome.lock().clone())
 }
 
 fn merge(book: &mut AccountBook, saved: &AccountBook, is_removed: impl Fn(&str) -> bool) -> Tally {

@@ -2,9 +2,10 @@
 //! It signs in only on the home node. On the other node it holds the copy of the view.
 
 use std::collections::{BTreeMap, VecDeque};
-use std::sync::{Arc, Mutex, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use tokio::sync::{Notify, OnceCell, watch};
 use tokio::time::{Instant, sleep, timeout};
 use tracing::debug;
@@ -71,7 +72,7 @@ impl PhoneClient {
     }
 
     fn state<T>(&self, with: impl FnOnce(&mut State) -> T) -> T {
-        with(&mut self.state.lock().unwrap_or_else(PoisonError::into_inner))
+        with(&mut self.state.lock())
     }
 
     pub fn watch(&self) -> watch::Receiver<Arc<PhoneView>> {
@@ -80,7 +81,7 @@ impl PhoneClient {
     }
 
     fn is_used(&self) {
-        *self.used.lock().unwrap_or_else(PoisonError::into_inner) = Instant::now();
+        *self.used.lock() = Instant::now();
     }
 
     /// For how long no page has been open.
@@ -88,7 +89,7 @@ impl PhoneClient {
         if self.shown.receiver_count() > 0 {
             self.is_used();
         }
-        self.used.lock().unwrap_or_else(PoisonError::into_inner).elapsed()
+        self.used.lock().elapsed()
     }
 
     /// The person's record has changed: perhaps another phone was chosen.

@@ -4,9 +4,9 @@
 //! So a lost answer only needs the same question again, and one request is open however many pages there are.
 
 use std::collections::{BTreeSet, VecDeque};
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use parking_lot::{Mutex, MutexGuard};
 use serde::{Deserialize, Serialize};
 use tokio::sync::{Notify, watch};
 use tokio::time::{sleep, timeout};
@@ -71,7 +71,7 @@ impl ChangeLog {
 
 impl Mirror {
     fn stale(&self) -> MutexGuard<'_, BTreeSet<String>> {
-        self.stale.lock().unwrap_or_else(PoisonError::into_inner)
+        self.stale.lock()
     }
 
     /// A client on this node has a new view.

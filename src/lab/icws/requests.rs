@@ -4,6 +4,7 @@ use std::net::SocketAddr;
 
 use hyper::header::{ACCEPT_LANGUAGE, CONTENT_LENGTH, COOKIE, HOST, HeaderMap};
 use hyper::{Method, Uri};
+use percent_encoding::percent_decode_str;
 use serde_json::{Value, json};
 use tokio::time::Instant;
 
@@ -71,14 +72,7 @@ impl Asked {
 }
 
 fn decoded(segment: &str) -> String {
-    let (bytes, mut out, mut at) = (segment.as_bytes(), Vec::new(), 0);
-    while let Some(byte) = bytes.get(at) {
-        let code = segment.get(at + 1..at + 3).and_then(|digits| u8::from_str_radix(digits, 16).ok());
-        let code = code.filter(|_| *byte == b'%');
-        out.push(code.unwrap_or(*byte));
-        at += if code.is_some() { 3 } else { 1 };
-    }
-    String::from_utf8_lossy(&out).into_owned()
+    percent_decode_str(segment).decode_utf8_lossy().into_owned()
 }
 
 pub fn done() -> Answered {

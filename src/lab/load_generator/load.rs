@@ -1,9 +1,9 @@
 //! A period of load: users send requests or give commands until it is stopped.
 
-use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use futures_util::future::join_all;
+use parking_lot::Mutex;
 use tokio::task::{JoinError, JoinHandle};
 use tokio::time::sleep;
 
@@ -81,7 +81,7 @@ impl Worker {
             // Calls that are left over after a refused or unanswered command are ended at the phone.
             while self.pbx.hang_up(&self.phone, None).await {}
         }
-        commands.0.into_inner().unwrap_or_else(PoisonError::into_inner)
+        commands.0.into_inner()
     }
 
     async fn be_called(&self, caller: Caller<'_>, from: &str) -> Option<String> {
@@ -109,7 +109,7 @@ impl Results for Commands {
             Err(why) if why.is_definite() => CommandResult::Refused(why.to_string()),
             Err(_) => CommandResult::Unknown,
         };
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).push((name(command, about), results));
+        self.0.lock().push((name(command, about), results));
     }
 }
 

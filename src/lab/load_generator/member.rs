@@ -1,7 +1,8 @@
 //! One simulated user, with a phone.
 
-use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
+
+use parking_lot::Mutex;
 
 use crate::client::{RccUser, SignInError, Unanswered, Violation};
 use crate::csta::Failure;
@@ -48,7 +49,7 @@ impl Member {
             tokio::time::sleep(REFUSED_PAUSE).await;
             result = self.user.sign_in().await;
         }
-        *self.dialog.lock().unwrap_or_else(PoisonError::into_inner) = self.dialog();
+        *self.dialog.lock() = self.dialog();
         result.map(drop)
     }
 
@@ -74,7 +75,7 @@ impl Member {
 
     /// Checks that the dialog and the monitor are those of the sign-in. `Err`: the user's name and the reason.
     pub async fn is_kept(&self) -> Result<(), String> {
-        let dialog = self.dialog.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        let dialog = self.dialog.lock().clone();
         let is_same = self.dialog() == dialog;
         let grave: Vec<Violation> =
             self.user.violations().into_iter().filter(|violation| !violation.is_explained_by_takeover()).collect();

@@ -1,9 +1,10 @@
 //! One TCP connection of a link: bytes in, frames to the board; frames from the board, bytes out.
 
 use std::net::SocketAddr;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use bytes::BytesMut;
+use parking_lot::{Mutex, MutexGuard};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 use tokio::net::tcp::{OwnedReadHalf, OwnedWriteHalf};
@@ -23,7 +24,7 @@ pub type Shared = Arc<Mutex<Board>>;
 
 pub fn lock(board: &Shared) -> MutexGuard<'_, Board> {
     // If another task panicked under the lock, its test has failed already. The rest of the laboratory continues.
-    board.lock().unwrap_or_else(PoisonError::into_inner)
+    board.lock()
 }
 
 /// Serves the connection until either side ends it.

@@ -18,10 +18,11 @@ mod subscriptions;
 use std::collections::BTreeMap;
 use std::io;
 use std::net::{IpAddr, SocketAddr};
+use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use bytes::Bytes;
+use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::{mpsc, watch};
 use tokio::task::JoinHandle;
 
@@ -196,7 +197,7 @@ impl PoolLab {
         }
         self.shared.with(|inside| {
             // Requests that are still read get no answer.
-            self.shared.0.flows.lock().unwrap_or_else(PoisonError::into_inner).clear();
+            self.shared.0.flows.lock().clear();
             inside.end_all();
             inside.lose(is_lost);
             Vec::new()

@@ -1,10 +1,10 @@
 //! The pool's servers: connections, and the messages on them.
 
 use std::sync::atomic::Ordering;
-use std::sync::{MutexGuard, PoisonError};
 use std::time::Duration;
 
 use bytes::Bytes;
+use parking_lot::MutexGuard;
 use tokio::io::{AsyncWriteExt, split};
 use tokio::sync::{mpsc, watch};
 use tokio::task::JoinSet;
@@ -100,17 +100,17 @@ struct Flow(u64, Shared);
 
 impl Drop for Flow {
     fn drop(&mut self) {
-        self.1.0.flows.lock().unwrap_or_else(PoisonError::into_inner).remove(&self.0);
+        self.1.0.flows.lock().remove(&self.0);
     }
 }
 
 impl Shared {
     pub fn inside(&self) -> MutexGuard<'_, Inside> {
-        self.0.inside.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.inside.lock()
     }
 
     fn open(&self, queue: mpsc::Sender<Bytes>) -> Flow {
-        let mut flows = self.0.flows.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut flows = self.0.flows.lock();
         let number = self.0.opened.fetch_add(1, Ordering::Relaxed) + 1;
         flows.insert(number, queue);
         Flow(number, self.clone())
@@ -132,7 +132,7 @@ impl Shared {
     }
 
     fn send(&self, flow: u64, bytes: Bytes) {
-        let mut flows = self.0.flows.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut flows = self.0.flows.lock();
         if flows.get(&flow).is_some_and(|queue| queue.try_send(bytes).is_err()) {
             flows.remove(&flow);
         }

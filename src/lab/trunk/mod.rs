@@ -12,11 +12,12 @@ mod wire;
 use std::collections::BTreeMap;
 use std::io;
 use std::net::SocketAddr;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use futures_util::FutureExt;
 use futures_util::future::{AbortHandle, abortable};
+use parking_lot::{Mutex, MutexGuard};
 
 pub use self::call::Phase;
 use self::call::{Asked, Call, token};
@@ -305,7 +306,7 @@ impl TrunkPeer {
 
 impl Shared {
     fn lock(&self) -> MutexGuard<'_, Inside> {
-        self.0.inside.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.inside.lock()
     }
 
     fn with<T>(&self, id: usize, change: impl FnOnce(&mut Call) -> Option<T>) -> Option<T> {

@@ -1,10 +1,11 @@
 //! Signs users in at a rate, lets them call each other at a rate, and counts.
 
 use std::collections::VecDeque;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use tokio::net::TcpListener;
 use tokio::sync::Semaphore;
 use tokio::task::JoinSet;
@@ -181,7 +182,7 @@ impl Engine {
             talk: Duration::from_millis(options.talk_ms),
         };
         let wanted = 1 + usize::from(!is_outside) + usize::from(is_transferred);
-        let mut idle = self.idle.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut idle = self.idle.lock();
         if idle.len() < wanted {
             return None;
         }
@@ -214,7 +215,7 @@ impl Engine {
     }
 
     fn release(&self, at: usize) {
-        self.idle.lock().unwrap_or_else(PoisonError::into_inner).push_back(at);
+        self.idle.lock().push_back(at);
     }
 
     /// One task refreshes for all.

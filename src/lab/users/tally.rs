@@ -2,8 +2,9 @@
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
+
+use parking_lot::Mutex;
 
 use super::meter::Meter;
 use crate::client::{FrontEnd, Reply, Unanswered};
@@ -57,7 +58,7 @@ impl Results for Tally {
 
 impl Tally {
     pub fn failed(&self, kind: impl Into<String>) {
-        let mut failures = self.failures.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut failures = self.failures.lock();
         let kind = kind.into();
         let kind =
             if failures.len() >= KINDS_MAX && !failures.contains_key(&kind) { "others".to_owned() } else { kind };
@@ -75,7 +76,7 @@ impl Tally {
     }
 
     pub fn failures(&self) -> BTreeMap<String, u64> {
-        self.failures.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        self.failures.lock().clone()
     }
 
     pub fn failures_count(&self) -> u64 {

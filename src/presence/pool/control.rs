@@ -1,8 +1,9 @@
 //! What administrators see of the pools' connections beside their events, and what they can ask of them.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
+use parking_lot::Mutex;
 use tokio::sync::watch;
 use tokio::time::Instant;
 
@@ -25,7 +26,7 @@ pub(crate) struct Control {
 
 impl Control {
     pub fn progress(&self, pool: &str) -> Progress {
-        self.progress.lock().unwrap_or_else(PoisonError::into_inner).get(pool).cloned().unwrap_or_default()
+        self.progress.lock().get(pool).cloned().unwrap_or_default()
     }
 
     /// Ends the pauses of all connections and people.
@@ -38,6 +39,6 @@ impl Control {
     }
 
     pub(super) fn update(&self, pool: &str, change: impl FnOnce(&mut Progress)) {
-        change(self.progress.lock().unwrap_or_else(PoisonError::into_inner).entry(pool.to_owned()).or_default());
+        change(self.progress.lock().entry(pool.to_owned()).or_default());
     }
 }

@@ -1,7 +1,5 @@
 //! The voter continues while the node changes between serving in the pair and serving alone.
 
-use std::sync::PoisonError;
-
 use lyncpin_cluster::replica::Replica;
 
 use super::ClusterNode;
@@ -11,7 +9,7 @@ use crate::store::{CommitRefused, Records};
 impl ClusterNode {
     /// Rejects the messages of other nodes until the next [`ClusterNode::set_peer_handler`].
     pub(crate) fn clear_peer_handler(&self) {
-        *self.0.handlers.peer_handler.lock().unwrap_or_else(PoisonError::into_inner) = None;
+        *self.0.handlers.peer_handler.lock() = None;
     }
 }
 

@@ -64,7 +64,7 @@ impl Handler<Input> for Counter {
         match input {
             Input::Add => {
                 self.value += 1;
-                self.fixture.0.stored.lock().unwrap().insert(self.key, self.value);
+                self.fixture.0.stored.lock().insert(self.key, self.value);
             }
             Input::Panic => {
                 // A value that was not stored must not survive.
@@ -82,7 +82,7 @@ impl Handler<Input> for Counter {
             }
             Input::IgnoreStops => self.ignores_stops = true,
             // Until the sender is dropped.
-            Input::BlockThread => drop(self.fixture.0.blocker.lock().unwrap().take().unwrap().recv()),
+            Input::BlockThread => drop(self.fixture.0.blocker.lock().take().unwrap().recv()),
         }
         self.handle.end_input();
         Ok(self.value)
@@ -117,7 +117,7 @@ impl Fixture {
         let (fixture, reported) = (self.clone(), self.clone());
         Plan::new(move |key: &u64, starter| {
             let fixture = fixture.clone();
-            let value = fixture.0.stored.lock().unwrap().get(key).copied().unwrap_or_default();
+            let value = fixture.0.stored.lock().get(key).copied().unwrap_or_default();
             let (key, parked, within) = (*key, starter.parked().clone(), fixture.clone());
             let addr = starter.actor(|_, handle| Counter {
                 key,
@@ -127,21 +127,21 @@ impl Fixture {
                 fixture: within,
                 ignores_stops: false,
             });
-            fixture.0.addrs.lock().unwrap().insert(key, addr);
+            fixture.0.addrs.lock().insert(key, addr);
             fixture.0.starts.fetch_add(1, Ordering::AcqRel);
             fixture.0.started.notify_waiters();
         })
-        .on(move |event| reported.0.events.lock().unwrap().push(event.clone()))
+        .on(move |event| reported.0.events.lock().push(event.clone()))
     }
 
     async fn ask(&self, key: u64, input: Input) -> Option<Result<u64, Parked>> {
-        let addr = self.0.addrs.lock().unwrap()[&key].clone();
+        let addr = self.0.addrs.lock()[&key].clone();
         let answer = tokio::time::timeout(Duration::from_secs(600), addr.send(input)).await;
         answer.expect("it answers or exits").ok()
     }
 
     fn events(&self) -> Vec<DynamicEvent<u64>> {
-        std::mem::take(&mut *self.0.events.lock().unwrap())
+        std::mem::take(&mut *self.0.events.lock())
     }
 
     fn starts(&self) -> u64 {
@@ -241,7 +241,7 @@ async fn a_thousand_children_that_crash_at_once_all_come_back() {
         for key in 0..1000 {
             fixture.ask(key, Input::Add).await;
         }
-        fixture.0.addrs.lock().unwrap().values().for_each(|addr| addr.do_send(Input::Panic));
+        fixture.0.addrs.lock().values().for_each(|addr| addr.do_send(Input::Panic));
         pass_ms(10).await;
         assert_eq!((fixture.starts(), running.children.children_count()), (2000, 1000));
         for key in 0..1000 {
@@ -392,7 +392,7 @@ async fn a_factory_that_panics_or_finds_no_record_does_no_harm() {
             1 => panic!("planted"),
             _ => starter.ignore(),
         })
-        .on(move |event| reported.lock().unwrap().push(event.clone()));
+        .on(move |event| reported.lock().push(event.clone()));
         plan.intensity.restarts_max = 1;
         let running = Running::new(plan);
         running.children.start(1).unwrap();
@@ -400,7 +400,7 @@ async fn a_factory_that_panics_or_finds_no_record_does_no_harm() {
         pass_ms(100).await;
         assert_eq!(running.children.children_count(), 0);
         let (key, exit) = (1, Exit::Panicked);
-        assert_eq!(*events.lock().unwrap(), [DynamicEvent::Exited { key, exit }, DynamicEvent::GivenUp { key, exit }]);
+        assert_eq!(*events.lock(), [DynamicEvent::Exited { key, exit }, DynamicEvent::GivenUp { key, exit }]);
         running.stop().await;
     })
     .await;
@@ -450,8 +450,8 @@ fn a_blocked_arbiter_is_reported() {
         fixture.wait_for_starts(20).await;
         let blocked = usize::from(running.children.executor_of(&0));
         let (block, blocker) = std::sync::mpsc::channel();
-        *fixture.0.blocker.lock().unwrap() = Some(blocker);
-        fixture.0.addrs.lock().unwrap()[&0].do_send(Input::BlockThread);
+        *fixture.0.blocker.lock() = Some(blocker);
+        fixture.0.addrs.lock()[&0].do_send(Input::BlockThread);
         while reported.recv().await.unwrap() != blocked {}
         drop(block);
         assert_eq!(running.stop().await, Ended::Stopped);

@@ -4,9 +4,9 @@ use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::future::Future;
 use std::rc::Rc;
-use std::sync::Mutex;
 
 use actix::{Actor, ActorContext, Addr, AsyncContext, Context, Handler, Message};
+use parking_lot::Mutex;
 use tokio::sync::watch;
 use tokio::task::{JoinHandle, LocalSet};
 
@@ -80,7 +80,7 @@ impl Fixture {
     }
 
     fn events(&self) -> Vec<SupervisorEvent> {
-        std::mem::take(&mut *self.events.lock().unwrap())
+        std::mem::take(&mut *self.events.lock())
     }
 
     fn send(&self, id: &'static str, what: Do) {
@@ -103,7 +103,7 @@ impl Fixture {
 
     fn supervisor(&self, strategy: Strategy) -> Supervisor {
         let events = self.events.clone();
-        Supervisor::new(strategy).on(move |event| events.lock().unwrap().push(event))
+        Supervisor::new(strategy).on(move |event| events.lock().push(event))
     }
 
     async fn run(&self, supervisor: Supervisor) -> Running {

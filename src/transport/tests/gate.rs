@@ -1,8 +1,7 @@
 //! A stream behind a gate: what leaves the node after its lease has expired.
 
-use std::sync::Mutex;
-
 use futures_util::FutureExt;
+use parking_lot::Mutex;
 use tokio::time::{advance, sleep};
 
 use super::certificates::*;
@@ -18,12 +17,12 @@ impl Lease {
     }
 
     fn set(&self, state: LeaseState) {
-        *self.0.lock().unwrap() = state;
+        *self.0.lock() = state;
     }
 
     fn gate(&self) -> Gate {
         let lease = self.clone();
-        Gate::new(move || *lease.0.lock().unwrap())
+        Gate::new(move || *lease.0.lock())
     }
 }
 
@@ -80,7 +79,7 @@ async fn exempt_bytes_need_no_lease_but_do_not_carry_held_ones_along() {
 async fn a_freeze_between_the_check_and_the_write_ends_the_stream_after_that_write() {
     let (lease, (near, far)) = (Lease::valid(), Stream::memory(64));
     let gate = Gate::new(move || {
-        let state = std::mem::replace(&mut *lease.0.lock().unwrap(), LeaseState::Expired);
+        let state = std::mem::replace(&mut *lease.0.lock(), LeaseState::Expired);
         // The clock moves with the first poll.
         let _ = advance(Duration::from_secs(2)).now_or_never();
         state

@@ -1,11 +1,12 @@
 //! Opens sessions. No refused password is sent again before its rest is over, and no unused session stays open.
 
 use std::collections::HashMap;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
 use hyper::StatusCode;
 use hyper::header::{HeaderMap, SET_COOKIE};
+use parking_lot::Mutex;
 use serde_json::{Value, json};
 use tokio::sync::{Semaphore, oneshot};
 use tokio::time::{Instant, timeout};
@@ -13,7 +14,7 @@ use tokio::time::{Instant, timeout};
 use super::{Client, JSON, Session, answered, json_of, request};
 use crate::config::SecretError;
 use crate::cti::icws::accounts::{Account, AccountsError};
-use crate::cti::icws::http::{Http, NoAnswer, REQUESTS_MAX, lock};
+use crate::cti::icws::http::{Http, NoAnswer, REQUESTS_MAX};
 use crate::cti::icws::refusal::{is_about_account, message_of};
 use crate::cti::icws::wire::{Arrival, Method};
 use crate::cti::{Connector, CtiAddress};
@@ -41,16 +42,16 @@ impl Refused {
 
 impl Refusals {
     pub(super) fn forget(&self) {
-        lock(&self.0).clear();
+        self.0.lock().clear();
     }
 
     fn rests(&self, device: &str, account: &Account) -> bool {
-        lock(&self.0).get(device).is_some_and(|refused| refused.is_of(account) && Instant::now() < refused.until)
+        self.0.lock().get(device).is_some_and(|refused| refused.is_of(account) && Instant::now() < refused.until)
     }
 
     /// Returns the length of the rest.
     fn refused(&self, device: &str, account: &Account) -> Duration {
-        let mut all = lock(&self.0);
+        let mut all = self.0.lock();
         let mut rest = all.get(device).filter(|last| last.is_of(account)).map(|last| last.rest).unwrap_or_default();
         let length = Duration::from_millis(rest.refused());
         all.insert(device.to_owned(), Refused { account: account.clone(), rest, until: Instant::now() + length });
@@ -107,7 +108,7 @@ impl Logins {
             Ok(answer) if answer.status == StatusCode::CREATED => answer,
             other => return Err(self.failed(name, account, answered(other))),
         };
-        lock(&self.refusals.0).remove(name);
+        self.refusals.0.lock().remove(name);
         let mut body = json_of(&answer);
         let text = |name: &str| body[name].as_str().unwrap_or_default().to_owned();
         let session =
@@ -182,7 +183,7 @@ impl Client {
 
     /// Stores the session if the driver still needs it: a user's last one, or the gateway's first one.
     fn keep(&self, id: u64, name: &str, session: &Arc<Session>) -> bool {
-        let mut sessions = lock(&self.sessions);
+        let mut sessions = self.sessions.lock();
         let wanted = sessions.get_mut(name).filter(|(last, open)| open.is_none() && (name.is_empty() || *last == id));
         wanted.map(|(_, open)| *open = Some(session.clone())).is_some()
     }
