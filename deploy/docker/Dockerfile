@@ -2,6 +2,8 @@
 FROM rust:1.90-bookworm AS build
 WORKDIR /src
 COPY . .
+# For `--version`, if the sources have no .git.
+ARG LYNCPIN_COMMIT
 RUN cargo build --release --locked --bin lyncpin
 
 FROM debian:bookworm-slim

@@ -23,6 +23,9 @@ pub use crate::store::cluster_node::Status as VoterView;
 pub struct NodeView {
     pub name: String,
     pub version: String,
+    /// The commit from which the program was built. `None`: a version before 0.3.0.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub commit: Option<String>,
     /// The highest feature level that this version supports. Used once every node supports it.
     pub feature_level_max: u32,
     pub uptime_s: u64,

@@ -29,7 +29,7 @@ use clap::{CommandFactory, Parser, Subcommand};
 
 /// Remote Call Control for Lync that keeps users signed in when a node fails.
 #[derive(Debug, Parser)]
-#[command(version, arg_required_else_help = true, after_help = EXAMPLES)]
+#[command(version = VERSION, arg_required_else_help = true, after_help = EXAMPLES)]
 pub struct Cli {
     #[command(subcommand)]
     pub command: Command,
@@ -38,6 +38,8 @@ pub struct Cli {
     #[arg(long, global = true, hide = true)]
     pub until_input_ends: bool,
 }
+
+const VERSION: &str = concat!(env!("CARGO_PKG_VERSION"), "+", env!("LYNCPIN_COMMIT"));
 
 const EXAMPLES: &str = "\
 Examples:

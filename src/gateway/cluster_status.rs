@@ -32,6 +32,7 @@ pub(super) fn node_view(
     NodeView {
         name: name.to_owned(),
         version: env!("CARGO_PKG_VERSION").to_owned(),
+        commit: Some(env!("LYNCPIN_COMMIT").to_owned()),
         feature_level_max: FEATURE_LEVEL,
         uptime_s: began.elapsed().as_secs(),
         voter: pair.map(ClusterNode::status),

@@ -25,10 +25,15 @@ pub fn table(out: &mut impl Write, head: &[&str], rows: &[Vec<String>]) -> io::R
     rows.iter().try_for_each(|row| line(&mut row.iter().map(String::as_str)))
 }
 
+/// `0.3.0+9a6791d`, as `--version` prints it.
+fn version(node: &NodeView) -> String {
+    node.commit.as_ref().map_or_else(|| node.version.clone(), |commit| format!("{}+{commit}", node.version))
+}
+
 pub fn status(out: &mut impl Write, node: &NodeView, cluster: Option<&ClusterView>) -> io::Result<()> {
     let Some(cluster) = cluster else {
         let is = if node.service.as_ref().is_some_and(|service| service.is_starting) { "starts" } else { "is alone" };
-        writeln!(out, "{} {is} (version {}, up {})\n", node.name, node.version, duration(node.uptime_s))?;
+        writeln!(out, "{} {is} (version {}, up {})\n", node.name, version(node), duration(node.uptime_s))?;
         table(out, HEAD_ALONE, &[alone(node)])?;
         presence(out, node)?;
         trunk(out, node)?;
@@ -69,7 +74,7 @@ pub fn status(out: &mut impl Write, node: &NodeView, cluster: Option<&ClusterVie
                 or_dash(service.map(|service| format!("{}/{}", service.links_up, service.links))),
                 or_dash(seen.lag.map(|lag| lag.to_string())),
                 or_dash(voter.map(|voter| bytes(voter.disk_bytes))),
-                or_dash(says.map(|says| says.version.clone())),
+                or_dash(says.map(version)),
                 or_dash(says.map(|says| duration(says.uptime_s))),
             ]
         })

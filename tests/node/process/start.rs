@@ -89,3 +89,10 @@ fn a_node_that_has_served_starts_with_all_its_files_broken() {
     fs::write(node.path("token"), "secret\n").unwrap();
     assert_eq!(troubles(&node), [""; 0]);
 }
+
+#[test]
+fn the_version_and_the_status_name_the_commit() {
+    let (node, build) = (Node::start(), concat!(env!("CARGO_PKG_VERSION"), "+", env!("LYNCPIN_COMMIT")));
+    assert_eq!(node.run(&["--version"]), (true, format!("lyncpin {build}\n")));
+    node.until("the status has the commit", || node.ctl(&["status"]).1.contains(&format!("(version {build}, ")));
+}

@@ -1,0 +1,34 @@
+//! Names the commit that is built, for `--version` and the status.
+//!
+//! `LYNCPIN_COMMIT` overrides it. Set that where the sources have no `.git`, or to avoid a rebuild after each commit.
+
+use std::env;
+use std::path::Path;
+use std::process::Command;
+
+fn main() {
+    println!("cargo::rerun-if-env-changed=LYNCPIN_COMMIT");
+    let commit = env::var("LYNCPIN_COMMIT").ok().filter(|commit| !commit.is_empty()).or_else(checked_out);
+    println!("cargo::rustc-env=LYNCPIN_COMMIT={}", commit.as_deref().unwrap_or("unknown"));
+}
+
+fn checked_out() -> Option<String> {
+    // Unpacked sources may lie within another repository.
+    if !Path::new(".git").exists() {
+        return None;
+    }
+    // The log of HEAD changes with each commit, also if the branch is in `packed-refs`.
+    for name in ["HEAD", "logs/HEAD"] {
+        let path = git(&["rev-parse", "--git-path", name])?;
+        // Cargo would run this script at each build for a file that is missing.
+        if Path::new(&path).exists() {
+            println!("cargo::rerun-if-changed={path}");
+        }
+    }
+    git(&["rev-parse", "--short=7", "HEAD"])
+}
+
+fn git(arguments: &[&str]) -> Option<String> {
+    let output = Command::new("git").args(arguments).output().ok().filter(|output| output.status.success())?;
+    Some(String::from_utf8(output.stdout).ok()?.trim().to_owned())
+}
