@@ -199,7 +199,7 @@ for id in 1 2 3; do
             block "$guides/INSTALL.md" '[admin]' 1 | sed "s/192.0.2.31/192.0.2.3$id/"
         } >"$at/lyncpin.toml"
     fi
-    on "$machine" sh -ec "$(block "$guides/INSTALL.md" 'chown root:lyncpin /etc/lyncpin/* && chmod 0640 /etc/lyncpin/*' 1 |
+    on "$machine" sh -ec "$(block "$guides/INSTALL.md" 'chown root:lyncpin /etc/lyncpin/* && chmod u=rwX,g=rX,o= /etc/lyncpin/*' 1 |
         if [ $id = 3 ]; then sed s/lyncpin.toml/witness.toml/; else cat; fi)" >"$work/checked.txt" || fail "$(cat "$work/checked.txt")"
 done
 on pbx "$program" lab pbx --listen 192.0.2.21:8800 --listen 192.0.2.22:8800 --phones $users >"$work/pbx.log" 2>&1 &
@@ -297,7 +297,7 @@ for pid in $(ip netns pids "$lab-lb2"); do kill -9 "$pid" 2>/dev/null || true; d
 until_held lb1
 unchanged n1 "that one's machine failed, the first one has the address again"
 
-# UPGRADE.md, "Replacing a voter".
+# UPGRADE.md, "Replacing a machine".
 on n2 systemctl stop lyncpin
 on n2 sh -c 'rm -rf /var/lib/lyncpin/*'
 on n2 systemctl start lyncpin
