@@ -406,6 +406,10 @@ fn call_clone() -> impl Strategy<Value = &'static str> {
 }
 
 proptest! {
+    #![proptest_config(ProptestConfig::with_failure_persistence(
+        proptest::test_runner::FileFailurePersistence::WithSource("proptest-regressions")
+    ))]
+
     /// No event breaks the view; equal histories give equal views; ids stay unique; an ended call stays ended.
     #[test]
     fn any_events_fold_the_same_way_twice(events in prop::collection::vec(any_event(), 0..60)) {

@@ -1,7 +1,7 @@
 //! Runs the fuzzer's properties over its seeds, and over slightly damaged copies of each seed. The damage is
 //! the same in every run.
 
-#[path = "../../../fuzz/properties/mod.rs"]
+#[path = "../../fuzz/properties/mod.rs"]
 mod properties;
 
 use std::fs;
@@ -34,7 +34,7 @@ fn damaged(seed: &[u8], turn: u64) -> Vec<u8> {
 
 #[test]
 fn every_seed_of_the_fuzzer_keeps_its_property() {
-    let seeds = Path::new(env!("CARGO_MANIFEST_DIR")).join("fuzz/seeds");
+    let seeds = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fuzz/seeds");
     let mut broken = Vec::new();
     for (name, holds) in properties::ALL {
         let mut files: Vec<_> = fs::read_dir(seeds.join(name)).expect(name).flatten().map(|file| file.path()).collect();

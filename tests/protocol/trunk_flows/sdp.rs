@@ -1,6 +1,6 @@
 //! Session descriptions: the fuzzer's property over generated bodies, and what each change leaves as it is.
 
-#[path = "../../../fuzz/properties/sdp.rs"]
+#[path = "../../fuzz/properties/sdp.rs"]
 mod fuzzed;
 
 use lyncpin::machine::trunk::sdp;

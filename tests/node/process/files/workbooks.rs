@@ -127,7 +127,7 @@ fn a_stray_cell_is_named_and_a_workbook_without_bounds_is_refused() {
 fn workbooks_of_libre_office_follow_the_same_rules() {
     let node = start("", &[]);
     let ods = |content: String| archive([("content.xml".to_owned(), content)]);
-    let content = include_str!("../../../../fuzz/seeds/open_document/two-sheets.xml");
+    let content = include_str!("../../../fuzz/seeds/open_document/two-sheets.xml");
     let named = [r#""Users" is read"#, r#""Old" is not read"#, "the first is row 4", "the first is XFD1048576"];
     assert_reply(import(&node, "users.ods", ods(content.to_owned()), &[]), true, &named);
     assert_eq!(listed(&node, "", &["device", "name"]), ["0512 Anna & Co", "493012345102 Bert Berg"]);

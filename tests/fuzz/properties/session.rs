@@ -32,8 +32,8 @@ static RULES: LazyLock<Rules> = LazyLock::new(|| {
     rules(&Config::embedded(), Arc::new(directory), DialPlan::default(), 5060)
 });
 
-const INVITE: &str = include_str!("../../tests/samples/rcc/A01-c2g-INVITE-RequestSystemStatus.sip");
-const INFO: &str = include_str!("../../tests/samples/rcc/A05-c2g-INFO-GetCSTAFeatures.sip");
+const INVITE: &str = include_str!("../../samples/rcc/A01-c2g-INVITE-RequestSystemStatus.sip");
+const INFO: &str = include_str!("../../samples/rcc/A05-c2g-INFO-GetCSTAFeatures.sip");
 
 fn sample(text: &'static str) -> Message {
     Message::parse(&Bytes::from_static(text.as_bytes())).expect("good SIP")

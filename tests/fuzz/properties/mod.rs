@@ -1,7 +1,7 @@
 //! Properties that must hold for any bytes, one for each parser. A property panics if it does not hold.
 //!
-//! The fuzzer searches for bytes that break one. A test runs each property over its seeds in `fuzz/seeds/`. An
-//! input that broke a property becomes a seed.
+//! The fuzzer searches for bytes that break one. A test runs each property over its seeds in `tests/fuzz/seeds/`.
+//! An input that broke a property becomes a seed.
 
 mod ami;
 mod csta;

@@ -1,5 +1,5 @@
 //! Measures what an idle flow costs this process: resident and heap bytes at both ends, over TCP and over TLS.
-//! `cargo run --example idle_flows -- 2000`
+//! `cargo bench --bench idle_flows -- 2000 tls`
 
 use std::sync::Arc;
 
@@ -50,8 +50,10 @@ async fn measure(name: &str, flows: usize, tls: Option<Arc<dyn TlsEngine>>) -> a
 
 #[tokio::main(flavor = "current_thread")]
 async fn main() -> anyhow::Result<()> {
-    let flows = std::env::args().nth(1).map_or(Ok(2000), |text| text.parse())?;
-    let kind = std::env::args().nth(2).unwrap_or_else(|| "tcp".to_owned());
+    // `cargo bench` adds `--bench`.
+    let mut arguments = std::env::args().skip(1).filter(|argument| argument != "--bench");
+    let flows = arguments.next().map_or(Ok(2000), |text| text.parse())?;
+    let kind = arguments.next().unwrap_or_else(|| "tcp".to_owned());
     let directory = tempfile::tempdir()?;
     let own = rcgen::generate_simple_self_signed(["localhost".to_owned()])?;
     let files = TlsFiles {
