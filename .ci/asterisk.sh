@@ -4,10 +4,9 @@
 # working order today, the run takes 16 and reports it. Usage: .ci/asterisk.sh [22|16] [NAME-OF-A-TEST]
 set -euo pipefail
 cd "$(dirname "$0")/.."
-export CARGO_TERM_COLOR=never LYNCPIN_REQUIRE_PARTS=1
+export CARGO_TERM_COLOR=never
 LYNCPIN_ASTERISK=$(tests/asterisk/lab.py --asterisk "${1:-22}" --install)
 export LYNCPIN_ASTERISK
 command -v baresip >/dev/null || { apt-get update -qq && apt-get install -y -qq --no-install-recommends baresip-core; }
 echo "on Asterisk $LYNCPIN_ASTERISK"
-# The same build as that of all tests in .ci/run.
-$(grep -m1 -E '^cargo test ' README.md) --features legacy-tls --test node -- "${2:-asterisk::}" "${@:3}"
+cargo test --workspace --features legacy-tls --test node -- --include-ignored "${2:-asterisk::}" "${@:3}"

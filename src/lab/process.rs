@@ -79,7 +79,8 @@ impl Process {
     /// kernel still accepts connections for it.
     pub fn signal(&self, name: &str) -> io::Result<()> {
         let Some(pid) = self.pid() else { return Ok(()) };
-        match Command::new("kill").args([format!("-{name}"), pid.to_string()]).status()?.success() {
+        // The shell's own `kill`: a small system has no such program.
+        match Command::new("sh").args(["-c", &format!("kill -{name} {pid}")]).status()?.success() {
             true => Ok(()),
             false => Err(io::Error::other(format!("SIG{name} was not sent to process {pid}"))),
         }

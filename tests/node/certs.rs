@@ -8,6 +8,8 @@ use std::process::{Command, Output};
 use lyncpin_cluster::peer::{Security, node_name};
 use x509_parser::prelude::{FromDer, GeneralName, X509Certificate};
 
+use crate::support::programs::{Program, require};
+
 fn certs(dir: &Path, arguments: &[&str]) -> Output {
     Command::new(env!("CARGO_BIN_EXE_lyncpin")).arg("certs").arg("--dir").arg(dir).args(arguments).output().unwrap()
 }
@@ -75,14 +77,21 @@ fn a_voter_that_comes_later_gets_its_certificate_of_the_same_authority() {
     assert!(made.status.success(), "{}", printed(&made));
     assert_eq!(fs::read(dir.path().join("voters-ca.pem")).unwrap(), before);
     assert_eq!(facts(&dir.path().join("node-4.pem")), (vec![node_name(4)], true, true));
+}
+
+#[test]
+#[ignore = "needs openssl"]
+fn openssl_verifies_the_first_voters_and_a_later_one_with_one_authority() {
+    require(Program::Openssl);
+    let dir = tempfile::tempdir().unwrap();
+    assert!(certs(dir.path(), &[]).status.success());
+    assert!(certs(dir.path(), &["--use-ca", "--voters", "4"]).status.success());
     let verified = Command::new("openssl")
         .args(["verify", "-CAfile", "voters-ca.pem", "node-1.pem", "node-4.pem"])
         .current_dir(dir.path())
-        .output();
-    // Without openssl, the voters in the tests of `layouts` check the same with another authority.
-    if let Ok(verified) = verified {
-        assert!(verified.status.success(), "{}", printed(&verified));
-    }
+        .output()
+        .unwrap();
+    assert!(verified.status.success(), "{}", printed(&verified));
 }
 
 #[test]

@@ -9,6 +9,8 @@ use std::process::{Command, Output};
 use lyncpin::machine::refusal::Refusal;
 use lyncpin::transport::Refused;
 
+use crate::support::programs::{Program, require};
+
 const PROGRAM: &str = env!("CARGO_BIN_EXE_lyncpin");
 
 fn deploy(file: &str) -> PathBuf {
@@ -67,6 +69,8 @@ fn the_example_configurations_are_good() {
         };
         // This machine replaces the one that the file is for: node 1 or the witness.
         let own = (text + admin).replace("/etc/lyncpin", &etc.path().display().to_string());
+        // Only root could create that folder.
+        let own = own.replace("/var/lib", &etc.path().display().to_string());
         let own = own.replace(if file == "witness.toml" { "192.0.2.33" } else { "192.0.2.31" }, "127.0.0.1");
         fs::write(etc.path().join(file), own).unwrap();
         let report = check(&etc.path().join(file));
@@ -140,7 +144,7 @@ fn each_pod_makes_itself_a_configuration_that_is_good() {
 }
 
 #[test]
-fn the_units_are_sandboxed_and_start_existing_commands() {
+fn the_units_start_existing_commands_and_restart_them() {
     for (unit, command) in [("lyncpin", "serve"), ("lyncpin-witness", "witness")] {
         let path = deploy(&format!("systemd/{unit}.service"));
         let text = fs::read_to_string(&path).unwrap();
@@ -148,13 +152,17 @@ fn the_units_are_sandboxed_and_start_existing_commands() {
             assert!(text.lines().any(|one| one == line), "{unit}: {line}");
         }
         assert!(text.contains(&format!("ExecStart=/usr/bin/lyncpin {command} --config /etc/lyncpin/")), "{unit}");
+    }
+}
+
+#[test]
+#[ignore = "needs systemd-analyze"]
+fn the_units_are_sandboxed() {
+    require(Program::SystemdAnalyze);
+    for unit in ["lyncpin", "lyncpin-witness"] {
         let arguments = ["security", "--offline=true", "--threshold=15", "--no-pager"];
-        let Ok(scored) = Command::new("systemd-analyze").args(arguments).arg(&path).output() else {
-            let required = std::env::var_os("LYNCPIN_REQUIRE_PARTS").is_some();
-            assert!(!required, "systemd-analyze is required and not installed: apt-get install systemd");
-            eprintln!("\n*** NOT TESTED: systemd-analyze is not installed (apt-get install systemd) ***\n");
-            continue;
-        };
+        let path = deploy(&format!("systemd/{unit}.service"));
+        let scored = Command::new("systemd-analyze").args(arguments).arg(path).output().unwrap();
         // systemd's exposure level goes up to 10; the threshold is in tenths.
         assert!(scored.status.success(), "{unit} is more exposed than 1.5: {}", printed(&scored));
     }

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, HashMap};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use crate::support::gateway::{FIRST, Lab, Plan, alone, line, settled};
+use crate::support::gateway::{FIRST, Lab, Plan, alone, line};
 use crate::support::size;
 use futures_util::future::join_all;
 use lyncpin::client::{Phase, RccUser, Reply as Answer, Unanswered};
@@ -15,6 +15,8 @@ use lyncpin::csta::{Failure, MonitorObject, Service};
 use lyncpin::lab::pbx::{Did, Occurrence, Request};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep};
+
+use crate::support::wait::WAIT;
 
 /// Pairs in the most common faults. Some calls end before the link is lost, so 500 are left.
 const MANY: usize = 520;
@@ -388,7 +390,11 @@ async fn answered(mut commands: JoinSet<()>) {
 /// Waits until the gateway reports these links as down.
 async fn down(storm: &Storm, links: &[usize]) {
     let node = storm.lab.gateway.node().clone();
-    settled(WITHIN, || links.iter().all(|at| node.links.iter().nth(*at).is_some_and(|link| !link.is_up()))).await;
+    WAIT.every_ms(10)
+        .until("the links are down", || {
+            links.iter().all(|at| node.links.iter().nth(*at).is_some_and(|link| !link.is_up()))
+        })
+        .await;
 }
 
 async fn both(storm: &Storm, fault: impl Fn(String) -> Request) {
@@ -413,7 +419,9 @@ fn a_link_dropped_and_refused_under_500_calls_leaves_no_trace() {
         storm.phones().await;
         // Long enough for OutOfService to reach the clients.
         let users = storm.lab.users.clone();
-        settled(WITHIN, || users.iter().all(|user| user.with_view(|view| !view.is_in_service))).await;
+        WAIT.every_ms(10)
+            .until("all are out of service", || users.iter().all(|user| user.with_view(|view| !view.is_in_service)))
+            .await;
         storm.heal().await;
         storm.recover("dropped and refused", in_flight).await;
         storm.end().await;

@@ -1,17 +1,22 @@
 //! A scrape of a real node: it has every listed metric and no other, and the counters match what happened.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::io::{Read, Write};
-use std::net::{SocketAddr, TcpStream};
+use std::io::Write;
+use std::net::SocketAddr;
 use std::path::Path;
 use std::process::{Command, Stdio};
+use std::sync::OnceLock;
 use std::time::Duration;
 
-use crate::support::gateway::{Lab, Plan, line, settled};
+use crate::support::gateway::{Lab, Plan, line};
 use lyncpin::admin::{AdminServer, metric_names};
 use lyncpin::client::{FrontEnd, FrontEndOptions, Phase, UserOptions};
 use lyncpin::config::Admin;
 use lyncpin::lab::pbx::Request;
+
+use crate::support::http;
+use crate::support::programs::{Program, require};
+use crate::support::wait::{WAIT, accept_if, until};
 
 const WITHIN: Duration = Duration::from_secs(20);
 
@@ -42,15 +47,10 @@ fn everything(folder: &Path) -> &'static str {
     text.leak()
 }
 
-fn scraped(address: SocketAddr) -> String {
-    let mut stream = TcpStream::connect(address).unwrap();
-    stream.write_all(b"GET /metrics HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n").unwrap();
-    let mut answer = String::new();
-    stream.read_to_string(&mut answer).unwrap();
-    assert!(answer.starts_with("HTTP/1.1 200"), "{answer}");
-    let (head, body) = answer.split_once("\r\n\r\n").unwrap();
-    assert!(!head.contains("chunked"), "{head}");
-    body.to_owned()
+async fn scraped(address: SocketAddr) -> String {
+    let response = http::Request::get(address, "/metrics").send_async().await.unwrap();
+    assert!(response.status == 200 && response.headers.contains_key("content-length"), "{response:?}");
+    response.text
 }
 
 /// The value of each sample, by name and labels.
@@ -64,8 +64,16 @@ fn samples(text: &str) -> BTreeMap<&str, f64> {
         .collect()
 }
 
+/// Both tests use one run of the node.
+static SCRAPE: OnceLock<String> = OnceLock::new();
+
 #[test]
 fn a_scrape_of_a_real_node_shows_every_metric_and_none_beyond() {
+    SCRAPE.get_or_init(checked_scrape);
+}
+
+/// Uses a node, scrapes it, and checks names and values.
+fn checked_scrape() -> String {
     lyncpin::gateway::block_on(async {
         let folder = tempfile::tempdir().unwrap();
         let cti = "backoff_min_ms = 20";
@@ -78,7 +86,7 @@ fn a_scrape_of_a_real_node_shows_every_metric_and_none_beyond() {
         };
         let api = AdminServer::start(&admin, lab.gateway.backend()).await.unwrap();
         let address = api.addresses()[0];
-        let scrape = async || tokio::task::spawn_blocking(move || scraped(address)).await.unwrap();
+        let scrape = async || scraped(address).await;
 
         let before = scrape().await;
         let before = samples(&before);
@@ -97,17 +105,11 @@ fn a_scrape_of_a_real_node_shows_every_metric_and_none_beyond() {
         stranger.user(unknown).sign_in().await.expect_err("the user is unknown");
         lab.order(Request::Drop { link: "pbx2".into() }).await;
         let entry = lab.gateway.node().links.by_name("cm1").unwrap().clone();
-        settled(WITHIN, || entry.reconnects() == 1).await;
+        until("the link has reconnected", || entry.reconnects() == 1).await;
 
-        let mut text = scrape().await;
-        for _ in 0..200 {
-            if samples(&text)["lyncpin_ready"] == 1.0 {
-                break;
-            }
-            // The machine was stalled for longer than a lease.
-            tokio::time::sleep(Duration::from_millis(100)).await;
-            text = scrape().await;
-        }
+        // The node is not ready for a moment if the machine has stalled for longer than a lease.
+        let is_ready = async || accept_if(scrape().await, |text| samples(text)["lyncpin_ready"] == 1.0);
+        let text = WAIT.every_ms(100).until_async("the node is ready", is_ready).await;
         let found = samples(&text);
         let names: BTreeSet<&str> = found.keys().map(|sample| sample.split('{').next().unwrap()).collect();
         assert_eq!(names, metric_names().collect(), "a node with everything shows all of them\n{text}");
@@ -133,23 +135,24 @@ fn a_scrape_of_a_real_node_shows_every_metric_and_none_beyond() {
             let left = found[format!("lyncpin_certificate_expiry_seconds{{use=\"{what_for}\"}}").as_str()];
             assert!(left > days * 86_400.0 && left < 20.0 * 366.0 * 86_400.0, "{what_for}: {left}");
         }
-        approved(&text);
         drop(api);
         lab.gateway.stop().await;
         lab.pbx.stop().await;
-    });
+        text
+    })
 }
 
-/// Checks the format with promtool.
-fn approved(text: &str) {
-    let promtool =
-        Command::new("promtool").args(["check", "metrics"]).stdin(Stdio::piped()).stderr(Stdio::piped()).spawn();
-    let Ok(mut promtool) = promtool else {
-        let required = std::env::var_os("LYNCPIN_REQUIRE_PARTS").is_some();
-        assert!(!required, "promtool is required and not installed: apt-get install prometheus");
-        eprintln!("\n*** NOT TESTED: promtool is not installed (apt-get install prometheus) ***\n");
-        return;
-    };
+#[test]
+#[ignore = "needs promtool"]
+fn promtool_accepts_the_format_of_a_scrape() {
+    require(Program::Promtool);
+    let text = SCRAPE.get_or_init(checked_scrape);
+    let mut promtool = Command::new("promtool")
+        .args(["check", "metrics"])
+        .stdin(Stdio::piped())
+        .stderr(Stdio::piped())
+        .spawn()
+        .unwrap();
     promtool.stdin.take().unwrap().write_all(text.as_bytes()).unwrap();
     let checked = promtool.wait_with_output().unwrap();
     let output = String::from_utf8_lossy(&checked.stderr);

@@ -8,6 +8,8 @@ use std::process::Command;
 
 use lyncpin::admin::metric_names;
 
+use crate::support::programs::{Program, require};
+
 fn deploy() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("deploy")
 }
@@ -58,7 +60,7 @@ fn the_reference_lists_every_metric() {
 }
 
 #[test]
-fn every_alert_is_played_through_by_promtool() {
+fn every_alert_fires_in_a_test_of_the_rules() {
     let tests = read("prometheus/tests.yml");
     for alert in after(&read("prometheus/rules.yml"), "- alert: ") {
         let fires = tests.split("alertname: ").any(|case| {
@@ -67,8 +69,19 @@ fn every_alert_is_played_through_by_promtool() {
         });
         assert!(fires, "no test has {alert} firing");
     }
-    for arguments in [["check", "rules", "rules.yml"], ["test", "rules", "tests.yml"]] {
-        let Some(output) = ask("promtool", "prometheus", &arguments) else { return };
+}
+
+#[test]
+#[ignore = "needs promtool"]
+fn promtool_accepts_the_scrape_jobs_and_plays_every_alert_through() {
+    require(Program::Promtool);
+    for arguments in [
+        "check config --syntax-only prometheus.yml",
+        "check config --syntax-only kubernetes.yml",
+        "check rules rules.yml",
+        "test rules tests.yml",
+    ] {
+        let output = ask("promtool", arguments);
         assert!(output.contains("SUCCESS"), "{output}");
     }
 }
@@ -81,31 +94,24 @@ fn each_scrape_job_brings_the_token_and_the_pods_promise_no_scrape_without() {
         let jobs: Vec<&str> = jobs.split("job_name: ").skip(1).collect();
         assert_eq!(jobs.len(), 2, "{file}");
         assert!(jobs.iter().all(|job| job.contains("credentials_file: ") && job.contains("scheme: https")), "{file}");
-        let name = file.rsplit('/').next().unwrap();
-        let Some(output) = ask("promtool", "prometheus", &["check", "config", "--syntax-only", name]) else { return };
-        assert!(output.contains("SUCCESS"), "{output}");
     }
     assert!(!read("kubernetes/lyncpin.yaml").contains("prometheus.io/"));
 }
 
 #[test]
+#[ignore = "needs amtool"]
 fn critical_alerts_go_to_the_pager_and_warnings_wait() {
+    require(Program::Amtool);
     for (severity, receiver) in [("critical", "pager"), ("warning", "mail"), ("info", "none")] {
-        let label = format!("severity={severity}");
-        let arguments = ["config", "routes", "test", "--config.file=alertmanager.yml", &label];
-        let Some(output) = ask("amtool", "prometheus-alertmanager", &arguments) else { return };
+        let output = ask("amtool", &format!("config routes test --config.file=alertmanager.yml severity={severity}"));
         assert_eq!(output.trim(), receiver, "{severity}");
     }
 }
 
-/// The output of a tool that checks `deploy/prometheus`. It must succeed. `None`: it is not installed.
-fn ask(tool: &str, package: &str, arguments: &[&str]) -> Option<String> {
-    let Ok(asked) = Command::new(tool).args(arguments).current_dir(deploy().join("prometheus")).output() else {
-        let required = std::env::var_os("LYNCPIN_REQUIRE_PARTS").is_some();
-        assert!(!required, "{tool} is required and not installed: apt-get install {package}");
-        eprintln!("\n*** NOT TESTED: {tool} is not installed (apt-get install {package}) ***\n");
-        return None;
-    };
+/// The output of a tool that checks `deploy/prometheus`. It must succeed.
+fn ask(tool: &str, arguments: &str) -> String {
+    let asked =
+        Command::new(tool).args(arguments.split(' ')).current_dir(deploy().join("prometheus")).output().unwrap();
     assert!(asked.status.success(), "{tool} {arguments:?}: {}", String::from_utf8_lossy(&asked.stderr));
-    Some(String::from_utf8_lossy(&asked.stdout).into_owned())
+    String::from_utf8_lossy(&asked.stdout).into_owned()
 }

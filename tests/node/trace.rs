@@ -5,13 +5,17 @@ use std::io::{BufRead, BufReader};
 use std::net::SocketAddr;
 use std::path::Path;
 use std::process::{Child, ChildStdout, Command, Stdio};
+use std::sync::OnceLock;
 use std::time::Duration;
 
-use crate::support::gateway::{Lab, Plan, settled};
+use crate::support::gateway::{Lab, Plan};
 use lyncpin::admin::AdminServer;
 use lyncpin::client::Phase;
 use lyncpin::config::Admin;
 use lyncpin::trace::{Capture, Line, Way, What};
+
+use crate::support::programs::{Program, require};
+use crate::support::wait::until;
 
 const WITHIN: Duration = Duration::from_secs(20);
 
@@ -62,34 +66,60 @@ impl Follower {
     }
 }
 
-fn tool(program: &str, arguments: &[&str]) -> Option<String> {
-    let Ok(run) = Command::new(program).args(arguments).output() else {
-        let required = std::env::var_os("LYNCPIN_REQUIRE_PARTS").is_some();
-        assert!(!required, "{program} is required and not installed: apt-get install {program}");
-        eprintln!("\n*** NOT TESTED: {program} is not installed (apt-get install {program}) ***\n");
-        return None;
-    };
+fn tool(program: &str, arguments: &[&str]) -> String {
+    let run = Command::new(program).args(arguments).output().unwrap();
     assert!(run.status.success(), "{program}: {}", String::from_utf8_lossy(&run.stderr));
-    Some(String::from_utf8(run.stdout).unwrap())
+    String::from_utf8(run.stdout).unwrap()
 }
 
 /// tshark's view of a capture: method, status and Call-ID of each SIP message, and its warnings.
-fn decoded(file: &Path) -> Option<(Vec<[String; 3]>, Vec<String>)> {
+fn decoded(file: &Path) -> (Vec<[String; 3]>, Vec<String>) {
+    require(Program::Tshark);
     let file = file.to_str().unwrap();
     let fields = ["-e", "sip.Method", "-e", "sip.Status-Code", "-e", "sip.Call-ID"];
     let checks = ["-o", "tcp.check_checksum:TRUE", "-o", "ip.check_checksum:TRUE"];
-    let messages = tool("tshark", &[&["-n", "-r", file, "-Y", "sip", "-T", "fields"], &fields[..]].concat())?;
+    let messages = tool("tshark", &[&["-n", "-r", file, "-Y", "sip", "-T", "fields"], &fields[..]].concat());
     let row = |line: &str| {
         let mut cells = line.split('\t').map(str::to_owned);
         [(); 3].map(|()| cells.next().unwrap_or_default())
     };
     let wrong = "tcp.analysis.flags || tcp.checksum.status == 0 || ip.checksum.status == 0 || _ws.malformed || (tcp.len > 0 && !sip && !tcp.reassembled_in)";
-    let against = tool("tshark", &[&["-n", "-2", "-r", file], &checks[..], &["-Y", wrong]].concat())?;
-    Some((messages.lines().map(row).collect(), against.lines().map(str::to_owned).collect()))
+    let against = tool("tshark", &[&["-n", "-2", "-r", file], &checks[..], &["-Y", wrong]].concat());
+    (messages.lines().map(row).collect(), against.lines().map(str::to_owned).collect())
 }
+
+/// The capture of one user's call.
+struct Traced {
+    pcap: Vec<u8>,
+    sip_messages: usize,
+    call_id: String,
+}
+
+/// Two tests use one run of the node.
+static TRACED: OnceLock<Traced> = OnceLock::new();
 
 #[test]
 fn one_users_sip_and_csta_are_followed_and_no_others() {
+    TRACED.get_or_init(checked_trace);
+}
+
+#[test]
+#[ignore = "needs tshark and sngrep"]
+fn tshark_and_sngrep_read_the_capture_of_a_call() {
+    require(Program::Sngrep);
+    let (traced, file) = (TRACED.get_or_init(checked_trace), tempfile::NamedTempFile::new().unwrap());
+    std::fs::write(&file, &traced.pcap).unwrap();
+    let (messages, against) = decoded(file.path());
+    assert_eq!(against, [""; 0], "tshark finds nothing wrong");
+    assert_eq!(messages.len(), traced.sip_messages, "each message is decoded as SIP: {messages:#?}");
+    assert!(messages.iter().any(|[method, _, _]| method == "BYE"), "{messages:#?}");
+    assert!(messages.iter().all(|[.., call_id]| *call_id == traced.call_id), "{messages:#?}");
+    let dialogs = tool("sngrep", &["-N", "-I", file.path().to_str().unwrap()]);
+    assert!(dialogs.contains("Dialog count: 1"), "{dialogs}");
+}
+
+/// Traces one of two users who call, and checks the lines.
+fn checked_trace() -> Traced {
     lyncpin::gateway::block_on(async {
         let lab = Lab::start(Plan { users: 3, links: 1, arbiters: 1, sip: "keepalive_s = 0", cti: "" }).await;
         let admin = Admin { listen: vec!["tcp://127.0.0.1:0".parse().unwrap()], ..Admin::default() };
@@ -135,23 +165,27 @@ fn one_users_sip_and_csta_are_followed_and_no_others() {
             assert!(!text.contains("2065550100") && !text.contains("4255551"), "numbers are masked: {text}");
             seen.push(format!("{} {summary}", if *way == Way::In { '<' } else { '>' }));
         }
-        let mut expected = [
-            "< sip INFO MakeCall",
-            "> cti MakeCall",
-            "< cti MakeCallResponse",
-            "> sip 200 OK to INFO MakeCallResponse",
-            "< cti EstablishedEvent",
-            "> sip INFO EstablishedEvent",
-            "< sip INFO ClearConnection",
-            "< sip BYE",
-            "> sip 200 OK to BYE",
-        ]
-        .into_iter()
-        .peekable();
-        for line in &seen {
-            expected.next_if(|wanted| wanted == line);
+        // The far end may answer the call before the gateway has responded to MakeCall, so these are two sequences.
+        let sequences = [
+            [
+                "< sip INFO MakeCall",
+                "> cti MakeCall",
+                "< cti MakeCallResponse",
+                "> sip 200 OK to INFO MakeCallResponse",
+                "> sip INFO EstablishedEvent",
+            ],
+            [
+                "< cti EstablishedEvent",
+                "> sip INFO EstablishedEvent",
+                "< sip INFO ClearConnection",
+                "< sip BYE",
+                "> sip 200 OK to BYE",
+            ],
+        ];
+        for sequence in sequences {
+            let mut rest = seen.iter();
+            assert!(sequence.iter().all(|wanted| rest.any(|line| line == wanted)), "{sequence:?} in {seen:#?}");
         }
-        assert_eq!(expected.next(), None, "in this order: {seen:#?}");
 
         let shown = ladder.until(|line| line.contains("200 OK to BYE")).await.concat();
         assert!(shown.contains("|-- INFO MakeCall --") && shown.contains("|-- MakeCall --"), "{shown}");
@@ -160,21 +194,15 @@ fn one_users_sip_and_csta_are_followed_and_no_others() {
         // The trace ends with its reader, and no messages are collected any more.
         drop((follower, ladder));
         let node = lab.gateway.node().clone();
-        settled(WITHIN, || node.tap.traces() == 0 && !node.tap.is_open()).await;
+        until("no trace runs", || node.tap.traces() == 0 && !node.tap.is_open()).await;
 
-        if let Some((messages, against)) = decoded(&file) {
-            assert_eq!(against, [""; 0], "tshark finds nothing wrong");
-            let in_lines = lines.iter().filter(|line| matches!(line.what, What::Sip { .. })).count();
-            assert_eq!(messages.len(), in_lines, "each message is decoded as SIP: {messages:#?}");
-            assert!(messages.iter().any(|[method, _, _]| method == "BYE"), "{messages:#?}");
-            let dialogs = tool("sngrep", &["-N", "-I", file.to_str().unwrap()]);
-            assert!(dialogs.is_none_or(|output| output.contains("Dialog count: 1")), "sngrep finds her one dialog");
-            assert!(messages.iter().all(|[.., call_id]| **call_id == *alice.call_id()), "{messages:#?}");
-        }
+        let sip_messages = lines.iter().filter(|line| matches!(line.what, What::Sip { .. })).count();
+        let traced = Traced { pcap: std::fs::read(file).unwrap(), sip_messages, call_id: alice.call_id().to_string() };
         drop(api);
         lab.gateway.stop().await;
         lab.pbx.stop().await;
-    });
+        traced
+    })
 }
 
 /// `[trace] hep`, with a real socket as the collector.
@@ -239,7 +267,7 @@ fn traces_are_bounded_and_an_unknown_name_is_reported() {
         // A trace that has ended makes room for another one.
         drop(follower);
         let node = lab.gateway.node().clone();
-        settled(WITHIN, || node.tap.traces() == 0).await;
+        until("no trace runs", || node.tap.traces() == 0).await;
         let mut short = Follower::start(address, &["user10001", "--for", "1s"]);
         short.until(|line| line.contains("the trace has ended: its time is over")).await;
         drop(api);
@@ -250,6 +278,7 @@ fn traces_are_bounded_and_an_unknown_name_is_reported() {
 
 /// Also on the port of SIP over TLS, over IPv6, and with a message that is too large for an IP packet.
 #[test]
+#[ignore = "needs tshark"]
 fn tshark_reads_every_capture_as_sip() {
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("made.pcap");
@@ -275,14 +304,13 @@ fn tshark_reads_every_capture_as_sip() {
         }
     }
     drop(capture);
-    if let Some((messages, against)) = decoded(&file) {
-        let expected: Vec<[String; 3]> = (1..=4)
-            .flat_map(|flow: u32| {
-                [["INFO", ""], ["", "200"], ["INFO", ""]]
-                    .map(|[method, status]| [method.to_owned(), status.to_owned(), flow.to_string()])
-            })
-            .collect();
-        assert_eq!(messages, expected);
-        assert_eq!(against, [""; 0], "tshark finds nothing wrong");
-    }
+    let (messages, against) = decoded(&file);
+    let expected: Vec<[String; 3]> = (1..=4)
+        .flat_map(|flow: u32| {
+            [["INFO", ""], ["", "200"], ["INFO", ""]]
+                .map(|[method, status]| [method.to_owned(), status.to_owned(), flow.to_string()])
+        })
+        .collect();
+    assert_eq!(messages, expected);
+    assert_eq!(against, [""; 0], "tshark finds nothing wrong");
 }

@@ -8,9 +8,9 @@ use lyncpin::lab::workload;
 use serde_json::{Value, json};
 
 use crate::dashboard::fake_node::PASSWORD;
-use crate::dashboard::phone_site::ask;
+use crate::support::http::ask;
 use crate::support::pair::{self, Beside, PATIENCE, Pair, answers, until};
-use crate::support::voters;
+use crate::support::wait::{WAIT, until_async};
 
 const SERVE_ALONE: &str = "without_quorum = \"serve_alone\"";
 
@@ -27,17 +27,11 @@ async fn sign_in(users: &[RccUser]) -> Vec<Option<String>> {
 
 /// Repeats a refresh while the node is changing its mode.
 async fn refresh(user: &RccUser) -> Result<(), Unanswered> {
-    let asking = async {
-        loop {
-            match user.refresh().await {
-                Err(Unanswered::NotSent | Unanswered::FlowLost) => {}
-                Err(why) if why.is_for_now() => {}
-                answered => return answered.map(drop),
-            }
-            tokio::time::sleep(std::time::Duration::from_millis(50)).await;
-        }
+    let is_answered = async || match user.refresh().await {
+        Err(why) if why.is_for_now() || matches!(why, Unanswered::NotSent | Unanswered::FlowLost) => Err(why),
+        answered => Ok(answered.map(drop)),
     };
-    tokio::time::timeout(PATIENCE, asking).await.expect("an answer")
+    WAIT.every_ms(50).until_async("the refresh is answered", is_answered).await
 }
 
 async fn all_get_481(users: &[RccUser]) {
@@ -73,7 +67,7 @@ fn the_last_node_serves_alone_and_its_sessions_continue_in_the_pair() {
         pair.until_alone(1).await;
 
         assert!(!answers(pair.sip[&1]).await, "the health check of older balancer files fails");
-        assert!(pair.page(1, "/readyz").unwrap().ends_with("not ready: serves alone\n"));
+        assert!(pair.page(1, "/readyz").unwrap().text.ends_with("not ready: serves alone\n"));
         assert_eq!([pair.metric(1, "lyncpin_serves_alone"), pair.metric(1, "lyncpin_ready")], [1.0, 0.0]);
         let status = String::from_utf8(pair.ctl_command(1).arg("status").output().unwrap().stdout).unwrap();
         assert!(status.contains("it has no quorum and serves alone"), "{status}");
@@ -123,7 +117,7 @@ fn one_of_two_machines_starts_alone_with_its_users_accounts_and_phone_page() {
         let token = signed_in["token"].as_str().unwrap();
         let calls = async |number: &str| {
             let is_ready = async || ask(page, token, "GET", "/api/v1/phone", Value::Null).await.1["status"] == "ready";
-            voters::until("the phone is ready", is_ready).await;
+            until_async("the phone is ready", is_ready).await;
             let command = json!({ "do": "call", "number": number });
             let (status, reply) = ask(page, token, "POST", "/api/v1/phone/command", command).await;
             assert_eq!(status, 200, "{reply}");

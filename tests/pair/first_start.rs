@@ -8,7 +8,7 @@ use lyncpin::lab::pair::{Addresses, Settings, config_of, configure, csta_links, 
 use lyncpin::lab::ports::free_address;
 use lyncpin::lab::process::{Launch, Process};
 
-use crate::support::voters::until;
+use crate::support::wait::until;
 
 #[tokio::test]
 async fn a_voter_that_waits_for_the_others_stops_in_order() {
@@ -25,12 +25,12 @@ async fn a_voter_that_waits_for_the_others_stops_in_order() {
             ..Launch::default()
         });
         voter.start().unwrap();
-        until("it listens for voters", async || TcpStream::connect(addresses.voters[0][id as usize - 1]).is_ok()).await;
+        until("it listens for voters", || TcpStream::connect(addresses.voters[0][id as usize - 1]).is_ok()).await;
 
         voter.signal("TERM").unwrap();
         let voter = RefCell::new(voter);
         let status = || voter.borrow_mut().exit_status();
-        until("it exits", async || status().is_some()).await;
+        until("it exits", || status().is_some()).await;
         let log = fs::read_to_string(log_of(folder, id)).unwrap();
         assert!(status().is_some_and(|status| status.success()) && !log.contains("panic"), "{log}");
     }

@@ -3,15 +3,15 @@
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::TcpStream;
 use std::process::{Child, Command, ExitStatus, Stdio};
-use std::time::{Duration, Instant};
 
 use lyncpin::lab::pbx::{PbxLab, PbxOptions};
 use serde_json::Value;
 use tempfile::TempDir;
 
-use crate::support::asterisk;
+use crate::support::wait::{WAIT, Wait};
+use crate::support::{asterisk, signal};
 
-const PATIENCE: Duration = Duration::from_secs(180);
+const WAIT_FOR_PARTS: Wait = WAIT.every_ms(20).at_most_s(180);
 
 /// `lyncpin up` with a separate temporary folder.
 struct Up {
@@ -100,31 +100,14 @@ impl Up {
     }
 
     fn ended(&mut self) -> ExitStatus {
-        let mut status = None;
-        settled("it ends", || {
-            status = self.child.try_wait().unwrap();
-            status.is_some()
-        });
+        let status = WAIT_FOR_PARTS.block_until("it ends", || self.child.try_wait().unwrap());
         // Err: invalid UTF-8, which `lyncpin up` never writes.
         let _ = self.output.read_to_string(&mut self.text);
-        status.unwrap()
+        status
     }
 
     fn left_behind(&self) -> usize {
         std::fs::read_dir(self.temp.path()).unwrap().count()
-    }
-}
-
-fn signal(pid: u32, name: &str) {
-    let status = Command::new("kill").args([format!("-{name}"), pid.to_string()]).status().unwrap();
-    assert!(status.success());
-}
-
-fn settled(what: &str, mut holds: impl FnMut() -> bool) {
-    let began = Instant::now();
-    while !holds() {
-        assert!(began.elapsed() < PATIENCE, "not within {PATIENCE:?}: {what}");
-        std::thread::sleep(Duration::from_millis(20));
     }
 }
 
@@ -181,7 +164,7 @@ fn calls_between_lync_and_the_phone_system_outlive_a_killed_node() {
     up.until("Trunk: 6 calls, 0 lost");
     signal(up.parts()[0], "KILL");
     let folder = std::fs::read_dir(up.temp.path()).unwrap().next().expect("its folder").unwrap().path();
-    settled("the other node has its calls", || {
+    WAIT_FOR_PARTS.block_until("the other node has its calls", || {
         std::fs::read_to_string(folder.join("node2.log")).unwrap().contains("calls of the trunk taken over")
     });
     // Each call that ends or begins changes the line.
@@ -214,7 +197,7 @@ fn a_killed_process_is_started_again() {
     }
     // Sign-ins need all parts.
     let is_open = |standing: Value| standing["Ok"]["is_open"] == true && standing["Ok"]["signed_in"] == 8;
-    settled("the users are back", || up.ask("users", "{\"op\":\"status\"}").is_some_and(is_open));
+    WAIT_FOR_PARTS.block_until("the users are back", || up.ask("users", "{\"op\":\"status\"}").is_some_and(is_open));
     let wrong = up.ask("users", "{\"op\":\"wrong_views\",\"within_ms\":30000}").expect("an answer");
     assert_eq!(wrong["Ok"], serde_json::json!([]));
     assert!(up.parts().iter().all(|pid| !runs(pid)), "they are new ones");
@@ -231,7 +214,7 @@ fn every_way_of_ending_it_stops_all_its_processes() {
         signal(up.child.id(), name);
         let status = up.ended();
         assert_eq!(status.success(), name != "KILL", "{name} {status}");
-        settled("its processes end", || !parts.iter().any(runs));
+        WAIT_FOR_PARTS.block_until("its processes end", || !parts.iter().any(runs));
         assert_eq!(up.left_behind(), leaves, "{name}");
     }
 }
@@ -260,8 +243,9 @@ fn a_persons_own_phones_are_controlled_from_the_terminal() {
 }
 
 #[test]
+#[ignore = "needs Asterisk and root"]
 fn phones_of_a_real_asterisk_are_controlled_from_the_terminal() {
-    let Some(asterisk) = asterisk::lab(&[]) else { return };
+    let asterisk = asterisk::lab(&[]);
     asterisk::lab_command(&asterisk, "phones 5101 2");
     let secret = tempfile::NamedTempFile::new().unwrap();
     std::fs::write(secret.path(), "lab\n").unwrap();

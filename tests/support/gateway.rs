@@ -14,6 +14,8 @@ use lyncpin::gateway::{Gateway, Options};
 use lyncpin::lab::accounts::{account, line_of, users_csv};
 use lyncpin::lab::pbx::{CallSeen, DeviceRange, Entry, OutsideDoes, OutsideRule, PbxLab, PbxOptions, Reply, Request};
 
+use super::wait::WAIT;
+
 /// Extension of the first phone.
 pub const FIRST: usize = 10_001;
 
@@ -62,7 +64,7 @@ impl Lab {
         let options = Options { arbiters: plan.arbiters, ..Options::default() };
         let gateway = Gateway::start(config, Arc::new(directory), options).await.expect("the gateway starts");
         let node = gateway.node().clone();
-        settled(Duration::from_secs(10), || node.links.iter().all(|link| link.is_up())).await;
+        WAIT.every_ms(10).until("the links are up", || node.links.iter().all(|link| link.is_up())).await;
         let mut front_ends = Vec::new();
         for _ in 0..4 {
             let front_end = FrontEnd::new(FrontEndOptions::front_end("fe01.contoso.com"));
@@ -139,21 +141,17 @@ impl Lab {
     /// As `agree`, for some of the users, by number.
     pub async fn agree_of(&self, within: Duration, is_meant: impl Fn(usize) -> bool) -> Duration {
         let began = tokio::time::Instant::now();
-        loop {
+        let agree = async || {
             let compared = tokio::time::Instant::now();
             let differ = self.differences(&is_meant).await;
             if differ.is_empty() {
-                return began.elapsed();
+                return Ok(began.elapsed());
             }
-            assert!(
-                began.elapsed() < within,
-                "{} users differ, e.g. {:#?}",
-                differ.len(),
-                &differ[..differ.len().min(5)]
-            );
             // PBX and clients run on this thread, too. With many users, comparing all the time would slow them down.
             tokio::time::sleep(Duration::from_millis(20).max(4 * compared.elapsed())).await;
-        }
+            Err(format!("{} users differ, e.g. {:#?}", differ.len(), &differ[..differ.len().min(5)]))
+        };
+        WAIT.every_ms(0).at_most_s(within.as_secs()).until_async("no view differs from the PBX", agree).await
     }
 }
 
@@ -193,13 +191,4 @@ pub fn alone() -> MutexGuard<'static, ()> {
 
 pub fn line(n: usize) -> String {
     line_of(n)
-}
-
-/// Polls until the condition holds.
-pub async fn settled(within: Duration, mut holds: impl FnMut() -> bool) {
-    let began = tokio::time::Instant::now();
-    while !holds() {
-        assert!(began.elapsed() < within, "not within {within:?}");
-        tokio::time::sleep(Duration::from_millis(10)).await;
-    }
 }

@@ -19,8 +19,10 @@ use tempfile::TempDir;
 use tokio::net::TcpStream;
 
 use super::lines::Cables;
-use super::voters::{self, FIRST, PROGRAM, Phones, Voters};
+use super::voters::{FIRST, PROGRAM, Phones, Voters};
 pub use super::voters::{PATIENCE, device, run};
+pub use super::wait::until;
+use super::wait::{WAIT, WAIT_FOR_CTL};
 
 /// See [`Pair::start_with`].
 pub type OtherSystem<'a> = (&'a dyn Fn(u32) -> String, &'a dyn Fn(usize) -> String);
@@ -140,13 +142,7 @@ impl Pair {
 
     /// Waits until the node answers OPTIONS with 200, which means that it may act.
     pub async fn until_it_serves(&self, id: u32) {
-        let address = self.sip[&id];
-        let serves = async {
-            while !answers(address).await {
-                tokio::time::sleep(Duration::from_millis(10)).await;
-            }
-        };
-        assert!(tokio::time::timeout(PATIENCE, serves).await.is_ok(), "node {id} does not serve");
+        WAIT.every_ms(10).until_async(format!("node {id} serves"), async || answers(self.sip[&id]).await).await;
     }
 
     /// Users of this number of front ends. Each front end has a connection to either node, as through a balancer.
@@ -183,6 +179,20 @@ impl Pair {
         let run = tokio::task::spawn_blocking(move || command.output().unwrap()).await.unwrap();
         let output = serde_json::from_slice(&run.stdout).unwrap_or_else(|why| panic!("{why}: {run:?}"));
         (run.status.success(), output)
+    }
+
+    /// Repeats `lyncpin ctl` at one node until its output is as wanted, and returns that.
+    pub async fn until_ctl(
+        &self,
+        id: u32,
+        what: &[&str],
+        is_wanted: impl Fn(&serde_json::Value) -> bool,
+    ) -> serde_json::Value {
+        let probe = async || {
+            let (_, output) = self.ctl(id, what).await;
+            if is_wanted(&output) { Ok(output) } else { Err(format!("{output:#}")) }
+        };
+        WAIT_FOR_CTL.until_async(format!("{what:?} at node {id} is as wanted"), probe).await
     }
 
     /// Starts a trace of a user at one node for this number of seconds, and collects its lines.
@@ -340,8 +350,4 @@ pub async fn answers(address: SocketAddr) -> bool {
         Some(&answer == b"SIP/2.0 200 ")
     };
     tokio::time::timeout(Duration::from_secs(1), asked).await.ok().flatten().unwrap_or(false)
-}
-
-pub async fn until(what: &str, is_so: impl Fn() -> bool) {
-    voters::until(what, async || is_so()).await;
 }

@@ -1,7 +1,5 @@
 //! Two nodes and a witness as processes, over a simulated PBX in the test. Its methods panic if they fail.
 
-use std::io::{Read, Write};
-use std::net::TcpStream;
 use std::path::Path;
 use std::time::Duration;
 
@@ -17,7 +15,10 @@ use lyncpin::lab::process::Process;
 use lyncpin::lab::views::{by_phone, difference};
 use tempfile::TempDir;
 
-pub const PATIENCE: Duration = Duration::from_secs(30);
+use super::http::{self, Response};
+pub use super::wait::PATIENCE;
+use super::wait::{WAIT, accept_if, until};
+
 /// Extension of the first user.
 pub const FIRST: usize = 10_001;
 pub const PROGRAM: &str = env!("CARGO_BIN_EXE_lyncpin");
@@ -28,15 +29,6 @@ const CHATTER: [&str; 3] = ["RaftCore", "session opened", "cannot reach the fron
 pub fn run(test: impl Future<Output = ()>) {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
     tokio::task::LocalSet::new().block_on(&runtime, test);
-}
-
-pub async fn until(what: &str, is_so: impl AsyncFn() -> bool) {
-    let waiting = async {
-        while !is_so().await {
-            tokio::time::sleep(Duration::from_millis(5)).await;
-        }
-    };
-    assert!(tokio::time::timeout(PATIENCE, waiting).await.is_ok(), "not within {PATIENCE:?}: {what}");
 }
 
 /// Prints the end of a log, because a test has failed.
@@ -100,17 +92,12 @@ impl Phones {
 
     /// Waits until every user's calls match the PBX's. `users` begin with the first one.
     pub async fn views_are_true(&self, users: &[RccUser]) {
-        let mut differ = Vec::new();
-        for _ in 0..1_500 {
+        let agree = async || {
             let phones = by_phone(self.control.calls().await.unwrap());
             let of_user = |(n, user)| difference(user, phones.get(&device(n)));
-            differ = users.iter().enumerate().filter_map(of_user).collect();
-            if differ.is_empty() {
-                return;
-            }
-            tokio::time::sleep(Duration::from_millis(20)).await;
-        }
-        panic!("ghosts:\n{}", differ.join("\n"));
+            accept_if(users.iter().enumerate().filter_map(of_user).collect(), Vec::is_empty)
+        };
+        WAIT.every_ms(20).at_most_s(120).until_async("no view differs from the PBX", agree).await;
     }
 }
 
@@ -125,7 +112,7 @@ impl Drop for Voters {
         if std::thread::panicking() {
             for id in 1..=3 {
                 // Its view of the cluster often explains the failure.
-                let cluster = self.page(id, "/api/v1/cluster").unwrap_or_else(|why| why.to_string());
+                let cluster = self.page(id, "/api/v1/cluster").map_or_else(|why| why.to_string(), |page| page.text);
                 let state = self.pair.voter(id, |voter| voter.state());
                 eprintln!("--- {}, {state:?}: {cluster}", name_of(id));
                 print_tail(&self.log(id));
@@ -176,25 +163,21 @@ impl Voters {
         self.pair.addresses.admin.unwrap()[id as usize - 1]
     }
 
-    pub fn page(&self, id: u32, path: &str) -> std::io::Result<String> {
-        let mut stream = TcpStream::connect(self.admin_address(id))?;
-        stream.set_read_timeout(Some(Duration::from_secs(5)))?;
-        write!(stream, "GET {path} HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n")?;
-        let mut page = String::new();
-        stream.read_to_string(&mut page)?;
-        Ok(page)
+    /// It blocks the thread, so it gives up on a frozen node soon.
+    pub fn page(&self, id: u32, path: &str) -> Result<Response, ureq::Error> {
+        http::Request::get(self.admin_address(id), path).timeout(Duration::from_secs(10)).send()
     }
 
     /// One sample of a node's metrics.
     pub fn metric(&self, id: u32, name: &str) -> f64 {
-        let page = self.page(id, "/metrics").unwrap();
+        let page = http::Request::get(self.admin_address(id), "/metrics").send().unwrap().text;
         let sample = page.lines().find_map(|line| line.strip_prefix(name)?.trim().parse().ok());
         sample.unwrap_or_else(|| panic!("no {name} in {page}"))
     }
 
     pub async fn until_alone(&self, id: u32) {
-        let is_alone = |page: String| page.contains("200 OK") && page.ends_with("serves alone\n");
-        until("the node serves alone", async || self.page(id, "/readyz?last-resort").is_ok_and(is_alone)).await;
+        let is_alone = |page: Response| page.status == 200 && page.text.ends_with("serves alone\n");
+        until("the node serves alone", || self.page(id, "/readyz?last-resort").is_ok_and(is_alone)).await;
     }
 
     /// `lyncpin ctl` for one voter, without its arguments.
@@ -226,7 +209,7 @@ impl Voters {
     pub async fn end(&self, id: u32) {
         self.hold_down(id);
         self.signal(id, "TERM");
-        until("it ends", async || self.has_ended(id)).await;
+        until("it ends", || self.has_ended(id)).await;
         let status = self.pair.voter(id, Process::exit_status).unwrap();
         assert!(status.success(), "{}: {status}", name_of(id));
     }

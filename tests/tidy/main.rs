@@ -235,14 +235,27 @@ fn nothing_is_left_to_do_and_no_product_code_unwraps() {
         }
         for (line, text) in source.code.lines().enumerate() {
             let unfinished = ["todo!", "unimplemented!", "dbg!"].iter().any(|word| text.contains(word));
-            let unreasoned = text.trim() == "#[ignore]";
             let unwraps = !source.is_test && text.contains(".unwrap()");
-            if unfinished || unreasoned || unwraps {
+            if unfinished || unwraps {
                 found.push(format!("{}:{}: {}", source.path, line + 1, text.trim()));
             }
         }
     }
     fail_if_any("unfinished", &found);
+}
+
+/// CI runs every ignored test, so no other reason can hold. `require` checks the reverse: its caller is ignored.
+#[test]
+fn a_test_is_ignored_only_because_it_needs_a_program() {
+    let mut found = Vec::new();
+    for source in read_all(&["src", "tests", "cluster", "chaos"]) {
+        for (at, text) in source.text.lines().map(str::trim).enumerate() {
+            if text.starts_with("#[ignore") && !text.starts_with("#[ignore = \"needs ") {
+                found.push(format!("{}:{}: {text}", source.path, at + 1));
+            }
+        }
+    }
+    fail_if_any("ignored without \"needs …\"; a measurement belongs in benches", &found);
 }
 
 #[test]

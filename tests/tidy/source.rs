@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
 
 /// Every folder with rules, in the order of their names.
-const FOLDERS: [&str; 4] = ["chaos/src", "cluster/src", "src", "tests"];
+const FOLDERS: [&str; 6] = ["chaos/src", "chaos/tests", "cluster/src", "cluster/tests", "src", "tests"];
 
 /// One file.
 pub struct Source {

@@ -89,7 +89,6 @@ mod tests {
     use std::time::Duration;
 
     use super::*;
-    use crate::live::shell;
 
     #[test]
     fn a_process_is_frozen_from_its_stop_until_it_continues() {
@@ -97,7 +96,8 @@ mod tests {
         let pid = child.id();
         assert!(!is_frozen(pid));
         for (signal, freezes) in [("STOP", true), ("CONT", false)] {
-            shell::run(&format!("kill -{signal} {pid}")).expect("a signal");
+            let sent = Command::new("sh").args(["-c", &format!("kill -{signal} {pid}")]).status();
+            assert!(sent.expect("a shell").success());
             while is_frozen(pid) != freezes {
                 sleep(Duration::from_millis(5));
             }

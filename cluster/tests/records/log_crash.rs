@@ -20,12 +20,16 @@ use lyncpin_cluster::snapshot_store::SnapshotStore;
 use openraft::entry::RaftEntry;
 use openraft::storage::{RaftLogReader, RaftLogStorage, RaftLogStorageExt};
 
+/// Set in the child process of a test: the folder of the log.
 const CHILD: &str = "LOG_CRASH_FOLDER";
 
-/// The child process of the test below: appends until it is killed, and prints what was acknowledged.
-#[tokio::test]
-#[ignore = "runs as the child of the test that kills it"]
-async fn a_child_appends_until_it_is_killed() {
+/// The arguments with which this program runs the current test again.
+fn same_test() -> [String; 3] {
+    ["--exact", std::thread::current().name().unwrap(), "--nocapture"].map(str::to_owned)
+}
+
+/// In a child process, appends until the process ends, and prints what was acknowledged. Otherwise returns at once.
+async fn append_if_child() {
     let Some(folder) = std::env::var_os(CHILD).map(PathBuf::from) else { return };
     let identity = Identity::read(&folder).unwrap().unwrap();
     let mut log = reopened(&folder, &identity).unwrap();
@@ -44,6 +48,7 @@ async fn a_child_appends_until_it_is_killed() {
 
 #[tokio::test]
 async fn a_killed_process_loses_nothing_it_acknowledged() {
+    append_if_child().await;
     let folder = tempfile::tempdir().unwrap();
     let (identity, log) = fresh(folder.path());
     log.close().await;
@@ -52,7 +57,7 @@ async fn a_killed_process_loses_nothing_it_acknowledged() {
     let mut before = None;
     for round in 0..12 {
         let mut child = Command::new(std::env::current_exe().unwrap())
-            .args(["--exact", "log_crash::a_child_appends_until_it_is_killed", "--ignored", "--nocapture"])
+            .args(same_test())
             .env(CHILD, folder.path())
             .stdout(Stdio::piped())
             .spawn()
@@ -82,7 +87,7 @@ fn append_until_full(folder: &Path) -> Option<u64> {
     let child = Command::new("sh")
         .args(["-c", "trap '' XFSZ; ulimit -f 8192; exec \"$0\" \"$@\""])
         .arg(std::env::current_exe().unwrap())
-        .args(["--exact", "log_crash::a_child_appends_until_it_is_killed", "--ignored", "--nocapture"])
+        .args(same_test())
         .env(CHILD, folder)
         .output()
         .unwrap();
@@ -94,6 +99,7 @@ fn append_until_full(folder: &Path) -> Option<u64> {
 
 #[tokio::test]
 async fn a_full_disk_loses_nothing_and_the_log_continues_when_there_is_room_again() {
+    append_if_child().await;
     let folder = tempfile::tempdir().unwrap();
     let (identity, log) = fresh(folder.path());
     log.close().await;

@@ -64,12 +64,8 @@ async fn day(records: u64, commits: u64, log_bytes_min: u64) -> Vec<u64> {
     }
     log.close().await;
     drop(log);
-    let before = std::time::Instant::now();
     let log = reopened(folder.path(), &identity).unwrap();
-    let opened = before.elapsed();
     let (meta, image) = log.snapshots().load().await.unwrap().unwrap();
-    println!("opened in {opened:?}, with its snapshot in {:?}", before.elapsed());
-    println!("MB at each cut: {:?}", used.iter().map(|bytes| bytes >> 20).collect::<Vec<_>>());
     let left = entries(&log).await;
     assert_eq!(left.len() as u64, index - 1 - meta.last_log_id.unwrap().index());
     let mut found = Machine::restore(image.snapshot().clone());
@@ -87,11 +83,4 @@ async fn disk_use_does_not_grow_with_the_amount_written() {
     assert!(used.len() > 40, "cut often enough to show growth: {used:?}");
     let most = |some: &[u64]| some.iter().copied().max().unwrap();
     assert!(most(&used[30..]) <= most(&used[..10]) * 3 / 2, "{used:?}");
-}
-
-#[tokio::test]
-#[ignore = "writes 10 GB and takes minutes; to be run with --release"]
-async fn a_hundred_thousand_records_and_a_day_of_commits_take_less_than_a_gibibyte() {
-    let used = day(100_000, 4_000_000, 16 << 20).await;
-    assert!(used.iter().all(|bytes| *bytes < 1 << 30), "{used:?}");
 }

@@ -579,23 +579,3 @@ fn a_link_works_on_an_arbiter_over_tcp() {
         arbiter.stop();
     });
 }
-
-/// Memory that the link needs for a bound, idle, monitored session. Printed, not asserted.
-#[test]
-#[ignore = "a measurement: run it alone and with --no-capture"]
-fn memory_of_an_idle_bound_session() {
-    const COUNT: usize = 20_000;
-    in_stopped_time(async {
-        let (address, _probe) = rig::Probe::start_here();
-        let mut link = rig::actor(Cti::lab(), rig::tcp());
-        let names: Vec<SessionId> = (0..COUNT).map(|number| SessionId::new(format!("{number:016x}"))).collect();
-        let before = rig::resident_bytes();
-        for (number, session) in names.iter().enumerate() {
-            link.sessions.bind(session.clone(), address.clone().recipient(), false);
-            link.sessions.route(session, &number.to_string(), &(20_000 + number).to_string());
-        }
-        let bytes = rig::resident_bytes().saturating_sub(before);
-        println!("{} bytes a session", bytes / COUNT);
-        drop(names);
-    });
-}

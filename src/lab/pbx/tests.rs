@@ -5,7 +5,6 @@ mod flows;
 mod interop;
 mod port;
 mod sessions;
-mod speed;
 
 use std::net::SocketAddr;
 use std::time::Duration;

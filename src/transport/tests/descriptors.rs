@@ -5,37 +5,37 @@ use std::process::Command;
 
 use super::*;
 
-fn run_inside(test: &str) {
+/// Set in the process with the small limit.
+const LIMITED: &str = "LYNCPIN_TEST_LIMITED";
+
+/// Runs the current test again, in a process that may open 64 files. There it runs `test`.
+async fn with_few_descriptors(test: impl Future<Output = ()>) {
+    if std::env::var_os(LIMITED).is_some() {
+        return test.await;
+    }
     let child = Command::new("sh")
         .args(["-c", "ulimit -n 64 && exec \"$0\" \"$@\""])
         .arg(std::env::current_exe().unwrap())
-        .args([
-            "--exact",
-            &format!("transport::tests::descriptors::{test}"),
-            "--ignored",
-            "--nocapture",
-            "--test-threads=1",
-        ])
+        .args(["--exact", std::thread::current().name().unwrap(), "--nocapture", "--test-threads=1"])
+        .env(LIMITED, "1")
         .output()
         .unwrap();
     let reported = format!("{}{}", String::from_utf8_lossy(&child.stdout), String::from_utf8_lossy(&child.stderr));
     assert!(child.status.success() && reported.contains("1 passed"), "{reported}");
 }
 
-#[test]
-fn the_listener_outlives_a_shortage_of_descriptors() {
-    run_inside("the_listener_outlives_a_shortage_inside");
+#[tokio::test]
+async fn the_listener_outlives_a_shortage_of_descriptors() {
+    with_few_descriptors(the_listener_outlives_a_shortage()).await;
 }
 
 /// Regression: SIP connections used every descriptor, and then no administrator could connect to see the cause.
-#[test]
-fn sip_connections_leave_descriptors_to_others_and_the_operator_is_always_let_in() {
-    run_inside("sip_leaves_descriptors_to_others_inside");
+#[tokio::test]
+async fn sip_connections_leave_descriptors_to_others_and_the_operator_is_always_let_in() {
+    with_few_descriptors(sip_leaves_descriptors_to_others()).await;
 }
 
-#[tokio::test]
-#[ignore = "started by the test above, under a limit of 64 descriptors"]
-async fn sip_leaves_descriptors_to_others_inside() {
+async fn sip_leaves_descriptors_to_others() {
     let admin = ListenOptions { spare_descriptors: 4, ..ListenOptions::default() };
     let mut admin = Listener::bind(admin, None).await.unwrap();
     let mut sip = Listener::bind(ListenOptions::default(), None).await.unwrap();
@@ -64,9 +64,7 @@ async fn sip_leaves_descriptors_to_others_inside() {
     assert!(files.open_max == 64 && files.open > 55, "{files:?}");
 }
 
-#[tokio::test]
-#[ignore = "started by the test above, under a limit of 64 descriptors"]
-async fn the_listener_outlives_a_shortage_inside() {
+async fn the_listener_outlives_a_shortage() {
     let mut listener = Listener::bind(ListenOptions::default(), None).await.unwrap();
     let mut clients = vec![TcpStream::connect(listener.address()).await.unwrap()];
     let first = listener.accept().await.unwrap();

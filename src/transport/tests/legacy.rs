@@ -8,19 +8,12 @@ use tokio::io::{AsyncBufReadExt, BufReader};
 use tokio::process::{Child, Command};
 
 use super::certificates::*;
+use super::programs::{Program, require};
 use super::*;
 
 const SUITES_2012_R2: &str = "ECDHE-RSA-AES256-SHA384:ECDHE-RSA-AES128-SHA256:ECDHE-RSA-AES256-SHA:\
     ECDHE-RSA-AES128-SHA:DHE-RSA-AES256-GCM-SHA384:DHE-RSA-AES128-GCM-SHA256:AES256-GCM-SHA384:\
     AES128-GCM-SHA256:AES256-SHA256:AES128-SHA256:AES256-SHA:AES128-SHA";
-
-fn is_installed() -> bool {
-    let found = std::process::Command::new("openssl").arg("version").stdout(Stdio::null()).status().is_ok();
-    if !found {
-        println!("skipped: there is no openssl binary on this machine");
-    }
-    found
-}
 
 fn rsa(authority: &Authority, name: &str) -> (String, String) {
     // One key for all certificates, because generating it takes long.
@@ -33,6 +26,7 @@ fn rsa(authority: &Authority, name: &str) -> (String, String) {
 }
 
 fn tool(files: &Files, arguments: &[&str]) -> Command {
+    require(Program::Openssl);
     let mut command = Command::new("openssl");
     command.args(arguments).arg("-cert").arg(files.path("certificate.pem")).arg("-key").arg(files.path("key.pem"));
     command.arg("-CAfile").arg(files.path("authorities.pem")).arg("-verify_return_error");
@@ -70,10 +64,8 @@ async fn reversed(connector: &Connector, port: u16) -> io::Result<Vec<u8>> {
 }
 
 #[tokio::test]
+#[ignore = "needs openssl"]
 async fn an_old_front_end_is_reached_by_openssl_and_not_by_rustls() {
-    if !is_installed() {
-        return;
-    }
     let authority = Authority::new("contoso");
     let (_child, port, _files) = old_server(&authority, &["-tls1_2", "-cipher", SUITES_2012_R2]).await;
     let ours = Files::new(rsa(&authority, "rccgw.contoso.com"), authority.pem());
@@ -85,10 +77,8 @@ async fn an_old_front_end_is_reached_by_openssl_and_not_by_rustls() {
 }
 
 #[tokio::test]
+#[ignore = "needs openssl"]
 async fn each_suite_of_2012_r2_will_do_alone() {
-    if !is_installed() {
-        return;
-    }
     let authority = Authority::new("contoso");
     let ours = Files::new(rsa(&authority, "rccgw.contoso.com"), authority.pem());
     let legacy = connector(Arc::new(LegacyEngine::new(ours.options(&[])).unwrap()));
@@ -99,10 +89,8 @@ async fn each_suite_of_2012_r2_will_do_alone() {
 }
 
 #[tokio::test]
+#[ignore = "needs openssl"]
 async fn tls_1_0_is_used_only_where_it_is_switched_on() {
-    if !is_installed() {
-        return;
-    }
     let authority = Authority::new("contoso");
     let (_child, port, _files) = old_server(&authority, &["-tls1", "-cipher", "AES256-SHA:@SECLEVEL=0"]).await;
     let ours = Files::new(rsa(&authority, "rccgw.contoso.com"), authority.pem());
@@ -114,10 +102,8 @@ async fn tls_1_0_is_used_only_where_it_is_switched_on() {
 }
 
 #[tokio::test]
+#[ignore = "needs openssl"]
 async fn the_cipher_list_is_obeyed() {
-    if !is_installed() {
-        return;
-    }
     let authority = Authority::new("contoso");
     let (_child, port, _files) = old_server(&authority, &["-tls1_2", "-cipher", "AES128-SHA"]).await;
     let ours = Files::new(rsa(&authority, "rccgw.contoso.com"), authority.pem());
@@ -131,10 +117,8 @@ async fn the_cipher_list_is_obeyed() {
 }
 
 #[tokio::test]
+#[ignore = "needs openssl"]
 async fn an_old_front_end_under_a_false_name_gets_no_byte() {
-    if !is_installed() {
-        return;
-    }
     let (authority, other) = (Authority::new("contoso"), Authority::new("contoso"));
     let (_child, port, _files) = old_server(&other, &["-tls1_2", "-cipher", SUITES_2012_R2]).await;
     let ours = Files::new(rsa(&authority, "rccgw.contoso.com"), authority.pem());
@@ -160,10 +144,8 @@ async fn received_by_client(files: &Files, address: SocketAddr) -> Vec<u8> {
 }
 
 #[tokio::test]
+#[ignore = "needs openssl"]
 async fn an_old_front_end_comes_in_by_openssl_and_not_by_rustls() {
-    if !is_installed() {
-        return;
-    }
     let authority = Authority::new("contoso");
     let ours = Files::new(rsa(&authority, "localhost"), authority.pem());
     let options = ours.options(&["*.contoso.com"]);

@@ -11,6 +11,8 @@ mod kept;
 #[cfg(feature = "legacy-tls")]
 mod legacy;
 mod mutual;
+#[path = "../../../tests/support/programs.rs"]
+mod programs;
 mod reload;
 mod weak;
 

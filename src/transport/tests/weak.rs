@@ -3,10 +3,11 @@
 use std::process::{Command, Stdio};
 
 use super::certificates::Files;
+use super::programs::{Program, require};
 use super::*;
 
 /// A folder with an authority and the certificates `sha1`, `short` and `good` of front ends, each with its key.
-fn old_pool() -> Option<tempfile::TempDir> {
+fn old_pool() -> tempfile::TempDir {
     const SCRIPT: &str = "set -e
         openssl req -x509 -newkey rsa:2048 -nodes -keyout ca.key -out ca.pem -days 30 -subj '/CN=Old CA'
         printf 'subjectAltName=DNS:localhost\\nextendedKeyUsage=serverAuth,clientAuth\\n' > ext
@@ -15,14 +16,11 @@ fn old_pool() -> Option<tempfile::TempDir> {
             openssl x509 -req -in $1.csr -CA ca.pem -CAkey ca.key -CAcreateserial -days 30 -$3 -extfile ext -out $1.pem
         }
         make sha1 2048 sha1; make short 1024 sha256; make good 2048 sha256";
+    require(Program::Openssl);
     let folder = tempfile::tempdir().unwrap();
-    if Command::new("openssl").arg("version").stdout(Stdio::null()).status().is_err() {
-        println!("skipped: there is no openssl binary on this machine");
-        return None;
-    }
     let made = Command::new("sh").args(["-c", SCRIPT]).current_dir(folder.path()).output().unwrap();
     assert!(made.status.success(), "{}", String::from_utf8_lossy(&made.stderr));
-    Some(folder)
+    folder
 }
 
 fn options(pool: &tempfile::TempDir) -> (Files, TlsOptions) {
@@ -49,8 +47,9 @@ async fn connect(pool: &tempfile::TempDir, name: &str, address: SocketAddr) -> b
 }
 
 #[tokio::test]
+#[ignore = "needs openssl"]
 async fn a_weak_certificate_is_refused_by_its_weakness() {
-    let Some(pool) = old_pool() else { return };
+    let pool = old_pool();
     let (_files, options) = options(&pool);
     for engine in certificates::engines(&options) {
         let echo = echo(ListenOptions::default(), Some(engine)).await;
@@ -64,8 +63,9 @@ async fn a_weak_certificate_is_refused_by_its_weakness() {
 }
 
 #[tokio::test]
+#[ignore = "needs openssl"]
 async fn a_weak_front_end_that_is_called_back_is_refused_with_the_reason() {
-    let Some(pool) = old_pool() else { return };
+    let pool = old_pool();
     let (_files, options) = options(&pool);
     let read = |name: &str| std::fs::read_to_string(pool.path().join(name)).unwrap();
     // Our own listener sends the old certificate.
@@ -82,8 +82,9 @@ async fn a_weak_front_end_that_is_called_back_is_refused_with_the_reason() {
 
 #[cfg(feature = "legacy-tls")]
 #[tokio::test]
+#[ignore = "needs openssl"]
 async fn an_old_pool_is_accepted_if_the_configuration_permits_it() {
-    let Some(pool) = old_pool() else { return };
+    let pool = old_pool();
     let (_files, options) = options(&pool);
     let engine = Arc::new(LegacyEngine::new(TlsOptions { weak_certificates: true, ..options }).unwrap());
     let echo = echo(ListenOptions::default(), Some(engine)).await;

@@ -3,12 +3,13 @@
 use lyncpin::directory::active_directory::WhyLeftOut;
 
 use super::administrator::Administrator;
-use super::lab::{Lab, until};
+use super::lab::{Lab, read_until};
 use super::reading::user;
 
 #[tokio::test]
+#[ignore = "needs Samba and root"]
 async fn changed_accounts_arrive_with_the_next_read_and_deleted_ones_soon_after() {
-    let Some(lab) = Lab::start() else { return };
+    let lab = Lab::start();
     let mut administrator = Administrator::of(&lab).await;
     let mut directory = lab.directory("licensed_group = \"Phones\"\nlicensed_attribute = \"company\"");
     directory.read().await.unwrap();
@@ -36,7 +37,8 @@ async fn changed_accounts_arrive_with_the_next_read_and_deleted_ones_soon_after(
     assert!(user(&directory, 21).unwrap().appearance.licensed);
     administrator.delete(15).await;
     administrator.leave_group(21, "CN=Berlin Phones,OU=Groups,DC=contoso,DC=test").await;
-    until("the deleted user is gone", &mut directory, |directory| user(directory, 15).is_none()).await;
-    until("the license is gone", &mut directory, |directory| !user(directory, 21).unwrap().appearance.licensed).await;
+    read_until("the deleted user is gone", &mut directory, |directory| user(directory, 15).is_none()).await;
+    read_until("the license is gone", &mut directory, |directory| !user(directory, 21).unwrap().appearance.licensed)
+        .await;
     assert_eq!(directory.users().count(), before - 4);
 }

@@ -6,8 +6,9 @@ use super::administrator::Administrator;
 use super::lab::Lab;
 
 #[tokio::test]
+#[ignore = "needs Samba and root"]
 async fn all_people_with_a_number_are_read_with_the_configured_attributes() {
-    let Some(lab) = Lab::start() else { return };
+    let lab = Lab::start();
     let mut administrator = Administrator::of(&lab).await;
     // 10 has no remote call control, 25 is disabled, and 4 is disabled in Lync.
     for (number, attribute, value) in [

@@ -3,7 +3,7 @@
 use lyncpin::directory::active_directory::ActiveDirectory;
 
 use super::administrator::Administrator;
-use super::lab::{ACCOUNTS, Lab, until};
+use super::lab::{ACCOUNTS, Lab, read_until};
 use super::reading::{is_user, user};
 
 /// Reads all accounts.
@@ -15,8 +15,9 @@ async fn read(lab: &Lab, account: &str) -> ActiveDirectory {
 }
 
 #[tokio::test]
+#[ignore = "needs Samba and root"]
 async fn a_deleted_account_is_noticed_with_and_without_the_right_to_see_it() {
-    let Some(lab) = Lab::start() else { return };
+    let lab = Lab::start();
     let mut administrator = Administrator::of(&lab).await;
     let password = tempfile::NamedTempFile::new().unwrap();
     std::fs::write(password.path(), "Admin-Passw0rd\n").unwrap();
@@ -28,20 +29,22 @@ async fn a_deleted_account_is_noticed_with_and_without_the_right_to_see_it() {
     assert_eq!((reader.sees_deleted().await, trusted.sees_deleted().await), (false, true));
     assert_eq!(trusted.read().await, Ok(true));
     assert!([15, 4997].iter().all(|number| user(&trusted, *number).is_none()));
-    until("the deletions", &mut reader, |reader| [15, 4997].iter().all(|number| user(reader, *number).is_none())).await;
+    read_until("the deletions", &mut reader, |reader| [15, 4997].iter().all(|number| user(reader, *number).is_none()))
+        .await;
     assert_eq!(reader.users().count(), trusted.users().count());
 }
 
 #[tokio::test]
+#[ignore = "needs Samba and root"]
 async fn accounts_that_are_moved_with_their_container_leave_the_base() {
-    let Some(lab) = Lab::start() else { return };
+    let lab = Lab::start();
     let mut administrator = Administrator::of(&lab).await;
     let mut directory = lab.directory("");
     directory.read().await.unwrap();
     assert!(user(&directory, 1).is_some() && user(&directory, 2).is_some());
     administrator.move_container("OU=München,OU=People,DC=contoso,DC=test", "DC=contoso,DC=test").await;
-    until("the people of the container", &mut directory, |directory| user(directory, 1).is_none()).await;
+    read_until("the people of the container", &mut directory, |directory| user(directory, 1).is_none()).await;
     assert!(user(&directory, 2).is_some());
     administrator.move_container("OU=München,DC=contoso,DC=test", "OU=People,DC=contoso,DC=test").await;
-    until("their return", &mut directory, |directory| user(directory, 1).is_some()).await;
+    read_until("their return", &mut directory, |directory| user(directory, 1).is_some()).await;
 }

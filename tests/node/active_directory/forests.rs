@@ -6,8 +6,9 @@ use super::site::{Site, USERS, assert_has, group, person, without};
 const SID: &str = "\x01\x05\0\0\0\0\0\x05\x15\0\0\0\x01\0\0\0\x02\0\0\0\x03\0\0\0\x04\0\0\0";
 
 #[test]
+#[ignore = "needs Samba and root"]
 fn disabled_accounts_and_contacts_are_users_while_they_are_linked_and_enabled_for_lync() {
-    let Some(mut site) = Site::start("forest") else { return };
+    let mut site = Site::start("forest");
     site.set(&person("user1"), "msRTCSIP-OriginatorSid", SID);
     site.set(&person("user1"), "userAccountControl", "546");
     let node = site.node("");
@@ -37,8 +38,9 @@ fn disabled_accounts_and_contacts_are_users_while_they_are_linked_and_enabled_fo
 }
 
 #[test]
+#[ignore = "needs Samba and root"]
 fn a_global_catalogue_gives_all_domains_and_a_controller_names_those_left_out() {
-    let Some(mut site) = Site::start("forest") else { return };
+    let mut site = Site::start("forest");
     site.lab.base = None;
     let (works, report) = site.check("");
     assert!(works, "{report}");

@@ -2,7 +2,6 @@
 
 use std::path::Path;
 use std::sync::Arc;
-use std::time::Duration;
 
 use lyncpin::admin::{Backend, UserSourceView};
 use lyncpin::config::{LastGood, Lines, check};
@@ -12,9 +11,7 @@ use lyncpin::gateway::{self, Gateway, Options};
 use lyncpin::machine::user_list::Source;
 
 use super::administrator::Administrator;
-use super::lab::Lab;
-
-const PATIENCE: Duration = Duration::from_secs(120);
+use super::lab::{Lab, WAIT_FOR_DOMAIN};
 
 /// Starts a node that keeps its records in this folder.
 pub async fn start(folder: &Path, active_directory: &str) -> Gateway {
@@ -39,38 +36,30 @@ fn source(gateway: &Gateway) -> UserSourceView {
     sources.into_iter().find(|source| source.source == Source::ActiveDirectory).unwrap()
 }
 
-pub async fn until(what: &str, is_so: impl Fn() -> bool) {
-    let waiting = async {
-        while !is_so() {
-            tokio::time::sleep(Duration::from_millis(20)).await;
-        }
-    };
-    assert!(tokio::time::timeout(PATIENCE, waiting).await.is_ok(), "not within {PATIENCE:?}: {what}");
-}
-
 #[test]
+#[ignore = "needs Samba and root"]
 fn users_of_active_directory_sign_in_and_stay_while_it_is_down() {
-    let Some(mut lab) = Lab::start() else { return };
+    let mut lab = Lab::start();
     let folder = tempfile::tempdir().unwrap();
     gateway::block_on(async {
         let mut administrator = Administrator::of(&lab).await;
         let gateway = start(folder.path(), &lab.settings("poll_s = 1")).await;
-        until("a user of the domain", || entry(&gateway, 1).is_some()).await;
+        WAIT_FOR_DOMAIN.until("a user of the domain", || entry(&gateway, 1).is_some()).await;
         let is_reported = |reason: &LeftOutAccounts| {
             reason.why == "there is no Line URI" && reason.named.iter().any(|user| user == "sip:user3@contoso.test")
         };
-        until("why an account is no user", || source(&gateway).left_out.iter().any(is_reported)).await;
+        WAIT_FOR_DOMAIN.until("why an account is no user", || source(&gateway).left_out.iter().any(is_reported)).await;
         administrator.set(1, "msRTCSIP-Line", "tel:+493023125777;ext=777").await;
-        until("the new line", || entry(&gateway, 1).is_some_and(|user| user.device == "777")).await;
+        WAIT_FOR_DOMAIN.until("the new line", || entry(&gateway, 1).is_some_and(|user| user.device == "777")).await;
         lab.run_command("stop");
-        until("the trouble", || source(&gateway).problem.is_some()).await;
+        WAIT_FOR_DOMAIN.until("the trouble", || source(&gateway).problem.is_some()).await;
         assert!(source(&gateway).users > 800 && source(&gateway).remedy.is_some() && entry(&gateway, 1).is_some());
         lab.run_command("start");
-        until("the end of the trouble", || source(&gateway).problem.is_none()).await;
+        WAIT_FOR_DOMAIN.until("the end of the trouble", || source(&gateway).problem.is_none()).await;
         gateway.stop().await;
 
         let without = start(folder.path(), "").await;
-        until("the missing section", || source(&without).problem.is_some()).await;
+        WAIT_FOR_DOMAIN.until("the missing section", || source(&without).problem.is_some()).await;
         assert!(entry(&without, 1).is_some(), "perhaps the section was lost by mistake");
         without.stop().await;
 
@@ -80,7 +69,7 @@ fn users_of_active_directory_sign_in_and_stay_while_it_is_down() {
             let source = source(&removed);
             entry(&removed, 1).is_none() && (source.users, source.problem) == (0, None)
         };
-        until("the users are removed", is_removed).await;
+        WAIT_FOR_DOMAIN.until("the users are removed", is_removed).await;
         removed.stop().await;
     });
 }

@@ -3,8 +3,9 @@
 use super::site::{PEOPLE, Site, USERS, assert_has, person, without};
 
 #[test]
+#[ignore = "needs Samba and root"]
 fn an_account_whose_state_is_hidden_is_no_user() {
-    let Some(mut site) = Site::start("forest") else { return };
+    let mut site = Site::start("forest");
     let node = site.node("");
     node.until_users(&USERS);
     site.lab.run_command(&format!("hide userAccountControl {}", person("user1")));
@@ -24,8 +25,9 @@ fn an_account_whose_state_is_hidden_is_no_user() {
 }
 
 #[test]
+#[ignore = "needs Samba and root"]
 fn hidden_attributes_withdraw_their_rights_and_are_named() {
-    let Some(mut site) = Site::start("forest") else { return };
+    let mut site = Site::start("forest");
     site.lab.run_command(&format!("hide memberOf {}", person("user1")));
     let (_, report) = site.check("licensed_group = \"All Phones\"");
     assert_has(&report, &["no license to 1 of its members: their memberOf cannot be read"]);
@@ -55,8 +57,9 @@ fn hidden_attributes_withdraw_their_rights_and_are_named() {
 }
 
 #[test]
+#[ignore = "needs Samba and root"]
 fn a_user_who_is_disabled_while_the_base_is_missing_loses_the_phone() {
-    let Some(mut site) = Site::start("forest") else { return };
+    let mut site = Site::start("forest");
     let node = site.node("");
     node.until_users(&USERS);
     site.rename(PEOPLE, "OU=Staff");

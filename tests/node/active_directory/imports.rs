@@ -3,8 +3,9 @@
 use super::site::{Site, USERS, assert_has, person, without};
 
 #[test]
+#[ignore = "needs Samba and root"]
 fn a_disabled_account_is_no_user_although_an_export_of_all_users_was_imported() {
-    let Some(mut site) = Site::start("forest") else { return };
+    let mut site = Site::start("forest");
     let reading = site.node("");
     reading.until_users(&USERS);
     let node = &reading.node;

@@ -4,10 +4,12 @@ use std::io::{BufRead, BufReader, Write};
 use std::path::{Path, PathBuf};
 use std::process::{Child, ChildStdin, ChildStdout, Command, Stdio};
 use std::sync::OnceLock;
-use std::time::Duration;
 
 use lyncpin::config::{self, Config};
 use lyncpin::directory::active_directory::ActiveDirectory;
+
+use crate::support::programs::{Program, require};
+use crate::support::wait::{WAIT, Wait};
 
 /// People in the container that is read, if a test names no other `base`.
 pub const PEOPLE: usize = 1300;
@@ -15,7 +17,7 @@ pub const PEOPLE: usize = 1300;
 pub const ACCOUNTS: usize = 5000;
 const PASSWORD_FILE: &str = "reader-password";
 /// A busy domain controller is not asked for all ids with each read, without which deletions are not seen.
-const PATIENCE: Duration = Duration::from_secs(180);
+pub const WAIT_FOR_DOMAIN: Wait = WAIT.every_ms(20).at_most_s(180);
 
 /// A running domain controller. It stops when this is dropped, and also when this process is killed.
 pub struct Lab {
@@ -30,31 +32,24 @@ pub struct Lab {
 }
 
 impl Lab {
-    /// One domain controller. `None`: Samba is not installed, and a message reports it.
-    pub fn start() -> Option<Self> {
+    /// One domain controller.
+    pub fn start() -> Self {
         Self::of("5000")
     }
 
     /// As [`start`](Self::start), with another domain of the script.
-    pub fn of(domain: &str) -> Option<Self> {
+    pub fn of(domain: &str) -> Self {
         Self::run("lab", &[domain])
     }
 
     /// Two domain controllers that copy each other's changes.
-    pub fn replicas() -> Option<Self> {
+    pub fn replicas() -> Self {
         Self::run("replicas", &[])
     }
 
-    fn run(script: &str, domain: &[&str]) -> Option<Self> {
+    fn run(script: &str, domain: &[&str]) -> Self {
+        require(Program::Samba);
         let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/active_directory");
-        let is_installed = Command::new(folder.join("lab")).arg("--installed").args(domain).status();
-        if !is_installed.is_ok_and(|status| status.success()) {
-            let install = "tests/active_directory/lab --install";
-            let required = std::env::var_os("LYNCPIN_REQUIRE_PARTS").is_some();
-            assert!(!required, "Active Directory is required and not installed: {install}");
-            eprintln!("\n*** NOT TESTED: Active Directory is not installed (as root: {install}) ***\n");
-            return None;
-        }
         let mut command = Command::new(folder.join(script));
         let mut child = command.args(domain).stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();
         let input = child.stdin.take();
@@ -65,7 +60,7 @@ impl Lab {
         let folder = PathBuf::from(folder);
         std::fs::write(folder.join(PASSWORD_FILE), "Reader-Passw0rd\n").unwrap();
         let base = Some("OU=People,DC=contoso,DC=test");
-        Some(Self { child, input, output, address: address.to_owned(), base, folder })
+        Self { child, input, output, address: address.to_owned(), base, folder }
     }
 
     /// Sends a command of the script: `stop`, `start`, ...
@@ -118,18 +113,19 @@ impl Drop for Lab {
 }
 
 /// The domain of tests that change nothing in it.
-pub fn shared() -> Option<&'static Lab> {
-    static SHARED: OnceLock<Option<Lab>> = OnceLock::new();
-    SHARED.get_or_init(Lab::start).as_ref()
+pub fn shared() -> &'static Lab {
+    static SHARED: OnceLock<Lab> = OnceLock::new();
+    require(Program::Samba);
+    SHARED.get_or_init(Lab::start)
 }
 
 /// Reads until the condition holds.
-pub async fn until(what: &str, directory: &mut ActiveDirectory, is_so: impl Fn(&ActiveDirectory) -> bool) {
-    let reading = async {
-        while !is_so(directory) {
-            tokio::time::sleep(Duration::from_millis(200)).await;
+pub async fn read_until(what: &str, directory: &mut ActiveDirectory, is_so: impl Fn(&ActiveDirectory) -> bool) {
+    let probe = async || {
+        if !is_so(directory) {
             directory.read().await.unwrap();
         }
+        is_so(directory)
     };
-    assert!(tokio::time::timeout(PATIENCE, reading).await.is_ok(), "not within {PATIENCE:?}: {what}");
+    WAIT_FOR_DOMAIN.every_ms(200).until_async(what, probe).await;
 }

@@ -5,8 +5,9 @@ use super::site::{Site, USERS, assert_has, group, person, without};
 const DOMAIN_USERS: &str = "CN=Domain Users,CN=Users,DC=contoso,DC=test";
 
 #[test]
+#[ignore = "needs Samba and root"]
 fn a_primary_group_gives_a_license_also_inside_the_named_group() {
-    let Some(mut site) = Site::start("forest") else { return };
+    let mut site = Site::start("forest");
     assert_has(&site.check("licensed_group = \"Domain Users\"").1, &["8 users, 8 of them with a license"]);
     site.add_group("Sales", &person("user1"));
     site.add_group("Phones", &group("Sales"));
@@ -25,8 +26,9 @@ fn a_primary_group_gives_a_license_also_inside_the_named_group() {
 }
 
 #[test]
+#[ignore = "needs Samba and root"]
 fn a_renamed_or_deleted_group_gives_no_license_and_accounts_are_still_read() {
-    let Some(mut site) = Site::start("forest") else { return };
+    let mut site = Site::start("forest");
     site.add_group("Phones", &person("user1"));
     // A mailing list with the same cn.
     let list = [("objectClass", "group"), ("sAMAccountName", "list"), ("groupType", "8"), ("member", &person("user2"))];
@@ -48,8 +50,9 @@ fn a_renamed_or_deleted_group_gives_no_license_and_accounts_are_still_read() {
 }
 
 #[test]
+#[ignore = "needs Samba and root"]
 fn check_directory_looks_up_every_group() {
-    let Some(mut site) = Site::start("forest") else { return };
+    let mut site = Site::start("forest");
     site.add_group("Telephony Admins", &person("user1"));
     let groups =
         format!("viewer_group = 'CONTOSO\\Telephony Admins'\noperator_group = {:?}\n", group("Telephony Admins"));

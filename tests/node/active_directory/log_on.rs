@@ -12,8 +12,9 @@ async fn cause(lab: &Lab, changes: &str) -> Cause {
 }
 
 #[tokio::test]
+#[ignore = "needs Samba and root"]
 async fn a_refused_log_on_is_explained() {
-    let Some(lab) = shared() else { return };
+    let lab = shared();
     let wrong = tempfile::NamedTempFile::new().unwrap();
     std::fs::write(wrong.path(), "not this one").unwrap();
     let password = format!("password_file = {:?}", wrong.path());
@@ -31,8 +32,9 @@ async fn a_refused_log_on_is_explained() {
 }
 
 #[tokio::test]
+#[ignore = "needs Samba and root"]
 async fn a_certificate_of_another_authority_is_refused() {
-    let Some(lab) = shared() else { return };
+    let lab = shared();
     let other = tempfile::NamedTempFile::new().unwrap();
     let authority = rcgen::generate_simple_self_signed(["dc1.contoso.test".to_owned()]).unwrap();
     std::fs::write(other.path(), authority.cert.pem()).unwrap();
@@ -43,8 +45,9 @@ async fn a_certificate_of_another_authority_is_refused() {
 }
 
 #[tokio::test]
+#[ignore = "needs Samba and root"]
 async fn ldap_uses_start_tls_and_a_password_in_clear_is_refused() {
-    let Some(lab) = shared() else { return };
+    let lab = shared();
     let servers = format!("servers = [\"ldap://{}\"]\nfilter = \"(sAMAccountName=user7)\"", lab.address);
     let mut directory = lab.directory(&servers);
     assert_eq!((directory.read().await, directory.users().count()), (Ok(true), 1));
@@ -52,8 +55,9 @@ async fn ldap_uses_start_tls_and_a_password_in_clear_is_refused() {
 }
 
 #[tokio::test]
+#[ignore = "needs Samba and root"]
 async fn a_wrong_container_or_group_is_explained() {
-    let Some(lab) = shared() else { return };
+    let lab = shared();
     assert_eq!(cause(lab, "base = \"OU=Nowhere,DC=contoso,DC=test\"").await, Cause::NoBase);
     assert_eq!(cause(lab, "base = \"OU=Groups,DC=contoso,DC=test\"").await, Cause::NoAccountVisible);
     let group = "Phones)(cn=*".to_owned();

@@ -18,8 +18,9 @@ pub fn text(bytes: &[u8]) -> &str {
 }
 
 #[test]
+#[ignore = "needs Samba and root"]
 fn it_shows_users_with_masked_numbers_and_who_is_left_out() {
-    let Some(lab) = shared() else { return };
+    let lab = shared();
     let filter = "filter = \"(|(sAMAccountName=user7)(sAMAccountName=user3))\"";
     let output = check(lab, filter, &[]);
     let report = text(&output.stdout);
@@ -40,8 +41,9 @@ fn it_shows_users_with_masked_numbers_and_who_is_left_out() {
 }
 
 #[test]
+#[ignore = "needs Samba and root"]
 fn a_fault_is_reported_with_its_remedy_and_the_exit_status() {
-    let Some(lab) = shared() else { return };
+    let lab = shared();
     let expired = check(lab, "user = \"expired@contoso.test\"", &[]);
     assert_eq!(expired.status.code(), Some(1));
     let report = text(&expired.stdout);
@@ -52,8 +54,9 @@ fn a_fault_is_reported_with_its_remedy_and_the_exit_status() {
 }
 
 #[test]
+#[ignore = "needs Samba and root"]
 fn a_filter_may_be_written_as_for_microsofts_tools() {
-    let Some(lab) = shared() else { return };
+    let lab = shared();
     let filter = "filter = \"(& (sAMAccountName=user25*) (!userAccountControl:1.2.840.113556.1.4.803:=2) )\"";
     let output = check(lab, filter, &["--all"]);
     let report = [text(&output.stdout), text(&output.stderr)].concat();
@@ -61,8 +64,9 @@ fn a_filter_may_be_written_as_for_microsofts_tools() {
 }
 
 #[test]
+#[ignore = "needs Samba and root"]
 fn a_certificate_that_is_signed_with_sha_1_is_explained() {
-    let Some(mut lab) = Lab::of("plain") else { return };
+    let mut lab = Lab::of("plain");
     lab.run_command("stop");
     lab.run_command("certify sha1");
     lab.run_command("start");

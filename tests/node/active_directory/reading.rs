@@ -23,8 +23,9 @@ pub fn is_user(number: usize) -> bool {
 }
 
 #[tokio::test]
+#[ignore = "needs Samba and root"]
 async fn every_account_with_remote_call_control_is_read_also_beyond_one_page() {
-    let Some(lab) = shared() else { return };
+    let lab = shared();
     let mut directory = lab.directory("");
     assert_eq!(directory.read().await, Ok(true));
     let mut why: BTreeMap<String, usize> = BTreeMap::new();
@@ -43,8 +44,9 @@ async fn every_account_with_remote_call_control_is_read_also_beyond_one_page() {
 }
 
 #[tokio::test]
+#[ignore = "needs Samba and root"]
 async fn a_user_has_line_phone_and_person() {
-    let Some(lab) = shared() else { return };
+    let lab = shared();
     let mut directory = lab.directory("filter = \"(|(sAMAccountName=user7)(sAMAccountName=user8))\"");
     directory.read().await.unwrap();
     assert_eq!(directory.users().count(), 2);
@@ -62,8 +64,9 @@ async fn a_user_has_line_phone_and_person() {
 }
 
 #[tokio::test]
+#[ignore = "needs Samba and root"]
 async fn an_attribute_names_the_phone_and_a_group_in_a_group_gives_the_license() {
-    let Some(lab) = shared() else { return };
+    let lab = shared();
     let mut directory = lab.directory("device = \"ipPhone\"\nlicensed_group = \"Phones\"\nfilter = \"company=*\"");
     // No person has a company, but there are Lync users: an empty list is right.
     assert_eq!((directory.read().await, directory.users().count()), (Ok(true), 0));

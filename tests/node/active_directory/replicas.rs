@@ -1,26 +1,20 @@
 //! Two domain controllers that copy each other's changes. Each counts changes on its own, so a gateway that moves from one to
 //! the other must not miss any.
 
-use std::time::Duration;
-
 use super::administrator::Administrator;
-use super::lab::{Lab, until};
+use super::lab::{Lab, WAIT_FOR_DOMAIN, read_until};
 use super::reading::user;
 
 /// Waits until this controller has a change that was made at the other one.
 async fn has_copied(controller: &mut Administrator, number: usize, name: &str) {
-    for _ in 0..600 {
-        if controller.get(number, "displayName").await.as_deref() == Some(name) {
-            return;
-        }
-        tokio::time::sleep(Duration::from_millis(100)).await;
-    }
-    panic!("the change of user{number} is not copied");
+    let has_it = async || controller.get(number, "displayName").await.as_deref() == Some(name);
+    WAIT_FOR_DOMAIN.every_ms(100).until_async(format!("the change of user{number} is copied"), has_it).await;
 }
 
 #[tokio::test]
+#[ignore = "needs Samba and root"]
 async fn no_change_is_missed_while_one_of_two_controllers_restarts() {
-    let Some(mut lab) = Lab::replicas() else { return };
+    let mut lab = Lab::replicas();
     let second = lab.address.replace(".0.1", ".0.2");
     let servers = format!("servers = [\"ldaps://{}\", \"ldaps://{second}\"]", lab.address);
     let mut directory = lab.directory(&servers);
@@ -29,7 +23,7 @@ async fn no_change_is_missed_while_one_of_two_controllers_restarts() {
     let before = directory.users().count();
 
     at_second.set(1, "displayName", "before the restart").await;
-    until("a change at the other controller", &mut directory, |directory| {
+    read_until("a change at the other controller", &mut directory, |directory| {
         user(directory, 1).unwrap().person.name == "before the restart"
     })
     .await;
@@ -47,7 +41,7 @@ async fn no_change_is_missed_while_one_of_two_controllers_restarts() {
     at_first.set(8, "displayName", "at the first again").await;
     at_first.delete(11).await;
     lab.run_command("stop 2");
-    until("the first controller's list", &mut directory, |directory| user(directory, 11).is_none()).await;
+    read_until("the first controller's list", &mut directory, |directory| user(directory, 11).is_none()).await;
     assert_eq!(directory.server().map(|server| server.host.clone()), Some(lab.address.clone()));
     let names = [7, 8].map(|number| user(&directory, number).unwrap().person.name.clone());
     assert_eq!(names, ["after the restart", "at the first again"]);

@@ -3,12 +3,13 @@
 use lyncpin::directory::active_directory::Cause;
 
 use super::administrator::Administrator;
-use super::lab::{Lab, until};
+use super::lab::{Lab, read_until};
 use super::reading::user;
 
 #[tokio::test]
+#[ignore = "needs Samba and root"]
 async fn users_stay_while_the_only_controller_restarts_or_hangs() {
-    let Some(mut lab) = Lab::start() else { return };
+    let mut lab = Lab::start();
     let mut directory = lab.directory("");
     directory.read().await.unwrap();
     let before = directory.users().count();
@@ -29,8 +30,9 @@ async fn users_stay_while_the_only_controller_restarts_or_hangs() {
 }
 
 #[tokio::test]
+#[ignore = "needs Samba and root"]
 async fn another_controller_is_read_if_the_first_one_is_lost() {
-    let (Some(mut first), Some(second)) = (Lab::start(), Lab::start()) else { return };
+    let (mut first, second) = (Lab::start(), Lab::start());
     // Each lab has an authority of its own.
     let authorities = tempfile::NamedTempFile::new().unwrap();
     let both = [&first, &second].map(|lab| std::fs::read_to_string(lab.authority()).unwrap());
@@ -41,7 +43,7 @@ async fn another_controller_is_read_if_the_first_one_is_lost() {
     let before = directory.users().count();
     Administrator::of(&second).await.delete(1).await;
     first.run_command("stop");
-    until("the second controller's list", &mut directory, |directory| user(directory, 1).is_none()).await;
+    read_until("the second controller's list", &mut directory, |directory| user(directory, 1).is_none()).await;
     assert_eq!(directory.server().map(|server| server.host.clone()), Some(second.address.clone()));
     assert_eq!(directory.users().count(), before - 1);
 }

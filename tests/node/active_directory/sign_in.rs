@@ -2,7 +2,7 @@
 
 use std::net::SocketAddr;
 use std::sync::Arc;
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::time::{SystemTime, UNIX_EPOCH};
 
 use lyncpin::admin::{Account, AdminServer, Backend, Role, hash_of};
 use lyncpin::config::{Admin, Secret};
@@ -11,40 +11,30 @@ use lyncpin::gateway::{self, Gateway};
 use lyncpin::machine::personal_phone::{Choice, PersonalPhone, PhoneAccount, PhoneSignIn};
 use lyncpin::transport::library_tls;
 use serde_json::{Value, json};
-use ureq::http::Request;
 
 use super::administrator::Administrator;
-use super::gateway::{start, until};
-use super::lab::Lab;
+use super::gateway::start;
+use super::lab::{Lab, WAIT_FOR_DOMAIN};
+use crate::support::http::ask;
 
 const HOUR_MS: u64 = 3_600_000;
 const PASSWORD: &str = "Person-Passw0rd";
 /// `Phones` contains it, so its members are in a group in a group.
 const INNER_GROUP: &str = "CN=Berlin Phones,OU=Groups,DC=contoso,DC=test";
 
-fn ask(at: SocketAddr, token: &str, method: &str, path: &str, body: Value) -> (u16, Value) {
-    let request = Request::builder().method(method).uri(format!("http://{at}{path}"));
-    let request = request.header("authorization", format!("Bearer {token}")).header("lyncpin-operator", "test");
-    let config = ureq::Agent::config_builder().http_status_as_error(false).proxy(None);
-    let agent: ureq::Agent = config.timeout_global(Some(Duration::from_secs(60))).build().into();
-    let mut answer = agent.run(request.body(body.to_string()).unwrap()).unwrap();
-    let text = answer.body_mut().read_to_string().unwrap();
-    (answer.status().as_u16(), serde_json::from_str(&text).unwrap_or(Value::String(text)))
-}
-
 async fn sign_in(at: SocketAddr, name: &str, password: &str) -> (u16, Value) {
     let body = json!({ "name": name, "password": password });
-    tokio::task::spawn_blocking(move || ask(at, "", "POST", "/api/v1/sign-in", body)).await.unwrap()
+    ask(at, "", "POST", "/api/v1/sign-in", body).await
 }
 
 async fn me(at: SocketAddr, token: &Value) -> (u16, Value) {
-    let token = token.as_str().unwrap().to_owned();
-    tokio::task::spawn_blocking(move || ask(at, &token, "GET", "/api/v1/me", Value::Null)).await.unwrap()
+    ask(at, token.as_str().unwrap(), "GET", "/api/v1/me", Value::Null).await
 }
 
 #[tokio::test]
+#[ignore = "needs Samba and root"]
 async fn each_refusal_has_its_reason_for_the_log() {
-    let Some(mut lab) = Lab::start() else { return };
+    let mut lab = Lab::start();
     let mut administrator = Administrator::of(&lab).await;
     for user in [7, 8, 25] {
         administrator.set_password(user, PASSWORD).await;
@@ -101,21 +91,24 @@ async fn records_of_an_older_version_are_tied_to_their_accounts(gateway: &Gatewa
         phones.change(user(number), Box::new(write)).await.unwrap();
     }
     let is_signed_in = |number| phones.load(&user(number)).unwrap().sign_in("old", now_ms).is_some();
-    until("the sign-ins of a stranger and of a former password end", || !is_signed_in(12) && !is_signed_in(5)).await;
+    WAIT_FOR_DOMAIN
+        .until("the sign-ins of a stranger and of a former password end", || !is_signed_in(12) && !is_signed_in(5))
+        .await;
     assert!(is_signed_in(11));
     for number in [11, 14] {
         let renamed = format!("sip:renamed{number}@contoso.test");
         administrator.set(number, "userPrincipalName", &renamed["sip:".len()..]).await;
         administrator.set(number, "msRTCSIP-PrimaryUserAddress", &renamed).await;
         let chosen = |user: &str| phones.load(user).unwrap().chosen.map(|choice| choice.device);
-        until("the choice follows", || chosen(&renamed) == Some(number.to_string())).await;
+        WAIT_FOR_DOMAIN.until("the choice follows", || chosen(&renamed) == Some(number.to_string())).await;
         assert_eq!((chosen(&user(number)), is_signed_in(number)), (None, false));
     }
 }
 
 #[test]
+#[ignore = "needs Samba and root"]
 fn people_sign_in_through_their_groups_and_local_accounts_also_while_the_domain_is_down() {
-    let Some(mut lab) = Lab::start() else { return };
+    let mut lab = Lab::start();
     let folder = tempfile::tempdir().unwrap();
     gateway::block_on(async {
         let mut administrator = Administrator::of(&lab).await;
@@ -134,7 +127,7 @@ fn people_sign_in_through_their_groups_and_local_accounts_also_while_the_domain_
         let at = server.addresses()[0];
 
         let is_listed = || gateway.node().rules.load().directory.appearance("sip:user8@contoso.test", None).is_ok();
-        until("the users are read", is_listed).await;
+        WAIT_FOR_DOMAIN.until("the users are read", is_listed).await;
         let (status, reply) = sign_in(at, "user7", PASSWORD).await;
         let expected = (200, &json!("user7@contoso.test"), &json!("operator"));
         assert_eq!((status, &reply["name"], &reply["role"]), expected, "{reply}");
@@ -150,8 +143,8 @@ fn people_sign_in_through_their_groups_and_local_accounts_also_while_the_domain_
         // The phone page needs no group, but a phone.
         let phone = async |name: &str, password: &str| {
             let body = json!({ "name": name, "password": password });
-            let asking = move || ask(at, "", "POST", "/api/v1/phone/sign-in", body);
-            tokio::task::spawn_blocking(asking).await.unwrap()
+            let asking = ask(at, "", "POST", "/api/v1/phone/sign-in", body);
+            asking.await
         };
         let (status, person) = phone("user8", PASSWORD).await;
         assert_eq!((status, &person["user"]), (200, &json!("sip:user8@contoso.test")));
@@ -163,12 +156,8 @@ fn people_sign_in_through_their_groups_and_local_accounts_also_while_the_domain_
         records_of_an_older_version_are_tied_to_their_accounts(&gateway, &mut administrator).await;
 
         administrator.leave_group(7, INNER_GROUP).await;
-        let leaving = async {
-            while me(at, &reply["token"]).await.0 == 200 {
-                tokio::time::sleep(Duration::from_millis(100)).await;
-            }
-        };
-        tokio::time::timeout(Duration::from_secs(60), leaving).await.expect("who has left the group is signed out");
+        let is_signed_out = async || me(at, &reply["token"]).await.0 != 200;
+        WAIT_FOR_DOMAIN.every_ms(100).until_async("the former member is signed out", is_signed_out).await;
         assert_eq!(me(at, &other["token"]).await.0, 200);
 
         lab.run_command("stop");

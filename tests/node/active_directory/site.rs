@@ -32,10 +32,10 @@ pub fn group(name: &str) -> String {
 
 impl Site {
     /// `domain`: `plain` or `forest`.
-    pub fn start(domain: &str) -> Option<Self> {
-        let lab = Lab::of(domain)?;
+    pub fn start(domain: &str) -> Self {
+        let lab = Lab::of(domain);
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
-        Some(Self { administrator: runtime.block_on(Administrator::of(&lab)), runtime, lab })
+        Self { administrator: runtime.block_on(Administrator::of(&lab)), runtime, lab }
     }
 
     pub fn add(&mut self, name: &str, values: &[(&str, &str)]) {

@@ -3,8 +3,9 @@
 use super::site::{Site, assert_has, person};
 
 #[test]
+#[ignore = "needs Samba and root"]
 fn a_domain_without_lyncs_schema_gives_people_and_no_trouble() {
-    let Some(site) = Site::start("plain") else { return };
+    let site = Site::start("plain");
     let node = site.node("all_people = true");
     let directory = || node.get("/api/v1/directory");
     node.node.until("people and contacts", || {
@@ -21,8 +22,9 @@ fn a_domain_without_lyncs_schema_gives_people_and_no_trouble() {
 }
 
 #[test]
+#[ignore = "needs Samba and root"]
 fn without_lync_telephone_attributes_make_users() {
-    let Some(mut site) = Site::start("plain") else { return };
+    let mut site = Site::start("plain");
     let (works, report) = site.check("device = \"ipPhone\"");
     assert!(works, "{report}");
     assert_has(

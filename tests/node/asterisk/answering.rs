@@ -11,6 +11,7 @@ fn accepted(mode: &str) -> Wanted<'_> {
 }
 
 #[test]
+#[ignore = "needs Asterisk and root"]
 fn the_answer_is_refused_unless_the_site_accepts_its_call_records() {
     with("plain", async |_, [ann]| {
         let customer = ann.customer();
@@ -22,6 +23,7 @@ fn the_answer_is_refused_unless_the_site_accepts_its_call_records() {
 }
 
 #[test]
+#[ignore = "needs Asterisk and root"]
 fn a_queue_gets_its_answer_and_the_phone_counts_no_missed_call() {
     for queue in ["62", "63"] {
         with_all(accepted("brittle"), async |site, [ann]| {
@@ -41,6 +43,7 @@ fn a_queue_gets_its_answer_and_the_phone_counts_no_missed_call() {
 }
 
 #[test]
+#[ignore = "needs Asterisk and root"]
 fn a_colleague_who_answers_first_keeps_the_caller() {
     with_all(accepted("plain slow"), async |_, [ann, bob]| {
         let customer = ann.customer();
@@ -59,6 +62,7 @@ fn a_colleague_who_answers_first_keeps_the_caller() {
 }
 
 #[test]
+#[ignore = "needs Asterisk and root"]
 fn a_phone_that_does_not_pick_up_goes_on_ringing() {
     with_all(accepted("plain manual"), async |_, [ann]| {
         let customer = ann.customer();
@@ -72,8 +76,9 @@ fn a_phone_that_does_not_pick_up_goes_on_ringing() {
 }
 
 #[test]
+#[ignore = "needs Asterisk and root"]
 fn without_the_module_for_notify_a_phone_with_remote_control_is_answered_like_any_other() {
-    let Some(lab) = lab(&[]) else { return };
+    let lab = lab(&[]);
     with_wanted(&lab, Wanted { phones: 1, ..accepted("") }, async |site| {
         site.sign_in().await;
         lab_command(&lab, "unload res_pjsip_notify");

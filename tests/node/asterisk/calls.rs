@@ -4,8 +4,10 @@ use lyncpin::client::Phase::{Alerting, Held, Ringing, Talking};
 
 use super::rig::{done, talk, with};
 use super::site::until_stored;
+use crate::support::wait::until;
 
 #[test]
+#[ignore = "needs Asterisk and root"]
 fn a_call_placed_in_lync_makes_the_own_phone_pick_up_and_the_other_one_ring() {
     with("", async |_, [ann, bob]| {
         let call = done(ann.make_call(&bob.line()).await);
@@ -28,6 +30,7 @@ fn a_call_placed_in_lync_makes_the_own_phone_pick_up_and_the_other_one_ring() {
 }
 
 #[test]
+#[ignore = "needs Asterisk and root"]
 fn a_call_dialled_and_answered_at_the_phones_is_shown_in_lync() {
     with("", async |_, [ann, bob]| {
         ann.at_phone(&format!("dial {}", bob.phone));
@@ -43,6 +46,7 @@ fn a_call_dialled_and_answered_at_the_phones_is_shown_in_lync() {
 }
 
 #[test]
+#[ignore = "needs Asterisk and root"]
 fn a_call_from_outside_shows_the_callers_number() {
     with("", async |site, [ann]| {
         site.outside(&format!("dial {} 0301234", ann.phone));
@@ -56,6 +60,7 @@ fn a_call_from_outside_shows_the_callers_number() {
 }
 
 #[test]
+#[ignore = "needs Asterisk and root"]
 fn a_call_to_an_outside_number_is_dialled_once() {
     with("", async |site, [ann]| {
         let number = format!("+4930{}0", ann.phone);
@@ -67,6 +72,7 @@ fn a_call_to_an_outside_number_is_dialled_once() {
 }
 
 #[test]
+#[ignore = "needs Asterisk and root"]
 fn a_ringing_call_that_is_declined_in_lync_stops_ringing() {
     with("", async |site, [ann]| {
         site.outside(&format!("dial {}", ann.phone));
@@ -77,6 +83,7 @@ fn a_ringing_call_that_is_declined_in_lync_stops_ringing() {
 }
 
 #[test]
+#[ignore = "needs Asterisk and root"]
 fn a_call_is_held_and_resumed_in_lync() {
     with("", async |_, [ann, bob]| {
         let (call, theirs) = talk(ann, bob).await;
@@ -97,6 +104,7 @@ fn a_call_is_held_and_resumed_in_lync() {
 }
 
 #[test]
+#[ignore = "needs Asterisk and root"]
 fn hold_and_resume_at_the_phone_are_shown_in_lync() {
     with("", async |_, [ann, bob]| {
         talk(ann, bob).await;
@@ -109,6 +117,7 @@ fn hold_and_resume_at_the_phone_are_shown_in_lync() {
 }
 
 #[test]
+#[ignore = "needs Asterisk and root"]
 fn two_calls_are_alternated() {
     with("", async |site, [ann, bob]| {
         let (first, _) = talk(ann, bob).await;
@@ -130,20 +139,20 @@ fn two_calls_are_alternated() {
 }
 
 #[test]
+#[ignore = "needs Asterisk and root"]
 fn digits_reach_the_other_phone_in_their_order() {
     with("", async |_, [ann, bob]| {
         let (call, _) = talk(ann, bob).await;
         done(ann.send_digits(&call, "12*#").await);
-        super::rig::until("bob's phone gets the digits", || {
-            bob.phone_calls().first().is_some_and(|call| call.digits == "12*#")
-        })
-        .await;
+        until("bob's phone gets the digits", || bob.phone_calls().first().is_some_and(|call| call.digits == "12*#"))
+            .await;
         assert_eq!(ann.phone_calls()[0].digits, "", "nothing beeps in ann's ear");
         done(ann.hang_up(&call).await);
     });
 }
 
 #[test]
+#[ignore = "needs Asterisk and root"]
 fn digits_reach_a_menu_which_can_be_held_for_a_second_call() {
     with("", async |site, [ann, bob]| {
         let menu = done(ann.make_call(&format!("tel:66{}", ann.phone)).await);
@@ -161,6 +170,7 @@ fn digits_reach_a_menu_which_can_be_held_for_a_second_call() {
 }
 
 #[test]
+#[ignore = "needs Asterisk and root"]
 fn to_clear_a_call_in_a_room_ends_it_for_the_user_alone() {
     with("", async |_, [ann, bob]| {
         [ann, bob].iter().for_each(|one| one.at_phone(&format!("dial 65{}", ann.phone)));

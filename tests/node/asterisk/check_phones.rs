@@ -2,9 +2,10 @@
 
 use std::process::Command;
 
-use super::rig::{Wanted, block_on, link, until, user};
+use super::rig::{Wanted, block_on, link, user};
 use crate::support::asterisk::{lab, lab_command, numbers, shared};
 use crate::support::asterisk_lab::Lab;
+use crate::support::wait::until;
 
 /// Returns whether everything needed works, and the report.
 fn check(lab: &Lab, wanted: Wanted<'_>, phone: usize, arguments: &str) -> (bool, String) {
@@ -20,8 +21,9 @@ fn check(lab: &Lab, wanted: Wanted<'_>, phone: usize, arguments: &str) -> (bool,
 }
 
 #[test]
+#[ignore = "needs Asterisk and root"]
 fn a_test_call_checks_each_function_of_a_phone() {
-    let Some(lab) = shared() else { return };
+    let lab = shared();
     let phones = numbers(2);
     lab_command(lab, &format!("phones {} {}", phones.start, phones.len()));
     let (works, report) = check(lab, Wanted::default(), phones.start, &format!("--ring-from {}", phones.start + 1));
@@ -33,8 +35,9 @@ fn a_test_call_checks_each_function_of_a_phone() {
 }
 
 #[test]
+#[ignore = "needs Asterisk and root"]
 fn a_missing_permission_and_an_unknown_phone_are_named() {
-    let Some(lab) = shared() else { return };
+    let lab = shared();
     let phone = numbers(1).start;
     let (works, report) = check(lab, Wanted { account: "without-originate", ..Wanted::default() }, phone, "");
     assert!(!works && report.contains("write = originate"), "{report}");
@@ -43,8 +46,9 @@ fn a_missing_permission_and_an_unknown_phone_are_named() {
 }
 
 #[test]
+#[ignore = "needs Asterisk and root"]
 fn a_missing_read_right_and_an_event_filter_are_named() {
-    let Some(lab) = shared() else { return };
+    let lab = shared();
     for (account, events) in
         [("without-call-events", "BridgeEnter, BridgeLeave, DialBegin"), ("filtered", "events Newchannel,")]
     {
@@ -57,15 +61,17 @@ fn a_missing_read_right_and_an_event_filter_are_named() {
 }
 
 #[test]
+#[ignore = "needs Asterisk and root"]
 fn a_phone_that_is_not_registered_is_named() {
-    let Some(lab) = shared() else { return };
+    let lab = shared();
     let (_, report) = check(lab, Wanted::default(), numbers(1).start, "");
     assert!(report.contains("missing  ring: the phone is out of service"), "{report}");
 }
 
 #[test]
+#[ignore = "needs Asterisk and root"]
 fn missing_modules_are_named() {
-    let Some(lab) = lab(&["--numbers", "1"]) else { return };
+    let lab = lab(&["--numbers", "1"]);
     let modules = ["res_pjsip_notify", "res_manager_devicestate"];
     modules.iter().for_each(|module| drop(lab_command(&lab, &format!("unload {module}"))));
     let (_, report) = check(&lab, Wanted::default(), 5000, "");
@@ -73,8 +79,9 @@ fn missing_modules_are_named() {
 }
 
 #[test]
+#[ignore = "needs Asterisk and root"]
 fn a_context_that_widens_a_phones_rights_is_named() {
-    let Some(lab) = shared() else { return };
+    let lab = shared();
     let (works, report) = check(lab, Wanted { cti: "dial_context = \"from-internal\"", ..Wanted::default() }, 4101, "");
     assert!(
         works && report.contains("phone 4101: dial_context widens its rights") && report.contains("lobby"),
@@ -83,8 +90,9 @@ fn a_context_that_widens_a_phones_rights_is_named() {
 }
 
 #[test]
+#[ignore = "needs Asterisk and root"]
 fn what_a_phone_without_remote_control_changes_is_named() {
-    let Some(lab) = shared() else { return };
+    let lab = shared();
     let phone = numbers(1).start;
     lab_command(lab, &format!("phone {phone} plain"));
     for (cti, can_answer) in [("", false), ("side_effects = [\"answer\"]", true)] {

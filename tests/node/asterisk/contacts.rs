@@ -3,8 +3,10 @@
 use lyncpin::client::Phase::{Alerting, Held, Initiated, Talking};
 
 use super::rig::{Wanted, done, with, with_all};
+use crate::support::wait::until;
 
 #[test]
+#[ignore = "needs Asterisk and root"]
 fn a_call_that_rings_at_two_phones_is_one_call() {
     with("", async |_, [ann]| {
         let (softphone, customer) = (ann.desk().with_other("soft", "brittle"), ann.customer());
@@ -27,6 +29,7 @@ fn a_call_that_rings_at_two_phones_is_one_call() {
 }
 
 #[test]
+#[ignore = "needs Asterisk and root"]
 fn remote_control_is_decided_for_the_phone_that_has_the_call() {
     with("", async |_, [ann]| {
         let (softphone, customer) = (ann.desk().with_other("soft", "brittle"), ann.customer());
@@ -51,6 +54,7 @@ fn remote_control_is_decided_for_the_phone_that_has_the_call() {
 }
 
 #[test]
+#[ignore = "needs Asterisk and root"]
 fn a_call_from_the_client_begins_at_the_desk_phone_or_at_the_one_that_the_site_names() {
     for cti in ["", "desk_phones = [\"~B@\"]"] {
         with_all(Wanted { cti, mode: "plain", ..Wanted::default() }, async |_, [ann]| {
@@ -67,6 +71,7 @@ fn a_call_from_the_client_begins_at_the_desk_phone_or_at_the_one_that_the_site_n
 }
 
 #[test]
+#[ignore = "needs Asterisk and root"]
 fn of_two_equal_phones_none_picks_up_by_itself_and_the_ringing_one_shows_the_number() {
     with("", async |_, [ann, bob]| {
         let at_home = ann.desk().with_other("home", "");
@@ -80,6 +85,7 @@ fn of_two_equal_phones_none_picks_up_by_itself_and_the_ringing_one_shows_the_num
 }
 
 #[test]
+#[ignore = "needs Asterisk and root"]
 fn a_call_from_the_client_does_not_follow_the_phones_own_forwarding() {
     with_all(Wanted { special: &[("4108", 4108)], ..Wanted::default() }, async |site, [by_uri, ann, bob]| {
         bob.at_phone("mode auto");
@@ -87,7 +93,7 @@ fn a_call_from_the_client_does_not_follow_the_phones_own_forwarding() {
             user.at_phone(&format!("forward {}", bob.phone));
             let number = user.customer().number;
             let call = done(user.make_call(&format!("tel:{number}")).await);
-            super::rig::until("the call has ended", || user.view().has_ended(&call)).await;
+            until("the call has ended", || user.view().has_ended(&call)).await;
             // This call is later than any that the forwarding could have caused.
             let probe = done(bob.make_call(&format!("tel:{}", bob.customer().number)).await);
             bob.shows_one(Talking).await;

@@ -3,11 +3,13 @@
 use lyncpin::client::Phase::{Alerting, Ringing, Talking};
 use lyncpin::csta::Outcome;
 
-use super::rig::{Wanted, done, until, with, with_all};
+use super::rig::{Wanted, done, with, with_all};
 use super::site::{until_stored, until_value};
 use crate::support::asterisk::{PATIENCE, lab_command};
+use crate::support::wait::until;
 
 #[test]
+#[ignore = "needs Asterisk and root"]
 fn a_forwarded_phone_does_not_ring_and_its_target_does() {
     with("", async |site, [ann, bob]| {
         done(ann.forward(Some(&bob.line())).await);
@@ -28,6 +30,7 @@ fn a_forwarded_phone_does_not_ring_and_its_target_does() {
 }
 
 #[test]
+#[ignore = "needs Asterisk and root"]
 fn a_phone_that_is_not_to_be_disturbed_does_not_ring() {
     with("", async |site, [ann, bob]| {
         done(ann.set_do_not_disturb(true).await);
@@ -44,6 +47,7 @@ fn a_phone_that_is_not_to_be_disturbed_does_not_ring() {
 }
 
 #[test]
+#[ignore = "needs Asterisk and root"]
 fn a_busy_an_unknown_and_an_unavailable_number_are_distinguished() {
     with("", async |_, [ann]| {
         let mut causes = Vec::new();
@@ -61,6 +65,7 @@ fn a_busy_an_unknown_and_an_unavailable_number_are_distinguished() {
 }
 
 #[test]
+#[ignore = "needs Asterisk and root"]
 fn a_caller_who_gives_up_leaves_nothing_behind() {
     with("", async |_, [ann, bob]| {
         let call = done(ann.make_call(&bob.line()).await);
@@ -75,6 +80,7 @@ fn a_caller_who_gives_up_leaves_nothing_behind() {
 }
 
 #[test]
+#[ignore = "needs Asterisk and root"]
 fn the_settings_of_a_phone_that_is_named_after_its_address_are_those_of_its_user() {
     with_all(Wanted { special: &[("0004f2aabbcc", 4104)], ..Wanted::default() }, async |site, [ann, bob]| {
         done(ann.set_do_not_disturb(true).await);
@@ -97,6 +103,7 @@ fn the_settings_of_a_phone_that_is_named_after_its_address_are_those_of_its_user
 }
 
 #[test]
+#[ignore = "needs Asterisk and root"]
 fn in_device_and_user_mode_the_settings_are_those_of_the_user_at_the_device() {
     with("", async |site, [device, user]| {
         lab_command(site.lab, &format!("cli database put DEVICE {}/user {}", device.phone, user.phone));
@@ -106,6 +113,7 @@ fn in_device_and_user_mode_the_settings_are_those_of_the_user_at_the_device() {
 }
 
 #[test]
+#[ignore = "needs Asterisk and root"]
 fn the_client_follows_the_feature_codes_and_switches_all_lamps_off() {
     with("", async |site, [ann, bob]| {
         let lamp = |name: &str| format!("DEVICE_STATE(Custom:{name}{})", ann.phone);

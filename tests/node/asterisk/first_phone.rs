@@ -3,17 +3,16 @@
 
 use std::path::Path;
 use std::process::Command;
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use lyncpin::lab::accounts::line_of;
 
 use super::gateway::Gateway;
-use super::rig::{Person, Wanted, block_on, done, link, talk, until};
+use super::rig::{Person, Wanted, block_on, done, link, talk};
 use crate::active_directory::administrator::Administrator;
 use crate::active_directory::lab;
 use crate::support::asterisk::{lab_command, numbers, shared};
-
-const PATIENCE: Duration = Duration::from_secs(60);
+use crate::support::wait::{WAIT, until};
 
 /// The output of `lyncpin check-directory`.
 fn check_directory(settings: &str) -> String {
@@ -28,18 +27,15 @@ fn check_directory(settings: &str) -> String {
 
 /// The node may still read the domain when it already listens.
 async fn sign_in(person: &Person<'_>) {
-    let signing_in = async {
-        while person.sign_in().await.is_err() {
-            tokio::time::sleep(Duration::from_millis(50)).await;
-        }
-    };
-    assert!(tokio::time::timeout(PATIENCE, signing_in).await.is_ok(), "{} signs in", person.name());
+    let signs_in = async || person.sign_in().await;
+    WAIT.every_ms(50).at_most_s(60).until_async(format!("{} signs in", person.name()), signs_in).await;
 }
 
 #[test]
+#[ignore = "needs Asterisk, Samba and root"]
 fn with_an_active_directory_and_an_asterisk_people_control_their_phones_without_being_entered() {
-    let Some(asterisk) = shared() else { return };
-    let Some(domain) = lab::Lab::start() else { return };
+    let asterisk = shared();
+    let domain = lab::Lab::start();
     block_on(async {
         let phones = numbers(2);
         lab_command(asterisk, &format!("phones {} {}", phones.start, phones.len()));

@@ -1,7 +1,6 @@
 //! The gateway's program, started and observed as by an operator.
 
 use std::fs::File;
-use std::io::{Read, Write};
 use std::net::{SocketAddr, TcpStream};
 use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
@@ -12,7 +11,8 @@ use lyncpin::lab::ports::free_address;
 use serde_json::Value;
 use tempfile::TempDir;
 
-use crate::support::asterisk::until_so;
+use crate::support::http::Request;
+use crate::support::wait::until;
 
 const PROGRAM: &str = env!("CARGO_BIN_EXE_lyncpin");
 
@@ -54,7 +54,7 @@ impl Gateway {
     }
 
     pub async fn front_end(&self) -> FrontEnd {
-        until_so(|| "the gateway listens".to_owned(), || TcpStream::connect(self.sip).is_ok()).await;
+        until("the gateway listens", || TcpStream::connect(self.sip).is_ok()).await;
         let front_end = FrontEnd::new(FrontEndOptions::front_end("fe01.contoso.com"));
         front_end.connect(self.sip).await.unwrap();
         front_end
@@ -62,17 +62,7 @@ impl Gateway {
 
     /// An answer of the admin API. `Null` while the node does not answer.
     pub fn ask(&self, path: &str) -> Value {
-        let ask = || -> std::io::Result<String> {
-            let mut stream = TcpStream::connect(self.admin)?;
-            // With HTTP/1.0 the body ends with the connection.
-            write!(stream, "GET {path} HTTP/1.0\r\nHost: localhost\r\n\r\n")?;
-            let mut text = String::new();
-            stream.read_to_string(&mut text)?;
-            Ok(text)
-        };
-        let answer = ask().unwrap_or_default();
-        let body = answer.split_once("\r\n\r\n").map_or("", |(_, body)| body);
-        serde_json::from_str(body).unwrap_or_default()
+        Request::get(self.admin, path).send().map_or(Value::Null, |response| response.status_and_json().1)
     }
 
     /// The links as in `lyncpin ctl links` and on the admin page. Empty while the node does not answer.

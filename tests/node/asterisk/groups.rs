@@ -28,16 +28,19 @@ fn one_answers_for_all(group: &str) {
 }
 
 #[test]
+#[ignore = "needs Asterisk and root"]
 fn in_a_ring_group_one_answers_for_all() {
     one_answers_for_all("*1");
 }
 
 #[test]
+#[ignore = "needs Asterisk and root"]
 fn in_a_ring_group_over_local_channels_one_answers_for_all() {
     one_answers_for_all("*2");
 }
 
 #[test]
+#[ignore = "needs Asterisk and root"]
 fn in_a_queue_one_answers_for_all() {
     one_answers_for_all("*3");
 }

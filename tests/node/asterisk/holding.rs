@@ -2,11 +2,13 @@
 
 use lyncpin::client::Phase::{Held, Talking};
 
-use super::rig::{Wanted, done, refused, talk, until, with, with_all, with_wanted};
+use super::rig::{Wanted, done, refused, talk, with, with_all, with_wanted};
 use super::site::{call_records, channels, is_recorded, queue_log, until_queue_log, until_stored};
 use crate::support::asterisk::{lab, lab_command};
+use crate::support::wait::until;
 
 #[test]
+#[ignore = "needs Asterisk and root"]
 fn a_held_queue_call_stays_connected_recorded_and_in_the_logs() {
     with("plain audio", async |site, [ann]| {
         let (customer, call) = ann.takes_call("62").await;
@@ -30,6 +32,7 @@ fn a_held_queue_call_stays_connected_recorded_and_in_the_logs() {
 }
 
 #[test]
+#[ignore = "needs Asterisk and root"]
 fn a_held_outside_call_keeps_its_call_record_and_its_hangup_extension() {
     with("brittle", async |site, [ann]| {
         let customer = ann.customer();
@@ -44,6 +47,7 @@ fn a_held_outside_call_keeps_its_call_record_and_its_hangup_extension() {
 }
 
 #[test]
+#[ignore = "needs Asterisk and root"]
 fn a_held_call_ends_for_both_when_either_hangs_up() {
     with("plain", async |_, [ann]| {
         for ends_at_phone in [true, false] {
@@ -58,8 +62,9 @@ fn a_held_call_ends_for_both_when_either_hangs_up() {
 }
 
 #[test]
+#[ignore = "needs Asterisk and root"]
 fn without_music_the_caller_waits_in_silence() {
-    let Some(lab) = lab(&[]) else { return };
+    let lab = lab(&[]);
     let settings = lab.folders[0].join("etc/musiconhold.conf");
     std::fs::write(settings, "[default]\nmode = files\ndirectory = /var/local\n").unwrap();
     lab_command(&lab, "cli moh reload");
@@ -76,6 +81,7 @@ fn without_music_the_caller_waits_in_silence() {
 }
 
 #[test]
+#[ignore = "needs Asterisk and root"]
 fn a_hold_in_a_room_leaves_the_others_there() {
     with("plain audio", async |site, [ann, bob]| {
         [ann, bob].iter().for_each(|one| one.at_phone(&format!("dial 65{}", ann.phone)));
@@ -92,6 +98,7 @@ fn a_hold_in_a_room_leaves_the_others_there() {
 }
 
 #[test]
+#[ignore = "needs Asterisk and root"]
 fn each_hold_lasts_until_its_owner_ends_it() {
     with("plain audio", async |_, [ann, bob]| {
         let call = done(ann.make_call(&bob.line()).await);
@@ -111,6 +118,7 @@ fn each_hold_lasts_until_its_owner_ends_it() {
 }
 
 #[test]
+#[ignore = "needs Asterisk and root"]
 fn the_phones_own_key_ends_a_hold_from_the_client_and_the_music_plays_until_then() {
     with("plain audio", async |site, [ann]| {
         let (customer, call) = ann.takes_call("").await;
@@ -129,6 +137,7 @@ fn the_phones_own_key_ends_a_hold_from_the_client_and_the_music_plays_until_then
 }
 
 #[test]
+#[ignore = "needs Asterisk and root"]
 fn a_call_that_the_phone_holds_is_resumed_by_a_second_call_if_the_site_accepts_it() {
     for cti in ["", "side_effects = [\"resume\"]"] {
         with_all(Wanted { mode: "plain audio", cti, ..Wanted::default() }, async |_, [ann]| {
@@ -149,6 +158,7 @@ fn a_call_that_the_phone_holds_is_resumed_by_a_second_call_if_the_site_accepts_i
 }
 
 #[test]
+#[ignore = "needs Asterisk and root"]
 fn a_slow_phone_keeps_its_remote_control() {
     with("", async |_, [ann, bob]| {
         let (call, _) = talk(ann, bob).await;
@@ -164,6 +174,7 @@ fn a_slow_phone_keeps_its_remote_control() {
 }
 
 #[test]
+#[ignore = "needs Asterisk and root"]
 fn another_gateway_resumes_a_call_that_asterisk_holds() {
     with("plain audio", async |site, [ann]| {
         let (customer, call) = ann.takes_call("62").await;
@@ -179,6 +190,7 @@ fn another_gateway_resumes_a_call_that_asterisk_holds() {
 
 /// The ids of the first and the tenth command's calls differ only in a last digit.
 #[test]
+#[ignore = "needs Asterisk and root"]
 fn a_call_whose_id_is_the_beginning_of_another_one_is_not_mistaken_for_it() {
     with("plain", async |site, [ann]| {
         let numbers = ["1", "2"].map(|which| format!("030{}{which}0", ann.phone));

@@ -4,24 +4,26 @@ use std::path::Path;
 
 use lyncpin::client::Phase::Talking;
 
-use super::rig::{Site, Wanted, done, talk, until, with, with_wanted};
-use crate::support::asterisk::{PATIENCE, lab, lab_command, shared, until_so};
+use super::rig::{Site, Wanted, done, talk, with, with_wanted};
+use crate::support::asterisk::{PATIENCE, lab, lab_command, shared};
 use crate::support::asterisk_lab::Lab;
+use crate::support::wait::{Lazy, until};
 
 async fn until_trouble(site: &Site<'_>, words: &[&str]) {
     let trouble = || site.gateway.trouble();
     let what = || format!("the link's trouble has {words:?}: {:?}", trouble());
-    until_so(what, || words.iter().all(|word| trouble().contains(word))).await;
+    until(Lazy(what), || words.iter().all(|word| trouble().contains(word))).await;
 }
 
 /// A separate Asterisk, which the test may break.
-fn own_lab() -> Option<Lab> {
+fn own_lab() -> Lab {
     lab(&[])
 }
 
 #[test]
+#[ignore = "needs Asterisk and root"]
 fn a_wrong_secret_and_missing_rights_are_named() {
-    let Some(lab) = own_lab() else { return };
+    let lab = own_lab();
     for (account, secret, words) in [
         ("lyncpin", "wrong", ["login refused", "password"]),
         ("nobody", "lab", ["login refused", "user name"]),
@@ -41,8 +43,9 @@ fn a_wrong_secret_and_missing_rights_are_named() {
 }
 
 #[test]
+#[ignore = "needs Asterisk and root"]
 fn over_tls_only_the_certificate_of_asterisk_is_accepted() {
-    let Some(lab) = shared() else { return };
+    let lab = shared();
     let trusting = |file: &Path| format!("tls_ca = \"{}\"", file.display());
     let own = trusting(&lab.folders[0].join("etc/ami.crt"));
     with_wanted(lab, Wanted { scheme: "amis", cti: &own, ..Wanted::default() }, async |site| {
@@ -62,8 +65,9 @@ fn over_tls_only_the_certificate_of_asterisk_is_accepted() {
 }
 
 #[test]
+#[ignore = "needs Asterisk and root"]
 fn calls_survive_a_reload() {
-    let Some(lab) = own_lab() else { return };
+    let lab = own_lab();
     with_wanted(&lab, Wanted::default(), async |site| {
         site.sign_in().await;
         let [ann, bob] = site.people.as_slice() else { panic!("two") };
@@ -78,8 +82,9 @@ fn calls_survive_a_reload() {
 }
 
 #[test]
+#[ignore = "needs Asterisk and root"]
 fn after_a_restart_old_calls_are_gone_and_new_ones_work() {
-    let Some(lab) = own_lab() else { return };
+    let lab = own_lab();
     for how in ["kill", "stop"] {
         with_wanted(&lab, Wanted::default(), async |site| {
             site.sign_in().await;
@@ -106,6 +111,7 @@ fn after_a_restart_old_calls_are_gone_and_new_ones_work() {
 }
 
 #[test]
+#[ignore = "needs Asterisk and root"]
 fn a_phone_that_is_offline_is_out_of_service_until_it_is_back() {
     with("", async |_, [ann, bob]| {
         let is_in_service = |wanted| ann.until(PATIENCE, move |view| (view.is_in_service == wanted).then_some(()));

@@ -6,7 +6,8 @@ use std::sync::{Arc, Mutex};
 
 use super::gateway::Gateway;
 use super::rig::{Wanted, block_on, link, user};
-use crate::support::asterisk::{lab, until_so};
+use crate::support::asterisk::lab;
+use crate::support::wait::{Lazy, until};
 
 /// Passes one connection on to the manager interface. Returns its address, and everything that Asterisk sends.
 fn listen_in(host: &str) -> (String, Arc<Mutex<Vec<u8>>>) {
@@ -29,8 +30,9 @@ fn listen_in(host: &str) -> (String, Arc<Mutex<Vec<u8>>>) {
 }
 
 #[test]
+#[ignore = "needs Asterisk and root"]
 fn phones_without_a_user_are_found_by_their_caller_id_and_no_password_is_read() {
-    let Some(lab) = lab(&["--numbers", "2"]) else { return };
+    let lab = lab(&["--numbers", "2"]);
     let (address, sent) = listen_in(&lab.hosts[0]);
     block_on(async {
         // Only the first phone has a user.
@@ -40,7 +42,7 @@ fn phones_without_a_user_are_found_by_their_caller_id_and_no_password_is_read() 
             let name = format!("Phone {phone}");
             let found = || gateway.ask(&format!("/api/v1/directory?search=phone+{phone}"))["entries"].clone();
             let is_found = || found().as_array().is_some_and(|all| all.len() == 1 && all[0]["name"] == *name);
-            until_so(|| format!("{name} is in the directory: {}", found()), is_found).await;
+            until(Lazy(|| format!("{name} is in the directory: {}", found())), is_found).await;
         }
     });
     let sent = String::from_utf8_lossy(&sent.lock().unwrap()).into_owned();

@@ -22,6 +22,7 @@ async fn hidden_caller(ann: &Person<'_>, number: &str) -> DeviceRef {
 }
 
 #[test]
+#[ignore = "needs Asterisk and root"]
 fn a_withheld_number_stays_withheld() {
     with_all(Wanted { special: &[("4106", 4106)], ..Wanted::default() }, async |_, [colleague, ann]| {
         let customer = ann.customer();
@@ -37,6 +38,7 @@ fn a_withheld_number_stays_withheld() {
 }
 
 #[test]
+#[ignore = "needs Asterisk and root"]
 fn a_caller_without_a_number_is_not_known_and_not_the_providers_account() {
     with("", async |_, [ann]| {
         ann.customer().act(&format!("dial {} anonymous", ann.phone));
@@ -45,6 +47,7 @@ fn a_caller_without_a_number_is_not_known_and_not_the_providers_account() {
 }
 
 #[test]
+#[ignore = "needs Asterisk and root"]
 fn a_second_endpoint_is_shown_with_its_users_number() {
     with("", async |site, [ann]| {
         lab_command(site.lab, "phone 984105");
@@ -56,6 +59,7 @@ fn a_second_endpoint_is_shown_with_its_users_number() {
 }
 
 #[test]
+#[ignore = "needs Asterisk and root"]
 fn in_device_and_user_mode_the_user_is_shown_and_not_the_device() {
     with("", async |site, [ann, device, user]| {
         lab_command(site.lab, &format!("cli database put DEVICE {}/user {}", device.phone, user.phone));
@@ -71,6 +75,7 @@ fn in_device_and_user_mode_the_user_is_shown_and_not_the_device() {
 }
 
 #[test]
+#[ignore = "needs Asterisk and root"]
 fn follow_me_does_not_show_the_colleagues_mobile() {
     with("", async |site, [ann, bob]| {
         let (dialled, mobile) = (format!("61{}", bob.phone), Phone::outside(site.lab, &format!("0171{}2", bob.phone)));
@@ -85,6 +90,7 @@ fn follow_me_does_not_show_the_colleagues_mobile() {
 }
 
 #[test]
+#[ignore = "needs Asterisk and root"]
 fn a_forwarded_call_shows_the_colleague_who_answers() {
     with("", async |_, [ann, bob, carol]| {
         done(bob.forward(Some(&carol.line())).await);

@@ -1,16 +1,17 @@
 //! Tests the lab itself, without a gateway: its phones and its dial plan must work as the other tests expect.
 
-use crate::support::asterisk::{lab_command, numbers, shared, until_so};
+use crate::support::asterisk::{lab_command, numbers, shared};
 use crate::support::asterisk_lab::Lab;
+use crate::support::wait::{Lazy, until};
 
 /// Waits until a phone has calls in these states, oldest first.
 async fn has(lab: &Lab, phone: &str, states: &[&str]) {
     let now = || lab.calls_of(phone).unwrap().into_iter().map(|call| call.state).collect::<Vec<_>>();
-    until_so(|| format!("{phone} has {:?}, not {states:?}", now()), || now() == states).await;
+    until(Lazy(|| format!("{phone} has {:?}, not {states:?}", now())), || now() == states).await;
 }
 
 fn on_phones(mode: &str, test: impl AsyncFnOnce(&Lab, [String; 2])) {
-    let Some(lab) = shared() else { return };
+    let lab = shared();
     let phones = numbers(2);
     lab_command(lab, &format!("phones {} 2 {mode}", phones.start));
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
@@ -18,6 +19,7 @@ fn on_phones(mode: &str, test: impl AsyncFnOnce(&Lab, [String; 2])) {
 }
 
 #[test]
+#[ignore = "needs Asterisk and root"]
 fn phones_call_hold_and_hang_up() {
     on_phones("", async |lab, [ann, bob]| {
         lab_command(lab, &format!("{ann} dial {bob}"));
@@ -32,13 +34,14 @@ fn phones_call_hold_and_hang_up() {
             let own = channels.as_array().unwrap().iter().find(|one| one["channel"].as_str().unwrap().contains(&bob));
             own.is_some_and(|one| one["state"] == "Held")
         };
-        until_so(|| format!("Asterisk reports the hold: {}", lab_command(lab, "channels")), held).await;
+        until(Lazy(|| format!("Asterisk reports the hold: {}", lab_command(lab, "channels"))), held).await;
         lab_command(lab, &format!("{ann} hangup"));
         has(lab, &bob, &[]).await;
     });
 }
 
 #[test]
+#[ignore = "needs Asterisk and root"]
 fn the_outside_answers_refuses_and_counts() {
     on_phones("", async |lab, [ann, bob]| {
         let [answers, is_busy] = [0, 1].map(|end| format!("0{ann}{end}"));

@@ -17,6 +17,7 @@ async fn fails(ann: &Person<'_>, number: &str) -> String {
 }
 
 #[test]
+#[ignore = "needs Asterisk and root"]
 fn an_outside_call_rings_until_it_is_answered_also_at_a_slow_provider_and_with_early_media() {
     with("", async |site, [ann]| {
         for behaviour in [5, 6] {
@@ -33,6 +34,7 @@ fn an_outside_call_rings_until_it_is_answered_also_at_a_slow_provider_and_with_e
 }
 
 #[test]
+#[ignore = "needs Asterisk and root"]
 fn a_busy_tone_and_an_announcement_of_a_wrong_number_are_failures() {
     with("", async |site, [ann, bob]| {
         assert_eq!(fails(ann, &format!("tel:030{}7", ann.phone)).await, "busy");
@@ -43,6 +45,7 @@ fn a_busy_tone_and_an_announcement_of_a_wrong_number_are_failures() {
 }
 
 #[test]
+#[ignore = "needs Asterisk and root"]
 fn a_busy_colleague_with_voicemail_is_no_failure() {
     with("", async |site, [ann, bob]| {
         lab_command(site.lab, &format!("cli database put AMPUSER {}/ringtimer 3", bob.phone));
@@ -54,6 +57,7 @@ fn a_busy_colleague_with_voicemail_is_no_failure() {
 }
 
 #[test]
+#[ignore = "needs Asterisk and root"]
 fn a_caller_in_a_queue_is_connected_to_it_and_then_to_the_agent() {
     with("", async |_, [ann, agent]| {
         let queue = format!("62{}", agent.phone);
@@ -67,6 +71,7 @@ fn a_caller_in_a_queue_is_connected_to_it_and_then_to_the_agent() {
 }
 
 #[test]
+#[ignore = "needs Asterisk and root"]
 fn a_gateway_that_connects_while_calls_ring_finds_their_parties() {
     with("", async |site, [ann, bob]| {
         let call = done(ann.make_call(&format!("tel:61{}", bob.phone)).await);

@@ -9,7 +9,8 @@ use serde_json::Value;
 
 use super::rig::{Person, Site, Wanted, with_wanted};
 use super::site::channels;
-use crate::support::asterisk::{lab, lab_command, until_so};
+use crate::support::asterisk::{lab, lab_command};
+use crate::support::wait::{Lazy, until};
 
 /// Calls of one person, beyond which only ending calls is drawn.
 const CALLS_MAX: usize = 2;
@@ -75,7 +76,7 @@ async fn settled(site: &Site<'_>, log: &[String]) -> BTreeMap<String, bool> {
         let views: Vec<_> = site.people.iter().map(|person| (&person.phone, person.view().calls().to_vec())).collect();
         format!("after {log:#?}\nAsterisk has {:#?}\nthe clients show {views:?}", last.borrow())
     };
-    until_so(what, agree).await;
+    until(Lazy(what), agree).await;
     let parties = last.take().into_iter().filter(|one| text(one, "channel").starts_with("PJSIP/"));
     parties.map(|one| (text(&one, "channel").to_owned(), one["state"] == "Ringing")).collect()
 }
@@ -101,7 +102,7 @@ async fn act(random: &mut Rng, site: &Site<'_>, person: &Person<'_>) -> (&'stati
         }
         (4, _, None, ..) if may_call => {
             person.customer().dial(&format!("{}{}", random.pick(&["", "67", "68"]).unwrap(), person.phone));
-            super::rig::until("it rings", || person.view().in_phase(Alerting).is_some()).await;
+            until("it rings", || person.view().in_phase(Alerting).is_some()).await;
             return ("is called from outside", 0);
         }
         (0..=6, _, Some(call), ..) => ("answer", person.answer(call).await),
@@ -136,8 +137,9 @@ async fn act(random: &mut Rng, site: &Site<'_>, person: &Person<'_>) -> (&'stati
 }
 
 #[test]
+#[ignore = "needs Asterisk and root"]
 fn clients_show_what_asterisk_has_and_no_party_is_dropped() {
-    let Some(lab) = lab(&[]) else { return };
+    let lab = lab(&[]);
     let (seed, steps) = (setting("SEED", 1), setting("STEPS", 120) as usize);
     with_wanted(&lab, Wanted { phones: 6, cti: "side_effects = [\"answer\"]", ..Wanted::default() }, async |site| {
         for person in &site.people[3..] {

@@ -9,8 +9,9 @@ use lyncpin::lab::workload;
 
 use super::gateway::Gateway;
 use super::site::Phone;
-use crate::support::asterisk::{PATIENCE, lab_command, numbers, shared, until_so};
+use crate::support::asterisk::{PATIENCE, lab_command, numbers, shared};
 use crate::support::asterisk_lab::{Lab, PhoneCall};
+use crate::support::wait::{Lazy, until};
 
 /// The set-up of a test.
 #[derive(Clone, Copy)]
@@ -66,7 +67,7 @@ pub fn with<const N: usize>(mode: &str, test: impl AsyncFnOnce(&Site<'_>, &[Pers
 
 /// Like `with`, for any set-up.
 pub fn with_all<const N: usize>(wanted: Wanted<'_>, test: impl AsyncFnOnce(&Site<'_>, &[Person<'_>; N])) {
-    let Some(lab) = shared() else { return };
+    let lab = shared();
     with_wanted(lab, Wanted { phones: N - wanted.special.len(), ..wanted }, async |site| {
         site.sign_in().await;
         let people = site.people.as_slice().try_into().expect("as many as wanted");
@@ -206,8 +207,8 @@ impl<'a> Person<'a> {
                 .peekable();
             own.peek().is_some() && own.all(|one| one["bridge"] != "")
         };
-        until_so(
-            || format!("the calls of phone {} are joined: {}", self.phone, lab_command(self.lab, "channels")),
+        until(
+            Lazy(|| format!("the calls of phone {} are joined: {}", self.phone, lab_command(self.lab, "channels"))),
             joined,
         )
         .await;
@@ -285,10 +286,6 @@ pub fn done(answer: Result<Reply, lyncpin::client::Unanswered>) -> String {
     let reply = answer.unwrap();
     assert!(reply.is_done(), "{:?}", reply.refusal());
     reply.call().map(|call| call.call.clone()).unwrap_or_default()
-}
-
-pub async fn until(what: &str, is_so: impl Fn() -> bool) {
-    until_so(|| what.to_owned(), is_so).await;
 }
 
 /// Connects two persons in a call, and waits until both clients show it. Returns its id on either side.

@@ -9,6 +9,7 @@ fn at<'a>(special: &'a [(&'a str, usize)]) -> Wanted<'a> {
 }
 
 #[test]
+#[ignore = "needs Asterisk and root"]
 fn a_phone_that_may_only_call_inside_reaches_the_provider_in_no_way() {
     for special in [("4101", 4101), ("4102", 4102)] {
         with_all(at(&[special]), async |site, [ann, bob]| {
@@ -31,6 +32,7 @@ fn a_phone_that_may_only_call_inside_reaches_the_provider_in_no_way() {
 }
 
 #[test]
+#[ignore = "needs Asterisk and root"]
 fn a_transfer_uses_the_transfer_context_of_the_channel() {
     with_all(at(&[("4103", 4103)]), async |_, [ann, bob]| {
         let (customer, call) = ann.takes_call("").await;
@@ -42,6 +44,7 @@ fn a_transfer_uses_the_transfer_context_of_the_channel() {
 }
 
 #[test]
+#[ignore = "needs Asterisk and root"]
 fn a_rule_for_the_phones_caller_id_applies_and_an_unknown_number_is_refused() {
     with_all(at(&[("4107", 4107)]), async |_, [ann]| {
         assert_eq!(refused(ann.make_call("tel:4999").await), "invalidCalledDeviceID");
@@ -51,6 +54,7 @@ fn a_rule_for_the_phones_caller_id_applies_and_an_unknown_number_is_refused() {
 }
 
 #[test]
+#[ignore = "needs Asterisk and root"]
 fn a_configured_context_overrides_that_of_the_phone() {
     with_all(Wanted { cti: "dial_context = \"from-internal\"", ..at(&[("4110", 4110)]) }, async |_, [ann]| {
         done(ann.make_call("tel:03041100").await);

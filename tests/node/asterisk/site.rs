@@ -2,8 +2,9 @@
 
 use serde_json::Value;
 
-use crate::support::asterisk::{lab_command, until_so};
+use crate::support::asterisk::lab_command;
 use crate::support::asterisk_lab::Lab;
+use crate::support::wait::{Lazy, until};
 
 /// A phone of the site, or a person outside.
 pub struct Phone<'a> {
@@ -64,22 +65,21 @@ impl<'a> Phone<'a> {
             now.sort();
             now == wanted
         };
-        until_so(|| format!("{} has {}, not {states:?}", self.name, self.act("state")), is_so).await;
+        until(Lazy(|| format!("{} has {}, not {states:?}", self.name, self.act("state"))), is_so).await;
     }
 
     /// Waits until its first call has this sound: `voice`, `music` or `silence`.
     pub async fn hears(&self, sound: &str) {
         let is_so = || self.calls("hears").first().is_some_and(|heard| heard == sound);
-        until_so(|| format!("{} has {}, and does not hear {sound}", self.name, self.act("state")), is_so).await;
+        until(Lazy(|| format!("{} has {}, and does not hear {sound}", self.name, self.act("state"))), is_so).await;
     }
 
     pub async fn unregister(&self) {
         self.act("unregister");
         let contacts = || value(self.lab, &format!("PJSIP_DIAL_CONTACTS({})", self.number));
-        until_so(
-            || format!("{} is gone: {}", self.name, contacts()),
-            || !contacts().contains(&format!(":{}@", self.name)),
-        )
+        until(Lazy(|| format!("{} is gone: {}", self.name, contacts())), || {
+            !contacts().contains(&format!(":{}@", self.name))
+        })
         .await;
     }
 }
@@ -89,14 +89,16 @@ fn value(lab: &Lab, function: &str) -> String {
 }
 
 pub async fn until_value(lab: &Lab, function: &str, wanted: &str) {
-    until_so(|| format!("{function} is {:?}, not {wanted}", value(lab, function)), || value(lab, function) == wanted)
-        .await;
+    until(Lazy(|| format!("{function} is {:?}, not {wanted}", value(lab, function))), || {
+        value(lab, function) == wanted
+    })
+    .await;
 }
 
 /// `key`: family and key in AstDB, with a space between them.
 pub async fn until_stored(lab: &Lab, key: &str, wanted: &str) {
     let stored = || lab_command(lab, &format!("cli database get {key}"))[0].clone();
-    until_so(|| format!("{key} has {}, not {wanted}", stored()), || stored() == format!("Value: {wanted}")).await;
+    until(Lazy(|| format!("{key} has {}, not {wanted}", stored())), || stored() == format!("Value: {wanted}")).await;
 }
 
 fn log(lab: &Lab, name: &str) -> String {
@@ -111,10 +113,9 @@ pub fn queue_log(lab: &Lab, agent: &str) -> Vec<String> {
 }
 
 pub async fn until_queue_log(lab: &Lab, agent: &str, wanted: &[&str]) {
-    until_so(
-        || format!("the queue log has {:?}, not {wanted:?}", queue_log(lab, agent)),
-        || queue_log(lab, agent) == wanted,
-    )
+    until(Lazy(|| format!("the queue log has {:?}, not {wanted:?}", queue_log(lab, agent))), || {
+        queue_log(lab, agent) == wanted
+    })
     .await;
 }
 
@@ -129,7 +130,7 @@ pub async fn call_records(lab: &Lab, caller: &str, count: usize) -> Vec<String> 
         records.sort();
         records
     };
-    until_so(|| format!("{caller} has the call records {:?}, not {count}", records()), || records().len() >= count)
+    until(Lazy(|| format!("{caller} has the call records {:?}, not {count}", records())), || records().len() >= count)
         .await;
     records()
 }

@@ -3,17 +3,21 @@
 
 use lyncpin::client::Phase::{Alerting, Held, Initiated, Talking};
 
-use super::rig::{Person, Site, done, until, with};
+use super::rig::{Person, Site, done, with};
 use super::site::{Phone, channels};
 use crate::support::asterisk::lab_command;
+use crate::support::programs::{Program, require};
+use crate::support::wait::until;
 
 fn baresip<'a>(site: &Site<'a>, person: &Person<'_>) -> Phone<'a> {
+    require(Program::Baresip);
     let name = format!("{}~baresip", person.phone);
     lab_command(site.lab, &format!("baresip {name}"));
     Phone::named(site.lab, &name)
 }
 
 #[test]
+#[ignore = "needs Asterisk, baresip and root"]
 fn a_call_taken_at_baresip_beside_a_desk_phone_is_held_and_transferred() {
     with("", async |site, [ann, bob]| {
         let (softphone, customer) = (baresip(site, ann), ann.customer());
@@ -33,6 +37,7 @@ fn a_call_taken_at_baresip_beside_a_desk_phone_is_held_and_transferred() {
 }
 
 #[test]
+#[ignore = "needs Asterisk, baresip and root"]
 fn after_a_consultation_baresip_is_back_with_the_caller_from_the_client_and_from_its_own_key() {
     with("", async |site, [ann, bob]| {
         let (softphone, customer) = (baresip(site, ann), ann.customer());

@@ -11,13 +11,14 @@ use lyncpin::lab::pair::{Addresses, Settings, WITNESS};
 use lyncpin::lab::pbx::{DeviceRange, OutsideDoes, OutsideRule, PbxLab, PbxOptions, Reply, Request};
 
 use super::gateway::Gateway;
-use super::rig::{Person, Wanted, block_on, done, link, until, user};
+use super::rig::{Person, Wanted, block_on, done, link, user};
 use crate::support::asterisk::{PATIENCE, lab, lab_command, numbers};
 use crate::support::asterisk_lab::Lab;
 use crate::support::voters::{self, Voters};
+use crate::support::wait::{WAIT, Wait, until};
 
 /// Time-out for the start of a pair beside other tests.
-const SERVES_WITHIN: Duration = Duration::from_secs(120);
+const WAIT_FOR_START: Wait = WAIT.every_ms(50).at_most_s(120);
 
 /// The phone at the CSTA system. In the lab's dial plan, outside numbers that end in 2 keep ringing.
 const FAR: usize = 10_002;
@@ -82,8 +83,9 @@ impl Trunk<'_> {
 }
 
 #[test]
+#[ignore = "needs Asterisk and root"]
 fn users_of_an_asterisk_and_of_a_csta_system_call_each_other() {
-    let Some(lab) = lab(&[]) else { return };
+    let lab = lab(&[]);
     let near = numbers(1).start;
     lab_command(&lab, &format!("phones {near} 1"));
     voters::run(async {
@@ -116,17 +118,11 @@ fn users_of_an_asterisk_and_of_a_csta_system_call_each_other() {
             front_end.keep_connected(vec![address.to_string()], 1);
         }
         let (ann, bob) = (Person::new(&lab, near, &front_end), Person::new(&lab, FAR, &front_end));
-        let serve = async {
-            while [1, 2].iter().any(|node| voters.count_logged(*node, "link up") < 2) {
-                tokio::time::sleep(Duration::from_millis(50)).await;
-            }
-            for person in [&ann, &bob] {
-                while person.sign_in().await.is_err() {
-                    tokio::time::sleep(Duration::from_millis(50)).await;
-                }
-            }
-        };
-        assert!(tokio::time::timeout(SERVES_WITHIN, serve).await.is_ok(), "both nodes serve both phone systems");
+        let are_up = || [1, 2].iter().all(|node| voters.count_logged(*node, "link up") >= 2);
+        WAIT_FOR_START.until("both nodes reach both phone systems", are_up).await;
+        for person in [&ann, &bob] {
+            WAIT_FOR_START.until_async("the person signs in", async || person.sign_in().await).await;
+        }
 
         let calls = async {
             for (caller, callee) in [(&ann, &bob), (&bob, &ann)] {
@@ -157,8 +153,9 @@ fn users_of_an_asterisk_and_of_a_csta_system_call_each_other() {
 }
 
 #[test]
+#[ignore = "needs Asterisk and root"]
 fn each_asterisk_has_its_own_phones_and_the_other_one_may_fail() {
-    let Some(lab) = lab(&["--nodes", "2"]) else { return };
+    let lab = lab(&["--nodes", "2"]);
     let phone = numbers(1).start;
     // Both have a phone with this number.
     lab_command(&lab, &format!("phones {phone} 1"));

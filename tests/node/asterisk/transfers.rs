@@ -24,6 +24,7 @@ async fn rings_from(person: &Person<'_>, number: &str) -> String {
 }
 
 #[test]
+#[ignore = "needs Asterisk and root"]
 fn a_consultation_call_is_transferred() {
     with("", async |_, [ann, bob, carol]| {
         let [held, active] = consult(ann, bob, carol).await;
@@ -41,6 +42,7 @@ fn a_consultation_call_is_transferred() {
 }
 
 #[test]
+#[ignore = "needs Asterisk and root"]
 fn a_call_is_transferred_to_a_phone_that_still_rings() {
     with("", async |_, [ann, bob, carol]| {
         let [held, active] = consult(ann, bob, carol).await;
@@ -54,6 +56,7 @@ fn a_call_is_transferred_to_a_phone_that_still_rings() {
 }
 
 #[test]
+#[ignore = "needs Asterisk and root"]
 fn a_call_is_transferred_in_one_step() {
     with("", async |_, [ann, bob, carol]| {
         let (call, _) = talk(ann, bob).await;
@@ -67,6 +70,7 @@ fn a_call_is_transferred_in_one_step() {
 }
 
 #[test]
+#[ignore = "needs Asterisk and root"]
 fn transfers_with_the_phones_own_keys_are_shown_in_lync() {
     with("", async |_, [ann, bob, carol]| {
         talk(ann, bob).await;
@@ -90,6 +94,7 @@ fn transfers_with_the_phones_own_keys_are_shown_in_lync() {
 }
 
 #[test]
+#[ignore = "needs Asterisk and root"]
 fn three_talk_together_until_all_but_one_have_left() {
     with("", async |_, [ann, bob, carol]| {
         let [held, active] = consult(ann, bob, carol).await;
@@ -110,6 +115,7 @@ fn three_talk_together_until_all_but_one_have_left() {
 }
 
 #[test]
+#[ignore = "needs Asterisk and root"]
 fn a_ringing_call_is_deflected() {
     with("", async |site, [ann, bob]| {
         site.outside(&format!("dial {} 0301234", ann.phone));
@@ -126,6 +132,7 @@ fn a_ringing_call_is_deflected() {
 
 /// Only the catch-all matches the number. The caller would get its announcement, and be lost.
 #[test]
+#[ignore = "needs Asterisk and root"]
 fn a_call_is_not_lost_to_a_number_that_does_not_exist() {
     with("", async |_, [ann, bob]| {
         let (call, theirs) = talk(ann, bob).await;
@@ -144,6 +151,7 @@ fn a_call_is_not_lost_to_a_number_that_does_not_exist() {
 }
 
 #[test]
+#[ignore = "needs Asterisk and root"]
 fn a_caller_who_is_transferred_before_the_answer_reaches_voicemail() {
     with("", async |site, [ann, bob, carol]| {
         for (colleague, declines) in [(bob, false), (carol, true)] {
@@ -165,6 +173,7 @@ fn a_caller_who_is_transferred_before_the_answer_reaches_voicemail() {
 }
 
 #[test]
+#[ignore = "needs Asterisk and root"]
 fn a_caller_is_transferred_to_a_group_that_rings_and_to_a_queue_that_waits() {
     with("", async |site, [ann, bob, carol]| {
         let (customer, held) = ann.takes_call("").await;
@@ -187,6 +196,7 @@ fn a_caller_is_transferred_to_a_group_that_rings_and_to_a_queue_that_waits() {
 }
 
 #[test]
+#[ignore = "needs Asterisk and root"]
 fn a_transferred_queue_call_stays_in_its_queue_and_keeps_its_records() {
     with("audio", async |site, [ann, bob]| {
         let (customer, held) = ann.takes_call("62").await;
@@ -209,6 +219,7 @@ fn a_transferred_queue_call_stays_in_its_queue_and_keeps_its_records() {
 }
 
 #[test]
+#[ignore = "needs Asterisk and root"]
 fn a_queue_without_local_channels_is_only_transferred_if_the_site_accepts_its_log() {
     for cti in ["", "side_effects = [\"transfer\"]"] {
         with_all(Wanted { cti, ..Wanted::default() }, async |_, [ann, bob]| {
@@ -229,6 +240,7 @@ fn a_queue_without_local_channels_is_only_transferred_if_the_site_accepts_its_lo
 }
 
 #[test]
+#[ignore = "needs Asterisk and root"]
 fn an_agent_behind_a_local_pair_sees_the_caller_who_was_transferred_at_the_phone() {
     with("", async |_, [ann, agent]| {
         let (customer, _) = ann.takes_call("").await;
@@ -246,6 +258,7 @@ fn an_agent_behind_a_local_pair_sees_the_caller_who_was_transferred_at_the_phone
 }
 
 #[test]
+#[ignore = "needs Asterisk and root"]
 fn a_conference_gets_a_fourth_party() {
     for mode in ["audio", "audio plain"] {
         with(mode, async |_, [ann, bob, carol]| {
@@ -269,6 +282,7 @@ fn a_conference_gets_a_fourth_party() {
 }
 
 #[test]
+#[ignore = "needs Asterisk and root"]
 fn the_last_guest_of_a_conference_is_transferred() {
     with("", async |_, [ann, bob, carol]| {
         let (customer, held) = ann.takes_call("").await;
@@ -285,6 +299,7 @@ fn the_last_guest_of_a_conference_is_transferred() {
 }
 
 #[test]
+#[ignore = "needs Asterisk and root"]
 fn a_redirect_takes_no_caller_from_a_group_unless_the_site_accepts_it() {
     for cti in ["", "side_effects = [\"redirect\"]"] {
         with_all(Wanted { cti, ..Wanted::default() }, async |_, [ann, bob, carol]| {
@@ -305,6 +320,7 @@ fn a_redirect_takes_no_caller_from_a_group_unless_the_site_accepts_it() {
 }
 
 #[test]
+#[ignore = "needs Asterisk and root"]
 fn an_agent_redirects_a_call_without_taking_it_from_the_queue() {
     with("", async |site, [agent, bob]| {
         let customer = agent.customer();

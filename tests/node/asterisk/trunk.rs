@@ -4,12 +4,14 @@ use lyncpin::lab::ports::free_address;
 use lyncpin::lab::trunk::{Answering, PeerOptions, Phase, TrunkPeer};
 
 use super::gateway::Gateway;
-use super::rig::{Wanted, block_on, link, until};
+use super::rig::{Wanted, block_on, link};
 use crate::support::asterisk::{lab_command, numbers, shared};
+use crate::support::wait::until;
 
 #[test]
+#[ignore = "needs Asterisk and root"]
 fn lync_users_and_phones_call_each_other() {
-    let Some(lab) = shared() else { return };
+    let lab = shared();
     block_on(async {
         let (phone, gateway) = (numbers(1).start, free_address().unwrap());
         lab_command(lab, &format!("phones {phone} 1"));

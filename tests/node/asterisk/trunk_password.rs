@@ -6,15 +6,17 @@ use lyncpin::lab::ports::free_address;
 use lyncpin::lab::trunk::{Answering, PeerOptions, Phase, TrunkPeer};
 
 use super::gateway::Gateway;
-use super::rig::{block_on, until};
+use super::rig::block_on;
 use crate::support::asterisk::{lab_command, numbers, shared};
+use crate::support::wait::until;
 
 /// The caller for which the lab's `pjsip.conf` demands a password.
 const CALLER: &str = "+14255550199";
 
 #[test]
+#[ignore = "needs Asterisk and root"]
 fn only_the_right_password_reaches_the_phone() {
-    let Some(lab) = shared() else { return };
+    let lab = shared();
     block_on(async {
         let phone = numbers(1).start;
         lab_command(lab, &format!("phones {phone} 1"));

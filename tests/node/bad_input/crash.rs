@@ -13,7 +13,8 @@ use lyncpin::id::SessionId;
 use lyncpin::lab::pbx::{CallSeen, Entry, Occurrence, Reply, Request};
 
 use super::raw::{CSTA, HandMade, service, status_request};
-use super::rig::{Rig, config_text, one_call, run, run_with, until};
+use super::rig::{Rig, config_text, one_call, run, run_with};
+use crate::support::wait::{until, until_async};
 
 async fn kill(rig: &Rig, user: &RccUser) {
     kill_tag(rig, &user.remote_tag().unwrap()).await;
@@ -110,9 +111,7 @@ fn a_session_that_crashes_with_an_open_question_asks_again() {
         rig.pbx().control(Request::DropAnswers { link: "lab".into(), every: 1 }).await;
         let asking = carol.clone();
         let asked = tokio::task::spawn_local(async move { asking.do_not_disturb().await });
-        while questions(rig).await == 0 {
-            tokio::time::sleep(Duration::from_millis(2)).await;
-        }
+        until_async("the phone system is asked", async || questions(rig).await > 0).await;
         rig.pbx().control(Request::Dnd { device: "5103".into(), on: true }).await;
         rig.pbx().control(Request::Heal { link: None }).await;
         kill(rig, &carol).await;
@@ -140,9 +139,8 @@ fn messages_in_the_mailbox_of_a_crashed_session_are_answered() {
             let done = answers.iter().filter(|answer| answer.status() == Some(200)).count();
             assert_eq!(refused + done, 200, "no 481 for a dialog that exists, and no silence");
             until("it has crashed", || rig.counted("session", "died") >= round).await;
-            while made.ask(&service("GetCSTAFeatures", "")).await.status() != Some(200) {
-                tokio::time::sleep(Duration::from_millis(5)).await;
-            }
+            let is_served = async || made.ask(&service("GetCSTAFeatures", "")).await.status() == Some(200);
+            until_async("the session is served again", is_served).await;
         }
         made.bye().await;
     });
@@ -291,16 +289,9 @@ fn sessions_bind_to_a_restarted_link_actor() {
         until("the link is up again", || link.is_up()).await;
         // A call may be refused until the session is bound to the new link. It is never half made.
         until("the sessions are bound", || rig.record(carol.remote_tag().as_deref().unwrap()).waiting.is_empty()).await;
-        let served = async {
-            loop {
-                let reply = dave.make_call("tel:+14255550199").await.unwrap();
-                if let Some(call) = reply.call() {
-                    break dave.hang_up(&call.call).await.unwrap();
-                }
-                tokio::time::sleep(Duration::from_millis(5)).await;
-            }
-        };
-        tokio::time::timeout(super::rig::PATIENCE, served).await.expect("dave is served again");
+        let places_a_call = async || dave.make_call("tel:+14255550199").await.unwrap().call().cloned();
+        let call = until_async("dave is served again", places_a_call).await;
+        dave.hang_up(&call.call).await.unwrap();
         dave.until(super::rig::PATIENCE, |view| view.calls().is_empty().then_some(())).await.unwrap();
         one_call(&dave, &carol).await;
         assert_eq!((carol.remote_tag(), carol.xref()), who);

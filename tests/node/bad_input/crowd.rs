@@ -6,7 +6,8 @@ use tokio::io::AsyncReadExt;
 use tokio::net::TcpStream;
 
 use super::raw::{Raw, invite, one_shot, options, statuses};
-use super::rig::{account, line, run, until};
+use super::rig::{account, line, run};
+use crate::support::wait::until;
 
 #[test]
 fn two_thousand_idle_connections_cost_little_and_go_as_they_came() {

@@ -4,7 +4,8 @@ use lyncpin::gateway::Options;
 use lyncpin::sip::Message;
 
 use super::raw::{CSTA, HandMade, Raw, invite, service, whole};
-use super::rig::{account, config_text, run, run_with, until};
+use super::rig::{account, config_text, run, run_with};
+use crate::support::wait::until;
 
 /// Another INVITE with the same Call-ID, without the gateway's tag.
 fn next_invite(text: &str, cseq: u32, branch: &str) -> String {

@@ -18,6 +18,8 @@ use lyncpin::machine::session::Session;
 use tempfile::TempDir;
 use tokio::task::{JoinHandle, spawn_local};
 
+use crate::support::wait::until;
+
 /// Maximum growth of memory during an attack. It is coarse, because the allocator may return memory late.
 const GROWTH_BYTES_MAX: u64 = 64 * 1024 * 1024;
 /// Limits the duration of a test if the gateway is broken.
@@ -259,15 +261,6 @@ pub async fn one_call(caller: &RccUser, callee: &RccUser) {
     for user in [caller, callee] {
         user.until(PATIENCE, |view| view.calls().is_empty().then_some(())).await.expect("the call ends");
     }
-}
-
-pub async fn until(what: &str, is_so: impl Fn() -> bool) {
-    let waiting = async {
-        while !is_so() {
-            tokio::time::sleep(Duration::from_millis(2)).await;
-        }
-    };
-    assert!(tokio::time::timeout(PATIENCE, waiting).await.is_ok(), "not within {PATIENCE:?}: {what}");
 }
 
 pub fn resident_bytes() -> u64 {

@@ -4,7 +4,8 @@
 use lyncpin::client::{SignInError, Unanswered, UserOptions};
 use lyncpin::lab::pbx::Request;
 
-use super::rig::{PATIENCE, account, config_text, line, one_call, run, run_with, until};
+use super::rig::{PATIENCE, account, config_text, line, one_call, run, run_with};
+use crate::support::wait::until;
 
 fn status_of(result: Result<lyncpin::client::SignedIn, SignInError>) -> (u16, Option<u32>) {
     match result {

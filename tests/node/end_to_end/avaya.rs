@@ -6,7 +6,8 @@ use lyncpin::csta::{DeviceRef, Failure};
 use lyncpin::lab::pbx::Request;
 
 use super::links::{credentials, dmcc, with_password};
-use super::rig::{PATIENCE, Rig, account, one_call, run, until};
+use super::rig::{PATIENCE, Rig, account, one_call, run};
+use crate::support::wait::{until, until_async};
 
 /// Runs the test with Alice and Bob signed in.
 fn at_an_aes(test: impl AsyncFnOnce(&Rig, &RccUser, &RccUser)) {
@@ -67,16 +68,11 @@ fn a_link_waits_while_the_aes_has_no_link_to_its_switch() {
         let link = rig.gateway.node().links.iter().next().unwrap().clone();
         rig.ask_pbx(Request::Status { link: rig.pbx_link(0), status: "disabled".into() }).await;
         // The link connects again, and the AES answers `normal` with `tlinkDown`.
-        let answered = async {
-            loop {
-                let view = rig.gateway.backend().links().await.remove(0);
-                if view.generation > 1 && view.heartbeat_rtt_ms.is_some() {
-                    return view.state;
-                }
-                tokio::time::sleep(std::time::Duration::from_millis(10)).await;
-            }
+        let has_answer = async || {
+            let view = rig.gateway.backend().links().await.remove(0);
+            (view.generation > 1 && view.heartbeat_rtt_ms.is_some()).then_some(view.state)
         };
-        let state = tokio::time::timeout(PATIENCE, answered).await.expect("the status is requested");
+        let state = until_async("the status is requested", has_answer).await;
         assert_eq!((state.as_str(), link.reconnects()), ("syncing", 0));
     });
 }

@@ -11,7 +11,8 @@ use lyncpin::machine::session::Session;
 use lyncpin::sip::Message;
 use lyncpin::transport::Stream;
 
-use super::rig::{Files, PATIENCE, Wanted, account, is_clean, one_call, run, until};
+use super::rig::{Files, PATIENCE, Wanted, account, is_clean, one_call, run};
+use crate::support::wait::until;
 
 /// Method and flow of every request that the front end receives.
 #[derive(Default)]

@@ -10,7 +10,8 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 
 use super::listeners::OPTIONS;
-use super::rig::{Files, PATIENCE, Wanted, account, is_clean, one_call, run, run_to_the_end, talk, until};
+use super::rig::{Files, PATIENCE, Wanted, account, is_clean, one_call, run, run_to_the_end, talk};
+use crate::support::wait::{until, until_async};
 
 #[test]
 fn a_draining_node_refuses_new_users_and_serves_its_own() {
@@ -58,13 +59,11 @@ fn a_stopped_node_ends_its_connections_and_listens_no_more() {
             drop(std::net::TcpListener::bind(address).unwrap());
             is_clean(&[&alice, &bob]);
             // The PBX has removed its link and the monitors of it.
-            loop {
+            let is_clear = async || {
                 let Reply::Stats(stats) = pbx.control(Request::Stats).await else { panic!("figures") };
-                if (stats.flows, stats.monitors) == (0, 0) {
-                    break;
-                }
-                tokio::time::sleep(Duration::from_millis(2)).await;
-            }
+                (stats.flows, stats.monitors) == (0, 0)
+            };
+            until_async("the PBX has no link and no monitor", is_clear).await;
             pbx.stop().await;
         },
     );
@@ -116,9 +115,7 @@ fn a_service_open_when_the_node_stops_is_never_reported_as_not_done() {
             rig.ask_pbx(Request::Delay { link: rig.pbx_link(0), ms: 500 }).await;
             let asking = alice.clone();
             let asked = tokio::task::spawn_local(async move { asking.make_call("tel:+14255550102").await });
-            while rig.asked("MakeCall").await == 0 {
-                tokio::time::sleep(Duration::from_millis(2)).await;
-            }
+            until_async("the PBX is asked", async || rig.asked("MakeCall").await > 0).await;
             tokio::time::timeout(PATIENCE, rig.gateway.stop()).await.expect("the gateway stops");
             // The service was done, or its outcome is unknown.
             match asked.await.unwrap() {

@@ -17,7 +17,8 @@ use lyncpin::gateway::{Gateway, Options, block_on};
 use lyncpin::lab::pbx::{CallSeen, DeviceRange, Did, LinkOptions, Occurrence, PbxLab, PbxOptions, Reply, Request};
 use lyncpin::lab::ports::free_address;
 
-use super::rig::{PATIENCE, account, is_clean, one_call, talk, until};
+use super::rig::{PATIENCE, account, is_clean, one_call, talk};
+use crate::support::wait::{WAIT, accept_if, until};
 
 const USERS: usize = 5;
 /// People without Lync. The contact centre's list of all users has more than one page.
@@ -101,13 +102,12 @@ impl Site {
 
     /// Waits until each client shows its phone's calls, and no others.
     async fn views_are_true(&self) {
-        let mut differ = Vec::new();
-        for _ in 0..500 {
+        let agree = async || {
             let mut actual: BTreeMap<String, Vec<LocalState>> = BTreeMap::new();
             for party in self.calls().await.into_iter().flat_map(|call| call.parties).filter(|party| party.is_device) {
                 actual.entry(party.party).or_default().push(party.state);
             }
-            differ.clear();
+            let mut differ = Vec::new();
             for (n, user) in self.users.iter().enumerate() {
                 let mut real = actual.remove(&(5101 + n).to_string()).unwrap_or_default();
                 let mut shown: Vec<LocalState> =
@@ -118,12 +118,9 @@ impl Site {
                     differ.push(format!("{}: shown {shown:?}, real {real:?}", user.name()));
                 }
             }
-            if differ.is_empty() {
-                return;
-            }
-            tokio::time::sleep(Duration::from_millis(10)).await;
-        }
-        panic!("{}", differ.join("\n"));
+            accept_if(differ, Vec::is_empty)
+        };
+        WAIT.every_ms(10).until_async("no view differs from the phone system", agree).await;
     }
 
     async fn count(&self, is_it: impl Fn(&Occurrence) -> bool) -> usize {

@@ -9,7 +9,8 @@ use lyncpin::gateway::Options;
 use lyncpin::lab::pbx::{Occurrence, PbxOptions, Request, SessionTurn};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
-use super::rig::{Files, PATIENCE, Wanted, account, is_clean, one_call, run, talk, until};
+use super::rig::{Files, PATIENCE, Wanted, account, is_clean, one_call, run, talk};
+use crate::support::wait::until;
 
 #[test]
 fn sessions_go_round_robin_over_the_links_that_are_up_and_stay_there() {

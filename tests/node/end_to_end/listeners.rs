@@ -2,14 +2,14 @@
 //! certificate renewed at runtime.
 
 use std::net::SocketAddr;
-use std::time::Duration;
 
 use lyncpin::client::{FrontEnd, FrontEndOptions};
 use rcgen::ExtendedKeyUsagePurpose as Purpose;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpSocket, TcpStream};
 
-use super::rig::{Files, PATIENCE, TLS, Wanted, account, is_clean, one_call, run, until};
+use super::rig::{Files, PATIENCE, TLS, Wanted, account, is_clean, one_call, run};
+use crate::support::wait::{WAIT, until};
 
 pub const OPTIONS: &str = "OPTIONS sip:rccgw@localhost SIP/2.0\r\nVia: SIP/2.0/TCP 127.0.0.66:5060;branch=z9hG4bK1\r\n\
     Max-Forwards: 70\r\nFrom: <sip:mallory@contoso.com>;tag=m1\r\nTo: <sip:rccgw@localhost>\r\nCall-ID: c1\r\n\
@@ -102,17 +102,12 @@ fn a_renewed_certificate_is_shown_while_sessions_continue() {
                 user.sign_in().await.unwrap();
             }
             rig.files.renew();
-            let renewed = async {
-                loop {
-                    let stream = rig.files.connect(rig.address(0), None).await.unwrap();
-                    if stream.get_ref().1.peer_certificates().unwrap()[0].to_vec() != before {
-                        return;
-                    }
-                    one_call(&users[0], &users[1]).await;
-                    tokio::time::sleep(Duration::from_millis(50)).await;
-                }
+            let is_renewed = async || {
+                one_call(&users[0], &users[1]).await;
+                let stream = rig.files.connect(rig.address(0), None).await.unwrap();
+                stream.get_ref().1.peer_certificates().unwrap()[0].to_vec() != before
             };
-            tokio::time::timeout(PATIENCE, renewed).await.expect("the new certificate is shown");
+            WAIT.every_ms(50).until_async("the new certificate is shown", is_renewed).await;
             one_call(&users[1], &users[0]).await;
             assert_eq!(front_end.flows_lost(), 0);
             is_clean(&[&users[0], &users[1]]);

@@ -15,7 +15,8 @@ use lyncpin::machine::effect::NextHop;
 use lyncpin::sip::Message;
 use lyncpin::transport::Stream;
 
-use super::rig::{Files, PATIENCE, Rig, Wanted, account, run, until};
+use super::rig::{Files, PATIENCE, Rig, Wanted, account, run};
+use crate::support::wait::until;
 
 /// A front end to which the gateway can connect at some of its addresses.
 #[derive(Clone, Default)]

@@ -1,7 +1,6 @@
 //! A link whose password is refused rests, so that its account is not locked.
 
 use std::sync::Arc;
-use std::time::Duration;
 
 use lyncpin::admin::{AdminCommand, Backend};
 use lyncpin::config::{Lines, check};
@@ -9,21 +8,18 @@ use lyncpin::directory::DirectoryWatch;
 use lyncpin::gateway::{Gateway, Options, block_on};
 use lyncpin::lab::pbx::{PbxLab, PbxOptions};
 
-use super::rig::{Files, PATIENCE, until};
+use super::rig::Files;
+use crate::support::wait::{accept_if, until, until_async};
 
 /// Waits until each link has made this many attempts. Returns the time until the next one, and the trouble.
 async fn after_attempts(gateway: &Gateway, attempts: u64) -> Vec<(u64, String)> {
-    let refused = async {
-        loop {
-            let links = gateway.backend().links().await;
-            if links.iter().all(|link| link.generation >= attempts && link.next_try_in_ms.is_some()) {
-                assert!(links.iter().all(|link| link.generation == attempts), "{links:?}");
-                return links.into_iter().filter_map(|link| link.next_try_in_ms.zip(link.last_error)).collect();
-            }
-            tokio::time::sleep(Duration::from_millis(10)).await;
-        }
+    let have_tried = async || {
+        let links = gateway.backend().links().await;
+        accept_if(links, |links| links.iter().all(|link| link.generation >= attempts && link.next_try_in_ms.is_some()))
     };
-    tokio::time::timeout(PATIENCE, refused).await.expect("the links try")
+    let links = until_async("the links try", have_tried).await;
+    assert!(links.iter().all(|link| link.generation == attempts), "{links:?}");
+    links.into_iter().filter_map(|link| link.next_try_in_ms.zip(link.last_error)).collect()
 }
 
 /// Two links have one account, and its password is wrong.

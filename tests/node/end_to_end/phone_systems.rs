@@ -12,7 +12,8 @@ use lyncpin::transport::{Accepted, ClientCertificates, ListenOptions, Listener, 
 use rcgen::ExtendedKeyUsagePurpose as Purpose;
 use tokio::net::TcpStream;
 
-use super::rig::{Files, Wanted, account, is_clean, one_call, run, until};
+use super::rig::{Files, Wanted, account, is_clean, one_call, run};
+use crate::support::wait::until;
 
 /// Makes calls in both directions over a link to a simulated PBX with these options.
 fn serves(cti: &str, habits: impl FnOnce(&mut PbxOptions)) {

@@ -20,6 +20,8 @@ use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
 use tokio_rustls::client::TlsStream;
 
+use crate::support::wait::until;
+
 pub const PATIENCE: Duration = Duration::from_secs(30);
 const USERS: usize = 8;
 
@@ -155,15 +157,6 @@ pub fn is_clean(users: &[&RccUser]) {
     for user in users {
         assert_eq!(user.violations(), [], "{}", user.name());
     }
-}
-
-pub async fn until(what: &str, is_so: impl Fn() -> bool) {
-    let waiting = async {
-        while !is_so() {
-            tokio::time::sleep(Duration::from_millis(2)).await;
-        }
-    };
-    assert!(tokio::time::timeout(PATIENCE, waiting).await.is_ok(), "not within {PATIENCE:?}: {what}");
 }
 
 /// A folder with an authority, and the gateway's certificate from it.

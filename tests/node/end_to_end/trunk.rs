@@ -16,7 +16,8 @@ use tokio::io::{AsyncRead, AsyncWrite, copy_bidirectional};
 use tokio::net::{TcpListener, TcpStream};
 use tokio_rustls::TlsAcceptor;
 
-use super::rig::{Files, TLS, Wanted, run, until};
+use super::rig::{Files, TLS, Wanted, run};
+use crate::support::wait::until;
 
 /// Accepts only clients with a certificate of the authority, as a Mediation Server does.
 fn acceptor(files: &Files) -> TlsAcceptor {

@@ -12,9 +12,12 @@ use tokio::sync::mpsc;
 use tokio::task::JoinHandle;
 use tokio::time::timeout;
 
+use crate::support::wait::{WAIT, Wait};
+
 pub const ALICE: &str = "sip:alice@contoso.com";
 /// Only ends a broken test.
 const PATIENCE: Duration = Duration::from_secs(60);
+pub const WAIT_FOR_POOL: Wait = WAIT.at_most_s(PATIENCE.as_secs());
 
 pub struct Client {
     pub requests: mpsc::Sender<PoolRequest>,
@@ -40,16 +43,6 @@ pub fn settings(address: SocketAddr) -> PresencePool {
         watcher: Some("sip:lyncpin@contoso.com".to_owned()),
         ..PresencePool::default()
     }
-}
-
-/// Polls until the condition holds.
-pub async fn holds(mut condition: impl FnMut() -> bool) {
-    let polling = async {
-        while !condition() {
-            tokio::time::sleep(Duration::from_millis(2)).await;
-        }
-    };
-    timeout(PATIENCE, polling).await.expect("the condition holds");
 }
 
 pub async fn pool() -> PoolLab {

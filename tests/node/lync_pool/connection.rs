@@ -9,7 +9,7 @@ use lyncpin::lab::pool::{PoolLab, PoolOptions};
 use lyncpin::presence::pool::{PoolEvent, PoolRequest};
 use lyncpin::transport::{ConnectOptions, Connector, RustlsEngine, TlsEngine, TlsFiles, TlsOptions};
 
-use super::client::{ALICE, Client, holds, pool, presence, settings};
+use super::client::{ALICE, Client, WAIT_FOR_POOL, pool, presence, settings};
 
 #[tokio::test]
 async fn a_status_is_shown_in_lync_and_a_choice_in_lync_is_reported() {
@@ -22,7 +22,7 @@ async fn a_status_is_shown_in_lync_and_a_choice_in_lync_is_reported() {
     pool.choose(ALICE, &presence(12_500, ""));
     assert!(!client.until_shown(&presence(12_500, "")).await, "the person has chosen it");
     client.ask(PoolRequest::Forget { sip: ALICE.into() }).await;
-    holds(|| pool.endpoints(ALICE) == 0).await;
+    WAIT_FOR_POOL.until("the person is not registered", || pool.endpoints(ALICE) == 0).await;
     assert_eq!(pool.seen(ALICE), presence(12_500, ""), "that choice stays");
     assert_eq!(pool.faults(), Vec::<String>::new());
 }
@@ -55,7 +55,7 @@ async fn presence_survives_lost_connections_and_a_restart_of_the_pool() {
     client.until(|event| matches!(event, PoolEvent::Down { .. })).await;
     client.until(|event| *event == PoolEvent::Up).await;
     // The device ended with the registration, and is published again.
-    holds(|| pool.seen(ALICE) == presence(6_500, "")).await;
+    WAIT_FOR_POOL.until("the pool shows busy", || pool.seen(ALICE) == presence(6_500, "")).await;
     pool.set_down(0, true);
     client.until(|event| matches!(event, PoolEvent::Down { .. })).await;
     client.publish(9_500, "").await;
@@ -77,7 +77,7 @@ async fn a_pool_that_has_lost_its_data_gets_the_last_choice_again() {
     }
     let sent = other.answers("SERVICE", 200);
     pool.restart_without(|person| person == ALICE);
-    holds(|| pool.seen(ALICE) == presence(9_500, "")).await;
+    WAIT_FOR_POOL.until("the pool shows do not disturb", || pool.seen(ALICE) == presence(9_500, "")).await;
     // The empty state was never reported: the next news is her next choice.
     pool.choose(ALICE, &presence(12_500, ""));
     let news = client.until(|event| matches!(event, PoolEvent::Presence { .. })).await;

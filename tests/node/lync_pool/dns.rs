@@ -6,10 +6,11 @@ use std::process::{Child, Command, Stdio};
 use lyncpin::lab::pool::{PoolLab, PoolOptions};
 use lyncpin::lab::ports::free_address;
 
-use super::client::holds;
+use super::client::WAIT_FOR_POOL;
 use super::connection::{certificates, engine};
 use super::front_ends::tls_keys;
 use super::site::{Plan, front_ends, person, run};
+use crate::support::programs::{Program, require};
 
 struct Dns(Child);
 
@@ -24,18 +25,20 @@ impl Drop for Dns {
 impl Dns {
     /// `records`: target, port, priority and weight.
     async fn start(address: SocketAddr, records: &[String]) -> Self {
+        require(Program::Dnsmasq);
         let mut command = Command::new("/usr/sbin/dnsmasq");
         command.args(["--no-daemon", "--conf-file=/dev/null", "--no-resolv", "--no-hosts", "--local=/contoso.com/"]);
         command.args(["--bind-interfaces", "--listen-address=127.0.0.1", "--port", &address.port().to_string()]);
         command.args(records.iter().map(|record| format!("--srv-host=_sipinternaltls._tcp.contoso.com,{record}")));
-        let dns = Self(command.stderr(Stdio::null()).spawn().expect("dnsmasq runs: install Debian's dnsmasq-base"));
-        holds(|| TcpStream::connect(address).is_ok()).await;
+        let dns = Self(command.stderr(Stdio::null()).spawn().unwrap());
+        WAIT_FOR_POOL.until("dnsmasq listens", || TcpStream::connect(address).is_ok()).await;
         dns
     }
 }
 
 /// The pools' certificate has the name `localhost`, which needs no DNS server.
 #[test]
+#[ignore = "needs dnsmasq"]
 fn the_pool_is_the_best_trusted_target_of_the_domains_records() {
     run(async {
         let folder = certificates();

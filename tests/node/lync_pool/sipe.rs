@@ -1,6 +1,5 @@
 //! A standard Lync client, pidgin-sipe, shows what the gateway publishes.
 
-use std::path::Path;
 use std::process::Stdio;
 use std::time::Duration;
 
@@ -10,7 +9,8 @@ use tokio::io::{AsyncBufReadExt, BufReader, Lines};
 use tokio::process::{Child, ChildStdout, Command};
 use tokio::time::timeout;
 
-use super::client::{ALICE, Client, presence};
+use super::client::{ALICE, Client, WAIT_FOR_POOL, presence};
+use crate::support::programs::{Program, require};
 
 /// A Debian with the client, which `sipe.py --install` makes.
 const ROOT: &str = "/var/tmp/lyncpin-sipe";
@@ -25,16 +25,8 @@ struct Sipe {
 }
 
 impl Sipe {
-    /// `None`: it is not installed.
-    fn start(pool: &PoolLab, user: &str, contact: &str) -> Option<Self> {
-        if !Path::new(ROOT).exists() {
-            let required = std::env::var_os("LYNCPIN_REQUIRE_PARTS").is_some();
-            assert!(!required, "pidgin-sipe is required and not installed: tests/lync_pool/sipe.py --install");
-            eprintln!(
-                "\n*** NOT TESTED: pidgin-sipe is not installed (as root: tests/lync_pool/sipe.py --install) ***\n"
-            );
-            return None;
-        }
+    fn start(pool: &PoolLab, user: &str, contact: &str) -> Self {
+        require(Program::Sipe);
         let folder = tempfile::tempdir_in(format!("{ROOT}/tmp")).expect("a folder");
         let inside = format!("/tmp/{}", folder.path().file_name().expect("a name").display());
         let mut command = Command::new("chroot");
@@ -49,7 +41,7 @@ impl Sipe {
         command.stdin(Stdio::piped()).stdout(Stdio::piped()).kill_on_drop(true);
         let mut process = command.spawn().expect("python3 runs");
         let lines = BufReader::new(process.stdout.take().expect("its output")).lines();
-        Some(Self { lines, _process: process, _folder: folder })
+        Self { lines, _process: process, _folder: folder }
     }
 
     async fn until_shown(&mut self, status: &str, text: &str) {
@@ -69,6 +61,7 @@ impl Sipe {
 }
 
 #[tokio::test]
+#[ignore = "needs pidgin-sipe and root"]
 async fn a_colleagues_client_shows_the_published_status() {
     let options = PoolOptions { contacts: vec![ALICE.to_owned()], ..PoolOptions::default() };
     let pool = PoolLab::start(options).await.expect("the pool starts");
@@ -76,7 +69,7 @@ async fn a_colleagues_client_shows_the_published_status() {
     client.follow(ALICE).await;
     client.publish(6_500, "On Phone").await;
     client.until_published(6_500).await;
-    let Some(mut sipe) = Sipe::start(&pool, "bob@contoso.com", ALICE) else { return };
+    let mut sipe = Sipe::start(&pool, "bob@contoso.com", ALICE);
     sipe.until_shown("busy", "On Phone").await;
     client.publish(3_500, "Available (In Queue)").await;
     sipe.until_shown("available", "Available (In Queue)").await;
@@ -86,14 +79,15 @@ async fn a_colleagues_client_shows_the_published_status() {
 }
 
 #[tokio::test]
+#[ignore = "needs pidgin-sipe and root"]
 async fn the_persons_own_client_and_the_gateway_publish_side_by_side() {
     let pool = PoolLab::start(PoolOptions::default()).await.expect("the pool starts");
     let mut client = Client::start(&pool);
     client.follow(ALICE).await;
     client.publish(6_500, "On Phone").await;
     client.until_published(6_500).await;
-    let Some(_sipe) = Sipe::start(&pool, "alice@contoso.com", "sip:bob@contoso.com") else { return };
-    super::client::holds(|| pool.endpoints(ALICE) == 2).await;
+    let _sipe = Sipe::start(&pool, "alice@contoso.com", "sip:bob@contoso.com");
+    WAIT_FOR_POOL.until("both are registered", || pool.endpoints(ALICE) == 2).await;
     for (availability, text) in [(3_500, "Available"), (6_500, "On Phone"), (15_500, "At Lunch")] {
         client.publish(availability, text).await;
         client.until_published(availability).await;

@@ -2,18 +2,17 @@
 
 use std::fs;
 use std::net::SocketAddr;
-use std::time::{Duration, Instant};
 
 use lyncpin::client::{FrontEnd, FrontEndOptions, RccUser, UserOptions};
 use lyncpin::lab::pbx::{DeviceRange, PbxLab, PbxOptions, Reply, Request};
 use lyncpin::lab::pool::{PoolLab, PoolOptions};
 use lyncpin::lab::ports::free_address;
 
+use super::client::WAIT_FOR_POOL;
 use crate::process::node::Node;
+use crate::support::wait::Lazy;
 
 pub const PEOPLE: usize = 3;
-/// Only ends a broken test.
-const PATIENCE: Duration = Duration::from_secs(45);
 
 pub struct Site {
     pub node: Node,
@@ -94,12 +93,8 @@ impl Plan {
 }
 
 impl Site {
-    pub async fn until(&self, what: &str, mut holds: impl FnMut() -> bool) {
-        let began = Instant::now();
-        while !holds() {
-            assert!(began.elapsed() < PATIENCE, "never: {what}\n{}\n{}", self.status(), self.node.lines().concat());
-            tokio::time::sleep(Duration::from_millis(100)).await;
-        }
+    pub async fn until(&self, what: &str, holds: impl FnMut() -> bool) {
+        WAIT_FOR_POOL.every_ms(100).until(Lazy(|| format!("{what}\n{}", self.status())), holds).await;
     }
 
     pub fn status(&self) -> String {

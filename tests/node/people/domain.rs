@@ -9,6 +9,7 @@ use ldap3::{Ldap, Mod, Scope, SearchEntry};
 use super::site::{PASSWORD, Site, line};
 use crate::active_directory::administrator::Administrator;
 use crate::active_directory::lab::Lab;
+use crate::support::programs::{Program, require};
 
 const DOMAIN: &str = "DC=contoso,DC=test";
 /// The schemaIDGUID of `userAccountControl`.
@@ -29,15 +30,16 @@ fn unicode(password: &str) -> Vec<u8> {
 }
 
 impl Domain {
-    /// Creates a container with this name. `None`: Samba is not installed.
-    pub async fn part(name: &str) -> Option<Self> {
-        static LAB: OnceLock<Option<Lab>> = OnceLock::new();
-        let lab = LAB.get_or_init(Lab::start).as_ref()?;
+    /// Creates a container with this name.
+    pub async fn part(name: &str) -> Self {
+        static LAB: OnceLock<Lab> = OnceLock::new();
+        require(Program::Samba);
+        let lab = LAB.get_or_init(Lab::start);
         let ldap = Administrator::of(lab).await.into_connection();
         let mut domain = Self { lab, ldap, container: format!("OU={name},{DOMAIN}") };
         domain.modify(DOMAIN, &[("lockoutThreshold", b"5")]).await;
         domain.create(&domain.container.clone(), &[("objectClass", b"organizationalUnit")]).await;
-        Some(domain)
+        domain
     }
 
     /// A node that reads this container.

@@ -19,9 +19,10 @@ async fn guess(site: &Site, names: &[impl AsRef<str>]) -> Vec<u16> {
 }
 
 #[test]
+#[ignore = "needs Samba and root"]
 fn no_password_is_tried_for_an_account_without_a_phone_or_for_that_of_the_gateway() {
     run(async {
-        let Some(mut domain) = Domain::part("No phone").await else { return };
+        let mut domain = Domain::part("No phone").await;
         domain.add_account("nophone", "nophone").await;
         domain.add_account("gateway", "gateway").await;
         let folder = tempfile::tempdir().unwrap();
@@ -40,9 +41,10 @@ fn no_password_is_tried_for_an_account_without_a_phone_or_for_that_of_the_gatewa
 }
 
 #[test]
+#[ignore = "needs Samba and root"]
 fn the_name_of_another_domain_is_an_unknown_account() {
     run(async {
-        let Some(mut domain) = Domain::part("Other domain").await else { return };
+        let mut domain = Domain::part("Other domain").await;
         domain.add_person("annika", "10001").await;
         domain.add_group("Annikas", "Annikas", "annika").await;
         let site = domain.site("viewer_group = \"Annikas\"").await;
@@ -61,9 +63,10 @@ fn the_name_of_another_domain_is_an_unknown_account() {
 }
 
 #[test]
+#[ignore = "needs Samba and root"]
 fn guesses_count_for_the_account_under_every_name_and_at_either_port() {
     run(async {
-        let Some(mut domain) = Domain::part("Spellings").await else { return };
+        let mut domain = Domain::part("Spellings").await;
         domain.add_account("victim", "v.ictim").await;
         domain.give_phone("victim", "victim", "10001").await;
         domain.add_person("bystander", "10002").await;

@@ -2,7 +2,7 @@
 
 use serde_json::json;
 
-use super::site::{OTHER_PASSWORD, PASSWORD, Site, ask, until};
+use super::site::{OTHER_PASSWORD, PASSWORD, Site, WAIT_FOR_API, ask};
 use crate::support::voters::run;
 
 /// Enters a user with an account, who signs in and controls the phone.
@@ -26,7 +26,7 @@ fn the_page_controls_the_phone_that_it_shows_after_the_entry_has_changed() {
         site.until_ready(&anna, "10003").await;
         assert_eq!(site.dial(&anna).await.as_deref(), Some("10003"));
         site.until_lync_signs_in("bert", "10001").await;
-        until("he has no licence", async || site.phone(&carl).await.1["status"] == "refused").await;
+        WAIT_FOR_API.until_async("he has no licence", async || site.phone(&carl).await.1["status"] == "refused").await;
         site.enter("carl", "10004", true).await;
         site.until_ready(&carl, "10004").await;
     });
@@ -61,13 +61,15 @@ fn missed_calls_outlast_a_password_and_a_lost_disk_and_end_with_the_account() {
         assert_eq!(site.missed(&second).await, 1);
         site.restore().await;
         let second = site.token("anna").await;
-        until("the call is restored", async || site.missed(&second).await == 1).await;
+        WAIT_FOR_API.until_async("the call is restored", async || site.missed(&second).await == 1).await;
 
         site.administer("DELETE", "accounts/anna", json!(null)).await;
         site.add_account("anna", "anna").await;
         assert_eq!(site.phone(&second).await.0, 401);
         let other = site.token("anna").await;
-        until("no call of the former person is shown", async || site.missed(&other).await == 0).await;
+        WAIT_FOR_API
+            .until_async("no call of the former person is shown", async || site.missed(&other).await == 0)
+            .await;
     });
 }
 

@@ -6,8 +6,9 @@ use crate::active_directory::lab::Lab;
 use crate::support::voters::run;
 
 #[test]
+#[ignore = "needs Samba and root"]
 fn in_a_global_catalogue_the_typed_domain_decides() {
-    let Some(lab) = Lab::of("forest") else { return };
+    let lab = Lab::of("forest");
     run(async {
         Administrator::of(&lab).await.set_password(1, PASSWORD).await;
         let servers = format!("servers = [\"ldaps://{}:3269\"]", lab.address);
@@ -24,8 +25,9 @@ fn in_a_global_catalogue_the_typed_domain_decides() {
 }
 
 #[test]
+#[ignore = "needs Samba and root"]
 fn without_lync_the_log_on_name_is_the_address() {
-    let Some(lab) = Lab::of("plain") else { return };
+    let lab = Lab::of("plain");
     run(async {
         let site = Site::open(&lab.settings("poll_s = 1\nlync = false\nline = \"telephoneNumber\"")).await;
         site.enter("carl", "10003", true).await;

@@ -3,13 +3,14 @@
 use serde_json::{Value, json};
 
 use super::domain::Domain;
-use super::site::{PASSWORD, ask, line, until};
+use super::site::{PASSWORD, WAIT_FOR_API, ask, line};
 use crate::support::voters::run;
 
 #[test]
+#[ignore = "needs Samba and root"]
 fn a_renamed_person_keeps_her_calls_and_gets_nothing_of_the_colleague_with_her_former_address() {
     run(async {
-        let Some(mut domain) = Domain::part("Renamed").await else { return };
+        let mut domain = Domain::part("Renamed").await;
         domain.add_person("amiller", "10001").await;
         let site = domain.site("").await;
         site.until_listed("amiller", "10001").await;
@@ -34,7 +35,7 @@ fn a_renamed_person_keeps_her_calls_and_gets_nothing_of_the_colleague_with_her_f
         assert_eq!(site.missed(&andy).await, 0);
         assert_eq!(site.sign_in("anna.spare", PASSWORD).await.0, 403, "it was given her phone, not his");
         let anna = site.token("aberg").await;
-        until("her missed call has followed her", async || site.missed(&anna).await == 1).await;
+        WAIT_FOR_API.until_async("her missed call has followed her", async || site.missed(&anna).await == 1).await;
         site.until_ready(&anna, "10001").await;
         assert_eq!(site.dial(&anna).await.as_deref(), Some("10001"));
 
@@ -44,9 +45,10 @@ fn a_renamed_person_keeps_her_calls_and_gets_nothing_of_the_colleague_with_her_f
 }
 
 #[test]
+#[ignore = "needs Samba and root"]
 fn two_people_who_swap_their_addresses_keep_their_own_phones_and_calls() {
     run(async {
-        let Some(mut domain) = Domain::part("Swapped").await else { return };
+        let mut domain = Domain::part("Swapped").await;
         domain.add_person("left", "10001").await;
         domain.add_person("right", "10002").await;
         let site = domain.site("").await;
@@ -60,7 +62,7 @@ fn two_people_who_swap_their_addresses_keep_their_own_phones_and_calls() {
         site.until_listed("right", "10001").await;
         assert_eq!((site.phone(&former[0]).await.0, site.phone(&former[1]).await.0), (401, 401));
         let (left, right) = (site.token("left").await, site.token("right").await);
-        until("the missed call has followed", async || site.missed(&left).await == 1).await;
+        WAIT_FOR_API.until_async("the missed call has followed", async || site.missed(&left).await == 1).await;
         assert_eq!(site.missed(&right).await, 0);
         for (token, device) in [(&left, "10001"), (&right, "10002")] {
             site.until_ready(token, device).await;
@@ -70,9 +72,10 @@ fn two_people_who_swap_their_addresses_keep_their_own_phones_and_calls() {
 }
 
 #[test]
+#[ignore = "needs Samba and root"]
 fn a_new_account_with_the_name_of_a_deleted_one_inherits_nothing() {
     run(async {
-        let Some(mut domain) = Domain::part("Recreated").await else { return };
+        let mut domain = Domain::part("Recreated").await;
         domain.add_account("temp", "temp").await;
         let site = domain.site("").await;
         site.enter("temp", "10001", true).await;
@@ -83,14 +86,15 @@ fn a_new_account_with_the_name_of_a_deleted_one_inherits_nothing() {
         domain.add_account("temp", "temp").await;
         let new = site.token("temp").await;
         assert_eq!(site.phone(&former).await.0, 401);
-        until("no call of the former person is shown", async || site.missed(&new).await == 0).await;
+        WAIT_FOR_API.until_async("no call of the former person is shown", async || site.missed(&new).await == 0).await;
     });
 }
 
 #[test]
+#[ignore = "needs Samba and root"]
 fn a_log_on_name_is_not_the_address_of_another_account() {
     run(async {
-        let Some(mut domain) = Domain::part("Smiths").await else { return };
+        let mut domain = Domain::part("Smiths").await;
         domain.add_account("jane", "jane").await;
         domain.give_phone("jane", "j.smith", "10001").await;
         domain.add_account("john", "j.smith").await;

@@ -4,21 +4,24 @@ use serde_json::Value;
 
 use super::domain::Domain;
 use super::relay::{Relay, Way};
-use super::site::{OTHER_PASSWORD, PASSWORD, Site, until};
+use super::site::{OTHER_PASSWORD, PASSWORD, Site, WAIT_FOR_API};
 use crate::support::voters::run;
 
 async fn until_signed_out(site: &Site, token: &str) {
-    until("the sign-in to the admin page ends", async || site.role(token).await.is_null()).await;
+    WAIT_FOR_API.until_async("the sign-in to the admin page ends", async || site.role(token).await.is_null()).await;
 }
 
 async fn until_trouble(site: &Site, words: &str, is_shown: bool) {
-    until(&format!("{words}: {is_shown}"), async || site.troubles().await.contains(words) == is_shown).await;
+    WAIT_FOR_API
+        .until_async(&format!("{words}: {is_shown}"), async || site.troubles().await.contains(words) == is_shown)
+        .await;
 }
 
 #[test]
+#[ignore = "needs Samba and root"]
 fn a_missing_group_gives_no_role_and_the_others_are_still_checked() {
     run(async {
-        let Some(mut domain) = Domain::part("Groups lost").await else { return };
+        let mut domain = Domain::part("Groups lost").await;
         for name in ["ada", "alan", "vera"] {
             domain.add_account(name, name).await;
         }
@@ -41,9 +44,10 @@ fn a_missing_group_gives_no_role_and_the_others_are_still_checked() {
 }
 
 #[test]
+#[ignore = "needs Samba and root"]
 fn a_mailing_list_with_the_name_of_a_group_neither_gives_nor_keeps_a_role() {
     run(async {
-        let Some(mut domain) = Domain::part("Groups twice").await else { return };
+        let mut domain = Domain::part("Groups twice").await;
         for name in ["boss", "intern"] {
             domain.add_account(name, name).await;
         }
@@ -59,9 +63,10 @@ fn a_mailing_list_with_the_name_of_a_group_neither_gives_nor_keeps_a_role() {
 }
 
 #[test]
+#[ignore = "needs Samba and root"]
 fn a_primary_group_gives_its_role() {
     run(async {
-        let Some(mut domain) = Domain::part("Primary").await else { return };
+        let mut domain = Domain::part("Primary").await;
         for name in ["prima", "plain"] {
             domain.add_account(name, name).await;
         }
@@ -88,9 +93,10 @@ async fn at_both_pages(domain: &mut Domain, name: &str, settings: &str) -> (Site
 }
 
 #[test]
+#[ignore = "needs Samba and root"]
 fn a_new_password_in_the_domain_ends_the_sign_ins_at_both_pages() {
     run(async {
-        let Some(mut domain) = Domain::part("Passwords").await else { return };
+        let mut domain = Domain::part("Passwords").await;
         let (site, phone, admin) = at_both_pages(&mut domain, "robbed", "").await;
         domain.set_password("robbed", OTHER_PASSWORD).await;
         let new = site.sign_in("robbed", OTHER_PASSWORD).await.1["token"].as_str().unwrap().to_owned();
@@ -105,9 +111,10 @@ fn a_new_password_in_the_domain_ends_the_sign_ins_at_both_pages() {
 }
 
 #[test]
+#[ignore = "needs Samba and root"]
 fn an_account_whose_state_may_not_be_read_is_not_taken_for_enabled() {
     run(async {
-        let Some(mut domain) = Domain::part("Hardened").await else { return };
+        let mut domain = Domain::part("Hardened").await;
         let (site, phone, admin) = at_both_pages(&mut domain, "hidden", "").await;
         domain.show_control("hidden", false).await;
         domain.set("hidden", &[("userAccountControl", "514")]).await;
@@ -124,9 +131,10 @@ fn an_account_whose_state_may_not_be_read_is_not_taken_for_enabled() {
 }
 
 #[test]
+#[ignore = "needs Samba and root"]
 fn sign_ins_end_if_no_domain_controller_answers_for_long_also_across_a_restart() {
     run(async {
-        let Some(mut domain) = Domain::part("Outage").await else { return };
+        let mut domain = Domain::part("Outage").await;
         let relay = Relay::to(&domain.lab.address).await;
         let settings = format!("{}\nsign_in_grace_s = 3", relay.setting);
         let (mut site, phone, admin) = at_both_pages(&mut domain, "cutoff", &settings).await;
@@ -136,9 +144,11 @@ fn sign_ins_end_if_no_domain_controller_answers_for_long_also_across_a_restart()
         relay.set(Way::Closed);
         until_trouble(&site, "sign-ins with domain accounts cannot be checked", true).await;
         site.restart().await;
-        assert!(site.troubles().await.contains("cannot be checked"), "the start of the outage is stored");
         site.until_signed_out(&phone).await;
         until_signed_out(&site, &admin).await;
+        // Without a sign-in no time of grace begins. So this trouble shows that the start of the outage is stored.
+        site.restart().await;
+        until_trouble(&site, "does not answer; they have ended", true).await;
         assert_ne!(site.phone(&spare).await.1["user"], Value::Null, "accounts of the gateway need no domain");
         relay.set(Way::Open);
         until_trouble(&site, "cannot be checked", false).await;
@@ -146,9 +156,10 @@ fn sign_ins_end_if_no_domain_controller_answers_for_long_also_across_a_restart()
 }
 
 #[test]
+#[ignore = "needs Samba and root"]
 fn a_right_password_is_never_called_wrong_because_the_domain_controller_is_slow_or_full() {
     run(async {
-        let Some(mut domain) = Domain::part("Slow").await else { return };
+        let mut domain = Domain::part("Slow").await;
         let relay = Relay::to(&domain.lab.address).await;
         let (mut site, ..) = at_both_pages(&mut domain, "patient", &relay.setting).await;
 

@@ -3,7 +3,6 @@
 use std::fs;
 use std::net::SocketAddr;
 use std::process::{Child, Command, Stdio};
-use std::time::Duration;
 
 use lyncpin::client::{FrontEnd, FrontEndOptions, UserOptions};
 use lyncpin::csta::Service;
@@ -11,9 +10,10 @@ use lyncpin::lab::pbx::Occurrence;
 use lyncpin::lab::ports::free_address;
 use serde_json::{Value, json};
 use tempfile::TempDir;
-use ureq::http::Request;
 
-use crate::support::voters::{PATIENCE, PROGRAM, Phones, print_tail};
+use crate::support::http::{Request, Response};
+use crate::support::voters::{PROGRAM, Phones, print_tail};
+use crate::support::wait::{WAIT, Wait};
 
 pub const PASSWORD: &str = "Person-Passw0rd";
 pub const OTHER_PASSWORD: &str = "Another-Passw0rd";
@@ -24,28 +24,12 @@ pub fn line(device: &str) -> String {
 
 /// Sends one request. Returns status and body; status 0: there is no connection.
 pub async fn ask(at: SocketAddr, token: &str, method: &str, path: &str, body: Value) -> (u16, Value) {
-    let request = Request::builder().method(method).uri(format!("http://{at}/api/v1/{path}"));
-    let request = request.header("authorization", format!("Bearer {token}")).header("lyncpin-operator", "test");
-    let request = request.body(body.to_string()).unwrap();
-    let asking = tokio::task::spawn_blocking(move || {
-        let config = ureq::Agent::config_builder().http_status_as_error(false).proxy(None);
-        let agent: ureq::Agent = config.timeout_global(Some(PATIENCE)).build().into();
-        let Ok(mut answer) = agent.run(request) else { return (0, Value::Null) };
-        let text = answer.body_mut().read_to_string().unwrap();
-        (answer.status().as_u16(), serde_json::from_str(&text).unwrap_or(Value::String(text)))
-    });
-    asking.await.unwrap()
+    let request = Request::new(at, method, &format!("/api/v1/{path}")).token(token).operator("test").json(&body);
+    request.send_async().await.map_or((0, Value::Null), Response::status_and_json)
 }
 
 /// Asks slowly enough for the rate limit.
-pub async fn until(what: &str, is_so: impl AsyncFn() -> bool) {
-    let waiting = async {
-        while !is_so().await {
-            tokio::time::sleep(Duration::from_millis(100)).await;
-        }
-    };
-    assert!(tokio::time::timeout(PATIENCE, waiting).await.is_ok(), "not within {PATIENCE:?}: {what}");
-}
+pub const WAIT_FOR_API: Wait = WAIT.every_ms(100);
 
 pub struct Site {
     pub admin: SocketAddr,
@@ -94,7 +78,11 @@ impl Site {
     }
 
     async fn until_it_serves(&self) {
-        until("the node serves", async || self.get("accounts").await.is_array() && self.phone("").await.0 == 401).await;
+        WAIT_FOR_API
+            .until_async("the node serves", async || {
+                self.get("accounts").await.is_array() && self.phone("").await.0 == 401
+            })
+            .await;
     }
 
     pub async fn restart(&mut self) {
@@ -149,7 +137,9 @@ impl Site {
     /// Waits until the list of users has this phone for this user.
     pub async fn until_listed(&self, name: &str, device: &str) {
         let path = format!("users?like=sip:{name}@");
-        until("the user is listed", async || self.get(&path).await["users"][0]["device"] == device).await;
+        WAIT_FOR_API
+            .until_async("the user is listed", async || self.get(&path).await["users"][0]["device"] == device)
+            .await;
     }
 
     /// The texts of the node's troubles.
@@ -172,15 +162,11 @@ impl Site {
 
     /// Signs in to the phone page. A new entry of the list of users may take a moment.
     pub async fn token_with(&self, name: &str, password: &str) -> String {
-        let mut reply = Value::Null;
-        for _ in 0..5 {
-            reply = self.sign_in(name, password).await.1;
-            if let Some(token) = reply["token"].as_str() {
-                return token.to_owned();
-            }
-            tokio::time::sleep(Duration::from_millis(300)).await;
-        }
-        panic!("{name} cannot sign in: {reply}");
+        let signs_in = async || {
+            let (_, reply) = self.sign_in(name, password).await;
+            reply["token"].as_str().map(str::to_owned).ok_or(reply)
+        };
+        WAIT.every_ms(300).until_async(format!("{name} signs in"), signs_in).await
     }
 
     pub async fn operator_token(&self, name: &str) -> String {
@@ -199,12 +185,14 @@ impl Site {
     }
 
     pub async fn until_signed_out(&self, token: &str) {
-        until("the sign-in to the phone page ends", async || self.phone(token).await.0 == 401).await;
+        WAIT_FOR_API.until_async("the sign-in to the phone page ends", async || self.phone(token).await.0 == 401).await;
     }
 
     pub async fn until_ready(&self, token: &str, device: &str) -> Value {
         let is_ready = |phone: Value| phone["status"] == "ready" && phone["device"] == device;
-        until(&format!("the page controls {device}"), async || is_ready(self.phone(token).await.1)).await;
+        WAIT_FOR_API
+            .until_async(&format!("the page controls {device}"), async || is_ready(self.phone(token).await.1))
+            .await;
         self.phone(token).await.1
     }
 
@@ -225,9 +213,11 @@ impl Site {
         use lyncpin::lab::pbx::Request::{Dial, Hangup};
         self.until_ready(token, device).await;
         assert!(self.phones.ask(Dial { device: "10010".into(), to: device.into() }).await.is_ok());
-        until("it rings", async || self.phone(token).await.1["calls"][0]["state"] == "incoming").await;
+        WAIT_FOR_API
+            .until_async("it rings", async || self.phone(token).await.1["calls"][0]["state"] == "incoming")
+            .await;
         assert!(self.phones.ask(Hangup { device: "10010".into(), call: None }).await.is_ok());
-        until("the call is missed", async || self.missed(token).await == 1).await;
+        WAIT_FOR_API.until_async("the call is missed", async || self.missed(token).await == 1).await;
     }
 
     pub async fn missed(&self, token: &str) -> usize {
@@ -239,6 +229,8 @@ impl Site {
         let front_end = FrontEnd::new(FrontEndOptions::front_end("fe01.contoso.test"));
         front_end.connect(self.sip).await.unwrap();
         let options = || UserOptions::new(format!("sip:{name}@contoso.test"), line(device), "sip:rccgw@localhost");
-        until("Lync gets the phone", async || front_end.user(options()).sign_in().await.is_ok()).await;
+        WAIT_FOR_API
+            .until_async("Lync gets the phone", async || front_end.user(options()).sign_in().await.is_ok())
+            .await;
     }
 }

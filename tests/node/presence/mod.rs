@@ -9,7 +9,8 @@ use lyncpin::lab::pool::ClientAction::{Appointment, Call, ChooseForADay, Close, 
 use tokio::time::sleep;
 
 use self::site::{Site, System};
-use crate::support::voters::{run, until};
+use crate::support::voters::run;
+use crate::support::wait::until;
 
 const IN_QUEUE: &str = "3500 Available (In Queue)";
 const IN_A_CALL: &str = "6500 on-the-phone";
@@ -68,7 +69,7 @@ fn an_appointment_ends_also_after_a_call() {
         site.begin_call().await;
         site.shows("In a Meeting", IN_A_CALL).await;
         site.end_call().await;
-        until("the call has ended", async || site.seen() != IN_A_CALL).await;
+        until("the call has ended", || site.seen() != IN_A_CALL).await;
         site.lync(Appointment(false));
         site.stays("Available", IN_QUEUE).await;
     });
@@ -98,7 +99,7 @@ fn a_status_returns_when_the_computer_is_unlocked() {
             site.set_status("Available, No ACD").await;
             site.has_status("Available, No ACD").await;
             sleep(QUIET).await;
-            until("the text has changed", async || site.seen() == shown).await;
+            until("the text has changed", || site.seen() == shown).await;
             sleep(QUIET).await;
             site.lync(Lock);
             site.has_status("Away from desk").await;
@@ -269,7 +270,7 @@ fn accounts_and_statuses_that_are_left_out_are_named() {
         let rule = r#"<presenceMapping icStatus="At Lnch" lyncPresenceFromIc="15500" direction="OneWayToLync"/>"#;
         let site = agent("Rcc", Some(rules_with(rule))).await;
         for name in ["\"10002\"", "\"At Lnch\""] {
-            until(name, async || site.ctl_status().contains(name)).await;
+            until(name, || site.ctl_status().contains(name)).await;
         }
         assert!(!site.ctl_status().contains("At Lunch"));
     });

@@ -3,7 +3,6 @@
 use std::fs;
 use std::net::SocketAddr;
 use std::process::{Child, Command, Stdio};
-use std::time::{Duration, Instant};
 
 use lyncpin::client::{FrontEnd, FrontEndOptions, RccUser};
 use lyncpin::lab::accounts::{account, users_csv};
@@ -15,7 +14,9 @@ use tempfile::TempDir;
 use tokio::time::sleep;
 
 use super::QUIET;
-use crate::support::voters::{FIRST, PATIENCE, PROGRAM, device, until};
+use crate::support::signal;
+use crate::support::voters::{FIRST, PROGRAM, device, print_tail};
+use crate::support::wait::{WAIT, accept_if, until, until_async};
 
 const PERSON: &str = "sip:user10001@contoso.com";
 
@@ -38,6 +39,9 @@ impl Drop for Site {
     fn drop(&mut self) {
         // Err: it has already ended.
         let _ = (self.node.kill(), self.node.wait());
+        if std::thread::panicking() {
+            print_tail(&self.folder.path().join("node.log"));
+        }
     }
 }
 
@@ -93,12 +97,8 @@ impl Site {
 
     /// With SIGTERM, as a service manager does.
     pub async fn stop(&mut self) {
-        assert!(Command::new("kill").arg(self.node.id().to_string()).status().unwrap().success());
-        let began = Instant::now();
-        while self.node.try_wait().unwrap().is_none() {
-            assert!(began.elapsed() < PATIENCE, "the node does not stop\n{}", self.log());
-            sleep(Duration::from_millis(20)).await;
-        }
+        signal(self.node.id(), "TERM");
+        WAIT.every_ms(20).until("the node stops", || self.node.try_wait().unwrap()).await;
     }
 
     pub fn start_again(&mut self) {
@@ -114,8 +114,8 @@ impl Site {
     /// The person signs in to Remote Call Control.
     pub async fn sign_in(&self) -> (FrontEnd, RccUser) {
         let front_end = FrontEnd::new(FrontEndOptions::front_end("fe01.contoso.com"));
-        until("the link is up", async || self.log().contains("link up")).await;
-        until("the node listens", async || front_end.connect(self.sip).await.is_ok()).await;
+        until("the link is up", || self.log().contains("link up")).await;
+        until_async("the node listens", async || front_end.connect(self.sip).await.is_ok()).await;
         let user = front_end.user(account(FIRST));
         user.sign_in().await.expect("the user signs in");
         (front_end, user)
@@ -142,9 +142,9 @@ impl Site {
 
     /// Begins a call, and waits until the pool has taken it and shows this presence.
     pub async fn call_is_published(&self, presence: &str) {
-        until("the person is registered", async || self.pool.endpoints(PERSON) == 1).await;
+        until("the person is registered", || self.pool.endpoints(PERSON) == 1).await;
         self.begin_call().await;
-        until("the call is published", async || self.pool.answers("SERVICE", 200) > 0).await;
+        until("the call is published", || self.pool.answers("SERVICE", 200) > 0).await;
         assert_eq!(self.seen(), presence);
     }
 
@@ -179,20 +179,14 @@ impl Site {
     }
 
     pub async fn has_status(&self, status: &str) {
-        until(status, async || self.status().await == status).await;
+        until_async(status, async || self.status().await == status).await;
     }
 
     /// Waits until both sides show this.
     pub async fn shows(&self, status: &str, presence: &str) {
-        let began = Instant::now();
-        loop {
-            let shown = (self.status().await, self.seen());
-            if (&*shown.0, &*shown.1) == (status, presence) {
-                return;
-            }
-            assert!(began.elapsed() < PATIENCE, "{shown:?} instead of {:?}\n{}", (status, presence), self.log());
-            sleep(Duration::from_millis(20)).await;
-        }
+        let shown = async || (self.status().await, self.seen());
+        let is_shown = async || accept_if(shown().await, |shown| (&*shown.0, &*shown.1) == (status, presence));
+        WAIT.every_ms(20).until_async(format!("{status:?} and {presence:?} are shown"), is_shown).await;
     }
 
     /// The same, and they still show it after the gateway has had time to react.

@@ -18,9 +18,12 @@ fn the_log_level_changes_while_a_node_runs_and_comes_back_by_itself() {
     assert_eq!(node.ctl(&["log-level"]), (true, "info\n".to_owned()));
     assert_eq!(node.tries(), 0, "attempts are logged at debug alone");
 
-    let (is_done, output) = node.ctl(&["log-level", "debug", "--for", "2s"]);
-    assert!(is_done && output.starts_with("debug\n  info again in "), "{output}");
-    node.until("attempts are logged", || node.tries() >= 3);
+    // On a busy machine the two seconds may pass without three attempts.
+    node.until("attempts are logged", || {
+        let (is_done, output) = node.ctl(&["log-level", "debug", "--for", "2s"]);
+        assert!(is_done && output.starts_with("debug\n  info again in "), "{output}");
+        node.tries() >= 3
+    });
     node.until("it comes back", || node.ctl(&["log-level"]) == (true, "info\n".to_owned()));
     node.until("that is logged", || node.lines().iter().any(|line| line.contains("as configured again")));
     let tries = node.tries();

@@ -4,19 +4,19 @@ use std::fs;
 use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::process::{Child, Command, ExitStatus, Stdio};
-use std::time::{Duration, Instant};
 
 use tempfile::TempDir;
 
-use crate::support::voters::PROGRAM;
-
-const WITHIN: Duration = Duration::from_secs(30);
+use crate::support::http::Request;
+use crate::support::voters::print_tail;
+use crate::support::wait::WAIT;
+use crate::support::{signal, voters::PROGRAM};
 
 /// A node whose only link has no phone system. At level `debug` it logs each attempt.
 pub struct Node {
     child: Child,
     folder: TempDir,
-    admin: String,
+    admin: SocketAddr,
 }
 
 impl Drop for Node {
@@ -24,6 +24,9 @@ impl Drop for Node {
         // Err: it has already ended.
         let _ = self.child.kill();
         let _ = self.child.wait();
+        if std::thread::panicking() {
+            print_tail(&self.log());
+        }
     }
 }
 
@@ -53,7 +56,7 @@ impl Node {
 
     pub fn spawn(folder: TempDir, admin: SocketAddr, log: Stdio) -> Self {
         let child = Self::serve(Command::new(PROGRAM), &folder, log);
-        Self { child, folder, admin: format!("http://{admin}") }
+        Self { child, folder, admin }
     }
 
     fn serve(mut command: Command, folder: &TempDir, log: Stdio) -> Child {
@@ -85,8 +88,7 @@ impl Node {
     }
 
     pub fn signal(&self, name: &str) {
-        let sent = Command::new("kill").args([format!("-{name}"), self.child.id().to_string()]).status();
-        assert!(sent.unwrap().success());
+        signal(self.child.id(), name);
     }
 
     /// `None`: it is still running.
@@ -96,14 +98,7 @@ impl Node {
 
     /// Waits until the process ends.
     pub fn ended(&mut self) -> ExitStatus {
-        let began = Instant::now();
-        loop {
-            if let Some(status) = self.status() {
-                return status;
-            }
-            assert!(began.elapsed() < WITHIN, "it does not end");
-            std::thread::sleep(Duration::from_millis(20));
-        }
+        WAIT.every_ms(20).block_until("the node ends", || self.status())
     }
 
     fn log(&self) -> PathBuf {
@@ -121,27 +116,24 @@ impl Node {
     }
 
     pub fn until(&self, what: &str, holds: impl Fn() -> bool) {
-        let began = Instant::now();
-        while !holds() {
-            assert!(began.elapsed() < WITHIN, "not within {WITHIN:?}: {what}\n{}", self.lines().concat());
-            std::thread::sleep(Duration::from_millis(20));
-        }
+        WAIT.every_ms(20).block_until(what, holds);
     }
 
     /// Runs `lyncpin ctl`. Returns whether it succeeded, and its output and errors.
     pub fn ctl(&self, arguments: &[&str]) -> (bool, String) {
-        self.run(&[&["ctl", "--admin", &self.admin], arguments].concat())
+        self.run(&[&["ctl", "--admin", &format!("http://{}", self.admin)], arguments].concat())
     }
 
     /// The same for `lyncpin users`.
     pub fn users(&self, arguments: &[&str]) -> (bool, String) {
-        self.run(&[&["users", "--admin", &self.admin], arguments].concat())
+        self.run(&[&["users", "--admin", &format!("http://{}", self.admin)], arguments].concat())
     }
 
     /// The body of a successful answer of the admin API.
     pub fn get(&self, path: &str) -> String {
-        let agent: ureq::Agent = ureq::Agent::config_builder().proxy(None).build().into();
-        agent.get(format!("{}{path}", self.admin)).call().unwrap().body_mut().read_to_string().unwrap()
+        let response = Request::get(self.admin, path).send().unwrap();
+        assert_eq!(response.status, 200, "{path}: {}", response.text);
+        response.text
     }
 
     /// The most memory that the process has held.

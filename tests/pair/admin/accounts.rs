@@ -7,23 +7,14 @@ use std::time::Duration;
 
 use lyncpin::admin::Role;
 use serde_json::{Value, json};
-use ureq::http::Request;
 
 use super::fake_node::{AdminRig, PASSWORD};
+use crate::support::http::Request;
 use crate::support::pair::{Pair, run, until};
 
 /// Sends one request. Returns status and body.
 fn ask(at: SocketAddr, token: &str, method: &str, path: &str, body: Value) -> (u16, Value) {
-    let mut request = Request::builder().method(method).uri(format!("http://{at}{path}"));
-    if !token.is_empty() {
-        request = request.header("authorization", format!("Bearer {token}"));
-    }
-    let request = request.header("lyncpin-operator", "mallory").body(body.to_string()).unwrap();
-    let config = ureq::Agent::config_builder().http_status_as_error(false).proxy(None);
-    let agent: ureq::Agent = config.timeout_global(Some(Duration::from_secs(60))).build().into();
-    let mut answer = agent.run(request).unwrap();
-    let text = answer.body_mut().read_to_string().unwrap();
-    (answer.status().as_u16(), serde_json::from_str(&text).unwrap_or(Value::String(text)))
+    Request::new(at, method, path).token(token).operator("mallory").json(&body).send().unwrap().status_and_json()
 }
 
 fn sign_in(at: SocketAddr, name: &str, password: &str) -> (u16, Value) {

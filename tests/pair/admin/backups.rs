@@ -10,6 +10,7 @@ use serde_json::{Value, json};
 
 use super::single_node::{SingleNode, head_of, send_from};
 use crate::support::pair::{run, until};
+use crate::support::wait::{WAIT_FOR_CTL, accept_if};
 
 const MIB: usize = 1024 * 1024;
 
@@ -86,6 +87,14 @@ fn restore_huge(node: &SingleNode, prefix: &str, mib: u64) -> String {
     String::from_utf8([run.stdout, run.stderr].concat()).unwrap()
 }
 
+/// Repeats an upload that the node refuses, until `lyncpin ctl` has sent all of it. Returns its output.
+///
+/// After a refusal the node discards the rest for five seconds only, which is too short on a busy machine.
+fn upload_whole(upload: impl Fn() -> String) -> String {
+    let is_whole = |output: &String| !["Broken pipe", "Connection reset"].iter().any(|cut| output.contains(cut));
+    WAIT_FOR_CTL.block_until("the refusal reaches `lyncpin ctl`", || accept_if(upload(), is_whole))
+}
+
 #[test]
 fn a_damaged_backup_changes_nothing_and_a_huge_one_needs_little_memory() {
     run(async {
@@ -94,8 +103,7 @@ fn a_damaged_backup_changes_nothing_and_a_huge_one_needs_little_memory() {
         let of_sources = restore_huge(&node, "site/users/active-directory/", 300);
         assert!(node.peak_bytes() < before + 32 * MIB, "{} MiB", node.peak_bytes() / MIB);
         assert!(of_sources.contains("0 sessions restored"), "{of_sources}");
-        // Little is left after the refusal, because the node discards the rest for a few seconds only.
-        let of_users = restore_huge(&node, "site/users/entered/", 193);
+        let of_users = upload_whole(|| restore_huge(&node, "site/users/entered/", 193));
         assert!(node.peak_bytes() < before + 240 * MIB, "{} MiB", node.peak_bytes() / MIB);
         assert!(of_users.contains("nothing was restored") && of_users.contains("exceed"), "{of_users}");
         let head =
@@ -111,8 +119,12 @@ fn a_damaged_backup_changes_nothing_and_a_huge_one_needs_little_memory() {
         for bytes in [&whole[..last], &whole[..17], &[], &flipped, &[&whole[..], b"\n"].concat(), &vec![b'x'; 8 * MIB]]
         {
             fs::write(node.path("damaged"), bytes).unwrap();
-            let (is_done, output) = node.ctl(&["restore", "damaged"]);
-            assert!(!is_done && output.contains("nothing was restored: the file is not a whole backup"), "{output}");
+            let output = upload_whole(|| {
+                let (is_done, output) = node.ctl(&["restore", "damaged"]);
+                assert!(!is_done, "{output}");
+                output
+            });
+            assert!(output.contains("nothing was restored: the file is not a whole backup"), "{output}");
         }
         assert!(!node.ctl(&["account", "list"]).1.contains("anna"));
     });

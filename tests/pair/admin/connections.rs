@@ -2,10 +2,11 @@
 
 use std::cell::RefCell;
 use std::io::{ErrorKind, Read};
-use std::net::TcpStream;
+use std::net::{SocketAddr, TcpStream};
 
 use super::single_node::{SingleNode, get_from, head_of, send_from, token_of};
 use crate::support::pair::{run, until};
+use crate::support::wait::WAIT;
 
 const HALF_A_HEAD: &str = "GET /livez HTTP/1.1\r\nHost: loc";
 
@@ -81,17 +82,35 @@ fn a_person_has_a_limit_of_streams_and_a_full_port_answers_health_checks() {
     });
 }
 
+/// Sends one request for each token, all in one write. The node then gets them as fast as it can answer, however seldom
+/// the test runs. Returns the statuses.
+fn pipelined(to: SocketAddr, tokens: &[&str]) -> Vec<u16> {
+    let request =
+        |token| format!("GET /api/v1/me HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer {token}\r\n\r\n");
+    let last = "GET /livez HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n";
+    let stream = send_from(2, to, &(tokens.iter().map(request).collect::<String>() + last));
+    let responses = std::io::read_to_string(stream).unwrap();
+    responses.split("HTTP/1.1 ").skip(1).map(|response| response[..3].parse().unwrap()).collect()
+}
+
 #[test]
 fn a_flood_of_requests_does_not_count_against_a_signed_in_person_at_that_address() {
     run(async {
         let node = SingleNode::start("", "").await;
         node.add_account("anna", "viewer").await;
         let token = token_of(node.admin, "/api/v1/sign-in", "anna").await;
-        let me = |token: &str| get_from(2, node.admin, token, "/api/v1/me").0;
-        assert!((0..20_000).any(|_| me("") == 429));
-        for _ in 0..20 {
-            assert!((0..1_000).any(|_| me("") == 429));
-            assert_eq!(me(&token), 200);
-        }
+        // More requests than the limit permits at once, then Anna's and the stranger's in turn.
+        let tokens = [vec![""; 500], [token.as_str(), ""].repeat(20)].concat();
+        let mut served_in_flood = 0;
+        let flood = || {
+            let statuses = pipelined(node.admin, &tokens);
+            for at in (0..tokens.len()).filter(|at| !tokens[*at].is_empty()) {
+                assert_eq!(statuses[at], 200);
+                served_in_flood += usize::from((statuses[at - 1], statuses[at + 1]) == (429, 429));
+            }
+            served_in_flood >= 20
+        };
+        // Anna stays within her own limit.
+        WAIT.every_ms(250).at_most_s(120).until("Anna is served while her address is refused", flood).await;
     });
 }

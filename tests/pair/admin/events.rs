@@ -2,6 +2,7 @@
 
 use std::io::{BufRead, BufReader, Write};
 use std::net::{SocketAddr, TcpStream};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
@@ -15,12 +16,16 @@ use lyncpin::machine::order::Order;
 use lyncpin::store::{Change, Claims, Command, FencedStore, Incarnation, MemoryStore, Reply, Watch};
 use serde_json::Value;
 
+use crate::support::wait::until;
+
 const PATIENCE: Duration = Duration::from_secs(20);
 
 /// A node whose views are set by the test.
 struct Set {
     store: MemoryStore,
     state: Mutex<State>,
+    /// The node reads the refusals last of all views.
+    was_read: AtomicBool,
 }
 
 #[derive(Clone)]
@@ -64,7 +69,9 @@ impl Backend for Set {
         Box::pin(async { vec![self.state().link] })
     }
     fn refusals(&self) -> Vec<RefusalView> {
-        self.state().refusals
+        let refusals = self.state().refusals;
+        self.was_read.store(true, Ordering::Release);
+        refusals
     }
     fn counters(&self) -> Vec<(&'static str, &'static str, u64)> {
         Vec::new()
@@ -138,7 +145,7 @@ impl Rig {
         };
         let refusals = vec![refusal(5, "old")];
         let state = Mutex::new(State { node, link, sessions: Vec::new(), refusals });
-        let backend = Arc::new(Set { store, state });
+        let backend = Arc::new(Set { was_read: AtomicBool::new(false), store, state });
         let config = Admin { listen: vec!["tcp://127.0.0.1:0".parse().unwrap()], ..Admin::default() };
         let server = AdminServer::start(&config, backend.clone()).await.unwrap();
         Self { backend, server, incarnation }
@@ -211,8 +218,8 @@ impl Follower {
 }
 
 /// Waits until the node has read its state for the first time. That causes no events.
-async fn looked() {
-    tokio::time::sleep(Duration::from_millis(400)).await;
+async fn looked(rig: &Rig) {
+    until("the node reads its state", || rig.backend.was_read.load(Ordering::Acquire)).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -222,7 +229,7 @@ async fn each_change_is_one_event_of_its_own_kind() {
     assert!(follower.head.contains("content-type: text/event-stream"), "{}", follower.head);
     let (_, hello) = follower.next();
     assert_eq!((hello["kind"].as_str(), hello["node"].as_str()), (Some("hello"), Some("node1")));
-    looked().await;
+    looked(&rig).await;
     let next_event = |follower: &mut Follower| follower.next().1;
 
     rig.backend.change(|state| (state.link.state, state.link.last_error) = ("down".into(), Some("no answer".into())));
@@ -289,7 +296,7 @@ async fn a_reconnecting_reader_resumes_or_gets_a_gap_event() {
     let rig = Rig::start().await;
     let mut follower = rig.follow(None);
     follower.of_kind("hello");
-    looked().await;
+    looked(&rig).await;
     rig.backend.change(|state| state.refusals.insert(0, refusal(6, "first")));
     let (first, _) = follower.of_kind("refusal");
     drop(follower);
@@ -309,7 +316,7 @@ async fn many_sessions_at_once_are_one_event() {
     let rig = Rig::start().await;
     let mut follower = rig.follow(None);
     follower.of_kind("hello");
-    looked().await;
+    looked(&rig).await;
     for n in 0..2_000 {
         rig.touch(&n.to_string()).await;
     }

@@ -28,6 +28,8 @@ use lyncpin::config::Admin;
 use lyncpin::machine::order::Order;
 use tempfile::TempDir;
 
+use crate::support::wait::{WAIT_FOR_CTL, accept_if};
+
 /// A node that counts the commands it receives.
 #[derive(Default)]
 struct Counting {
@@ -277,15 +279,8 @@ async fn a_certificate_that_was_renewed_is_shown_without_a_restart() {
     for (name, text) in [("cert.pem", &new), ("key.pem", &new_key)] {
         std::fs::write(rig._folder.path().join(name), text).unwrap();
     }
-    let mut output = (false, serde_json::Value::Null);
-    for _ in 0..100 {
-        output = rig.status(&new).await;
-        if output.0 {
-            break;
-        }
-        tokio::time::sleep(Duration::from_millis(100)).await;
-    }
-    assert!(output.0, "{:#}", output.1);
+    let is_served = async || accept_if(rig.status(&new).await, |(is_done, _)| *is_done);
+    WAIT_FOR_CTL.every_ms(100).until_async("the new certificate is served", is_served).await;
     assert!(!rig.status(&old).await.0, "the old one is gone");
 }
 

@@ -4,9 +4,9 @@ use serde_json::{Value, json};
 
 use super::fake_node::PASSWORD;
 use super::single_node::{SingleNode, head_of, send_from, token_of};
-use crate::dashboard::phone_site::ask;
+use crate::support::http::ask;
 use crate::support::pair::run;
-use crate::support::voters::until;
+use crate::support::wait::until_async;
 
 /// The changes in the history, oldest first, once the last one begins with this text.
 async fn changes(node: &SingleNode, last: &str) -> Vec<String> {
@@ -15,7 +15,8 @@ async fn changes(node: &SingleNode, last: &str) -> Vec<String> {
         let entries = history["entries"].as_array().unwrap().iter().rev();
         entries.map(|entry| entry["says"].as_str().unwrap().to_owned()).collect::<Vec<_>>()
     };
-    until("the history has the last change", async || read().await.iter().any(|says| says.starts_with(last))).await;
+    until_async("the history has the last change", async || read().await.iter().any(|says| says.starts_with(last)))
+        .await;
     read().await
 }
 

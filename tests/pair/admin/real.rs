@@ -10,32 +10,15 @@ use lyncpin::client::RccUser;
 use serde_json::{Value, json};
 
 use super::stranger::intrude;
-use crate::support::pair::{PATIENCE, Pair, run, until};
+use crate::support::http::{self, Response};
+use crate::support::pair::{Pair, run, until};
+use crate::support::retry::sign_in;
 
 async fn signed_in(pair: &mut Pair, count: usize) -> Vec<RccUser> {
     let users = pair.users(count, 2).await;
     // On a busy machine a node may lose its quorum for a moment. It then asks the clients to try again later.
-    let signing_in = users.iter().map(|user| async {
-        while let Err(why) = user.sign_in().await {
-            assert!(format!("{why:?}").contains("503"), "{}: {why}", user.name());
-            tokio::time::sleep(Duration::from_millis(200)).await;
-        }
-    });
-    assert!(tokio::time::timeout(PATIENCE, join_all(signing_in)).await.is_ok(), "they do not sign in");
+    join_all(users.iter().map(sign_in)).await;
     users
-}
-
-/// Repeats a request until its response is as expected.
-async fn status_when(pair: &Pair, id: u32, what: &[&str], is_so: impl Fn(&Value) -> bool) -> Value {
-    let mut reply = Value::Null;
-    for _ in 0..500 {
-        reply = pair.ctl(id, what).await.1;
-        if is_so(&reply) {
-            return reply;
-        }
-        tokio::time::sleep(Duration::from_millis(20)).await;
-    }
-    panic!("{what:?}: {reply:#}");
 }
 
 /// Regression: hyper drops a handler when its client disconnects. The switchover stopped half-way, and no node
@@ -45,7 +28,7 @@ fn a_switchover_whose_operator_goes_away_continues_to_its_end() {
     run(async {
         let mut pair = Pair::start(16).await;
         let users = signed_in(&mut pair, 16).await;
-        status_when(&pair, 1, &["status"], |status| status["cluster"]["ready_for_switchover"]["is_so"] == true).await;
+        pair.until_ctl(1, &["status"], |status| status["cluster"]["ready_for_switchover"]["is_so"] == true).await;
         // Sessions with open services cannot move yet. The operator disconnects meanwhile.
         pair.delay(1_000).await;
         let numbers: Vec<String> = (0..4).map(|n| format!("tel:+1206555000{n}")).collect();
@@ -63,7 +46,7 @@ fn a_switchover_whose_operator_goes_away_continues_to_its_end() {
         assert!(placed.into_iter().all(|placed| placed.expect("an answer").is_done()), "each call is placed");
         pair.delay(0).await;
         until("its end is audited", || pair.count_logged(1, "an operator changed something") == 1).await;
-        let found = status_when(&pair, 2, &["sessions"], |found| found["total"] == 16).await;
+        let found = pair.until_ctl(2, &["sessions"], |found| found["total"] == 16).await;
         let elsewhere: Vec<&Value> =
             found["sessions"].as_array().unwrap().iter().filter(|session| session["node"] != "node2").collect();
         assert!(elsewhere.is_empty(), "{elsewhere:#?}");
@@ -83,14 +66,14 @@ fn calls_refusals_a_broken_users_file_and_a_start_without_a_quorum_are_reported(
         assert!(users[0].make_call("tel:+12065550100").await.unwrap().is_done());
         // The caller's side may already be connected while the called phone still rings.
         let is_talking = |found: &Value| found["sessions"][0]["calls"][0]["with"][0].is_string();
-        let found = status_when(&pair, 2, &["sessions", "user10001"], is_talking).await;
+        let found = pair.until_ctl(2, &["sessions", "user10001"], is_talking).await;
         let call = &found["sessions"][0]["calls"][0];
         assert!(call["with"][0].as_str().is_some_and(|with| with.ends_with("xx00")), "{call:#}");
         assert!(call["since_ms"].as_u64() > Some(1_700_000_000_000), "{call:#}");
 
         intrude(pair.sip_address(1)).await;
         for asked in [1, 2, 3] {
-            let refusals = status_when(&pair, asked, &["refusals"], |refusals| refusals[0].is_object()).await;
+            let refusals = pair.until_ctl(asked, &["refusals"], |refusals| refusals[0].is_object()).await;
             let refused = &refusals[0];
             assert_eq!((&refused["node"], &refused["line"]), (&json!("node1"), &json!("tel:+14255559999;ext=9999")));
             assert_eq!(refusals.as_array().map(Vec::len), Some(1), "{refusals:#}");
@@ -113,7 +96,7 @@ fn calls_refusals_a_broken_users_file_and_a_start_without_a_quorum_are_reported(
             pair.kill(id);
             pair.restart(id).await;
         }
-        let status = status_when(&pair, 1, &["status"], |status| {
+        let status = pair.until_ctl(1, &["status"], |status| {
             let nodes = status["cluster"]["nodes"].as_array();
             nodes.is_some_and(|nodes| nodes.iter().filter(|node| node["says"]["troubles"][0].is_object()).count() == 2)
         });
@@ -143,7 +126,7 @@ fn calls_refusals_a_broken_users_file_and_a_start_without_a_quorum_are_reported(
         pair.restart(2).await;
         assert!(pair.ctl(1, &["reload"]).await.0);
         let differ = |status: &Value| status["cluster"]["troubles"][0]["what"] == "users_differ";
-        let status = status_when(&pair, 1, &["status"], differ).await;
+        let status = pair.until_ctl(1, &["status"], differ).await;
         let says = status["cluster"]["troubles"][0]["says"].as_str().unwrap();
         assert!(says.contains("node1 has 4 users, node2 has 5 users"), "{says}");
         assert_eq!(
@@ -152,7 +135,7 @@ fn calls_refusals_a_broken_users_file_and_a_start_without_a_quorum_are_reported(
         );
         intrude(pair.sip_address(1)).await;
         for asked in [1, 2, 3] {
-            let refusals = status_when(&pair, asked, &["refusals"], |refusals| refusals[0].is_object()).await;
+            let refusals = pair.until_ctl(asked, &["refusals"], |refusals| refusals[0].is_object()).await;
             let remedy = refusals[0]["remedy"].as_str().unwrap();
             assert!(remedy.contains("node1 has 4 users, node2 has 5 users"), "{remedy}");
         }
@@ -161,29 +144,25 @@ fn calls_refusals_a_broken_users_file_and_a_start_without_a_quorum_are_reported(
         (1..=3).for_each(|id| pair.kill(id));
         pair.spawn(1);
         let waits = "starting: waits for a quorum; voters 2 and 3 do not answer";
-        until("its admin API listens", || pair.page(1, "/livez").is_ok_and(|page| page.contains("200 OK"))).await;
-        until("it reports what it waits for", || pair.page(1, "/readyz").is_ok_and(|page| page.contains(waits))).await;
+        until("its admin API listens", || pair.page(1, "/livez").is_ok_and(|page| page.status == 200)).await;
+        until("it reports what it waits for", || pair.page(1, "/readyz").is_ok_and(|page| page.text.contains(waits)))
+            .await;
         let readiness = pair.page(1, "/readyz").unwrap();
-        assert!(readiness.starts_with("HTTP/1.1 503 "), "{readiness}");
+        assert!(readiness.status == 503, "{readiness:?}");
         let (_, status) = pair.ctl(1, &["status"]).await;
         assert_eq!(status["node"]["service"]["not_ready"], json!([waits]), "{status:#}");
         let (is_done, output) = pair.ctl(1, &["drain"]).await;
         assert!(!is_done && output["error"].as_str().is_some_and(|why| why.contains(waits)), "{output:#}");
         pair.spawn(2);
         pair.until_it_serves(1).await;
-        status_when(&pair, 1, &["status"], |status| status["cluster"]["leader"].is_u64()).await;
+        pair.until_ctl(1, &["status"], |status| status["cluster"]["leader"].is_u64()).await;
         pair.stop();
     });
 }
 
 /// Sends a request that changes something, as the administrator grace.
-fn order(pair: &Pair, id: u32, path: &str) -> String {
-    let mut stream = TcpStream::connect(pair.admin_address(id)).unwrap();
-    let head = format!(
-        "POST {path} HTTP/1.1\r\nHost: localhost\r\nlyncpin-operator: grace\r\nContent-Length: 0\r\nConnection: close\r\n\r\n"
-    );
-    stream.write_all(head.as_bytes()).unwrap();
-    std::io::read_to_string(stream).unwrap()
+fn order(pair: &Pair, id: u32, path: &str) -> Response {
+    http::Request::new(pair.admin_address(id), "POST", path).operator("grace").send().unwrap()
 }
 
 #[test]
@@ -200,7 +179,7 @@ fn the_history_of_both_nodes_is_shown_by_either_and_commands_reach_the_other_one
             })
         };
         for asked in [1, 2, 3] {
-            status_when(&pair, asked, &["history"], |found| {
+            pair.until_ctl(asked, &["history"], |found| {
                 let kinds = [("refusal", "refused"), ("node", "started, version")];
                 kinds.iter().all(|(kind, says)| has(found, kind, "node1", says))
                     && has(found, "node", "node2", "started")
@@ -210,18 +189,18 @@ fn the_history_of_both_nodes_is_shown_by_either_and_commands_reach_the_other_one
         }
 
         let answer = order(&pair, 1, "/api/v1/nodes/node2/reload");
-        assert!(answer.starts_with("HTTP/1.1 200 ") && answer.contains("certificates are reloaded"), "{answer}");
+        assert!(answer.status == 200 && answer.text.contains("certificates are reloaded"), "{answer:?}");
         until("node 2 writes the audit line", || pair.count_logged(2, "an operator changed something") == 1).await;
         let reloaded = |found: &Value| has(found, "change", "node2", "reloaded users and certificates");
-        let found = status_when(&pair, 1, &["history", "grace"], reloaded).await;
+        let found = pair.until_ctl(1, &["history", "grace"], reloaded).await;
         assert_eq!((found["entries"].as_array().unwrap().len(), &found["entries"][0]["by"]), (1, &json!("grace")));
         let answer = order(&pair, 1, "/api/v1/nodes/node9/drain");
-        assert!(answer.starts_with("HTTP/1.1 409 ") && answer.contains("no node node9"), "{answer}");
+        assert!(answer.status == 409 && answer.text.contains("no node node9"), "{answer:?}");
 
-        status_when(&pair, 1, &["status"], |status| status["cluster"]["ready_for_switchover"]["is_so"] == true).await;
+        pair.until_ctl(1, &["status"], |status| status["cluster"]["ready_for_switchover"]["is_so"] == true).await;
         let answer = order(&pair, 1, "/api/v1/nodes/node2/drain");
-        assert!(answer.contains("node2 can be stopped now"), "{answer}");
-        status_when(&pair, 1, &["status"], |status| status["cluster"]["drained"]["can_be_stopped"] == "node2").await;
+        assert!(answer.text.contains("node2 can be stopped now"), "{answer:?}");
+        pair.until_ctl(1, &["status"], |status| status["cluster"]["drained"]["can_be_stopped"] == "node2").await;
 
         // Entries are written within a second. A process that is killed earlier loses them.
         let files = || std::fs::read_dir(pair.folder().join("data2/history")).into_iter().flatten().flatten();
@@ -234,10 +213,10 @@ fn the_history_of_both_nodes_is_shown_by_either_and_commands_reach_the_other_one
         let is_missing = |found: &Value| {
             found["missing"][0]["node"] == "node2" && has(found, "node", "node1", "node2 does not answer")
         };
-        status_when(&pair, 1, &["history"], is_missing).await;
+        pair.until_ctl(1, &["history"], is_missing).await;
         pair.restart(2).await;
         // Its entries from before are still there.
-        status_when(&pair, 1, &["history"], |found| found["missing"] == json!([]) && reloaded(found)).await;
+        pair.until_ctl(1, &["history"], |found| found["missing"] == json!([]) && reloaded(found)).await;
         let (_, table) = pair.command(1, &["ctl", "--config"], &["history", "--csv"]);
         assert!(table.contains("\"grace\"") && table.contains("\"refusal\""), "{table}");
         pair.stop();
@@ -249,11 +228,11 @@ fn a_broken_users_file_forbids_an_upgrade() {
     run(async {
         let pair = Pair::start(2).await;
         let is_ready = |status: &Value| status["cluster"]["ready_for_upgrade"]["is_so"] == true;
-        status_when(&pair, 1, &["status"], is_ready).await;
+        pair.until_ctl(1, &["status"], is_ready).await;
         let file = pair.folder().join("users.csv");
         std::fs::write(&file, std::fs::read_to_string(&file).unwrap() + "x\n").unwrap();
         assert!(!pair.ctl(1, &["reload"]).await.0);
-        let status = status_when(&pair, 1, &["status"], |status| !is_ready(status)).await;
+        let status = pair.until_ctl(1, &["status"], |status| !is_ready(status)).await;
         assert!(status["cluster"]["ready_for_upgrade"]["reasons"].to_string().contains("users file"), "{status:#}");
         pair.stop();
     });
@@ -272,7 +251,7 @@ fn a_node_without_file_descriptors_reports_it_and_still_answers_its_operator() {
         };
         let open = std::fs::read_dir(format!("/proc/{pid}/fd")).unwrap().count();
         limit(open + 1);
-        let is_reported = |page: &str, words: &str| pair.page(1, page).is_ok_and(|page| page.contains(words));
+        let is_reported = |page: &str, words: &str| pair.page(1, page).is_ok_and(|page| page.text.contains(words));
         until("it is not ready", || is_reported("/readyz", "no file descriptor")).await;
         // Operators with open connections do not lock others out.
         let held: Vec<TcpStream> = (0..5).map(|_| TcpStream::connect(pair.admin_address(1)).unwrap()).collect();
@@ -280,14 +259,14 @@ fn a_node_without_file_descriptors_reports_it_and_still_answers_its_operator() {
         assert_eq!(pair.metric(1, "lyncpin_open_files_max"), (open + 1) as f64);
         for asked in [1, 2] {
             let why = |status: &Value| status["cluster"]["nodes"][0]["says"]["service"]["not_ready"].to_string();
-            status_when(&pair, asked, &["status"], |status| why(status).contains("LimitNOFILE")).await;
+            pair.until_ctl(asked, &["status"], |status| why(status).contains("LimitNOFILE")).await;
         }
         drop(held);
         for user in &users {
             user.refresh().await.expect("who is connected is served");
         }
         limit(4_096);
-        until("it is ready again", || is_reported("/readyz", "200 OK")).await;
+        until("it is ready again", || pair.page(1, "/readyz").is_ok_and(|page| page.status == 200)).await;
         pair.stop();
     });
 }

@@ -12,9 +12,9 @@ use socket2::{Domain, Socket, Type};
 use tempfile::TempDir;
 
 use super::fake_node::PASSWORD;
-use crate::dashboard::phone_site::ask;
+use crate::support::http::ask;
 use crate::support::pair::{PATIENCE, until};
-use crate::support::voters::PROGRAM;
+use crate::support::voters::{PROGRAM, print_tail};
 
 pub struct SingleNode {
     child: Child,
@@ -27,6 +27,9 @@ pub struct SingleNode {
 impl Drop for SingleNode {
     fn drop(&mut self) {
         self.kill();
+        if std::thread::panicking() {
+            print_tail(&self.path("node.log"));
+        }
     }
 }
 

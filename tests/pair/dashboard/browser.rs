@@ -1,19 +1,24 @@
 //! A headless Chromium, controlled through W3C WebDriver, and through the DevTools protocol where
 //! WebDriver has no command.
 
-use std::net::TcpListener;
+use std::os::unix::process::CommandExt;
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
+use lyncpin::lab::ports::free_address;
+use parking_lot::Mutex;
 use serde_json::{Value, json};
 use ureq::Agent;
 
-/// Time limit for the page to show something.
-pub const PATIENCE: Duration = Duration::from_secs(30);
+use crate::support::programs::{Program, require};
+use crate::support::wait::{WAIT, Wait, accept_if};
+
+/// For the page to show something.
+const WAIT_FOR_PAGE: Wait = WAIT.every_ms(50).at_most_s(60);
 /// Time limit for the driver's responses.
 const ANSWER: Duration = Duration::from_secs(60);
 
@@ -26,22 +31,19 @@ pub const TAB: &str = "\u{E004}";
 pub const ENTER: &str = "\u{E007}";
 pub const ESCAPE: &str = "\u{E00C}";
 
-/// Whether both programs are installed. With `LYNCPIN_REQUIRE_PARTS` the test fails if they are not.
-pub fn is_here() -> bool {
-    let missing: Vec<&str> = [(BROWSER, "chromium-headless-shell"), (DRIVER, "chromium-driver")]
-        .into_iter()
-        .filter(|(program, _)| !Path::new(program).exists())
-        .map(|(_, package)| package)
-        .collect();
-    if missing.is_empty() {
-        return true;
-    }
-    let missing = missing.join(" ");
-    let required = std::env::var_os("LYNCPIN_REQUIRE_PARTS").is_some();
-    assert!(!required, "a browser is required and not installed: apt-get install {missing}");
-    eprintln!("\n*** NOT TESTED: there is no browser (apt-get install {missing}) ***\n");
-    false
-}
+/// Runs the driver with a temporary folder. When its input ends, it ends the driver and the browser, and removes the folder.
+/// So nothing outlives the test program, however that ends.
+const DRIVER_SCRIPT: &str = r#"
+    TMPDIR=$(mktemp -d) && export TMPDIR || exit
+    setsid "$0" "$1" &
+    read -r _
+    kill -KILL -$!
+    wait
+    rm -rf "$TMPDIR"
+"#;
+
+/// Browsers that no test uses at the moment.
+static IDLE: Mutex<Vec<Browser>> = Mutex::new(Vec::new());
 
 /// One browser with one page. It stops when the last clone is dropped.
 #[derive(Clone)]
@@ -57,7 +59,7 @@ impl Drop for Running {
     fn drop(&mut self) {
         // Err: it has already ended. The driver stops the browser when the session is deleted.
         let _ = self.agent.delete(&self.base).call();
-        let _ = self.driver.kill();
+        drop(self.driver.stdin.take());
         let _ = self.driver.wait();
     }
 }
@@ -78,22 +80,40 @@ impl Running {
 
 impl Browser {
     pub async fn start() -> Self {
+        require(Program::Chromium);
         tokio::task::spawn_blocking(Self::launch).await.expect("the browser starts")
     }
 
+    /// Runs a scenario in an idle browser, or in a new one. The browser of a failed scenario is not used again.
+    pub async fn lend(scenario: impl AsyncFnOnce(&Self)) {
+        require(Program::Chromium);
+        let idle = IDLE.lock().pop();
+        let browser = match idle {
+            Some(browser) => browser,
+            None => Self::start().await,
+        };
+        // Each scenario begins alike, whichever one came before.
+        browser.resize(1280, 1000).await;
+        browser.prefer("prefers-color-scheme", "light").await;
+        scenario(&browser).await;
+        browser.run("sessionStorage.clear()").await;
+        browser.open("about:blank").await;
+        browser.complaints().await;
+        browser.requests().await;
+        IDLE.lock().push(browser);
+    }
+
     fn launch() -> Self {
-        let port = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port();
-        let mut command = Command::new(DRIVER);
-        command.arg(format!("--port={port}")).stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
-        let driver = command.spawn().unwrap();
+        let port = free_address().unwrap().port();
+        let mut command = Command::new("sh");
+        // In a process group of its own, so that it can still clean up after Ctrl-C.
+        command.args(["-c", DRIVER_SCRIPT, DRIVER, &format!("--port={port}")]).process_group(0);
+        let driver = command.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap();
         let config = Agent::config_builder().timeout_global(Some(ANSWER)).http_status_as_error(false).proxy(None);
         let agent: Agent = config.build().into();
         let mut running = Running { driver, agent, base: format!("http://127.0.0.1:{port}") };
-        let began = Instant::now();
-        while running.agent.get(format!("{}/status", running.base)).call().is_err() {
-            assert!(began.elapsed() < PATIENCE, "the driver does not listen");
-            std::thread::sleep(Duration::from_millis(20));
-        }
+        let status = format!("{}/status", running.base);
+        WAIT.every_ms(20).block_until("the driver listens", || running.agent.get(&status).call());
         // The browser's sandbox does not work for root.
         let arguments = ["--no-sandbox", "--disable-gpu", "--disable-dev-shm-usage", "--hide-scrollbars"];
         let wanted = json!({ "capabilities": { "alwaysMatch": {
@@ -133,27 +153,26 @@ impl Browser {
 
     /// Waits until the element contains a text, and returns its whole text.
     pub async fn until_text(&self, selector: &str, words: &str) -> String {
-        let began = Instant::now();
-        loop {
-            let text = self.text(selector).await;
-            if text.contains(words) {
-                return text;
-            }
-            let page = || self.text("body");
-            if began.elapsed() > PATIENCE {
-                panic!("{selector} does not show {words:?} but {text:?}; the page:\n{}", page().await);
-            }
-            tokio::time::sleep(Duration::from_millis(50)).await;
-        }
+        let script = format!("[document.querySelector({selector:?})?.innerText ?? '', document.body?.innerText ?? '']");
+        let shows = async || {
+            let [text, page]: [String; 2] = serde_json::from_value(self.is(&script).await).unwrap();
+            if text.contains(words) { Ok(text) } else { Err(format!("{text:?}; the page:\n{page}")) }
+        };
+        WAIT_FOR_PAGE.until_async(format!("{selector} shows {words:?}"), shows).await
     }
 
     /// Waits until an expression is true in the page.
     pub async fn until(&self, expression: &str) {
-        let began = Instant::now();
-        while self.is(&format!("Boolean({expression})")).await != true {
-            assert!(began.elapsed() < PATIENCE, "never true: {expression}; the page:\n{}", self.text("body").await);
-            tokio::time::sleep(Duration::from_millis(50)).await;
-        }
+        let script = format!("Boolean({expression}) || (document.body?.innerText ?? '')");
+        let holds = async || accept_if(self.is(&script).await, |found| *found == true);
+        WAIT_FOR_PAGE.until_async(expression, holds).await;
+    }
+
+    /// Pages that are opened from now on never give up on a request. For a test whose requests hash passwords: on a
+    /// busy machine that can take longer than a page waits.
+    pub async fn disable_request_timeouts(&self) {
+        let source = "AbortSignal.timeout = () => new AbortController().signal;";
+        self.devtools("Page.addScriptToEvaluateOnNewDocument", json!({ "source": source })).await;
     }
 
     /// Presses keys one after the other.

@@ -28,6 +28,8 @@ use tempfile::TempDir;
 
 use self::phone_backend::OnePhone;
 
+use crate::support::wait::WAIT;
+
 pub const PASSWORD: &str = "correct horse battery";
 
 /// Every text in its views can be set.
@@ -425,13 +427,7 @@ impl AdminRig {
     }
 
     pub async fn open_again(&mut self) {
-        for _ in 0..500 {
-            if let Ok(server) = AdminServer::start(&self.config, self.backend.clone()).await {
-                self.server = Some(server);
-                return;
-            }
-            tokio::time::sleep(std::time::Duration::from_millis(20)).await;
-        }
-        panic!("the port stays taken");
+        let start = async || AdminServer::start(&self.config, self.backend.clone()).await;
+        self.server = Some(WAIT.every_ms(20).until_async("the port is free", start).await);
     }
 }

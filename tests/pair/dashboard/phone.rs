@@ -7,7 +7,8 @@ use serde_json::{Value, json};
 use super::appearance::is_legible_everywhere;
 use super::browser::{Browser, ENTER, TAB};
 use super::fake_node::PASSWORD;
-use super::phone_site::{SECOND_PHONE, Site, ask, line};
+use super::phone_site::{SECOND_PHONE, Site, line};
+use crate::support::http::{self, ask};
 use crate::support::pair::PATIENCE;
 
 pub async fn a_person_chooses_a_phone_and_uses_it_while_its_node_is_killed() {
@@ -102,6 +103,7 @@ pub async fn a_person_changes_the_own_password() {
     let elsewhere = site.token("zoe").await;
     let browser = Browser::start().await;
     browser.resize(1280, 1000).await;
+    browser.disable_request_timeouts().await;
     // Not the node that controls the phones.
     browser.open(&format!("http://{}/", site.pages[&2])).await;
     browser.until("document.activeElement.id === 'phone-account'").await;
@@ -266,17 +268,14 @@ pub async fn no_user_controls_the_phone_of_another_person() {
     assert_eq!(ask(admin, &stranger.replace("phone", "sign-in"), "GET", "/api/v1/sessions", Value::Null).await.0, 401);
 
     // A page of another site cannot send the header without asking first, and the answer does not permit it.
-    let url = format!("http://{}/api/v1/phone/sign-in", site.page);
-    let credentials = json!({ "name": "grace", "password": PASSWORD }).to_string();
-    let foreign = tokio::task::spawn_blocking(move || {
-        let config = ureq::Agent::config_builder().http_status_as_error(false).proxy(None);
-        let agent: ureq::Agent = config.build().into();
-        let asked = agent.options(&url).header("origin", "https://evil.example").call().unwrap();
-        let permitted = asked.headers()["access-control-allow-headers"].to_str().unwrap();
-        assert!(!permitted.contains("operator") && !permitted.contains('*'), "{permitted}");
-        agent.post(&url).header("origin", "https://evil.example").send(credentials).unwrap().status().as_u16()
-    });
-    assert_eq!(foreign.await.unwrap(), 403);
+    let foreign = |method| {
+        http::Request::new(site.page, method, "/api/v1/phone/sign-in").header("origin", "https://evil.example")
+    };
+    let asked = foreign("OPTIONS").send_async().await.unwrap();
+    let permitted = asked.headers["access-control-allow-headers"].to_str().unwrap();
+    assert!(!permitted.contains("operator") && !permitted.contains('*'), "{permitted}");
+    let credentials = json!({ "name": "grace", "password": PASSWORD });
+    assert_eq!(foreign("POST").json(&credentials).send_async().await.unwrap().status, 403);
     assert_eq!(ask(site.page, &grace, "DELETE", "/api/v1/phone/sign-in", Value::Null).await.0, 200);
     assert_eq!(ask(site.page, &grace, "GET", "/api/v1/phone", Value::Null).await.0, 401);
     site.pair.stop();

@@ -10,9 +10,10 @@ use serde_json::{Value, json};
 use super::appearance::is_legible_everywhere;
 use super::browser::{Browser, ENTER, TAB};
 use super::fake_node::PASSWORD;
-use super::phone_site::{Site, ask};
+use super::phone_site::Site;
+use crate::support::http::ask;
 use crate::support::pair::PATIENCE;
-use crate::support::voters::until;
+use crate::support::wait::{until, until_async};
 
 /// Zoë's only phone.
 const PHONE: &str = "10002";
@@ -73,7 +74,7 @@ impl Site {
 
     async fn until_at(&self, node: u32, token: &str, is_so: impl Fn(&Value) -> bool) -> Value {
         let phone = async || ask(self.pages[&node], token, "GET", "/api/v1/phone", Value::Null).await.1;
-        until("the page at that node shows it", async || is_so(&phone().await)).await;
+        until_async("the page at that node shows it", async || is_so(&phone().await)).await;
         phone().await
     }
 
@@ -134,7 +135,7 @@ pub async fn a_person_has_one_session_at_both_nodes_and_after_a_takeover() {
 
     site.pair.kill(home);
     let is_replaced = async || matches!(&site.sessions(other).await[..], [one] if one["id"] != before[0]["id"]);
-    until("a new session has replaced the one of the lost client", is_replaced).await;
+    until_async("a new session has replaced the one of the lost client", is_replaced).await;
     site.until_at(other, &zoe, talks).await;
     site.pair.start_again(&[home]).await;
     site.until_at(home, &zoe, talks).await;
@@ -143,7 +144,7 @@ pub async fn a_person_has_one_session_at_both_nodes_and_after_a_takeover() {
     site.ask_pbx(Request::Hangup { device: PHONE.into(), call: None }).await;
     let path = format!("/api/v1/history?kind=call&like={PHONE}");
     let calls = async || ask(site.pair.admin_address(other), "", "GET", &path, Value::Null).await.1["entries"].clone();
-    until("the call is in the history", async || calls().await[0].is_object()).await;
+    until_async("the call is in the history", async || calls().await[0].is_object()).await;
     let calls = calls().await;
     assert!(calls[1].is_null() && calls[0]["says"].as_str().unwrap().contains("talked"), "{calls}");
     site.pair.stop();
@@ -164,7 +165,7 @@ pub async fn copies_of_a_command_dial_once_at_either_node_and_after_a_takeover()
     site.until_at(other, &zoe, talks).await;
 
     site.pair.kill(home);
-    until("the other node has taken over", async || send(other, &first).await == Some(412)).await;
+    until_async("the other node has taken over", async || send(other, &first).await == Some(412)).await;
     let copy = stamped(site.pages[&other], &zoe, "first", 9_000).await;
     assert_eq!(send(other, &copy).await, Some(503), "the result is not known there");
     assert_eq!(site.pair.dialled().await.len(), 1);
@@ -188,7 +189,7 @@ pub async fn the_page_leaves_a_frozen_node_and_its_command_is_carried_out_once()
     browser.until_text("#calls", "talking").await;
 
     site.pair.thaw(home);
-    until("the fenced node exits", async || site.pair.has_ended(home)).await;
+    until("the fenced node exits", || site.pair.has_ended(home)).await;
     browser.run("document.querySelector('[data-do=end]').click()").await;
     browser.until("document.querySelectorAll('#calls li').length === 0").await;
     assert_eq!(site.received(|service| matches!(service, Service::HoldCall { .. })).await, 1);

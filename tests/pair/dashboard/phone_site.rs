@@ -2,38 +2,23 @@
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
-use std::time::Duration;
 
 use lyncpin::lab::pbx::Request;
 use lyncpin::lab::ports::free_address;
 use serde_json::{Value, json};
 use tokio::io::copy_bidirectional;
 use tokio::net::{TcpListener, TcpStream};
-use ureq::http;
 
 use super::fake_node::PASSWORD;
-use crate::support::pair::{Beside, PATIENCE, Pair};
+use crate::support::http::ask;
+use crate::support::pair::{Beside, Pair};
+use crate::support::wait::{WAIT, accept_if};
 
 /// The first user has a second phone, which no other user needs here.
 pub const SECOND_PHONE: &str = "10004";
 
 pub fn line(extension: &str) -> String {
     format!("tel:+1425555{extension};ext={extension}")
-}
-
-/// Sends one request. Returns status and body.
-pub async fn ask(at: SocketAddr, token: &str, method: &str, path: &str, body: Value) -> (u16, Value) {
-    let request = http::Request::builder().method(method).uri(format!("http://{at}{path}"));
-    let request = request.header("authorization", format!("Bearer {token}")).header("lyncpin-operator", "test");
-    let request = request.body(body.to_string()).unwrap();
-    let asking = tokio::task::spawn_blocking(move || {
-        let config = ureq::Agent::config_builder().http_status_as_error(false).proxy(None);
-        let agent: ureq::Agent = config.timeout_global(Some(PATIENCE)).build().into();
-        let mut answer = agent.run(request).unwrap();
-        let text = answer.body_mut().read_to_string().unwrap();
-        (answer.status().as_u16(), serde_json::from_str(&text).unwrap_or(Value::String(text)))
-    });
-    asking.await.unwrap()
 }
 
 /// Leads each connection to the first node that accepts it, as browsers do with a name that has both addresses.
@@ -120,28 +105,17 @@ impl Site {
 
     /// Waits until the phone's state is as wanted.
     pub async fn until(&self, token: &str, what: &str, is_so: impl Fn(&Value) -> bool) -> Value {
-        let waiting = async {
-            loop {
-                let (status, phone) = ask(self.page, token, "GET", "/api/v1/phone", Value::Null).await;
-                if status == 200 && is_so(&phone) {
-                    return phone;
-                }
-                tokio::time::sleep(Duration::from_millis(50)).await;
-            }
-        };
-        let waited = tokio::time::timeout(PATIENCE, waiting).await;
-        waited.unwrap_or_else(|_| panic!("not within {PATIENCE:?}: {what}"))
+        let read = async || ask(self.page, token, "GET", "/api/v1/phone", Value::Null).await;
+        let probe = async || accept_if(read().await, |(status, phone)| *status == 200 && is_so(phone));
+        WAIT.every_ms(50).until_async(what, probe).await.1
     }
 
     /// Waits until the session of this user is as wanted.
     pub async fn until_session(&self, user: &str, is_so: impl Fn(&Value) -> bool) {
         let path = format!("/api/v1/sessions?like={user}");
-        let waiting = async {
-            while !is_so(&ask(self.pair.admin_address(1), "", "GET", &path, Value::Null).await.1["sessions"][0]) {
-                tokio::time::sleep(Duration::from_millis(50)).await;
-            }
-        };
-        assert!(tokio::time::timeout(PATIENCE, waiting).await.is_ok(), "not within {PATIENCE:?}: a session of {user}");
+        let read = async || ask(self.pair.admin_address(1), "", "GET", &path, Value::Null).await.1;
+        let probe = async || accept_if(read().await, |found| is_so(&found["sessions"][0]));
+        WAIT.every_ms(50).until_async(format!("the session of {user} is as wanted"), probe).await;
     }
 
     pub async fn ask_pbx(&self, request: Request) {

@@ -3,10 +3,12 @@
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use lyncpin::client::{Phase, RccUser, SignInError, Unanswered, Violation};
+use lyncpin::client::{Phase, RccUser, Unanswered, Violation};
 
 use super::calling::Calling;
-use super::pair::{PATIENCE, Pair, until};
+use super::pair::{PATIENCE, Pair};
+use crate::support::retry::{insist, sign_in};
+use crate::support::wait::{WAIT, accept_if};
 
 /// The gateway's tag and the monitor of each user. They must never change.
 type Identity = (Option<String>, Option<String>);
@@ -30,13 +32,28 @@ impl Users {
     /// Each user refreshes its dialog until it gets 481.
     pub async fn lose_their_dialogs(self) -> Self {
         let is_lost = async |user: &RccUser| {
-            tokio::time::sleep(Duration::from_millis(100)).await;
-            // A request gets no response if the proxy cuts its connection just then.
+            // A request gets no response if the proxy cuts its connection just then. Each such attempt takes 8 s.
             let refreshed = tokio::time::timeout(Duration::from_secs(8), user.refresh()).await;
-            matches!(refreshed, Ok(Err(Unanswered::Sip { status: 481, .. })))
+            accept_if(refreshed, |refreshed| matches!(refreshed, Ok(Err(Unanswered::Sip { status: 481, .. }))))
+                .map(drop)
         };
-        join_all(self.all.iter().map(|user| until("the user gets 481", async || is_lost(user).await))).await;
+        let wait = WAIT.every_ms(100).at_most_s(120);
+        join_all(self.all.iter().map(|user| wait.until_async("the user gets 481", async || is_lost(user).await))).await;
         self
+    }
+
+    /// Each user refreshes its dialog until the pair has a leader again.
+    ///
+    /// Kamailio tries the killed node and the other one in turn, six times without a pause. If the election takes longer,
+    /// the client gets 503 or 504, depending on which node was tried last. Neither ends the dialog.
+    pub async fn outlast_the_election(&self) {
+        let is_served = async |user: &RccUser| match user.refresh().await {
+            Err(why) if why.is_for_now() || matches!(why, Unanswered::Sip { status: 504, .. }) => Err(why),
+            refreshed => Ok(refreshed.unwrap_or_else(|why| panic!("{}: {why}", user.name()))),
+        };
+        let wait = WAIT.every_ms(100).at_most_s(60);
+        join_all(self.all.iter().map(|user| wait.until_async("the user is served", async || is_served(user).await)))
+            .await;
     }
 
     pub async fn continue_their_dialogs(&self) {
@@ -88,39 +105,6 @@ impl Users {
 /// A proxy adds its own Record-Route. This is no fault of the gateway.
 fn is_proxied(violation: &Violation) -> bool {
     matches!(violation, Violation::RecordRouteNotCopied { .. })
-}
-
-/// Repeats a request while the response is "try later", which means that nothing was done. A busy machine may lose
-/// its quorum for a moment. A request that may have been carried out is not repeated.
-async fn insist<T>(user: &RccUser, ask: impl AsyncFn() -> Result<T, Unanswered>) -> T {
-    let asking = async {
-        loop {
-            match ask().await {
-                Ok(answer) => return answer,
-                Err(why) if why.is_for_now() => tokio::time::sleep(Duration::from_millis(100)).await,
-                Err(why) => panic!("{}: {why}", user.name()),
-            }
-        }
-    };
-    let name = user.name();
-    tokio::time::timeout(PATIENCE, asking).await.unwrap_or_else(|_| panic!("{name}: refused for {PATIENCE:?}"))
-}
-
-/// As `insist`. A sign-in that was refused half-way starts again.
-async fn sign_in(user: &RccUser) {
-    let signing_in = async {
-        loop {
-            match user.sign_in().await {
-                Ok(_) => return,
-                Err(SignInError::Invite(why) | SignInError::Service { why, .. }) if why.is_for_now() => {
-                    tokio::time::sleep(Duration::from_millis(100)).await;
-                }
-                Err(why) => panic!("{}: {why}", user.name()),
-            }
-        }
-    };
-    let name = user.name();
-    tokio::time::timeout(PATIENCE, signing_in).await.unwrap_or_else(|_| panic!("{name}: refused for {PATIENCE:?}"));
 }
 
 /// One user calls, the other answers.

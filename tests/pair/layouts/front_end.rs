@@ -18,6 +18,16 @@ impl<S: AsyncRead + AsyncWrite + Send + Unpin> Stream for S {}
 /// Keeps half of its connections open to this address, from its address `own`. The other half is for connections
 /// that it accepts. Without `tls` it uses TCP.
 pub async fn front_end(own: IpAddr, address: SocketAddr, tls: Option<Tls>) -> FrontEnd {
+    start(own, address, tls, true).await
+}
+
+/// As [`front_end`], but it closes each connection that it accepts. Otherwise a node that has an event to send when its
+/// connections are cut would connect, and the front end would send requests to it past the balancer.
+pub async fn front_end_without_callbacks(own: IpAddr, address: SocketAddr) -> FrontEnd {
+    start(own, address, None, false).await
+}
+
+async fn start(own: IpAddr, address: SocketAddr, tls: Option<Tls>, accepts: bool) -> FrontEnd {
     let listener = TcpListener::bind((own, 0)).await.unwrap();
     let listens = listener.local_addr().unwrap();
     let transport = if tls.is_some() { "TLS" } else { "TCP" };
@@ -38,7 +48,7 @@ pub async fn front_end(own: IpAddr, address: SocketAddr, tls: Option<Tls>) -> Fr
     tokio::task::spawn_local(async move {
         while let Ok((stream, _)) = listener.accept().await {
             // Err: too many connections, or no TLS. The other side sees its connection end.
-            if let Ok(stream) = accept(stream, tls.as_ref()).await {
+            if accepts && let Ok(stream) = accept(stream, tls.as_ref()).await {
                 let _ = host.attach(stream);
             }
         }

@@ -11,11 +11,12 @@ use lyncpin::client::FrontEnd;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpSocket, TcpStream};
 
-use super::front_end::front_end;
+use super::front_end::{front_end, front_end_without_callbacks};
 use super::laboratory::{BALANCER, FRONT_END, Laboratory};
 use super::pair::{self, NodeOptions, Pair, free_address};
-use super::part::{Part, is_here, shipped};
+use super::part::{Part, shipped};
 use super::scenario::{Proxy, Site, behind};
+use crate::support::programs::{Program, require};
 
 struct Haproxy {
     part: Part,
@@ -58,7 +59,7 @@ impl Haproxy {
 }
 
 impl Proxy for Haproxy {
-    const NAME: &str = "haproxy";
+    const PROGRAM: Program = Program::Haproxy;
     const USERS: usize = 24;
     const TALKING: usize = 12;
 
@@ -84,6 +85,10 @@ impl Proxy for Haproxy {
         join_all((0..3).map(|_| front_end(Ipv4Addr::LOCALHOST.into(), self.address, None))).await
     }
 
+    async fn proxied_front_ends(&self) -> Vec<FrontEnd> {
+        join_all((0..3).map(|_| front_end_without_callbacks(Ipv4Addr::LOCALHOST.into(), self.address))).await
+    }
+
     fn is_up(&self, id: u32) -> bool {
         let Ok(mut stream) = UnixStream::connect(socket(self.part.folder())) else { return false };
         stream.write_all(b"show stat\n").unwrap();
@@ -101,6 +106,7 @@ fn socket(folder: &Path) -> String {
 }
 
 #[test]
+#[ignore = "needs HAProxy"]
 fn behind_haproxy_a_node_is_killed_and_no_user_signs_in_again() {
     behind::<Haproxy>(async |site| {
         for (round, victim) in [1, 2, 1].into_iter().enumerate() {
@@ -110,6 +116,7 @@ fn behind_haproxy_a_node_is_killed_and_no_user_signs_in_again() {
 }
 
 #[test]
+#[ignore = "needs HAProxy"]
 fn behind_haproxy_a_frozen_nodes_users_continue_at_the_other_one() {
     behind::<Haproxy>(async |site| {
         site.freeze(1).await;
@@ -119,6 +126,7 @@ fn behind_haproxy_a_frozen_nodes_users_continue_at_the_other_one() {
 }
 
 #[test]
+#[ignore = "needs HAProxy"]
 fn behind_haproxy_each_node_is_restarted_and_no_user_signs_in_again() {
     behind::<Haproxy>(async |site| {
         for (round, id) in [1, 2, 1, 2].into_iter().enumerate() {
@@ -128,16 +136,19 @@ fn behind_haproxy_each_node_is_restarted_and_no_user_signs_in_again() {
 }
 
 #[test]
+#[ignore = "needs HAProxy"]
 fn behind_haproxy_nodes_are_killed_and_restarted_while_users_call() {
     behind::<Haproxy>(async |site| site.lose_nodes_while_users_call().await);
 }
 
 #[test]
+#[ignore = "needs HAProxy"]
 fn behind_haproxy_a_node_that_is_alone_is_the_last_resort() {
     super::last_resort::a_node_that_is_alone_is_the_last_resort::<Haproxy>();
 }
 
 #[test]
+#[ignore = "needs HAProxy"]
 fn behind_haproxy_each_node_is_drained_and_no_user_signs_in_again() {
     behind::<Haproxy>(async |site| {
         for (round, id) in [1, 2].into_iter().enumerate() {
@@ -147,10 +158,9 @@ fn behind_haproxy_each_node_is_drained_and_no_user_signs_in_again() {
 }
 
 #[test]
+#[ignore = "needs HAProxy"]
 fn behind_haproxy_the_address_that_counts_is_the_one_behind_it() {
-    if !is_here("haproxy", "haproxy") {
-        return;
-    }
+    require(Program::Haproxy);
     pair::run(async {
         let pair = Pair::start(2, &Haproxy::nodes(&())).await;
         let haproxy = Haproxy::start(&pair, ()).await;
@@ -163,10 +173,9 @@ fn behind_haproxy_the_address_that_counts_is_the_one_behind_it() {
 }
 
 #[test]
+#[ignore = "needs HAProxy"]
 fn behind_haproxy_over_tls_a_node_is_killed_and_no_user_signs_in_again() {
-    if !is_here("haproxy", "haproxy") {
-        return;
-    }
+    require(Program::Haproxy);
     pair::run(async {
         let lab = Laboratory::make("rccgw.contoso.com");
         let balancer = "contact_port = 5065\nbalancers = [\"127.0.0.1\"]";

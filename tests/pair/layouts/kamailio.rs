@@ -8,14 +8,15 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use lyncpin::client::{EventAnswer, FrontEnd};
-use tokio::io::{AsyncReadExt, AsyncWriteExt};
-use tokio::net::TcpStream;
 
 use super::front_end::front_end;
 use super::laboratory::Laboratory;
-use super::pair::{self, NodeOptions, PATIENCE, Pair, free_address, until};
-use super::part::{Part, is_here, shipped};
+use super::pair::{self, NodeOptions, PATIENCE, Pair, free_address};
+use super::part::{Part, shipped};
 use super::scenario::{Proxy, behind};
+use crate::support::http::Request;
+use crate::support::programs::{Program, require};
+use crate::support::wait::{until, until_async};
 
 /// Kamailio distinguishes front ends from nodes by their addresses.
 const FRONT_ENDS: IpAddr = IpAddr::V4(Ipv4Addr::new(127, 0, 0, 2));
@@ -30,15 +31,9 @@ struct Kamailio {
 }
 
 impl Proxy for Kamailio {
-    const NAME: &str = "kamailio";
+    const PROGRAM: Program = Program::Kamailio;
     const USERS: usize = 16;
     const TALKING: usize = 8;
-
-    fn is_here() -> bool {
-        // Joining an absolute path to a folder leaves it unchanged.
-        let tls = "/usr/lib/x86_64-linux-gnu/kamailio/modules/tls.so";
-        is_here("kamailio", "kamailio") && is_here(tls, "kamailio-tls-modules")
-    }
 
     type Lab = Laboratory;
 
@@ -110,6 +105,7 @@ impl Proxy for Kamailio {
 }
 
 #[test]
+#[ignore = "needs Kamailio"]
 fn behind_kamailio_a_node_is_killed_and_no_user_signs_in_again() {
     behind::<Kamailio>(async |site| {
         for (round, victim) in [1, 2, 1].into_iter().enumerate() {
@@ -122,6 +118,7 @@ fn behind_kamailio_a_node_is_killed_and_no_user_signs_in_again() {
 }
 
 #[test]
+#[ignore = "needs Kamailio"]
 fn behind_kamailio_a_frozen_nodes_users_continue_at_the_other_one() {
     behind::<Kamailio>(async |site| {
         site.freeze(1).await;
@@ -130,6 +127,7 @@ fn behind_kamailio_a_frozen_nodes_users_continue_at_the_other_one() {
 }
 
 #[test]
+#[ignore = "needs Kamailio"]
 fn behind_kamailio_each_node_is_restarted_and_no_user_signs_in_again() {
     behind::<Kamailio>(async |site| {
         for (round, id) in [1, 2, 1, 2].into_iter().enumerate() {
@@ -139,11 +137,13 @@ fn behind_kamailio_each_node_is_restarted_and_no_user_signs_in_again() {
 }
 
 #[test]
+#[ignore = "needs Kamailio"]
 fn behind_kamailio_a_node_that_is_alone_is_the_last_resort() {
     super::last_resort::a_node_that_is_alone_is_the_last_resort::<Kamailio>();
 }
 
 #[test]
+#[ignore = "needs Kamailio"]
 fn behind_kamailio_each_node_is_drained_and_no_user_signs_in_again() {
     behind::<Kamailio>(async |site| {
         for (round, id) in [1, 2].into_iter().enumerate() {
@@ -153,6 +153,7 @@ fn behind_kamailio_each_node_is_drained_and_no_user_signs_in_again() {
 }
 
 #[test]
+#[ignore = "needs Kamailio"]
 fn behind_kamailio_nodes_are_killed_and_restarted_while_users_call() {
     behind::<Kamailio>(async |site| site.lose_nodes_while_users_call().await);
 }
@@ -160,6 +161,7 @@ fn behind_kamailio_nodes_are_killed_and_restarted_while_users_call() {
 /// The time-out after which Kamailio sends a request to the other node must not apply to a client's response.
 /// Regression: Kamailio answered 408 for the client after 2 s, and the node repeated the event endlessly.
 #[test]
+#[ignore = "needs Kamailio"]
 fn behind_kamailio_a_client_that_does_not_answer_receives_each_event_once() {
     behind::<Kamailio>(async |site| {
         let slow = site.users.at(Kamailio::TALKING);
@@ -175,7 +177,9 @@ fn behind_kamailio_a_client_that_does_not_answer_receives_each_event_once() {
 
 /// Its service manager restarts it. The version in Debian 12 can crash: see `tcp_children` in its file.
 #[test]
+#[ignore = "needs Kamailio and pkill"]
 fn kamailio_is_killed_and_no_user_signs_in_again() {
+    require(Program::Pkill);
     behind::<Kamailio>(async |site| {
         for round in 0..2 {
             let old_pid = site.proxy.part.pid().unwrap();
@@ -183,7 +187,7 @@ fn kamailio_is_killed_and_no_user_signs_in_again() {
             let killed = Command::new("pkill").args(["-KILL", "-P", &old_pid.to_string(), "-o"]).status().unwrap();
             assert!(killed.success());
             site.pair.ring(Kamailio::TALKING + round).await;
-            until("it is started again", async || site.proxy.part.pid().is_some_and(|pid| pid != old_pid)).await;
+            until("it is started again", || site.proxy.part.pid().is_some_and(|pid| pid != old_pid)).await;
             site.users.all_go_on(&site.pair).await;
             site.users.hold_and_retrieve(round).await;
         }
@@ -191,26 +195,16 @@ fn kamailio_is_killed_and_no_user_signs_in_again() {
 }
 
 #[test]
+#[ignore = "needs Kamailio"]
 fn keepalived_learns_from_kamailio_whether_a_node_serves() {
-    if !Kamailio::is_here() {
-        return;
-    }
+    require(Program::Kamailio);
     pair::run(async {
         let lab = Kamailio::lab();
         let pair = Pair::start(2, &Kamailio::nodes(&lab)).await;
         let kamailio = Kamailio::start(&pair, lab).await;
-        let status_code = async || {
-            let asked = async {
-                let mut stream = TcpStream::connect(kamailio.alive).await?;
-                stream.write_all(b"GET / HTTP/1.1\r\nHost: localhost\r\n\r\n").await?;
-                let mut status = [0; 12];
-                stream.read_exact(&mut status).await?;
-                std::io::Result::Ok(String::from_utf8_lossy(&status[9..]).into_owned())
-            };
-            asked.await.unwrap()
-        };
-        until("Kamailio has a node", async || status_code().await == "200").await;
+        let status = async || Request::get(kamailio.alive, "/").send_async().await.unwrap().status;
+        until_async("Kamailio has a node", async || status().await == 200).await;
         (1..=2).for_each(|id| pair.kill(id));
-        until("Kamailio has no node", async || status_code().await == "503").await;
+        until_async("Kamailio has no node", async || status().await == 503).await;
     });
 }

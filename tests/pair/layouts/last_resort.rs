@@ -1,18 +1,18 @@
 //! A node that serves alone gets traffic only if no node has a quorum, and never together with the other one.
 
 use super::checks::Users;
-use super::pair::{self, Pair, until};
+use super::pair::{self, Pair};
 use super::scenario::{Proxy, SERVER};
+use crate::support::programs::require;
+use crate::support::wait::until;
 
 pub fn a_node_that_is_alone_is_the_last_resort<P: Proxy>() {
-    if !P::is_here() {
-        return;
-    }
+    require(P::PROGRAM);
     pair::run(async {
         let lab = P::lab();
         let (pair, cables) = Pair::start_with_cables(4, &P::nodes(&lab)).await;
         let proxy = P::start(&pair, lab).await;
-        let front_ends = proxy.front_ends().await;
+        let front_ends = proxy.proxied_front_ends().await;
         let sessions = |id| pair.metric(id, "lyncpin_sessions ");
         let users = Users::sign_in(pair.users(4, &front_ends, SERVER)).await;
 
@@ -38,7 +38,7 @@ pub fn a_node_that_is_alone_is_the_last_resort<P: Proxy>() {
         for id in 1..=2 {
             proxy.until_up(id).await;
         }
-        until("each user has one session", async || sessions(1) + sessions(2) == 4.0).await;
+        until("each user has one session", || sessions(1) + sessions(2) == 4.0).await;
         users.continue_their_dialogs().await;
     });
 }

@@ -11,7 +11,7 @@ use lyncpin::lab::ports;
 
 use crate::support::lines::Cables;
 use crate::support::voters::{FIRST, Phones, Voters, device};
-pub use crate::support::voters::{PATIENCE, print_tail, run, until};
+pub use crate::support::voters::{PATIENCE, print_tail, run};
 
 pub fn free_address() -> SocketAddr {
     ports::free_address().unwrap()

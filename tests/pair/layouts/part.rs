@@ -1,4 +1,4 @@
-//! Another program in front of the pair: checks whether it is installed, and starts it with the file of `deploy/`.
+//! Another program in front of the pair, started with the file of `deploy/`.
 
 use std::cell::RefCell;
 use std::fs;
@@ -13,19 +13,6 @@ use super::pair::print_tail;
 
 /// Interval of the check whether the program has ended.
 const LOOK: Duration = Duration::from_millis(50);
-
-/// Whether a Debian package's program is installed. With `LYNCPIN_REQUIRE_PARTS` the test fails if it is not.
-pub fn is_here(program: &str, package: &str) -> bool {
-    let is_here = ["/usr/sbin", "/usr/bin", "/usr/local/sbin", "/usr/local/bin"]
-        .iter()
-        .any(|folder| Path::new(folder).join(program).exists());
-    if !is_here {
-        let required = std::env::var_os("LYNCPIN_REQUIRE_PARTS").is_some();
-        assert!(!required, "{program} is required and not installed: apt-get install {package}");
-        eprintln!("\n*** NOT TESTED: {program} is not installed (apt-get install {package}) ***\n");
-    }
-    is_here
-}
 
 /// A file of `deploy/` with its example values replaced. Each example value must occur in the file.
 pub fn shipped(file: &str, replacements: &[(&str, String)]) -> String {

@@ -5,22 +5,18 @@ use lyncpin::client::FrontEnd;
 use tokio::net::TcpStream;
 
 use super::checks::Users;
-use super::pair::{self, NodeOptions, Pair, until};
-use super::part::is_here;
+use super::pair::{self, NodeOptions, Pair};
+use crate::support::programs::{Program, require};
+use crate::support::wait::{until, until_async};
 
 pub const SERVER: &str = "sip:rccgw@rccgw.contoso.com";
 
 /// A program in front of the pair.
 pub trait Proxy: Sized {
-    /// Name of the program, and of its Debian package.
-    const NAME: &str;
+    const PROGRAM: Program;
     const USERS: usize;
     /// Users with a lower number talk to each other.
     const TALKING: usize;
-
-    fn is_here() -> bool {
-        is_here(Self::NAME, Self::NAME)
-    }
 
     /// Shared by the proxy and the nodes: certificates.
     type Lab;
@@ -36,11 +32,16 @@ pub trait Proxy: Sized {
     /// The front ends that its scenarios need.
     async fn front_ends(&self) -> Vec<FrontEnd>;
 
+    /// Front ends that send every request through the proxy.
+    async fn proxied_front_ends(&self) -> Vec<FrontEnd> {
+        self.front_ends().await
+    }
+
     /// Whether its health check finds a node up.
     fn is_up(&self, id: u32) -> bool;
 
     async fn until_up(&self, id: u32) {
-        until("the proxy finds the node well", async || self.is_up(id)).await;
+        until("the proxy finds the node well", || self.is_up(id)).await;
     }
 }
 
@@ -52,11 +53,9 @@ pub struct Site<P> {
     pub users: Users,
 }
 
-/// Runs a scenario behind `P`, if that is installed.
+/// Runs a scenario behind `P`.
 pub fn behind<P: Proxy>(scenario: impl AsyncFnOnce(&Site<P>)) {
-    if !P::is_here() {
-        return;
-    }
+    require(P::PROGRAM);
     pair::run(async {
         let lab = P::lab();
         let pair = Pair::start(P::USERS, &P::nodes(&lab)).await;
@@ -77,6 +76,7 @@ impl<P: Proxy> Site<P> {
     pub async fn kill(&self, round: usize, victim: u32) {
         self.pair.kill(victim);
         self.pair.ring(P::TALKING + round).await;
+        self.users.outlast_the_election().await;
         self.users.all_go_on(&self.pair).await;
         self.users.hold_and_retrieve(round).await;
         self.start(victim).await;
@@ -87,7 +87,7 @@ impl<P: Proxy> Site<P> {
     /// that the node was down.
     async fn start(&self, id: u32) {
         self.pair.spawn(id);
-        until("the node listens", async || TcpStream::connect(self.pair.sip_address(id)).await.is_ok()).await;
+        until_async("the node listens", async || TcpStream::connect(self.pair.sip_address(id)).await.is_ok()).await;
         self.proxy.until_up(id).await;
     }
 
@@ -102,7 +102,7 @@ impl<P: Proxy> Site<P> {
         self.users.hold_and_retrieve(0).await;
         let starts = self.pair.starts(id);
         self.pair.signal(id, "CONT");
-        until("the fenced node is restarted", async || self.pair.starts(id) > starts).await;
+        until("the fenced node is restarted", || self.pair.starts(id) > starts).await;
         self.proxy.until_up(id).await;
         self.users.all_go_on(&self.pair).await;
     }
@@ -118,7 +118,7 @@ impl<P: Proxy> Site<P> {
     /// `lyncpin ctl drain` and `undrain`: the proxy stops sending requests to the node, then resumes.
     pub async fn drain(&self, round: usize, id: u32) {
         self.pair.order(id, "drain").await;
-        until("the proxy finds the node sick", async || !self.proxy.is_up(id)).await;
+        until("the proxy finds the node sick", || !self.proxy.is_up(id)).await;
         self.users.hold_and_retrieve(round).await;
         self.users.all_go_on(&self.pair).await;
         self.pair.order(id, "undrain").await;
@@ -132,7 +132,7 @@ impl<P: Proxy> Site<P> {
         let calling = self.users.keep_calling(P::TALKING);
         for (id, is_gentle) in [(1, true), (2, false), (1, false), (2, true)] {
             let before = calling.placed();
-            until("calls are placed", async || calling.placed() > before + 20).await;
+            until("calls are placed", || calling.placed() > before + 20).await;
             match is_gentle {
                 true => self.pair.end(id).await,
                 false => self.pair.kill(id),

@@ -8,14 +8,16 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use lyncpin::client::{RccUser, Unanswered, Violation, is_for_now};
+use lyncpin::client::{RccUser, Violation, is_for_now};
 use lyncpin::lab::pbx::{Did, Entry, Occurrence, Request};
 use lyncpin::sip::Message;
 use tokio::time::Instant;
 
-use super::stages::{ACTS, Act, ClientOutcome, Fault, Moment, Stage, asks, names, sign_in};
+use super::stages::{ACTS, Act, ClientOutcome, Fault, Moment, Stage, asks, names};
 use crate::support::lines::{Cue, Line, exchange};
-use crate::support::pair::{self, PATIENCE, Pair, account, answers, device, until};
+use crate::support::pair::{self, Pair, account, answers, device, until};
+use crate::support::retry::{insist, sign_in};
+use crate::support::wait::{WAIT, accept_if, until_async};
 
 /// Delay of the PBX's responses, if they must be late.
 const LATE: Duration = Duration::from_millis(1_800);
@@ -95,17 +97,15 @@ async fn round(
     if moment != Moment::Sent {
         assert!(pair.ask_pbx(ring.clone()).await.is_ok());
     }
-    let mut late = Vec::new();
-    for _ in 0..1_000 {
+    let are_there = async || {
         let history = pair.history(began).await;
-        late = stages.iter().filter(|stage| !stage.is_at(moment, &history)).map(|stage| stage.act).collect();
-        if late.is_empty() {
-            break;
-        }
-        // Reading the history keeps the users waiting, who run on the same thread.
-        tokio::time::sleep(Duration::from_millis(25)).await;
-    }
-    assert_eq!(late, [], "are not at {moment:?}");
+        accept_if(
+            stages.iter().filter(|stage| !stage.is_at(moment, &history)).map(|stage| stage.act).collect(),
+            Vec::is_empty,
+        )
+    };
+    // Reading the history keeps the users waiting, who run on the same thread.
+    WAIT.every_ms(25).at_most_s(120).until_async(format!("all are at {moment:?}"), are_there).await;
     if moment == Moment::Delivered {
         until("all have their events", || acting.iter().all(tokio::task::JoinHandle::is_finished)).await;
         stages[ACTS.len() - 1].rings().await;
@@ -128,12 +128,7 @@ async fn round(
         }
         Fault::CutOff => {
             pair.cut_off(victim);
-            let notices = async {
-                while answers(pair.sip[&victim]).await {
-                    tokio::time::sleep(Duration::from_millis(5)).await;
-                }
-            };
-            assert!(tokio::time::timeout(PATIENCE, notices).await.is_ok(), "cut off, it goes on as if nothing were");
+            until_async("the node notices that it is cut off", async || !answers(pair.sip[&victim]).await).await;
             stages.iter().for_each(|stage| stage.line.to_node.open());
             // The node waits for a quorum for a moment, for all requests at the same time.
             join_all(stages.iter().map(async |stage| {
@@ -229,12 +224,8 @@ async fn round(
 
 /// Every dialog still works, no request was rejected, and every view matches the PBX.
 async fn all_is_well(pair: &Pair, lines: &[Rc<Line>]) {
-    for (line, mut refreshed) in lines.iter().zip(join_all(lines.iter().map(|line| line.user.refresh())).await) {
-        while refreshed.as_ref().is_err_and(Unanswered::is_for_now) {
-            tokio::time::sleep(Duration::from_millis(50)).await;
-            refreshed = line.user.refresh().await;
-        }
-        refreshed.unwrap_or_else(|why| panic!("{}: {why}", line.user.name()));
+    join_all(lines.iter().map(|line| insist(&line.user, async || line.user.refresh().await))).await;
+    for line in lines {
         // The 200 to an INVITE is repeated until its ACK arrives (RFC 3261 §13.3.1.4). This also
         // happens on a busy machine.
         let is_welcome_again = |one: &Violation| *one == Violation::UnaskedResponse { cseq: 1, status: 200 };

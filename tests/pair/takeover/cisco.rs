@@ -19,8 +19,9 @@ use tempfile::TempDir;
 
 use super::{all_sign_in, identities, talk};
 use crate::dashboard::fake_node::PASSWORD;
-use crate::dashboard::phone_site::ask;
+use crate::support::http::ask;
 use crate::support::pair::{self, Beside, PATIENCE, Pair, until};
+use crate::support::programs::{Program, require};
 
 const JARS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/target/cisco");
 
@@ -65,14 +66,9 @@ impl Drop for Cisco {
 }
 
 impl Cisco {
-    /// Each phone is its name, `=` and its lines. `None`: the bridge is not built.
-    fn start(phones: impl IntoIterator<Item = String>) -> Option<Self> {
-        if !Path::new(JARS).join("cucm-double.jar").exists() {
-            let required = std::env::var_os("LYNCPIN_REQUIRE_PARTS").is_some();
-            assert!(!required, "the connection to Cisco CUCM is required and not built: deploy/cisco/build.sh all");
-            eprintln!("\n*** NOT TESTED: the connection to Cisco CUCM is not built (deploy/cisco/build.sh all) ***\n");
-            return None;
-        }
+    /// Each phone is its name, `=` and its lines.
+    fn start(phones: impl IntoIterator<Item = String>) -> Self {
+        require(Program::CiscoBridge);
         let folder = tempfile::tempdir().unwrap();
         fs::write(folder.path().join("password"), "secret\n").unwrap();
         let mut cucm = Command::new("java")
@@ -94,7 +90,7 @@ impl Cisco {
         }
         let bridges = Rc::new(RefCell::new((1..=2).map(|id| bridge(folder.path(), id, &port)).collect()));
         tokio::task::spawn_local(keep_running(folder.path().to_owned(), port.clone(), bridges.clone()));
-        Some(Self { cucm, port, bridges, folder })
+        Self { cucm, port, bridges, folder }
     }
 
     /// A pair with four users, when both links are up.
@@ -171,10 +167,11 @@ async fn does(user: &RccUser, service: Service) -> Option<ConnectionId> {
 }
 
 #[test]
+#[ignore = "needs Java and the built Cisco bridge"]
 fn a_cisco_call_outlives_the_bridge_and_the_node() {
     pair::run(async {
         let phones = (10_001..10_005).map(|n| format!("{}={}", phone(n), number(n)));
-        let Some(cisco) = Cisco::start(phones) else { return };
+        let cisco = Cisco::start(phones);
         let mut pair = cisco.pair(&device, Beside::default()).await;
         let users = pair.users(4, 2).await;
         all_sign_in(&users).await;
@@ -288,11 +285,12 @@ async fn hangs_up(user: &RccUser, call: &str) {
 }
 
 #[test]
+#[ignore = "needs Java and the built Cisco bridge"]
 fn a_cisco_user_chooses_a_phone_of_their_number_and_keeps_it_through_a_takeover_and_a_swap() {
     pair::run(async {
         // Dave's phone has Alice's number on its second button.
         let phones = ["CSFALICE=10001", "SEPDESK=10001", "SEPDAVE=10004,10001", "SEPBOB=10002"];
-        let Some(cisco) = Cisco::start(phones.map(str::to_owned)) else { return };
+        let cisco = Cisco::start(phones.map(str::to_owned));
         let pages = [1, 2].map(|id| (id, free_address().unwrap()));
         let links = pages.map(|(id, at)| (id, format!("[phone_page]\nlisten = [\"tcp://{at}\"]\n"))).into();
         let device = |n: usize| if n == DAVE { "10001;device=SEPDAVE".to_owned() } else { n.to_string() };

@@ -5,9 +5,9 @@ use std::rc::Rc;
 
 use lyncpin::sip::Message;
 
-use super::stages::sign_in;
 use crate::support::lines::{Line, exchange};
 use crate::support::pair::{self, Pair, account};
+use crate::support::retry::sign_in;
 
 /// The request with another To and another CSeq number.
 fn altered(request: &Message, to: &str, cseq: u32) -> Message {

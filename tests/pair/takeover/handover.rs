@@ -7,7 +7,7 @@ use lyncpin::lab::pbx::{DeviceRange, PbxLab, PbxOptions, Request};
 
 use super::{all_go_on, all_sign_in, identities};
 use crate::support::pair::{Beside, PATIENCE, Pair, answers, device, run};
-use crate::support::voters::until;
+use crate::support::wait::{until, until_async};
 
 const USERS: usize = 4;
 const HANDED_OVER: &str = "its sessions are handed over";
@@ -80,13 +80,13 @@ impl Site {
 
     async fn until_plant_is_at(&self, node: u32) {
         let is_there = async || self.owners("sip:plant").await.values().eq(&vec![format!("node{node}"); USERS]);
-        until("the plant's sessions move", is_there).await;
+        until_async("the plant's sessions move", is_there).await;
     }
 
     /// Signs the plant's users in, and moves all sessions to node 1.
     async fn all_at_node_1(&self) {
         all_sign_in(&self.plant_users).await;
-        until("a switchover", async || self.pair.ctl(2, &["switchover"]).await.0).await;
+        until_async("a switchover", async || self.pair.ctl(2, &["switchover"]).await.0).await;
         self.until_plant_is_at(1).await;
     }
 
@@ -97,7 +97,7 @@ impl Site {
     }
 
     async fn is_ready(&self, node: u32) -> [bool; 2] {
-        let readyz = self.pair.page(node, "/readyz").is_ok_and(|page| page.starts_with("HTTP/1.1 200"));
+        let readyz = self.pair.page(node, "/readyz").is_ok_and(|page| page.status == 200);
         [readyz, answers(self.pair.sip_address(node)).await]
     }
 }
@@ -135,7 +135,7 @@ fn sign_ins_go_to_the_node_that_reaches_the_phone_system() {
             user.sign_out().await.expect("the user signs out");
         }
         site.refuse(1).await;
-        until("node 1 has the other's report", async || site.pair.count_logged(1, HANDED_OVER) == 1).await;
+        until("node 1 has the other's report", || site.pair.count_logged(1, HANDED_OVER) == 1).await;
         // Every connection of the front end now leads to node 1.
         site.pair.leave(2);
         all_sign_in(&site.plant_users[1..]).await;
@@ -154,7 +154,7 @@ fn nothing_moves_to_a_node_that_has_not_noticed_the_failure_yet() {
         site.freeze(2).await;
         site.refuse(1).await;
         // With a back-off of 125 ms at least, the grace is long over by then.
-        until("node 1 keeps trying", async || site.pair.count_logged(1, "link down") > 16).await;
+        until("node 1 keeps trying", || site.pair.count_logged(1, "link down") > 16).await;
         assert_eq!(site.pair.count_logged(1, HANDED_OVER), 0);
         site.heal(2).await;
         site.until_plant_is_at(2).await;
@@ -169,17 +169,17 @@ fn a_restarted_node_is_ready_when_it_can_serve_or_no_other_node_can() {
         site.refuse(2).await;
         site.pair.end(2).await;
         site.pair.spawn(2);
-        let waits = || site.pair.page(2, "/readyz").is_ok_and(|page| page.contains("it waits for its CTI links"));
+        let waits = || site.pair.page(2, "/readyz").is_ok_and(|page| page.text.contains("it waits for its CTI links"));
         let has_tried = site.pair.count_logged(2, "link down");
-        until("it keeps trying", async || site.pair.count_logged(2, "link down") > has_tried + 4).await;
+        until("it keeps trying", || site.pair.count_logged(2, "link down") > has_tried + 4).await;
         assert_eq!((waits(), site.is_ready(2).await), (true, [false; 2]));
         site.refuse(1).await;
-        until("the plant is down for both", async || site.is_ready(2).await == [true; 2]).await;
+        until_async("the plant is down for both", async || site.is_ready(2).await == [true; 2]).await;
         assert_eq!(site.is_ready(1).await, [true; 2]);
         site.heal(1).await;
-        until("node 1 serves again", async || waits()).await;
+        until("node 1 serves again", || waits()).await;
         site.heal(2).await;
-        until("its link is up", async || site.is_ready(2).await == [true; 2]).await;
+        until_async("its link is up", async || site.is_ready(2).await == [true; 2]).await;
     });
 }
 
@@ -188,7 +188,7 @@ fn a_drain_ends_when_only_the_drained_node_reaches_a_phone_system() {
     run(async {
         let site = Site::start().await;
         all_sign_in(&site.plant_users).await;
-        until("a drain", async || site.pair.ctl(2, &["drain"]).await.0).await;
+        until_async("a drain", async || site.pair.ctl(2, &["drain"]).await.0).await;
         site.refuse(1).await;
         site.until_plant_is_at(2).await;
         site.plant_users_are_served().await;

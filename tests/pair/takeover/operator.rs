@@ -2,27 +2,17 @@
 //! recovery without a quorum.
 
 use std::fs;
-use std::time::Duration;
 
 use lyncpin::store::{Change, Command, Record, Reply};
 use lyncpin_cluster::{Machine, backup};
 use serde_json::Value;
 
 use super::{all_go_on, all_sign_in, identities, talk};
-use crate::support::pair::{PATIENCE, Pair, run, until};
+use crate::support::pair::{Pair, run, until};
 
 /// The status of one node, once the pair is redundant again.
 async fn when_one_may_be_lost(pair: &Pair, id: u32) -> Value {
-    let asking = async {
-        loop {
-            let (_, status) = pair.ctl(id, &["status"]).await;
-            if status["cluster"]["spare_failures"] == 1 {
-                return status;
-            }
-            tokio::time::sleep(Duration::from_millis(20)).await;
-        }
-    };
-    tokio::time::timeout(PATIENCE, asking).await.expect("all three vote")
+    pair.until_ctl(id, &["status"], |status| status["cluster"]["spare_failures"] == 1).await
 }
 
 fn is_refused((is_done, reply): (bool, Value), why: &str) {
@@ -69,12 +59,7 @@ fn a_backup_put_into_an_empty_cluster_brings_every_dialog_back() {
             assert!(is_done && reply["sessions"] == count, "{reply:#}");
         }
         // Regression: sessions were served only after a request of their client, so idle users received no calls.
-        let serving = async {
-            while pair.ctl(2, &["status"]).await.1["node"]["service"]["sessions"] != 8 {
-                tokio::time::sleep(Duration::from_millis(20)).await;
-            }
-        };
-        tokio::time::timeout(PATIENCE, serving).await.expect("all are served before their users ask");
+        pair.until_ctl(2, &["status"], |status| status["node"]["service"]["sessions"] == 8).await;
         all_go_on(&pair, &users, &were).await;
         pair.stop();
     });

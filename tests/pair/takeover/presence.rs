@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::path::Path;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use lyncpin::lab::pbx::{PbxLab, Reply, Request, StatusSeen};
 use lyncpin::lab::pool::{PoolLab, PoolOptions};
@@ -12,7 +12,8 @@ use lyncpin::machine::presence::LyncPresence;
 
 use super::icws::{USERS, contact_centre, link};
 use super::{all_sign_in, talk};
-use crate::support::pair::{self, PATIENCE, Pair, device, until};
+use crate::support::pair::{self, Pair, device, until};
+use crate::support::wait::{WAIT, accept_if};
 
 /// Whatever comes back does so within this time.
 const QUIET: Duration = Duration::from_secs(3);
@@ -77,26 +78,22 @@ impl Site {
 
     /// Waits until both sides show what is expected, and then for a while that nothing changes any more.
     async fn agrees(&self, after: &str) {
-        let began = Instant::now();
-        let mut shown = self.shown().await;
-        while shown != self.expected && began.elapsed() < PATIENCE {
-            tokio::time::sleep(Duration::from_millis(10)).await;
-            shown = self.shown().await;
-        }
-        assert_eq!(shown, self.expected, "after {after}");
-        eprintln!("after {after} both sides agreed within {} ms", began.elapsed().as_millis());
-        let mut sent = None;
-        while sent != Some(self.sent().await) {
-            assert!(began.elapsed() < 2 * PATIENCE, "after {after} both sides go on changing: {sent:?}");
-            sent = Some(self.sent().await);
+        let is_shown = async || accept_if(self.shown().await, |shown| *shown == self.expected);
+        WAIT.every_ms(10).until_async(format!("after {after} both sides show {:?}", self.expected), is_shown).await;
+        let is_quiet = async || {
+            let before = self.sent().await;
             tokio::time::sleep(QUIET).await;
-        }
+            accept_if(self.sent().await, |sent| *sent == before)
+        };
+        WAIT.at_most_s(60).until_async(format!("after {after} nothing changes any more"), is_quiet).await;
         assert_eq!(self.shown().await, self.expected, "after {after}");
     }
 
     /// The node that does the work.
     fn working_node(&self) -> Option<u32> {
-        (1..=2).find(|id| self.pair.page(*id, "/metrics").is_ok_and(|page| page.contains("lyncpin_presence_pool_up{")))
+        (1..=2).find(|id| {
+            self.pair.page(*id, "/metrics").is_ok_and(|page| page.text.contains("lyncpin_presence_pool_up{"))
+        })
     }
 }
 
@@ -182,7 +179,7 @@ fn lync_shows_who_is_in_a_call_also_after_the_node_is_lost() {
         until("Lync shows both in a call", || is_in_call(0) && is_in_call(1)).await;
         let is_reported = |id: u32| {
             let people = pair.page(id, "/api/v1/directory");
-            people.is_ok_and(|people| people.matches("\"availability\":\"busy\"").count() == 2)
+            people.is_ok_and(|people| people.text.matches("\"availability\":\"busy\"").count() == 2)
         };
         until("the company directory shows it at either node", || is_reported(1) && is_reported(2)).await;
         assert!(!is_in_call(2));
@@ -218,7 +215,7 @@ fn a_changed_rules_file_applies_at_once_and_a_faulty_one_changes_nothing() {
         let line = 1 + changed.lines().position(|line| line.contains("\"TwoWay\"")).unwrap();
         std::fs::write(&rules, shipped.replace("\"TwoWay\"", "\"Both\"")).unwrap();
         let names_line =
-            |id| site.pair.page(id, "/api/v1/node").is_ok_and(|page| page.contains(&format!("line {line}")));
+            |id| site.pair.page(id, "/api/v1/node").is_ok_and(|page| page.text.contains(&format!("line {line}")));
         until("both nodes name the faulty line", || names_line(1) && names_line(2)).await;
         site.at_centre(2, "At Lunch", 12_500).await;
         site.agrees("a faulty file").await;

@@ -3,16 +3,17 @@
 
 use std::cell::Cell;
 use std::rc::Rc;
-use std::time::Duration;
 
 use lyncpin::client::{Reply, Unanswered};
 use lyncpin::csta::Outcome;
 use lyncpin::lab::pbx::Request;
 use tokio::task::JoinHandle;
 
-use super::stages::{asks, sign_in};
+use super::stages::asks;
 use crate::support::lines::Line;
 use crate::support::pair::{self, PATIENCE, Pair, account, device, until};
+use crate::support::retry::sign_in;
+use crate::support::wait::until_async;
 
 /// From now on the phone system answers nothing. Events still arrive.
 pub async fn fall_silent(pair: &Pair) {
@@ -23,12 +24,8 @@ pub async fn fall_silent(pair: &Pair) {
 
 /// Waits until the phone system has received GetDoNotDisturb for the phone of the `n`-th user.
 pub async fn is_asked(pair: &Pair, n: usize) {
-    let asked = async {
-        while asks(&pair.history(0).await, "GetDoNotDisturb", &device(n)).is_empty() {
-            tokio::time::sleep(Duration::from_millis(5)).await;
-        }
-    };
-    assert!(tokio::time::timeout(PATIENCE, asked).await.is_ok(), "no question has reached the phone system");
+    let is_asked = async || !asks(&pair.history(0).await, "GetDoNotDisturb", &device(n)).is_empty();
+    until_async("the question reaches the phone system", is_asked).await;
 }
 
 /// The user has "do not disturb" on since the first question, which got no response.

@@ -21,6 +21,8 @@ use lyncpin_cluster::recover::survey;
 use serde_json::Value;
 use tempfile::TempDir;
 
+use crate::support::programs::{Program, require};
+
 const USERS: usize = 10;
 /// Members of a session's record that neither this version nor 0.1.0 needs.
 const RETIRED: [&str; 1] = ["/outbox/repeats"];
@@ -79,6 +81,7 @@ fn has_all_sessions(machine: &Machine, what: &str) {
 }
 
 fn unpacked() -> TempDir {
+    require(Program::Xz);
     let folder = tempfile::tempdir().expect("a folder");
     let unpacked = Command::new("tar").arg("-xJf").arg(released("stores.tar.xz")).arg("-C").arg(folder.path()).status();
     assert!(unpacked.expect("tar").success());
@@ -88,6 +91,7 @@ fn unpacked() -> TempDir {
 const STORES: [&str; 4] = ["data1", "data2", "data3", "alone"];
 
 #[tokio::test]
+#[ignore = "needs xz"]
 async fn every_store_and_backup_of_0_1_0_opens_whole() {
     let folder = unpacked();
     for store in STORES {
@@ -99,6 +103,7 @@ async fn every_store_and_backup_of_0_1_0_opens_whole() {
 }
 
 #[tokio::test]
+#[ignore = "needs xz"]
 async fn the_logs_of_0_1_0_move_into_files_whole_once_the_feature_level_is_raised() {
     let folder = unpacked();
     for store in STORES {

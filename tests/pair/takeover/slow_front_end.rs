@@ -9,7 +9,8 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpSocket;
 
 use super::all_sign_in;
-use crate::support::pair::{self, PATIENCE, Pair, account, until};
+use crate::support::pair::{self, Pair, account, until};
+use crate::support::wait::WAIT;
 
 const USERS: usize = 48;
 /// Each answer repeats this much of its request: 5 MB in all, more than the kernel buffers.
@@ -82,12 +83,8 @@ fn a_front_end_that_reads_nothing_is_closed_and_the_log_says_why() {
         );
         // More than the kernels buffer. Its keep-alives show that it is not lost.
         deaf.write_all(request.repeat(200).as_bytes()).await.unwrap();
-        let pinging = async {
-            while deaf.write_all(b"\r\n\r\n").await.is_ok() {
-                tokio::time::sleep(Duration::from_millis(100)).await;
-            }
-        };
-        tokio::time::timeout(2 * PATIENCE, pinging).await.expect("the node closes the connection");
+        let is_closed = async || deaf.write_all(b"\r\n\r\n").await.is_err();
+        WAIT.every_ms(100).at_most_s(60).until_async("the node closes the connection", is_closed).await;
         // The node's own time-out, not the kernel's shorter one.
         until("it is logged", || pair.count_logged(1, "its peer has read nothing for 20 s") == 1).await;
         pair.stop();

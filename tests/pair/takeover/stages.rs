@@ -11,6 +11,7 @@ use lyncpin::sip::Message;
 
 use crate::support::lines::{Cue, Line};
 use crate::support::pair::{PATIENCE, Pair, device};
+use crate::support::retry::sign_in;
 
 /// The exchange in progress.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -261,17 +262,4 @@ pub fn asks<'a>(history: &'a [Entry], service: &str, device: &str) -> Vec<&'a Di
 
 pub fn names(service: &Service, device: &str) -> bool {
     serde_json::to_string(service).unwrap().contains(&format!("\"{device}\""))
-}
-
-/// Signs in, and retries while the response is "try later": a busy machine may lose its quorum for a moment.
-pub async fn sign_in(user: &RccUser) {
-    for _ in 0..100 {
-        match user.sign_in().await {
-            Ok(_) => return,
-            Err(SignInError::Invite(why) | SignInError::Service { why, .. }) if why.is_for_now() => {}
-            Err(why) => panic!("{}: {why}", user.name()),
-        }
-        tokio::time::sleep(std::time::Duration::from_millis(50)).await;
-    }
-    panic!("{} is still refused", user.name());
 }

@@ -13,10 +13,11 @@ use tokio::io::AsyncWriteExt;
 use tokio::net::TcpStream;
 
 use super::questions::{fall_silent, is_answered_truly, is_asked};
-use super::stages::sign_in;
 use super::{all_go_on, all_sign_in, identities, talk};
 use crate::support::lines::Line;
 use crate::support::pair::{PATIENCE, Pair, account, device, run, until};
+use crate::support::retry::sign_in;
+use crate::support::wait::{WAIT_FOR_CTL, accept_if};
 
 /// Requests of each user after the sessions have moved.
 const ASKED_AFTER: usize = 10;
@@ -57,14 +58,7 @@ async fn served_by(pair: &Pair, asked: u32) -> Vec<String> {
 }
 
 async fn is_ready_for_switchover(pair: &Pair) {
-    for _ in 0..500 {
-        let (_, status) = pair.ctl(1, &["status"]).await;
-        if status["cluster"]["ready_for_switchover"]["is_so"] == true {
-            return;
-        }
-        tokio::time::sleep(Duration::from_millis(20)).await;
-    }
-    panic!("{:#}", pair.ctl(1, &["status"]).await.1);
+    pair.until_ctl(1, &["status"], |status| status["cluster"]["ready_for_switchover"]["is_so"] == true).await;
 }
 
 #[test]
@@ -346,15 +340,8 @@ fn a_sign_in_at_the_other_node_ends_the_older_session_of_its_endpoint() {
         first.sign_in().await.expect("signs in");
         assert_eq!(served_by(&pair, 2).await, ["node1"]);
         second.sign_in().await.expect("signs in again");
-        let mut served = Vec::new();
-        for _ in 0..500 {
-            served = served_by(&pair, 1).await;
-            if served.len() == 1 {
-                break;
-            }
-            tokio::time::sleep(Duration::from_millis(10)).await;
-        }
-        assert_eq!(served, ["node2"]);
+        let is_one = async || accept_if(served_by(&pair, 1).await, |served| served.len() == 1);
+        assert_eq!(WAIT_FOR_CTL.until_async("one session is left", is_one).await, ["node2"]);
         second.refresh().await.expect("the newer one goes on");
         pair.stop();
     });

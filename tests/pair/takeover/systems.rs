@@ -2,7 +2,6 @@
 //! Their users call each other over a trunk, which the test simulates.
 
 use std::fs;
-use std::time::Duration;
 
 use lyncpin::client::{Phase, RccUser, UserOptions};
 use lyncpin::csta::LocalState;
@@ -11,6 +10,7 @@ use tempfile::TempDir;
 
 use super::{all_sign_in, identities, talk};
 use crate::support::pair::{self, Beside, PATIENCE, Pair, device};
+use crate::support::wait::until_async;
 
 const USERS: usize = 4;
 
@@ -121,15 +121,7 @@ async fn calls(pbx: &PbxLab) -> Vec<CallSeen> {
 }
 
 async fn found(pbx: &PbxLab, is_it: impl Fn(&CallSeen) -> bool) -> CallSeen {
-    let looking = async {
-        loop {
-            match calls(pbx).await.into_iter().find(&is_it) {
-                Some(call) => return call,
-                None => tokio::time::sleep(Duration::from_millis(5)).await,
-            }
-        }
-    };
-    tokio::time::timeout(PATIENCE, looking).await.expect("the phone system has such a call")
+    until_async("the phone system has such a call", async || calls(pbx).await.into_iter().find(&is_it)).await
 }
 
 #[test]

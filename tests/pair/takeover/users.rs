@@ -2,41 +2,18 @@
 
 use std::collections::BTreeSet;
 use std::fs;
-use std::io::{Read, Write};
-use std::net::{SocketAddr, TcpStream};
+use std::net::SocketAddr;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::Duration;
 
-use lyncpin::client::RccUser;
 use serde_json::{Value, json};
 
+use crate::support::http::{Request, Response};
 use crate::support::pair::{PATIENCE, Pair, run, until};
+use crate::support::retry::sign_in;
 use crate::support::voters::PROGRAM;
-
-/// Repeats a request for the status of a node until it is as expected.
-async fn status(pair: &Pair, id: u32, is_so: impl Fn(&Value) -> bool) -> Value {
-    let mut status = Value::Null;
-    for _ in 0..1_500 {
-        status = pair.ctl(id, &["status"]).await.1;
-        if is_so(&status) {
-            return status;
-        }
-        tokio::time::sleep(Duration::from_millis(20)).await;
-    }
-    panic!("node {id}: {status:#}");
-}
-
-/// If the leader is lost during a sign-in, the other node asks the client to try again.
-async fn signs_in_after_a_kill(user: &RccUser) {
-    let signing_in = async {
-        while let Err(why) = user.sign_in().await {
-            assert!(format!("{why:?}").contains("status: 503"), "the other node has the user, too: {why}");
-            tokio::time::sleep(Duration::from_millis(100)).await;
-        }
-    };
-    tokio::time::timeout(PATIENCE, signing_in).await.expect("the user signs in");
-}
+use crate::support::wait::{WAIT, accept_if};
 
 /// The users file without its last user.
 fn three_of(all: &str) -> String {
@@ -63,21 +40,25 @@ fn a_users_file_changed_on_one_node_serves_at_both_and_an_old_one_does_not_come_
 
         fs::write(file("users.csv"), three_of(&all)).unwrap();
         assert!(pair.ctl(1, &["reload"]).await.0);
-        status(&pair, 2, |status| count(status) == Some(3)).await;
+        pair.until_ctl(2, &["status"], |status| count(status) == Some(3)).await;
         assert!(users[3].sign_in().await.is_err(), "removed at node 1, and refused by both");
         let differ = |status: &Value| status["cluster"]["troubles"][0]["what"] == "users_differ";
-        let seen = status(&pair, 2, |status| differ(status)).await;
+        let seen = pair.until_ctl(2, &["status"], |status| differ(status)).await;
         let says = seen["cluster"]["troubles"][0]["says"].as_str().unwrap();
         assert!(says.contains("node1 has 3 users, node2 has 4 users; all nodes use the file of node1"), "{says}");
         pair.kill(2);
         pair.restart(2).await;
-        assert_eq!(count(&status(&pair, 2, |status| count(status).is_some()).await), Some(3), "its file is an old one");
+        assert_eq!(
+            count(&pair.until_ctl(2, &["status"], |status| count(status).is_some()).await),
+            Some(3),
+            "its file is an old one"
+        );
 
         fs::write(file("users.csv"), &all).unwrap();
         assert!(pair.ctl(1, &["reload"]).await.0);
-        status(&pair, 2, |status| count(status) == Some(4)).await;
+        pair.until_ctl(2, &["status"], |status| count(status) == Some(4)).await;
         pair.kill(1);
-        signs_in_after_a_kill(&users[3]).await;
+        sign_in(&users[3]).await;
         pair.stop();
     });
 }
@@ -97,7 +78,9 @@ fn a_loss_of_most_users_is_accepted_once_for_both_nodes_and_no_new_machine_cause
         fs::write(file("other.csv"), three_of(&all)).unwrap();
         fs::remove_file(file("data2/last-good/users.csv")).unwrap();
         pair.restart(2).await;
-        let seen = status(&pair, 2, |status| status["cluster"]["troubles"].to_string().contains("users_differ")).await;
+        let seen = pair
+            .until_ctl(2, &["status"], |status| status["cluster"]["troubles"].to_string().contains("users_differ"))
+            .await;
         assert_eq!(count(&seen), Some(40), "{seen:#}");
 
         fs::write(file("other.csv"), &all).unwrap();
@@ -105,12 +88,12 @@ fn a_loss_of_most_users_is_accepted_once_for_both_nodes_and_no_new_machine_cause
         for (id, name) in [(1, "users.csv"), (2, "other.csv")] {
             fs::write(file(name), three_of(&all)).unwrap();
             assert!(!pair.ctl(id, &["reload"]).await.0);
-            assert_eq!(count(&status(&pair, id, is_held_back).await), Some(40));
+            assert_eq!(count(&pair.until_ctl(id, &["status"], is_held_back).await), Some(40));
         }
         let (is_done, output) = pair.command(1, &["users", "--config"], &["accept-loss"]);
         assert!(is_done, "{output}");
         for id in [1, 2] {
-            status(&pair, id, |status| count(status) == Some(3) && !is_held_back(status)).await;
+            pair.until_ctl(id, &["status"], |status| count(status) == Some(3) && !is_held_back(status)).await;
         }
         pair.stop();
     });
@@ -118,19 +101,8 @@ fn a_loss_of_most_users_is_accepted_once_for_both_nodes_and_no_new_machine_cause
 
 /// One request of an administrator. `None`: no answer.
 fn ask(node: SocketAddr, method: &str, path: &str, body: &Value) -> Option<(u16, Value)> {
-    let body = body.to_string();
-    let mut stream = TcpStream::connect(node).ok()?;
-    stream.set_read_timeout(Some(Duration::from_secs(20))).ok()?;
-    let head = format!(
-        "{method} {path} HTTP/1.1\r\nHost: localhost\r\nlyncpin-operator: grace\r\nConnection: close\r\n\
-         Content-Type: application/json\r\nContent-Length: {}\r\n\r\n",
-        body.len()
-    );
-    stream.write_all((head + &body).as_bytes()).ok()?;
-    let mut answer = String::new();
-    stream.read_to_string(&mut answer).ok()?;
-    let (head, body) = answer.split_once("\r\n\r\n")?;
-    Some((head.split(' ').nth(1)?.parse().ok()?, serde_json::from_str(body).unwrap_or(Value::Null)))
+    let request = Request::new(node, method, path).operator("grace").json(body);
+    request.timeout(Duration::from_secs(20)).send().ok().map(Response::status_and_json)
 }
 
 fn entry(title: &str) -> Value {
@@ -141,7 +113,12 @@ const ID: &str = "user10004@contoso.com";
 
 /// Counts up in one entry until stopped. Returns the changes that were acknowledged, and those whose outcome is
 /// unknown.
-fn count_up(node: SocketAddr, administrator: &str, is_over: &AtomicBool) -> (Vec<String>, Vec<String>) {
+fn count_up(
+    node: SocketAddr,
+    administrator: &str,
+    is_over: &AtomicBool,
+    count: &AtomicUsize,
+) -> (Vec<String>, Vec<String>) {
     let (mut done, mut unknown) = (Vec::new(), Vec::new());
     let path = format!("/api/v1/users/{}", ID.replace('@', "%40"));
     while !is_over.load(Ordering::Relaxed) {
@@ -153,7 +130,10 @@ fn count_up(node: SocketAddr, administrator: &str, is_over: &AtomicBool) -> (Vec
         let number: usize = title.split(' ').next().and_then(|number| number.parse().ok()).unwrap_or(0);
         let next = format!("{} {administrator}", number + 1);
         match ask(node, "PUT", &format!("{path}?version={version}"), &entry(&next)) {
-            Some((200, _)) => done.push(next),
+            Some((200, _)) => {
+                count.fetch_add(1, Ordering::Relaxed);
+                done.push(next);
+            }
             Some((409, _)) => {}
             _ => unknown.push(next),
         }
@@ -168,18 +148,13 @@ async fn conflict(pair: &Pair, path: &str) {
     let change = |node: u32, version: &Value, title: &str| {
         ask(pair.admin_address(node), "PUT", &format!("{path}?version={version}"), &entry(title))
     };
-    let both = async {
-        loop {
-            tokio::time::sleep(Duration::from_millis(20)).await;
-            let Some((200, seen)) = ask(pair.admin_address(1), "GET", path, &Value::Null) else { continue };
-            if let Some((200, _)) = change(1, &seen["version"], "first")
-                && let Some((409, refused)) = change(2, &seen["version"], "second")
-            {
-                return refused;
-            }
-        }
+    let both = || {
+        let (200, seen) = ask(pair.admin_address(1), "GET", path, &Value::Null)? else { return None };
+        let (200, _) = change(1, &seen["version"], "first")? else { return None };
+        let (409, refused) = change(2, &seen["version"], "second")? else { return None };
+        Some(refused)
     };
-    let refused = tokio::time::timeout(PATIENCE, both).await.expect("the second change is refused");
+    let refused = WAIT.every_ms(20).until("the second change is refused", both).await;
     assert_eq!(refused["current"]["title"], "first");
 }
 
@@ -192,19 +167,19 @@ fn entered_users_survive_their_node_and_no_acknowledged_change_is_lost() {
         let all = fs::read_to_string(&file).unwrap();
         fs::write(&file, three_of(&all)).unwrap();
         assert!(pair.ctl(1, &["reload"]).await.0);
-        status(&pair, 2, |status| count(status) == Some(3)).await;
+        pair.until_ctl(2, &["status"], |status| count(status) == Some(3)).await;
         let entered = ask(pair.admin_address(1), "POST", "/api/v1/users", &entry("0")).unwrap();
         assert_eq!((entered.0, &entered.1["id"]), (200, &json!(ID)), "{entered:?}");
-        status(&pair, 2, |status| count(status) == Some(4)).await;
+        pair.until_ctl(2, &["status"], |status| count(status) == Some(4)).await;
         pair.kill(1);
-        signs_in_after_a_kill(&users[3]).await;
+        sign_in(&users[3]).await;
         pair.restart(1).await;
 
-        let is_over = Arc::new(AtomicBool::new(false));
+        let (is_over, count) = (Arc::new(AtomicBool::new(false)), Arc::new(AtomicUsize::new(0)));
         let changing: Vec<_> = [(1, "grace"), (2, "ada")]
             .map(|(id, name)| {
-                let (node, is_over) = (pair.admin_address(id), is_over.clone());
-                tokio::task::spawn_blocking(move || count_up(node, name, &is_over))
+                let (node, is_over, count) = (pair.admin_address(id), is_over.clone(), count.clone());
+                tokio::task::spawn_blocking(move || count_up(node, name, &is_over, &count))
             })
             .into();
         for victim in [1, 2, 1] {
@@ -213,6 +188,7 @@ fn entered_users_survive_their_node_and_no_acknowledged_change_is_lost() {
             tokio::time::sleep(Duration::from_millis(500)).await;
             pair.restart(victim).await;
         }
+        until("more than ten changes are acknowledged", || count.load(Ordering::Relaxed) > 10).await;
         is_over.store(true, Ordering::Relaxed);
         let (mut done, mut unknown) = (Vec::new(), Vec::new());
         for changes in changing {
@@ -230,14 +206,10 @@ fn entered_users_survive_their_node_and_no_acknowledged_change_is_lost() {
                 entry["title"].as_str().and_then(|title| title.split(' ').next()?.parse().ok()).unwrap()
             };
             // A node answers from its own copy, which may lag behind a change that the other node has acknowledged.
-            let (mut last, began) = (read(), std::time::Instant::now());
-            while last < done.len() && began.elapsed() < PATIENCE {
-                println!("node {id} lags: {last} of {}", done.len());
-                tokio::time::sleep(Duration::from_millis(20)).await;
-                last = read();
-            }
+            let has_all = || accept_if(read(), |last| *last >= done.len());
+            let last = WAIT.every_ms(20).until(format!("node {id} has {} changes", done.len()), has_all).await;
             assert!(
-                done.len() > 10 && (done.len()..=done.len() + unknown.len()).contains(&last),
+                (done.len()..=done.len() + unknown.len()).contains(&last),
                 "node {id}: {last} of {} and {unknown:?}",
                 done.len()
             );

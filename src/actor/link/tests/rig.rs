@@ -56,11 +56,6 @@ pub(super) fn back_in_service(xref: &str) -> Event {
     Event { xref: xref.into(), body: EventBody::BackInService { device: DeviceRef::device("5101"), cause: None } }
 }
 
-pub(super) fn resident_bytes() -> usize {
-    let statm = std::fs::read_to_string("/proc/self/statm").unwrap_or_default();
-    statm.split_whitespace().nth(1).and_then(|pages| pages.parse::<usize>().ok()).unwrap_or(0) * 4096
-}
-
 pub(super) struct Rig {
     pub(super) link: Addr<LinkActor>,
     pub(super) state: watch::Receiver<LinkState>,

@@ -3,6 +3,7 @@
 use lyncpin::admin::AdminCommand;
 
 use super::*;
+use crate::support::wait::until;
 
 async fn is_in_service(user: &RccUser, wanted: bool) {
     let seen = user.until(PATIENCE, |view| (view.is_in_service == wanted).then_some(())).await;

@@ -1,0 +1,129 @@
+//! Polls a condition until it holds, and fails the test if it never does.
+//!
+//! The patience only ends a broken test. The nodes of a failed test print their logs when they are dropped.
+
+use std::fmt::{self, Display};
+use std::time::Duration;
+
+use tokio::time::{Instant, sleep, timeout};
+
+pub const PATIENCE: Duration = Duration::from_secs(30);
+/// For a condition that is cheap to check.
+pub const WAIT: Wait = Wait { patience: PATIENCE, interval: Duration::from_millis(5) };
+/// For a condition that runs `lyncpin ctl`.
+pub const WAIT_FOR_CTL: Wait = WAIT.every_ms(20).at_most_s(120);
+
+/// [`Wait::until`] with the usual pace.
+pub async fn until<P: Probe>(what: impl Display, probe: impl FnMut() -> P) -> P::Value {
+    WAIT.until(what, probe).await
+}
+
+/// [`Wait::until_async`] with the usual pace.
+pub async fn until_async<P: Probe>(what: impl Display, probe: impl AsyncFnMut() -> P) -> P::Value {
+    WAIT.until_async(what, probe).await
+}
+
+/// How often to poll, and for how long.
+///
+/// The last poll begins after the patience has run out. So a machine that stalls does not fail the test.
+#[derive(Clone, Copy)]
+pub struct Wait {
+    patience: Duration,
+    interval: Duration,
+}
+
+impl Wait {
+    pub const fn every_ms(self, ms: u64) -> Self {
+        Self { interval: Duration::from_millis(ms), ..self }
+    }
+
+    pub const fn at_most_s(self, seconds: u64) -> Self {
+        Self { patience: Duration::from_secs(seconds), ..self }
+    }
+
+    /// Returns the value of the first probe that succeeds. `what` describes the awaited state.
+    pub async fn until<P: Probe>(self, what: impl Display, mut probe: impl FnMut() -> P) -> P::Value {
+        self.until_erased(&what, &mut probe).await
+    }
+
+    /// Compiled once for each type of result, and not for each caller.
+    async fn until_erased<P: Probe>(self, what: &dyn Display, probe: &mut dyn FnMut() -> P) -> P::Value {
+        self.until_async(what, async || probe()).await
+    }
+
+    /// As [`Self::until`], for a probe that awaits. Each probe has the whole patience.
+    pub async fn until_async<P: Probe>(self, what: impl Display, mut probe: impl AsyncFnMut() -> P) -> P::Value {
+        let deadline = Instant::now() + self.patience;
+        loop {
+            let is_last = Instant::now() >= deadline;
+            let Ok(probed) = timeout(self.patience, probe()).await else { self.fail(&what, "the check hangs") };
+            match probed.outcome() {
+                Ok(value) => return value,
+                Err(seen) if is_last => self.fail(&what, &seen),
+                Err(_) => sleep(self.interval).await,
+            }
+        }
+    }
+
+    /// As [`Self::until`], for a test without a runtime.
+    pub fn block_until<P: Probe>(self, what: impl Display, mut probe: impl FnMut() -> P) -> P::Value {
+        let deadline = Instant::now() + self.patience;
+        loop {
+            let is_last = Instant::now() >= deadline;
+            match probe().outcome() {
+                Ok(value) => return value,
+                Err(seen) if is_last => self.fail(&what, &seen),
+                Err(_) => std::thread::sleep(self.interval),
+            }
+        }
+    }
+
+    fn fail(self, what: &dyn Display, seen: &str) -> ! {
+        panic!("not within {:?}: {what}\n{seen}", self.patience)
+    }
+}
+
+/// The result of one poll: `true`, `Some` or `Ok` ends the wait. The last `Err` is printed if the wait fails.
+pub trait Probe {
+    type Value;
+
+    fn outcome(self) -> Result<Self::Value, String>;
+}
+
+impl Probe for bool {
+    type Value = ();
+
+    fn outcome(self) -> Result<(), String> {
+        self.then_some(()).outcome()
+    }
+}
+
+impl<T> Probe for Option<T> {
+    type Value = T;
+
+    fn outcome(self) -> Result<T, String> {
+        self.ok_or_else(String::new)
+    }
+}
+
+impl<T, E: Display> Probe for Result<T, E> {
+    type Value = T;
+
+    fn outcome(self) -> Result<T, String> {
+        self.map_err(|seen| format!("last seen: {seen}"))
+    }
+}
+
+/// A probe that yields the value if it is as wanted, and otherwise prints it on failure.
+pub fn accept_if<T: fmt::Debug>(value: T, is_wanted: impl FnOnce(&T) -> bool) -> Result<T, String> {
+    if is_wanted(&value) { Ok(value) } else { Err(format!("{value:?}")) }
+}
+
+/// A description that is computed only if the wait fails.
+pub struct Lazy<F>(pub F);
+
+impl<F: Fn() -> String> Display for Lazy<F> {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.write_str(&self.0())
+    }
+}
