@@ -29,6 +29,7 @@ pub mod config;
 pub mod csta;
 pub mod id;
 pub mod mutant;
+pub(crate) mod plural;
 pub mod sip;
 // layer 1: decisions, and the time that is given to them
 pub mod clock;

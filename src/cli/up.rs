@@ -1,6 +1,7 @@
 //! `lyncpin up`: runs a whole pair on one machine, to explore it and to test failures.
 
 mod commands;
+mod demo;
 mod drill;
 mod kills;
 mod own_phones;
@@ -29,11 +30,11 @@ use self::site::Site;
 /// After a fault, the users' views must be correct within this time.
 const TRUE_WITHIN: Duration = Duration::from_secs(5);
 
-/// Start a pair on this machine, with a simulated PBX, a balancer and users.
+/// Start a demonstration: a pair on this machine with both pages, a simulated phone system and simulated users.
 #[derive(Debug, Args)]
 #[command(after_help = MORE)]
 pub struct Up {
-    /// Folder for configurations, records and logs [default: a folder that is removed at the end].
+    /// Folder for configurations, data and logs [default: a folder that is removed at the end].
     #[arg(long, value_name = "FOLDER")]
     pub dir: Option<PathBuf>,
     /// Number of users.
@@ -53,14 +54,15 @@ pub struct Up {
     #[arg(long, group = "trial")]
     pub drill: bool,
     /// The fault of the drill: kill -9, SIGSTOP, a restart of both nodes, a planned switchover, or a restart
-    /// of the PBX.
+    /// of the phone system.
     #[arg(long, value_enum, default_value_t = Fault::Kill, requires = "drill")]
     pub fault: Fault,
     /// Kill the nodes alternately this many times while every other user calls; report commands that were
     /// lost or done twice, and exit.
     #[arg(long, value_name = "KILLS", group = "trial", value_parser = clap::value_parser!(u32).range(1..10_000))]
     pub kills: Option<u32>,
-    /// Connect the nodes to a simulated contact centre (Genesys PureConnect, ICWS) with two servers, instead of to a PBX.
+    /// Connect the nodes to a simulated contact centre (Genesys PureConnect, ICWS) with two servers, instead of to the
+    /// simulated CSTA phone system.
     #[arg(long)]
     pub icws: bool,
     /// Connect the nodes to a simulated Lync pool, too, and show how many users are in a call there.
@@ -72,7 +74,7 @@ pub struct Up {
     /// Print the result of --drill or --kills as one JSON object; all other output goes to standard error.
     #[arg(long, requires = "trial")]
     pub json: bool,
-    /// Port of node 1's page on this machine; node 2's is the next one [default: free ones].
+    /// Port of node 1's admin page on this machine; node 2's is the next one [default: free ones].
     #[arg(long, value_name = "PORT", value_parser = clap::value_parser!(u16).range(1..65_535))]
     pub page_port: Option<u16>,
     #[command(flatten)]
@@ -80,8 +82,8 @@ pub struct Up {
 }
 
 const MORE: &str = "\
-Two nodes, a witness, a PBX, a balancer and the users run as processes of their own: kill or freeze any of them, it is started \
-again. If this process ends, all of them end.
+It prints the addresses of the admin page and the phone page, each with a sign-in. Two nodes, a witness, the phone system, a \
+balancer and the users are separate processes. If you kill one, it is started again. Ctrl-C stops all of them.
 
 Your own phones: `lyncpin up --cti ami://lyncpin@pbx.contoso.com --phone 5101 --phone 5102` signs a simulated Lync user in for each \
 phone. You then make, answer, hold and end calls from this terminal.
@@ -97,7 +99,7 @@ pub enum Fault {
     Freeze,
     RestartBoth,
     Switchover,
-    /// Calls continue, but the PBX loses its links and monitors.
+    /// Calls continue, but the phone system loses its links and monitors.
     Links,
 }
 
@@ -175,18 +177,28 @@ impl Up {
     }
 }
 
+/// Restarts processes that end, and shows the state, until a signal arrives.
 async fn watch(site: &mut Site, out: &mut Screen<'_>) -> io::Result<ExitCode> {
-    let admin = site.pair.addresses.admin.map_or_else(String::new, |[first, ..]| first.to_string());
     writeln!(
         out,
-        "\nKill what you like, for instance `kill -9 {}`: it is started again.\nLook at the pair at http://{admin}/ or with\n  \
-         lyncpin ctl --admin http://{admin} status\nCtrl-C stops everything.\n",
-        site.pid(1)
+        "The line below is live. A ghost is a call that Lync shows wrongly.
+Ctrl-C stops everything.
+"
     )?;
-    let mut look = tokio::time::interval(Duration::from_secs(1));
+    let mut ticks = tokio::time::interval(Duration::from_secs(1));
+    let mut previous = site.pair.parts();
     loop {
-        look.tick().await;
+        ticks.tick().await;
         site.pair.restart_the_ended()?;
-        out.show(site.line().await)?;
+        for ((name, pid), (_, previous_pid)) in site.pair.parts().into_iter().zip(&mut previous) {
+            if let Some(pid) = pid.filter(|pid| Some(*pid) != *previous_pid) {
+                out.clear()?;
+                writeln!(out, "Started {name} again. To kill it: kill -9 {pid}")?;
+                *previous_pid = Some(pid);
+            }
+        }
+        let calls = site.pbx_control.calls().await.ok();
+        site.answer_calls(calls.as_deref().unwrap_or_default()).await;
+        out.show(site.line(calls.map(|calls| calls.len())).await)?;
     }
 }

@@ -1,17 +1,20 @@
 //! `lyncpin up` as a user runs it: its output, the files it leaves, and its exit status.
 
 use std::io::{BufRead, BufReader, Read, Write};
-use std::net::TcpStream;
+use std::net::{SocketAddr, TcpStream};
 use std::process::{Child, Command, ExitStatus, Stdio};
 
 use lyncpin::lab::pbx::{PbxLab, PbxOptions};
-use serde_json::Value;
+use serde_json::{Value, json};
 use tempfile::TempDir;
 
+use crate::support::http::Request;
 use crate::support::wait::{WAIT, Wait};
 use crate::support::{asterisk, signal};
 
 const WAIT_FOR_PARTS: Wait = WAIT.every_ms(20).at_most_s(180);
+/// Slower than the rate limit of the API.
+const WAIT_FOR_PAGE: Wait = WAIT_FOR_PARTS.every_ms(200);
 
 /// `lyncpin up` with a separate temporary folder.
 struct Up {
@@ -111,9 +114,93 @@ impl Up {
     }
 }
 
+/// A page whose address and sign-in `up` has printed.
+struct Page {
+    address: SocketAddr,
+    token: String,
+}
+
+impl Page {
+    /// `line`: "Admin page  URL  name: NAME  password: PASSWORD". `path`: of its sign-in.
+    fn sign_in(line: &str, path: &str) -> Self {
+        let [_, "page", url, "name:", name, "password:", password] = line.split_whitespace().collect::<Vec<_>>()[..]
+        else {
+            panic!("{line}")
+        };
+        let address = url.strip_prefix("http://").unwrap().trim_end_matches('/').parse().unwrap();
+        let page = Self { address, token: String::new() };
+        page.until("/", "the page is served", |html| html.as_str().unwrap().starts_with("<!doctype html>"));
+        let signed_in = page.until_accepted(path, &json!({ "name": name, "password": password }));
+        Self { token: signed_in["token"].as_str().unwrap().to_owned(), ..page }
+    }
+
+    /// `Err`: the node is down, or has refused the request.
+    fn send(&self, request: Request) -> anyhow::Result<Value> {
+        let (status, body) = request.token(&self.token).operator("test").send()?.status_and_json();
+        anyhow::ensure!(status == 200, "{status} {body}");
+        Ok(body)
+    }
+
+    fn post(&self, path: &str, body: &Value) -> anyhow::Result<Value> {
+        self.send(Request::new(self.address, "POST", path).json(body))
+    }
+
+    fn until_accepted(&self, path: &str, body: &Value) -> Value {
+        WAIT_FOR_PAGE.block_until(path, || self.post(path, body))
+    }
+
+    /// Polls until the response is as expected, and returns it.
+    fn until(&self, path: &str, what: &str, is_expected: impl Fn(&Value) -> bool) -> Value {
+        WAIT_FOR_PAGE.block_until(what, || {
+            let body = self.send(Request::get(self.address, path))?;
+            anyhow::ensure!(is_expected(&body), "{body}");
+            Ok(body)
+        })
+    }
+}
+
 /// Whether the process runs. One that has ended, but was not waited for, has no command line.
 fn runs(pid: &u32) -> bool {
     std::fs::read(format!("/proc/{pid}/cmdline")).is_ok_and(|line| !line.is_empty())
+}
+
+#[test]
+fn the_printed_sign_ins_work_and_a_call_survives_the_printed_kill() {
+    const PHONE: &str = "/api/v1/phone";
+    const COMMAND: &str = "/api/v1/phone/command";
+    let mut up = Up::start("--users 4 --calls 1");
+    let (admin, phone) = (up.until("Admin page"), up.until("Phone page"));
+    assert_eq!(up.text, format!("{admin}{phone}"), "they are the first lines");
+    let (admin, phone) = (Page::sign_in(&admin, "/api/v1/sign-in"), Page::sign_in(&phone, "/api/v1/phone/sign-in"));
+    let me = admin.until("/api/v1/me", "the account is named", |me| me["name"] == "admin");
+    assert_eq!((&me["role"], &me["proof"]), (&json!("administrator"), &json!("password")));
+    let pid: u32 = up.until("kill -9 ").split_whitespace().last().unwrap().parse().unwrap();
+    up.until("Ctrl-C stops");
+    assert_eq!(pid, up.parts()[0]);
+
+    phone.until(PHONE, "the phone is ready", |phone| phone["status"] == "ready");
+    let found = phone.until("/api/v1/phone/directory?search=Carol", "Carol is found", |found| found["total"] == 1);
+    phone.until_accepted(COMMAND, &json!({ "do": "call", "number": found["entries"][0]["numbers"][0] }));
+    let is_in =
+        |state: &'static str| move |phone: &Value| phone["status"] == "ready" && phone["calls"][0]["state"] == state;
+    let before = phone.until(PHONE, "Carol answers", is_in("talking"));
+
+    signal(pid, "KILL");
+    up.until("Started node1 again");
+    admin.until("/api/v1/sessions?like=alice", "the admin page shows the call", |found| {
+        found["sessions"][0]["calls"][0]["names"][0] == "Carol Clark"
+    });
+    let after = phone.until(PHONE, "the call is still there", is_in("talking"));
+    let call = &after["calls"][0]["id"];
+    assert_eq!(call, &before["calls"][0]["id"]);
+    // The result of a command is unknown while the phone's session moves, so its effect counts.
+    phone.until(PHONE, "the call is held", |view| {
+        let is_held = is_in("held")(view);
+        if !is_held {
+            let _ = phone.post(COMMAND, &json!({ "do": "hold", "call": call }));
+        }
+        is_held
+    });
 }
 
 #[test]
@@ -125,7 +212,7 @@ fn a_drill_keeps_every_promise_and_reports_it_as_json() {
     let status = up.ended();
     let report: Value = serde_json::from_str(&json).unwrap();
     assert!(status.success(), "{json}");
-    let expected = serde_json::json!({
+    let expected = json!({
         "users": 12, "users_kept": 12, "sign_ins": 0, "re_invites": 0, "denials": 0, "calls": 2, "calls_kept": 2, "ghosts": 0,
         "unanswered": 0, "breaches": [],
     });
@@ -170,7 +257,7 @@ fn calls_between_lync_and_the_phone_system_outlive_a_killed_node() {
     // Each call that ends or begins changes the line.
     for _ in 0..8 {
         let line = up.until("Trunk: ");
-        assert!(line.contains(" calls, 0 lost"), "{line}");
+        assert!(line.contains(", 0 lost"), "{line}");
     }
 }
 
@@ -199,7 +286,7 @@ fn a_killed_process_is_started_again() {
     let is_open = |standing: Value| standing["Ok"]["is_open"] == true && standing["Ok"]["signed_in"] == 8;
     WAIT_FOR_PARTS.block_until("the users are back", || up.ask("users", "{\"op\":\"status\"}").is_some_and(is_open));
     let wrong = up.ask("users", "{\"op\":\"wrong_views\",\"within_ms\":30000}").expect("an answer");
-    assert_eq!(wrong["Ok"], serde_json::json!([]));
+    assert_eq!(wrong["Ok"], json!([]));
     assert!(up.parts().iter().all(|pid| !runs(pid)), "they are new ones");
 }
 

@@ -5,7 +5,7 @@ use std::io::{self, IsTerminal, Write};
 use std::net::SocketAddr;
 use std::os::unix::process::CommandExt;
 use std::path::PathBuf;
-use std::process::{Command, ExitCode, Stdio};
+use std::process::{Command, ExitCode};
 use std::time::Duration;
 
 use clap::Args;
@@ -16,6 +16,7 @@ use super::screen::Screen;
 use super::site::{addresses, configure_with};
 use super::terminal::Terminal;
 use crate::cli::check_phones::CheckPhones;
+use crate::cli::password;
 use crate::client::UserOptions;
 use crate::config::CtiAddress;
 use crate::lab::pair::{Addresses, Pair};
@@ -101,7 +102,7 @@ impl OwnPhones {
         out: &mut impl Write,
         err: &mut impl Write,
     ) -> io::Result<Result<OwnSite, ExitCode>> {
-        let keys = self.link_keys(address, err)?;
+        let keys = self.link_keys(address)?;
         let site = OwnSite {
             folder: RunFolder::create(wanted.dir.as_deref())?,
             addresses: addresses(wanted.page_port)?,
@@ -128,7 +129,7 @@ impl OwnPhones {
     }
 
     /// The password and the other keys, as lines of `[[cti]]`.
-    fn link_keys(&self, address: &CtiAddress, err: &mut impl Write) -> io::Result<String> {
+    fn link_keys(&self, address: &CtiAddress) -> io::Result<String> {
         let mut lines = String::new();
         for (key, value) in &self.keys {
             let is_plain = value.parse::<u64>().is_ok() || value.parse::<bool>().is_ok() || value.starts_with('[');
@@ -144,7 +145,7 @@ impl OwnPhones {
                 return Ok(lines + &format!("password_env = \"{PASSWORD_ENV}\"\n"));
             }
             None => {
-                let password = ask_password(address, err)?;
+                let password = prompt_password(address)?;
                 // Starts this program again with the password in its environment. So no file with the
                 // password can be left behind.
                 let mut again = Command::new(std::env::current_exe()?);
@@ -161,23 +162,13 @@ fn toml_text(text: &str) -> String {
 }
 
 /// Asks for the password on the terminal, which does not show it.
-fn ask_password(address: &CtiAddress, err: &mut impl Write) -> io::Result<String> {
+fn prompt_password(address: &CtiAddress) -> io::Result<String> {
     if !io::stdin().is_terminal() {
         return Err(io::Error::other(format!(
             "the phone system asks for a password -> name its file with --password-file, or set {PASSWORD_ENV}"
         )));
     }
-    let echo = |word: &str| Command::new("stty").arg(word).stdin(Stdio::inherit()).status();
-    write!(err, "Password for {address}: ")?;
-    err.flush()?;
-    // If this fails, the terminal shows the password.
-    let _ = echo("-echo");
-    let mut password = String::new();
-    let read = io::stdin().read_line(&mut password);
-    let _ = echo("echo");
-    writeln!(err)?;
-    read?;
-    Ok(password.trim_end_matches(['\r', '\n']).to_owned())
+    password::read(&format!("Password for {address}")).map_err(io::Error::other)
 }
 
 impl OwnSite {
@@ -191,11 +182,12 @@ impl OwnSite {
             let logs = self.folder.keep().display();
             return Err(io::Error::other(format!("{why}; see the logs in {logs}")));
         }
-        let admin = admin.map_or_else(String::new, |[first, ..]| first.to_string());
+        let admin = admin.map_or_else(String::new, |[_, second, _]| second.to_string());
         let pid = pair.pid(1).unwrap_or_default();
         writeln!(
             out,
-            "\nA pair serves these phones. Look at it at http://{admin}/, or kill a node: `kill -9 {pid}`. It is started again.\n"
+            "\nA pair serves these phones. Admin page: http://{admin}/\nTo try a failure, kill node1 during a call: kill -9 {pid}\n\
+             The call continues, and node1 is started again.\n"
         )?;
         let mut terminal = Terminal::open(&self.phones, self.front, out).await?;
         let mut look = tokio::time::interval(Duration::from_millis(300));

@@ -10,6 +10,13 @@ use super::commands::Commands;
 /// Limit of violations that are printed.
 const BREACHES_SHOWN: usize = 10;
 
+const LEGEND: &str = "  re-INVITE    a client had to repair its session
+  481 answer   a node did not find a client's session
+  ghost call   a client shows a call wrongly
+  question     a request that checks whether the session still answers
+  p50, p99     50 % or 99 % of the users waited at most this long
+";
+
 #[derive(Clone, Debug, Serialize)]
 pub struct Report {
     pub fault: Fault,
@@ -104,12 +111,13 @@ impl fmt::Display for Report {
         let Pause { p50_ms, p99_ms, max_ms } = self.longest_pause;
         writeln!(f, "\n  {:<27}p50 {p50_ms} ms, p99 {p99_ms} ms, max {max_ms} ms", "longest pause of a user")?;
         if let Some(ms) = self.records_moved_ms {
-            writeln!(f, "  {:<27}after {ms} ms", "records at the other node")?;
+            writeln!(f, "  {:<27}after {ms} ms", "taken over")?;
         }
         if let Some(ms) = self.monitors_back_ms {
-            writeln!(f, "  {:<27}within {ms} ms", "monitors made again")?;
+            writeln!(f, "  {:<27}within {ms} ms", "phones monitored again")?;
         }
-        writeln!(f, "  {:<27}within {} ms\n", "all asked at once answered", self.all_answered_ms)?;
+        writeln!(f, "  {:<27}within {} ms\n", "every session answered", self.all_answered_ms)?;
+        writeln!(f, "{LEGEND}")?;
         for breach in self.breaches.iter().take(BREACHES_SHOWN) {
             writeln!(f, "  {breach}")?;
         }

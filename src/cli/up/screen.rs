@@ -25,6 +25,14 @@ impl<'a> Screen<'a> {
         }
         Ok(())
     }
+
+    /// Removes the progress line from a terminal.
+    pub fn clear(&mut self) -> io::Result<()> {
+        if self.is_terminal && !std::mem::take(&mut self.shown).is_empty() {
+            self.out.write_all(b"\r\x1b[K")?;
+        }
+        Ok(())
+    }
 }
 
 impl Write for Screen<'_> {

@@ -8,17 +8,20 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 
 use super::Up;
+use super::demo::Demo;
 use super::run_folder::RunFolder;
 use super::screen::Screen;
 use super::trunk::Trunk;
 use super::users::Users;
 use crate::lab::accounts::{account, users_csv};
 use crate::lab::pair::{Addresses, Pair, Settings, WITNESS, configure, csta_links};
+use crate::lab::pbx::CallSeen;
 use crate::lab::pbx_control::PbxControl;
 use crate::lab::pool::{PoolLab, PoolOptions};
 use crate::lab::ports::free_address;
 use crate::machine::presence::LyncPresence;
 use crate::machine::presence::rules::CALL_TOKEN;
+use crate::plural::counted;
 
 /// Extension of the first demo user. All extensions of 100,000 users have the same number of digits.
 const FIRST: usize = 100_001;
@@ -55,14 +58,21 @@ pub struct Site {
     /// In this process.
     pool: Option<PoolLab>,
     trunk: Option<Trunk>,
+    /// `None` with `--drill` and `--kills`, which no person takes part in.
+    demo: Option<Demo>,
 }
 
 impl Site {
     pub async fn start(wanted: &Up, out: &mut Screen<'_>) -> io::Result<Self> {
         let folder = RunFolder::create(wanted.dir.as_deref())?;
         let (links, addresses, users) = (links(wanted.icws)?, addresses(wanted.page_port)?, wanted.users as usize);
+        let demo = match addresses.admin.filter(|_| !wanted.is_trial()) {
+            Some([one, two, _]) => Some(Demo::new(FIRST..FIRST + users, [one, two])?),
+            None => None,
+        };
+        let phones = users + demo.as_ref().map_or(0, |_| Demo::PHONES);
         let mut cti = match wanted.icws {
-            true => contact_centre(&folder, users, links[0])?,
+            true => contact_centre(&folder, phones, links[0])?,
             false => csta_links(&links, ""),
         };
         let pool = if wanted.presence { Some(lync_pool(users).await?) } else { None };
@@ -72,8 +82,13 @@ impl Site {
             );
         }
         let trunk = if wanted.trunk { Some(Trunk::start().await?) } else { None };
-        let sections = |node| cti.clone() + &trunk.as_ref().map(|trunk| trunk.section(node)).unwrap_or_default();
-        configure_with(&folder, &users_csv(FIRST..FIRST + users), users, &addresses, sections, &wanted.pace)?;
+        let sections = |node| {
+            let optional =
+                [trunk.as_ref().map(|trunk| trunk.section(node)), demo.as_ref().map(|demo| demo.section(node))];
+            optional.into_iter().flatten().fold(cti.clone(), |all, section| all + &section)
+        };
+        let csv = demo.as_ref().map_or_else(|| users_csv(FIRST..FIRST + users), Demo::users_csv);
+        configure_with(&folder, &csv, phones, &addresses, sections, &wanted.pace)?;
         let mut site = Self {
             pair: Pair::start(&std::env::current_exe()?, &folder, addresses)?,
             folder,
@@ -83,14 +98,21 @@ impl Site {
             front: free_address()?,
             pool,
             trunk,
+            demo,
         };
-        match site.begin(wanted, &links, out).await {
+        match site.begin(wanted, &links, phones, out).await {
             Ok(()) => Ok(site),
             Err(why) => Err(io::Error::new(why.kind(), format!("{why}; see the logs in {}", site.keep().display()))),
         }
     }
 
-    async fn begin(&mut self, wanted: &Up, links: &[SocketAddr], out: &mut Screen<'_>) -> io::Result<()> {
+    async fn begin(
+        &mut self,
+        wanted: &Up,
+        links: &[SocketAddr],
+        phones: usize,
+        out: &mut Screen<'_>,
+    ) -> io::Result<()> {
         let (users, [one, two]) = (self.users_count, self.pair.addresses.sip);
         let mut balancer = format!("lab balancer --listen {} --node {one} --node {two}", self.front);
         if wanted.drill {
@@ -102,7 +124,7 @@ impl Site {
             false => format!("--listen {} --listen {}", links[0], links[1]),
         };
         let control = self.pbx_control.address();
-        let pbx = format!("lab pbx {serves} --control {control} --first-extension {FIRST} --phones {users}");
+        let pbx = format!("lab pbx {serves} --control {control} --first-extension {FIRST} --phones {phones}");
         let office = format!(
             "lab office --gateway {} --node {one} --node {two} --pbx {control} --control {} --users {users} \
              --first-extension {FIRST} --front-ends {} --calls {}",
@@ -114,11 +136,23 @@ impl Site {
         for (name, arguments) in [("balancer", balancer), ("users", office), ("pbx", pbx)] {
             self.pair.start_part(name, arguments.split(' '))?;
         }
+        if let Some(demo) = &self.demo {
+            if out.is_terminal {
+                out.show("Starting two nodes and a witness ...".to_owned())?;
+            }
+            // The sign-ins must work as soon as they are printed.
+            self.until_both_serve().await?;
+            demo.add_accounts(&self.pair).await?;
+            out.clear()?;
+            demo.print_invitation(self.pid(1), out)?;
+        }
         self.print(links, wanted, out)?;
         self.until_both_serve().await?;
         self.until_signed_in(out).await?;
         self.trunk.iter_mut().for_each(Trunk::begin);
-        writeln!(out, "{users} users are signed in, {} calls.", self.pbx_control.calls().await?.len())?;
+        let calls = counted(self.pbx_control.calls().await?.len(), "call");
+        out.clear()?;
+        writeln!(out, "{users} users are signed in, {calls}.")?;
         out.flush()
     }
 
@@ -129,7 +163,7 @@ impl Site {
         let mut row = |name: &str, pid: &dyn fmt::Display, serves: &str, control: &str| {
             writeln!(out, "  {}", format!("{name:<9}{pid:<8}{serves:<27}{control}").trim_end())
         };
-        row("PART", &"PID", "SERVES", "OPERATOR")?;
+        row("PART", &"PID", "SERVES", "ADMIN PAGE OR CONTROL PORT")?;
         let Addresses { sip, admin, .. } = self.pair.addresses;
         for (at, (name, pid)) in self.pair.parts().into_iter().enumerate() {
             let (serves, control) = match name.as_str() {
@@ -190,24 +224,28 @@ impl Site {
         }
     }
 
-    /// The progress line.
-    pub async fn line(&self) -> String {
+    /// Lets simulated colleagues answer those of these calls that come from a phone page.
+    pub async fn answer_calls(&self, calls: &[CallSeen]) {
+        if let Some(demo) = &self.demo {
+            demo.answer_calls(calls, &self.pbx_control).await;
+        }
+    }
+
+    /// The progress line. `calls`: their number, if the phone system answers.
+    pub async fn line(&self, calls: Option<usize>) -> String {
         let serving = self.pair.serving().await;
         let trunk = self.trunk.as_ref().map(|trunk| trunk.line(serving)).unwrap_or_default();
         let nodes: Vec<String> = (1..)
             .zip(serving)
-            .map(|(id, serves)| format!("node{id} {}", if serves { "serves" } else { "is away" }))
+            .map(|(id, serves)| format!("node{id} {}", if serves { "serves" } else { "is down" }))
             .collect();
         let users = match self.users.status().await {
             Ok(status) => format!("{} of {} users", status.signed_in, self.users_count),
-            Err(_) => "the users are away".to_owned(),
+            Err(_) => "the users are down".to_owned(),
         };
-        let calls = match self.pbx_control.calls().await {
-            Ok(calls) => format!("{} calls", calls.len()),
-            Err(_) => "the PBX is away".to_owned(),
-        };
-        let ghosts =
-            self.users.wrong_views(LOOK_TWICE).await.map_or(String::new(), |wrong| format!(", {} ghosts", wrong.len()));
+        let calls = calls.map_or_else(|| "the phone system is down".to_owned(), |calls| counted(calls, "call"));
+        let wrong_views = self.users.wrong_views(LOOK_TWICE).await;
+        let ghosts = wrong_views.map_or(String::new(), |wrong| format!(", {}", counted(wrong.len(), "ghost")));
         format!("{}, {users}, {calls}{ghosts}{}{trunk}", nodes.join(", "), self.shown_by_lync())
     }
 

@@ -13,6 +13,7 @@ use tokio::time::{Instant, sleep, timeout};
 use crate::lab::ports::free_address;
 use crate::lab::random::Rng;
 use crate::lab::trunk::{Answering, Phase, Sides};
+use crate::plural::counted;
 
 /// Calls at a time.
 const CALLS: usize = 6;
@@ -62,7 +63,7 @@ impl Trunk {
     pub fn line(&self, serving: [bool; 2]) -> String {
         self.sides.follow_health(&serving);
         let talk = self.sides.lync.calls().into_iter().filter(|call| call.phase == Phase::Talking).count();
-        format!(". Trunk: {talk} calls, {} lost", self.lost.load(Ordering::Relaxed))
+        format!(". Trunk: {}, {} lost", counted(talk, "call"), self.lost.load(Ordering::Relaxed))
     }
 }
 

@@ -1,0 +1,169 @@
+//! The parts of `lyncpin up` that a person uses: the two pages, their accounts, and colleagues who answer calls.
+
+use std::io::{self, Write};
+use std::net::SocketAddr;
+use std::ops::Range;
+use std::time::{Duration, Instant};
+
+use serde_json::json;
+
+use crate::admin::{AccountView, Role};
+use crate::cli::ctl::{Call, Failed, Method, NodeOptions, read};
+use crate::csta::LocalState;
+use crate::lab::accounts::{account, line_of};
+use crate::lab::pair::Pair;
+use crate::lab::pbx::{CallSeen, PartySeen, Request};
+use crate::lab::pbx_control::PbxControl;
+use crate::lab::ports::free_address;
+
+/// Of every account. It is no secret: the pair listens on loopback only, and its phones are simulated.
+const PASSWORD: &str = "lyncpin-demo";
+const ACCOUNTS_PATH: &str = "/api/v1/accounts";
+const ACCOUNTS_TIMEOUT: Duration = Duration::from_secs(60);
+const RETRY_DELAY: Duration = Duration::from_millis(100);
+
+/// A person without Lync.
+struct Person {
+    login: &'static str,
+    name: &'static str,
+    /// A person without an account for the phone page answers every call.
+    has_account: bool,
+}
+
+const PEOPLE: [Person; 3] = [
+    Person { login: "alice", name: "Alice Ager", has_account: true },
+    Person { login: "bob", name: "Bob Baker", has_account: true },
+    Person { login: "carol", name: "Carol Clark", has_account: false },
+];
+
+/// For the names of the Lync users. The two lengths have no common factor, so every combination occurs.
+const FIRST_NAMES: [&str; 16] = [
+    "Amara", "Daniel", "Elena", "Farid", "Grace", "Hiro", "Ingrid", "Jonas", "Keira", "Luis", "Mei", "Noah", "Olga",
+    "Priya", "Sven", "Zoë",
+];
+const LAST_NAMES: [&str; 15] = [
+    "Andersen", "Dubois", "Evans", "Fischer", "García", "Haddad", "Ito", "Kowalski", "Müller", "Novak", "Okafor",
+    "Patel", "Rossi", "Silva", "Wang",
+];
+const DEPARTMENTS: [&str; 7] = ["Sales", "Support", "Finance", "Marketing", "Logistics", "Research", "Legal"];
+
+impl Person {
+    fn sip_address(&self) -> String {
+        format!("sip:{}@contoso.com", self.login)
+    }
+}
+
+pub struct Demo {
+    /// The extensions of the Lync users. Those of [`PEOPLE`] follow.
+    lync_users: Range<usize>,
+    admin_pages: [SocketAddr; 2],
+    phone_pages: [SocketAddr; 2],
+}
+
+impl Demo {
+    /// Phones beside those of the Lync users.
+    pub const PHONES: usize = PEOPLE.len();
+
+    pub fn new(lync_users: Range<usize>, admin_pages: [SocketAddr; 2]) -> io::Result<Self> {
+        Ok(Self { lync_users, admin_pages, phone_pages: [free_address()?, free_address()?] })
+    }
+
+    fn people(&self) -> impl Iterator<Item = (usize, &'static Person)> {
+        (self.lync_users.end..).zip(&PEOPLE)
+    }
+
+    /// The users file. It has names, so that the pages show who is calling.
+    pub fn users_csv(&self) -> String {
+        let lync_users = self.lync_users.clone().enumerate().map(|(n, extension)| {
+            let name = format!("{} {}", FIRST_NAMES[n % FIRST_NAMES.len()], LAST_NAMES[n % LAST_NAMES.len()]);
+            (extension, account(extension).user, name)
+        });
+        let people = self.people().map(|(extension, person)| (extension, person.sip_address(), person.name.to_owned()));
+        let rows = lync_users.chain(people).map(|(extension, user, name)| {
+            let department = DEPARTMENTS[extension % DEPARTMENTS.len()];
+            format!("{user},{},{extension},{name},{department}\n", line_of(extension))
+        });
+        rows.fold("sip,line,device,displayname,department\n".to_owned(), |csv, row| csv + &row)
+    }
+
+    /// For the configuration of node 1 or 2. With `nodes`, an open page continues at the other node.
+    pub fn section(&self, node: u32) -> String {
+        let (local, [one, two]) = (self.phone_pages[node as usize - 1], self.phone_pages);
+        format!("[phone_page]\nlisten = [\"tcp://{local}\"]\nnodes = [\"http://{one}\", \"http://{two}\"]\n")
+    }
+
+    /// Returns when both nodes accept the accounts. Restarts parts that end meanwhile.
+    pub async fn add_accounts(&self, pair: &Pair) -> io::Result<()> {
+        let (started_at, nodes) = (Instant::now(), self.admin_pages);
+        loop {
+            match tokio::task::spawn_blocking(move || store_accounts(nodes)).await? {
+                Ok(()) => return Ok(()),
+                Err(Failed::Reason(reason)) if started_at.elapsed() > ACCOUNTS_TIMEOUT => {
+                    return Err(io::Error::other(format!("the accounts cannot be added: {reason}")));
+                }
+                Err(Failed::Output(error)) => return Err(error),
+                // On a busy machine the quorum may be missing for a moment.
+                Err(_) => pair.restart_the_ended()?,
+            }
+            tokio::time::sleep(RETRY_DELAY).await;
+        }
+    }
+
+    /// Prints the pages with their sign-ins, and how to try a failure. The admin page is that of node 2, which stays up.
+    pub fn print_invitation(&self, node1_pid: u32, out: &mut dyn Write) -> io::Result<()> {
+        let ([_, admin], [phone, _]) = (self.admin_pages, self.phone_pages);
+        writeln!(
+            out,
+            "\
+Admin page  http://{admin}/  name: admin  password: {PASSWORD}
+Phone page  http://{phone}/  name: alice  password: {PASSWORD}
+
+Try a failure:
+  1. On the phone page, call Carol. Simulated colleagues answer by themselves.
+  2. In another terminal, kill node1, which serves that page: kill -9 {node1_pid}
+  3. The call stays on the page, and Hold still works. No user is signed out.
+     The admin page shows the takeover, and node1 is started again.
+To receive a call, sign in as bob in a second tab, and call Alice.
+"
+        )
+    }
+
+    /// Answers each call from a phone page to a simulated colleague.
+    pub async fn answer_calls(&self, calls: &[CallSeen], pbx: &PbxControl) {
+        let with_account = self.people().filter(|(_, person)| person.has_account);
+        let page_phones: Vec<String> = with_account.map(|(extension, _)| extension.to_string()).collect();
+        let has_page = |party: &PartySeen| page_phones.contains(&party.party);
+        for call in calls.iter().filter(|call| call.parties.iter().any(has_page)) {
+            if call.parties.iter().any(|party| party.state == LocalState::Alerting && !has_page(party)) {
+                // Err: the phone system restarts, and its calls are gone.
+                let _ = pbx.ask(&Request::Answer { device: None, call: Some(call.call.clone()) }).await;
+            }
+        }
+    }
+}
+
+/// Stores the accounts at the first node, and checks that the second one has them. An account from an earlier run with
+/// the same `--dir` is reset, so that the printed password is right.
+fn store_accounts(nodes: [SocketAddr; 2]) -> Result<(), Failed> {
+    let client = |address| Call::of(&NodeOptions { admin: Some(format!("http://{address}")), ..Default::default() });
+    let listed = |node: &Call| read::<Vec<AccountView>>(node.get(ACCOUNTS_PATH)?);
+    let (first, second) = (client(nodes[0])?, client(nodes[1])?);
+    let people = PEOPLE.iter().filter(|person| person.has_account);
+    let mut accounts = vec![("admin", Role::Administrator, String::new())];
+    accounts.extend(people.map(|person| (person.login, Role::User, person.sip_address())));
+    let existing = listed(&first)?;
+    for (name, role, user) in &accounts {
+        let mut body = json!({ "role": role, "password": PASSWORD, "user": user });
+        if existing.iter().any(|account| account.name == *name) {
+            first.send(Method::Put, &format!("{ACCOUNTS_PATH}/{name}"), body.to_string().as_bytes())?;
+        } else {
+            body["name"] = json!(name);
+            first.send(Method::Post, ACCOUNTS_PATH, body.to_string().as_bytes())?;
+        }
+    }
+    let replicated = listed(&second)?;
+    match accounts.iter().all(|(name, ..)| replicated.iter().any(|account| account.name == *name)) {
+        true => Ok(()),
+        false => Err(Failed::Reason("node2 has not received them".to_owned())),
+    }
+}
