@@ -32,8 +32,8 @@ const PARTS: &[(&str, &str, &str)] = &[
     ("graph.js", JS, include_str!("page/graph.js")),
     ("history_row.js", JS, include_str!("page/history_row.js")),
     ("history.js", JS, include_str!("page/history.js")),
+    ("http.js", JS, include_str!("page/http.js")),
     ("links.js", JS, include_str!("page/links.js")),
-    ("order.js", JS, include_str!("page/order.js")),
     ("own_password.js", JS, include_str!("page/own_password.js")),
     ("pair.js", JS, include_str!("page/pair.js")),
     ("phone.js", JS, include_str!("page/phone.js")),
@@ -46,6 +46,7 @@ const PARTS: &[(&str, &str, &str)] = &[
     ("sessions.js", JS, include_str!("page/sessions.js")),
     ("settings.js", JS, include_str!("page/settings.js")),
     ("sign_in.js", JS, include_str!("page/sign_in.js")),
+    ("sort.js", JS, include_str!("page/sort.js")),
     ("systems.js", JS, include_str!("page/systems.js")),
     ("recent.js", JS, include_str!("page/recent.js")),
     ("trace.js", JS, include_str!("page/trace.js")),
@@ -59,8 +60,8 @@ const PARTS: &[(&str, &str, &str)] = &[
 ];
 
 /// Released names of files, each with its present name.
-const ALIASES: [(&str, &str); 3] =
-    [("told.js", "recent.js"), ("words.js", "labels.js"), ("happened.js", "history_row.js")];
+const ALIASES: [(&str, &str); 4] =
+    [("told.js", "recent.js"), ("words.js", "labels.js"), ("happened.js", "history_row.js"), ("order.js", "sort.js")];
 
 /// No external and no inline content, no conversion of text to markup (Trusted Types), and no embedding in
 /// frames.
@@ -138,7 +139,9 @@ mod tests {
 
     #[tokio::test]
     async fn released_names_of_files_are_still_served() {
-        for (name, status) in [("told.js", 200), ("words.js", 200), ("happened.js", 200), ("other.js", 404)] {
+        for (name, status) in
+            [("told.js", 200), ("words.js", 200), ("happened.js", 200), ("order.js", 200), ("other.js", 404)]
+        {
             assert_eq!(part(Path(name.to_owned())).await.status(), status, "{name}");
         }
     }

@@ -1,9 +1,9 @@
 // The accounts that may sign in. An administrator adds, changes and removes them.
 
-import { ask, order } from "./api.js";
+import { fetch_json, send } from "./api.js";
 import { by, el, fill, set_text } from "./dom.js";
 import * as views from "./views.js";
-import { sentence } from "./labels.js";
+import { error_text } from "./labels.js";
 
 const PATH = "/api/v1/accounts";
 
@@ -36,12 +36,12 @@ const row = ({ name, role, sign_ins, user }) =>
 async function read() {
   if (document.body.dataset.role !== "administrator") return;
   try {
-    const accounts = await ask(PATH);
+    const accounts = await fetch_json(PATH);
     listed = new Map(accounts.map((account) => [account.name, account]));
     fill(by("accounts"), accounts.map(row));
-    set_text(by("accounts-says"), accounts.length ? "They sign in to this page and the API, at either node." : "There are none yet. Until there are, people share the token or work on the node itself.");
-  } catch (why) {
-    set_text(by("accounts-says"), sentence(why instanceof Error ? why.message : `${why}`));
+    set_text(by("accounts-says"), accounts.length ? "They sign in to this page and the API, at either node." : "There are no accounts yet. Until you add one, administrators share the token or work on the node itself.");
+  } catch (error) {
+    set_text(by("accounts-says"), error_text(error));
   }
 }
 
@@ -70,7 +70,7 @@ function open(account) {
   by("account-user").value = account?.user ?? "";
   by("account-password").value = "";
   by("account-password").required = account === null;
-  set_text(by("account-password-says"), account ? "Empty: it stays as it is. A new one signs the account out everywhere." : "At least 12 characters.");
+  set_text(by("account-password-says"), account ? "Leave it empty to keep the password. A new one signs the account out everywhere." : "At least 12 characters.");
   by("account-remove").hidden = account === null;
   set_text(by("account-remove"), "Remove …");
   outcome("", "");
@@ -83,22 +83,22 @@ function open(account) {
  * @param {string} path
  * @param {object} [body]
  */
-async function carry_out(method, path, body) {
+async function execute(method, path, body) {
   try {
-    await order(method, path, body && JSON.stringify(body));
+    await send(method, path, body && JSON.stringify(body));
     by("account-dialog").close();
     await read();
-  } catch (why) {
-    outcome("bad", sentence(why instanceof Error ? why.message : `${why}`));
+  } catch (error) {
+    outcome("bad", error_text(error));
   }
 }
 
 function save() {
   const [role, password, user] = [by("account-role").value, by("account-password").value, by("account-user").value.trim()];
-  if (!opened) return carry_out("POST", PATH, { name: by("account-name").value, role, password, ...(user ? { user } : {}) });
+  if (!opened) return execute("POST", PATH, { name: by("account-name").value, role, password, ...(user ? { user } : {}) });
   const change = { ...(role === opened.role ? {} : { role }), ...(password ? { password } : {}), ...(user === (opened.user ?? "") ? {} : { user }) };
   if (Object.keys(change).length === 0) return by("account-dialog").close();
-  return carry_out("PUT", `${PATH}/${encodeURIComponent(opened.name)}`, change);
+  return execute("PUT", `${PATH}/${encodeURIComponent(opened.name)}`, change);
 }
 
 function remove() {
@@ -106,7 +106,7 @@ function remove() {
   const really = `Remove ${opened.name}`;
   // The second click removes the account.
   if (by("account-remove").textContent !== really) return set_text(by("account-remove"), really);
-  return carry_out("DELETE", `${PATH}/${encodeURIComponent(opened.name)}`);
+  return execute("DELETE", `${PATH}/${encodeURIComponent(opened.name)}`);
 }
 
 export function begin() {

@@ -1,8 +1,8 @@
 // The commands of the page. Each one is explained and confirmed before it is executed.
 
-import { set_operator, operator, order } from "./api.js";
+import { operator, send, set_operator } from "./api.js";
 import { by, el, fill, set_text } from "./dom.js";
-import { count, gap, sentence } from "./labels.js";
+import { count, error_text, gap, sentence } from "./labels.js";
 
 /** @import { Cluster } from "./verdict.js" */
 
@@ -45,7 +45,7 @@ function choices_of(cluster, own) {
   const next = successor(cluster, own);
   const other = next?.name;
   const sessions = count(service.sessions, "session");
-  const against = (cluster.ready_for_switchover?.reasons ?? []).map((why) => ({ level: "bad", text: sentence(`In the way: ${why}`) }));
+  const against = (cluster.ready_for_switchover?.reasons ?? []).map((reason) => ({ level: "bad", text: sentence(`Not ready: ${reason}`) }));
   // The reasons against it are shown below the nodes, and again in the confirmation.
   const anyway = against.length ? " anyway" : "";
   if (service.is_draining) {
@@ -54,9 +54,9 @@ function choices_of(cluster, own) {
         id: "undrain",
         method: "DELETE",
         path: "/api/v1/drain",
-        button: `Take users again at ${own}`,
-        title: `Let ${own} take users again?`,
-        says: [{ text: `${own} answers sign-ins and the balancer's health check again.` }, { text: "Sessions that the other node has stay there." }],
+        button: `Undrain ${own}`,
+        title: `Let ${own} accept users again?`,
+        says: [{ text: `${own} answers sign-ins and the balancer's health check again.` }, { text: "Sessions that have moved to the other node stay there." }],
       },
     ];
   }
@@ -69,12 +69,12 @@ function choices_of(cluster, own) {
     yes: `Drain ${own}`,
     says: other
       ? [
-          { text: `${other} takes over ${sessions}, one by one. Calls continue, and users stay signed in. Each session pauses for some milliseconds.` },
+          { text: `${other} takes over ${sessions}, one by one. Calls continue, and users stay signed in. Each session pauses for a few milliseconds.` },
           { text: `${own} then accepts no users, and the balancer avoids it, until you let it accept users again. You may stop ${own} then, but not ${other}.` },
           { text: `Until then ${other} is alone: its loss would stop the service. If it is lost or stopped, the drain ends by itself.` },
           ...against,
         ]
-      : [{ text: `${own} accepts no more users, and the balancer avoids it. ${sessions} stay here until it is stopped: there is no other node.` }],
+      : [{ text: `${own} accepts no more users, and the balancer avoids it. There is no other node, so it keeps its ${sessions} until it is stopped.` }],
   };
   if (!next) return [drain];
   // No node could take the users. The reasons are shown below the nodes.
@@ -88,7 +88,7 @@ function choices_of(cluster, own) {
     yes: `Switch over to ${other}`,
     says: [
       { text: `${other} takes over ${sessions} of ${own}, one by one, and the leadership if ${own} has it.` },
-      { text: "Calls continue, and users stay signed in. Each session pauses for some milliseconds." },
+      { text: "Calls continue, and users stay signed in. Each session pauses for a few milliseconds." },
       { text: `${own} keeps running and accepts users as before.` },
       ...against,
     ],
@@ -128,7 +128,7 @@ export function open(choice, changed) {
   outcome("", "");
   by("confirm-yes").hidden = false;
   by("confirm-yes").disabled = false;
-  set_text(by("confirm-no"), "Leave it as it is");
+  set_text(by("confirm-no"), "Cancel");
   by("operator").disabled = false;
   by("operator").value = operator();
   by("confirm").showModal();
@@ -144,20 +144,20 @@ function outcome(level, text) {
   set_text(by("confirm-outcome"), text);
 }
 
-async function carry_out() {
+async function execute() {
   const name = by("operator").value.trim();
   if (!name || !opened) return by("operator").focus();
   set_operator(name);
   by("confirm-yes").disabled = true;
   by("operator").disabled = true;
-  outcome("busy", "It is being done …");
+  outcome("busy", "Working …");
   const { method, path, body, done } = opened;
   try {
-    const answer = await order(method, path, body);
+    const answer = await send(method, path, body);
     outcome("ok", done ?? done_words(answer));
     by("confirm-yes").hidden = true;
-  } catch (why) {
-    outcome("bad", `It was not done: ${why instanceof Error ? why.message : why}`);
+  } catch (error) {
+    outcome("bad", error_text(error, "Not done"));
     by("confirm-yes").disabled = false;
     by("operator").disabled = false;
   }
@@ -189,7 +189,7 @@ export function begin(changed) {
   by("confirm-no").addEventListener("click", () => by("confirm").close());
   by("confirm-form").addEventListener("submit", (event) => {
     event.preventDefault();
-    carry_out();
+    execute();
   });
   by("confirm").addEventListener("close", () => (document.getElementById(opened?.id ?? "") ?? by("actions").querySelector("button") ?? by("main")).focus());
 }

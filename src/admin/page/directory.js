@@ -1,8 +1,9 @@
-// The company directory, with search as one types. It follows what the phones do.
+// The phone book, with search as one types. It follows what the phones do.
 
-import { Refused, ask } from "./api.js";
+import { fetch_json } from "./api.js";
 import { by, el, fill, set_text } from "./dom.js";
-import { sortable } from "./order.js";
+import { Refused } from "./http.js";
+import { sortable } from "./sort.js";
 import * as views from "./views.js";
 import { address, count, line_words, presence_words, sentence } from "./labels.js";
 
@@ -16,8 +17,8 @@ const READ_MS = 15000;
 
 let rows_max = ROWS;
 let order = () => "";
-/** Answers to earlier questions are dropped. */
-let questions = 0;
+/** Responses to earlier requests are dropped. */
+let requests = 0;
 /** @type {number | undefined} */
 let reading;
 
@@ -52,22 +53,22 @@ function row(entry) {
 async function read() {
   clearTimeout(reading);
   reading = undefined;
-  const question = ++questions;
+  const request = ++requests;
   const search = by("directory-search").value.trim();
   const query = new URLSearchParams({ search, limit: `${rows_max}` });
   if (order()) query.set("sort", order());
   try {
-    const { entries, total } = await ask("/api/v1/directory", `?${query}`);
-    if (question !== questions) return;
+    const { entries, total } = await fetch_json("/api/v1/directory", `?${query}`);
+    if (request !== requests) return;
     fill(by("directory"), entries.map(row));
     by("directory").closest("table")?.toggleAttribute("hidden", total === 0);
     by("directory-more").hidden = entries.length >= total || rows_max >= ROWS_MAX;
-    const none = search ? "No entry matches." : "The directory is empty. Its people come from the list of users.";
+    const none = search ? "No entry matches." : "The phone book is empty. Its people come from the user list.";
     const all = count(total, "person", "people");
     set_text(by("directory-says"), total === 0 ? none : entries.length < total ? `First ${entries.length} of ${all}` : all);
-  } catch (why) {
+  } catch (error) {
     // Another failure is a lost connection, which the head of the page shows.
-    if (why instanceof Refused) set_text(by("directory-says"), sentence(why.message));
+    if (error instanceof Refused) set_text(by("directory-says"), sentence(error.message));
   }
 }
 

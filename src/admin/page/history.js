@@ -1,11 +1,12 @@
 // The history of all nodes: graphs, and a list that can be searched and exported.
 
-import { Refused, ask, ask_for_blob } from "./api.js";
+import { fetch_blob, fetch_json } from "./api.js";
 import { by, el, fill, save, set_text } from "./dom.js";
+import { Refused } from "./http.js";
 import { graph } from "./graph.js";
 import * as happened from "./history_row.js";
 import * as views from "./views.js";
-import { count, sentence } from "./labels.js";
+import { count, error_text, sentence } from "./labels.js";
 
 const ROWS = 50;
 const MORE = 200;
@@ -21,8 +22,8 @@ const weekday = new Intl.DateTimeFormat("en-GB", { weekday: "short", day: "numer
 const day = new Intl.DateTimeFormat("en-GB", { day: "numeric", month: "short" });
 
 let rows_max = ROWS;
-/** Answers to earlier questions are dropped. */
-let questions = 0;
+/** Responses to earlier requests are dropped. */
+let requests = 0;
 
 const graphs = {
   sessions: graph("Sessions", "area", (number) => count(number, "session")),
@@ -77,11 +78,11 @@ function show_figures({ span, nodes, missing }) {
 /** @param {Api.MissingNodeView[]} missing */
 function show_missing(missing) {
   by("history-missing").hidden = missing.length === 0;
-  set_text(by("history-missing"), missing.map(({ node, why }) => `The part of ${node} is missing: ${sentence(why)}`).join(" "));
+  set_text(by("history-missing"), missing.map(({ node, why: reason }) => `The history of ${node} is missing: ${sentence(reason)}`).join(" "));
 }
 
 /** The filter, as the API reads it. */
-function wanted() {
+function filter() {
   const query = new URLSearchParams({ like: by("history-search").value.trim(), kind: by("history-kind").value });
   // A date without a time would mean midnight in Greenwich.
   const since = Date.parse(`${by("history-since").value}T00:00`);
@@ -104,31 +105,31 @@ function row(entry) {
 }
 
 async function read() {
-  const question = ++questions;
+  const request = ++requests;
   try {
-    const query = wanted();
+    const query = filter();
     query.set("max", `${rows_max}`);
-    const [figures, found] = await Promise.all([ask("/api/v1/history/figures", `?span=${span()}`), ask("/api/v1/history", `?${query}`)]);
-    if (question !== questions) return;
+    const [figures, found] = await Promise.all([fetch_json("/api/v1/history/figures", `?span=${span()}`), fetch_json("/api/v1/history", `?${query}`)]);
+    if (request !== requests) return;
     show_figures(figures);
     show_missing(found.missing);
     fill(by("entries"), found.entries.map(row));
     by("entries").closest("table")?.toggleAttribute("hidden", found.entries.length === 0);
     by("history-more").hidden = !found.has_more || rows_max >= ROWS_MAX;
     const number = count(found.entries.length, "entry", "entries");
-    set_text(by("history-says"), found.entries.length === 0 ? "Nothing like that is in the history." : found.has_more ? `The newest ${number}` : number);
-  } catch (why) {
+    set_text(by("history-says"), found.entries.length === 0 ? "No entry matches." : found.has_more ? `The newest ${number}` : number);
+  } catch (error) {
     // Another failure is a lost connection, which the head of the page shows.
-    if (why instanceof Refused) set_text(by("history-says"), sentence(why.message));
+    if (error instanceof Refused) set_text(by("history-says"), sentence(error.message));
   }
 }
 
 async function save_table() {
   by("history-export").disabled = true;
   try {
-    save(await ask_for_blob("/api/v1/history.csv", `?${wanted()}`), `lyncpin-history-${new Date().toISOString().slice(0, 10)}.csv`);
-  } catch (why) {
-    set_text(by("history-says"), `There is no table: ${sentence(why instanceof Error ? why.message : `${why}`)}`);
+    save(await fetch_blob("/api/v1/history.csv", `?${filter()}`), `lyncpin-history-${new Date().toISOString().slice(0, 10)}.csv`);
+  } catch (error) {
+    set_text(by("history-says"), error_text(error, "The export failed"));
   }
   by("history-export").disabled = false;
 }

@@ -1,5 +1,7 @@
 // Plain words for the names in the API.
 
+import { NoConnection } from "./http.js";
+
 /** @type {Record<string, string>} */
 const CALLS = {
   connected: "talking",
@@ -13,13 +15,13 @@ const CALLS = {
 
 /** @type {Record<string, string>} */
 const REASONS = {
-  no_client_license: "The user has no licence here.",
+  no_client_license: "This user may not sign in.",
   station_in_use_by_another_user: "Another user is signed in at this phone.",
   line_unknown: "No user has this line.",
   line_not_allowed: "This line is not one of the user's.",
-  user_unknown: "This user is not known here.",
+  user_unknown: "This user is not in the user list.",
   user_ambiguous: "More than one entry fits this user.",
-  bad_request: "The request was no sign-in for remote call control.",
+  bad_request: "The request was not a sign-in for remote call control.",
 };
 
 /** @type {Record<string, string>} */
@@ -35,7 +37,7 @@ const CLIENTS = {
 };
 
 /** @type {Record<Api.UserSource, string>} */
-const SOURCES = { entered: "entered here", file: "users file", active_directory: "Active Directory" };
+const SOURCES = { entered: "added by hand", file: "users file", active_directory: "Active Directory" };
 
 /** @param {Api.UserSource} source */
 export const source_word = (source) => SOURCES[source];
@@ -92,6 +94,22 @@ export function sentence(text) {
   const begun = /^\S*([\d@:]|\.\w)/.test(text) ? text : text.charAt(0).toUpperCase() + text.slice(1);
   return /[.!?]$/.test(begun) ? begun : `${begun}.`;
 }
+
+/**
+ * The text of a caught error. The consequence is left out if the connection was lost, because it is not known then.
+ * @param {unknown} error
+ * @param {string} [consequence] such as "Not saved"
+ */
+export function error_text(error, consequence) {
+  const text = sentence(error instanceof Error ? error.message : `${error}`);
+  return consequence && !(error instanceof NoConnection) ? `${consequence}: ${text}` : text;
+}
+
+/**
+ * "0.3.0+9a6791d", as `--version` prints it. Older nodes report no commit.
+ * @param {Api.NodeView} node
+ */
+export const build_version = ({ version, commit }) => (commit ? `${version}+${commit}` : version);
 
 /**
  * "a", "a and b", "a, b and c".

@@ -1,7 +1,7 @@
 // The CTI links, with their state at each node.
 
 import { el } from "./dom.js";
-import { count, gap, sentence } from "./labels.js";
+import { gap, sentence } from "./labels.js";
 
 /** @import { Cluster } from "./verdict.js" */
 
@@ -35,7 +35,7 @@ function here(link, own) {
   const beat = link.heartbeat_rtt_ms === null ? null : el("span.quiet", {}, ` heartbeat ${gap(link.heartbeat_rtt_ms)}`);
   const made = [mark(link.state), link.state === "up" ? beat : null];
   if (link.state !== "up") {
-    const next = link.next_try_in_ms === null ? "" : ` Next try in ${gap(Math.max(link.next_try_in_ms, 100))}.`;
+    const next = link.next_try_in_ms === null ? "" : ` Next attempt in ${gap(Math.max(link.next_try_in_ms, 100))}.`;
     if (link.last_error || next) made.push(el("p.why", {}, `${link.last_error ? sentence(link.last_error) : ""}${next}`));
   }
   if (link.unreadable) made.push(el("p.why", {}, `It sent something that cannot be read: ${link.unreadable}.`));
@@ -48,7 +48,7 @@ function here(link, own) {
  */
 export function head(cluster, own) {
   const others = cluster.nodes.filter((node) => node.role === "data" && node.name !== own);
-  const names = ["Link", own, ...others.map((node) => node.name), "Carries"];
+  const names = ["Link", own, ...others.map((node) => node.name), "Sessions here"];
   return [el("tr", {}, ...names.map((name) => el("th", { scope: "col" }, name)))];
 }
 
@@ -67,7 +67,7 @@ export function rows(links, cluster, own) {
       el("th", { scope: "row" }, link.name, el("span.address", {}, link.address)),
       here(link, own),
       ...others.map((node) => there(node, link.name)),
-      el("td.number", { "data-label": "Carries" }, `${count(link.sessions, "session")}${busy}`),
+      el("td.number", { "data-label": "Sessions here" }, `${link.sessions.toLocaleString("en")}${busy}`),
     );
   });
 }

@@ -2,9 +2,10 @@
 
 import * as accounts from "./accounts.js";
 import * as actions from "./actions.js";
-import { NotLetIn, Refused, ask, follow } from "./api.js";
+import { Unauthorized, fetch_json, follow } from "./api.js";
 import * as directory from "./directory.js";
 import { by, el, fill, set_text } from "./dom.js";
+import { Refused } from "./http.js";
 import * as history from "./history.js";
 import * as links from "./links.js";
 import * as own_password from "./own_password.js";
@@ -35,21 +36,21 @@ let lost_at_ms = null;
 let reading;
 
 /**
- * Null where the node has none: one alone has no cluster.
- * @param {unknown} why
+ * Null where the node has none: a single node has no pair.
+ * @param {unknown} error
  */
-const or_none = (why) => {
-  if (why instanceof Refused && why.status === 404) return null;
-  throw why;
+const or_none = (error) => {
+  if (error instanceof Refused && error.status === 404) return null;
+  throw error;
 };
 
 async function read() {
   const [me, node, cluster, link_list, refusals] = await Promise.all([
-    ask("/api/v1/me"),
-    ask("/api/v1/node"),
-    ask("/api/v1/cluster").catch(or_none),
-    ask("/api/v1/links"),
-    ask("/api/v1/refusals"),
+    fetch_json("/api/v1/me"),
+    fetch_json("/api/v1/node"),
+    fetch_json("/api/v1/cluster").catch(or_none),
+    fetch_json("/api/v1/links"),
+    fetch_json("/api/v1/refusals"),
   ]);
   seen = { node, cluster: as_cluster(node, cluster), links: link_list, refusals, at_ms: Date.now() };
   sign_in.show(me);
@@ -62,8 +63,8 @@ function read_soon(after_ms = GATHER_MS) {
   reading = setTimeout(async () => {
     try {
       await read();
-    } catch (why) {
-      if (why instanceof NotLetIn) return ask_to_sign_in(why.message);
+    } catch (error) {
+      if (error instanceof Unauthorized) return prompt_sign_in(error.message);
     }
     read_soon(READ_MS);
   }, after_ms);
@@ -80,7 +81,7 @@ function show_verdict(seen) {
   const title = is_lost ? `No connection to ${node.name}` : judged.title;
   set_text(by("verdict-title"), title);
   const since = moment(lost_at_ms ?? 0);
-  const lost = `Since ${since}. The data below is from ${moment(seen.at_ms)} and may be outdated. This page keeps trying; the other node's page, or lyncpin ctl there, may show more.`;
+  const lost = `Since ${since}. The data below is from ${moment(seen.at_ms)} and may be outdated. This page reconnects by itself. Meanwhile, open the other node's page.`;
   set_text(by("verdict-says"), is_lost ? lost : judged.says);
   const problems = is_lost ? [] : judged.problems;
   fill(
@@ -171,25 +172,25 @@ function on_event(event) {
 async function begin() {
   try {
     await follow(on_event, connected);
-  } catch (why) {
-    if (!(why instanceof NotLetIn)) throw why;
-    ask_to_sign_in(why.message);
+  } catch (error) {
+    if (!(error instanceof Unauthorized)) throw error;
+    prompt_sign_in(error.message);
   }
 }
 
-/** @param {string} why */
-function ask_to_sign_in(why) {
+/** @param {string} reason */
+function prompt_sign_in(reason) {
   clearTimeout(reading);
   by("main").hidden = true;
   by("views").hidden = true;
   by("connection").dataset.state = "asked";
   set_text(by("connection"), "not signed in");
-  sign_in.ask_again(why);
+  sign_in.show_form(reason);
 }
 
 accounts.begin();
 own_password.begin();
-sign_in.begin(begin, () => ask_to_sign_in(""));
+sign_in.begin(begin, () => prompt_sign_in(""));
 actions.begin(() => read_soon(0));
 sessions.begin();
 users.begin();

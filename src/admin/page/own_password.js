@@ -1,8 +1,8 @@
 // The dialog in which people change the password of their own account.
 
-import { operator, order } from "./api.js";
+import { operator, send } from "./api.js";
 import { by, set_text } from "./dom.js";
-import { sentence } from "./labels.js";
+import { error_text } from "./labels.js";
 
 /**
  * @param {string} level
@@ -16,10 +16,10 @@ function outcome(level, text) {
 async function save() {
   const [old, now] = [by("own-password-old").value, by("own-password-new").value];
   try {
-    await order("PUT", "/api/v1/me/password", JSON.stringify({ old, new: now }));
+    await send("PUT", "/api/v1/me/password", JSON.stringify({ old, new: now }));
     by("own-password-dialog").close();
-  } catch (why) {
-    outcome("bad", sentence(why instanceof Error ? why.message : `${why}`));
+  } catch (error) {
+    outcome("bad", error_text(error));
   }
 }
 

@@ -1,7 +1,7 @@
 // The nodes side by side: the leader, the sessions of each node, and the state of its lease.
 
 import { el } from "./dom.js";
-import { ago, count, duration, list, sentence } from "./labels.js";
+import { ago, build_version, count, duration, list, sentence } from "./labels.js";
 
 /** @import { Cluster, Level } from "./verdict.js" */
 
@@ -22,7 +22,7 @@ function state(node) {
   if (service.is_starting) return ["warn", "starting"];
   if (service.is_stopping) return ["warn", "stopping"];
   if (service.is_draining) return ["warn", service.sessions === 0 ? "drained" : "draining"];
-  return service.is_ready ? ["ok", "serves users"] : ["warn", "takes no users"];
+  return service.is_ready ? ["ok", "serves users"] : ["warn", "accepts no users"];
 }
 
 /**
@@ -46,9 +46,9 @@ function facts(says, lag, latest) {
     const { calls, peers } = service.trunk;
     made.push(fact("Trunk", `${count(calls, "call", "calls")}, ${peers.filter((peer) => peer.is_up).length} of ${peers.length} peers up`));
   }
-  if (voter) made.push(fact("Records", lag > LAG_USUAL ? `${count(lag, "entry", "entries")} behind` : "up to date"));
-  made.push(fact("Version", says.version === latest ? says.version : `${says.version}, not the newest here`));
-  made.push(fact("Runs for", duration(says.uptime_s)));
+  if (voter) made.push(fact("Data", lag > LAG_USUAL ? `${count(lag, "entry", "entries")} behind` : "up to date"));
+  made.push(fact("Version", says.version === latest ? build_version(says) : `${build_version(says)}, older than another node`));
+  made.push(fact("Uptime", duration(says.uptime_s)));
   return el("dl.facts", {}, ...made);
 }
 
@@ -72,7 +72,7 @@ function column(node, cluster, own, latest) {
   const [level, word] = state(node);
   const service = node.says?.service;
   const leads = node.says !== null && cluster.leader === node.id && !cluster.is_alone;
-  const tags = [leads ? "leads" : "", node.name === own ? "this page" : ""].filter(Boolean);
+  const tags = [leads ? "leader" : "", node.name === own ? "this page" : ""].filter(Boolean);
   const heading = el("h3", {}, el("span.node-name", {}, node.name), ...tags.map((tag) => el("span.tag", {}, tag)));
   const figures = service && !service.is_starting
     ? el(
@@ -110,7 +110,7 @@ export function nodes(cluster, own) {
 }
 
 /**
- * Whether a planned journey may begin, and why not.
+ * Whether a switchover or an upgrade may begin, and why not.
  * @param {Cluster} cluster
  */
 export function says(cluster) {

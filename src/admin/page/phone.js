@@ -1,13 +1,13 @@
-// The phone page: signs a person in, shows the phone, and carries out what the person does with it.
+// The phone page: signs a person in, shows the phone, and sends the person's commands.
 
 import { by, el, fill, set_text } from "./dom.js";
-import { SignedOut, ask, enter, forget, is_known, sign_out } from "./phone_api.js";
+import { SignedOut, fetch_json, forget, is_known, sign_in, sign_out } from "./phone_api.js";
 import * as calls from "./phone_calls.js";
-import { command, order } from "./phone_commands.js";
+import { command, send_with_retries } from "./phone_commands.js";
 import { follow } from "./phone_events.js";
 import { offer_password } from "./phone_password.js";
 import { initials, plain_number, suggest } from "./phone_people.js";
-import { sentence } from "./labels.js";
+import { error_text, sentence } from "./labels.js";
 
 /** A short interruption is not shown. */
 const LOST_MS = 1500;
@@ -20,9 +20,6 @@ let with_number = async () => {};
 let keyed = "";
 /** The commands that have no result yet. @type {Set<Api.PhoneCommand>} */
 const under_way = new Set();
-
-/** @param {unknown} why */
-const words = (why) => sentence(why instanceof Error ? why.message : `${why}`);
 
 /** @param {Api.PhoneView} phone */
 function status_of({ status, problem, device, line }) {
@@ -60,7 +57,7 @@ function missed_row({ name, number, at_ms, is_seen }) {
 function show(now) {
   phone = now;
   const ringing = now.calls.find(({ state }) => state === "incoming");
-  document.title = ringing ? `${ringing.name || plain_number(ringing.number)} calls you` : now.name || "My phone";
+  document.title = ringing ? `${ringing.name || plain_number(ringing.number)} is calling` : now.name || "My phone";
   set_text(by("own-name"), now.name || "My phone");
   by("own-status").dataset.status = now.status;
   set_text(by("own-status"), status_of(now));
@@ -70,7 +67,8 @@ function show(now) {
   by("dial").hidden = !is_ready;
   by("quiet-part").hidden = !now.can.includes("do_not_disturb") || !is_ready;
   by("forward-part").hidden = !now.can.includes("forward") || !is_ready;
-  set_text(by("forward-says"), now.forwarded_to ? `to ${plain_number(now.forwarded_to)}` : "off");
+  set_text(by("quiet-says"), now.is_do_not_disturb ? "On: your phone does not ring" : "Off: your phone rings");
+  set_text(by("forward-says"), now.forwarded_to ? `To ${plain_number(now.forwarded_to)}` : "Off");
   set_text(by("forward"), now.forwarded_to ? "Stop" : "Forward …");
   fill(by("missed"), now.missed.map(missed_row));
   set_text(by("missed-says"), now.missed.length ? "" : "None.");
@@ -101,7 +99,7 @@ function report(text) {
 }
 
 /** @param {Api.PhoneCommand} what */
-async function carry_out(what) {
+async function execute(what) {
   // A person who sees no effect presses again. That must not dial twice.
   const is_repeated = [...under_way].some((other) => JSON.stringify(other) === JSON.stringify(what));
   if (is_repeated && what.do !== "digits") return;
@@ -113,9 +111,9 @@ async function carry_out(what) {
     await command(what, () => phone);
     // The event with the new state may arrive a moment after the answer.
     if (what.do === "do_not_disturb" && phone) phone.is_do_not_disturb = what.is_on;
-  } catch (why) {
-    if (why instanceof SignedOut) sign_in_again("");
-    else if (!is_silent) report(words(why));
+  } catch (error) {
+    if (error instanceof SignedOut) sign_in_again("");
+    else if (!is_silent) report(error_text(error));
   }
   under_way.delete(what);
   show_busy();
@@ -127,7 +125,7 @@ async function carry_out(what) {
  * @param {string} yes
  * @param {(number: string) => Promise<void>} then
  */
-function ask_number(title, yes, then) {
+function prompt_number(title, yes, then) {
   with_number = then;
   set_text(by("number-title"), title);
   set_text(by("number-yes"), yes);
@@ -155,35 +153,35 @@ async function open_phones() {
   set_text(by("phones-says"), "Looking for your phones …");
   if (!by("phones-dialog").open) by("phones-dialog").showModal();
   try {
-    const all = await ask("/api/v1/phone/appearances");
+    const all = await fetch_json("/api/v1/phone/appearances");
     fill(by("phones"), all.map(phone_row));
     const buttons = [...by("phones").querySelectorAll("button")];
     (buttons.find((button) => button.ariaPressed === "true") ?? buttons[0])?.focus();
-    const in_call = phone?.calls.length ? "Your present call stays on the phone where it is." : "";
+    const in_call = phone?.calls.length ? "Your current call stays on the phone where it is." : "";
     set_text(by("phones-says"), all.length > 1 ? in_call : "This is your only phone.");
-  } catch (why) {
-    set_text(by("phones-says"), words(why));
+  } catch (error) {
+    set_text(by("phones-says"), error_text(error));
   }
 }
 
 /** @param {string} choice */
 async function choose(choice) {
   try {
-    await order("PUT", "/api/v1/phone/appearance", JSON.parse(choice), "Change phone");
+    await send_with_retries("PUT", "/api/v1/phone/appearance", JSON.parse(choice), "Change phone");
     by("phones-dialog").close();
-  } catch (why) {
-    set_text(by("phones-says"), words(why));
+  } catch (error) {
+    set_text(by("phones-says"), error_text(error));
   }
 }
 
-/** @param {string} why */
-function sign_in_again(why) {
+/** @param {string} reason */
+function sign_in_again(reason) {
   forget();
   document.title = "My phone";
   for (const dialog of document.querySelectorAll("dialog")) dialog.close();
   by("phone-main").hidden = true;
   by("phone-sign-in").hidden = false;
-  set_text(by("phone-sign-in-problem"), why);
+  set_text(by("phone-sign-in-problem"), reason);
   by("phone-password").value = "";
   by(by("phone-account").value ? "phone-password" : "phone-account").focus();
 }
@@ -210,9 +208,9 @@ async function begin() {
   };
   try {
     await follow(changed, state);
-  } catch (why) {
+  } catch (error) {
     [losing, connecting].forEach(clearTimeout);
-    sign_in_again(phone ? words(why) : "");
+    sign_in_again(phone ? error_text(error) : "");
   }
 }
 
@@ -221,12 +219,12 @@ by("phone-sign-in-form").addEventListener("submit", async (event) => {
   by("phone-enter").disabled = true;
   set_text(by("phone-sign-in-problem"), "");
   try {
-    await enter(by("phone-account").value, by("phone-password").value, by("phone-stay").checked);
+    await sign_in(by("phone-account").value, by("phone-password").value, by("phone-stay").checked);
     // Another person may have been signed in before.
     if (phone) return location.reload();
     void begin();
-  } catch (why) {
-    set_text(by("phone-sign-in-problem"), words(why));
+  } catch (error) {
+    set_text(by("phone-sign-in-problem"), error_text(error));
     by("phone-password").select();
   }
   by("phone-enter").disabled = false;
@@ -241,7 +239,7 @@ by("phone-sign-out").addEventListener("click", async () => {
 function dial(number) {
   by("dial-text").value = "";
   fill(by("dial-found"), []);
-  return carry_out({ do: "call", number });
+  return execute({ do: "call", number });
 }
 
 by("dial").addEventListener("submit", (event) => {
@@ -259,15 +257,15 @@ by("calls").addEventListener("click", (event) => {
   if (!phone || !button || !call) return;
   const what = button.dataset.do;
   if (what === "transfer") {
-    ask_number("Transfer the call", "Transfer", (number) => carry_out({ do: "transfer", call, number }));
+    prompt_number("Transfer the call", "Transfer", (number) => execute({ do: "transfer", call, number }));
   } else if (what === "connect") {
     const held = phone.calls.find(({ state }) => state === "held")?.id ?? "";
-    void carry_out({ do: "connect", held, active: call });
+    void execute({ do: "connect", held, active: call });
   } else if (what === "keys") {
     keyed = call;
     by("keys-dialog").showModal();
   } else if (what === "answer" || what === "end" || what === "hold" || what === "resume") {
-    void carry_out({ do: what, call });
+    void execute({ do: what, call });
   }
 });
 
@@ -278,14 +276,14 @@ by("missed").addEventListener("click", (event) => {
 // They count as seen when the pointer or the keyboard focus reaches them.
 for (const kind of ["pointerenter", "focusin"]) {
   by("missed").addEventListener(kind, () => {
-    if (phone?.missed.some(({ is_seen }) => !is_seen)) void carry_out({ do: "see_missed" });
+    if (phone?.missed.some(({ is_seen }) => !is_seen)) void execute({ do: "see_missed" });
   });
 }
 
-by("quiet").addEventListener("change", () => void carry_out({ do: "do_not_disturb", is_on: by("quiet").checked }));
+by("quiet").addEventListener("change", () => void execute({ do: "do_not_disturb", is_on: by("quiet").checked }));
 by("forward").addEventListener("click", () => {
-  if (phone?.forwarded_to) return void carry_out({ do: "forward", number: null });
-  return ask_number("Forward all calls", "Forward", (number) => carry_out({ do: "forward", number }));
+  if (phone?.forwarded_to) return void execute({ do: "forward", number: null });
+  return prompt_number("Forward all calls", "Forward", (number) => execute({ do: "forward", number }));
 });
 
 by("change-phone").addEventListener("click", open_phones);
@@ -311,7 +309,7 @@ fill(
 );
 by("keys").addEventListener("click", (event) => {
   const key = event.target instanceof HTMLButtonElement && event.target.textContent;
-  if (key) void carry_out({ do: "digits", call: keyed, digits: key });
+  if (key) void execute({ do: "digits", call: keyed, digits: key });
 });
 by("keys-close").addEventListener("click", () => by("keys-dialog").close());
 

@@ -1,24 +1,14 @@
 // Requests of the phone page to its node. The token is stored in this tab, or in the browser if the person wants to stay
 // signed in.
 
+import { fetch_without_credentials, refusal_of } from "./http.js";
+
 const TOKEN = "lyncpin-phone";
 /** Time-out of a request that is no command. */
 const TIMEOUT_MS = 8000;
 
 /** The person is not signed in, or not any more. */
 export class SignedOut extends Error {}
-
-/** A node has answered with an error. */
-export class Refused extends Error {
-  /**
-   * @param {string} why
-   * @param {number} status
-   */
-  constructor(why, status) {
-    super(why);
-    this.status = status;
-  }
-}
 
 /**
  * Where requests go. `present`: the node that sends the events; empty for the address of this page. `others`: the address of
@@ -37,26 +27,20 @@ export function forget() {
 }
 
 /**
- * Without credentials: nothing but the token counts.
+ * Sends the token. Throws unless the response is OK.
  * @param {string} url
  * @param {Omit<RequestInit, "headers"> & { headers?: Record<string, string> }} options
  */
-export async function fetched(url, options) {
+export async function request(url, options) {
   /** @type {Record<string, string>} */
   const headers = { "content-type": "application/json", ...options.headers };
   const known = token();
   if (known !== null) headers.authorization = `Bearer ${known}`;
-  const response = await fetch(url, { ...options, headers, credentials: "omit", cache: "no-store", redirect: "error" });
+  const response = await fetch_without_credentials(url, { ...options, headers });
   nodes.others = response.headers.get("lyncpin-nodes")?.split(" ") ?? nodes.others;
   if (response.ok) return response;
-  const text = await response.text();
-  let why = text || `the gateway answered ${response.status}`;
-  try {
-    why = JSON.parse(text).error ?? why;
-  } catch {
-    // It is a text.
-  }
-  throw response.status === 401 ? new SignedOut(why) : new Refused(why, response.status);
+  const refusal = await refusal_of(response);
+  throw response.status === 401 ? new SignedOut(refusal.message) : refusal;
 }
 
 /**
@@ -65,8 +49,8 @@ export async function fetched(url, options) {
  * @param {string} query
  * @returns {Promise<Api.Answers[Path]>}
  */
-export async function ask(path, query = "") {
-  const response = await fetched(`${nodes.present}${path}${query}`, { signal: AbortSignal.timeout(TIMEOUT_MS) });
+export async function fetch_json(path, query = "") {
+  const response = await request(`${nodes.present}${path}${query}`, { signal: AbortSignal.timeout(TIMEOUT_MS) });
   return response.json();
 }
 
@@ -77,12 +61,12 @@ export async function ask(path, query = "") {
  */
 export async function change_password(old, next) {
   const options = { method: "PUT", body: JSON.stringify({ old, new: next }), signal: AbortSignal.timeout(TIMEOUT_MS) };
-  return (await (await fetched(`${nodes.present}/api/v1/phone/password`, options)).json()).done;
+  return (await (await request(`${nodes.present}/api/v1/phone/password`, options)).json()).done;
 }
 
 export async function sign_out() {
   // Err: the node does not answer. The sign-in ends by itself.
-  await fetched(`${nodes.present}/api/v1/phone/sign-in`, { method: "DELETE", signal: AbortSignal.timeout(TIMEOUT_MS) }).catch(() => {});
+  await request(`${nodes.present}/api/v1/phone/sign-in`, { method: "DELETE", signal: AbortSignal.timeout(TIMEOUT_MS) }).catch(() => {});
   forget();
 }
 
@@ -91,9 +75,9 @@ export async function sign_out() {
  * @param {string} password
  * @param {boolean} stays after the browser was closed
  */
-export async function enter(name, password, stays) {
+export async function sign_in(name, password, stays) {
   forget();
   const [headers, body] = [{ "lyncpin-operator": "phone page" }, JSON.stringify({ name, password })];
-  const response = await fetched("/api/v1/phone/sign-in", { method: "POST", headers, body });
+  const response = await request("/api/v1/phone/sign-in", { method: "POST", headers, body });
   (stays ? localStorage : sessionStorage).setItem(TOKEN, (await response.json()).token);
 }

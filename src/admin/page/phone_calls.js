@@ -5,7 +5,7 @@ import { now_ms } from "./phone_events.js";
 import { initials, plain_number } from "./phone_people.js";
 
 /** @type {Record<Api.PhoneCallState, string>} */
-const STATES = { incoming: "calls you", dialling: "dialling …", ringing: "ringing …", talking: "talking", held: "on hold", failed: "not reached" };
+const STATES = { incoming: "is calling", dialling: "dialling …", ringing: "ringing …", talking: "talking", held: "on hold", failed: "not reached" };
 
 /** Shapes of the buttons: what, word, path. @type {Record<string, [string, string]>} */
 const BUTTONS = {
@@ -14,7 +14,7 @@ const BUTTONS = {
   hold: ["Hold", "M7 5h3v14H7zM14 5h3v14h-3z"],
   resume: ["Resume", "M8 5v14l11-7z"],
   transfer: ["Transfer", "M4 11h11.2l-3.6-3.6L13 6l6 6-6 6-1.4-1.4 3.6-3.6H4z"],
-  connect: ["Connect them", "M7 7a5 5 0 0 0 0 10h3v-2H7a3 3 0 0 1 0-6h3V7zm7 0v2h3a3 3 0 0 1 0 6h-3v2h3a5 5 0 0 0 0-10zM8 11v2h8v-2z"],
+  connect: ["Complete transfer", "M7 7a5 5 0 0 0 0 10h3v-2H7a3 3 0 0 1 0-6h3V7zm7 0v2h3a3 3 0 0 1 0 6h-3v2h3a5 5 0 0 0 0-10zM8 11v2h8v-2z"],
   keys: ["Keypad", "M6 4h3v3H6zM10.5 4h3v3h-3zM15 4h3v3h-3zM6 9h3v3H6zM10.5 9h3v3h-3zM15 9h3v3h-3zM6 14h3v3H6zM10.5 14h3v3h-3zM15 14h3v3h-3zM10.5 18.5h3v3h-3z"],
 };
 

@@ -1,7 +1,8 @@
 // Sends commands: again at the next node if one fails, and never after their deadline.
 
-import { Refused, SignedOut, fetched } from "./phone_api.js";
-import { connection, pause } from "./phone_events.js";
+import { Refused, sleep } from "./http.js";
+import { SignedOut, request } from "./phone_api.js";
+import { connection } from "./phone_events.js";
 
 /** A node sends a command to the phone system within this time after the click, or never. */
 const SENT_WITHIN_MS = 9000;
@@ -19,7 +20,7 @@ const NAMES = {
   resume: "Resume",
   end: "Hang up",
   transfer: "Transfer",
-  connect: "Connect them",
+  connect: "Complete transfer",
   digits: "Keypad",
   forward: "Forward calls",
   do_not_disturb: "Do not disturb",
@@ -50,21 +51,21 @@ function deadline(time, left_ms) {
  * @param {string} name for the person
  * @param {boolean} may_repeat
  */
-export async function order(method, path, body, name, may_repeat = true) {
+export async function send_with_retries(method, path, body, name, may_repeat = true) {
   const id = [...crypto.getRandomValues(new Uint32Array(3))].map((bits) => bits.toString(16)).join("-");
   const [passed_ms, over] = [stopwatch(), AbortSignal.timeout(REPORTED_AFTER_MS)];
   let may_send = true;
-  for (; passed_ms() < REPORTED_AFTER_MS && !over.aborted; await pause(RETRY_MS)) {
+  for (; passed_ms() < REPORTED_AFTER_MS && !over.aborted; await sleep(RETRY_MS)) {
     const [to, left_ms] = [connection(), SENT_WITHIN_MS - passed_ms()];
     if (!to || !may_send || left_ms <= 0) continue;
     /** @type {Record<string, string>} */
     const headers = to.time ? { "lyncpin-command-id": id, "lyncpin-deadline": deadline(to.time, left_ms) } : {};
     try {
-      await fetched(`${to.node}${path}`, { method, headers, body: JSON.stringify(body), signal: AbortSignal.any([over, to.lost]) });
+      await request(`${to.node}${path}`, { method, headers, body: JSON.stringify(body), signal: AbortSignal.any([over, to.lost]) });
       return;
-    } catch (why) {
-      if (why instanceof SignedOut || (why instanceof Refused && !NOT_NOW.includes(why.status))) throw why;
-      // Version 0.1.0 would carry out each copy.
+    } catch (error) {
+      if (error instanceof SignedOut || (error instanceof Refused && !NOT_NOW.includes(error.status))) throw error;
+      // Version 0.2.0 would carry out each copy.
       may_send = to.time !== null && may_repeat;
     }
   }
@@ -91,9 +92,9 @@ function is_fulfilled(what, phone) {
 export async function command(what, phone) {
   try {
     // The next node cannot know whether digits were sent.
-    await order("POST", "/api/v1/phone/command", what, NAMES[what.do], what.do !== "digits");
-  } catch (why) {
+    await send_with_retries("POST", "/api/v1/phone/command", what, NAMES[what.do], what.do !== "digits");
+  } catch (error) {
     // A copy is refused if a lost node has carried out the first one.
-    if (why instanceof SignedOut || !is_fulfilled(what, phone())) throw why;
+    if (error instanceof SignedOut || !is_fulfilled(what, phone())) throw error;
   }
 }

@@ -1,10 +1,11 @@
 // Follows the phone at one node, and leaves a node that is frozen, cut off or gone.
 
-import { SignedOut, fetched, nodes } from "./phone_api.js";
+import { sleep, split_stream } from "./http.js";
+import { SignedOut, nodes, request } from "./phone_api.js";
 
 /** A node that serves sends its time every second. */
 const SILENCE_MS = 2500;
-/** Version 0.1.0 sends no time, only a comment every five seconds. Also the longest wait for a slow network. */
+/** Version 0.2.0 sends no time, only a comment every five seconds. Also the longest wait for a slow network. */
 const SILENCE_MAX_MS = 12000;
 const RETRY_MS = [50, 300, 600, 1000];
 const TIME = ": time ";
@@ -30,49 +31,29 @@ let ahead_ms = 0;
 /** The node's time in milliseconds since 1970, to about a second. */
 export const now_ms = () => Date.now() + ahead_ms;
 
-/** @param {number} ms */
-export const pause = (ms) => new Promise((done) => setTimeout(done, ms));
-
-/**
- * The events and comments of one node.
- * @param {string} node
- * @param {AbortSignal} signal
- */
-async function* blocks_of(node, signal) {
-  const response = await fetched(`${node}/api/v1/phone/events`, { signal });
-  if (!response.body) throw new TypeError("an answer without a stream");
-  const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
-  for (let rest = ""; ; ) {
-    const { value, done } = await reader.read();
-    if (done) return;
-    const blocks = (rest + value).split("\n\n");
-    rest = blocks.pop() ?? "";
-    yield* blocks;
-  }
-}
-
 /**
  * Reads one node until it is lost. Ends at once if another node has served first.
  * @param {string} node
- * @param {number} patience_ms until it must serve
+ * @param {number} timeout_ms until it must serve
  * @param {AbortController} round aborted when the chosen node is lost
  * @param {(phone: Api.PhoneView) => void} on_phone
  * @param {() => void} on_live
  */
-async function read(node, patience_ms, round, on_phone, on_live) {
-  const giving_up = new AbortController();
+async function read(node, timeout_ms, round, on_phone, on_live) {
+  const controller = new AbortController();
   /** @type {Connection} */
-  const own = { node, time: null, lost: AbortSignal.any([giving_up.signal, round.signal]) };
-  let watchdog = setTimeout(() => giving_up.abort(), patience_ms);
+  const own = { node, time: null, lost: AbortSignal.any([controller.signal, round.signal]) };
+  let watchdog = setTimeout(() => controller.abort(), timeout_ms);
   /** @type {boolean | undefined} */
   let is_old;
   let unshown = "";
   const tries_others = nodes.others.length > 0;
   try {
-    for await (const block of blocks_of(node, own.lost)) {
+    const response = await request(`${node}/api/v1/phone/events`, { signal: own.lost });
+    for await (const block of split_stream(response, "\n\n")) {
       // The addresses of the others have only just arrived, with this answer.
       if (block === LAST_RESORT && !tries_others && nodes.others.length > 0) return;
-      if (block === LAST_RESORT && tries_others) await pause(LAST_RESORT_AFTER_MS);
+      if (block === LAST_RESORT && tries_others) await sleep(LAST_RESORT_AFTER_MS);
       if (present && present !== own) return;
       is_old ??= block.startsWith(DATA);
       if (block.startsWith(DATA)) unshown = block.slice(DATA.length);
@@ -84,7 +65,7 @@ async function read(node, patience_ms, round, on_phone, on_live) {
       }
       if (block.startsWith(TIME) || is_old) {
         clearTimeout(watchdog);
-        watchdog = setTimeout(() => giving_up.abort(), is_old ? SILENCE_MAX_MS : SILENCE_MS);
+        watchdog = setTimeout(() => controller.abort(), is_old ? SILENCE_MAX_MS : SILENCE_MS);
         [present, nodes.present] = [own, node];
         on_live();
       }
@@ -94,7 +75,7 @@ async function read(node, patience_ms, round, on_phone, on_live) {
     }
   } finally {
     clearTimeout(watchdog);
-    giving_up.abort();
+    controller.abort();
     if (present === own) {
       present = null;
       round.abort();
@@ -114,18 +95,18 @@ export async function follow(on_phone, state) {
     const round = new AbortController();
     // The browser may keep the page, and with it one of its six connections to the node.
     addEventListener("pagehide", () => round.abort(), { signal: round.signal });
-    const patience_ms = Math.min(SILENCE_MS * Math.max(1, tries - 2), SILENCE_MAX_MS);
+    const timeout_ms = Math.min(SILENCE_MS * Math.max(1, tries - 2), SILENCE_MAX_MS);
     let was_live = false;
     const on_live = () => {
       [tries, was_live] = [0, true];
       state(true);
     };
     const all = ["", ...nodes.others.filter((node) => node !== location.origin)];
-    const ends = await Promise.allSettled(all.map((node) => read(node, patience_ms, round, on_phone, on_live)));
+    const ends = await Promise.allSettled(all.map((node) => read(node, timeout_ms, round, on_phone, on_live)));
     round.abort();
     // A node that is cut off may not know the sign-in, while another one has served.
     for (const end of ends) if (!was_live && end.status === "rejected" && end.reason instanceof SignedOut) throw end.reason;
     state(false);
-    await pause(RETRY_MS[Math.min(tries, RETRY_MS.length - 1)]);
+    await sleep(RETRY_MS[Math.min(tries, RETRY_MS.length - 1)]);
   }
 }

@@ -1,13 +1,13 @@
-// The dialog in which people change the password of their account of the gateway, on the phone page.
+// The dialog in which people change the password of their Lyncpin account, on the phone page.
 
 import { by, set_text } from "./dom.js";
-import { sentence } from "./labels.js";
-import { ask, change_password } from "./phone_api.js";
+import { error_text, sentence } from "./labels.js";
+import { change_password, fetch_json } from "./phone_api.js";
 
 /** Offers the dialog, unless the person has signed in with a domain account. */
 export async function offer_password() {
   // Err: the node does not answer, or has an older version.
-  const me = await ask("/api/v1/phone/me").catch(() => null);
+  const me = await fetch_json("/api/v1/phone/me").catch(() => null);
   by("change-password").hidden = me?.proof !== "password";
   by("password-name").value = me?.name ?? "";
 }
@@ -28,8 +28,8 @@ by("password-form").addEventListener("submit", async (event) => {
   try {
     set_text(by("password-changed"), sentence(await change_password(by("password-old").value, by("password-new").value)));
     by("password-dialog").close();
-  } catch (why) {
-    set_text(by("password-problem"), sentence(why instanceof Error ? why.message : `${why}`));
+  } catch (error) {
+    set_text(by("password-problem"), error_text(error));
     by("password-old").focus();
     by("password-old").select();
   }

@@ -1,7 +1,7 @@
 // Finds colleagues while the user types a name or number.
 
 import { el, fill } from "./dom.js";
-import { ask } from "./phone_api.js";
+import { fetch_json } from "./phone_api.js";
 import { presence_words } from "./labels.js";
 
 const PAUSE_MS = 150;
@@ -11,7 +11,7 @@ const STATES = {
   unknown: "",
   idle: "free",
   do_not_disturb: "do not disturb",
-  ringing: "phone rings",
+  ringing: "ringing",
   in_call: "in a call",
 };
 
@@ -57,16 +57,16 @@ function row(person) {
 export function suggest(field, list, picked) {
   /** @type {number | undefined} */
   let waiting;
-  let asked = 0;
-  const look = async () => {
-    const [text, own] = [field.value.trim(), ++asked];
-    const found = text ? await ask("/api/v1/phone/directory", `?search=${encodeURIComponent(text)}`).catch(() => null) : null;
+  let latest = 0;
+  const search = async () => {
+    const [text, own] = [field.value.trim(), ++latest];
+    const found = text ? await fetch_json("/api/v1/phone/directory", `?search=${encodeURIComponent(text)}`).catch(() => null) : null;
     // An answer to an older text may come later.
-    if (own === asked) fill(list, found?.entries.slice(0, 6).map(row) ?? []);
+    if (own === latest) fill(list, found?.entries.slice(0, 6).map(row) ?? []);
   };
   field.addEventListener("input", () => {
     clearTimeout(waiting);
-    waiting = setTimeout(look, PAUSE_MS);
+    waiting = setTimeout(search, PAUSE_MS);
   });
   list.addEventListener("click", (event) => {
     const button = event.target instanceof Element && event.target.closest("button");

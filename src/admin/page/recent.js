@@ -1,7 +1,7 @@
 // The last takeover, the refused sign-ins, and the latest changes in one line each.
 
 import { by, el, fill } from "./dom.js";
-import { address, ago, count, gap, line_words, moment, reason_words, sentence } from "./labels.js";
+import { address, ago, count, gap, line_words, moment, reason_words, sentence, source_word } from "./labels.js";
 
 /** @import { Cluster, Level } from "./verdict.js" */
 
@@ -30,9 +30,8 @@ function takeover_words({ is_planned, from, to, moved }) {
 export function takeover(last) {
   if (!last) return [el("p.quiet", {}, "None since the nodes were started.")];
   const stayed = last.stayed > 0 ? el("p.problem", {}, `${count(last.stayed, "session")} did not move.`) : null;
-  const how = last.is_planned ? "the longest pause of a session" : "from the lost node's last message to the last session served again";
   return [
-    el("p.gap", {}, el("b", {}, gap(last.gap_ms)), el("span", {}, how)),
+    el("p.gap", {}, el("b", {}, gap(last.gap_ms)), el("span", {}, "Users waited at most this long.")),
     el("p", {}, sentence(takeover_words(last))),
     stayed,
     el("p.quiet", {}, time(last.at_ms), `, ${ago(last.at_ms)}`),
@@ -44,8 +43,7 @@ export function takeover(last) {
  * @param {Api.NearestView} nearest
  */
 export function nearest_words({ user, name, line, device, source }) {
-  const where = { entered: "entered here", file: "in the users file", active_directory: "in Active Directory" }[source];
-  return `${line_words(line)} at ${device}, ${name || address(user)}, ${where}`;
+  return `Closest match: ${name || address(user)} has the line ${line} on phone ${device} (${source_word(source)}).`;
 }
 
 /** @param {Api.RefusalView[]} reported */
@@ -57,7 +55,7 @@ export function refusals(reported) {
       {},
       el("p.who", {}, el("b", {}, refusal.user.replace(/^sips?:/, "") || "no user named"), time(refusal.at_ms)),
       el("p.why", {}, reason_words(refusal.reason), refusal.line ? el("span.asked-for", {}, ` Asked for: ${line_words(refusal.line).replace(/^tel:/, "")}`) : null),
-      refusal.nearest ? el("p.quiet", {}, `Nearest in the list: ${nearest_words(refusal.nearest)}.`) : null,
+      refusal.nearest ? el("p.quiet", {}, nearest_words(refusal.nearest)) : null,
       el("p.remedy", {}, sentence(refusal.remedy)),
       el("p.quiet", {}, [refusal.node, refusal.client].filter(Boolean).join(", ")),
     ),
@@ -75,10 +73,10 @@ function line(event) {
       if (!event.is_answering) return ["bad", `${event.node} does not answer`];
       if (event.may_act === false) return ["bad", `${event.node} does not reach a quorum`];
       if (event.is_draining) return ["warn", `${event.node} is draining`];
-      if (event.is_ready === false) return ["warn", `${event.node} takes no users: ${event.not_ready.join(", ")}`];
+      if (event.is_ready === false) return ["warn", `${event.node} accepts no users: ${event.not_ready.join(", ")}`];
       return ["ok", event.role === "data" ? `${event.node} serves users` : `${event.node} votes`];
     case "leader":
-      return event.leader ? ["ok", `${event.leader} leads, term ${event.term}`] : ["bad", "No leader"];
+      return event.leader ? ["ok", `${event.leader} is the leader, term ${event.term}`] : ["bad", "No leader"];
     case "link": {
       const { name, state, last_error } = event.link;
       if (state === "up") return ["ok", `${name} is up at ${event.node}`];
@@ -89,7 +87,7 @@ function line(event) {
     case "takeover":
       return [event.takeover.is_planned ? "ok" : "warn", `${takeover_words(event.takeover)}, ${gap(event.takeover.gap_ms)}`];
     case "sessions":
-      return ["ok", `${count(event.changed, "change")} of sessions at once`];
+      return ["ok", `${count(event.changed, "session")} changed`];
     case "gap":
       return ["warn", "Some events were missed; everything was read again"];
     default:

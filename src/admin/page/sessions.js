@@ -1,8 +1,8 @@
 // Sessions and their calls: a bounded list, updated by events. It is read again when too much has changed.
 
-import { NotLetIn, ask } from "./api.js";
+import { Unauthorized, fetch_json } from "./api.js";
 import { by, el, set_text } from "./dom.js";
-import { sortable } from "./order.js";
+import { sortable } from "./sort.js";
 import { call_word, client_word, count, list, minute } from "./labels.js";
 
 const ROWS = 15;
@@ -27,7 +27,7 @@ let read_at = 0;
 
 /** @param {Api.CallView} call */
 function call({ state, with: numbers, names, since_ms }) {
-  const shown = numbers.map((number) => number.replace(";ext=", ", ext. "));
+  const shown = numbers.map((number) => number.replace(/;phone-context=.*/, "").replace(";ext=", ", ext. "));
   const parties = shown.map((number, at) => (names[at] ? `${names[at]} (${number})` : number));
   const party = parties.length ? ` ${list(parties)}` : "";
   const since = since_ms === null ? null : el("time", { datetime: new Date(since_ms).toISOString() }, ` since ${minute(since_ms)}`);
@@ -100,7 +100,7 @@ function show_count() {
 async function read_now() {
   const query = new URLSearchParams({ like, max: `${only_calls ? LOOKED_MAX : rows_max}` });
   if (order()) query.set("sort", order());
-  const reply = await ask("/api/v1/sessions", `?${query}`);
+  const reply = await fetch_json("/api/v1/sessions", `?${query}`);
   const wanted = reply.sessions.filter(is_wanted).slice(0, rows_max);
   total = reply.total;
   const ids = new Set(wanted.map((session) => session.id));
@@ -129,9 +129,9 @@ export function read(is_urgent = false) {
   setTimeout(async () => {
     is_dirty = false;
     read_at = Date.now();
-    await read_now().catch((why) => {
+    await read_now().catch((error) => {
       // Read again after a time-out or an error, but not after a wrong token.
-      is_dirty ||= !(why instanceof NotLetIn);
+      is_dirty ||= !(error instanceof Unauthorized);
     });
     is_reading = false;
     if (is_dirty) read();

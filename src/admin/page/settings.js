@@ -1,9 +1,10 @@
 // The settings of the node that served the page: its versions, log level and certificates, and a backup.
 
 import * as actions from "./actions.js";
-import { Refused, ask, ask_for_blob } from "./api.js";
+import { fetch_blob, fetch_json } from "./api.js";
 import { by, el, fill, save, set_text } from "./dom.js";
-import { ago, count, duration, moment, sentence } from "./labels.js";
+import { Refused } from "./http.js";
+import { ago, build_version, count, duration, error_text, moment } from "./labels.js";
 import * as views from "./views.js";
 
 const DAY_S = 86400;
@@ -28,11 +29,11 @@ function own(node) {
   const { voter, service } = node;
   return [
     fact("Name", node.name),
-    fact("Version", node.version),
+    fact("Version", build_version(node)),
     voter ? fact("Feature level", voter.feature_level < node.feature_level_max ? `${voter.feature_level}, this version supports ${node.feature_level_max}` : `${voter.feature_level}`) : null,
-    voter ? fact("Records", `${count(voter.records, "record")}, ${(voter.disk_bytes / 1e6).toFixed(1)} MB on disk`) : null,
+    voter ? fact("Data", `${(voter.disk_bytes / 1e6).toFixed(1)} MB on disk`) : null,
     service?.users ? fact("Users", count(service.users.count, "user")) : null,
-    fact("Runs for", duration(node.uptime_s)),
+    fact("Uptime", duration(node.uptime_s)),
   ];
 }
 
@@ -60,7 +61,7 @@ function change_level(filter, node) {
   const { value, selectedOptions } = by("log-for");
   const name = node()?.name ?? "this node";
   const length = value ? `For ${selectedOptions[0].text}, then as configured.` : "Until it is changed again or the node is restarted.";
-  const wish = { filter, for_s: filter !== null && value ? Number(value) : null };
+  const change = { filter, for_s: filter !== null && value ? Number(value) : null };
   const choice = {
     id: "log-change",
     method: "PUT",
@@ -68,8 +69,8 @@ function change_level(filter, node) {
     button: "Change",
     title: filter === null ? `Let ${name} log as configured?` : `Let ${name} log at ${filter}?`,
     says: filter === null ? [] : [{ text: length }, { text: "debug and trace write many lines." }],
-    body: JSON.stringify(wish),
-    done: `${name} has another log level now.`,
+    body: JSON.stringify(change),
+    done: `The log level of ${name} was changed.`,
   };
   actions.open(choice, () => void read(node));
 }
@@ -84,7 +85,7 @@ function certificates(metrics) {
     const left = Number(seconds);
     const expires = date.format(Date.now() + left * 1000);
     const [state, words] = left < 0 ? ["bad", `expired on ${expires}`] : [left < SOON_S ? "warn" : "ok", `valid until ${expires}, ${count(Math.floor(left / DAY_S), "day")}`];
-    const remedy = state === "ok" ? null : el("p.why", {}, "Put a new certificate in place of the file; the node loads it within seconds.");
+    const remedy = state === "ok" ? null : el("p.why", {}, "Replace the certificate's file. The node loads it within seconds.");
     return fact(USES[use] ?? use, el("span.mark", { "data-level": state }, words), remedy);
   });
   return made.length ? made : [fact("In use", "none: no listener of this node uses TLS")];
@@ -93,28 +94,31 @@ function certificates(metrics) {
 /** @param {() => Api.NodeView | null} node */
 async function read(node) {
   const known = node();
-  if (known) fill(by("own"), own(known));
+  if (known) {
+    set_text(by("settings-node"), known.name);
+    fill(by("own"), own(known));
+  }
   try {
-    fill(by("certificates"), certificates(await (await ask_for_blob("/metrics")).text()));
-    show_log(await ask("/api/v1/log-level"));
-  } catch (why) {
+    fill(by("certificates"), certificates(await (await fetch_blob("/metrics")).text()));
+    show_log(await fetch_json("/api/v1/log-level"));
+  } catch (error) {
     // Another failure is a lost connection, which the head of the page shows.
-    if (why instanceof Refused && why.status === 409) show_log(null);
+    if (error instanceof Refused && error.status === 409) show_log(null);
   }
 }
 
 async function back_up() {
   by("backup").disabled = true;
   by("backup-outcome").dataset.level = "busy";
-  set_text(by("backup-outcome"), "The node collects its records …");
+  set_text(by("backup-outcome"), "Creating the backup …");
   try {
     const name = `lyncpin-${new Date().toISOString().slice(0, 16).replace(/[-:]/g, "")}.backup`;
-    save(await ask_for_blob("/api/v1/backup"), name);
+    save(await fetch_blob("/api/v1/backup"), name);
     by("backup-outcome").dataset.level = "ok";
     set_text(by("backup-outcome"), `The browser saves it as ${name}. Keep it where only administrators can read it.`);
-  } catch (why) {
+  } catch (error) {
     by("backup-outcome").dataset.level = "bad";
-    set_text(by("backup-outcome"), `There is no backup: ${sentence(why instanceof Error ? why.message : `${why}`)}`);
+    set_text(by("backup-outcome"), error_text(error, "The backup failed"));
   }
   by("backup").disabled = false;
 }
@@ -143,14 +147,14 @@ export function show(cluster) {
   pair = cluster;
   const nodes = cluster.nodes.filter((node) => node.says?.service);
   fill(by("backups"), nodes.map(({ name, says }) => newest_backup(name, says?.service?.backup)));
-  fill(by("reloads"), nodes.map(({ name }) => el("button", { type: "button", "data-node": name }, `Read the files of ${name} …`)));
+  fill(by("reloads"), nodes.map(({ name }) => el("button", { type: "button", "data-node": name }, `Reload ${name} …`)));
 }
 
 /** @param {string} name */
 function reload(name) {
   const path = pair?.is_alone ? "/api/v1/reload" : `/api/v1/nodes/${encodeURIComponent(name)}/reload`;
   const says = [{ text: `${name} reads its users file and its certificates. If one of them is faulty, the last good one stays in use and the fault is shown.` }, { text: "Sessions and calls continue." }];
-  actions.open({ id: "reload", method: "POST", path, button: "Read the files", title: `Read the files of ${name} now?`, says }, () => {});
+  actions.open({ id: "reload", method: "POST", path, button: "Reload", title: `Reload the files of ${name}?`, says }, () => {});
 }
 
 function restore() {
@@ -158,9 +162,9 @@ function restore() {
   if (!file) return;
   const says = [
     { text: `${file.name}, ${(file.size / 1e6).toFixed(1)} MB, saved ${moment(file.lastModified)}.` },
-    { text: "Accounts, entered users and chosen phones that are missing here are added. Those that are here stay as they are." },
-    { text: "Accounts and users that were removed here after the backup stay removed. No sign-in to a page comes back." },
-    { text: "If the pair has lost its records, the sessions of Lync clients continue, unless they have signed in again." },
+    { text: "Missing accounts, users and chosen phones are added. Existing ones are not changed." },
+    { text: "Accounts and users that were removed here after the backup stay removed. Sign-ins to the pages are not restored." },
+    { text: "If the pair has lost its data, the sessions of Lync clients continue, unless they have signed in again." },
   ];
   actions.open({ id: "restore", method: "POST", path: "/api/v1/restore", button: "Restore", title: "Restore this backup?", yes: "Restore it", says, body: file }, () => {});
   // The same file may be chosen again.

@@ -1,8 +1,8 @@
 // Signing in with name and password or with the token, and who is signed in.
 
-import { enter, forget, has_token, set_token, set_operator, order } from "./api.js";
+import { forget, has_token, send, set_operator, set_token, sign_in } from "./api.js";
 import { by, set_text } from "./dom.js";
-import { sentence } from "./labels.js";
+import { error_text, sentence } from "./labels.js";
 
 /** @type {Api.MeView | null} */
 let me = null;
@@ -25,12 +25,12 @@ export function show(now) {
 
 /**
  * Shows the form.
- * @param {string} why the node refused the last sign-in, if there was one
+ * @param {string} reason why the node refused the last sign-in, if there was one
  */
-export function ask_again(why) {
+export function show_form(reason) {
   by("sign-in").hidden = false;
   by("me").hidden = true;
-  set_text(by("sign-in-problem"), has_token() ? sentence(why) : "");
+  set_text(by("sign-in-problem"), has_token() ? sentence(reason) : "");
   forget();
   document.title = "Sign in – Lyncpin";
   for (const field of [by("password"), by("token")]) field.value = "";
@@ -38,37 +38,37 @@ export function ask_again(why) {
 }
 
 /** @param {() => void} after something to sign in with is known */
-async function sign_in(after) {
+async function submit(after) {
   by("enter").disabled = true;
   try {
-    await enter(by("account").value, by("password").value);
+    await sign_in(by("account").value, by("password").value);
     after();
-  } catch (why) {
-    set_text(by("sign-in-problem"), sentence(why instanceof Error ? why.message : `${why}`));
+  } catch (error) {
+    set_text(by("sign-in-problem"), error_text(error));
     by("password").select();
   }
   by("enter").disabled = false;
 }
 
-/** @param {() => void} ask shows the form */
-async function sign_out(ask) {
-  if (me?.proof === "nothing") return ask();
+/** @param {() => void} prompt shows the form */
+async function sign_out(prompt) {
+  if (me?.proof === "nothing") return prompt();
   // Err: the node does not answer. The sign-in ends by itself.
-  if (me?.proof === "password" || me?.proof === "domain") await order("DELETE", "/api/v1/sign-in").catch(() => {});
+  if (me?.proof === "password" || me?.proof === "domain") await send("DELETE", "/api/v1/sign-in").catch(() => {});
   forget();
   location.reload();
 }
 
 /**
  * @param {() => void} follow begins to read the node
- * @param {() => void} ask hides the page and shows the form
+ * @param {() => void} prompt hides the page and shows the form
  */
-export function begin(follow, ask) {
+export function begin(follow, prompt) {
   // A page that has shown the node already may still follow it as another account.
   const after = () => (me ? location.reload() : follow());
   by("sign-in-form").addEventListener("submit", (event) => {
     event.preventDefault();
-    sign_in(after);
+    submit(after);
   });
   by("token-form").addEventListener("submit", (event) => {
     event.preventDefault();
@@ -76,5 +76,5 @@ export function begin(follow, ask) {
     after();
   });
   by("by-token").addEventListener("toggle", () => by("by-token").open && by("token").focus());
-  by("sign-out").addEventListener("click", () => sign_out(ask));
+  by("sign-out").addEventListener("click", () => sign_out(prompt));
 }

@@ -1,9 +1,9 @@
 // The phone systems: each link with its state at each node, and a test of a phone.
 
-import { order } from "./api.js";
+import { send } from "./api.js";
 import { by, el, fill, set_text } from "./dom.js";
 import * as links from "./links.js";
-import { gap, list, sentence } from "./labels.js";
+import { error_text, gap, list, sentence } from "./labels.js";
 
 /** @import { Cluster } from "./verdict.js" */
 
@@ -23,9 +23,9 @@ function tested({ phone, functions }) {
   const names = (works) => functions.filter((one) => one.works === works).map((one) => one.name);
   /** @type {Array<[string, string[]]>} */
   const groups = [
-    ["Tried, and works", names("yes")],
+    ["Tested, and works", names("yes")],
     ["Offered by the phone system", names("offered")],
-    ["Not known before it is used", names("unknown")],
+    ["Not tested", names("unknown")],
   ];
   const facts = groups.filter(([, some]) => some.length).map(([name, some]) => el("div", {}, el("dt", {}, name), el("dd", {}, sentence(list(some)))));
   const is_usable = functions.every((one) => one.works !== "no" || !one.is_needed);
@@ -43,15 +43,15 @@ function result(found) {
 async function test() {
   by("test").disabled = true;
   by("test-found").replaceChildren();
-  set_text(by("test-says"), "The node logs in to the phone system …");
+  set_text(by("test-says"), "Logging in to the phone system …");
   try {
     const path = `/api/v1/links/${encodeURIComponent(by("test-link").value)}/test`;
     /** @type {Api.LinkTestView} */
-    const found = await order("POST", path, JSON.stringify({ phone: by("test-phone").value.trim() }));
+    const found = await send("POST", path, JSON.stringify({ phone: by("test-phone").value.trim() }));
     set_text(by("test-says"), "");
     fill(by("test-found"), result(found));
-  } catch (why) {
-    set_text(by("test-says"), `It was not tested: ${sentence(why instanceof Error ? why.message : `${why}`)}`);
+  } catch (error) {
+    set_text(by("test-says"), error_text(error, "The test failed"));
   }
   by("test").disabled = false;
 }

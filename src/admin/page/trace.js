@@ -1,8 +1,8 @@
 // A live trace of one user: the messages between client, node and phone system as they pass.
 
-import { lines } from "./api.js";
+import { stream_lines } from "./api.js";
 import { by, el, save, set_text } from "./dom.js";
-import { count, sentence } from "./labels.js";
+import { count, error_text, sentence } from "./labels.js";
 
 /**
  * One line of the API's trace.
@@ -57,7 +57,7 @@ function on_line(line) {
     return set_text(by("trace-says"), `Waiting for messages at ${line.node}, numbers masked.${elsewhere}`);
   }
   if (line.kind === "ended") return set_text(by("trace-says"), `The trace has ended: ${sentence(line.why ?? "")}`);
-  if (line.kind === "lost") return set_text(by("trace-says"), `${count(line.count ?? 0, "message")} came too fast and are missing.`);
+  if (line.kind === "lost") return set_text(by("trace-says"), `${count(line.count ?? 0, "message")} lost: they arrived too fast.`);
   messages += 1;
   set_text(by("trace-says"), count(messages, "message"));
   by("trace-lines").prepend(message(line));
@@ -74,16 +74,16 @@ async function start() {
   const own = new AbortController();
   [running, kept, messages] = [own, [], 0];
   by("trace-lines").replaceChildren();
-  set_text(by("trace-says"), "The trace begins …");
+  set_text(by("trace-says"), "Starting the trace …");
   show();
   by("trace-stop").focus();
   try {
-    for await (const line of lines("/api/v1/trace", { who, for_s: FOR_S }, own.signal)) {
+    for await (const line of stream_lines("/api/v1/trace", { who, for_s: FOR_S }, own.signal)) {
       on_line(line);
       by("trace-save").hidden = false;
     }
-  } catch (why) {
-    if (!own.signal.aborted) set_text(by("trace-says"), `The trace was interrupted: ${sentence(why instanceof Error ? why.message : `${why}`)}`);
+  } catch (error) {
+    if (!own.signal.aborted) set_text(by("trace-says"), error_text(error, "The trace was interrupted"));
   }
   if (running === own) running = null;
   show();

@@ -1,8 +1,9 @@
 // One user on a card: the entry, the running sessions, the last refused sign-in, the latest events and a live trace.
 
 import * as actions from "./actions.js";
-import { Refused, ask } from "./api.js";
+import { fetch_json } from "./api.js";
 import { by, el, fill, set_text } from "./dom.js";
+import { Refused } from "./http.js";
 import * as happened from "./history_row.js";
 import { nearest_words } from "./recent.js";
 import * as trace from "./trace.js";
@@ -42,7 +43,7 @@ function signed_in(session) {
 /** @param {RefusedSignIn} refusal */
 function refused(refusal) {
   const asked = refusal.line ? ` The client asked for ${line_words(refusal.line)}.` : "";
-  const nearest = refusal.nearest ? el("p.quiet", {}, `Nearest in the list: ${nearest_words(refusal.nearest)}.`) : null;
+  const nearest = refusal.nearest ? el("p.quiet", {}, nearest_words(refusal.nearest)) : null;
   return el("div", {}, el("p", {}, `${reason_words(refusal.reason)}${asked}`), nearest, el("p.remedy", {}, sentence(refusal.remedy)), el("p.quiet", {}, [ago(refusal.at_ms), refusal.node].filter(Boolean).join(", ")));
 }
 
@@ -55,7 +56,7 @@ function buttons(user) {
     return el("div.actions", { "data-least": "operator" }, el("button", { type: "button", id: "change-entry" }, "Edit …"), el("button", { type: "button", id: "remove-entry" }, "Remove …"));
   }
   const where = user.source === "file" ? "the users file" : "Active Directory";
-  return el("div", {}, el("p.says", {}, `This entry comes from ${where} and is changed there. An entry made here takes precedence over it.`), el("div.actions", { "data-least": "operator" }, el("button", { type: "button", id: "except-entry" }, "Enter an exception …")));
+  return el("div", {}, el("p.says", {}, `This entry comes from ${where} and is changed there. An exception that you add here overrides it.`), el("div.actions", { "data-least": "operator" }, el("button", { type: "button", id: "except-entry" }, "Add an exception …")));
 }
 
 /**
@@ -79,14 +80,14 @@ function body(user, sessions, latest, { entries, session, refusal: before }) {
       fact("Phone", user.device),
       user.partition ? fact("Partition", user.partition) : null,
       fact("Phone system", user.system ?? "the default one"),
-      fact("Licence", user.is_licensed ? "yes" : "no: the user cannot sign in"),
+      fact("May sign in", user.is_licensed ? "yes" : "no"),
       fact("Source", source_word(user.source)),
     ),
     buttons(user),
     el("h3", {}, "Signed in"),
     sessions.length ? el("ul", {}, ...sessions.map(signed_in)) : el("p.quiet", {}, session ? `Not now. Last time, ${moment(session.at_ms)}: ${session.says}.` : "Not now."),
     el("h3", {}, "Last refused sign-in"),
-    refusal ? refused(refusal) : el("p.quiet", {}, "None that the nodes remember."),
+    refusal ? refused(refusal) : el("p.quiet", {}, "None."),
     el("h3", {}, "Latest events"),
     entries.length ? el("ol.events", {}, ...entries.map(event_of)) : el("p.quiet", {}, "None in the history."),
     entries.length ? el("p", {}, el("a", { href: `#history/${encodeURIComponent(address(user.user))}` }, "Show the whole history")) : null,
@@ -110,8 +111,8 @@ let known = { id: "", read_at: 0, entries: [] };
 async function past_of({ id, user }) {
   if (known.id === id && Date.now() - known.read_at < PAST_MS) return known;
   const like = encodeURIComponent(address(user));
-  const asked = [`max=${EVENTS_MAX}`, "kind=session&max=1", "kind=refusal&max=1"].map((query) => ask("/api/v1/history", `?like=${like}&${query}`));
-  const [entries, [session], [refusal]] = (await Promise.all(asked)).map((found) => found.entries.filter((entry) => is_same(entry.user, user)));
+  const requests = [`max=${EVENTS_MAX}`, "kind=session&max=1", "kind=refusal&max=1"].map((query) => fetch_json("/api/v1/history", `?like=${like}&${query}`));
+  const [entries, [session], [refusal]] = (await Promise.all(requests)).map((found) => found.entries.filter((entry) => is_same(entry.user, user)));
   known = { id, read_at: Date.now(), entries, session, refusal };
   return known;
 }
@@ -121,9 +122,9 @@ export async function read() {
   const id = opened;
   if (!id) return;
   try {
-    const user = await ask("/api/v1/users/{id}", "", { id });
+    const user = await fetch_json("/api/v1/users/{id}", "", { id });
     const like = encodeURIComponent(address(user.user));
-    const [{ sessions }, refusals, past] = await Promise.all([ask("/api/v1/sessions", `?like=${like}&max=${SESSIONS_MAX}`), ask("/api/v1/refusals"), past_of(user)]);
+    const [{ sessions }, refusals, past] = await Promise.all([fetch_json("/api/v1/sessions", `?like=${like}&max=${SESSIONS_MAX}`), fetch_json("/api/v1/refusals"), past_of(user)]);
     if (id !== opened) return;
     shown = user;
     trace.of(user.user);
@@ -132,11 +133,11 @@ export async function read() {
     /** @param {{ user: string }} one */
     const is_own = (one) => is_same(one.user, user.user);
     fill(by("card-body"), body(user, own, refusals.find(is_own), past));
-  } catch (why) {
-    if (!(why instanceof Refused) || id !== opened) return;
+  } catch (error) {
+    if (!(error instanceof Refused) || id !== opened) return;
     shown = null;
-    set_text(by("card-title"), why.status === 404 ? "Not in the list" : "Cannot be shown");
-    fill(by("card-body"), [el("p", {}, sentence(why.message))]);
+    set_text(by("card-title"), error.status === 404 ? "Not in the user list" : "Cannot be shown");
+    fill(by("card-body"), [el("p", {}, sentence(error.message))]);
   }
 }
 

@@ -1,9 +1,10 @@
-// The dialog that enters a user or changes an entry. It shows faults at their fields, and never overwrites what another
+// The dialog that adds a user or changes an entry. It shows faults at their fields, and never overwrites what another
 // administrator has changed meanwhile.
 
-import { Refused, set_operator, operator, order } from "./api.js";
+import { operator, send, set_operator } from "./api.js";
 import { by, el, fill, set_text } from "./dom.js";
-import { address, sentence } from "./labels.js";
+import { Refused } from "./http.js";
+import { address, error_text, sentence } from "./labels.js";
 
 /** @typedef {"user" | "line" | "device" | "name" | "department" | "title" | "mail" | "system" | "partition"} Field */
 
@@ -22,7 +23,7 @@ const FIELDS = [
 
 /** @type {Map<string, HTMLInputElement>} */
 const inputs = new Map();
-const licence = /** @type {HTMLInputElement} */ (el("input", { id: "edit-licence", type: "checkbox" }));
+const may_sign_in = /** @type {HTMLInputElement} */ (el("input", { id: "edit-may-sign-in", type: "checkbox" }));
 /** The entry that is changed. Null: the user is new. */
 let id = /** @type {string | null} */ (null);
 let version = 0;
@@ -40,7 +41,7 @@ const value = (field) => inputs.get(field)?.value.trim() ?? "";
 /** @param {Api.ListedUserView | null} user */
 function write(user) {
   for (const [field, input] of inputs) input.value = user ? text_of(user, /** @type {Field} */ (field)) : "";
-  licence.checked = user?.is_licensed ?? true;
+  may_sign_in.checked = user?.is_licensed ?? true;
 }
 
 /** @param {Api.FieldProblemView[]} problems */
@@ -70,14 +71,14 @@ function outcome(level, text) {
 function show_conflict(current) {
   version = current?.version ?? 0;
   set_text(by("edit-yes"), "Save mine");
-  if (!current) return fill(by("edit-conflict"), [el("p", {}, "Another administrator has removed this user. Saving enters the user again.")]);
+  if (!current) return fill(by("edit-conflict"), [el("p", {}, "Another administrator has removed this user. Saving adds the user again.")]);
   const differing = FIELDS.filter(([field]) => text_of(current, field) !== value(field));
   const rows = differing.map(([field, label]) => el("tr", {}, el("th", { scope: "row" }, label), el("td", { "data-label": "Now" }, text_of(current, field) || "none"), el("td", { "data-label": "Yours" }, value(field) || "none")));
-  if (current.is_licensed !== licence.checked) {
+  if (current.is_licensed !== may_sign_in.checked) {
     const word = (/** @type {boolean} */ is) => (is ? "yes" : "no");
-    rows.push(el("tr", {}, el("th", { scope: "row" }, "Licence"), el("td", { "data-label": "Now" }, word(current.is_licensed)), el("td", { "data-label": "Yours" }, word(licence.checked))));
+    rows.push(el("tr", {}, el("th", { scope: "row" }, "May sign in"), el("td", { "data-label": "Now" }, word(current.is_licensed)), el("td", { "data-label": "Yours" }, word(may_sign_in.checked))));
   }
-  const theirs = el("button", { type: "button" }, "Use the present entry");
+  const theirs = el("button", { type: "button" }, "Use their entry");
   theirs.addEventListener("click", () => {
     write(current);
     settle();
@@ -100,44 +101,44 @@ async function save() {
     set_operator(name);
   }
   const texts = Object.fromEntries(FIELDS.map(([field]) => [field, value(field)]));
-  const body = JSON.stringify({ ...texts, is_licensed: licence.checked });
+  const body = JSON.stringify({ ...texts, is_licensed: may_sign_in.checked });
   by("edit-yes").disabled = true;
-  outcome("busy", "The node saves it …");
+  outcome("busy", "Saving …");
   try {
     const path = id === null ? "/api/v1/users" : `/api/v1/users/${encodeURIComponent(id)}?version=${version}`;
     /** @type {Api.SavedUser} */
-    const saved = await order(id === null ? "POST" : "PUT", path, body);
+    const saved = await send(id === null ? "POST" : "PUT", path, body);
     by("edit").close();
     location.hash = `#users/${encodeURIComponent(saved.id)}`;
     changed();
-  } catch (why) {
-    refuse(why);
+  } catch (error) {
+    refuse(error);
   }
   by("edit-yes").disabled = false;
 }
 
-/** @param {unknown} why */
-function refuse(why) {
+/** @param {unknown} error */
+function refuse(error) {
   settle();
-  if (!(why instanceof Refused)) return outcome("bad", `It was not saved: ${sentence(why instanceof Error ? why.message : `${why}`)}`);
-  if (why.status === 422) return mark(/** @type {Api.UnfitUser} */ (why.body).fields);
+  if (!(error instanceof Refused)) return outcome("bad", error_text(error, "Not saved"));
+  if (error.status === 422) return mark(/** @type {Api.UnfitUser} */ (error.body).fields);
   mark([]);
-  const current = why.status === 409 ? /** @type {Api.UserConflict} */ (why.body).current : undefined;
+  const current = error.status === 409 ? /** @type {Api.UserConflict} */ (error.body).current : undefined;
   const is_changed = id !== null && current !== undefined && current?.version !== version;
   if (is_changed) show_conflict(current);
-  else outcome("bad", `It was not saved: ${sentence(why.message)}`);
+  else outcome("bad", error_text(error, "Not saved"));
 }
 
 /**
- * @param {Api.ListedUserView | null} entry is changed; null: a new one is entered
+ * @param {Api.ListedUserView | null} entry is changed; null: a new one is added
  * @param {Api.ListedUserView | null} like fills in the fields
  */
 export function open(entry, like) {
   id = entry?.id ?? null;
   version = entry?.version ?? 0;
   const name = like ? like.name || address(like.user) : "";
-  set_text(by("edit-title"), entry ? `Change ${name}` : like ? `Exception for ${name}` : "Add a user");
-  set_text(by("edit-says"), entry || !like ? "" : "It takes precedence over the entry of the other source, and stays until you remove it.");
+  set_text(by("edit-heading"), entry ? `Change ${name}` : like ? `Exception for ${name}` : "Add a user");
+  set_text(by("edit-says"), entry || !like ? "" : "It overrides the entry from the users file or Active Directory until you remove it.");
   write(like);
   settle();
   mark([]);
@@ -155,7 +156,7 @@ export function begin(after) {
     inputs.set(field, input);
     return el("p.field", {}, el("label", { for: name }, label), input, el("span.problem", { id: `${name}-problem` }));
   });
-  fill(by("edit-fields"), [...fields, el("p.field", {}, el("label", {}, licence, " Has a licence"))]);
+  fill(by("edit-fields"), [...fields, el("p.field", {}, el("label", {}, may_sign_in, " May sign in"))]);
   by("edit-no").addEventListener("click", () => by("edit").close());
   by("edit-form").addEventListener("submit", (event) => {
     event.preventDefault();

@@ -1,15 +1,15 @@
 // The import of a file: first a preview with every faulty row, then the change.
 
-import { set_operator, operator, order } from "./api.js";
+import { operator, send, set_operator } from "./api.js";
 import { by, el, fill, set_text } from "./dom.js";
-import { address, count, sentence } from "./labels.js";
+import { address, count, error_text, sentence } from "./labels.js";
 
 /** Rows of the preview. The node counts the others. */
 const ROWS_MAX = 50;
 
 let changed = () => {};
 /** Answers about an earlier choice are dropped. */
-let questions = 0;
+let requests = 0;
 
 /** @param {boolean} is_dry_run */
 function path(is_dry_run) {
@@ -26,9 +26,6 @@ function outcome(level, text) {
   by("import-outcome").dataset.level = level;
   set_text(by("import-outcome"), text);
 }
-
-/** @param {unknown} why */
-const words = (why) => sentence(why instanceof Error ? why.message : `${why}`);
 
 /** @param {Api.RowProblemView} problem */
 function row_problem({ is_warning, line, field, value, says, remedy }) {
@@ -52,49 +49,49 @@ function preview(view) {
   ];
 }
 
-async function look() {
-  const question = ++questions;
+async function show_preview() {
+  const request = ++requests;
   const file = by("import-file").files?.[0];
   fill(by("import-preview"), []);
   by("import-yes").disabled = true;
   by("import-loss-part").hidden = !by("import-loss").checked;
-  outcome("busy", file ? "The node reads the file …" : "");
+  outcome("busy", file ? "Reading the file …" : "");
   if (!file) return;
   try {
     /** @type {Api.ImportView} */
-    const view = await order("POST", path(true), file);
-    if (question !== questions) return;
+    const view = await send("POST", path(true), file);
+    if (request !== requests) return;
     fill(by("import-preview"), preview(view));
     const changes = view.new + view.changed + view.removed;
     const is_risky = by("import-replace").checked && view.faults > 0;
     const is_held_back = !is_risky && view.users > 0 && view.problems.some((problem) => problem.field === "accept_loss");
     if (is_held_back) by("import-loss-part").hidden = false;
     by("import-yes").disabled = changes === 0 || is_risky || is_held_back || view.users === 0;
-    set_text(by("import-yes"), changes ? `Make ${count(changes, "change")}` : "Enter the users");
-    const none = view.users === 0 ? "The file has no valid user." : "The list has these users already.";
+    set_text(by("import-yes"), changes ? `Make ${count(changes, "change")}` : "Import");
+    const none = view.users === 0 ? "The file has no valid user." : "The user list already has these users.";
     outcome("", is_risky ? "Users of faulty rows would be removed. Correct the rows, or keep the other users." : changes ? "" : none);
-  } catch (why) {
-    if (question === questions) outcome("bad", `The file cannot be used: ${words(why)}`);
+  } catch (error) {
+    if (request === requests) outcome("bad", error_text(error, "The file cannot be used"));
   }
 }
 
-async function enter() {
+async function import_users() {
   const file = by("import-file").files?.[0];
   const name = by("import-operator").value.trim();
   if (!operator() && !name) return by("import-operator").focus();
   if (!operator()) set_operator(name);
   if (!file) return;
   by("import-yes").disabled = true;
-  outcome("busy", "The node enters the users …");
+  outcome("busy", "Importing …");
   try {
-    await order("POST", path(false), file);
+    await send("POST", path(false), file);
     fill(by("import-preview"), []);
-    outcome("ok", "The users were entered.");
+    outcome("ok", "The users were imported.");
     set_text(by("import-no"), "Close");
     by("import-no").focus();
     changed();
-  } catch (why) {
-    outcome("bad", `Nothing was changed: ${words(why)}`);
+  } catch (error) {
+    outcome("bad", error_text(error, "Nothing was changed"));
     by("import-yes").disabled = false;
   }
 }
@@ -103,8 +100,8 @@ export function open() {
   by("import-form").reset();
   by("import-operator-part").hidden = operator() !== "";
   set_text(by("import-no"), "Cancel");
-  set_text(by("import-yes"), "Enter the users");
-  look();
+  set_text(by("import-yes"), "Import");
+  show_preview();
   by("import").showModal();
 }
 
@@ -112,16 +109,16 @@ export function open() {
 export function begin(after) {
   changed = after;
   // A confirmation holds for one file.
-  const look_again = () => {
+  const on_new_choice = () => {
     by("import-loss").checked = false;
-    look();
+    show_preview();
   };
-  by("import-file").addEventListener("change", look_again);
-  by("import-replace").addEventListener("change", look_again);
-  by("import-loss").addEventListener("change", look);
+  by("import-file").addEventListener("change", on_new_choice);
+  by("import-replace").addEventListener("change", on_new_choice);
+  by("import-loss").addEventListener("change", show_preview);
   by("import-no").addEventListener("click", () => by("import").close());
   by("import-form").addEventListener("submit", (event) => {
     event.preventDefault();
-    enter();
+    import_users();
   });
 }

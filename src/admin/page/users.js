@@ -1,8 +1,9 @@
 // The list of users: search, sources, and the entry that is open. It never has more than ROWS_MAX rows.
 
-import { Refused, ask } from "./api.js";
+import { fetch_json } from "./api.js";
 import { by, el, fill, set_text } from "./dom.js";
-import { sortable } from "./order.js";
+import { Refused } from "./http.js";
+import { sortable } from "./sort.js";
 import * as card from "./user_card.js";
 import * as edit from "./user_edit.js";
 import * as importing from "./user_import.js";
@@ -24,8 +25,8 @@ let rows_max = ROWS;
 let order = () => "";
 /** The id of the entry whose card is open. */
 let opened = "";
-/** Answers to earlier questions are dropped. */
-let questions = 0;
+/** Responses to earlier requests are dropped. */
+let requests = 0;
 
 /** @param {{ problem: string | null, remedy: string | null }} of */
 export function problem({ problem, remedy }) {
@@ -47,7 +48,7 @@ function row(user) {
 
 /** @param {Api.UserSourceView} source */
 function source(source) {
-  const name = { entered: "Entered here", file: "Users file", active_directory: "Active Directory" }[source.source];
+  const name = { entered: "Added by hand", file: "Users file", active_directory: "Active Directory" }[source.source];
   return el("li", { "data-level": source.problem === null ? "ok" : "warn" }, el("b", {}, name), ` ${count(source.users, "user")}${age(source)}`, problem(source));
 }
 
@@ -60,10 +61,10 @@ function age({ source, read_at_ms, problem }) {
 }
 
 /** @param {Api.LeftOutAccounts} reason */
-function reason({ why, remedy, accounts, named }) {
+function reason({ why: cause, remedy, accounts, named }) {
   const more = accounts > NAMED ? ` and ${count(accounts - NAMED, "other")}` : "";
   const who = `${named.slice(0, NAMED).map(address).join(", ")}${more}`;
-  return el("li", {}, el("b", {}, `${count(accounts, "account")}: ${why}`), el("span.remedy", {}, sentence(remedy)), el("span.address", {}, who));
+  return el("li", {}, el("b", {}, `${count(accounts, "account")}: ${cause}`), el("span.remedy", {}, sentence(remedy)), el("span.address", {}, who));
 }
 
 /**
@@ -72,22 +73,22 @@ function reason({ why, remedy, accounts, named }) {
  * @param {Api.LeftOutAccounts[]} left_out
  */
 function missing(like, left_out) {
-  for (const { why, remedy, named } of left_out) {
+  for (const { why: cause, remedy, named } of left_out) {
     const found = named.find((user) => user.toLowerCase().includes(like.toLowerCase()));
-    if (found) return `${address(found)} has remote call control, but is left out: ${why}. ${sentence(remedy)}`;
+    if (found) return `${address(found)} has remote call control, but is left out: ${cause}. ${sentence(remedy)}`;
   }
-  return "The list has no such user.";
+  return "No user matches.";
 }
 
 async function read() {
-  const question = ++questions;
+  const request = ++requests;
   const like = by("users-search").value.trim();
   const query = new URLSearchParams({ like, max: `${rows_max}` });
   if (by("users-source").value) query.set("source", by("users-source").value);
   if (order()) query.set("sort", order());
   try {
-    const [found, sources] = await Promise.all([ask("/api/v1/users", `?${query}`), ask("/api/v1/users/sources")]);
-    if (question !== questions) return;
+    const [found, sources] = await Promise.all([fetch_json("/api/v1/users", `?${query}`), fetch_json("/api/v1/users/sources")]);
+    if (request !== requests) return;
     fill(by("sources"), sources.map(source));
     const left_out = sources.flatMap((source) => source.left_out);
     const accounts = left_out.reduce((sum, reason) => sum + reason.accounts, 0);
@@ -97,13 +98,13 @@ async function read() {
     fill(by("users"), found.users.map(row));
     by("users").closest("table")?.toggleAttribute("hidden", found.total === 0);
     by("users-more").hidden = found.users.length >= found.total || rows_max >= ROWS_MAX;
-    const empty = sources.length ? "The list is empty. Add a user, or import a file." : "This node has no list of users.";
-    const none = like ? missing(like, left_out) : by("users-source").value ? "The list has no such user." : empty;
+    const empty = sources.length ? "The user list is empty. Add a user, or import a file." : "This node has no user list.";
+    const none = like ? missing(like, left_out) : by("users-source").value ? "No user matches." : empty;
     const some = found.users.length < found.total ? `First ${found.users.length} of ${count(found.total, "user")}` : count(found.total, "user");
     set_text(by("users-says"), found.total === 0 ? none : some);
-  } catch (why) {
+  } catch (error) {
     // Another failure is a lost connection, which the head of the page shows.
-    if (why instanceof Refused) set_text(by("users-says"), sentence(why.message));
+    if (error instanceof Refused) set_text(by("users-says"), sentence(error.message));
   }
 }
 

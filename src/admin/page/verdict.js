@@ -65,13 +65,14 @@ function problems(cluster, own, links) {
   const add = (level, what, remedy) => found.push({ level, what, remedy });
   const serving = cluster.nodes.filter((node) => service(node)?.is_ready || serves_alone(node));
   if (cluster.nodes.some(is_data) && serving.length === 0) {
-    add("bad", "No node takes users", "Sign-ins and requests are refused until one does.");
+    add("bad", "No node accepts users", "Sign-ins and requests are refused until one does.");
   }
   for (const node of cluster.nodes) {
     if (!node.says) {
+      const taken_over = serving.length ? `${list(serving.map(({ name }) => name))} has taken over. ` : "";
       const remedy = is_data(node)
-        ? "The other node has its users. Is its machine up? On it, systemctl status lyncpin shows why it ended."
-        : `Users are not affected, but the next loss ${next_loss(cluster)}. Is its machine up? On it, systemctl status lyncpin-witness shows why it ended.`;
+        ? `${taken_over}Check that ${node.name} is running: systemctl status lyncpin`
+        : `Users are not affected, but the next loss ${next_loss(cluster)}. Check that ${node.name} is running: systemctl status lyncpin-witness`;
       add("warn", `${node.name} does not answer`, remedy);
     } else if (service(node)?.is_starting) {
       add("warn", `${node.name} is starting`, "Until it serves, the pair cannot lose another machine.");
@@ -82,10 +83,10 @@ function problems(cluster, own, links) {
     const state = service(node);
     if (cluster.drained?.can_be_stopped === node.name) {
       const { can_be_stopped, served_by } = cluster.drained;
-      add("warn", `${can_be_stopped} can be stopped now; ${served_by} serves its users`, `Do not stop ${served_by}. If ${can_be_stopped} is not to be stopped after all, let it take users again.`);
+      add("warn", `${can_be_stopped} can be stopped now; ${served_by} serves its users`, `Do not stop ${served_by}. If you do not stop ${can_be_stopped}, undrain it.`);
     } else if (state && !state.is_ready && !state.serves_alone && node.says?.voter?.may_act !== false) {
-      const remedy = state.is_draining ? "Let it take users again, or wait until it is empty." : "";
-      add("warn", `${node.name} takes no users: ${list(state.not_ready)}`, remedy);
+      const remedy = state.is_draining ? "Undrain it, or wait until it is empty." : "";
+      add("warn", `${node.name} accepts no users: ${list(state.not_ready)}`, remedy);
     }
     for (const { says, remedy } of node.says?.troubles ?? []) add("warn", `${node.name}: ${says}`, sentence(remedy));
   }
@@ -96,21 +97,21 @@ function problems(cluster, own, links) {
     const has_successor = cluster.nodes.some((node) => service(node)?.is_ready && !has_no_link(service(node)));
     const [reach, whose] = cut_off.length > 1 ? ["reach", "Their"] : ["reaches", "Its"];
     const effect = has_successor ? "move to the other node" : "see their phones out of service";
-    add("bad", `${list(cut_off)} ${reach} no PBX`, `${whose} users ${effect}. Check the PBX and the network to it.`);
+    add("bad", `${list(cut_off)} ${reach} no phone system`, `${whose} users ${effect}. Check the phone system and the network to it.`);
   }
   for (const [link, nodes] of links_down(cluster)) {
-    const why = links.find(({ name, state, last_error }) => name === link && state !== "up" && last_error)?.last_error;
-    const remedy = "Its users keep their sessions and see their phones out of service. Check the PBX and the network to it.";
-    add("warn", `${link} is down at ${list(nodes)}`, `${why ? `At ${own}: ${why}. ` : ""}${remedy}`);
+    const error = links.find(({ name, state, last_error }) => name === link && state !== "up" && last_error)?.last_error;
+    const remedy = "Its users keep their sessions and see their phones out of service. Check the phone system and the network to it.";
+    add("warn", `${link} is down at ${list(nodes)}`, `${error ? `At ${own}: ${error}. ` : ""}${remedy}`);
   }
   const leader = cluster.nodes.find((node) => node.id === cluster.leader);
   if (!cluster.is_alone && !leader) {
-    add("bad", "No leader", "Nothing can be committed. Two of the three must run and reach each other.");
+    add("bad", "No leader", "No change can be stored. Two of the three machines must run and reach each other.");
   }
   // Two machines never have a spare voter.
   const needs_spare = !cluster.is_alone && !(cluster.nodes.length === 2 && may_serve_alone(cluster));
   if (needs_spare && cluster.spare_failures === 0 && found.length === 0) {
-    add("warn", `Another failure ${next_loss(cluster)}`, "A voter is far behind the others. Wait until it has caught up.");
+    add("warn", `Another failure ${next_loss(cluster)}`, "One machine is far behind the others. Wait until it has caught up.");
   }
   return found;
 }
@@ -127,7 +128,7 @@ export function verdict(cluster, own, links) {
   if (starting?.is_starting) {
     const waits = list(starting.not_ready).replace(/^starting(: )?/, "");
     const remedy = "Start the missing machines, or check the network between them. Until then, no user is served here.";
-    return { level: "warn", title: `${own} is starting`, says: waits ? `${sentence(waits)} ${remedy}` : "It serves in a moment.", problems: [] };
+    return { level: "warn", title: `${own} is starting`, says: waits ? `${sentence(waits)} ${remedy}` : "It will serve users in a moment.", problems: [] };
   }
   const last = cluster.nodes.find(serves_alone);
   if (last && !cluster.nodes.some((node) => service(node)?.is_ready)) return verdict_alone(cluster, last, own, links);
@@ -138,12 +139,12 @@ export function verdict(cluster, own, links) {
   const ready = cluster.nodes.filter((node) => service(node)?.is_ready);
   const busy = ready.filter((node) => service(node)?.sessions);
   const serving = (busy.length ? busy : ready).map((node) => node.name);
-  const serve = serving.length ? `${list(serving)} ${serving.length > 1 ? "serve" : "serves"} ${users}.` : `${users} wait.`;
+  const serve = serving.length ? `${list(serving)} ${serving.length > 1 ? "serve" : "serves"} ${users}.` : `No node serves the ${users}.`;
   if (cluster.is_alone) {
     const says = `${serve} There is no other node: if this one fails, its users must sign in again.`;
     return { level, title: title(level, found), says, problems: found };
   }
-  const leads = leader ? `${leader.name} leads.` : "";
+  const leads = leader ? `${leader.name} is the leader.` : "";
   const spare = cluster.spare_failures > 0 ? `The pair survives the loss of ${cluster.spare_failures === 1 ? "any one machine" : `${cluster.spare_failures} machines`}.` : `Another loss ${next_loss(cluster)}.`;
   return { level, title: title(level, found), says: [serve, leads, spare].filter(Boolean).join(" "), problems: found };
 }

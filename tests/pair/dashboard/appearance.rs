@@ -91,7 +91,7 @@ pub async fn texts_of_the_node_stay_text(browser: &Browser) {
     browser.until_text("#confirm-title", "onerror=").await;
     browser.run("document.getElementById('operator').value = 'on call'").await;
     browser.run("document.getElementById('confirm-yes').click()").await;
-    let outcome = browser.until_text("#confirm-outcome", "It was not done").await;
+    let outcome = browser.until_text("#confirm-outcome", "Not done").await;
     assert!(outcome.contains("switchover: not now") && outcome.contains("onerror="), "{outcome}");
     assert_eq!(
         browser.is("[window.hit ?? null, document.querySelectorAll('img, main script').length]").await,
@@ -178,7 +178,7 @@ pub async fn a_pair_without_a_pbx_is_shown_as_one_problem(browser: &Browser) {
         views["cluster"]["ready_for_switchover"] = json!({ "is_so": false, "reasons": ["node2 reaches no PBX"] });
     });
     browser.open(&rig.url()).await;
-    browser.until_text("#verdict-title", "node1 and node2 reach no PBX").await;
+    browser.until_text("#verdict-title", "node1 and node2 reach no phone system").await;
     browser.until_text("#verdict-says", "node1 serves 1 session.").await;
     browser.until_text("#actions", "Switch over to node2 anyway").await;
     browser.pictures("no-pbx").await;

@@ -42,7 +42,9 @@ pub async fn people_are_found_as_one_types(browser: &Browser) {
 pub async fn a_refused_sign_in_has_the_entry_that_was_meant(browser: &Browser) {
     let rig = AdminRig::open("", None).await;
     browser.open(&rig.url()).await;
-    browser.until_text("#refusals", "Nearest in the list: +14255555104 at 5104, Dave Ager, in the users file.").await;
+    browser
+        .until_text("#refusals", "Closest match: Dave Ager has the line tel:+14255555104 on phone 5104 (users file).")
+        .await;
     is_legible_everywhere(browser, "a refused sign-in").await;
     browser.pictures("refused").await;
     assert_eq!(browser.complaints().await, Vec::<String>::new());

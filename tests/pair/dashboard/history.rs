@@ -57,7 +57,7 @@ pub async fn the_history_is_searched_and_its_graphs_are_read_with_the_keyboard(b
     browser.until(&format!("{ROWS} === 1")).await;
     write(browser, "history-search", "").await;
     write(browser, "history-until", "2023-11-13").await;
-    browser.until_text("#history-says", "Nothing like that").await;
+    browser.until_text("#history-says", "No entry matches").await;
     write(browser, "history-until", "").await;
     browser.until(&format!("{ROWS} === 7")).await;
     // The whole history of one user, from the card. Usually, the other party of a call is not stored by name.
@@ -74,7 +74,7 @@ pub async fn a_missing_part_is_named_and_texts_stay_text(browser: &Browser) {
     rig.backend
         .change(|views| views["history"]["missing"] = json!([{ "node": "node2", "why": format!("silent {word}") }]));
     open(browser, &rig, "#history").await;
-    let missing = browser.until_text("#history-missing", "The part of node2 is missing").await;
+    let missing = browser.until_text("#history-missing", "The history of node2 is missing").await;
     assert!(missing.contains("onerror="), "{missing}");
     browser.until_text("#entries", "onerror=").await;
     browser.until_text("#graphs", "onerror=").await;
@@ -104,7 +104,7 @@ pub async fn a_phone_is_tested_and_the_other_node_gets_commands(browser: &Browse
     browser.run("document.getElementById('confirm-no').click()").await;
     browser.run("location.hash = '#settings'").await;
     browser.run("document.querySelector('#reloads [data-node=node2]').click()").await;
-    browser.until_text("#confirm-title", "Read the files of node2 now?").await;
+    browser.until_text("#confirm-title", "Reload the files of node2?").await;
     browser.run("document.getElementById('confirm-yes').click()").await;
     browser.until_text("#confirm-outcome", "node2: Reload for on call").await;
     browser.run("document.getElementById('confirm-no').click()").await;
@@ -116,6 +116,6 @@ pub async fn a_phone_is_tested_and_the_other_node_gets_commands(browser: &Browse
     browser.until_text("#confirm-says", "pair.backup").await;
     is_legible_everywhere(browser, "a restore").await;
     browser.run("document.getElementById('confirm-yes').click()").await;
-    browser.until_text("#confirm-outcome", "It was not done: restore: not now").await;
+    browser.until_text("#confirm-outcome", "Not done: restore: not now").await;
     browser.complaints().await;
 }

@@ -45,7 +45,7 @@ pub async fn a_person_chooses_a_phone_and_uses_it_while_its_node_is_killed() {
     // Lync was signed in before, and shows the calls of the chosen phone without a new sign-in.
     let from = Some("+14165550199".to_owned());
     site.ask_pbx(Request::Ring { device: SECOND_PHONE.into(), from: from.clone() }).await;
-    browser.until_text("#calls", "calls you").await;
+    browser.until_text("#calls", "is calling").await;
     lync.until(PATIENCE, |view| view.in_phase(Phase::Alerting))
         .await
         .expect("the Lync session has moved to the chosen phone");
@@ -82,7 +82,7 @@ pub async fn a_person_chooses_a_phone_and_uses_it_while_its_node_is_killed() {
     browser.until("document.querySelectorAll('#calls li').length === 0").await;
 
     site.ask_pbx(Request::Ring { device: SECOND_PHONE.into(), from }).await;
-    browser.until_text("#calls", "calls you").await;
+    browser.until_text("#calls", "is calling").await;
     site.ask_pbx(Request::Answer { device: Some(SECOND_PHONE.into()), call: None }).await;
     browser.until_text("#calls", "talking").await;
     site.ask_pbx(Request::Hangup { device: SECOND_PHONE.into(), call: None }).await;
@@ -130,7 +130,7 @@ pub async fn a_person_changes_the_own_password() {
 
     // This page stays signed in, and no other one does.
     site.ask_pbx(Request::Dial { device: "10003".into(), to: "10002".into() }).await;
-    browser.until_text("#calls", "calls you").await;
+    browser.until_text("#calls", "is calling").await;
     let at = site.pages[&2];
     assert_eq!(ask(at, &elsewhere, "GET", "/api/v1/phone", Value::Null).await.0, 401);
     let credentials = json!({ "name": "zoe", "password": new });

@@ -80,7 +80,7 @@ async fn change_the_log_level(browser: &Browser) {
         browser.until_text("#confirm-title", title).await;
         browser.run("document.getElementById('operator').value = 'Grace'").await;
         browser.run("document.getElementById('confirm-yes').click()").await;
-        browser.until_text("#confirm-outcome", "node1 has another log level now").await;
+        browser.until_text("#confirm-outcome", "The log level of node1 was changed").await;
         browser.run("document.getElementById('confirm-no').click()").await;
         let says = "document.getElementById('log').textContent.includes('lyncpin::actor=debug, for another')";
         browser.until(&format!("{says} === {is_changed}")).await;
@@ -99,7 +99,7 @@ pub async fn the_page_follows_a_pair_through_faults() {
     let mut pair = Pair::start(8).await;
     let users = signed_in(&mut pair, 8).await;
     let browser = page(&pair).await;
-    let nodes = browser.until_text("#nodes", "leads").await;
+    let nodes = browser.until_text("#nodes", "leader").await;
     assert!(nodes.contains("node1") && nodes.contains("node2") && nodes.contains("Witness"), "{nodes}");
     browser.until_text("#sessions-says", "8 sessions").await;
     browser.until_text("#links", "heartbeat").await;
@@ -136,7 +136,7 @@ pub async fn the_page_follows_a_pair_through_faults() {
 
     intrude(pair.sip_address(1)).await;
     let refused = browser.until_text("#refusals", "mallory").await;
-    assert!(refused.contains("not known here") || refused.contains("No user has this line"), "{refused}");
+    assert!(refused.contains("not in the user list") || refused.contains("No user has this line"), "{refused}");
     assert!(refused.contains("Add the user") || refused.contains("Line URI"), "{refused}");
     assert!(refused.contains("onerror="), "the client's own text, as text: {refused}");
     browser.until_text("#happened", "mallory").await;
@@ -244,7 +244,7 @@ pub async fn a_node_is_drained_with_the_keyboard_alone() {
     assert_eq!(browser.is("document.activeElement.id").await, "undrain");
     tab_to(&browser, "undrain").await;
     browser.press(&[ENTER]).await;
-    browser.until_text("#confirm-title", "take users again?").await;
+    browser.until_text("#confirm-title", "accept users again?").await;
     tab_to(&browser, "confirm-yes").await;
     browser.press(&[ENTER]).await;
     browser.until_text("#confirm-outcome", "Takes users again").await;

@@ -51,7 +51,7 @@ pub async fn a_lost_node_is_shown_and_found_again(browser: &Browser) {
     // The page follows events again: it reports that some were missed, and shows the next one.
     browser.until_text("#happened", "missed").await;
     rig.backend.change(|views| views["cluster"]["leader"] = json!(2));
-    browser.until_text("#happened", "node2 leads").await;
+    browser.until_text("#happened", "node2 is the leader").await;
     browser.complaints().await;
 }
 

@@ -45,7 +45,7 @@ pub async fn a_user_is_found_and_the_card_has_all_details(browser: &Browser) {
     is_legible_everywhere(browser, "the list of users").await;
     for (text, count) in [("AGER", 4), ("5101", 1), ("nobody", 0), ("alice@", 1)] {
         write(browser, "users-search", text).await;
-        browser.until(&format!("document.querySelectorAll('#users tr').length === {count} || {count} === 0 && document.getElementById('users-says').textContent.includes('no such user')")).await;
+        browser.until(&format!("document.querySelectorAll('#users tr').length === {count} || {count} === 0 && document.getElementById('users-says').textContent.includes('No user matches')")).await;
     }
     click(browser, "#users a").await;
     browser.until_text("#card", "Lync 2013 at node1").await;
@@ -157,7 +157,7 @@ pub async fn an_import_shows_its_faulty_rows_before_it_changes_anything(browser:
     browser.pictures("import").await;
     assert!(!browser.text("#users").await.contains("erin@"));
     click(browser, "#import-yes").await;
-    browser.until_text("#import-outcome", "The users were entered").await;
+    browser.until_text("#import-outcome", "The users were imported").await;
     browser.press(&[ESCAPE]).await;
     browser.until_text("#users", "<b>Erin</b>").await;
     no_complaints(browser).await;
