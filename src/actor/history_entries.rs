@@ -6,7 +6,9 @@ use crate::actor::node::refusals::line_of;
 use crate::history::{Entry, Figure, Kind};
 use crate::id::Moment;
 use crate::machine::effect::EndReason;
+use crate::machine::profile::is_phone_page;
 use crate::machine::session::Session;
+use crate::plural::counted;
 use crate::sip::Message;
 
 /// Limit for a text that a client has sent.
@@ -28,7 +30,10 @@ impl Node {
     }
 
     pub fn record_sign_in(&self, session: &Session) {
-        let text = format!("signed in with {}, link {}", session.profile.product(), session.link);
+        let text = match is_phone_page(&session.dialog.user_agent) {
+            true => format!("signed in to the phone page, link {}", session.link),
+            false => format!("signed in with {}, link {}", session.profile.product(), session.link),
+        };
         self.history.record(of_session(session, Entry::new(Kind::Session, text)));
     }
 
@@ -43,12 +48,13 @@ impl Node {
     pub fn record_takeover(&self, takeover: Takeover) {
         let Takeover { is_planned, from, to, moved, stayed, gap, .. } = &takeover;
         let (from, gap_ms) = (from.as_deref().unwrap_or("a node"), gap.as_millis());
+        let moved = counted(moved, "session");
         let mut text = match is_planned {
-            true => format!("{from} gave {moved} sessions to {to}; the longest pause was {gap_ms} ms"),
-            false => format!("{from} was lost; {to} took over {moved} sessions within {gap_ms} ms"),
+            true => format!("{from} gave {moved} to {to}; the longest pause was {gap_ms} ms"),
+            false => format!("{from} was lost; {to} took over {moved} within {gap_ms} ms"),
         };
         if *stayed > 0 {
-            text += &format!("; {stayed} sessions did not move");
+            text += &format!("; {} did not move", counted(stayed, "session"));
         }
         let is_problem = !is_planned || *stayed > 0;
         self.history.count(if *is_planned { Figure::Switchover } else { Figure::Takeover }, 1);

@@ -138,7 +138,7 @@ impl Certs {
     fn load_authority(&self) -> Result<Issuer<'static, KeyPair>, CertsError> {
         let read = |name: String| {
             let path = self.dir.join(name);
-            fs::read_to_string(&path).map_err(|why| CertsError::NoAuthority(path, why))
+            fs::read_to_string(&path).map_err(|error| CertsError::NoAuthority(path, error))
         };
         let (certificate, key) = (read(format!("{VOTERS_CA}.pem"))?, read(format!("{VOTERS_CA}.key"))?);
         Ok(Issuer::from_ca_cert_pem(&certificate, KeyPair::from_pem(&key)?)?)
@@ -180,8 +180,8 @@ impl Certs {
         if let Some(there) = made.iter().find(|made| made.file.symlink_metadata().is_ok()) {
             return Err(CertsError::IsThere(there.file.clone()));
         }
-        fs::create_dir_all(&self.dir).map_err(|why| CertsError::Write(self.dir.clone(), why))?;
-        made.iter().try_for_each(|made| write_new(made).map_err(|why| CertsError::Write(made.file.clone(), why)))
+        fs::create_dir_all(&self.dir).map_err(|error| CertsError::Write(self.dir.clone(), error))?;
+        made.iter().try_for_each(|made| write_new(made).map_err(|error| CertsError::Write(made.file.clone(), error)))
     }
 
     fn print(&self, made: &[Made], out: &mut impl Write) -> io::Result<()> {

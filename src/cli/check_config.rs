@@ -12,6 +12,7 @@ use serde::Serialize;
 use crate::config::{Config, LastGood, NO_NAME, Problem, Severity, load, reference, sort};
 use crate::directory::active_directory::{attribute_faults, filter_fault};
 use crate::directory::{DirectoryWatch, contacts, dial_plan, unknown_groups};
+use crate::plural::counted;
 use crate::presence;
 
 #[derive(Debug, Args)]
@@ -139,23 +140,21 @@ impl std::fmt::Display for Report {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         write!(f, "{}: ", self.file)?;
         match self.faults {
-            0 => write!(f, "good ({}, {})", many(self.links, "CTI link"), many(self.users, "user"))?,
-            faults => write!(f, "{}", many(Some(faults), "fault"))?,
+            0 => write!(
+                f,
+                "good ({}, {})",
+                counted(self.links.unwrap_or(0), "CTI link"),
+                counted(self.users.unwrap_or(0), "user")
+            )?,
+            faults => write!(f, "{}", counted(faults, "fault"))?,
         }
         match self.warnings {
             0 => writeln!(f)?,
-            warnings => writeln!(f, ", {}", many(Some(warnings), "warning"))?,
+            warnings => writeln!(f, ", {}", counted(warnings, "warning"))?,
         }
         for problem in &self.problems {
             writeln!(f, "\n{problem}")?;
         }
         Ok(())
-    }
-}
-
-fn many(count: Option<usize>, word: &str) -> String {
-    match count.unwrap_or(0) {
-        1 => format!("1 {word}"),
-        count => format!("{count} {word}s"),
     }
 }

@@ -79,9 +79,9 @@ impl CheckDirectory {
         if let Ok(plan) = dial_plan(config) {
             directory.use_dial_plan(Arc::new(plan));
         }
-        let began = Instant::now();
+        let started_at = Instant::now();
         let read = directory.poll().await;
-        let read_in_ms = began.elapsed().as_millis() as u64;
+        let read_in_ms = started_at.elapsed().as_millis() as u64;
         let server = Server {
             address: directory.server().map(ToString::to_string),
             account: config.active_directory.user.clone().unwrap_or_default(),
@@ -90,15 +90,16 @@ impl CheckDirectory {
         };
         let surveyed = match read {
             Ok(_) => directory.survey().await,
-            Err(why) => Err(why),
+            Err(error) => Err(error),
         };
         let mut troubles = Vec::new();
-        let survey =
-            surveyed.map_err(|why| troubles.push(Trouble::new(why.to_string(), why.remedy()))).unwrap_or_default();
+        let survey = surveyed
+            .map_err(|error| troubles.push(Trouble::new(error.to_string(), error.remedy())))
+            .unwrap_or_default();
         troubles.extend(directory.gaps().iter().map(|gap| Trouble::new(gap.to_string(), gap.remedy())));
         // A missing group for licenses is among the gaps.
         for group in survey.groups.iter().filter(|group| group.key != "licensed_group") {
-            let no_role = |why: &Cause| Trouble::new(format!("{} gives no role: {why}", group.key), why.remedy());
+            let no_role = |error: &Cause| Trouble::new(format!("{} gives no role: {error}", group.key), error.remedy());
             troubles.extend(group.fault.as_ref().map(no_role));
         }
         let people = directory.read_contacts().await.map(|people| people.len());

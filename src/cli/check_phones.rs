@@ -56,7 +56,7 @@ impl CheckPhones {
             )?;
             return Ok(ExitCode::FAILURE);
         }
-        let report = gateway::block_on(self.look(&config, &directory));
+        let report = gateway::block_on(self.check_links(&config, &directory));
         match self.json {
             true => writeln!(out, "{}", serde_json::to_string_pretty(&report)?)?,
             false => write!(out, "{report}")?,
@@ -65,7 +65,7 @@ impl CheckPhones {
     }
 
     /// Checks one link after the other. With two links at once, a phone would ring twice.
-    async fn look(&self, config: &Config, directory: &DirectoryWatch) -> Report {
+    async fn check_links(&self, config: &Config, directory: &DirectoryWatch) -> Report {
         let mut links: Vec<LinkTestView> = Vec::new();
         for link in &config.cti {
             let system = config.system_of(link);

@@ -49,7 +49,7 @@ Examples:
   lyncpin ctl trace alice --pcap FILE      her SIP and CSTA messages, and a file for Wireshark
   lyncpin ctl log-level debug --for 10m    log more for a while
   lyncpin ctl drain                        before this node is stopped: moves its users
-  lyncpin ctl backup pair.bak              all records to a file
+  lyncpin ctl backup pair.bak              save accounts, users and sessions
   lyncpin ctl account add grace --role operator    asks for her password
   lyncpin ctl --admin https://node1.contoso.com:8480 --ca ca.pem --token-file token status
 
@@ -60,7 +60,7 @@ Without --admin and --config it asks the node that is installed here (with sudo:
 pub enum What {
     /// Show nodes, roles, leases, versions, lag, and whether a switchover or an upgrade may begin.
     Status,
-    /// List the sessions of all nodes, optionally only those whose user, line or device contains a text.
+    /// List the sessions of all nodes, optionally only those whose user, line or phone contains a text.
     Sessions {
         like: Option<String>,
         /// Maximum number of sessions to list.
@@ -92,14 +92,14 @@ pub enum What {
         #[arg(long, conflicts_with = "filter")]
         reset: bool,
     },
-    /// Write all records to a file.
+    /// Write accounts, users added by hand, chosen phones and sessions to a file.
     Backup {
         file: PathBuf,
     },
-    /// Add the accounts, entered users and chosen phones of a backup. Nothing that is here is changed.
+    /// Add the accounts, users and chosen phones of a backup. Existing ones are not changed.
     Restore {
         file: PathBuf,
-        /// Also those that were removed after the backup.
+        /// Also add those that were removed after the backup.
         #[arg(long)]
         also_removed: bool,
     },
@@ -124,12 +124,12 @@ impl Ctl {
         let outcome = match &self.what {
             What::Recover(recover) => recover.run(self.json, out),
             What::Hash => hash(out),
-            what => self.ask(what, out),
+            what => self.execute(what, out),
         };
         exit_status(outcome, "ctl", self.json, out, err)
     }
 
-    fn ask(&self, what: &What, out: &mut impl Write) -> Result<(), Failed> {
+    fn execute(&self, what: &What, out: &mut impl Write) -> Result<(), Failed> {
         let call = Call::of(&self.node)?;
         match what {
             What::Status => {
@@ -173,8 +173,9 @@ impl Ctl {
             What::LogLevel { filter, length, reset } => {
                 let path = "/api/v1/log-level";
                 let level = if *reset || filter.is_some() {
-                    let wish = LogLevelRequest { filter: filter.clone(), for_s: length.map(|length| length.as_secs()) };
-                    call.send(Method::Put, path, &serde_json::to_vec(&wish).unwrap_or_default())?
+                    let request =
+                        LogLevelRequest { filter: filter.clone(), for_s: length.map(|length| length.as_secs()) };
+                    call.send(Method::Put, path, &serde_json::to_vec(&request).unwrap_or_default())?
                 } else {
                     call.get(path)?
                 };
@@ -186,14 +187,14 @@ impl Ctl {
                 if let Some(seconds) = returns_in_s {
                     writeln!(out, "  {configured} again in {seconds} s")?;
                 } else if filter != configured {
-                    writeln!(out, "  until it is changed or the node ends; configured: {configured}")?;
+                    writeln!(out, "  until it is changed or the node restarts; configured: {configured}")?;
                 }
             }
             What::Remove { id } => self.act(&call, Method::Delete, &format!("/api/v1/voters/{id}"), out)?,
             What::RaiseFeatureLevel => self.act(&call, Method::Post, "/api/v1/feature-level", out)?,
             What::Backup { file } => {
                 let bytes = call.bytes("/api/v1/backup")?;
-                write_private(file, &bytes).map_err(|why| Failed::Reason(format!("{}: {why}", file.display())))?;
+                write_private(file, &bytes).map_err(|error| Failed::Reason(format!("{}: {error}", file.display())))?;
                 let done = Done::new(format!("{} bytes in {}", bytes.len(), file.display()));
                 self.done(&done, out)?;
             }
@@ -239,10 +240,10 @@ pub(super) fn exit_status(
         Ok(()) => Ok(ExitCode::SUCCESS),
         Err(Failed::Output(error)) => Err(error),
         Err(Failed::Shown) => Ok(ExitCode::FAILURE),
-        Err(Failed::Reason(why)) => {
+        Err(Failed::Reason(reason)) => {
             match as_json {
-                true => writeln!(out, "{}", json!({ "error": why }))?,
-                false => writeln!(err, "lyncpin {command}: {why}")?,
+                true => writeln!(out, "{}", json!({ "error": reason }))?,
+                false => writeln!(err, "lyncpin {command}: {reason}")?,
             }
             Ok(ExitCode::FAILURE)
         }
@@ -277,8 +278,8 @@ impl From<io::Error> for Failed {
 }
 
 pub(super) fn read<T: serde::de::DeserializeOwned>(value: Value) -> Result<T, Failed> {
-    serde_json::from_value(value).map_err(|why| {
-        Failed::Reason(format!("the node's answer is not understood, it may be of another version: {why}"))
+    serde_json::from_value(value).map_err(|error| {
+        Failed::Reason(format!("the node's response cannot be read; the node may have another version: {error}"))
     })
 }
 

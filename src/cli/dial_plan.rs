@@ -68,8 +68,8 @@ impl Test {
         for number in &self.numbers {
             match Tel::parse(number) {
                 Ok(tel) => out.write_all(explain(&tel, &directory, &plan, &config, &link).as_bytes())?,
-                Err(why) => {
-                    writeln!(err, "{number:?} {why}")?;
+                Err(error) => {
+                    writeln!(err, "{number:?} {error}")?;
                     status = ExitCode::FAILURE;
                 }
             }
@@ -93,7 +93,7 @@ fn explain(tel: &Tel, directory: &Directory, plan: &DialPlan, config: &Config, l
     let by = |Translated { by, .. }: Translated| by.to_string();
     let known = |is_known: bool, by: String| if is_known { "users: a colleague's phone".to_owned() } else { by };
     let text = tel.shown();
-    let dialled = numbers.dialled(&text).unwrap_or_else(|why| format!("refused: it {why}"));
+    let dialled = numbers.dialled(&text).unwrap_or_else(|error| format!("refused: it {error}"));
     let dialled_by = known(numbers.station(tel).is_some(), by(plan.dialled(tel, link)));
     let is_colleague = !tel.is_global() && directory.line_of_device(&tel.number, system).is_some();
     let shown_by = known(is_colleague, by(plan.shown(tel, link)));

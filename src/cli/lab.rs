@@ -13,10 +13,11 @@ use crate::lab::load_generator::{self, LoadGeneratorOptions};
 use crate::lab::pbx::{DeviceRange, LinkOptions, PbxLab, PbxOptions, Sessions};
 use crate::lab::pool::{PoolLab, PoolOptions};
 use crate::lab::users::{self, UsersOptions};
+use crate::plural::counted;
 
 #[derive(Debug, Subcommand)]
 pub enum Lab {
-    /// A simulated PBX with phones, calls and CTI links, and a control port to operate its phones.
+    /// A simulated phone system with phones, calls and CTI links, and a control port to operate its phones.
     Pbx(Pbx),
     /// A simulated Lync pool for the presence of people. Standard clients can sign in without a password.
     Pool(PoolPart),
@@ -24,8 +25,8 @@ pub enum Lab {
     Balancer(BalancerPart),
     /// Simulated Lync users that sign in, call each other and measure.
     Users(Box<UsersOptions>),
-    /// Simulated Lync users for `lyncpin up`: they stay signed in, hold calls, and work on request of a control port.
-    #[command(name = "office")]
+    /// The simulated Lync users of `lyncpin up`. Only that command starts them.
+    #[command(name = "office", hide = true)]
     LoadGenerator(LoadGeneratorOptions),
     /// Print a users file (CSV) with generated users.
     Directory(Directory),
@@ -98,7 +99,7 @@ pub struct Directory {
     /// Number of users.
     #[arg(long, default_value_t = 100, value_parser = clap::value_parser!(u32).range(1..=200_000))]
     pub count: u32,
-    /// Extension and device of the first user.
+    /// Extension and phone of the first user.
     #[arg(long, default_value_t = 10_001, value_parser = clap::value_parser!(u32).range(1..=99_999_999))]
     pub first_extension: u32,
     /// SIP domain of the users.
@@ -156,7 +157,7 @@ impl Pbx {
             if let Some(address) = pbx.control_address() {
                 writeln!(out, "control   tcp://{address}")?;
             }
-            writeln!(out, "{} phones from {} on. Ctrl-C stops it.", self.phones, self.first_extension)?;
+            writeln!(out, "{} from {} on. Ctrl-C stops it.", counted(self.phones, "phone"), self.first_extension)?;
             out.flush()?;
             tokio::signal::ctrl_c().await?;
             pbx.stop().await;
@@ -208,9 +209,9 @@ impl BalancerPart {
             }
             writeln!(
                 out,
-                "Balancer on tcp://{} before {} nodes. Ctrl-C stops it.",
+                "Balancer on tcp://{} for {}. Ctrl-C stops it.",
                 balancer.address(),
-                self.nodes.len()
+                counted(self.nodes.len(), "node")
             )?;
             out.flush()?;
             tokio::signal::ctrl_c().await?;
@@ -244,8 +245,8 @@ fn run_load_generator(options: LoadGeneratorOptions, err: &mut impl Write) -> io
     runtime()?.block_on(async {
         tokio::select! {
             ended = load_generator::run(options) => {
-                if let Err(why) = ended {
-                    writeln!(err, "lyncpin: {why}")?;
+                if let Err(error) = ended {
+                    writeln!(err, "lyncpin: {error}")?;
                 }
                 Ok(ExitCode::FAILURE)
             }
@@ -275,10 +276,14 @@ fn domain(text: &str) -> Result<String, Invalid> {
     text.parse::<Host>().map(|host| host.as_str().to_owned())
 }
 
-fn prefix(text: &str) -> Result<String, &'static str> {
+#[derive(Debug, thiserror::Error)]
+#[error("expected + and up to 14 digits")]
+struct PrefixError;
+
+fn prefix(text: &str) -> Result<String, PrefixError> {
     let digits = text.strip_prefix('+').unwrap_or_default();
     let is_prefix = (1..=14).contains(&digits.len()) && digits.bytes().all(|b| b.is_ascii_digit());
-    if is_prefix { Ok(text.to_owned()) } else { Err("`+` and up to 14 digits") }
+    if is_prefix { Ok(text.to_owned()) } else { Err(PrefixError) }
 }
 
 #[cfg(test)]

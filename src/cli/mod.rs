@@ -27,7 +27,7 @@ use std::process::ExitCode;
 use clap::error::{ContextKind, ContextValue};
 use clap::{CommandFactory, Parser, Subcommand};
 
-/// Remote Call Control for Lync that keeps users signed in when a node fails.
+/// Control desk phones from Lync or a browser. Users stay signed in when a node fails.
 #[derive(Debug, Parser)]
 #[command(version = VERSION, arg_required_else_help = true, after_help = EXAMPLES)]
 pub struct Cli {
@@ -43,32 +43,32 @@ const VERSION: &str = concat!(env!("CARGO_PKG_VERSION"), "+", env!("LYNCPIN_COMM
 
 const EXAMPLES: &str = "\
 Examples:
-  lyncpin serve                                    try it: one node on loopback with a simulated PBX
-  lyncpin serve --config lyncpin.toml              one node for Lync
-  lyncpin up --drill                               a whole pair on this machine, and a node killed
-  lyncpin witness --config witness.toml            the third vote of a pair
+  lyncpin up                                       try it: a pair with both pages and simulated phones
+  lyncpin up --drill                               kill a node under load, and report what was lost
+  lyncpin serve --config lyncpin.toml              run a node
+  lyncpin witness --config witness.toml            run the witness of a pair
   lyncpin ctl status                               roles of the nodes, and readiness for an upgrade
   lyncpin users import users.csv --dry-run         what a spreadsheet or an export of Get-CsUser would change
   lyncpin check-config lyncpin.toml                list every fault of a file
   lyncpin check-config --reference > lyncpin.toml  every key, its meaning and its default
   lyncpin check-directory lyncpin.toml             which users Active Directory adds, and who is left out
-  lyncpin check-phones lyncpin.toml --phone 5101   log in to the phone system, and what will work with a phone
+  lyncpin check-phones lyncpin.toml --phone 5101   log in to the phone system, and test a phone
   lyncpin dial-plan test +498912345                what the phone system gets, and by which setting
   lyncpin certs --fqdn rccgw.contoso.com           certificates for a laboratory
-  lyncpin lab directory --count 20000 > users.csv  users to try out with
+  lyncpin lab directory --count 20000 > users.csv  a users file for trials
   lyncpin completions bash > lyncpin.bash          completions for a shell";
 
 #[derive(Debug, Subcommand)]
 pub enum Command {
-    /// Run a node that serves users; without --config, a demo with a simulated PBX.
+    /// Run a node that serves users; without --config, a demo with a simulated phone system.
     Serve(serve::Serve),
     /// Run the witness of a pair: it stores the log and votes, but has no users.
     Witness(witness::Witness),
-    /// Start a pair on this machine, with a simulated PBX, a balancer and users; `--drill` kills a node.
+    /// Start a demonstration: a pair on this machine with both pages, a simulated phone system and simulated users.
     Up(up::Up),
     /// Operate a running node or pair: status, sessions, links, drain, switchover, backup.
     Ctl(ctl::Ctl),
-    /// List, enter, remove and import the users of a running node or pair.
+    /// List, add, remove and import the users of a running node or pair.
     Users(users::Users),
     /// Check a configuration and its users file, and list every fault.
     CheckConfig(check_config::CheckConfig),
@@ -81,7 +81,7 @@ pub enum Command {
     DialPlan(dial_plan::DialPlanCommand),
     /// Create certificates for the voters, and for a laboratory also those for front ends.
     Certs(certs::Certs),
-    /// Simulated parts for trials without Lync or a PBX.
+    /// Simulated parts for trials without Lync or a phone system.
     #[command(subcommand)]
     Lab(lab::Lab),
     /// Print a completion script for a shell.

@@ -22,7 +22,7 @@ use crate::lab::embedded;
 use crate::lab::pbx::PbxLab;
 use crate::transport::{RESERVE_MAX, raise_limit};
 
-/// Run a node that serves users; without --config, a demo on loopback with a simulated PBX and demo users.
+/// Run a node that serves users; without --config, a demo on loopback with a simulated phone system and demo users.
 #[derive(Debug, Default, Args)]
 #[command(after_help = "\
 A file to start from: /usr/share/doc/lyncpin/examples/pair.toml; every key: `lyncpin check-config
@@ -79,7 +79,7 @@ impl Serve {
             let pbx = match embedded::start(&mut config).await {
                 Ok(pbx) => pbx,
                 Err(error) => {
-                    writeln!(err, "lyncpin: the simulated PBX does not start: {}", chain(&error))?;
+                    writeln!(err, "lyncpin: the simulated phone system does not start: {}", chain(&error))?;
                     return Ok(ExitCode::FAILURE);
                 }
             };
@@ -176,7 +176,7 @@ fn work_around(path: &Path, report: Report) -> Result<Prepared, Report> {
 pub(super) fn report_problem(problem: &Problem) {
     match problem.is_fault() {
         true => {
-            error!("starting with what was good last; fix the file, it is read again while the node runs: {problem}")
+            error!("starting with the last good copy; fix the file, it is read again while the node runs: {problem}")
         }
         false => warn!("{problem}"),
     }
@@ -184,16 +184,16 @@ pub(super) fn report_problem(problem: &Problem) {
 
 /// Prints the addresses of the demo, and the next command to try.
 fn print_addresses(out: &mut impl Write, gateway: &Gateway, pbx: Option<&PbxLab>) -> io::Result<()> {
-    writeln!(out, "Lyncpin serves, on loopback, with a simulated PBX and twenty demo users.")?;
+    writeln!(out, "Lyncpin is running on loopback, with a simulated phone system and twenty demo users.")?;
     for address in gateway.addresses() {
-        writeln!(out, "  SIP        tcp://{address}")?;
+        writeln!(out, "  SIP           tcp://{address}")?;
     }
     if let Some(pbx) = pbx {
         for address in pbx.addresses() {
-            writeln!(out, "  PBX        csta://{address}  (phones 5101 to 5199)")?;
+            writeln!(out, "  phone system  csta://{address}  (phones 5101 to 5199)")?;
         }
         if let Some(address) = pbx.control_address() {
-            writeln!(out, "  PBX input  tcp://{address}  (one JSON object a line, e.g. {{\"op\":\"calls\"}})")?;
+            writeln!(out, "  its control   tcp://{address}  (one JSON object a line, e.g. {{\"op\":\"calls\"}})")?;
         }
     }
     writeln!(out, "\nIn another terminal, sign alice in and let her call bob:")?;
@@ -203,8 +203,8 @@ fn print_addresses(out: &mut impl Write, gateway: &Gateway, pbx: Option<&PbxLab>
 }
 
 fn after_first_start(gateway: &Gateway, directory: &DirectoryWatch) {
-    if let Some(Err(why)) = directory.copies().map(LastGood::serves) {
-        warn!(reason = %why, "the next start cannot work around a broken file: nothing can be kept in [node] data_dir");
+    if let Some(Err(error)) = directory.copies().map(LastGood::serves) {
+        warn!(reason = %error, "the next start cannot work around a broken file: nothing can be kept in [node] data_dir");
     }
     if let Some(pair) = &gateway.node().pair {
         exit_watch::start(pair.clone());
@@ -230,7 +230,7 @@ async fn until_signal(
     let mut mode_changes = pin!(membership.until_mode_changes(&node));
     loop {
         tokio::select! {
-            wish = signals.next() => match wish {
+            request = signals.next() => match request {
                 // The demo has no files to reload, so SIGHUP means that its terminal was closed.
                 Request::Reload if !is_demo => signals::reload(backend.clone()),
                 Request::Reload | Request::Stop => return Some(ExitCode::SUCCESS),

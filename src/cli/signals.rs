@@ -70,9 +70,9 @@ pub fn reload(backend: Arc<dyn Backend>) {
                 info!("reloaded: {}", done.done);
                 format!("reloaded: {}", done.done)
             }
-            Err(why) => {
-                error!("not reloaded: {why}");
-                format!("not reloaded: {why}")
+            Err(error) => {
+                error!("not reloaded: {error}");
+                format!("not reloaded: {error}")
             }
         };
         // systemd accepts one line only.

@@ -28,7 +28,7 @@ use self::screen::Screen;
 use self::site::Site;
 
 /// After a fault, the users' views must be correct within this time.
-const TRUE_WITHIN: Duration = Duration::from_secs(5);
+const VIEWS_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Start a demonstration: a pair on this machine with both pages, a simulated phone system and simulated users.
 #[derive(Debug, Args)]
@@ -109,8 +109,8 @@ impl Up {
             Some(address) => match self.own.prepare(address, self, out, err) {
                 Ok(Ok(site)) => Some(site),
                 Ok(Err(status)) => return Ok(status),
-                Err(problem) => {
-                    writeln!(err, "lyncpin: {problem}")?;
+                Err(error) => {
+                    writeln!(err, "lyncpin: {error}")?;
                     return Ok(ExitCode::FAILURE);
                 }
             },
@@ -126,16 +126,16 @@ impl Up {
             }
             let stop_signal = select_all(ends.iter_mut().map(|end| Box::pin(end.recv())));
             let ended = tokio::select! {
-                ended = self.stay(own, out, err) => ended,
+                ended = self.run_site(own, out, err) => ended,
                 _ = stop_signal => {
                     // Fails if the terminal is closed.
-                    let _ = writeln!(err, "\nStopped, with all that was started.");
+                    let _ = writeln!(err, "\nStopped all processes.");
                     return Ok(if self.is_trial() { ExitCode::FAILURE } else { ExitCode::SUCCESS });
                 }
             };
             match ended {
-                Err(problem) if problem.kind() != io::ErrorKind::BrokenPipe => {
-                    writeln!(err, "lyncpin: {problem}")?;
+                Err(error) if error.kind() != io::ErrorKind::BrokenPipe => {
+                    writeln!(err, "lyncpin: {error}")?;
                     Ok(ExitCode::FAILURE)
                 }
                 ended => ended,
@@ -147,28 +147,28 @@ impl Up {
         self.drill || self.kills.is_some()
     }
 
-    async fn stay(&self, own: Option<OwnSite>, out: &mut impl Write, err: &mut impl Write) -> io::Result<ExitCode> {
-        let mut reported = match self.json {
+    async fn run_site(&self, own: Option<OwnSite>, out: &mut impl Write, err: &mut impl Write) -> io::Result<ExitCode> {
+        let mut screen = match self.json {
             true => Screen::new(err, io::stderr().is_terminal()),
             false => Screen::new(out, io::stdout().is_terminal()),
         };
-        let reported = &mut reported;
+        let screen = &mut screen;
         if let Some(own) = own {
-            return own.stay(reported).await;
+            return own.run(screen).await;
         }
-        let mut site = Site::start(self, reported).await?;
+        let mut site = Site::start(self, screen).await?;
         let (holds, found) = if self.drill {
-            let report = drill::run(&mut site, self.fault, reported).await?;
-            writeln!(reported, "{report}")?;
+            let report = drill::run(&mut site, self.fault, screen).await?;
+            writeln!(screen, "{report}")?;
             (report.holds(), serde_json::to_string_pretty(&report)?)
         } else if let Some(kills) = self.kills {
-            let totals = kills::run(&mut site, kills, reported).await?;
+            let totals = kills::run(&mut site, kills, screen).await?;
             (totals.hold(), serde_json::to_string_pretty(&totals)?)
         } else {
-            return watch(&mut site, reported).await;
+            return watch(&mut site, screen).await;
         };
         if !holds {
-            writeln!(reported, "What the processes wrote is kept in {}", site.keep().display())?;
+            writeln!(screen, "The logs are kept in {}", site.keep().display())?;
         }
         if self.json {
             writeln!(out, "{found}")?;

@@ -1,4 +1,4 @@
-//! `lyncpin users`: lists, enters, removes and imports users over a node's admin API.
+//! `lyncpin users`: lists, adds, removes and imports users over a node's admin API.
 
 mod import;
 
@@ -17,7 +17,7 @@ use crate::admin::{EnteredUser, ListedUserView};
 use crate::directory::{Appearance, csv_of};
 use crate::machine::user_list::{Person, Source};
 
-/// List, enter, remove and import the users of a running node or pair.
+/// List, add, remove and import the users of a running node or pair.
 #[derive(Debug, Args)]
 #[command(after_help = EXAMPLES)]
 pub struct Users {
@@ -38,7 +38,7 @@ Examples:
   lyncpin users add alice@contoso.com 'tel:+14255550101;ext=5101' 5101 --name 'Alice Ager'
   lyncpin users remove alice@contoso.com
 
-Users from the users file and from Active Directory are changed there. An entered user takes precedence.";
+Users from the users file and from Active Directory are changed there. A user added by hand overrides them.";
 
 #[derive(Debug, Subcommand)]
 pub enum What {
@@ -52,20 +52,20 @@ pub enum What {
         #[arg(long)]
         csv: bool,
     },
-    /// Enter a user.
+    /// Add a user.
     Add(Add),
-    /// Remove a user that was entered.
+    /// Remove a user that was added by hand.
     Remove {
         /// The SIP address, or the id if the user has several entries.
         who: String,
     },
-    /// Enter the users of a spreadsheet (Excel, LibreOffice, CSV), an export of Get-CsUser, or a file with [[user]].
+    /// Add the users of a spreadsheet (Excel, LibreOffice, CSV), an export of Get-CsUser, or a file with [[user]].
     Import {
         file: PathBuf,
         /// Only show what would change, and each faulty row.
         #[arg(long)]
         dry_run: bool,
-        /// Remove entered users that are not in the file.
+        /// Remove users that were added by hand or imported, and are not in the file.
         #[arg(long)]
         replace: bool,
         /// Do so even if that removes more than half of them.
@@ -104,7 +104,7 @@ pub struct Add {
     /// Phone system of the phone, as in `system` of [[cti]].
     #[arg(long)]
     pub system: Option<String>,
-    /// The user has no client licence.
+    /// The user may not sign in.
     #[arg(long)]
     pub unlicensed: bool,
 }
@@ -118,10 +118,10 @@ struct Found {
 impl Users {
     /// Returns exit status 1 if something was not done, and prints the reason.
     pub fn run(&self, out: &mut impl Write, err: &mut impl Write) -> io::Result<ExitCode> {
-        exit_status(self.ask(out), "users", self.json, out, err)
+        exit_status(self.execute(out), "users", self.json, out, err)
     }
 
-    fn ask(&self, out: &mut impl Write) -> Result<(), Failed> {
+    fn execute(&self, out: &mut impl Write) -> Result<(), Failed> {
         let call = || Call::of(&self.node);
         match &self.what {
             What::List { like, max, csv } => {
@@ -193,7 +193,7 @@ fn entered(call: &Call, who: &str) -> Result<ListedUserView, Failed> {
     }
     match found.len() {
         0 => Err(Failed::Reason(format!(
-            "no user with the address {who} was entered; those of the users file and of Active Directory are removed there"
+            "no user with the address {who} was added by hand; remove other users in the users file or in Active Directory"
         ))),
         1 => Ok(found.remove(0)),
         _ => {
@@ -205,7 +205,7 @@ fn entered(call: &Call, who: &str) -> Result<ListedUserView, Failed> {
 
 fn source(source: Source) -> &'static str {
     match source {
-        Source::Entered => "entered",
+        Source::Entered => "added by hand",
         Source::File => "users file",
         Source::ActiveDirectory => "Active Directory",
     }
@@ -217,9 +217,9 @@ fn list(out: &mut impl Write, found: &Found) -> Result<(), Failed> {
         let from = source(user.source).to_owned();
         vec![address, user.name.clone(), user.line.clone(), user.device.clone(), from]
     };
-    table(out, &["USER", "NAME", "LINE", "DEVICE", "FROM"], &found.users.iter().map(row).collect::<Vec<_>>())?;
+    table(out, &["USER", "NAME", "LINE", "PHONE", "FROM"], &found.users.iter().map(row).collect::<Vec<_>>())?;
     if found.users.len() < found.total {
-        writeln!(out, "\n{} of {} users; name a part of the one you look for", found.users.len(), found.total)?;
+        writeln!(out, "\n{} of {} users; add a text to search for", found.users.len(), found.total)?;
     }
     for user in &found.users {
         if let (Some(problem), Some(remedy)) = (&user.problem, &user.remedy) {

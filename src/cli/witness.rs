@@ -72,13 +72,13 @@ impl Witness {
             let mut watchdog = pin!(notify::while_healthy(async || true));
             let code = loop {
                 tokio::select! {
-                    wish = signals.next() => match wish {
+                    request = signals.next() => match request {
                         Request::Reload => signals::reload(backend.clone()),
                         Request::Stop => break ExitCode::SUCCESS,
                     },
                     () = &mut watchdog => break ExitCode::FAILURE,
-                    Ok(why) = failed.wait_for(Option::is_some) => {
-                        error!(reason = why.clone().unwrap_or_default(), "the witness exits");
+                    Ok(reason) = failed.wait_for(Option::is_some) => {
+                        error!(reason = reason.clone().unwrap_or_default(), "the witness exits");
                         end_at_once()
                     }
                 }

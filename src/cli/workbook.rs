@@ -26,7 +26,7 @@ enum Outcome {
 
 /// The users of a workbook. `sheet`: the name of the sheet that has them.
 pub(super) fn read(file: &Path, sheet: Option<&str>) -> Result<UsersSheet, Failed> {
-    let failed = |why: String| Failed::Reason(format!("{}: {why}", file.display()));
+    let failed = |reason: String| Failed::Reason(format!("{}: {reason}", file.display()));
     let run = |program| {
         let mut command = Command::new(program);
         command
@@ -36,7 +36,8 @@ pub(super) fn read(file: &Path, sheet: Option<&str>) -> Result<UsersSheet, Faile
             .arg(file);
         command.stdin(Stdio::null()).stderr(Stdio::null()).output()
     };
-    let output = std::env::current_exe().and_then(run).map_err(|why| failed(format!("it cannot be read: {why}")))?;
+    let output =
+        std::env::current_exe().and_then(run).map_err(|error| failed(format!("it cannot be read: {error}")))?;
     match serde_json::from_slice(&output.stdout) {
         Ok(Outcome::Read(users)) => Ok(users),
         Ok(Outcome::Refused { reason }) => Err(failed(reason)),
@@ -59,11 +60,11 @@ pub(super) fn print(file: &Path, sheet: Option<&str>, out: &mut impl Write) -> i
     let read = File::open(file).map_err(WorkbookError::from).and_then(|file| users_of(BufReader::new(file), sheet));
     let outcome = match read {
         Ok(users) => Outcome::Read(users),
-        Err(why) if why.is_damaged() => {
-            let why = why.to_string().replace(char::is_control, " ");
-            Outcome::Refused { reason: format!("this workbook cannot be read: {why}; {SAVE_AGAIN}") }
+        Err(error) if error.is_damaged() => {
+            let reason = error.to_string().replace(char::is_control, " ");
+            Outcome::Refused { reason: format!("this workbook cannot be read: {reason}; {SAVE_AGAIN}") }
         }
-        Err(why) => Outcome::Refused { reason: why.to_string() },
+        Err(error) => Outcome::Refused { reason: error.to_string() },
     };
     let mut out = BufWriter::new(out);
     serde_json::to_writer(&mut out, &outcome)?;

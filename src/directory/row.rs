@@ -134,27 +134,26 @@ impl Row {
 
     /// Describes a fault of this entry for the administrator. `first` is the entry that a duplicate repeats.
     pub fn problem(&self, fault: &Fault, first: Option<&Row>) -> Problem {
+        const ENTER_LINE: &str = "enter the number as in Lync, such as tel:+14255550101;ext=5101";
         let (rule, allowed, remedy) = match fault {
             Fault::Sip => {
-                ("sip_address", "allowed is a SIP address such as sip:alice@contoso.com".to_owned(), "write it so")
+                ("sip_address", "this is not a SIP address".to_owned(), "enter an address such as alice@contoso.com")
             }
-            Fault::LineScheme => (
-                "line_uri",
-                "a Line URI begins with tel: (or sip:), as in the user's account".to_owned(),
-                "write e.g. tel:+14255550101;ext=5101",
-            ),
-            Fault::Line(error) => ("line_uri", format!("the Line URI {error}"), "write e.g. tel:+14255550101;ext=5101"),
+            Fault::LineScheme => ("line_uri", "a Line URI begins with tel: or sip:".to_owned(), ENTER_LINE),
+            Fault::Line(error) => ("line_uri", format!("the Line URI {error}"), ENTER_LINE),
             Fault::DeviceEmpty => (
                 "no_device",
-                "allowed is the call manager's name for the phone".to_owned(),
-                "write e.g. 5101 or SEP001122334455",
+                "the phone is missing".to_owned(),
+                "enter its name in the phone system, such as 5101 or SEP001122334455",
             ),
             Fault::TooLong { .. } => ("too_long", format!("the text {fault}"), "shorten it"),
             Fault::Duplicate { .. } => {
                 let first = first.map(Row::name).unwrap_or_default();
                 ("user_twice", format!("{first} has the same user, line and device"), "remove one of the two")
             }
-            Fault::TooMany => ("too_many_users", format!("this entry {fault}"), "shard the users over several pairs"),
+            Fault::TooMany => {
+                ("too_many_users", format!("this entry {fault}"), "distribute the users over several pairs")
+            }
         };
         let written = fault.field().map(|field| self.field(field)).unwrap_or_default();
         let number = written.trim_start_matches("tel:");
@@ -162,8 +161,8 @@ impl Row {
         let (allowed, remedy) = match (fault, Damage::of_text(number)) {
             (Fault::Sip | Fault::LineScheme | Fault::Line(_), Some(damage)) => (damage.to_string(), damage.remedy()),
             (Fault::LineScheme, None) if is_bare_number => (
-                format!("{allowed}; a spreadsheet also drops the plus and zeros in front of a number"),
-                "format the column as text, then write e.g. tel:+14255550101;ext=5101",
+                allowed,
+                "enter the number as in Lync, such as tel:+14255550101;ext=5101. In a spreadsheet, format the column as text",
             ),
             _ => (allowed, remedy),
         };

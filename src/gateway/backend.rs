@@ -129,7 +129,8 @@ impl NodeBackend {
     }
 
     pub(super) fn pair(&self) -> Result<&ClusterNode, NotDone> {
-        let alone = || NotDone::Refused("this node is alone: its configuration names no [[cluster.voter]]".to_owned());
+        let alone =
+            || NotDone::Refused("this needs a pair, and this node is alone: it has no [[cluster.voter]]".to_owned());
         self.node.pair.as_ref().ok_or_else(alone)
     }
 }

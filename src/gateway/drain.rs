@@ -17,6 +17,7 @@ use crate::actor::tasks::has_panicked;
 use crate::admin::{
     AdminCommand, Backend, ClusterView, Done, DrainEndedView, DrainedView, NotDone, SeenNode, ServiceView,
 };
+use crate::plural::counted;
 use crate::store::cluster_node::ClusterNode;
 
 /// Rounds of a switchover. Sign-ins that were in progress when a drain began are handed over in the next round.
@@ -132,7 +133,7 @@ impl NodeBackend {
         }
         Err(NotDone::Refused(match trunk.hand_over(&successor).await {
             0 => format!("{why}; the calls of the trunk have moved to {successor}"),
-            stayed => format!("{why}; {stayed} calls of the trunk stay, too"),
+            stayed => format!("{why}; the trunk still has {} here, too", counted(stayed, "call")),
         }))
     }
 
@@ -197,7 +198,10 @@ impl NodeBackend {
     /// `is_wanted`: false if the drain was cancelled meanwhile.
     async fn drain(&self, is_wanted: impl Fn() -> bool) -> Result<Done, NotDone> {
         let taken_back = |moved: usize| {
-            Err(NotDone::Refused(format!("the drain was cancelled: {moved} sessions have moved, the others stay")))
+            Err(NotDone::Refused(format!(
+                "the drain was cancelled after {} had moved; the others stay",
+                counted(moved, "session")
+            )))
         };
         let (node, name) = (&self.node, &self.name);
         let Some(pair) = &node.pair else {
@@ -220,7 +224,7 @@ impl NodeBackend {
         node.is_red.store(true, Ordering::Relaxed);
         if all.stayed > 0 {
             return Ok(summary(
-                format!("{name} must not be stopped yet: it still has {} sessions or calls", all.stayed),
+                format!("{name} must not be stopped yet: sessions or calls that it still has: {}", all.stayed),
                 all,
             ));
         }

@@ -33,8 +33,10 @@ use crate::admin::{AccountStore, NotDone, PhoneStatus, may_control};
 use crate::client::{RccUser, SignInError};
 use crate::clock::now_ms;
 use crate::config::Config;
+use crate::csta::Failure;
 use crate::machine::directory::Appearance;
 use crate::machine::personal_phone::{AnsweredElsewhere, DismissedCall, MissedCall, PersonalPhone};
+use crate::machine::profile::is_phone_page;
 use crate::machine::refusal::Refusal;
 use crate::machine::session::Session;
 use crate::store::site::{Edit, EditError};
@@ -69,7 +71,7 @@ struct Running {
 
 /// The kind of client that a session has.
 pub(super) fn client_name(session: &Session) -> &str {
-    if session.dialog.user_agent == USER_AGENT { "phone_page" } else { session.profile.name() }
+    if is_phone_page(&session.dialog.user_agent) { "phone_page" } else { session.profile.name() }
 }
 
 impl Phones {
@@ -209,10 +211,9 @@ impl Phones {
         let chosen = choice(&self.node.records, user);
         directory.chosen_appearance(user, None, chosen.as_ref()).map_err(|refusal| match refusal {
             Refusal::UserAmbiguous => (PhoneStatus::NotChosen, None),
-            Refusal::NoClientLicense => (
-                PhoneStatus::Refused,
-                Some("you have no licence to control your phone; ask your telephony administrator".to_owned()),
-            ),
+            Refusal::NoClientLicense => {
+                (PhoneStatus::Refused, Some("you may not control your phone; please ask your administrator".to_owned()))
+            }
             _ => (PhoneStatus::Refused, Some("you have no phone here any more".to_owned())),
         })
     }
@@ -226,7 +227,8 @@ impl Phones {
     }
 
     /// Why a sign-in failed, for the person.
-    fn explain(&self, user: &str, why: &SignInError) -> String {
+    fn explain(&self, user: &str, device: &str, why: &SignInError) -> String {
+        const UNKNOWN_PHONE: [&str; 3] = ["invalidDeviceID", "invalidMonitorObject", "objectNotKnown"];
         let refusals = self.node.refusals.latest();
         let is_taken = refusals
             .iter()
@@ -235,7 +237,14 @@ impl Phones {
         let text = match why {
             SignInError::Invite(_) if is_taken => "another person is signed in at this phone",
             SignInError::NotNormal { .. } => "the phone system cannot be reached now",
-            SignInError::Refused { .. } => "the phone system does not let you control this phone",
+            SignInError::Refused { failure: Failure::Operation(name), .. }
+                if UNKNOWN_PHONE.contains(&name.as_str()) =>
+            {
+                return format!("phone {device} was not found. Please tell your administrator");
+            }
+            SignInError::Refused { .. } => {
+                return format!("the phone system refuses control of phone {device}. Please tell your administrator");
+            }
             SignInError::Invite(_) | SignInError::Service { .. } => "your phone cannot be reached now",
         };
         text.to_owned()

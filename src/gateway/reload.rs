@@ -7,6 +7,7 @@ use super::troubles::VOTER_CERTIFICATE;
 use crate::actor::node::link_status::LinkCheck;
 use crate::admin::{Done, NotDone};
 use crate::directory::Reload;
+use crate::plural::counted;
 
 impl NodeBackend {
     /// Reloads, also files that lose most of their people.
@@ -58,9 +59,11 @@ impl NodeBackend {
                 let newer = self.users.newer_file();
                 let newer =
                     newer.map(|node| format!("; all nodes use the users file of {node}, which was changed last"));
-                let contacts = if contacts > 0 { format!(", {contacts} contacts") } else { String::new() };
-                let done = format!("{users} users{contacts} and the certificates are reloaded");
-                Ok(Done::new(done + &newer.unwrap_or_default()))
+                let files = [(users, "user"), (contacts, "contact")].into_iter().filter(|(count, _)| *count > 0);
+                let files: Vec<String> = files.map(|(count, noun)| counted(count, noun)).collect();
+                let files = if files.is_empty() { String::new() } else { files.join(", ") + " and " };
+                let done = format!("{files}the certificates are reloaded{}", newer.unwrap_or_default());
+                Ok(Done::new(done + ". Other changes to the configuration need a restart"))
             }
             Err(why) => Err(NotDone::Failed(format!("the certificates are rejected, the old ones stay in use: {why}"))),
         }

@@ -10,6 +10,7 @@ use crate::admin::{RefusalView, SeenNode, ServiceView, TroubleSource, TroubleVie
 use crate::config::Problem;
 use crate::directory::DirectoryWatch;
 use crate::machine::refusal::Refusal;
+use crate::plural::counted;
 use crate::store::cluster_node::ClusterNode;
 use crate::transport::KeptEngine;
 use crate::users::UserList;
@@ -127,7 +128,7 @@ pub(super) fn of_voter_certificate(pair: &ClusterNode) -> Option<TroubleView> {
 
 pub(super) fn of_users(directory: &DirectoryWatch) -> Option<TroubleView> {
     let count = directory.list().count;
-    let says = format!("the users file is rejected, the last good one with {count} users stays in use");
+    let says = format!("the users file is rejected, the last good one with {} stays in use", counted(count, "user"));
     of_file("users_file", &says, &directory.problems())
 }
 
@@ -191,7 +192,8 @@ fn differ<'a>(lists: impl Iterator<Item = (&'a str, usize, &'a String, bool)>) -
     let (_, _, first, _) = lists.first()?;
     let differ = lists.iter().any(|(_, _, digest, _)| digest != first);
     let is_new = lists.iter().any(|(.., is_new)| *is_new);
-    let counts: Vec<String> = lists.iter().map(|(name, count, ..)| format!("{name} has {count} users")).collect();
+    let counts: Vec<String> =
+        lists.iter().map(|(name, count, ..)| format!("{name} has {}", counted(count, "user"))).collect();
     (differ && !is_new).then(|| counts.join(", "))
 }
 

@@ -53,7 +53,7 @@ impl WitnessBackend {
         })?;
         self.certificates.cluster_reloaded();
         self.troubles.set_file(VOTER_CERTIFICATE, None);
-        Ok(Done::new("the certificates are reloaded"))
+        Ok(Done::new("the certificates are reloaded. Other changes to the configuration need a restart"))
     }
 }
 

@@ -83,8 +83,8 @@ impl EndReason {
             Self::Gone => "the client no longer had the session",
             Self::NeverConfirmed => "the client did not confirm its sign-in",
             Self::RouteLost => "the client could not be reached any more",
-            Self::Superseded => "signed in again from the same place",
-            Self::Closed => "the gateway ended the session",
+            Self::Superseded => "session replaced by a new sign-in",
+            Self::Closed => "Lyncpin ended the session",
         }
     }
 }

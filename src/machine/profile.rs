@@ -87,6 +87,11 @@ impl Default for Switches {
     }
 }
 
+/// Whether this `User-Agent` is the phone page of a node, of any version.
+pub(crate) fn is_phone_page(user_agent: &str) -> bool {
+    user_agent.starts_with("Lyncpin-phone-page/")
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

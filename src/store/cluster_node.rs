@@ -260,7 +260,7 @@ impl ClusterNode {
         let count = count + of_site.len();
         if others > 0 {
             return Err(invalid(format!(
-                "this cluster has {others} records already that are not the backup's: a backup goes into an empty one"
+                "cannot restore: this pair is not empty. Records that are not in the backup: {others}"
             )));
         }
         let mut changes = Vec::new();

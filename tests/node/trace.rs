@@ -137,7 +137,7 @@ fn checked_trace() -> Traced {
         assert_eq!((users, devices), (vec!["user10001@contoso.com".to_owned()], vec!["10001".to_owned()]));
         assert_eq!((served_by, shows_numbers), (vec!["node1".to_owned()], false));
         let mut ladder = Follower::start(address, &["10001", "--show-numbers", "--full"]);
-        ladder.until(|line| line.contains("PBX")).await;
+        ladder.until(|line| line.contains("  phone system")).await;
 
         for user in [other, alice] {
             let call = user.make_call("+12065550100").await.unwrap().call().unwrap().call.clone();
@@ -261,7 +261,7 @@ fn traces_are_bounded_and_an_unknown_name_is_reported() {
         let output = refused(&["user10001", "--for", "5h"]).await;
         assert!(output.contains("at most 4 hours"), "{output}");
         let mut follower = Follower::start(address, &["nobody@contoso.com", "--for", "1h"]);
-        follower.until(|line| line.contains("PBX")).await;
+        follower.until(|line| line.contains("  phone system")).await;
         let output = refused(&["user10001"]).await;
         assert!(output.contains("1 traces run already") && output.contains("traces_max"), "{output}");
         // A trace that has ended makes room for another one.

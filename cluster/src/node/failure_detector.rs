@@ -198,13 +198,13 @@ impl FailureDetector {
                 let command = Command::Fence { incarnation, successor };
                 let why = match (id, has_left) {
                     (None, _) => "it is no longer a voter",
-                    (_, true) => "it has sent its stop notice",
-                    _ => "it is silent",
+                    (_, true) => "its process has ended",
+                    _ => "it does not answer",
                 };
                 // With a time limit: one slow fence must not block the detector.
                 match timeout(Duration::from_millis(PROPOSAL_MS), replica.propose_here(command)).await {
                     Ok(Proposed::Reply { reply: Reply::Fenced { moved }, .. }) => {
-                        tracing::warn!(%node, %incarnation, moved, why, "a node was fenced; its records are ours");
+                        tracing::warn!(%node, %incarnation, moved, why, "a node was fenced: its sessions were taken over");
                     }
                     other if self.unfenced.insert(incarnation) => {
                         tracing::warn!(%node, %incarnation, why, ?other, "a node could not be fenced; retrying");

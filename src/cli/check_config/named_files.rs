@@ -172,17 +172,17 @@ fn domain_authorities(config: &Config) -> Option<Problem> {
 
 /// Checks the certificates that Lync pools have of their own.
 fn pool_certificates(config: &Config) -> Vec<Problem> {
-    let problem = |(at, why): (usize, gateway::StartError)| {
+    let problem = |(at, error): (usize, gateway::StartError)| {
         let problem = Problem::fault("certificate_unusable", format!("presence.pools[{at}].cert"));
-        problem.allowed(chain(&why)).remedy("check that cert, key and ca name PEM files that belong together")
+        problem.allowed(chain(&error)).remedy("check that cert, key and ca name PEM files that belong together")
     };
     gateway::check_pool_certificates(config).into_iter().map(problem).collect()
 }
 
 /// Checks the certificates of the trunk, if it has its own.
 fn trunk_certificates(config: &Config) -> Option<Problem> {
-    let why = gateway::check_trunk_certificates(config).err().filter(|_| config.trunk.cert.is_some())?;
-    let problem = Problem::fault("certificate_unusable", "trunk.cert").allowed(chain(&why));
+    let error = gateway::check_trunk_certificates(config).err().filter(|_| config.trunk.cert.is_some())?;
+    let problem = Problem::fault("certificate_unusable", "trunk.cert").allowed(chain(&error));
     Some(problem.remedy("check that cert, key and ca name PEM files that belong together"))
 }
 
@@ -206,8 +206,8 @@ fn secrets(config: &Config) -> Vec<Problem> {
                     .allowed("the secret begins or ends with a blank; `echo secret > file` on Windows leaves one")
                     .remedy("remove it, unless it is meant"),
             ),
-            Ok(secret) if name == "admin.secret" => admin::check_secret(secret).err().map(|why| {
-                let problem = Problem::fault("secret_unfit", key).allowed(chain(&why));
+            Ok(secret) if name == "admin.secret" => admin::check_secret(secret).err().map(|error| {
+                let problem = Problem::fault("secret_unfit", key).allowed(chain(&error));
                 problem.remedy("make a hash with `lyncpin ctl hash`")
             }),
             Ok(_) => None,
@@ -216,7 +216,7 @@ fn secrets(config: &Config) -> Vec<Problem> {
                 Problem::warning("secret_unset", key)
                     .value(format!("{name:?}"))
                     .allowed("the environment variable is not set here")
-                    .remedy("set it where the gateway runs"),
+                    .remedy("set it where Lyncpin runs"),
             ),
             Err(wrong) => Some(
                 Problem::fault("secret_unfit", key)
@@ -257,10 +257,10 @@ fn data_dir(config: &Config) -> Option<Problem> {
         return Some(problem(fault).remedy("name a folder on a local disk"));
     }
     access(there, Access::WRITE_OK | Access::EXEC_OK).err().map(|error| {
-        let why = std::io::Error::from(error);
+        let error = std::io::Error::from(error);
         let warning = Problem::warning("data_dir", "node.data_dir");
-        let warning = warning.allowed(format!("this user cannot write to {}: {why}", there.display()));
-        problem(warning).remedy("give the gateway's user this permission")
+        let warning = warning.allowed(format!("this user cannot write to {}: {error}", there.display()));
+        problem(warning).remedy("give Lyncpin's user this permission")
     })
 }
 
@@ -299,6 +299,6 @@ fn unreadable(key: String, path: &Path, kind: ErrorKind) -> Problem {
         kind => Problem::warning("unreadable", key)
             .value(value)
             .allowed(format!("this user cannot read the file: {kind}"))
-            .remedy("give the gateway's user this permission"),
+            .remedy("give Lyncpin's user this permission"),
     }
 }

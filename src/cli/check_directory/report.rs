@@ -8,6 +8,7 @@ use serde::Serialize;
 use crate::directory::active_directory::{self, Survey};
 use crate::gateway::Trouble;
 use crate::machine::user_list::ListedUser;
+use crate::plural::counted;
 use crate::trace::masked;
 
 /// Users that are shown without `--all`, and accounts that are left out for the same reason.
@@ -42,7 +43,7 @@ pub struct Server {
 pub struct Findings {
     pub has_lync: bool,
     pub reads_users: bool,
-    /// In the company directory. `None`: they are not read.
+    /// In the phone book. `None`: they are not read.
     pub people: Option<usize>,
     #[serde(flatten)]
     pub survey: Survey,
@@ -110,17 +111,11 @@ impl Report {
         let shown = if shows_all { usize::MAX } else { SHOWN };
         if !self.users.is_empty() {
             let licensed = self.users.iter().filter(|user| user.is_licensed).count();
-            let users = if self.users.len() == 1 { "user" } else { "users" };
-            writeln!(out, "\n{} {users}, {licensed} of them with a license", self.users.len())?;
+            writeln!(out, "\n{}, {licensed} of them may sign in", counted(self.users.len(), "user"))?;
             for user in self.users.iter().take(shown) {
-                let license = if user.is_licensed { "" } else { "  no license" };
+                let barred = if user.is_licensed { "" } else { "  may not sign in" };
                 let [sip, name] = [&user.user, &user.name].map(|text| printable(text));
-                writeln!(
-                    out,
-                    "  {sip}  {}  phone {}  {name}{license}",
-                    printable(&user.line),
-                    printable(&user.device)
-                )?;
+                writeln!(out, "  {sip}  {}  phone {}  {name}{barred}", printable(&user.line), printable(&user.device))?;
             }
             more(out, self.users.len(), shown)?;
         }
@@ -165,12 +160,11 @@ impl Findings {
             let members = match group.members {
                 None => "not found".to_owned(),
                 Some(0) => "no member is visible".to_owned(),
-                Some(1) => "1 member".to_owned(),
-                Some(members) => format!("{members} members"),
+                Some(members) => counted(members, "member"),
             };
             writeln!(out, "{} {:?}: {members}", group.key, group.name)?;
         }
-        self.people.map_or(Ok(()), |people| writeln!(out, "people for the company directory: {people}"))
+        self.people.map_or(Ok(()), |people| writeln!(out, "people for the phone book: {people}"))
     }
 }
 

@@ -15,14 +15,14 @@ use ureq::{Agent, Body, RequestBuilder, SendBody, http::Response};
 use super::Failed;
 use crate::admin::{OPERATOR_HEADER, SignedInView};
 use crate::cli::password;
-use crate::config::{Problem, SecretSource, load, pem};
+use crate::config::{Problem, SecretError, SecretSource, load, pem};
 
 const DEFAULT: &str = "http://127.0.0.1:8480";
 /// Configuration files of the installed packages: of a node, of a witness.
 const CONFIGS: [&str; 2] = ["/etc/lyncpin/lyncpin.toml", "/etc/lyncpin/witness.toml"];
-/// Time-out of a request. A drain waits for answers of the PBX, and a new voter may need a whole snapshot.
-const WITHIN: Duration = Duration::from_secs(180);
-const UPLOAD_WITHIN: Duration = Duration::from_secs(1_800);
+/// Time-out of a request. A drain waits for the phone system, and a new voter may need a whole snapshot.
+const TIMEOUT: Duration = Duration::from_secs(180);
+const UPLOAD_TIMEOUT: Duration = Duration::from_secs(1_800);
 const ANSWER_BYTES_MAX: u64 = 2 * 1024 * 1024 * 1024;
 
 // The node that a command asks. No doc comment: it would become the help of each command that has these options.
@@ -59,7 +59,7 @@ pub struct Call {
     /// Whether the token is that of a sign-in, which ends with this value.
     is_signed_in: bool,
     /// Why the configured token could not be read.
-    missing: Option<String>,
+    missing: Option<TokenError>,
 }
 
 impl Drop for Call {
@@ -86,8 +86,8 @@ impl Call {
         if let Some(path) = node.config.as_ref().or(here.as_ref()) {
             let checked = load(path);
             let is_unread = |problem: &&Problem| matches!(problem.rule, "unreadable" | "syntax" | "too_long");
-            if let (Some(path), Some(why)) = (&node.config, checked.problems.iter().find(is_unread)) {
-                return Err(Failed::Reason(format!("{}: {}", path.display(), why.allowed)));
+            if let (Some(path), Some(problem)) = (&node.config, checked.problems.iter().find(is_unread)) {
+                return Err(Failed::Reason(format!("{}: {}", path.display(), problem.allowed)));
             }
             let admin = checked.config.admin;
             let address = admin.listen.first().ok_or_else(|| {
@@ -100,30 +100,31 @@ impl Call {
             if let (None, None, Some(secret)) = (&token, &node.token_file, secret) {
                 match token_of(&secret) {
                     Ok(found) => token = Some(found),
-                    Err(why) => missing = Some(why),
+                    Err(error) => missing = Some(error),
                 }
             }
         }
         if let Some(file) = &node.token_file {
-            token = Some(token_of(&SecretSource::File(file.clone())).map_err(Failed::Reason)?);
+            token =
+                Some(token_of(&SecretSource::File(file.clone())).map_err(|error| Failed::Reason(error.to_string()))?);
         }
         let mut tls = TlsConfig::builder();
         if let Some(path) = &authority {
-            let unreadable = |why: String| Failed::Reason(format!("{}: {why}", path.display()));
-            let pem = std::fs::read(path).map(pem).map_err(|why| unreadable(why.to_string()))?;
+            let unreadable = |error: String| Failed::Reason(format!("{}: {error}", path.display()));
+            let pem = std::fs::read(path).map(pem).map_err(|error| unreadable(error.to_string()))?;
             let roots: Result<Vec<_>, _> = ureq::tls::parse_pem(&pem)
                 .filter_map(|item| match item {
                     Ok(ureq::tls::PemItem::Certificate(certificate)) => Some(Ok(certificate)),
                     Ok(_) => None,
-                    Err(why) => Some(Err(why)),
+                    Err(error) => Some(Err(error)),
                 })
                 .collect();
-            let roots: Vec<Certificate<'static>> = roots.map_err(|why| unreadable(why.to_string()))?;
+            let roots: Vec<Certificate<'static>> = roots.map_err(|error| unreadable(error.to_string()))?;
             tls = tls.root_certs(RootCerts::new_with_certs(&roots));
         }
         let config = Agent::config_builder()
             .tls_config(tls.build())
-            .timeout_global(Some(WITHIN))
+            .timeout_global(Some(TIMEOUT))
             .http_status_as_error(false)
             .proxy(None)
             .build();
@@ -163,7 +164,7 @@ impl Call {
             self.value(&mut response)?;
         }
         let body = response.body_mut().with_config().limit(ANSWER_BYTES_MAX).read_to_vec();
-        body.map_err(|why| Failed::Reason(format!("the response was cut off: {why}")))
+        body.map_err(|error| Failed::Reason(format!("the response was cut off: {error}")))
     }
 
     pub fn send(&self, method: Method, path: &str, body: &[u8]) -> Result<Value, Failed> {
@@ -187,7 +188,7 @@ impl Call {
                 request.call()
             }
         };
-        self.value(&mut sent.map_err(|why| self.unreachable(&why))?)
+        self.value(&mut sent.map_err(|error| self.unreachable(&error))?)
     }
 
     fn post(&self, path: &str) -> RequestBuilder<WithBody> {
@@ -202,20 +203,21 @@ impl Call {
     /// Sends a file or a pipe without holding it in memory. The node can refuse before the first byte.
     pub fn upload(&self, path: &str, mut file: File) -> Result<Value, Failed> {
         let request = self.post(path).header("expect", "100-continue");
-        let request = request.config().timeout_global(None).timeout_connect(Some(WITHIN));
-        let request = request.timeout_send_body(Some(UPLOAD_WITHIN)).timeout_recv_response(Some(UPLOAD_WITHIN)).build();
+        let request = request.config().timeout_global(None).timeout_connect(Some(TIMEOUT));
+        let request =
+            request.timeout_send_body(Some(UPLOAD_TIMEOUT)).timeout_recv_response(Some(UPLOAD_TIMEOUT)).build();
         let sent = match file.metadata().is_ok_and(|found| found.is_file()) {
             true => request.send(&file),
             false => request.send(SendBody::from_reader(&mut file)),
         };
-        self.value(&mut sent.map_err(|why| self.unreachable(&why))?)
+        self.value(&mut sent.map_err(|error| self.unreachable(&error))?)
     }
 
     /// Sends a request whose response is an endless stream of lines.
     pub fn stream(&self, path: &str, body: &[u8]) -> Result<impl BufRead + use<>, Failed> {
         let request = self.post(path);
-        let request = request.config().timeout_global(None).timeout_recv_response(Some(WITHIN)).build();
-        let mut response = request.send(body).map_err(|why| self.unreachable(&why))?;
+        let request = request.config().timeout_global(None).timeout_recv_response(Some(TIMEOUT)).build();
+        let mut response = request.send(body).map_err(|error| self.unreachable(&error))?;
         if !response.status().is_success() {
             self.value(&mut response)?;
         }
@@ -227,30 +229,30 @@ impl Call {
         if let Some(token) = &self.token {
             request = request.header("authorization", format!("Bearer {token}"));
         }
-        request.call().map_err(|why| self.unreachable(&why))
+        request.call().map_err(|error| self.unreachable(&error))
     }
 
-    fn unreachable(&self, why: &ureq::Error) -> Failed {
-        let why = match why {
-            ureq::Error::Io(why) => why.to_string(),
-            why => why.to_string(),
+    fn unreachable(&self, error: &ureq::Error) -> Failed {
+        let error = match error {
+            ureq::Error::Io(error) => error.to_string(),
+            error => error.to_string(),
         };
-        let advice = match why.contains("certificate") {
+        let advice = match error.contains("certificate") {
             true => {
-                "Name its authority with --ca, and by --admin an address that is a name in its certificate; on the node itself it is \
-                 simpler to have tcp://127.0.0.1:8480 as the first of [admin] listen"
+                "Name its authority with --ca, and give --admin a name from its certificate. On the node itself, \
+                 it is simpler to put tcp://127.0.0.1:8480 first in [admin] listen"
             }
             false => {
-                "Does it run (systemctl status lyncpin)? Where its [admin] listen is another address, name that with --admin"
+                "Check that it is running: systemctl status lyncpin. If its [admin] listen is another address, use --admin"
             }
         };
-        Failed::Reason(format!("the node at {} cannot be asked: {why}. {advice}", self.base))
+        Failed::Reason(format!("the node at {} cannot be asked: {error}. {advice}", self.base))
     }
 
     fn value(&self, response: &mut Response<Body>) -> Result<Value, Failed> {
         let status = response.status();
         let text = response.body_mut().with_config().limit(ANSWER_BYTES_MAX).read_to_string();
-        let text = text.map_err(|why| Failed::Reason(format!("the response was cut off: {why}")))?;
+        let text = text.map_err(|error| Failed::Reason(format!("the response was cut off: {error}")))?;
         let value: Option<Value> = serde_json::from_str(&text).ok();
         if status.is_success() {
             return value
@@ -259,7 +261,7 @@ impl Call {
         let reported = value.and_then(|value| value.get("error")?.as_str().map(str::to_owned)).unwrap_or(text);
         Err(Failed::Reason(match status.as_u16() {
             401 => {
-                let missing = self.missing.as_ref().map(|why| format!(": {why}")).unwrap_or_default();
+                let missing = self.missing.as_ref().map(|error| format!(": {error}")).unwrap_or_default();
                 format!(
                     "{reported}{missing}. Pass the token itself (--token-file FILE, or the environment variable LYNCPIN_TOKEN), or sign in with --sign-in NAME"
                 )
@@ -270,11 +272,11 @@ impl Call {
 }
 
 /// The configuration of the node that is installed here, if this user may read it.
-fn installed(configs: &[PathBuf], missing: &mut Option<String>) -> Option<PathBuf> {
+fn installed(configs: &[PathBuf], missing: &mut Option<TokenError>) -> Option<PathBuf> {
     let is_there = |path: &&PathBuf| match std::fs::File::open(path) {
         Ok(_) => true,
-        Err(why) if why.kind() == ErrorKind::PermissionDenied => {
-            missing.get_or_insert_with(|| format!("{} has it, and you may not read that: try sudo", path.display()));
+        Err(error) if error.kind() == ErrorKind::PermissionDenied => {
+            missing.get_or_insert_with(|| TokenError::ConfigDenied { config: path.to_path_buf() });
             false
         }
         Err(_) => false,
@@ -282,15 +284,25 @@ fn installed(configs: &[PathBuf], missing: &mut Option<String>) -> Option<PathBu
     configs.iter().find(is_there).cloned()
 }
 
-/// `Err`: why the token cannot be sent. A file with only the hash of the token is such a case.
-fn token_of(secret: &SecretSource) -> Result<String, String> {
-    let token = secret.load().map_err(|why| why.to_string())?;
-    let place = match secret {
+/// Why a configured token cannot be sent.
+#[derive(Debug, thiserror::Error)]
+enum TokenError {
+    #[error(transparent)]
+    Unreadable(#[from] SecretError),
+    #[error("{location} has the hash of the token, not the token")]
+    IsHash { location: String },
+    #[error("{} has it, and you may not read that file: try sudo", .config.display())]
+    ConfigDenied { config: PathBuf },
+}
+
+fn token_of(secret: &SecretSource) -> Result<String, TokenError> {
+    let token = secret.load()?;
+    let location = match secret {
         SecretSource::File(path) => path.display().to_string(),
         SecretSource::Environment(name) => name.clone(),
     };
     match token.reveal().starts_with("$argon2") {
-        true => Err(format!("{place} has the hash of the token, not the token")),
+        true => Err(TokenError::IsHash { location }),
         false => Ok(token.reveal().to_owned()),
     }
 }
@@ -335,12 +347,12 @@ mod tests {
         let file = folder.path().join("token");
         let secret = SecretSource::File(file.clone());
         std::fs::write(&file, "a long enough token\n").unwrap();
-        assert_eq!(token_of(&secret), Ok("a long enough token".to_owned()));
+        assert_eq!(token_of(&secret).unwrap(), "a long enough token");
         std::fs::write(&file, crate::admin::hash_of("a long enough token").unwrap()).unwrap();
-        let why = token_of(&secret).unwrap_err();
-        assert!(why.contains("has the hash") && why.contains(&*file.to_string_lossy()), "{why}");
+        let error = token_of(&secret).unwrap_err().to_string();
+        assert!(error.contains("has the hash") && error.contains(&*file.to_string_lossy()), "{error}");
         std::fs::remove_file(&file).unwrap();
-        assert!(token_of(&secret).unwrap_err().contains("cannot be read"));
+        assert!(token_of(&secret).unwrap_err().to_string().contains("cannot be read"));
     }
 
     #[test]
@@ -352,7 +364,8 @@ mod tests {
         std::fs::write(&configs[1], "").unwrap();
         assert_eq!(installed(&configs, &mut missing).as_ref(), Some(&configs[1]));
         std::fs::write(&configs[0], "").unwrap();
-        assert_eq!((installed(&configs, &mut missing).as_ref(), missing), (Some(&configs[0]), None));
+        assert_eq!(installed(&configs, &mut missing).as_ref(), Some(&configs[0]));
+        assert!(missing.is_none());
     }
 
     #[test]

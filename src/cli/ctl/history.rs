@@ -30,10 +30,16 @@ pub struct History {
     csv: bool,
 }
 
-fn kinds(text: &str) -> Result<String, String> {
+#[derive(Debug, thiserror::Error)]
+#[error("there is no kind {name}; expected some of {}", Kind::ALL.map(Kind::name).join(","))]
+struct KindError {
+    name: String,
+}
+
+fn kinds(text: &str) -> Result<String, KindError> {
     let all = Kind::ALL.map(Kind::name);
     match text.split(',').find(|name| !all.contains(name)) {
-        Some(name) => Err(format!("there is no kind {name}; expected some of {}", all.join(","))),
+        Some(name) => Err(KindError { name: name.to_owned() }),
         None => Ok(text.to_owned()),
     }
 }
@@ -54,10 +60,11 @@ impl History {
         let HistoryView { entries, has_more, missing } = read(found)?;
         let row = |entry: &HistoryEntryView| {
             let who = if entry.by.is_empty() { entry.user.trim_start_matches("sip:") } else { &entry.by };
-            let of =
-                [&entry.says, &entry.reason, &entry.name, &entry.number].into_iter().filter(|text| !text.is_empty());
-            let says: Vec<&str> = of.map(String::as_str).collect();
-            vec![utc(entry.at_ms), entry.node.clone(), entry.kind.name().to_owned(), who.to_owned(), says.join(", ")]
+            // The text of a session's end already has its reason.
+            let reason = if entry.kind == Kind::Session { "" } else { &entry.reason };
+            let parts = [&entry.says, reason, &entry.name, &entry.number];
+            let parts: Vec<&str> = parts.into_iter().filter(|text| !text.is_empty()).collect();
+            vec![utc(entry.at_ms), entry.node.clone(), entry.kind.name().to_owned(), who.to_owned(), parts.join(", ")]
         };
         table(out, &["TIME (UTC)", "NODE", "KIND", "WHO", "WHAT"], &entries.iter().map(row).collect::<Vec<_>>())?;
         if has_more {

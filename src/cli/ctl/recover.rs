@@ -18,7 +18,7 @@ use crate::store::cluster_node::recovery::{self, Survey};
 
 /// Limit of users listed by name. For the others only their number is shown.
 const USERS_NAMED_MAX: usize = 20;
-const ANSWERS_WITHIN: Duration = Duration::from_secs(2);
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Continue alone after all other voters are lost permanently.
 #[derive(Debug, Args)]
@@ -33,7 +33,7 @@ pub struct Recover {
 
 impl Recover {
     pub(super) fn run(&self, as_json: bool, out: &mut impl Write) -> Result<(), Failed> {
-        let failure = |why: &dyn std::fmt::Display| Failed::Reason(why.to_string());
+        let failure = |error: &dyn std::fmt::Display| Failed::Reason(error.to_string());
         let report = Report::of_file(&self.file);
         if !report.is_good() {
             return Err(failure(&report));
@@ -41,14 +41,14 @@ impl Recover {
         let folder = load(&self.file).config.node.data_dir;
         let outcome = self.continue_alone(&folder, as_json, out);
         // Also after a mere survey, because it writes files, too.
-        restore_ownership(&folder).map_err(|why| Failed::Reason(format!("{}: {why}", folder.display())))?;
+        restore_ownership(&folder).map_err(|error| Failed::Reason(format!("{}: {error}", folder.display())))?;
         outcome
     }
 
     fn continue_alone(&self, folder: &Path, as_json: bool, out: &mut impl Write) -> Result<(), Failed> {
-        let failure = |why: &dyn std::fmt::Display| Failed::Reason(why.to_string());
+        let failure = |error: &dyn std::fmt::Display| Failed::Reason(error.to_string());
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
-        let survey = runtime.block_on(recovery::survey(folder)).map_err(|why| failure(&why))?;
+        let survey = runtime.block_on(recovery::survey(folder)).map_err(|error| failure(&error))?;
         let answering: Vec<String> = survey
             .others()
             .into_iter()
@@ -76,22 +76,26 @@ impl Recover {
             print(out, &survey, &users)?;
         }
         if !self.accept_data_loss {
-            let why = "nothing was changed; with --accept-data-loss this node continues alone, and the lost voters cannot rejoin \
+            let reason = "nothing was changed; with --accept-data-loss this node continues alone, and the lost voters cannot rejoin \
                        as they were";
             if as_json {
-                facts["error"] = why.into();
+                facts["error"] = reason.into();
                 super::shown(out, &facts)?;
                 return Err(Failed::Shown);
             }
-            return Err(failure(&why));
+            return Err(failure(&reason));
         }
-        let (epoch, aside) = runtime.block_on(recovery::recover(folder, &survey)).map_err(|why| failure(&why))?;
+        let (epoch, aside) = runtime.block_on(recovery::recover(folder, &survey)).map_err(|error| failure(&error))?;
         if as_json {
             facts["epoch"] = epoch.into();
             facts["former_store"] = json!(aside);
             return super::shown(out, &facts);
         }
-        writeln!(out, "\nThis node is the cluster now, in epoch {epoch}. The former store is in {}.", aside.display())?;
+        writeln!(
+            out,
+            "\nThis node is the only voter now, in epoch {epoch}. The former store is in {}.",
+            aside.display()
+        )?;
         writeln!(
             out,
             "Start it as usual. Then start the other voters: each sets its outdated data aside and joins again. Until one of"
@@ -105,8 +109,8 @@ impl Recover {
 fn restore_ownership(folder: &Path) -> io::Result<()> {
     let owner = match fs::metadata(folder) {
         Ok(owner) => (owner.uid(), owner.gid()),
-        Err(why) if why.kind() == io::ErrorKind::NotFound => return Ok(()),
-        Err(why) => return Err(why),
+        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(()),
+        Err(error) => return Err(error),
     };
     let mut folders = vec![folder.to_owned()];
     while let Some(next) = folders.pop() {
@@ -145,5 +149,5 @@ fn print(out: &mut impl Write, survey: &Survey, users: &BTreeSet<String>) -> Res
 
 fn answers(address: &str) -> bool {
     let addresses = address.to_socket_addrs().map(Iterator::collect::<Vec<_>>).unwrap_or_default();
-    addresses.iter().any(|address| TcpStream::connect_timeout(address, ANSWERS_WITHIN).is_ok())
+    addresses.iter().any(|address| TcpStream::connect_timeout(address, CONNECT_TIMEOUT).is_ok())
 }

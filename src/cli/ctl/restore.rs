@@ -14,11 +14,11 @@ pub(super) fn run(
     as_json: bool,
     out: &mut impl Write,
 ) -> Result<(), Failed> {
-    let failed = |why: &dyn std::fmt::Display| Failed::Reason(format!("{}: {why}", path.display()));
+    let failed = |error: &dyn std::fmt::Display| Failed::Reason(format!("{}: {error}", path.display()));
     if path.is_dir() {
         return Err(failed(&"this is a folder; name one of its files"));
     }
-    let file = File::open(path).map_err(|why| failed(&why))?;
+    let file = File::open(path).map_err(|error| failed(&error))?;
     let answer =
         call.upload(if also_removed { "/api/v1/restore?also_removed=true" } else { "/api/v1/restore" }, file)?;
     let RestoredView { done, skipped, .. } = read(answer.clone())?;

@@ -7,6 +7,7 @@ use crate::admin::{
     SessionView, TakeoverView, TroubleView, TrunkPeerView,
 };
 use crate::clock::now_ms;
+use crate::plural::counted;
 
 /// Writes rows below a header. Each column is as wide as its longest cell. Control characters are replaced, so that no
 /// text of a user controls the terminal.
@@ -42,17 +43,17 @@ pub fn status(out: &mut impl Write, node: &NodeView, cluster: Option<&ClusterVie
     };
     writeln!(
         out,
-        "Cluster {}, epoch {}, feature level {}; asked: {}\n",
+        "Pair {}, epoch {}, feature level {}; seen from {}\n",
         cluster.name, cluster.epoch, cluster.feature_level, node.name
     )?;
     let rows: Vec<Vec<String>> = cluster
         .nodes
         .iter()
         .map(|seen| {
-            let says = seen.says.as_ref();
-            let voter = says.and_then(|says| says.voter.as_ref());
-            let service = says.and_then(|says| says.service.as_ref());
-            let state = match (says, service) {
+            let view = seen.says.as_ref();
+            let voter = view.and_then(|view| view.voter.as_ref());
+            let service = view.and_then(|view| view.service.as_ref());
+            let state = match (view, service) {
                 (None, _) => "no answer".to_owned(),
                 (Some(_), Some(service)) if service.is_stopping => "stopping".to_owned(),
                 (Some(_), Some(ServiceView { is_draining: true, sessions: 0, .. })) => "drained".to_owned(),
@@ -74,8 +75,8 @@ pub fn status(out: &mut impl Write, node: &NodeView, cluster: Option<&ClusterVie
                 or_dash(service.map(|service| format!("{}/{}", service.links_up, service.links))),
                 or_dash(seen.lag.map(|lag| lag.to_string())),
                 or_dash(voter.map(|voter| bytes(voter.disk_bytes))),
-                or_dash(says.map(version)),
-                or_dash(says.map(|says| duration(says.uptime_s))),
+                or_dash(view.map(version)),
+                or_dash(view.map(|view| duration(view.uptime_s))),
             ]
         })
         .collect();
@@ -96,8 +97,8 @@ pub fn status(out: &mut impl Write, node: &NodeView, cluster: Option<&ClusterVie
     answering().try_for_each(|node| backup(out, node))?;
     for node in answering() {
         let Some(ended) = node.service.as_ref().and_then(|service| service.drain_ended.as_ref()) else { continue };
-        let (ago, why) = (duration(seconds_since(ended.at_ms)), &ended.why);
-        writeln!(out, "{} takes users again: its drain ended by itself {ago} ago, because {why}.", node.name)?;
+        let (ago, reason) = (duration(seconds_since(ended.at_ms)), &ended.why);
+        writeln!(out, "{} takes users again: its drain ended by itself {ago} ago, because {reason}.", node.name)?;
     }
     let services = || answering().filter_map(|node| node.service.as_ref());
     match cluster.spare_failures {
@@ -111,8 +112,8 @@ pub fn status(out: &mut impl Write, node: &NodeView, cluster: Option<&ClusterVie
         1 => writeln!(out, "The pair survives the loss of any one voter.")?,
         spare => writeln!(out, "The pair survives the loss of {spare} voters.")?,
     }
-    judged(out, "a switchover", &cluster.ready_for_switchover)?;
-    judged(out, "an upgrade", &cluster.ready_for_upgrade)?;
+    readiness(out, "a switchover", &cluster.ready_for_switchover)?;
+    readiness(out, "an upgrade", &cluster.ready_for_upgrade)?;
     troubles(out, "the pair", &cluster.troubles)?;
     answering().try_for_each(|node| troubles(out, &node.name, &node.troubles))
 }
@@ -134,14 +135,13 @@ fn trunk(out: &mut impl Write, node: &NodeView) -> io::Result<()> {
     let peers: Vec<String> = trunk.peers.iter().map(peer).collect();
     writeln!(
         out,
-        "{} handles {} calls between Lync and the phone systems: {}.",
+        "{} handles {} between Lync and the phone systems: {}.",
         node.name,
-        trunk.calls,
+        counted(trunk.calls, "call"),
         peers.join(", ")
     )
 }
 
-/// Lists the problems that an administrator must fix, with their remedies.
 fn backup(out: &mut impl Write, node: &NodeView) -> io::Result<()> {
     let Some(backups) = node.service.as_ref().and_then(|service| service.backup.as_ref()) else { return Ok(()) };
     let (name, folder) = (&node.name, &backups.folder);
@@ -151,6 +151,7 @@ fn backup(out: &mut impl Write, node: &NodeView) -> io::Result<()> {
     }
 }
 
+/// Lists the problems that an administrator must fix, with their remedies.
 fn troubles(out: &mut impl Write, whose: &str, troubles: &[TroubleView]) -> io::Result<()> {
     let reported =
         |trouble: &TroubleView| writeln!(out, "\nTO FIX at {whose}: {}\n  -> {}", trouble.says, trouble.remedy);
@@ -161,18 +162,19 @@ fn troubles(out: &mut impl Write, whose: &str, troubles: &[TroubleView]) -> io::
 fn takeover(last: &TakeoverView) -> String {
     let from = last.from.as_deref().unwrap_or("A node");
     let (ago, TakeoverView { to, moved, gap_ms, .. }) = (duration(seconds_since(last.at_ms)), last);
+    let moved = counted(moved, "session");
     match last.is_planned {
-        true => format!("{from} gave {moved} sessions to {to} {ago} ago; the longest pause was {gap_ms} ms."),
-        false => format!("{from} was lost {ago} ago; {to} took over {moved} sessions within {gap_ms} ms."),
+        true => format!("{from} gave {moved} to {to} {ago} ago; the longest pause was {gap_ms} ms."),
+        false => format!("{from} was lost {ago} ago; {to} took over {moved} within {gap_ms} ms."),
     }
 }
 
-fn judged(out: &mut impl Write, what: &str, judgement: &Readiness) -> io::Result<()> {
-    if judgement.is_so {
+fn readiness(out: &mut impl Write, what: &str, readiness: &Readiness) -> io::Result<()> {
+    if readiness.is_so {
         return writeln!(out, "Ready for {what}.");
     }
     writeln!(out, "NOT ready for {what}:")?;
-    judgement.reasons.iter().try_for_each(|reason| writeln!(out, "  - {reason}"))
+    readiness.reasons.iter().try_for_each(|reason| writeln!(out, "  - {reason}"))
 }
 
 const HEAD_ALONE: &[&str] = &["STATE", "SESSIONS", "CALLS", "LINKS", "CONNECTIONS"];
@@ -186,9 +188,12 @@ fn alone(node: &NodeView) -> Vec<String> {
 
 /// "connected with 5102 for 4 min"
 fn call(call: &CallView) -> String {
-    let party = |(at, number): (usize, &String)| match call.names.get(at).filter(|name| !name.is_empty()) {
-        Some(name) => format!("{name} ({number})"),
-        None => number.clone(),
+    let party = |(at, number): (usize, &String)| {
+        let number = number.split_once(";phone-context=").map_or(number.as_str(), |(number, _)| number);
+        match call.names.get(at).filter(|name| !name.is_empty()) {
+            Some(name) => format!("{name} ({number})"),
+            None => number.to_owned(),
+        }
     };
     let parties: Vec<String> = call.with.iter().enumerate().map(party).collect();
     let with = if parties.is_empty() { String::new() } else { format!(" with {}", parties.join(" and ")) };
@@ -218,8 +223,8 @@ pub fn sessions(out: &mut impl Write, sessions: &[SessionView], total: usize) ->
         ]
     };
     let rows: Vec<Vec<String>> = sessions.iter().map(row).collect();
-    table(out, &["USER", "DEVICE", "LINE", "NODE", "LINK", "CLIENT", "PHONE", "CALLS"], &rows)?;
-    writeln!(out, "\n{} of {total} sessions", sessions.len())
+    table(out, &["USER", "PHONE", "LINE", "NODE", "LINK", "CLIENT", "STATE", "CALLS"], &rows)?;
+    writeln!(out, "\n{} of {}", sessions.len(), counted(total, "session"))
 }
 
 pub fn links(out: &mut impl Write, links: &[LinkView]) -> io::Result<()> {
@@ -243,7 +248,7 @@ pub fn links(out: &mut impl Write, links: &[LinkView]) -> io::Result<()> {
     };
     let rows: Vec<Vec<String>> = links.iter().map(row).collect();
     let head =
-        ["LINK", "ADDRESS", "STATE", "SESSIONS", "MONITORS", "RECOVERING", "OPEN", "HEARTBEAT", "TRIES", "TROUBLE"];
+        ["LINK", "ADDRESS", "STATE", "SESSIONS", "MONITORS", "RECOVERING", "OPEN", "HEARTBEAT", "TRIES", "ERROR"];
     table(out, &head, &rows)
 }
 
@@ -263,7 +268,7 @@ pub fn refusals(out: &mut impl Write, refusals: &[RefusalView]) -> io::Result<()
         ]
     };
     let rows: Vec<Vec<String>> = refusals.iter().map(row).collect();
-    table(out, &["WHEN", "NODE", "USER", "LINE", "REASON", "NEAREST IN THE LIST", "WHAT TO DO"], &rows)
+    table(out, &["WHEN", "NODE", "USER", "LINE", "REASON", "CLOSEST MATCH", "WHAT TO DO"], &rows)
 }
 
 /// "tel:+14255550110 at 5110, Anna Beck, in the users file"
@@ -353,6 +358,13 @@ mod tests {
         ] {
             assert!(text.contains(reported), "{reported}\n{text}");
         }
+    }
+
+    #[test]
+    fn a_local_number_is_shown_without_its_context() {
+        let with = vec!["xxxxx34;phone-context=dialstring".to_owned(), "+1425;ext=5102".to_owned()];
+        let view = CallView { state: "connected".into(), with, names: Vec::new(), since_ms: None };
+        assert_eq!(call(&view), "connected with xxxxx34 and +1425;ext=5102");
     }
 
     #[test]

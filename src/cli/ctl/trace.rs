@@ -11,6 +11,7 @@ use super::call::Call;
 use crate::admin::{TRACE_S_MAX, TraceRequest};
 use crate::cli::duration;
 use crate::config::create_private;
+use crate::plural::counted;
 use crate::trace::{Capture, Line, Way, What};
 
 /// Longest line: a message with the longest body, escaped.
@@ -21,7 +22,7 @@ const WIDE: usize = 40;
 /// Follow one user's SIP and CSTA live, numbers masked.
 #[derive(Debug, Args)]
 pub struct Trace {
-    /// The user's SIP address or its part before the @, a Line URI, a number or a device.
+    /// The user's SIP address or its part before the @, a Line URI, a number or a phone.
     #[arg(value_name = "USER|LINE")]
     pub who: String,
     /// Show whole numbers instead of their last two digits.
@@ -45,20 +46,21 @@ impl Trace {
             return Err(Failed::Reason(format!("expected --for of at most {} hours", TRACE_S_MAX / 3_600)));
         }
         let mut capture = self.pcap.as_ref().map(|path| {
-            let unwritable = |why: std::io::Error| Failed::Reason(format!("{}: {why}", path.display()));
+            let unwritable = |error: std::io::Error| Failed::Reason(format!("{}: {error}", path.display()));
             Capture::begin(BufWriter::new(create_private(path).map_err(unwritable)?)).map_err(unwritable)
         });
         let mut capture = capture.take().transpose()?;
-        let wish = TraceRequest { who: self.who.clone(), shows_numbers: self.show_numbers, for_s };
+        let request = TraceRequest { who: self.who.clone(), shows_numbers: self.show_numbers, for_s };
         // Cannot fail: every field can be serialized.
-        let wish = serde_json::to_vec(&wish).unwrap_or_default();
-        let mut lines = call.stream("/api/v1/trace", &wish)?;
+        let request = serde_json::to_vec(&request).unwrap_or_default();
+        let mut lines = call.stream("/api/v1/trace", &request)?;
         let mut text = String::new();
         loop {
             text.clear();
-            let read = lines.by_ref().take(LINE_BYTES_MAX).read_line(&mut text).map_err(|why| stream_ended(&why))?;
+            let read =
+                lines.by_ref().take(LINE_BYTES_MAX).read_line(&mut text).map_err(|error| stream_ended(&error))?;
             if read == 0 {
-                return Err(Failed::Reason("the node has ended the trace; does it still run?".to_owned()));
+                return Err(Failed::Reason("the node has ended the trace; check that it is running".to_owned()));
             }
             // An empty line is only a keep-alive of the node.
             if text.trim().is_empty() {
@@ -84,12 +86,12 @@ impl Trace {
         match &line.what {
             What::Begun { node, users, devices, served_by, shows_numbers, ends_in_s } => {
                 let list = |items: &[String]| if items.is_empty() { "-".to_owned() } else { items.join(", ") };
-                writeln!(out, "Following {} (device {}) at {node}", list(users), list(devices))?;
+                writeln!(out, "Following {} (phone {}) at {node}", list(users), list(devices))?;
                 writeln!(out, "  served by  {}", list(served_by))?;
                 if let Some(other) = served_by.iter().find(|server| *server != node) {
                     writeln!(
                         out,
-                        "             {node} shows the SIP that passes through it. The messages between {other} and the PBX are shown at {other}: run"
+                        "             {node} shows the SIP that passes through it. The messages between {other} and the phone system are shown at {other}: run"
                     )?;
                     writeln!(
                         out,
@@ -100,7 +102,7 @@ impl Trace {
                 writeln!(out, "  numbers    {}", if *shows_numbers { "shown" } else { "masked; --show-numbers" })?;
                 writeln!(out, "  ends in    {ends_in_s} s, or with Ctrl-C\n")?;
                 writeln!(out, "{:12}  {:WIDE$}  {:WIDE$}", "UTC", "Lync", "Lyncpin")?;
-                writeln!(out, "{:12}  {:WIDE$}  {:WIDE$}  PBX", "", "|", "|")?;
+                writeln!(out, "{:12}  {:WIDE$}  {:WIDE$}  phone system", "", "|", "|")?;
             }
             What::Sip { way, peer, summary, text, .. } => {
                 writeln!(out, "{at}  {}|  {peer}", arrow(*way, true, summary))?;
@@ -110,8 +112,8 @@ impl Trace {
                 writeln!(out, "{at}  {:WIDE$}  {}|  {link}", "|", arrow(*way, false, summary))?;
                 self.body(text, out)?;
             }
-            What::Lost { count } => writeln!(out, "{at}  ... {count} lines came too fast to be shown, and are lost")?,
-            What::Ended { why } => writeln!(out, "{at}  the trace has ended: {why}")?,
+            What::Lost { count } => writeln!(out, "{at}  ... {} lost: they arrived too fast", counted(count, "line"))?,
+            What::Ended { why: reason } => writeln!(out, "{at}  the trace has ended: {reason}")?,
         }
         Ok(())
     }
@@ -127,11 +129,11 @@ impl Trace {
     }
 }
 
-fn stream_ended(why: &std::io::Error) -> Failed {
-    Failed::Reason(format!("the trace was interrupted: {why}"))
+fn stream_ended(error: &std::io::Error) -> Failed {
+    Failed::Reason(format!("the trace was interrupted: {error}"))
 }
 
-/// `|-- INFO MakeCall ------------>`, as wide as a column. Towards the PBX, `Out` points right; towards Lync
+/// `|-- INFO MakeCall ------------>`, as wide as a column. Towards the phone system, `Out` points right; towards Lync
 /// it points left.
 fn arrow(way: Way, is_towards_lync: bool, summary: &str) -> String {
     let is_to_the_right = (way == Way::In) == is_towards_lync;

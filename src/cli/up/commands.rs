@@ -27,14 +27,14 @@ pub struct Commands {
     pub(super) open: BTreeSet<String>,
 }
 
-/// The PBX's history of one command.
+/// The phone system's history of one command.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Account {
-    asked: usize,
+    received: usize,
     done: usize,
 }
 
-/// The PBX's history, grouped by command.
+/// The phone system's history, grouped by command.
 pub fn accounts(history: &[Entry]) -> HashMap<String, Account> {
     let mut accounts: HashMap<String, Account> = HashMap::new();
     for entry in history {
@@ -42,7 +42,7 @@ pub fn accounts(history: &[Entry]) -> HashMap<String, Account> {
             && let Some(name) = name_of(service)
         {
             let account = accounts.entry(name).or_default();
-            account.asked += 1;
+            account.received += 1;
             account.done += usize::from(!matches!(did, Did::Refused(_)));
         }
     }
@@ -60,10 +60,10 @@ impl Commands {
         let mut breaches = Vec::new();
         self.given += reported.len();
         for (name, reported) in reported {
-            let Account { asked, done } = accounts.remove(&name).unwrap_or_default();
-            if asked > 1 {
+            let Account { received, done } = accounts.remove(&name).unwrap_or_default();
+            if received > 1 {
                 self.doubled += 1;
-                breaches.push(format!("{name}: put to the PBX {asked} times"));
+                breaches.push(format!("{name}: sent to the phone system {received} times"));
             }
             match reported {
                 CommandResult::Done => {
@@ -73,25 +73,25 @@ impl Commands {
                         breaches.push(format!("{name}: acknowledged and never done"));
                     }
                 }
-                CommandResult::Refused(why) => {
+                CommandResult::Refused(reason) => {
                     self.refused += 1;
                     if done > 0 {
                         self.done_though_refused += 1;
-                        breaches.push(format!("{name}: refused ({why}) and done all the same"));
+                        breaches.push(format!("{name}: refused ({reason}), but done"));
                     }
                 }
                 CommandResult::Unknown => {
                     self.unknown += 1;
-                    if asked == 0 {
+                    if received == 0 {
                         self.open.insert(name);
                     }
                 }
             }
         }
-        for (name, Account { asked, .. }) in accounts {
-            if !self.open.remove(&name) || asked > 1 {
+        for (name, Account { received, .. }) in accounts {
+            if !self.open.remove(&name) || received > 1 {
                 self.doubled += 1;
-                breaches.push(format!("{name}: put to the PBX again, after its round"));
+                breaches.push(format!("{name}: sent to the phone system again, after its round"));
             }
         }
         breaches
@@ -128,7 +128,7 @@ mod tests {
         ];
         let accounts = |seen: &[(&str, usize, usize)]| {
             seen.iter()
-                .map(|(name, asked, done)| ((*name).to_owned(), Account { asked: *asked, done: *done }))
+                .map(|(name, received, done)| ((*name).to_owned(), Account { received: *received, done: *done }))
                 .collect()
         };
         let mut good = Commands::default();

@@ -8,7 +8,7 @@ use super::commands::{Commands, accounts};
 use super::report::{Pause, Report};
 use super::screen::Screen;
 use super::site::Site;
-use super::{Fault, TRUE_WITHIN};
+use super::{Fault, VIEWS_TIMEOUT};
 use crate::csta::Service;
 use crate::lab::load_generator::{LoadMix, LoadResults};
 use crate::lab::pbx::{Entry, Occurrence};
@@ -18,7 +18,7 @@ const WATCHED: Duration = Duration::from_secs(4);
 const KILLED_AFTER: Duration = Duration::from_secs(1);
 /// 100 users send requests all the time; the others are checked at the end. Only few give commands, so that
 /// the others wait for the takeover and not for the PBX.
-const CREW: LoadMix = LoadMix { asking: 100, working: 10, pause_ms: 50, round: 0 };
+const LOAD: LoadMix = LoadMix { asking: 100, working: 10, pause_ms: 50, round: 0 };
 
 pub async fn run(site: &mut Site, fault: Fault, out: &mut Screen<'_>) -> io::Result<Report> {
     let node = 1;
@@ -27,8 +27,8 @@ pub async fn run(site: &mut Site, fault: Fault, out: &mut Screen<'_>) -> io::Res
     let calls_before = calls(site).await?;
     let wire_before = site.users.status().await?.wire;
     let history_before = site.pbx_control.history_end().await?;
-    let began = Instant::now();
-    let mix = site.users.work(CREW).await?;
+    let started_at = Instant::now();
+    let mix = site.users.work(LOAD).await?;
     writeln!(
         out,
         "\nDrill: {} node {node} (pid {}),\nwhich serves all users, while {} users ask all the time and {} place, answer,\n\
@@ -38,7 +38,7 @@ pub async fn run(site: &mut Site, fault: Fault, out: &mut Screen<'_>) -> io::Res
             Fault::Freeze => "SIGSTOP of",
             Fault::RestartBoth => "kill -9 of the other and of",
             Fault::Switchover => "a planned switchover away from",
-            Fault::Links => "the PBX forgets all links and monitors of",
+            Fault::Links => "the phone system forgets all links and monitors of",
         },
         site.pid(node),
         mix.asking,
@@ -73,7 +73,7 @@ pub async fn run(site: &mut Site, fault: Fault, out: &mut Screen<'_>) -> io::Res
     if fault == Fault::RestartBoth && site.until_both_serve().await.is_ok() {
         back = Some(hit.elapsed());
     }
-    tokio::time::sleep(WATCHED.saturating_sub(began.elapsed())).await;
+    tokio::time::sleep(WATCHED.saturating_sub(started_at.elapsed())).await;
     if fault == Fault::Freeze {
         // While the users still work: whatever the node sends now counts against it.
         let continued = Instant::now();
@@ -82,7 +82,7 @@ pub async fn run(site: &mut Site, fault: Fault, out: &mut Screen<'_>) -> io::Res
     }
     let LoadResults { asked, results } = site.users.rest().await?;
     let roll_call = site.users.roll_call().await?;
-    let wrong_views = site.users.wrong_views(TRUE_WITHIN).await?;
+    let wrong_views = site.users.wrong_views(VIEWS_TIMEOUT).await?;
     let calls_after = calls(site).await?;
     let mut commands = Commands::default();
     let history = site.pbx_control.history(history_before).await?;
@@ -122,15 +122,17 @@ async fn calls(site: &Site) -> io::Result<BTreeSet<String>> {
 
 /// Time from the first new monitor until the snapshot of the last phone, by the PBX's clock.
 fn monitors_back_ms(history: &[Entry]) -> Option<u64> {
-    let (mut began, mut ended, mut seen) = (None, None, BTreeSet::new());
+    let (mut started_at, mut ended, mut seen) = (None, None, BTreeSet::new());
     for entry in history {
         match &entry.what {
-            Occurrence::Service { service: Service::MonitorStart { .. }, .. } => began = began.or(Some(entry.ms)),
+            Occurrence::Service { service: Service::MonitorStart { .. }, .. } => {
+                started_at = started_at.or(Some(entry.ms))
+            }
             Occurrence::Service { service: Service::SnapshotDevice { device }, .. } if seen.insert(device) => {
                 ended = Some(entry.ms);
             }
             _ => {}
         }
     }
-    Some(ended?.saturating_sub(began?))
+    Some(ended?.saturating_sub(started_at?))
 }

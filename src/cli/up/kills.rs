@@ -7,14 +7,14 @@ use std::time::{Duration, Instant};
 
 use serde::Serialize;
 
-use super::TRUE_WITHIN;
+use super::VIEWS_TIMEOUT;
 use super::commands::{Commands, accounts};
 use super::screen::Screen;
 use super::site::Site;
 use crate::lab::load_generator::LoadMix;
 
 /// Every other user works, up to the limit `working`. The others only stay signed in.
-const CREW: LoadMix = LoadMix { asking: 0, working: 500, pause_ms: 20, round: 0 };
+const LOAD: LoadMix = LoadMix { asking: 0, working: 500, pause_ms: 20, round: 0 };
 /// Pause before a kill, and after the node is back.
 const BETWEEN_KILLS: Duration = Duration::from_millis(300);
 /// Without a terminal, a progress line is written after this many kills.
@@ -34,19 +34,19 @@ pub struct Totals {
 
 pub async fn run(site: &mut Site, kills: u32, out: &mut Screen<'_>) -> io::Result<Totals> {
     let mut totals = Totals::default();
-    let began = Instant::now();
+    let started_at = Instant::now();
     let sign_ins_before = site.users.status().await?.wire.sign_ins;
     let mut seen = site.pbx_control.history_end().await?;
     let mut known = BTreeSet::new();
     for kill in 0..kills {
-        site.users.work(LoadMix { round: kill, ..CREW }).await?;
+        site.users.work(LoadMix { round: kill, ..LOAD }).await?;
         tokio::time::sleep(BETWEEN_KILLS).await;
         site.pair.crash(1 + kill % 2)?;
         site.until_both_serve().await?;
         tokio::time::sleep(BETWEEN_KILLS).await;
         let results = site.users.rest().await?.results;
         totals.kills += 1;
-        for view in site.users.wrong_views(TRUE_WITHIN).await? {
+        for view in site.users.wrong_views(VIEWS_TIMEOUT).await? {
             // Count each one once, however long it lasts.
             if known.insert(view.clone()) {
                 totals.ghosts += 1;
@@ -58,7 +58,7 @@ pub async fn run(site: &mut Site, kills: u32, out: &mut Screen<'_>) -> io::Resul
         for breach in totals.commands.count(results, accounts(&history)) {
             writeln!(out, "after {} kills: {breach}", totals.kills)?;
         }
-        totals.took_s = began.elapsed().as_secs();
+        totals.took_s = started_at.elapsed().as_secs();
         if out.is_terminal || totals.kills % PROGRESS_EVERY == 0 {
             out.show(totals.so_far(kills))?;
         }

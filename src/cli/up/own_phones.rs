@@ -25,7 +25,7 @@ use crate::lab::ports::free_address;
 /// Environment variable with the password, for runs without a password file.
 const PASSWORD_ENV: &str = "LYNCPIN_CTI_PASSWORD";
 /// Time-out for the start of the nodes. On a busy machine the first election takes long.
-const SERVES_WITHIN: Duration = Duration::from_secs(60);
+const START_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Address of the phone system, and the phones to try.
 #[derive(Debug, Args)]
@@ -68,10 +68,18 @@ impl std::str::FromStr for Phone {
     }
 }
 
-fn key_and_value(text: &str) -> Result<(String, String), &'static str> {
-    let (key, value) = text.split_once('=').ok_or("expected KEY=VALUE")?;
+#[derive(Clone, Copy, Debug, thiserror::Error)]
+enum KeyError {
+    #[error("expected KEY=VALUE")]
+    NoValue,
+    #[error("a key has only lower-case letters and _")]
+    Name,
+}
+
+fn key_and_value(text: &str) -> Result<(String, String), KeyError> {
+    let (key, value) = text.split_once('=').ok_or(KeyError::NoValue)?;
     let is_key = !key.is_empty() && key.bytes().all(|byte| byte.is_ascii_lowercase() || byte == b'_');
-    if is_key { Ok((key.to_owned(), value.to_owned())) } else { Err("a key has small letters and _") }
+    if is_key { Ok((key.to_owned(), value.to_owned())) } else { Err(KeyError::Name) }
 }
 
 impl Phone {
@@ -98,14 +106,14 @@ impl OwnPhones {
     pub fn prepare(
         &self,
         address: &CtiAddress,
-        wanted: &Up,
+        options: &Up,
         out: &mut impl Write,
         err: &mut impl Write,
     ) -> io::Result<Result<OwnSite, ExitCode>> {
         let keys = self.link_keys(address)?;
         let site = OwnSite {
-            folder: RunFolder::create(wanted.dir.as_deref())?,
-            addresses: addresses(wanted.page_port)?,
+            folder: RunFolder::create(options.dir.as_deref())?,
+            addresses: addresses(options.page_port)?,
             front: free_address()?,
             phones: self.phones.clone(),
         };
@@ -115,7 +123,7 @@ impl OwnPhones {
             users += &format!("{user},{line},{}\n", phone.device);
         }
         let links = format!("[[cti]]\nname = \"phones\"\naddress = \"{address}\"\n{keys}");
-        configure_with(&site.folder, &users, self.phones.len(), &site.addresses, |_| links.clone(), &wanted.pace)?;
+        configure_with(&site.folder, &users, self.phones.len(), &site.addresses, |_| links.clone(), &options.pace)?;
         writeln!(out, "Trying the phone system ...")?;
         let check = CheckPhones {
             file: site.folder.join("node1.toml"),
@@ -140,7 +148,7 @@ impl OwnPhones {
         }
         let file = match &self.password_file {
             Some(file) => fs::canonicalize(file)
-                .map_err(|why| io::Error::new(why.kind(), format!("{}: {why}", file.display())))?,
+                .map_err(|error| io::Error::new(error.kind(), format!("{}: {error}", file.display())))?,
             None if std::env::var_os(PASSWORD_ENV).is_some() => {
                 return Ok(lines + &format!("password_env = \"{PASSWORD_ENV}\"\n"));
             }
@@ -173,14 +181,14 @@ fn prompt_password(address: &CtiAddress) -> io::Result<String> {
 
 impl OwnSite {
     /// Runs the pair until the user quits.
-    pub async fn stay(mut self, out: &mut Screen<'_>) -> io::Result<ExitCode> {
+    pub async fn run(mut self, out: &mut Screen<'_>) -> io::Result<ExitCode> {
         let pair = Pair::start(&std::env::current_exe()?, &self.folder, self.addresses)?;
         let Addresses { sip: [one, two], admin, .. } = self.addresses;
         let balancer = format!("lab balancer --listen {} --node {one} --node {two}", self.front);
         pair.start_part("balancer", balancer.split(' '))?;
-        if let Err(why) = pair.until_both_serve(SERVES_WITHIN).await {
+        if let Err(error) = pair.until_both_serve(START_TIMEOUT).await {
             let logs = self.folder.keep().display();
-            return Err(io::Error::other(format!("{why}; see the logs in {logs}")));
+            return Err(io::Error::other(format!("{error}; see the logs in {logs}")));
         }
         let admin = admin.map_or_else(String::new, |[_, second, _]| second.to_string());
         let pid = pair.pid(1).unwrap_or_default();
@@ -190,10 +198,10 @@ impl OwnSite {
              The call continues, and node1 is started again.\n"
         )?;
         let mut terminal = Terminal::open(&self.phones, self.front, out).await?;
-        let mut look = tokio::time::interval(Duration::from_millis(300));
+        let mut ticks = tokio::time::interval(Duration::from_millis(300));
         loop {
             tokio::select! {
-                _ = look.tick() => pair.restart_the_ended()?,
+                _ = ticks.tick() => pair.restart_the_ended()?,
                 goes_on = terminal.next(out) => {
                     if !goes_on? {
                         return Ok(ExitCode::SUCCESS);

@@ -28,12 +28,12 @@ const FIRST: usize = 100_001;
 /// The presence "Available" in Lync.
 const AVAILABLE: u32 = 3_500;
 /// For the progress line: a view must be wrong for this long to count, because an event may still be on its way.
-const LOOK_TWICE: Duration = Duration::from_millis(300);
-const PATIENCE: Duration = Duration::from_secs(60);
+const GHOST_AFTER: Duration = Duration::from_millis(300);
+const START_TIMEOUT: Duration = Duration::from_secs(60);
 /// Added for each user, because a restarted node receives all records.
-const PATIENCE_PER_USER: Duration = Duration::from_millis(2);
+const START_TIMEOUT_PER_USER: Duration = Duration::from_millis(2);
 /// Interval of the progress line during the sign-ins.
-const LOOK: Duration = Duration::from_secs(1);
+const PROGRESS_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Free addresses for the voters. `page_port`: of the first node's page; the second node's is the next one.
 pub fn addresses(page_port: Option<u16>) -> io::Result<Addresses> {
@@ -42,7 +42,7 @@ pub fn addresses(page_port: Option<u16>) -> io::Result<Addresses> {
     for (address, port) in addresses.admin.iter_mut().flatten().zip(pages) {
         address.set_port(port);
         TcpListener::bind(*address)
-            .map_err(|why| io::Error::new(why.kind(), format!("port {port} of --page-port: {why}")))?;
+            .map_err(|error| io::Error::new(error.kind(), format!("port {port} of --page-port: {error}")))?;
     }
     Ok(addresses)
 }
@@ -63,32 +63,32 @@ pub struct Site {
 }
 
 impl Site {
-    pub async fn start(wanted: &Up, out: &mut Screen<'_>) -> io::Result<Self> {
-        let folder = RunFolder::create(wanted.dir.as_deref())?;
-        let (links, addresses, users) = (links(wanted.icws)?, addresses(wanted.page_port)?, wanted.users as usize);
-        let demo = match addresses.admin.filter(|_| !wanted.is_trial()) {
+    pub async fn start(options: &Up, out: &mut Screen<'_>) -> io::Result<Self> {
+        let folder = RunFolder::create(options.dir.as_deref())?;
+        let (links, addresses, users) = (links(options.icws)?, addresses(options.page_port)?, options.users as usize);
+        let demo = match addresses.admin.filter(|_| !options.is_trial()) {
             Some([one, two, _]) => Some(Demo::new(FIRST..FIRST + users, [one, two])?),
             None => None,
         };
         let phones = users + demo.as_ref().map_or(0, |_| Demo::PHONES);
-        let mut cti = match wanted.icws {
+        let mut cti = match options.icws {
             true => contact_centre(&folder, phones, links[0])?,
             false => csta_links(&links, ""),
         };
-        let pool = if wanted.presence { Some(lync_pool(users).await?) } else { None };
+        let pool = if options.presence { Some(lync_pool(users).await?) } else { None };
         for address in pool.iter().flat_map(PoolLab::addresses) {
             cti += &format!(
                 "[[presence.pools]]\nname = \"pool\"\naddress = \"tcp://{address}\"\ndomain = \"contoso.com\"\n"
             );
         }
-        let trunk = if wanted.trunk { Some(Trunk::start().await?) } else { None };
+        let trunk = if options.trunk { Some(Trunk::start().await?) } else { None };
         let sections = |node| {
             let optional =
                 [trunk.as_ref().map(|trunk| trunk.section(node)), demo.as_ref().map(|demo| demo.section(node))];
             optional.into_iter().flatten().fold(cti.clone(), |all, section| all + &section)
         };
         let csv = demo.as_ref().map_or_else(|| users_csv(FIRST..FIRST + users), Demo::users_csv);
-        configure_with(&folder, &csv, phones, &addresses, sections, &wanted.pace)?;
+        configure_with(&folder, &csv, phones, &addresses, sections, &options.pace)?;
         let mut site = Self {
             pair: Pair::start(&std::env::current_exe()?, &folder, addresses)?,
             folder,
@@ -100,26 +100,28 @@ impl Site {
             trunk,
             demo,
         };
-        match site.begin(wanted, &links, phones, out).await {
+        match site.begin(options, &links, phones, out).await {
             Ok(()) => Ok(site),
-            Err(why) => Err(io::Error::new(why.kind(), format!("{why}; see the logs in {}", site.keep().display()))),
+            Err(error) => {
+                Err(io::Error::new(error.kind(), format!("{error}; see the logs in {}", site.keep().display())))
+            }
         }
     }
 
     async fn begin(
         &mut self,
-        wanted: &Up,
+        options: &Up,
         links: &[SocketAddr],
         phones: usize,
         out: &mut Screen<'_>,
     ) -> io::Result<()> {
         let (users, [one, two]) = (self.users_count, self.pair.addresses.sip);
         let mut balancer = format!("lab balancer --listen {} --node {one} --node {two}", self.front);
-        if wanted.drill {
+        if options.drill {
             // The drill needs one node that serves all users.
             balancer += " --first-that-is-well";
         }
-        let serves = match wanted.icws {
+        let serves = match options.icws {
             true => format!("--listen 127.0.0.1:0 --icws {} --icws {}", links[0], links[1]),
             false => format!("--listen {} --listen {}", links[0], links[1]),
         };
@@ -130,8 +132,8 @@ impl Site {
              --first-extension {FIRST} --front-ends {} --calls {}",
             self.front,
             self.users.address(),
-            wanted.front_ends,
-            wanted.calls.map_or(users / 8, |calls| calls as usize)
+            options.front_ends,
+            options.calls.map_or(users / 8, |calls| calls as usize)
         );
         for (name, arguments) in [("balancer", balancer), ("users", office), ("pbx", pbx)] {
             self.pair.start_part(name, arguments.split(' '))?;
@@ -146,7 +148,7 @@ impl Site {
             out.clear()?;
             demo.print_invitation(self.pid(1), out)?;
         }
-        self.print(links, wanted, out)?;
+        self.print(links, options, out)?;
         self.until_both_serve().await?;
         self.until_signed_in(out).await?;
         self.trunk.iter_mut().for_each(Trunk::begin);
@@ -157,9 +159,9 @@ impl Site {
     }
 
     /// Prints the processes with their addresses.
-    fn print(&self, links: &[SocketAddr], wanted: &Up, out: &mut dyn Write) -> io::Result<()> {
+    fn print(&self, links: &[SocketAddr], options: &Up, out: &mut dyn Write) -> io::Result<()> {
         writeln!(out, "A pair on this machine, in {}\n", self.folder.display())?;
-        let scheme = if wanted.icws { "icws" } else { "csta" };
+        let scheme = if options.icws { "icws" } else { "csta" };
         let mut row = |name: &str, pid: &dyn fmt::Display, serves: &str, control: &str| {
             writeln!(out, "  {}", format!("{name:<9}{pid:<8}{serves:<27}{control}").trim_end())
         };
@@ -170,7 +172,7 @@ impl Site {
                 "balancer" => (format!("tcp://{}", self.front), String::new()),
                 "pbx" => (format!("{scheme}://{}", links[0]), format!("tcp://{}", self.pbx_control.address())),
                 "users" => {
-                    let serves = format!("{} over {} front ends", wanted.users, wanted.front_ends);
+                    let serves = format!("{} over {} front ends", options.users, options.front_ends);
                     (serves, format!("tcp://{}", self.users.address()))
                 }
                 _ => {
@@ -202,7 +204,7 @@ impl Site {
     }
 
     pub async fn until_both_serve(&self) -> io::Result<()> {
-        self.pair.until_both_serve(PATIENCE + PATIENCE_PER_USER * self.users_count as u32).await
+        self.pair.until_both_serve(START_TIMEOUT + START_TIMEOUT_PER_USER * self.users_count as u32).await
     }
 
     async fn until_signed_in(&mut self, out: &mut Screen<'_>) -> io::Result<()> {
@@ -211,11 +213,11 @@ impl Site {
             // Fails while the process starts or restarts.
             let status = self.users.status().await.unwrap_or_default();
             match status.failed {
-                Some(why) => return Err(io::Error::other(why)),
+                Some(reason) => return Err(io::Error::other(reason)),
                 None if status.is_open => return Ok(()),
                 None => {}
             }
-            if shown.elapsed() > LOOK {
+            if shown.elapsed() > PROGRESS_INTERVAL {
                 shown = Instant::now();
                 out.show(format!("{} of {} users are signed in", status.signed_in, self.users_count))?;
             }
@@ -244,7 +246,7 @@ impl Site {
             Err(_) => "the users are down".to_owned(),
         };
         let calls = calls.map_or_else(|| "the phone system is down".to_owned(), |calls| counted(calls, "call"));
-        let wrong_views = self.users.wrong_views(LOOK_TWICE).await;
+        let wrong_views = self.users.wrong_views(GHOST_AFTER).await;
         let ghosts = wrong_views.map_or(String::new(), |wrong| format!(", {}", counted(wrong.len(), "ghost")));
         format!("{}, {users}, {calls}{ghosts}{}{trunk}", nodes.join(", "), self.shown_by_lync())
     }

@@ -9,6 +9,7 @@ use tokio::sync::mpsc;
 use super::own_phones::Phone;
 use super::screen::Screen;
 use crate::client::{Call, CallView, FrontEnd, FrontEndOptions, Phase, RccUser, Reply, Unanswered};
+use crate::csta::Failure;
 
 const HELP: &str = "\
 Type a phone and what it should do:
@@ -20,25 +21,25 @@ Type a phone and what it should do:
   help, quit";
 
 /// Limit of typed lines and events that wait to be handled.
-const NEWS_MAX: usize = 256;
-const SIGNS_IN_WITHIN: Duration = Duration::from_secs(30);
+const INPUTS_MAX: usize = 256;
+const SIGN_IN_TIMEOUT: Duration = Duration::from_secs(30);
 /// Pause between two attempts to sign in, and between two checks for a due refresh.
 const PAUSE: Duration = Duration::from_secs(1);
 /// Time-out of one wait for a change. The wait is then repeated.
-const LONG: Duration = Duration::from_secs(3_600);
+const WAIT_TIMEOUT: Duration = Duration::from_secs(3_600);
 
 pub struct Terminal {
     users: Vec<(String, RccUser)>,
     /// Typed lines, and lines to print.
-    news: mpsc::Receiver<Input>,
-    writes: mpsc::Sender<Input>,
+    inputs: mpsc::Receiver<Input>,
+    sender: mpsc::Sender<Input>,
     /// Keeps the users' connection open.
     _front_end: FrontEnd,
 }
 
 enum Input {
     Typed(String),
-    Happened(String),
+    Event(String),
 }
 
 /// The command in one line.
@@ -52,29 +53,51 @@ enum Request {
     End,
 }
 
+/// Why a typed line is no command.
+#[derive(Debug, thiserror::Error)]
+enum ParseError {
+    #[error("begin with a phone: {}; or type help", .phones.join(", "))]
+    Phone { phones: Vec<String> },
+    #[error("after the phone: call NUMBER, answer, hold, resume, transfer NUMBER or end")]
+    Request,
+}
+
+#[derive(Debug, thiserror::Error)]
+enum CommandError {
+    #[error("there is no such call at this phone")]
+    NoCall,
+    #[error("the phone system refuses: {0}")]
+    Refused(Failure),
+    #[error(transparent)]
+    Unanswered(#[from] Unanswered),
+}
+
 impl Terminal {
     /// Signs a user in for each phone.
     pub async fn open(phones: &[Phone], gateway: SocketAddr, out: &mut Screen<'_>) -> io::Result<Self> {
         let options = FrontEndOptions { repeats_on_flow_loss: true, ..FrontEndOptions::front_end("fe01.contoso.com") };
         let front_end = FrontEnd::new(options);
         front_end.keep_connected(vec![gateway.to_string()], 1);
-        let (writes, news) = mpsc::channel(NEWS_MAX);
+        let (sender, inputs) = mpsc::channel(INPUTS_MAX);
         let mut users = Vec::new();
         for phone in phones {
             let user = front_end.user(phone.account());
-            let began = Instant::now();
-            while let Err(why) = user.sign_in().await {
-                if began.elapsed() > SIGNS_IN_WITHIN {
-                    return Err(io::Error::other(format!("the user of phone {} cannot sign in: {why}", phone.number)));
+            let started_at = Instant::now();
+            while let Err(error) = user.sign_in().await {
+                if started_at.elapsed() > SIGN_IN_TIMEOUT {
+                    return Err(io::Error::other(format!(
+                        "the user of phone {} cannot sign in: {error}",
+                        phone.number
+                    )));
                 }
                 tokio::time::sleep(PAUSE).await;
             }
-            tokio::spawn(watch(phone.number.clone(), user.clone(), writes.clone()));
+            tokio::spawn(watch(phone.number.clone(), user.clone(), sender.clone()));
             tokio::spawn(keep_signed_in(user.clone()));
             users.push((phone.number.clone(), user));
         }
         // A thread and not a task of the runtime, whose end would wait for the next line.
-        let typed = writes.clone();
+        let typed = sender.clone();
         std::thread::spawn(move || {
             for line in io::stdin().lock().lines().map_while(Result::ok) {
                 if typed.blocking_send(Input::Typed(line)).is_err() {
@@ -84,14 +107,14 @@ impl Terminal {
         });
         writeln!(out, "{HELP}\n")?;
         out.flush()?;
-        Ok(Self { users, news, writes, _front_end: front_end })
+        Ok(Self { users, inputs, sender, _front_end: front_end })
     }
 
     /// Handles the next line or event. Returns false if the user quits.
     pub async fn next(&mut self, out: &mut Screen<'_>) -> io::Result<bool> {
-        let typed = match self.news.recv().await {
+        let typed = match self.inputs.recv().await {
             Some(Input::Typed(line)) => line,
-            Some(Input::Happened(line)) => {
+            Some(Input::Event(line)) => {
                 writeln!(out, "{line}")?;
                 out.flush()?;
                 return Ok(true);
@@ -102,32 +125,30 @@ impl Terminal {
             "" => {}
             "quit" | "exit" => return Ok(false),
             "help" | "?" => writeln!(out, "{HELP}")?,
-            line => match self.read(line) {
+            line => match self.parse(line) {
                 Ok((number, user, request)) => {
-                    let writes = self.writes.clone();
+                    let sender = self.sender.clone();
                     // In a task, so that other phones can be used meanwhile.
                     tokio::spawn(async move {
-                        if let Err(why) = carry_out(&user, &request).await {
+                        if let Err(error) = execute(&user, &request).await {
                             // Fails if the terminal has ended.
-                            let _ = writes.send(Input::Happened(format!("{number}  not done: {why}"))).await;
+                            let _ = sender.send(Input::Event(format!("{number}  not done: {error}"))).await;
                         }
                     });
                 }
-                Err(why) => writeln!(out, "{why}")?,
+                Err(error) => writeln!(out, "{error}")?,
             },
         }
         out.flush()?;
         Ok(true)
     }
 
-    fn read(&self, line: &str) -> Result<(String, RccUser, Request), String> {
+    fn parse(&self, line: &str) -> Result<(String, RccUser, Request), ParseError> {
         let (phone, rest) = line.split_once(char::is_whitespace).unwrap_or((line, ""));
         let Some((number, user)) = self.users.iter().find(|(number, _)| number == phone) else {
-            let numbers: Vec<&str> = self.users.iter().map(|(number, _)| number.as_str()).collect();
-            return Err(format!("begin with a phone: {}; or type help", numbers.join(", ")));
+            return Err(ParseError::Phone { phones: self.users.iter().map(|(number, _)| number.clone()).collect() });
         };
-        let request =
-            parse_request(rest).ok_or("after the phone: call NUMBER, answer, hold, resume, transfer NUMBER or end")?;
+        let request = parse_request(rest).ok_or(ParseError::Request)?;
         Ok((number.clone(), user.clone(), request))
     }
 }
@@ -146,12 +167,12 @@ fn parse_request(text: &str) -> Option<Request> {
     })
 }
 
-async fn carry_out(user: &RccUser, request: &Request) -> Result<(), String> {
+async fn execute(user: &RccUser, request: &Request) -> Result<(), CommandError> {
     let first = |phases: &[Phase]| {
         let found = phases.iter().find_map(|phase| user.with_view(|view| view.in_phase(*phase)));
-        found.ok_or_else(|| "there is no such call at this phone".to_owned())
+        found.ok_or(CommandError::NoCall)
     };
-    let done: Result<Reply, Unanswered> = match request {
+    let reply: Result<Reply, Unanswered> = match request {
         Request::Call(number) => user.make_call(&format!("tel:{number}")).await,
         Request::Answer => user.answer(&first(&[Phase::Alerting])?).await,
         Request::Hold => user.hold(&first(&[Phase::Talking])?).await,
@@ -172,22 +193,19 @@ async fn carry_out(user: &RccUser, request: &Request) -> Result<(), String> {
             user.hang_up(&first(&ORDER)?).await
         }
     };
-    match done {
-        Ok(reply) => reply.refusal().map_or(Ok(()), |why| Err(format!("the phone system refuses: {why}"))),
-        Err(why) => Err(why.to_string()),
-    }
+    reply?.refusal().map_or(Ok(()), |failure| Err(CommandError::Refused(failure.clone())))
 }
 
 /// Writes a line whenever the calls of a phone have changed.
-async fn watch(number: String, user: RccUser, writes: mpsc::Sender<Input>) {
+async fn watch(number: String, user: RccUser, sender: mpsc::Sender<Input>) {
     let mut shown = "free".to_owned();
-    if writes.send(Input::Happened(format!("{number}  is signed in"))).await.is_err() {
+    if sender.send(Input::Event(format!("{number}  is signed in"))).await.is_err() {
         return;
     }
     loop {
-        let now = user.until(LONG, |view| Some(describe(view)).filter(|now| *now != shown)).await;
+        let now = user.until(WAIT_TIMEOUT, |view| Some(describe(view)).filter(|now| *now != shown)).await;
         let Some(now) = now else { continue };
-        if writes.send(Input::Happened(format!("{number}  {now}"))).await.is_err() {
+        if sender.send(Input::Event(format!("{number}  {now}"))).await.is_err() {
             return;
         }
         shown = now;

@@ -20,10 +20,10 @@ const CALLS: usize = 6;
 const TALKS_MS: (u64, u64) = (5_000, 30_000);
 const PAUSE: Duration = Duration::from_secs(1);
 /// A new call uses the other node if its own one does not accept a connection within this time.
-const CONNECTS_WITHIN: Duration = Duration::from_secs(1);
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(1);
 /// Longest time until one side's action arrives at the other side, also while a node is replaced.
-const ARRIVES_WITHIN: Duration = Duration::from_secs(30);
-const LOOK: Duration = Duration::from_millis(50);
+const ARRIVAL_TIMEOUT: Duration = Duration::from_secs(30);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// Calls that each side remembers. Messages for those that ended long ago do not come any more.
 const REMEMBERED_MAX: usize = 500;
 
@@ -55,7 +55,7 @@ impl Trunk {
     pub fn begin(&mut self) {
         for line in 0..CALLS {
             let caller = Caller { sides: self.sides.clone(), lost: self.lost.clone(), line };
-            self.callers.spawn(caller.go_on());
+            self.callers.spawn(caller.run());
         }
     }
 
@@ -76,7 +76,7 @@ struct Caller {
 }
 
 impl Caller {
-    async fn go_on(self) {
+    async fn run(self) {
         let mut rng = Rng::new(self.line as u64);
         loop {
             self.call(rng.percent(50), Duration::from_millis(rng.between(TALKS_MS.0, TALKS_MS.1))).await;
@@ -88,19 +88,19 @@ impl Caller {
         let Sides { lync, phones, .. } = &*self.sides;
         let (caller, called) = if is_from_lync { (lync, phones) } else { (phones, lync) };
         let (own, number) = (format!("+120655501{:02}", self.line), format!("+120655502{:02}", self.line));
-        let id = match timeout(CONNECTS_WITHIN, caller.call_through(Some(self.line % 2), &own, &number)).await {
+        let id = match timeout(CONNECT_TIMEOUT, caller.call_through(Some(self.line % 2), &own, &number)).await {
             Ok(id) => id,
             Err(_) => caller.call(&own, &number).await,
         };
         let phases = || [caller.seen(id), called.called(&number).pop()].map(|call| call.map(|call| call.phase));
         let talk = || phases() == [Some(Phase::Talking); 2];
-        if !soon(talk).await {
+        if !wait_until(talk).await {
             return caller.hang_up(id).await;
         }
         sleep(talks).await;
         let is_up = talk();
         caller.hang_up(id).await;
-        let has_ended = soon(|| phases().iter().all(|phase| matches!(phase, Some(Phase::Ended(_))))).await;
+        let has_ended = wait_until(|| phases().iter().all(|phase| matches!(phase, Some(Phase::Ended(_))))).await;
         if !is_up || !has_ended {
             self.lost.fetch_add(1, Ordering::Relaxed);
         }
@@ -108,13 +108,13 @@ impl Caller {
     }
 }
 
-async fn soon(is_so: impl Fn() -> bool) -> bool {
-    let began = Instant::now();
-    while !is_so() {
-        if began.elapsed() > ARRIVES_WITHIN {
+async fn wait_until(condition: impl Fn() -> bool) -> bool {
+    let started_at = Instant::now();
+    while !condition() {
+        if started_at.elapsed() > ARRIVAL_TIMEOUT {
             return false;
         }
-        sleep(LOOK).await;
+        sleep(POLL_INTERVAL).await;
     }
     true
 }

@@ -21,28 +21,28 @@ impl Users {
     }
 
     pub async fn status(&self) -> io::Result<LoadGeneratorStatus> {
-        self.ask(Request::Status).await
+        self.request(Request::Status).await
     }
 
     /// Starts the work. Returns how many users ask and how many work.
     pub async fn work(&self, mix: LoadMix) -> io::Result<LoadMix> {
-        self.ask(Request::Work(mix)).await
+        self.request(Request::Work(mix)).await
     }
 
     pub async fn rest(&self) -> io::Result<LoadResults> {
-        self.ask(Request::Rest).await
+        self.request(Request::Rest).await
     }
 
     pub async fn roll_call(&self) -> io::Result<RollCall> {
-        self.ask(Request::RollCall).await
+        self.request(Request::RollCall).await
     }
 
-    /// Returns a text for each user who still sees other calls than the PBX has after `within`.
-    pub async fn wrong_views(&self, within: Duration) -> io::Result<Vec<String>> {
-        self.ask(Request::WrongViews { within_ms: within.as_millis() as u64 }).await
+    /// Returns a text for each user who still sees other calls than the PBX has after `timeout`.
+    pub async fn wrong_views(&self, timeout: Duration) -> io::Result<Vec<String>> {
+        self.request(Request::WrongViews { within_ms: timeout.as_millis() as u64 }).await
     }
 
-    async fn ask<T: DeserializeOwned>(&self, request: Request) -> io::Result<T> {
+    async fn request<T: DeserializeOwned>(&self, request: Request) -> io::Result<T> {
         self.0.ask::<Answer<T>>(&request).await?.map_err(io::Error::other)
     }
 }

@@ -9,6 +9,7 @@ use crate::admin::{ImportChangeView, ImportView};
 use crate::cli::ctl::{Call, Failed, Method, escaped, read, shown, table};
 use crate::cli::workbook;
 use crate::config::NotText;
+use crate::plural::counted;
 
 /// The highest value of `[users] file_bytes_max`.
 const FILE_BYTES_MAX: u64 = 256 * 1024 * 1024;
@@ -55,7 +56,7 @@ impl Import<'_> {
         match (self.json, self.dry_run || view.new + view.changed + view.removed == 0) {
             (true, _) => shown(out, &answer)?,
             (false, true) => writeln!(out, "\nNothing was changed.")?,
-            (false, false) => writeln!(out, "\nThe users were entered.")?,
+            (false, false) => writeln!(out, "\nThe users were imported.")?,
         }
         match (view.faults, self.json) {
             (0, _) => Ok(()),
@@ -69,16 +70,16 @@ impl Import<'_> {
     }
 
     fn upload(&self) -> Result<Upload, Failed> {
-        let mut file = File::open(self.file).map_err(|why| self.failed(&why))?;
+        let mut file = File::open(self.file).map_err(|error| self.failed(&error))?;
         let mut bytes = Vec::new();
-        (&mut file).take(8).read_to_end(&mut bytes).map_err(|why| self.failed(&why))?;
+        (&mut file).take(8).read_to_end(&mut bytes).map_err(|error| self.failed(&error))?;
         if NotText::is_workbook(&bytes) {
             return self.upload_of_workbook();
         }
         if self.sheet.is_some() {
             return Err(self.failed(&"this is no workbook; leave out --sheet"));
         }
-        file.take(FILE_BYTES_MAX).read_to_end(&mut bytes).map_err(|why| self.failed(&why))?;
+        file.take(FILE_BYTES_MAX).read_to_end(&mut bytes).map_err(|error| self.failed(&error))?;
         // The node refuses a file that was cut here, because it exceeds every limit.
         let name = self.file.file_name().unwrap_or_default().to_string_lossy().into_owned();
         Ok(Upload { name, bytes, notes: Vec::new() })
@@ -87,21 +88,22 @@ impl Import<'_> {
     fn upload_of_workbook(&self) -> Result<Upload, Failed> {
         let users = workbook::read(self.file, self.sheet)?;
         if self.replace && users.is_ambiguous {
-            let why = "several sheets have users, and --replace would remove those of the others; copy all users into \
+            let reason = "several sheets have users, and --replace would remove those of the others; copy all users into \
                        one sheet, or name one with --sheet";
-            return Err(self.failed(&format!("{why}\n{}", users.notes.join("\n"))));
+            return Err(self.failed(&format!("{reason}\n{}", users.notes.join("\n"))));
         }
         Ok(Upload { name: "users.csv".to_owned(), bytes: users.table.into_bytes(), notes: users.notes })
     }
 
-    fn failed(&self, why: &dyn Display) -> Failed {
-        Failed::Reason(format!("{}: {why}", self.file.display()))
+    fn failed(&self, error: &dyn Display) -> Failed {
+        Failed::Reason(format!("{}: {error}", self.file.display()))
     }
 }
 
 fn preview(out: &mut impl Write, view: &ImportView) -> Result<(), Failed> {
     let ImportView { users, new, changed, unchanged, removed, .. } = view;
-    writeln!(out, "{users} valid users: {new} new, {changed} changed, {unchanged} as before; {removed} to remove\n")?;
+    let users = counted(users, "valid user");
+    writeln!(out, "{users}: {new} new, {changed} changed, {unchanged} as before; {removed} to remove\n")?;
     let row = |change: &ImportChangeView| vec![change.change.clone(), change.user.clone(), change.details.join(", ")];
     if !view.changes.is_empty() {
         table(out, &["CHANGE", "USER", "DETAILS"], &view.changes.iter().map(row).collect::<Vec<_>>())?;

@@ -59,7 +59,7 @@ pub enum WhyLeftOut {
 impl WhyLeftOut {
     pub fn remedy(&self) -> String {
         match self {
-            Self::AccountDisabled => "nothing, if the person has left; else enable the account".to_owned(),
+            Self::AccountDisabled => "enable it in Active Directory if this person still needs a phone".to_owned(),
             Self::LyncDisabled => "enable the user in the Lync control panel".to_owned(),
             Self::NoLine => "enter the Line URI in the Lync control panel: tel:+14255550101;ext=5101".to_owned(),
             Self::NoDevice { attribute } => format!("enter the name of the user's phone in {attribute}"),

@@ -2,6 +2,7 @@
 
 use crate::admin::{Done, RestoredView, SkippedView};
 use crate::machine::restore::{Skip, Tally};
+use crate::plural::counted;
 
 pub(super) struct Report {
     pub accounts: Tally,
@@ -9,11 +10,6 @@ pub(super) struct Report {
     pub choices: Tally,
     pub sessions: Tally,
     pub others: Tally,
-}
-
-/// "1 account", "2 accounts".
-fn counted(count: usize, thing: &str) -> String {
-    format!("{count} {thing}{}", if count == 1 { "" } else { "s" })
 }
 
 impl Report {

@@ -159,7 +159,7 @@ impl PhoneClient {
                     }
                     Err(why) => {
                         debug!(user = self.user, reason = %why, "the phone page cannot sign in");
-                        self.is_now(PhoneStatus::Refused, Some(phones.explain(&self.user, &why)));
+                        self.is_now(PhoneStatus::Refused, Some(phones.explain(&self.user, &appearance.device, &why)));
                     }
                 },
                 Err((status, problem)) => self.is_now(status, problem),

@@ -8,7 +8,7 @@ const DOMAIN_USERS: &str = "CN=Domain Users,CN=Users,DC=contoso,DC=test";
 #[ignore = "needs Samba and root"]
 fn a_primary_group_gives_a_license_also_inside_the_named_group() {
     let mut site = Site::start("forest");
-    assert_has(&site.check("licensed_group = \"Domain Users\"").1, &["8 users, 8 of them with a license"]);
+    assert_has(&site.check("licensed_group = \"Domain Users\"").1, &["8 users, 8 of them may sign in"]);
     site.add_group("Sales", &person("user1"));
     site.add_group("Phones", &group("Sales"));
     site.set_primary_group(&person("user1"), &group("Sales"));

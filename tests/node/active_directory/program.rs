@@ -27,7 +27,7 @@ fn it_shows_users_with_masked_numbers_and_who_is_left_out() {
     assert!(output.status.success(), "{report}{}", text(&output.stderr));
     for part in [
         "read as reader@contoso.test",
-        "1 user, 1 of them with a license\n  sip:user7@contoso.test  tel:+xxxxxxxxxxxxxx;ext=xxx07  phone xxx07",
+        "1 user, 1 of them may sign in\n  sip:user7@contoso.test  tel:+xxxxxxxxxxxxxx;ext=xxx07  phone xxx07",
         "Şahin, Françoise",
         "1 left out, although remote call control is enabled\n  1: there is no Line URI -> ",
         "\n    sip:user3@contoso.test\n",

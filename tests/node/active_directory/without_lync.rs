@@ -15,7 +15,7 @@ fn a_domain_without_lyncs_schema_gives_people_and_no_trouble() {
     node.until_well();
     let (works, report) = site.check("all_people = true");
     assert!(works, "{report}");
-    assert_has(&report, &["without Lync: no users are read", "people for the company directory: 3"]);
+    assert_has(&report, &["without Lync: no users are read", "people for the phone book: 3"]);
     // Nothing would be read: probably Lync is in another forest.
     assert_has(&site.check("").1, &["FAILED   this forest has no Lync schema", "lync = false"]);
     assert!(site.check("lync = false").0);

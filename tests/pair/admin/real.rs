@@ -109,7 +109,7 @@ fn calls_refusals_a_broken_users_file_and_a_start_without_a_quorum_are_reported(
         assert!(upgrade["is_so"] == false && upgrade["reasons"].to_string().contains("users file"), "{upgrade:#}");
         assert_eq!(pair.metric(1, "lyncpin_input_broken{input=\"users_file\"}"), 1.0);
         assert!(
-            pair.count_logged(1, "starting with what was good last") > 0 && pair.count_logged(1, "csv_fields") == 0
+            pair.count_logged(1, "starting with the last good copy") > 0 && pair.count_logged(1, "csv_fields") == 0
         );
         for user in &users {
             user.refresh().await.expect("its users are served");

@@ -149,7 +149,7 @@ async fn the_command_line_enters_exports_imports_and_removes() {
     let erin = ["add", "erin@contoso.com", "tel:5105", "5105", "--name", "=1+1"];
     assert!(lyncpin(&rig, &erin).0);
     let (is_done, reply) = lyncpin(&rig, &["add", "frank", "tel:5106", "5106"]);
-    assert!(!is_done && reply.contains("user: allowed is a SIP address"), "{reply}");
+    assert!(!is_done && reply.contains("user: this is not a SIP address"), "{reply}");
 
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("users.csv");
