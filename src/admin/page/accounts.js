@@ -29,7 +29,16 @@ const row = ({ name, role, sign_ins, user }) =>
     "li",
     {},
     el("b", {}, name),
-    el("span", {}, role, el("span.quiet", {}, [user ? `, phone of ${user.replace("sip:", "")}` : "", sign_ins > 0 ? ", signed in" : ""].join(""))),
+    el(
+      "span",
+      {},
+      role,
+      el(
+        "span.quiet",
+        {},
+        [user ? `, phone of ${user.replace("sip:", "")}` : "", sign_ins > 0 ? ", signed in" : ""].join(""),
+      ),
+    ),
     el("button", { type: "button", "data-account": name, "aria-label": `Change ${name}` }, "Change …"),
   );
 
@@ -39,7 +48,12 @@ async function read() {
     const accounts = await fetch_json(PATH);
     listed = new Map(accounts.map((account) => [account.name, account]));
     fill(by("accounts"), accounts.map(row));
-    set_text(by("accounts-says"), accounts.length ? "They sign in to this page and the API, at either node." : "There are no accounts yet. Until you add one, administrators share the token or work on the node itself.");
+    set_text(
+      by("accounts-says"),
+      accounts.length
+        ? "They sign in to this page and the API, at either node."
+        : "There are no accounts yet. Until you add one, administrators share the token or work on the node itself.",
+    );
   } catch (error) {
     set_text(by("accounts-says"), error_text(error));
   }
@@ -64,13 +78,20 @@ function open(account) {
   opened = account;
   set_text(by("account-title"), account ? `Change ${account.name}` : "Add an account");
   by("account-name").value = account?.name ?? "";
-  by("account-name").closest("p")?.toggleAttribute("hidden", account !== null);
+  by("account-name")
+    .closest("p")
+    ?.toggleAttribute("hidden", account !== null);
   by("account-role").value = account?.role ?? "viewer";
   explain();
   by("account-user").value = account?.user ?? "";
   by("account-password").value = "";
   by("account-password").required = account === null;
-  set_text(by("account-password-says"), account ? "Leave it empty to keep the password. A new one signs the account out everywhere." : "At least 12 characters.");
+  set_text(
+    by("account-password-says"),
+    account
+      ? "Leave it empty to keep the password. A new one signs the account out everywhere."
+      : "At least 12 characters.",
+  );
   by("account-remove").hidden = account === null;
   set_text(by("account-remove"), "Remove …");
   outcome("", "");
@@ -94,9 +115,18 @@ async function execute(method, path, body) {
 }
 
 function save() {
-  const [role, password, user] = [by("account-role").value, by("account-password").value, by("account-user").value.trim()];
-  if (!opened) return execute("POST", PATH, { name: by("account-name").value, role, password, ...(user ? { user } : {}) });
-  const change = { ...(role === opened.role ? {} : { role }), ...(password ? { password } : {}), ...(user === (opened.user ?? "") ? {} : { user }) };
+  const [role, password, user] = [
+    by("account-role").value,
+    by("account-password").value,
+    by("account-user").value.trim(),
+  ];
+  if (!opened)
+    return execute("POST", PATH, { name: by("account-name").value, role, password, ...(user ? { user } : {}) });
+  const change = {
+    ...(role === opened.role ? {} : { role }),
+    ...(password ? { password } : {}),
+    ...(user === (opened.user ?? "") ? {} : { user }),
+  };
   if (Object.keys(change).length === 0) return by("account-dialog").close();
   return execute("PUT", `${PATH}/${encodeURIComponent(opened.name)}`, change);
 }

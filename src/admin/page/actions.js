@@ -45,7 +45,10 @@ function choices_of(cluster, own) {
   const next = successor(cluster, own);
   const other = next?.name;
   const sessions = count(service.sessions, "session");
-  const against = (cluster.ready_for_switchover?.reasons ?? []).map((reason) => ({ level: "bad", text: sentence(`Not ready: ${reason}`) }));
+  const against = (cluster.ready_for_switchover?.reasons ?? []).map((reason) => ({
+    level: "bad",
+    text: sentence(`Not ready: ${reason}`),
+  }));
   // The reasons against it are shown below the nodes, and again in the confirmation.
   const anyway = against.length ? " anyway" : "";
   if (service.is_draining) {
@@ -56,7 +59,10 @@ function choices_of(cluster, own) {
         path: "/api/v1/drain",
         button: `Undrain ${own}`,
         title: `Let ${own} accept users again?`,
-        says: [{ text: `${own} answers sign-ins and the balancer's health check again.` }, { text: "Sessions that have moved to the other node stay there." }],
+        says: [
+          { text: `${own} answers sign-ins and the balancer's health check again.` },
+          { text: "Sessions that have moved to the other node stay there." },
+        ],
       },
     ];
   }
@@ -69,12 +75,22 @@ function choices_of(cluster, own) {
     yes: `Drain ${own}`,
     says: other
       ? [
-          { text: `${other} takes over ${sessions}, one by one. Calls continue, and users stay signed in. Each session pauses for a few milliseconds.` },
-          { text: `${own} then accepts no users, and the balancer avoids it, until you let it accept users again. You may stop ${own} then, but not ${other}.` },
-          { text: `Until then ${other} is alone: its loss would stop the service. If it is lost or stopped, the drain ends by itself.` },
+          {
+            text: `${other} takes over ${sessions}, one by one. Calls continue, and users stay signed in. Each session pauses for a few milliseconds.`,
+          },
+          {
+            text: `${own} then accepts no users, and the balancer avoids it, until you let it accept users again. You may stop ${own} then, but not ${other}.`,
+          },
+          {
+            text: `Until then ${other} is alone: its loss would stop the service. If it is lost or stopped, the drain ends by itself.`,
+          },
           ...against,
         ]
-      : [{ text: `${own} accepts no more users, and the balancer avoids it. There is no other node, so it keeps its ${sessions} until it is stopped.` }],
+      : [
+          {
+            text: `${own} accepts no more users, and the balancer avoids it. There is no other node, so it keeps its ${sessions} until it is stopped.`,
+          },
+        ],
   };
   if (!next) return [drain];
   // No node could take the users. The reasons are shown below the nodes.
@@ -123,7 +139,10 @@ export function open(choice, changed) {
   opened = choice;
   after = changed;
   set_text(by("confirm-title"), choice.title);
-  fill(by("confirm-says"), choice.says.map(({ text, level }) => el("li", { "data-level": level }, text)));
+  fill(
+    by("confirm-says"),
+    choice.says.map(({ text, level }) => el("li", { "data-level": level }, text)),
+  );
   set_text(by("confirm-yes"), choice.yes ?? choice.button);
   outcome("", "");
   by("confirm-yes").hidden = false;
@@ -173,11 +192,14 @@ async function execute() {
 export function buttons(cluster, own) {
   const offered = choices(cluster, own);
   current = new Map(offered.map((choice) => [choice.id, choice]));
-  const made = offered.map((choice) => el("button", { type: "button", id: choice.id, "data-act": choice.id }, choice.button));
+  const made = offered.map((choice) =>
+    el("button", { type: "button", id: choice.id, "data-act": choice.id }, choice.button),
+  );
   const had_focus = by("actions").contains(document.activeElement);
   fill(by("actions"), made);
   // The button that had the focus may have been replaced.
-  if (had_focus && !by("actions").contains(document.activeElement)) (by("actions").querySelector("button") ?? by("main")).focus();
+  if (had_focus && !by("actions").contains(document.activeElement))
+    (by("actions").querySelector("button") ?? by("main")).focus();
 }
 
 /** @param {() => void} changed something may have changed */
@@ -191,5 +213,7 @@ export function begin(changed) {
     event.preventDefault();
     execute();
   });
-  by("confirm").addEventListener("close", () => (document.getElementById(opened?.id ?? "") ?? by("actions").querySelector("button") ?? by("main")).focus());
+  by("confirm").addEventListener("close", () =>
+    (document.getElementById(opened?.id ?? "") ?? by("actions").querySelector("button") ?? by("main")).focus(),
+  );
 }

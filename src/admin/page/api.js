@@ -82,7 +82,11 @@ export async function fetch_blob(path, query = "") {
  */
 export async function sign_in(name, password) {
   const body = JSON.stringify({ name, password });
-  const response = await request("/api/v1/sign-in", { method: "POST", headers: { "lyncpin-operator": "admin page" }, body });
+  const response = await request("/api/v1/sign-in", {
+    method: "POST",
+    headers: { "lyncpin-operator": "admin page" },
+    body,
+  });
   set_token((await response.json()).token);
 }
 
@@ -109,7 +113,12 @@ const author = () => ({ "lyncpin-operator": (operator() || "unnamed").replace(/[
  * @param {AbortSignal} signal
  */
 export async function* stream_lines(path, body, signal) {
-  const response = await request(path, { method: "POST", body: JSON.stringify(body), signal, headers: headers(author()) });
+  const response = await request(path, {
+    method: "POST",
+    body: JSON.stringify(body),
+    signal,
+    headers: headers(author()),
+  });
   // An empty line is a keep-alive.
   for await (const line of split_stream(response, "\n")) if (line.trim()) yield JSON.parse(line);
 }

@@ -37,16 +37,30 @@ const number_words = (number) => line_words(number).replace(/^tel:/, "");
 /** @param {Api.DirectoryEntryView} entry */
 function row(entry) {
   const user = address(entry.user);
-  const [name = "", ...more] = [entry.name, user, entry.mail.toLowerCase() === user.toLowerCase() ? "" : entry.mail].filter(Boolean);
+  const [name = "", ...more] = [
+    entry.name,
+    user,
+    entry.mail.toLowerCase() === user.toLowerCase() ? "" : entry.mail,
+  ].filter(Boolean);
   const [words, call] = STATES[entry.state];
   const presence = presence_words(entry.presence);
   return el(
     "tr",
     {},
     el("th", { scope: "row" }, name || "no name", ...more.map((text) => el("span.address", {}, text))),
-    el("td", { "data-label": "Department" }, entry.department, entry.title ? el("span.address", {}, entry.title) : null),
+    el(
+      "td",
+      { "data-label": "Department" },
+      entry.department,
+      entry.title ? el("span.address", {}, entry.title) : null,
+    ),
     el("td", { "data-label": "Number" }, ...entry.numbers.map((number) => el("span.number", {}, number_words(number)))),
-    el("td", { "data-label": "Phone" }, words ? el("span.call", { "data-call": call }, words) : null, presence ? el("span.address", {}, `Lync: ${presence}`) : null),
+    el(
+      "td",
+      { "data-label": "Phone" },
+      words ? el("span.call", { "data-call": call }, words) : null,
+      presence ? el("span.address", {}, `Lync: ${presence}`) : null,
+    ),
   );
 }
 
@@ -61,11 +75,16 @@ async function read() {
     const { entries, total } = await fetch_json("/api/v1/directory", `?${query}`);
     if (request !== requests) return;
     fill(by("directory"), entries.map(row));
-    by("directory").closest("table")?.toggleAttribute("hidden", total === 0);
+    by("directory")
+      .closest("table")
+      ?.toggleAttribute("hidden", total === 0);
     by("directory-more").hidden = entries.length >= total || rows_max >= ROWS_MAX;
     const none = search ? "No entry matches." : "The phone book is empty. Its people come from the user list.";
     const all = count(total, "person", "people");
-    set_text(by("directory-says"), total === 0 ? none : entries.length < total ? `First ${entries.length} of ${all}` : all);
+    set_text(
+      by("directory-says"),
+      total === 0 ? none : entries.length < total ? `First ${entries.length} of ${all}` : all,
+    );
   } catch (error) {
     // Another failure is a lost connection, which the head of the page shows.
     if (error instanceof Refused) set_text(by("directory-says"), sentence(error.message));
@@ -76,7 +95,11 @@ const is_shown = () => views.current() === "directory" && !document.hidden && !b
 
 /** @param {Api.Event} event */
 export function on_event(event) {
-  if (is_shown() && reading === undefined && ["session", "calls", "session_ended", "sessions", "gap"].includes(event.kind)) {
+  if (
+    is_shown() &&
+    reading === undefined &&
+    ["session", "calls", "session_ended", "sessions", "gap"].includes(event.kind)
+  ) {
     reading = setTimeout(read, GATHER_MS);
   }
 }

@@ -52,6 +52,7 @@ export function set_text(element, text) {
  */
 export function fill(parent, children) {
   const made = children.filter((child) => child !== null);
-  const is_same = made.length === parent.children.length && made.every((one, at) => one.isEqualNode(parent.children[at]));
+  const is_same =
+    made.length === parent.children.length && made.every((one, at) => one.isEqualNode(parent.children[at]));
   if (!is_same) parent.replaceChildren(...made);
 }

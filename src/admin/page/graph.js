@@ -26,7 +26,8 @@ const JUMP = 10;
  */
 function draw(tag, attributes, text = "") {
   const made = document.createElementNS(SVG, tag);
-  for (const [name, value] of Object.entries(attributes)) made.setAttribute(name, typeof value === "number" ? `${Math.round(value * 10) / 10}` : value);
+  for (const [name, value] of Object.entries(attributes))
+    made.setAttribute(name, typeof value === "number" ? `${Math.round(value * 10) / 10}` : value);
   made.textContent = text;
   return made;
 }
@@ -67,14 +68,26 @@ function shapes(data, shape, width, chosen) {
     draw("line", { class: "grid", x1: LEFT, x2: width - RIGHT, y1: y(value), y2: y(value) }),
     draw("text", { class: "tick", x: LEFT - 6, y: y(value) + 4, "text-anchor": "end" }, short(value)),
   ]);
-  if (chosen >= 0) made.push(draw("rect", { class: "cursor", x: x(chosen), y: TOP, width: Math.max(step, 1), height: HEIGHT - TOP - BOTTOM }));
+  if (chosen >= 0)
+    made.push(
+      draw("rect", { class: "cursor", x: x(chosen), y: TOP, width: Math.max(step, 1), height: HEIGHT - TOP - BOTTOM }),
+    );
   const below = at_ms.map(() => 0);
   for (const { tone, values } of series) {
     const edges = values.map((value, at) => [y(below[at]), y(below[at] + value)]);
     const path =
       shape === "area"
-        ? `M${edges.map(([, upper], at) => `${x(at).toFixed(1)} ${upper.toFixed(1)}H${x(at + 1).toFixed(1)}`).join("L")}L${edges.map(([lower], at) => `${x(at + 1).toFixed(1)} ${lower.toFixed(1)}H${x(at).toFixed(1)}`).reverse().join("L")}Z`
-        : edges.map(([lower, upper], at) => (values[at] ? `M${(x(at) + step * 0.12).toFixed(1)} ${lower.toFixed(1)}V${upper.toFixed(1)}h${(step * 0.76).toFixed(1)}V${lower.toFixed(1)}Z` : "")).join("");
+        ? `M${edges.map(([, upper], at) => `${x(at).toFixed(1)} ${upper.toFixed(1)}H${x(at + 1).toFixed(1)}`).join("L")}L${edges
+            .map(([lower], at) => `${x(at + 1).toFixed(1)} ${lower.toFixed(1)}H${x(at).toFixed(1)}`)
+            .reverse()
+            .join("L")}Z`
+        : edges
+            .map(([lower, upper], at) =>
+              values[at]
+                ? `M${(x(at) + step * 0.12).toFixed(1)} ${lower.toFixed(1)}V${upper.toFixed(1)}h${(step * 0.76).toFixed(1)}V${lower.toFixed(1)}Z`
+                : "",
+            )
+            .join("");
     made.push(draw("path", { class: "shape", "data-tone": tone, d: path }));
     values.forEach((value, at) => (below[at] += value));
   }
@@ -102,12 +115,22 @@ export function graph(title, shape, words) {
   const picture = document.createElementNS(SVG, "svg");
   picture.setAttribute("aria-hidden", "true");
   const readout = el("span.readout", {});
-  const stage = el("div.stage", { role: "slider", tabindex: "0", "aria-label": `${title}, point in time`, "aria-valuemin": "0" });
+  const stage = el("div.stage", {
+    role: "slider",
+    tabindex: "0",
+    "aria-label": `${title}, point in time`,
+    "aria-valuemin": "0",
+  });
   stage.append(picture);
   const legend = el("p.legend", {});
   const rows = el("tbody", {});
   const head = el("thead", {});
-  const table = el("details.as-table", {}, el("summary", {}, "As a table"), el("div.scroll", {}, el("table", { "aria-label": title }, head, rows)));
+  const table = el(
+    "details.as-table",
+    {},
+    el("summary", {}, "As a table"),
+    el("div.scroll", {}, el("table", { "aria-label": title }, head, rows)),
+  );
   const made = el("figure.graph", {}, el("figcaption", {}, el("h3", {}, title), readout), stage, legend, table);
 
   /**
@@ -116,7 +139,10 @@ export function graph(title, shape, words) {
    */
   function point_words({ at_ms, series, when }, at) {
     const sum = series.reduce((all, one) => all + one.values[at], 0);
-    const parts = series.length > 1 && sum > 0 ? ` (${series.map((one) => `${one.name} ${one.values[at].toLocaleString("en")}`).join(", ")})` : "";
+    const parts =
+      series.length > 1 && sum > 0
+        ? ` (${series.map((one) => `${one.name} ${one.values[at].toLocaleString("en")}`).join(", ")})`
+        : "";
     return `${when(at_ms[at])}: ${words(sum)}${parts}`;
   }
 
@@ -143,10 +169,24 @@ export function graph(title, shape, words) {
     stage.setAttribute("aria-valuemax", `${at_ms.length - 1}`);
     stage.setAttribute("aria-valuenow", `${shown}`);
     stage.setAttribute("aria-valuetext", point_words(data, shown));
-    fill(legend, series.length > 1 ? series.map((one) => el("span", {}, el("span.swatch", { "data-tone": one.tone }), one.name)) : []);
+    fill(
+      legend,
+      series.length > 1
+        ? series.map((one) => el("span", {}, el("span.swatch", { "data-tone": one.tone }), one.name))
+        : [],
+    );
     if (!table.hasAttribute("open")) return;
-    fill(head, [el("tr", {}, ...["Time", ...series.map((one) => one.name)].map((name) => el("th", { scope: "col" }, name)))]);
-    const lines = at_ms.map((at, index) => el("tr", {}, el("th", { scope: "row" }, when(at)), ...series.map((one) => el("td", {}, one.values[index].toLocaleString("en")))));
+    fill(head, [
+      el("tr", {}, ...["Time", ...series.map((one) => one.name)].map((name) => el("th", { scope: "col" }, name))),
+    ]);
+    const lines = at_ms.map((at, index) =>
+      el(
+        "tr",
+        {},
+        el("th", { scope: "row" }, when(at)),
+        ...series.map((one) => el("td", {}, one.values[index].toLocaleString("en"))),
+      ),
+    );
     fill(rows, lines.reverse());
   }
 
@@ -161,7 +201,16 @@ export function graph(title, shape, words) {
     const count = data?.at_ms.length ?? 0;
     const from = chosen < 0 ? count - 1 : chosen;
     /** @type {Record<string, number>} */
-    const to = { ArrowLeft: from - 1, ArrowDown: from - 1, ArrowRight: from + 1, ArrowUp: from + 1, Home: 0, End: count - 1, PageDown: from - Math.ceil(count / JUMP), PageUp: from + Math.ceil(count / JUMP) };
+    const to = {
+      ArrowLeft: from - 1,
+      ArrowDown: from - 1,
+      ArrowRight: from + 1,
+      ArrowUp: from + 1,
+      Home: 0,
+      End: count - 1,
+      PageDown: from - Math.ceil(count / JUMP),
+      PageUp: from + Math.ceil(count / JUMP),
+    };
     if (!(event.key in to)) return;
     event.preventDefault();
     choose(to[event.key]);

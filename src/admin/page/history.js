@@ -55,13 +55,20 @@ function show_figures({ span, nodes, missing }) {
   if (at_ms.length === 0) return;
   const shared = {
     at_ms,
-    when: (/** @type {number} */ at) => (span === "hour" || span === "day" ? clock.format(at) : `${weekday.format(at)}, ${clock.format(at)}`),
+    when: (/** @type {number} */ at) =>
+      span === "hour" || span === "day" ? clock.format(at) : `${weekday.format(at)}, ${clock.format(at)}`,
     tick: (/** @type {number} */ at) => tick(span, at),
   };
   /** @param {"sessions" | "calls" | "refusals"} figure */
-  const of_nodes = (figure) => nodes.map(({ node, points }, at) => ({ name: node, tone: `${at % 4}`, values: points.map((point) => point[figure]) }));
+  const of_nodes = (figure) =>
+    nodes.map(({ node, points }, at) => ({
+      name: node,
+      tone: `${at % 4}`,
+      values: points.map((point) => point[figure]),
+    }));
   /** @param {"takeovers" | "switchovers"} figure */
-  const together = (figure) => at_ms.map((_, at) => nodes.reduce((sum, { points }) => sum + (points[at]?.[figure] ?? 0), 0));
+  const together = (figure) =>
+    at_ms.map((_, at) => nodes.reduce((sum, { points }) => sum + (points[at]?.[figure] ?? 0), 0));
   graphs.sessions.update({ ...shared, series: of_nodes("sessions") });
   graphs.calls.update({ ...shared, series: of_nodes("calls") });
   graphs.refusals.update({ ...shared, series: of_nodes("refusals") });
@@ -78,7 +85,10 @@ function show_figures({ span, nodes, missing }) {
 /** @param {Api.MissingNodeView[]} missing */
 function show_missing(missing) {
   by("history-missing").hidden = missing.length === 0;
-  set_text(by("history-missing"), missing.map(({ node, why: reason }) => `The history of ${node} is missing: ${sentence(reason)}`).join(" "));
+  set_text(
+    by("history-missing"),
+    missing.map(({ node, why: reason }) => `The history of ${node} is missing: ${sentence(reason)}`).join(" "),
+  );
 }
 
 /** The filter, as the API reads it. */
@@ -109,15 +119,23 @@ async function read() {
   try {
     const query = filter();
     query.set("max", `${rows_max}`);
-    const [figures, found] = await Promise.all([fetch_json("/api/v1/history/figures", `?span=${span()}`), fetch_json("/api/v1/history", `?${query}`)]);
+    const [figures, found] = await Promise.all([
+      fetch_json("/api/v1/history/figures", `?span=${span()}`),
+      fetch_json("/api/v1/history", `?${query}`),
+    ]);
     if (request !== requests) return;
     show_figures(figures);
     show_missing(found.missing);
     fill(by("entries"), found.entries.map(row));
-    by("entries").closest("table")?.toggleAttribute("hidden", found.entries.length === 0);
+    by("entries")
+      .closest("table")
+      ?.toggleAttribute("hidden", found.entries.length === 0);
     by("history-more").hidden = !found.has_more || rows_max >= ROWS_MAX;
     const number = count(found.entries.length, "entry", "entries");
-    set_text(by("history-says"), found.entries.length === 0 ? "No entry matches." : found.has_more ? `The newest ${number}` : number);
+    set_text(
+      by("history-says"),
+      found.entries.length === 0 ? "No entry matches." : found.has_more ? `The newest ${number}` : number,
+    );
   } catch (error) {
     // Another failure is a lost connection, which the head of the page shows.
     if (error instanceof Refused) set_text(by("history-says"), sentence(error.message));
@@ -127,7 +145,10 @@ async function read() {
 async function save_table() {
   by("history-export").disabled = true;
   try {
-    save(await fetch_blob("/api/v1/history.csv", `?${filter()}`), `lyncpin-history-${new Date().toISOString().slice(0, 10)}.csv`);
+    save(
+      await fetch_blob("/api/v1/history.csv", `?${filter()}`),
+      `lyncpin-history-${new Date().toISOString().slice(0, 10)}.csv`,
+    );
   } catch (error) {
     set_text(by("history-says"), error_text(error, "The export failed"));
   }
@@ -136,7 +157,8 @@ async function save_table() {
 
 /** @param {Api.Event} event */
 export function on_event(event) {
-  if (views.current() === "history" && ["node", "link", "refusal", "takeover"].includes(event.kind)) setTimeout(read, 500);
+  if (views.current() === "history" && ["node", "link", "refusal", "takeover"].includes(event.kind))
+    setTimeout(read, 500);
 }
 
 export function begin() {

@@ -40,7 +40,13 @@ export function words(entry) {
     "div.what",
     { "data-level": entry.is_problem ? "warn" : null },
     el("span.kind", {}, KINDS[kind] ?? kind),
-    el("span", {}, text, number ? el("span.quiet", {}, ` ${asked} ${party}.`) : null, remedy ? el("span.remedy", {}, sentence(remedy)) : null),
+    el(
+      "span",
+      {},
+      text,
+      number ? el("span.quiet", {}, ` ${asked} ${party}.`) : null,
+      remedy ? el("span.remedy", {}, sentence(remedy)) : null,
+    ),
   );
 }
 
@@ -49,7 +55,14 @@ export function words(entry) {
  * @param {Api.HistoryEntryView} entry
  */
 export function who({ by, user, user_name, device }) {
-  const concerned = user ? el("a", { href: `#history/${encodeURIComponent(address(user))}` }, user_name || address(user)) : null;
+  const concerned = user
+    ? el("a", { href: `#history/${encodeURIComponent(address(user))}` }, user_name || address(user))
+    : null;
   const more = [user_name ? address(user) : "", device ? `phone ${device}` : ""].filter(Boolean);
-  return [by ? el("b", {}, by) : null, by && user ? " for " : null, concerned, ...more.map((text) => el("span.address", {}, text))];
+  return [
+    by ? el("b", {}, by) : null,
+    by && user ? " for " : null,
+    concerned,
+    ...more.map((text) => el("span.address", {}, text)),
+  ];
 }

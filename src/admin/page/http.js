@@ -54,7 +54,7 @@ export async function refusal_of(response) {
 export async function* split_stream(response, separator) {
   if (!response.body) throw new TypeError("a response without a stream");
   const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
-  for (let rest = ""; ; ) {
+  for (let rest = ""; ;) {
     const { value, done } = await reader.read().catch((cause) => {
       throw new NoConnection("The connection was lost.", { cause });
     });

@@ -52,7 +52,8 @@ export const address = (user) => user.replace(/^sips?:/, "");
  * "+14255550101, ext. 5101"; any other line as it is written.
  * @param {string} line
  */
-export const line_words = (line) => line.replace(/^tel:([+\d]+)(?:;ext=(\d+))?$/, (_, number, ext) => (ext ? `${number}, ext. ${ext}` : number));
+export const line_words = (line) =>
+  line.replace(/^tel:([+\d]+)(?:;ext=(\d+))?$/, (_, number, ext) => (ext ? `${number}, ext. ${ext}` : number));
 
 /** @type {Record<Api.Availability, string>} */
 const PRESENCES = {
@@ -144,7 +145,12 @@ export function gap(ms) {
   return ms < 1000 ? `${ms} ms` : `${(ms / 1000).toFixed(ms < 10000 ? 1 : 0)} s`;
 }
 
-const clock = new Intl.DateTimeFormat("en-GB", { hour: "2-digit", minute: "2-digit", second: "2-digit", hour12: false });
+const clock = new Intl.DateTimeFormat("en-GB", {
+  hour: "2-digit",
+  minute: "2-digit",
+  second: "2-digit",
+  hour12: false,
+});
 const day = new Intl.DateTimeFormat("en-GB", { day: "numeric", month: "short" });
 
 /**

@@ -6,14 +6,26 @@ import { gap, sentence } from "./labels.js";
 /** @import { Cluster } from "./verdict.js" */
 
 /** @type {Record<string, string>} */
-const WORDS = { up: "up", down: "down", connecting: "connecting", authenticating: "logging in", syncing: "coming up", draining: "draining" };
+const WORDS = {
+  up: "up",
+  down: "down",
+  connecting: "connecting",
+  authenticating: "logging in",
+  syncing: "coming up",
+  draining: "draining",
+};
 
 /** @param {string} state */
 const level = (state) => (state === "up" ? "ok" : state === "down" || state === "no answer" ? "bad" : "warn");
 
 /** @param {string} state */
 function mark(state) {
-  return el("span.mark", { "data-level": level(state) }, el("span.dot", { "aria-hidden": "true" }), WORDS[state] ?? state);
+  return el(
+    "span.mark",
+    { "data-level": level(state) },
+    el("span.dot", { "aria-hidden": "true" }),
+    WORDS[state] ?? state,
+  );
 }
 
 /**
@@ -36,7 +48,8 @@ function here(link, own) {
   const made = [mark(link.state), link.state === "up" ? beat : null];
   if (link.state !== "up") {
     const next = link.next_try_in_ms === null ? "" : ` Next attempt in ${gap(Math.max(link.next_try_in_ms, 100))}.`;
-    if (link.last_error || next) made.push(el("p.why", {}, `${link.last_error ? sentence(link.last_error) : ""}${next}`));
+    if (link.last_error || next)
+      made.push(el("p.why", {}, `${link.last_error ? sentence(link.last_error) : ""}${next}`));
   }
   if (link.unreadable) made.push(el("p.why", {}, `It sent something that cannot be read: ${link.unreadable}.`));
   return el("td", { "data-label": own }, ...made);

@@ -154,7 +154,10 @@ function show_connection() {
   if (state === "live") return set_text(by("connection"), "live");
   if (state === "lost") {
     const seconds = Math.floor((Date.now() - (lost_at_ms ?? Date.now())) / 1000);
-    set_text(by("connection"), seconds < 1 ? "no connection, trying again" : `no connection for ${duration(seconds)}, trying again`);
+    set_text(
+      by("connection"),
+      seconds < 1 ? "no connection, trying again" : `no connection for ${duration(seconds)}, trying again`,
+    );
   }
 }
 

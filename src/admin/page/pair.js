@@ -41,13 +41,21 @@ function facts(says, lag, latest) {
   const made = [];
   if (service && !service.is_starting) made.push(fact("CTI links", `${service.links_up} of ${service.links} up`));
   if (service && !service.is_starting) made.push(fact("SIP connections", service.flows.toLocaleString("en")));
-  if (service?.presence?.works_here) made.push(fact("Presence", `of ${count(service.presence.people, "person", "people")}`));
+  if (service?.presence?.works_here)
+    made.push(fact("Presence", `of ${count(service.presence.people, "person", "people")}`));
   if (service?.trunk) {
     const { calls, peers } = service.trunk;
-    made.push(fact("Trunk", `${count(calls, "call", "calls")}, ${peers.filter((peer) => peer.is_up).length} of ${peers.length} peers up`));
+    made.push(
+      fact(
+        "Trunk",
+        `${count(calls, "call", "calls")}, ${peers.filter((peer) => peer.is_up).length} of ${peers.length} peers up`,
+      ),
+    );
   }
   if (voter) made.push(fact("Data", lag > LAG_USUAL ? `${count(lag, "entry", "entries")} behind` : "up to date"));
-  made.push(fact("Version", says.version === latest ? build_version(says) : `${build_version(says)}, older than another node`));
+  made.push(
+    fact("Version", says.version === latest ? build_version(says) : `${build_version(says)}, older than another node`),
+  );
   made.push(fact("Uptime", duration(says.uptime_s)));
   return el("dl.facts", {}, ...made);
 }
@@ -59,7 +67,9 @@ function facts(says, lag, latest) {
  */
 function may_be_stopped(node, { drained }) {
   if (drained?.can_be_stopped === node.name) return el("p", {}, el("b", {}, "Can be stopped now."));
-  return drained?.served_by === node.name ? el("p", {}, el("b", {}, "Must keep running:"), ` it serves the users of ${drained.can_be_stopped}.`) : null;
+  return drained?.served_by === node.name
+    ? el("p", {}, el("b", {}, "Must keep running:"), ` it serves the users of ${drained.can_be_stopped}.`)
+    : null;
 }
 
 /**
@@ -74,16 +84,33 @@ function column(node, cluster, own, latest) {
   const leads = node.says !== null && cluster.leader === node.id && !cluster.is_alone;
   const tags = [leads ? "leader" : "", node.name === own ? "this page" : ""].filter(Boolean);
   const heading = el("h3", {}, el("span.node-name", {}, node.name), ...tags.map((tag) => el("span.tag", {}, tag)));
-  const figures = service && !service.is_starting
+  const figures =
+    service && !service.is_starting
+      ? el(
+          "p.figures",
+          {},
+          el(
+            "span.figure",
+            {},
+            el("b", {}, service.sessions.toLocaleString("en")),
+            service.sessions === 1 ? "session" : "sessions",
+          ),
+          el(
+            "span.figure",
+            {},
+            el("b", {}, service.calls.toLocaleString("en")),
+            service.calls === 1 ? "call" : "calls",
+          ),
+        )
+      : null;
+  const role = node.role === "data" ? null : el("p.quiet", {}, "Witness: gives the third vote and serves no users.");
+  const ended = service?.drain_ended
     ? el(
-        "p.figures",
+        "p.quiet",
         {},
-        el("span.figure", {}, el("b", {}, service.sessions.toLocaleString("en")), service.sessions === 1 ? "session" : "sessions"),
-        el("span.figure", {}, el("b", {}, service.calls.toLocaleString("en")), service.calls === 1 ? "call" : "calls"),
+        `Its drain ended by itself ${ago(service.drain_ended.at_ms)}: ${sentence(service.drain_ended.why)}`,
       )
     : null;
-  const role = node.role === "data" ? null : el("p.quiet", {}, "Witness: gives the third vote and serves no users.");
-  const ended = service?.drain_ended ? el("p.quiet", {}, `Its drain ended by itself ${ago(service.drain_ended.at_ms)}: ${sentence(service.drain_ended.why)}`) : null;
   const silent = node.says ? null : el("p.quiet", {}, node.address ? `Last known at ${node.address}.` : "");
   return el(
     "article.node",

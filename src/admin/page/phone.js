@@ -39,7 +39,9 @@ function status_of({ status, problem, device, line }) {
 function missed_row({ name, number, at_ms, is_seen }) {
   const at = new Date(at_ms);
   const is_today = at.toDateString() === new Date().toDateString();
-  const when = is_today ? at.toLocaleTimeString([], { timeStyle: "short" }) : at.toLocaleString([], { dateStyle: "medium", timeStyle: "short" });
+  const when = is_today
+    ? at.toLocaleTimeString([], { timeStyle: "short" })
+    : at.toLocaleString([], { dateStyle: "medium", timeStyle: "short" });
   const who = name || plain_number(number) || "Unknown number";
   return el(
     "li",
@@ -48,7 +50,12 @@ function missed_row({ name, number, at_ms, is_seen }) {
       "button.person",
       { type: "button", "data-number": number, disabled: !number, "aria-label": `Call ${who} back` },
       el("span.face", { "aria-hidden": "true" }, initials(name)),
-      el("span", {}, el("b", {}, who), el("span.quiet", {}, name && number ? `${when} · ${plain_number(number)}` : when)),
+      el(
+        "span",
+        {},
+        el("b", {}, who),
+        el("span.quiet", {}, name && number ? `${when} · ${plain_number(number)}` : when),
+      ),
     ),
   );
 }
@@ -81,7 +88,11 @@ function show_busy() {
   const mark = (control, is_its) => void (control.ariaBusy = all.some(is_its) ? "true" : null);
   for (const button of by("calls").querySelectorAll("button")) {
     const call = button.closest("li")?.dataset.call;
-    mark(button, (what) => what.do === button.dataset.do && ("call" in what ? what.call : "active" in what && what.active) === call);
+    mark(
+      button,
+      (what) =>
+        what.do === button.dataset.do && ("call" in what ? what.call : "active" in what && what.active) === call,
+    );
   }
   mark(by("dial-call"), (what) => what.do === "call");
   mark(by("forward"), (what) => what.do === "forward");
@@ -137,8 +148,11 @@ function prompt_number(title, yes, then) {
 
 /** @param {Api.AppearanceView} one */
 function phone_row({ choice, is_chosen, is_registered }) {
-  const state = is_registered === false ? "not connected" : is_chosen ? "you control this one" : is_registered ? "connected" : "";
-  const about = [choice.device === plain_number(choice.line) ? "" : choice.device.replace(/.*;phone=/, ""), state].filter(Boolean).join(" · ");
+  const state =
+    is_registered === false ? "not connected" : is_chosen ? "you control this one" : is_registered ? "connected" : "";
+  const about = [choice.device === plain_number(choice.line) ? "" : choice.device.replace(/.*;phone=/, ""), state]
+    .filter(Boolean)
+    .join(" · ");
   const button = el(
     "button.person",
     { type: "button", "aria-pressed": String(is_chosen), "data-choice": JSON.stringify(choice) },

@@ -66,7 +66,10 @@ export async function change_password(old, next) {
 
 export async function sign_out() {
   // Err: the node does not answer. The sign-in ends by itself.
-  await request(`${nodes.present}/api/v1/phone/sign-in`, { method: "DELETE", signal: AbortSignal.timeout(TIMEOUT_MS) }).catch(() => {});
+  await request(`${nodes.present}/api/v1/phone/sign-in`, {
+    method: "DELETE",
+    signal: AbortSignal.timeout(TIMEOUT_MS),
+  }).catch(() => {});
   forget();
 }
 

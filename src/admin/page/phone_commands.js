@@ -61,7 +61,12 @@ export async function send_with_retries(method, path, body, name, may_repeat = t
     /** @type {Record<string, string>} */
     const headers = to.time ? { "lyncpin-command-id": id, "lyncpin-deadline": deadline(to.time, left_ms) } : {};
     try {
-      await request(`${to.node}${path}`, { method, headers, body: JSON.stringify(body), signal: AbortSignal.any([over, to.lost]) });
+      await request(`${to.node}${path}`, {
+        method,
+        headers,
+        body: JSON.stringify(body),
+        signal: AbortSignal.any([over, to.lost]),
+      });
       return;
     } catch (error) {
       if (error instanceof SignedOut || (error instanceof Refused && !NOT_NOW.includes(error.status))) throw error;
@@ -69,7 +74,9 @@ export async function send_with_retries(method, path, body, name, may_repeat = t
       may_send = to.time !== null && may_repeat;
     }
   }
-  throw new Error(`No answer within 10 seconds. “${name}” will not be carried out later. Check your phone, then try again.`);
+  throw new Error(
+    `No answer within 10 seconds. “${name}” will not be carried out later. Check your phone, then try again.`,
+  );
 }
 
 /**

@@ -105,7 +105,8 @@ export async function follow(on_phone, state) {
     const ends = await Promise.allSettled(all.map((node) => read(node, timeout_ms, round, on_phone, on_live)));
     round.abort();
     // A node that is cut off may not know the sign-in, while another one has served.
-    for (const end of ends) if (!was_live && end.status === "rejected" && end.reason instanceof SignedOut) throw end.reason;
+    for (const end of ends)
+      if (!was_live && end.status === "rejected" && end.reason instanceof SignedOut) throw end.reason;
     state(false);
     await sleep(RETRY_MS[Math.min(tries, RETRY_MS.length - 1)]);
   }

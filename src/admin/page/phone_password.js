@@ -26,7 +26,10 @@ by("password-form").addEventListener("submit", async (event) => {
   event.preventDefault();
   by("password-yes").disabled = true;
   try {
-    set_text(by("password-changed"), sentence(await change_password(by("password-old").value, by("password-new").value)));
+    set_text(
+      by("password-changed"),
+      sentence(await change_password(by("password-old").value, by("password-new").value)),
+    );
     by("password-dialog").close();
   } catch (error) {
     set_text(by("password-problem"), error_text(error));

@@ -27,7 +27,10 @@ export function plain_number(uri) {
 
 /** @param {string} name */
 export function initials(name) {
-  const words = name.replace(/[^\p{L}\s]/gu, " ").trim().split(/\s+/u);
+  const words = name
+    .replace(/[^\p{L}\s]/gu, " ")
+    .trim()
+    .split(/\s+/u);
   const letters = [words[0], words.length > 1 ? words[words.length - 1] : ""].map((word) => [...word][0] ?? "");
   return letters.join("").toUpperCase() || "#";
 }
@@ -35,7 +38,9 @@ export function initials(name) {
 /** @param {Api.DirectoryEntryView} person */
 function row(person) {
   const [number = person.user] = person.numbers;
-  const about = [person.department, plain_number(number), STATES[person.state], presence_words(person.presence)].filter(Boolean).join(" · ");
+  const about = [person.department, plain_number(number), STATES[person.state], presence_words(person.presence)]
+    .filter(Boolean)
+    .join(" · ");
   return el(
     "li",
     {},
@@ -60,7 +65,9 @@ export function suggest(field, list, picked) {
   let latest = 0;
   const search = async () => {
     const [text, own] = [field.value.trim(), ++latest];
-    const found = text ? await fetch_json("/api/v1/phone/directory", `?search=${encodeURIComponent(text)}`).catch(() => null) : null;
+    const found = text
+      ? await fetch_json("/api/v1/phone/directory", `?search=${encodeURIComponent(text)}`).catch(() => null)
+      : null;
     // An answer to an older text may come later.
     if (own === latest) fill(list, found?.entries.slice(0, 6).map(row) ?? []);
   };

@@ -23,7 +23,9 @@ export function last_takeover(cluster) {
 /** @param {Api.TakeoverView} takeover */
 function takeover_words({ is_planned, from, to, moved }) {
   const who = from ?? "a node";
-  return is_planned ? `${who} gave ${count(moved, "session")} to ${to}` : `${who} was lost, ${to} took over ${count(moved, "session")}`;
+  return is_planned
+    ? `${who} gave ${count(moved, "session")} to ${to}`
+    : `${who} was lost, ${to} took over ${count(moved, "session")}`;
 }
 
 /** @param {Api.TakeoverView | null} last */
@@ -49,17 +51,26 @@ export function nearest_words({ user, name, line, device, source }) {
 /** @param {Api.RefusalView[]} reported */
 export function refusals(reported) {
   if (reported.length === 0) return [el("li.quiet", {}, "No sign-in was refused.")];
-  return reported.slice(0, REFUSALS_MAX).map((refusal) =>
-    el(
-      "li",
-      {},
-      el("p.who", {}, el("b", {}, refusal.user.replace(/^sips?:/, "") || "no user named"), time(refusal.at_ms)),
-      el("p.why", {}, reason_words(refusal.reason), refusal.line ? el("span.asked-for", {}, ` Asked for: ${line_words(refusal.line).replace(/^tel:/, "")}`) : null),
-      refusal.nearest ? el("p.quiet", {}, nearest_words(refusal.nearest)) : null,
-      el("p.remedy", {}, sentence(refusal.remedy)),
-      el("p.quiet", {}, [refusal.node, refusal.client].filter(Boolean).join(", ")),
-    ),
-  );
+  return reported
+    .slice(0, REFUSALS_MAX)
+    .map((refusal) =>
+      el(
+        "li",
+        {},
+        el("p.who", {}, el("b", {}, refusal.user.replace(/^sips?:/, "") || "no user named"), time(refusal.at_ms)),
+        el(
+          "p.why",
+          {},
+          reason_words(refusal.reason),
+          refusal.line
+            ? el("span.asked-for", {}, ` Asked for: ${line_words(refusal.line).replace(/^tel:/, "")}`)
+            : null,
+        ),
+        refusal.nearest ? el("p.quiet", {}, nearest_words(refusal.nearest)) : null,
+        el("p.remedy", {}, sentence(refusal.remedy)),
+        el("p.quiet", {}, [refusal.node, refusal.client].filter(Boolean).join(", ")),
+      ),
+    );
 }
 
 /**
@@ -80,12 +91,20 @@ function line(event) {
     case "link": {
       const { name, state, last_error } = event.link;
       if (state === "up") return ["ok", `${name} is up at ${event.node}`];
-      return state === "down" ? ["bad", `${name} is down at ${event.node}${last_error ? `: ${last_error}` : ""}`] : null;
+      return state === "down"
+        ? ["bad", `${name} is down at ${event.node}${last_error ? `: ${last_error}` : ""}`]
+        : null;
     }
     case "refusal":
-      return ["warn", `${event.refusal.user.replace(/^sips?:/, "")} was refused: ${reason_words(event.refusal.reason)}`];
+      return [
+        "warn",
+        `${event.refusal.user.replace(/^sips?:/, "")} was refused: ${reason_words(event.refusal.reason)}`,
+      ];
     case "takeover":
-      return [event.takeover.is_planned ? "ok" : "warn", `${takeover_words(event.takeover)}, ${gap(event.takeover.gap_ms)}`];
+      return [
+        event.takeover.is_planned ? "ok" : "warn",
+        `${takeover_words(event.takeover)}, ${gap(event.takeover.gap_ms)}`,
+      ];
     case "sessions":
       return ["ok", `${count(event.changed, "session")} changed`];
     case "gap":
@@ -110,7 +129,13 @@ export function happened(event) {
 export function show() {
   const none = el("li.quiet", {}, "Nothing since this page was opened.");
   const made = lines.map(({ level, words, at_ms }) =>
-    el("li", { "data-level": level }, time(at_ms), el("span.dot", { "aria-hidden": "true" }), el("span", {}, sentence(words))),
+    el(
+      "li",
+      { "data-level": level },
+      time(at_ms),
+      el("span.dot", { "aria-hidden": "true" }),
+      el("span", {}, sentence(words)),
+    ),
   );
   fill(by("happened"), made.length ? made : [none]);
 }

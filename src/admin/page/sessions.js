@@ -30,7 +30,8 @@ function call({ state, with: numbers, names, since_ms }) {
   const shown = numbers.map((number) => number.replace(/;phone-context=.*/, "").replace(";ext=", ", ext. "));
   const parties = shown.map((number, at) => (names[at] ? `${names[at]} (${number})` : number));
   const party = parties.length ? ` ${list(parties)}` : "";
-  const since = since_ms === null ? null : el("time", { datetime: new Date(since_ms).toISOString() }, ` since ${minute(since_ms)}`);
+  const since =
+    since_ms === null ? null : el("time", { datetime: new Date(since_ms).toISOString() }, ` since ${minute(since_ms)}`);
   return el("p", {}, el("span.call", { "data-call": state }, call_word(state)), party, since);
 }
 
@@ -88,7 +89,9 @@ function remove(id) {
 
 function show_count() {
   const shown = rows.size;
-  by("sessions").closest("table")?.toggleAttribute("hidden", shown === 0);
+  by("sessions")
+    .closest("table")
+    ?.toggleAttribute("hidden", shown === 0);
   by("more").hidden = shown < rows_max || rows_max >= ROWS_MAX || (!only_calls && shown >= total);
   if (total === 0) set_text(by("sessions-says"), like ? "No such user is signed in" : "No user is signed in");
   else if (only_calls) set_text(by("sessions-says"), `${shown} with calls, of ${count(total, "session")}`);
@@ -142,7 +145,8 @@ export function read(is_urgent = false) {
 export function on_event(event) {
   const known = event.kind === "calls" ? rows.get(event.id)?.session : undefined;
   if (event.kind === "session" && rows.has(event.session.id) && is_wanted(event.session)) put(event.session, true);
-  else if (event.kind === "calls" && known && (event.calls.length || !only_calls)) put({ ...known, calls: event.calls }, true);
+  else if (event.kind === "calls" && known && (event.calls.length || !only_calls))
+    put({ ...known, calls: event.calls }, true);
   else read();
   // Its place in the list may be another one now.
   if (order()) read();

@@ -30,7 +30,14 @@ function own(node) {
   return [
     fact("Name", node.name),
     fact("Version", build_version(node)),
-    voter ? fact("Feature level", voter.feature_level < node.feature_level_max ? `${voter.feature_level}, this version supports ${node.feature_level_max}` : `${voter.feature_level}`) : null,
+    voter
+      ? fact(
+          "Feature level",
+          voter.feature_level < node.feature_level_max
+            ? `${voter.feature_level}, this version supports ${node.feature_level_max}`
+            : `${voter.feature_level}`,
+        )
+      : null,
     voter ? fact("Data", `${(voter.disk_bytes / 1e6).toFixed(1)} MB on disk`) : null,
     service?.users ? fact("Users", count(service.users.count, "user")) : null,
     fact("Uptime", duration(node.uptime_s)),
@@ -40,9 +47,15 @@ function own(node) {
 /** @param {Api.LogLevelView | null} log */
 function level(log) {
   if (!log) return [fact("Level", "This process writes no log of its own.")];
-  const back = log.returns_in_s === null ? "until it is changed or the node is restarted" : `for another ${duration(log.returns_in_s)}`;
+  const back =
+    log.returns_in_s === null
+      ? "until it is changed or the node is restarted"
+      : `for another ${duration(log.returns_in_s)}`;
   const is_changed = log.filter !== log.configured;
-  return [fact("Level", el("code", {}, log.filter), is_changed ? `, ${back}` : null), is_changed ? fact("Configured", el("code", {}, log.configured)) : null];
+  return [
+    fact("Level", el("code", {}, log.filter), is_changed ? `, ${back}` : null),
+    is_changed ? fact("Configured", el("code", {}, log.configured)) : null,
+  ];
 }
 
 /** @param {Api.LogLevelView | null} log */
@@ -60,7 +73,9 @@ function show_log(log) {
 function change_level(filter, node) {
   const { value, selectedOptions } = by("log-for");
   const name = node()?.name ?? "this node";
-  const length = value ? `For ${selectedOptions[0].text}, then as configured.` : "Until it is changed again or the node is restarted.";
+  const length = value
+    ? `For ${selectedOptions[0].text}, then as configured.`
+    : "Until it is changed again or the node is restarted.";
   const change = { filter, for_s: filter !== null && value ? Number(value) : null };
   const choice = {
     id: "log-change",
@@ -84,8 +99,12 @@ function certificates(metrics) {
   const made = found.map(([, use, seconds]) => {
     const left = Number(seconds);
     const expires = date.format(Date.now() + left * 1000);
-    const [state, words] = left < 0 ? ["bad", `expired on ${expires}`] : [left < SOON_S ? "warn" : "ok", `valid until ${expires}, ${count(Math.floor(left / DAY_S), "day")}`];
-    const remedy = state === "ok" ? null : el("p.why", {}, "Replace the certificate's file. The node loads it within seconds.");
+    const [state, words] =
+      left < 0
+        ? ["bad", `expired on ${expires}`]
+        : [left < SOON_S ? "warn" : "ok", `valid until ${expires}, ${count(Math.floor(left / DAY_S), "day")}`];
+    const remedy =
+      state === "ok" ? null : el("p.why", {}, "Replace the certificate's file. The node loads it within seconds.");
     return fact(USES[use] ?? use, el("span.mark", { "data-level": state }, words), remedy);
   });
   return made.length ? made : [fact("In use", "none: no listener of this node uses TLS")];
@@ -136,7 +155,12 @@ function newest_backup(name, backup) {
   const { newest_at_ms, files, folder } = backup;
   if (newest_at_ms === null) return fact(name, "none yet; the first is written tonight to ", el("code", {}, folder));
   const state = Date.now() - newest_at_ms < BACKUP_LATE_MS ? "ok" : "warn";
-  return fact(name, el("span.mark", { "data-level": state }, `newest written ${ago(newest_at_ms)}`), `, ${count(files, "file")} in `, el("code", {}, folder));
+  return fact(
+    name,
+    el("span.mark", { "data-level": state }, `newest written ${ago(newest_at_ms)}`),
+    `, ${count(files, "file")} in `,
+    el("code", {}, folder),
+  );
 }
 
 /**
@@ -146,15 +170,29 @@ function newest_backup(name, backup) {
 export function show(cluster) {
   pair = cluster;
   const nodes = cluster.nodes.filter((node) => node.says?.service);
-  fill(by("backups"), nodes.map(({ name, says }) => newest_backup(name, says?.service?.backup)));
-  fill(by("reloads"), nodes.map(({ name }) => el("button", { type: "button", "data-node": name }, `Reload ${name} …`)));
+  fill(
+    by("backups"),
+    nodes.map(({ name, says }) => newest_backup(name, says?.service?.backup)),
+  );
+  fill(
+    by("reloads"),
+    nodes.map(({ name }) => el("button", { type: "button", "data-node": name }, `Reload ${name} …`)),
+  );
 }
 
 /** @param {string} name */
 function reload(name) {
   const path = pair?.is_alone ? "/api/v1/reload" : `/api/v1/nodes/${encodeURIComponent(name)}/reload`;
-  const says = [{ text: `${name} reads its users file and its certificates. If one of them is faulty, the last good one stays in use and the fault is shown.` }, { text: "Sessions and calls continue." }];
-  actions.open({ id: "reload", method: "POST", path, button: "Reload", title: `Reload the files of ${name}?`, says }, () => {});
+  const says = [
+    {
+      text: `${name} reads its users file and its certificates. If one of them is faulty, the last good one stays in use and the fault is shown.`,
+    },
+    { text: "Sessions and calls continue." },
+  ];
+  actions.open(
+    { id: "reload", method: "POST", path, button: "Reload", title: `Reload the files of ${name}?`, says },
+    () => {},
+  );
 }
 
 function restore() {
@@ -163,10 +201,24 @@ function restore() {
   const says = [
     { text: `${file.name}, ${(file.size / 1e6).toFixed(1)} MB, saved ${moment(file.lastModified)}.` },
     { text: "Missing accounts, users and chosen phones are added. Existing ones are not changed." },
-    { text: "Accounts and users that were removed here after the backup stay removed. Sign-ins to the pages are not restored." },
+    {
+      text: "Accounts and users that were removed here after the backup stay removed. Sign-ins to the pages are not restored.",
+    },
     { text: "If the pair has lost its data, the sessions of Lync clients continue, unless they have signed in again." },
   ];
-  actions.open({ id: "restore", method: "POST", path: "/api/v1/restore", button: "Restore", title: "Restore this backup?", yes: "Restore it", says, body: file }, () => {});
+  actions.open(
+    {
+      id: "restore",
+      method: "POST",
+      path: "/api/v1/restore",
+      button: "Restore",
+      title: "Restore this backup?",
+      yes: "Restore it",
+      says,
+      body: file,
+    },
+    () => {},
+  );
   // The same file may be chosen again.
   by("restore-file").value = "";
 }

@@ -19,7 +19,15 @@ export function show(now) {
   if (is_account) set_operator(now.name);
   by("operator").closest("p")?.toggleAttribute("hidden", is_account);
   by("me").hidden = false;
-  set_text(by("me-name"), { password: `${now.name}, ${now.role}`, domain: `${now.name}, ${now.role}`, token: "with the token", nothing: "not signed in" }[now.proof]);
+  set_text(
+    by("me-name"),
+    {
+      password: `${now.name}, ${now.role}`,
+      domain: `${now.name}, ${now.role}`,
+      token: "with the token",
+      nothing: "not signed in",
+    }[now.proof],
+  );
   set_text(by("sign-out"), now.proof === "nothing" ? "Sign in" : "Sign out");
 }
 

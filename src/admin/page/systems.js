@@ -14,7 +14,17 @@ const trouble = ({ cause, remedy }) => [el("span.why", {}, sentence(cause)), el(
 function missing(one) {
   const level = one.is_needed ? "bad" : "warn";
   const word = one.is_needed ? "does not work" : "not available";
-  return el("li", {}, el("span.mark", { "data-level": level }, el("span.dot", { "aria-hidden": "true" }), `${sentence(one.name).slice(0, -1)}: ${word}`), ...(one.trouble ? trouble(one.trouble) : []));
+  return el(
+    "li",
+    {},
+    el(
+      "span.mark",
+      { "data-level": level },
+      el("span.dot", { "aria-hidden": "true" }),
+      `${sentence(one.name).slice(0, -1)}: ${word}`,
+    ),
+    ...(one.trouble ? trouble(one.trouble) : []),
+  );
 }
 
 /** @param {Api.PhoneTestView} phone */
@@ -27,17 +37,28 @@ function tested({ phone, functions }) {
     ["Offered by the phone system", names("offered")],
     ["Not tested", names("unknown")],
   ];
-  const facts = groups.filter(([, some]) => some.length).map(([name, some]) => el("div", {}, el("dt", {}, name), el("dd", {}, sentence(list(some)))));
+  const facts = groups
+    .filter(([, some]) => some.length)
+    .map(([name, some]) => el("div", {}, el("dt", {}, name), el("dd", {}, sentence(list(some)))));
   const is_usable = functions.every((one) => one.works !== "no" || !one.is_needed);
   const title = is_usable ? `Phone ${phone} can be used` : `Phone ${phone} cannot be used yet`;
-  return [el("h3", { "data-level": is_usable ? "ok" : "bad" }, title), el("dl.facts", {}, ...facts), el("ul.lacking", {}, ...functions.filter((one) => one.works === "no").map(missing))];
+  return [
+    el("h3", { "data-level": is_usable ? "ok" : "bad" }, title),
+    el("dl.facts", {}, ...facts),
+    el("ul.lacking", {}, ...functions.filter((one) => one.works === "no").map(missing)),
+  ];
 }
 
 /** @param {Api.LinkTestView} found */
 function result(found) {
-  if (found.trouble) return [el("h3", { "data-level": "bad" }, `${found.link} cannot log in`), el("p", {}, ...trouble(found.trouble))];
+  if (found.trouble)
+    return [el("h3", { "data-level": "bad" }, `${found.link} cannot log in`), el("p", {}, ...trouble(found.trouble))];
   const advice = (found.advice?.split("\n") ?? []).map((line) => el("p.remedy", {}, sentence(line)));
-  return [el("p", {}, `${found.link} logged in within ${gap(found.logged_in_ms ?? 0)}.`), ...advice, ...found.phones.flatMap(tested)];
+  return [
+    el("p", {}, `${found.link} logged in within ${gap(found.logged_in_ms ?? 0)}.`),
+    ...advice,
+    ...found.phones.flatMap(tested),
+  ];
 }
 
 async function test() {
@@ -65,7 +86,10 @@ export function show(own_links, cluster, own) {
   fill(by("systems-head"), links.head(cluster, own));
   fill(by("systems"), links.rows(own_links, cluster, own));
   set_text(by("systems-says"), links.says(own_links));
-  fill(by("test-link"), own_links.map(({ name }) => el("option", { value: name }, name)));
+  fill(
+    by("test-link"),
+    own_links.map(({ name }) => el("option", { value: name }, name)),
+  );
 }
 
 export function begin() {

@@ -36,14 +36,21 @@ function direction({ kind, way, link, peer }) {
 
 /** @param {Line} line */
 function text_of(line) {
-  if (line.kind === "sip" || line.kind === "cti") return `${clock(line.at_us)} ${line.summary} ${direction(line)}\n${line.text}\n`;
+  if (line.kind === "sip" || line.kind === "cti")
+    return `${clock(line.at_us)} ${line.summary} ${direction(line)}\n${line.text}\n`;
   return `${clock(line.at_us)} ${JSON.stringify(line)}\n`;
 }
 
 /** @param {Line} line */
 function message(line) {
   const arrow = line.way === "in" ? "→" : "←";
-  const head = el("summary", {}, el("time", {}, clock(line.at_us)), el("b", {}, ` ${arrow} ${line.summary} `), el("span.quiet", {}, direction(line)));
+  const head = el(
+    "summary",
+    {},
+    el("time", {}, clock(line.at_us)),
+    el("b", {}, ` ${arrow} ${line.summary} `),
+    el("span.quiet", {}, direction(line)),
+  );
   return el("li", { "data-with": line.kind }, el("details", {}, head, el("pre", {}, line.text ?? "")));
 }
 
@@ -53,11 +60,14 @@ function on_line(line) {
   if (kept.length > KEPT_MAX) kept.shift();
   if (line.kind === "begun") {
     const others = (line.served_by ?? []).filter((node) => node !== line.node);
-    const elsewhere = others.length ? ` ${others.join(" and ")} serves the user: the phone system's messages are shown on the page of that node.` : "";
+    const elsewhere = others.length
+      ? ` ${others.join(" and ")} serves the user: the phone system's messages are shown on the page of that node.`
+      : "";
     return set_text(by("trace-says"), `Waiting for messages at ${line.node}, numbers masked.${elsewhere}`);
   }
   if (line.kind === "ended") return set_text(by("trace-says"), `The trace has ended: ${sentence(line.why ?? "")}`);
-  if (line.kind === "lost") return set_text(by("trace-says"), `${count(line.count ?? 0, "message")} lost: they arrived too fast.`);
+  if (line.kind === "lost")
+    return set_text(by("trace-says"), `${count(line.count ?? 0, "message")} lost: they arrived too fast.`);
   messages += 1;
   set_text(by("trace-says"), count(messages, "message"));
   by("trace-lines").prepend(message(line));
@@ -118,6 +128,9 @@ export function begin() {
   });
   by("trace-save").addEventListener("click", () => {
     const name = who.replace(/^sips?:/, "").replace(/[^\w.@-]/g, "_");
-    save(new Blob(kept, { type: "text/plain" }), `lyncpin-${name}-${new Date().toISOString().slice(0, 16).replace(/[-:]/g, "")}.txt`);
+    save(
+      new Blob(kept, { type: "text/plain" }),
+      `lyncpin-${name}-${new Date().toISOString().slice(0, 16).replace(/[-:]/g, "")}.txt`,
+    );
   });
 }

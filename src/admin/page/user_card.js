@@ -8,7 +8,18 @@ import * as happened from "./history_row.js";
 import { nearest_words } from "./recent.js";
 import * as trace from "./trace.js";
 import * as edit from "./user_edit.js";
-import { address, ago, call_word, client_word, line_words, list, moment, reason_words, sentence, source_word } from "./labels.js";
+import {
+  address,
+  ago,
+  call_word,
+  client_word,
+  line_words,
+  list,
+  moment,
+  reason_words,
+  sentence,
+  source_word,
+} from "./labels.js";
 
 const GATHER_MS = 300;
 const SESSIONS_MAX = 20;
@@ -32,10 +43,20 @@ const is_same = (one, other) => address(one).toLowerCase() === address(other).to
 
 /** @param {Api.SessionView} session */
 function signed_in(session) {
-  const calls = session.calls.map((call) => el("p", {}, el("span.call", { "data-call": call.state }, call_word(call.state)), list(call.with)));
-  const out = session.is_out_of_service ? el("p", {}, el("span.call", { "data-call": "fail" }, "phone out of service")) : null;
+  const calls = session.calls.map((call) =>
+    el("p", {}, el("span.call", { "data-call": call.state }, call_word(call.state)), list(call.with)),
+  );
+  const out = session.is_out_of_service
+    ? el("p", {}, el("span.call", { "data-call": "fail" }, "phone out of service"))
+    : null;
   const since = session.since_ms === null ? "" : `, since ${moment(session.since_ms)}`;
-  return el("li", {}, `${client_word(session.client)} at ${session.node}, phone ${session.device}, link ${session.link}${since}`, ...calls, out);
+  return el(
+    "li",
+    {},
+    `${client_word(session.client)} at ${session.node}, phone ${session.device}, link ${session.link}${since}`,
+    ...calls,
+    out,
+  );
 }
 
 /** @typedef {Pick<Api.RefusalView, "at_ms" | "node" | "line" | "reason" | "remedy"> & { nearest?: Api.NearestView | null }} RefusedSignIn */
@@ -44,7 +65,14 @@ function signed_in(session) {
 function refused(refusal) {
   const asked = refusal.line ? ` The client asked for ${line_words(refusal.line)}.` : "";
   const nearest = refusal.nearest ? el("p.quiet", {}, nearest_words(refusal.nearest)) : null;
-  return el("div", {}, el("p", {}, `${reason_words(refusal.reason)}${asked}`), nearest, el("p.remedy", {}, sentence(refusal.remedy)), el("p.quiet", {}, [ago(refusal.at_ms), refusal.node].filter(Boolean).join(", ")));
+  return el(
+    "div",
+    {},
+    el("p", {}, `${reason_words(refusal.reason)}${asked}`),
+    nearest,
+    el("p.remedy", {}, sentence(refusal.remedy)),
+    el("p.quiet", {}, [ago(refusal.at_ms), refusal.node].filter(Boolean).join(", ")),
+  );
 }
 
 /**
@@ -53,10 +81,28 @@ function refused(refusal) {
  */
 function buttons(user) {
   if (user.source === "entered") {
-    return el("div.actions", { "data-least": "operator" }, el("button", { type: "button", id: "change-entry" }, "Edit …"), el("button", { type: "button", id: "remove-entry" }, "Remove …"));
+    return el(
+      "div.actions",
+      { "data-least": "operator" },
+      el("button", { type: "button", id: "change-entry" }, "Edit …"),
+      el("button", { type: "button", id: "remove-entry" }, "Remove …"),
+    );
   }
   const where = user.source === "file" ? "the users file" : "Active Directory";
-  return el("div", {}, el("p.says", {}, `This entry comes from ${where} and is changed there. An exception that you add here overrides it.`), el("div.actions", { "data-least": "operator" }, el("button", { type: "button", id: "except-entry" }, "Add an exception …")));
+  return el(
+    "div",
+    {},
+    el(
+      "p.says",
+      {},
+      `This entry comes from ${where} and is changed there. An exception that you add here overrides it.`,
+    ),
+    el(
+      "div.actions",
+      { "data-least": "operator" },
+      el("button", { type: "button", id: "except-entry" }, "Add an exception …"),
+    ),
+  );
 }
 
 /**
@@ -68,10 +114,24 @@ function buttons(user) {
 function body(user, sessions, latest, { entries, session, refusal: before }) {
   // The nodes forget refused sign-ins when they are restarted; the history does not.
   const refusal = latest ?? (before && { ...before, line: before.number });
-  const trouble = user.problem === null ? null : el("div.trouble", {}, el("p", {}, sentence(user.problem)), user.remedy ? el("p.remedy", {}, sentence(user.remedy)) : null);
+  const trouble =
+    user.problem === null
+      ? null
+      : el(
+          "div.trouble",
+          {},
+          el("p", {}, sentence(user.problem)),
+          user.remedy ? el("p.remedy", {}, sentence(user.remedy)) : null,
+        );
   const person = [user.title, user.department].filter(Boolean).join(", ");
   return [
-    el("p.quiet", {}, address(user.user), person ? el("span.person", {}, person) : null, user.mail && !is_same(user.mail, user.user) ? el("span.person", {}, user.mail) : null),
+    el(
+      "p.quiet",
+      {},
+      address(user.user),
+      person ? el("span.person", {}, person) : null,
+      user.mail && !is_same(user.mail, user.user) ? el("span.person", {}, user.mail) : null,
+    ),
     trouble,
     el(
       "dl.facts",
@@ -85,18 +145,28 @@ function body(user, sessions, latest, { entries, session, refusal: before }) {
     ),
     buttons(user),
     el("h3", {}, "Signed in"),
-    sessions.length ? el("ul", {}, ...sessions.map(signed_in)) : el("p.quiet", {}, session ? `Not now. Last time, ${moment(session.at_ms)}: ${session.says}.` : "Not now."),
+    sessions.length
+      ? el("ul", {}, ...sessions.map(signed_in))
+      : el("p.quiet", {}, session ? `Not now. Last time, ${moment(session.at_ms)}: ${session.says}.` : "Not now."),
     el("h3", {}, "Last refused sign-in"),
     refusal ? refused(refusal) : el("p.quiet", {}, "None."),
     el("h3", {}, "Latest events"),
     entries.length ? el("ol.events", {}, ...entries.map(event_of)) : el("p.quiet", {}, "None in the history."),
-    entries.length ? el("p", {}, el("a", { href: `#history/${encodeURIComponent(address(user.user))}` }, "Show the whole history")) : null,
+    entries.length
+      ? el("p", {}, el("a", { href: `#history/${encodeURIComponent(address(user.user))}` }, "Show the whole history"))
+      : null,
   ];
 }
 
 /** @param {Api.HistoryEntryView} entry */
 function event_of(entry) {
-  return el("li", {}, happened.time(entry.at_ms), happened.words(entry), entry.by ? el("span.quiet", {}, ` by ${entry.by}`) : null);
+  return el(
+    "li",
+    {},
+    happened.time(entry.at_ms),
+    happened.words(entry),
+    entry.by ? el("span.quiet", {}, ` by ${entry.by}`) : null,
+  );
 }
 
 /** @typedef {{ id: string, read_at: number, entries: Api.HistoryEntryView[], session?: Api.HistoryEntryView, refusal?: Api.HistoryEntryView }} Past */
@@ -111,8 +181,12 @@ let known = { id: "", read_at: 0, entries: [] };
 async function past_of({ id, user }) {
   if (known.id === id && Date.now() - known.read_at < PAST_MS) return known;
   const like = encodeURIComponent(address(user));
-  const requests = [`max=${EVENTS_MAX}`, "kind=session&max=1", "kind=refusal&max=1"].map((query) => fetch_json("/api/v1/history", `?like=${like}&${query}`));
-  const [entries, [session], [refusal]] = (await Promise.all(requests)).map((found) => found.entries.filter((entry) => is_same(entry.user, user)));
+  const requests = [`max=${EVENTS_MAX}`, "kind=session&max=1", "kind=refusal&max=1"].map((query) =>
+    fetch_json("/api/v1/history", `?like=${like}&${query}`),
+  );
+  const [entries, [session], [refusal]] = (await Promise.all(requests)).map((found) =>
+    found.entries.filter((entry) => is_same(entry.user, user)),
+  );
   known = { id, read_at: Date.now(), entries, session, refusal };
   return known;
 }
@@ -124,7 +198,11 @@ export async function read() {
   try {
     const user = await fetch_json("/api/v1/users/{id}", "", { id });
     const like = encodeURIComponent(address(user.user));
-    const [{ sessions }, refusals, past] = await Promise.all([fetch_json("/api/v1/sessions", `?like=${like}&max=${SESSIONS_MAX}`), fetch_json("/api/v1/refusals"), past_of(user)]);
+    const [{ sessions }, refusals, past] = await Promise.all([
+      fetch_json("/api/v1/sessions", `?like=${like}&max=${SESSIONS_MAX}`),
+      fetch_json("/api/v1/refusals"),
+      past_of(user),
+    ]);
     if (id !== opened) return;
     shown = user;
     trace.of(user.user);
@@ -165,9 +243,24 @@ export function begin(changed) {
     if (button === "change-entry") edit.open(shown, shown);
     if (button === "except-entry") edit.open(null, shown);
     if (button === "remove-entry") {
-      const says = [{ text: `${address(user)} can no longer control ${device} (${line_words(line)}), unless another source has the user too.` }, { text: "A running session continues until the client signs in the next time." }];
+      const says = [
+        {
+          text: `${address(user)} can no longer control ${device} (${line_words(line)}), unless another source has the user too.`,
+        },
+        { text: "A running session continues until the client signs in the next time." },
+      ];
       const path = `/api/v1/users/${encodeURIComponent(id)}?version=${version}`;
-      actions.open({ id: "remove-entry", method: "DELETE", path, button: "Remove", title: `Remove ${shown.name || address(user)}?`, says }, changed);
+      actions.open(
+        {
+          id: "remove-entry",
+          method: "DELETE",
+          path,
+          button: "Remove",
+          title: `Remove ${shown.name || address(user)}?`,
+          says,
+        },
+        changed,
+      );
     }
   });
 }

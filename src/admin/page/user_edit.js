@@ -71,12 +71,31 @@ function outcome(level, text) {
 function show_conflict(current) {
   version = current?.version ?? 0;
   set_text(by("edit-yes"), "Save mine");
-  if (!current) return fill(by("edit-conflict"), [el("p", {}, "Another administrator has removed this user. Saving adds the user again.")]);
+  if (!current)
+    return fill(by("edit-conflict"), [
+      el("p", {}, "Another administrator has removed this user. Saving adds the user again."),
+    ]);
   const differing = FIELDS.filter(([field]) => text_of(current, field) !== value(field));
-  const rows = differing.map(([field, label]) => el("tr", {}, el("th", { scope: "row" }, label), el("td", { "data-label": "Now" }, text_of(current, field) || "none"), el("td", { "data-label": "Yours" }, value(field) || "none")));
+  const rows = differing.map(([field, label]) =>
+    el(
+      "tr",
+      {},
+      el("th", { scope: "row" }, label),
+      el("td", { "data-label": "Now" }, text_of(current, field) || "none"),
+      el("td", { "data-label": "Yours" }, value(field) || "none"),
+    ),
+  );
   if (current.is_licensed !== may_sign_in.checked) {
     const word = (/** @type {boolean} */ is) => (is ? "yes" : "no");
-    rows.push(el("tr", {}, el("th", { scope: "row" }, "May sign in"), el("td", { "data-label": "Now" }, word(current.is_licensed)), el("td", { "data-label": "Yours" }, word(may_sign_in.checked))));
+    rows.push(
+      el(
+        "tr",
+        {},
+        el("th", { scope: "row" }, "May sign in"),
+        el("td", { "data-label": "Now" }, word(current.is_licensed)),
+        el("td", { "data-label": "Yours" }, word(may_sign_in.checked)),
+      ),
+    );
   }
   const theirs = el("button", { type: "button" }, "Use their entry");
   theirs.addEventListener("click", () => {
@@ -84,8 +103,16 @@ function show_conflict(current) {
     settle();
     inputs.get("user")?.focus();
   });
-  const head = el("thead", {}, el("tr", {}, ...["Field", "Now", "Yours"].map((name) => el("th", { scope: "col" }, name))));
-  fill(by("edit-conflict"), [el("p", {}, "Another administrator has changed this user since you opened it."), el("table", {}, head, el("tbody", {}, ...rows)), theirs]);
+  const head = el(
+    "thead",
+    {},
+    el("tr", {}, ...["Field", "Now", "Yours"].map((name) => el("th", { scope: "col" }, name))),
+  );
+  fill(by("edit-conflict"), [
+    el("p", {}, "Another administrator has changed this user since you opened it."),
+    el("table", {}, head, el("tbody", {}, ...rows)),
+    theirs,
+  ]);
 }
 
 function settle() {
@@ -138,7 +165,10 @@ export function open(entry, like) {
   version = entry?.version ?? 0;
   const name = like ? like.name || address(like.user) : "";
   set_text(by("edit-heading"), entry ? `Change ${name}` : like ? `Exception for ${name}` : "Add a user");
-  set_text(by("edit-says"), entry || !like ? "" : "It overrides the entry from the users file or Active Directory until you remove it.");
+  set_text(
+    by("edit-says"),
+    entry || !like ? "" : "It overrides the entry from the users file or Active Directory until you remove it.",
+  );
   write(like);
   settle();
   mark([]);
@@ -152,7 +182,15 @@ export function begin(after) {
   changed = after;
   const fields = FIELDS.map(([field, label, hint]) => {
     const name = `edit-${field}`;
-    const input = /** @type {HTMLInputElement} */ (el("input", { id: name, placeholder: hint, autocomplete: "off", spellcheck: "false", "aria-describedby": `${name}-problem` }));
+    const input = /** @type {HTMLInputElement} */ (
+      el("input", {
+        id: name,
+        placeholder: hint,
+        autocomplete: "off",
+        spellcheck: "false",
+        "aria-describedby": `${name}-problem`,
+      })
+    );
     inputs.set(field, input);
     return el("p.field", {}, el("label", { for: name }, label), input, el("span.problem", { id: `${name}-problem` }));
   });

@@ -30,22 +30,43 @@ function outcome(level, text) {
 /** @param {Api.RowProblemView} problem */
 function row_problem({ is_warning, line, field, value, says, remedy }) {
   const place = line === null ? "The file" : `Row ${line}, ${field}`;
-  return el("li", { "data-level": is_warning ? "warn" : "bad" }, el("b", {}, `${place}: `), value ? el("code", {}, value) : null, ` ${sentence(says)}`, el("span.remedy", {}, sentence(remedy)));
+  return el(
+    "li",
+    { "data-level": is_warning ? "warn" : "bad" },
+    el("b", {}, `${place}: `),
+    value ? el("code", {}, value) : null,
+    ` ${sentence(says)}`,
+    el("span.remedy", {}, sentence(remedy)),
+  );
 }
 
 /** @param {Api.ImportView} view */
 function preview(view) {
-  const figure = (/** @type {number} */ number, /** @type {string} */ what) => el("span.figure", {}, el("b", {}, number.toLocaleString("en")), what);
+  const figure = (/** @type {number} */ number, /** @type {string} */ what) =>
+    el("span.figure", {}, el("b", {}, number.toLocaleString("en")), what);
   const problems = view.problems.slice(0, ROWS_MAX);
-  const left_out = view.faults ? `${count(view.faults, "row")} cannot be used and ${view.faults === 1 ? "is" : "are"} left out` : "Every row can be used, with warnings";
-  const changes = view.changes.slice(0, ROWS_MAX).map((one) => el("li", {}, el("b", {}, one.change), ` ${address(one.user)}: ${one.details.join(", ")}`));
+  const left_out = view.faults
+    ? `${count(view.faults, "row")} cannot be used and ${view.faults === 1 ? "is" : "are"} left out`
+    : "Every row can be used, with warnings";
+  const changes = view.changes
+    .slice(0, ROWS_MAX)
+    .map((one) => el("li", {}, el("b", {}, one.change), ` ${address(one.user)}: ${one.details.join(", ")}`));
   const more = view.new + view.changed + view.removed - changes.length;
   return [
-    el("p.figures", {}, figure(view.new, "new"), figure(view.changed, "changed"), figure(view.unchanged, "as before"), view.removed ? figure(view.removed, "removed") : null),
+    el(
+      "p.figures",
+      {},
+      figure(view.new, "new"),
+      figure(view.changed, "changed"),
+      figure(view.unchanged, "as before"),
+      view.removed ? figure(view.removed, "removed") : null,
+    ),
     problems.length ? el("h3", {}, left_out) : null,
     problems.length ? el("ul.rows", {}, ...problems.map(row_problem)) : null,
     changes.length ? el("h3", {}, "Changes") : null,
-    changes.length ? el("ul.rows", {}, ...changes, more > 0 ? el("li.quiet", {}, `and ${count(more, "more", "more")}`) : null) : null,
+    changes.length
+      ? el("ul.rows", {}, ...changes, more > 0 ? el("li.quiet", {}, `and ${count(more, "more", "more")}`) : null)
+      : null,
   ];
 }
 
@@ -64,12 +85,20 @@ async function show_preview() {
     fill(by("import-preview"), preview(view));
     const changes = view.new + view.changed + view.removed;
     const is_risky = by("import-replace").checked && view.faults > 0;
-    const is_held_back = !is_risky && view.users > 0 && view.problems.some((problem) => problem.field === "accept_loss");
+    const is_held_back =
+      !is_risky && view.users > 0 && view.problems.some((problem) => problem.field === "accept_loss");
     if (is_held_back) by("import-loss-part").hidden = false;
     by("import-yes").disabled = changes === 0 || is_risky || is_held_back || view.users === 0;
     set_text(by("import-yes"), changes ? `Make ${count(changes, "change")}` : "Import");
     const none = view.users === 0 ? "The file has no valid user." : "The user list already has these users.";
-    outcome("", is_risky ? "Users of faulty rows would be removed. Correct the rows, or keep the other users." : changes ? "" : none);
+    outcome(
+      "",
+      is_risky
+        ? "Users of faulty rows would be removed. Correct the rows, or keep the other users."
+        : changes
+          ? ""
+          : none,
+    );
   } catch (error) {
     if (request === requests) outcome("bad", error_text(error, "The file cannot be used"));
   }

@@ -30,7 +30,14 @@ let requests = 0;
 
 /** @param {{ problem: string | null, remedy: string | null }} of */
 export function problem({ problem, remedy }) {
-  return problem === null ? null : el("p.why", {}, el("span.mark", { "data-level": "warn" }, sentence(problem)), remedy ? el("span.remedy", {}, sentence(remedy)) : null);
+  return problem === null
+    ? null
+    : el(
+        "p.why",
+        {},
+        el("span.mark", { "data-level": "warn" }, sentence(problem)),
+        remedy ? el("span.remedy", {}, sentence(remedy)) : null,
+      );
 }
 
 /** @param {Api.ListedUserView} user */
@@ -39,7 +46,13 @@ function row(user) {
   return el(
     "tr",
     { "data-user": user.id, "aria-selected": user.id === opened ? "true" : null },
-    el("th", { scope: "row" }, el("a", { href: `#users/${encodeURIComponent(user.id)}` }, name), el("span.address", {}, user.name ? address(user.user) : ""), problem(user)),
+    el(
+      "th",
+      { scope: "row" },
+      el("a", { href: `#users/${encodeURIComponent(user.id)}` }, name),
+      el("span.address", {}, user.name ? address(user.user) : ""),
+      problem(user),
+    ),
     el("td", { "data-label": "Line" }, line_words(user.line)),
     el("td", { "data-label": "Phone" }, user.device),
     el("td", { "data-label": "Source" }, source_word(user.source)),
@@ -49,7 +62,13 @@ function row(user) {
 /** @param {Api.UserSourceView} source */
 function source(source) {
   const name = { entered: "Added by hand", file: "Users file", active_directory: "Active Directory" }[source.source];
-  return el("li", { "data-level": source.problem === null ? "ok" : "warn" }, el("b", {}, name), ` ${count(source.users, "user")}${age(source)}`, problem(source));
+  return el(
+    "li",
+    { "data-level": source.problem === null ? "ok" : "warn" },
+    el("b", {}, name),
+    ` ${count(source.users, "user")}${age(source)}`,
+    problem(source),
+  );
 }
 
 /** @param {Api.UserSourceView} source */
@@ -64,7 +83,13 @@ function age({ source, read_at_ms, problem }) {
 function reason({ why: cause, remedy, accounts, named }) {
   const more = accounts > NAMED ? ` and ${count(accounts - NAMED, "other")}` : "";
   const who = `${named.slice(0, NAMED).map(address).join(", ")}${more}`;
-  return el("li", {}, el("b", {}, `${count(accounts, "account")}: ${cause}`), el("span.remedy", {}, sentence(remedy)), el("span.address", {}, who));
+  return el(
+    "li",
+    {},
+    el("b", {}, `${count(accounts, "account")}: ${cause}`),
+    el("span.remedy", {}, sentence(remedy)),
+    el("span.address", {}, who),
+  );
 }
 
 /**
@@ -87,7 +112,10 @@ async function read() {
   if (by("users-source").value) query.set("source", by("users-source").value);
   if (order()) query.set("sort", order());
   try {
-    const [found, sources] = await Promise.all([fetch_json("/api/v1/users", `?${query}`), fetch_json("/api/v1/users/sources")]);
+    const [found, sources] = await Promise.all([
+      fetch_json("/api/v1/users", `?${query}`),
+      fetch_json("/api/v1/users/sources"),
+    ]);
     if (request !== requests) return;
     fill(by("sources"), sources.map(source));
     const left_out = sources.flatMap((source) => source.left_out);
@@ -96,11 +124,18 @@ async function read() {
     set_text(by("left-out-says"), `${count(accounts, "account")} with remote call control left out`);
     fill(by("left-out-reasons"), left_out.map(reason));
     fill(by("users"), found.users.map(row));
-    by("users").closest("table")?.toggleAttribute("hidden", found.total === 0);
+    by("users")
+      .closest("table")
+      ?.toggleAttribute("hidden", found.total === 0);
     by("users-more").hidden = found.users.length >= found.total || rows_max >= ROWS_MAX;
-    const empty = sources.length ? "The user list is empty. Add a user, or import a file." : "This node has no user list.";
+    const empty = sources.length
+      ? "The user list is empty. Add a user, or import a file."
+      : "This node has no user list.";
     const none = like ? missing(like, left_out) : by("users-source").value ? "No user matches." : empty;
-    const some = found.users.length < found.total ? `First ${found.users.length} of ${count(found.total, "user")}` : count(found.total, "user");
+    const some =
+      found.users.length < found.total
+        ? `First ${found.users.length} of ${count(found.total, "user")}`
+        : count(found.total, "user");
     set_text(by("users-says"), found.total === 0 ? none : some);
   } catch (error) {
     // Another failure is a lost connection, which the head of the page shows.
@@ -131,7 +166,11 @@ function changed() {
 
 /** @param {Api.Event} event */
 export function on_event(event) {
-  if (views.current() === "users" && ["session", "calls", "session_ended", "sessions", "refusal", "gap"].includes(event.kind)) card.read_soon();
+  if (
+    views.current() === "users" &&
+    ["session", "calls", "session_ended", "sessions", "refusal", "gap"].includes(event.kind)
+  )
+    card.read_soon();
 }
 
 export function begin() {

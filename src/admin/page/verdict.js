@@ -28,7 +28,13 @@ export function as_cluster(node, cluster) {
   /** @type {Api.SeenNode} */
   const own = { id: 0, name: node.name, role: "data", address: "", lag: 0, says: node };
   const alone = { is_so: false, reasons: ["this node is alone"] };
-  const judged = { spare_failures: 0, ready_for_switchover: alone, ready_for_upgrade: alone, drained: null, troubles: [] };
+  const judged = {
+    spare_failures: 0,
+    ready_for_switchover: alone,
+    ready_for_upgrade: alone,
+    drained: null,
+    troubles: [],
+  };
   return { name: "", epoch: 0, feature_level: 0, leader: 0, nodes: [own], is_alone: true, ...judged };
 }
 
@@ -78,12 +84,20 @@ function problems(cluster, own, links) {
       add("warn", `${node.name} is starting`, "Until it serves, the pair cannot lose another machine.");
       continue;
     } else if (node.says.voter && !node.says.voter.may_act && !serves_alone(node)) {
-      add("warn", `${node.name} does not reach a quorum`, "It accepts no requests until it does. Check the network between the nodes.");
+      add(
+        "warn",
+        `${node.name} does not reach a quorum`,
+        "It accepts no requests until it does. Check the network between the nodes.",
+      );
     }
     const state = service(node);
     if (cluster.drained?.can_be_stopped === node.name) {
       const { can_be_stopped, served_by } = cluster.drained;
-      add("warn", `${can_be_stopped} can be stopped now; ${served_by} serves its users`, `Do not stop ${served_by}. If you do not stop ${can_be_stopped}, undrain it.`);
+      add(
+        "warn",
+        `${can_be_stopped} can be stopped now; ${served_by} serves its users`,
+        `Do not stop ${served_by}. If you do not stop ${can_be_stopped}, undrain it.`,
+      );
     } else if (state && !state.is_ready && !state.serves_alone && node.says?.voter?.may_act !== false) {
       const remedy = state.is_draining ? "Undrain it, or wait until it is empty." : "";
       add("warn", `${node.name} accepts no users: ${list(state.not_ready)}`, remedy);
@@ -91,17 +105,25 @@ function problems(cluster, own, links) {
     for (const { says, remedy } of node.says?.troubles ?? []) add("warn", `${node.name}: ${says}`, sentence(remedy));
   }
   for (const { says, remedy } of cluster.troubles ?? []) add("warn", says, sentence(remedy));
-  const has_no_link = (/** @type {Api.ServiceView | null} */ state) => state !== null && state.links > 0 && state.links_up === 0;
+  const has_no_link = (/** @type {Api.ServiceView | null} */ state) =>
+    state !== null && state.links > 0 && state.links_up === 0;
   const cut_off = cluster.nodes.filter((node) => has_no_link(service(node))).map((node) => node.name);
   if (cut_off.length) {
     const has_successor = cluster.nodes.some((node) => service(node)?.is_ready && !has_no_link(service(node)));
     const [reach, whose] = cut_off.length > 1 ? ["reach", "Their"] : ["reaches", "Its"];
     const effect = has_successor ? "move to the other node" : "see their phones out of service";
-    add("bad", `${list(cut_off)} ${reach} no phone system`, `${whose} users ${effect}. Check the phone system and the network to it.`);
+    add(
+      "bad",
+      `${list(cut_off)} ${reach} no phone system`,
+      `${whose} users ${effect}. Check the phone system and the network to it.`,
+    );
   }
   for (const [link, nodes] of links_down(cluster)) {
-    const error = links.find(({ name, state, last_error }) => name === link && state !== "up" && last_error)?.last_error;
-    const remedy = "Its users keep their sessions and see their phones out of service. Check the phone system and the network to it.";
+    const error = links.find(
+      ({ name, state, last_error }) => name === link && state !== "up" && last_error,
+    )?.last_error;
+    const remedy =
+      "Its users keep their sessions and see their phones out of service. Check the phone system and the network to it.";
     add("warn", `${link} is down at ${list(nodes)}`, `${error ? `At ${own}: ${error}. ` : ""}${remedy}`);
   }
   const leader = cluster.nodes.find((node) => node.id === cluster.leader);
@@ -111,7 +133,11 @@ function problems(cluster, own, links) {
   // Two machines never have a spare voter.
   const needs_spare = !cluster.is_alone && !(cluster.nodes.length === 2 && may_serve_alone(cluster));
   if (needs_spare && cluster.spare_failures === 0 && found.length === 0) {
-    add("warn", `Another failure ${next_loss(cluster)}`, "One machine is far behind the others. Wait until it has caught up.");
+    add(
+      "warn",
+      `Another failure ${next_loss(cluster)}`,
+      "One machine is far behind the others. Wait until it has caught up.",
+    );
   }
   return found;
 }
@@ -128,7 +154,12 @@ export function verdict(cluster, own, links) {
   if (starting?.is_starting) {
     const waits = list(starting.not_ready).replace(/^starting(: )?/, "");
     const remedy = "Start the missing machines, or check the network between them. Until then, no user is served here.";
-    return { level: "warn", title: `${own} is starting`, says: waits ? `${sentence(waits)} ${remedy}` : "It will serve users in a moment.", problems: [] };
+    return {
+      level: "warn",
+      title: `${own} is starting`,
+      says: waits ? `${sentence(waits)} ${remedy}` : "It will serve users in a moment.",
+      problems: [],
+    };
   }
   const last = cluster.nodes.find(serves_alone);
   if (last && !cluster.nodes.some((node) => service(node)?.is_ready)) return verdict_alone(cluster, last, own, links);
@@ -139,13 +170,18 @@ export function verdict(cluster, own, links) {
   const ready = cluster.nodes.filter((node) => service(node)?.is_ready);
   const busy = ready.filter((node) => service(node)?.sessions);
   const serving = (busy.length ? busy : ready).map((node) => node.name);
-  const serve = serving.length ? `${list(serving)} ${serving.length > 1 ? "serve" : "serves"} ${users}.` : `No node serves the ${users}.`;
+  const serve = serving.length
+    ? `${list(serving)} ${serving.length > 1 ? "serve" : "serves"} ${users}.`
+    : `No node serves the ${users}.`;
   if (cluster.is_alone) {
     const says = `${serve} There is no other node: if this one fails, its users must sign in again.`;
     return { level, title: title(level, found), says, problems: found };
   }
   const leads = leader ? `${leader.name} is the leader.` : "";
-  const spare = cluster.spare_failures > 0 ? `The pair survives the loss of ${cluster.spare_failures === 1 ? "any one machine" : `${cluster.spare_failures} machines`}.` : `Another loss ${next_loss(cluster)}.`;
+  const spare =
+    cluster.spare_failures > 0
+      ? `The pair survives the loss of ${cluster.spare_failures === 1 ? "any one machine" : `${cluster.spare_failures} machines`}.`
+      : `Another loss ${next_loss(cluster)}.`;
   return { level, title: title(level, found), says: [serve, leads, spare].filter(Boolean).join(" "), problems: found };
 }
 
