@@ -12,11 +12,11 @@ pub struct RunFolder {
 }
 
 impl RunFolder {
-    pub fn create(path: Option<&Path>) -> io::Result<Self> {
+    pub fn create(named: Option<&Path>) -> io::Result<Self> {
         let temporary = || std::env::temp_dir().join(format!("lyncpin-up-{}", std::process::id()));
-        let path = path.map_or_else(temporary, Path::to_owned);
+        let path = named.map_or_else(temporary, Path::to_owned);
         fs::create_dir_all(&path)?;
-        Ok(Self { path, is_temporary: path.is_none() })
+        Ok(Self { path, is_temporary: named.is_none() })
     }
 
     /// Keeps the folder, because its logs show the cause of a failure. Returns its path.
