@@ -144,7 +144,7 @@ pub async fn the_page_follows_a_pair_through_faults() {
     refuse(&pair, "pbx2", true).await;
     browser.until_text("#verdict-title", "cm2 is down").await;
     let links = browser.until_text("#links", "down").await;
-    assert!(links.to_lowercase().contains("next try in"), "{links}");
+    assert!(links.to_lowercase().contains("next attempt in"), "{links}");
     browser.pictures("link-down").await;
     refuse(&pair, "pbx2", false).await;
     browser.until_text("#verdict-title", "All is well").await;

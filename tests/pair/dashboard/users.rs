@@ -135,7 +135,7 @@ pub async fn a_change_by_another_administrator_is_shown_and_not_overwritten(brow
     click(browser, "#confirm-yes").await;
     browser.until_text("#confirm-outcome", "removed").await;
     click(browser, "#confirm-no").await;
-    browser.until_text("#card-title", "Not in the list").await;
+    browser.until_text("#card-title", "Not in the user list").await;
     browser.until("!document.getElementById('users').textContent.includes('bob@')").await;
     no_complaints(browser).await;
 }
