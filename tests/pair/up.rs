@@ -154,7 +154,7 @@ impl Page {
         WAIT_FOR_PAGE.block_until(what, || {
             let body = self.send(Request::get(self.address, path))?;
             anyhow::ensure!(is_expected(&body), "{body}");
-            Ok(body)
+            anyhow::Ok(body)
         })
     }
 }
