@@ -29,7 +29,7 @@ mod tests {
     fn seconds_minutes_and_hours_are_read_and_nothing_else() {
         assert_eq!(["45", "90s", "10m", "2h"].map(|text| parse(text).unwrap().as_secs()), [45, 90, 600, 7_200]);
         for wrong in ["", "m", "0", "-1m", "1.5h", "10 m", "10d", "99999999999999999999h"] {
-            assert!(parse(wrong).is_err_and(|error| error.contains("10m")), "{wrong}");
+            assert!(parse(wrong).is_err_and(|error| error.to_string().contains("10m")), "{wrong}");
         }
     }
 }
