@@ -189,6 +189,8 @@ fn a_status_replaces_a_newer_choice_or_appointment_in_lync() {
             let site = agent("Rcc", None).await;
             site.lync(action);
             site.has_status(status).await;
+            // The gateway must have seen its own change before the person's next one.
+            sleep(QUIET).await;
             site.set_status("Available").await;
             site.stays("Available", IN_QUEUE).await;
             assert!(!site.blocks_calls());

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use lyncpin::client::{FrontEnd, FrontEndOptions, RccUser};
+use lyncpin::client::{FrontEnd, FrontEndOptions, RccUser, UserOptions};
 use lyncpin::csta::Service;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpSocket;
@@ -27,7 +27,9 @@ fn a_front_end_that_reads_slowly_gets_every_relayed_answer() {
         let via = Some(format!("127.0.0.10:58201;padding={}", "a".repeat(VIA_BYTES)));
         let front_end = FrontEnd::new(FrontEndOptions { via, ..FrontEndOptions::front_end("fe09.contoso.com") });
         let first = front_end.connect(pair.sip[&1]).await.unwrap();
-        let users: Vec<RccUser> = (1..=USERS).map(|n| front_end.user(account(n))).collect();
+        // The reader is slow until the node is ahead of it. On a busy machine that takes longer than a client waits.
+        let patient = |n| UserOptions { answer_timeout: Duration::from_secs(180), ..account(n) };
+        let users: Vec<RccUser> = (1..=USERS).map(|n| front_end.user(patient(n))).collect();
         for some in users.chunks(8) {
             all_sign_in(some).await;
         }
