@@ -1,14 +1,15 @@
 #!/usr/bin/env bash
-# The OpenAPI document is one: a validator takes it, and a generator makes a client of it that Python can read.
+# Validates the OpenAPI document of the built program, and generates a Python client from it.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
-document=src/admin/openapi.json
 tools=target/openapi
+document=$tools/openapi.json
 if [ ! -x "$tools/bin/openapi-python-client" ]; then
     python3 -m venv "$tools"
     "$tools/bin/pip" install --quiet --no-compile openapi-spec-validator openapi-python-client ruff
 fi
+"${LYNCPIN:-target/${LYNCPIN_PROFILE:-release}/lyncpin}" openapi >"$document"
 "$tools/bin/openapi-spec-validator" "$document"
 # Lines of JSON are text to this generator.
 echo 'content_type_overrides: {application/x-ndjson: text/plain}' > "$tools/config.yml"

@@ -2,11 +2,16 @@
 document, and in `Answers` the answer to a GET of each path. `Page.Elements` has the elements of index.html and phone.html by id."""
 
 import json
+import os
 import re
+import subprocess
 from pathlib import Path
 from typing import Any
 
-ADMIN = Path(__file__).parent.parent / "src/admin"
+ROOT = Path(__file__).parent.parent
+ADMIN = ROOT / "src/admin"
+# The built program prints the document.
+PROGRAM = os.environ.get("LYNCPIN") or ROOT / "target" / os.environ.get("LYNCPIN_PROFILE", "release") / "lyncpin"
 PRIMITIVES = {"string": "string", "integer": "number", "boolean": "boolean", "null": "null"}
 
 
@@ -34,7 +39,7 @@ def type_of(schema: dict[str, Any]) -> str:
 
 
 def main() -> None:
-    document = json.loads((ADMIN / "openapi.json").read_text())
+    document = json.loads(subprocess.check_output([PROGRAM, "openapi"]))
     print("declare namespace Api {")
     for name, schema in document["components"]["schemas"].items():
         print(f"  type {name} = {type_of(schema)};")

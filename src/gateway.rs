@@ -5,42 +5,29 @@
 
 mod accounts;
 mod active_directory;
-mod alone;
 mod backend;
-mod backup;
 mod certificates;
 mod children;
-mod cluster_status;
 mod contacts;
 mod conversation;
-mod directory;
 mod domain_groups;
 mod domain_sign_ins;
-mod drain;
 mod history;
 mod links;
 mod listeners;
 mod membership;
-mod peer_requests;
 mod phone_check;
 mod phones;
 mod presence;
-mod refusals;
-mod reload;
-mod session_summary;
-mod session_views;
 mod settings;
 mod start_error;
-mod starting;
 mod stopping;
 #[cfg(test)]
 mod tests;
 mod tls;
-mod trace_target;
 mod troubles;
 mod trunk;
-mod users;
-mod witness;
+mod user_list;
 mod worker_threads;
 
 use std::net::SocketAddr;
@@ -56,10 +43,13 @@ pub use self::accounts::SiteAccounts;
 pub use self::active_directory::active_directory;
 use self::active_directory::active_directory_child;
 pub use self::backend::NodeBackend;
-use self::backup::{NightlyBackups, backup_child};
+use self::backend::backup::{NightlyBackups, backup_child};
+use self::backend::cluster_status::NodeStatusSource;
+use self::backend::peer_requests::PeerRequests;
+pub use self::backend::starting::StartingBackend;
+pub use self::backend::witness::WitnessBackend;
 use self::certificates::Certificates;
 use self::children::{certificates_child, reload_child, takeover_child};
-use self::cluster_status::NodeStatusSource;
 use self::contacts::{Contacts, contacts_child};
 pub use self::conversation::{Conversation, NotDone, Trouble};
 use self::domain_groups::{DomainGroups, domain_groups_child};
@@ -68,7 +58,6 @@ use self::links::add_links;
 pub use self::links::link_tls;
 use self::listeners::{accept, listen, network};
 pub(crate) use self::membership::Membership;
-use self::peer_requests::PeerRequests;
 pub(crate) use self::phone_check::ANSWER;
 use self::phone_check::LinkTests;
 pub use self::phone_check::check_link;
@@ -78,14 +67,12 @@ use self::presence::{Presence, presence_child};
 pub use self::settings::rules;
 use self::settings::{collector, flow_options};
 pub use self::start_error::StartError;
-pub use self::starting::StartingBackend;
 use self::tls::Engines;
 pub use self::tls::check_certificates;
 use self::troubles::{ADDRESS_BOOK_RULES, Troubles, VOTER_CERTIFICATE, of_address_book_rules, of_voter_certificate};
 use self::trunk::Trunk;
 pub use self::trunk::check_trunk_certificates;
-use self::users::user_list_child;
-pub use self::witness::WitnessBackend;
+use self::user_list::user_list_child;
 use self::worker_threads::WorkerThreads;
 use crate::actor::failover::takeover::take_over_soon;
 use crate::actor::node::links::Links;
@@ -145,35 +132,35 @@ pub fn block_on<T>(future: impl Future<Output = T>) -> T {
 impl Gateway {
     /// Starts everything the configuration names and returns when the listeners are bound. Without a quorum, this
     /// gateway serves no users: serving alone takes a second one, which `lyncpin serve` starts.
-    pub async fn start(config: Config, directory: Arc<DirectoryWatch>, options: Options) -> Result<Self, StartError> {
-        Self::start_as(&mut Membership::new(WithoutQuorum::Stop), config, directory, options).await
+    pub async fn start(config: Config, users_file: Arc<DirectoryWatch>, options: Options) -> Result<Self, StartError> {
+        Self::start_as(&mut Membership::new(WithoutQuorum::Stop), config, users_file, options).await
     }
 
     /// As [`Gateway::start`], in the mode that the quorum allows.
     pub(crate) async fn start_as(
         membership: &mut Membership,
         config: Config,
-        directory: Arc<DirectoryWatch>,
+        users_file: Arc<DirectoryWatch>,
         options: Options,
     ) -> Result<Self, StartError> {
-        let (plan, unused_rules) = dial_plan_at_start(&config, directory.copies()).map_err(StartError::DialPlan)?;
-        let engines = Engines::new(&config, directory.copies())?;
+        let (plan, unused_rules) = dial_plan_at_start(&config, users_file.copies()).map_err(StartError::DialPlan)?;
+        let engines = Engines::new(&config, users_file.copies())?;
         let mut listeners = Vec::new();
         for address in &config.sip.listen {
             listeners.push(listen(&config, address, engines.of(address.security)).await?);
         }
         let addresses: Vec<SocketAddr> = listeners.iter().map(Listener::address).collect();
-        let trunk_listeners = trunk::Listeners::bind(&config, directory.copies()).await?;
+        let trunk_listeners = trunk::Listeners::bind(&config, users_file.copies()).await?;
         let bound_port = addresses.first().map_or(5060, SocketAddr::port);
         let connect = options.connect.unwrap_or_else(|| network(engines.client()));
         // The demo and tests write no files.
-        let site_file = directory.copies().map(|_| config.node.data_dir.join(SITE_FILE));
+        let site_file = users_file.copies().map(|_| config.node.data_dir.join(SITE_FILE));
         let (mode, records) = membership.join(&config, site_file).await?;
         let (pair, serves_alone) = (membership.pair().cloned(), mode == Mode::Alone);
         let name = Cluster::voter_name(config.node.id);
-        let read = FileRead::AtStart { modified_ms: directory.modified_ms() };
+        let read = FileRead::AtStart { modified_ms: users_file.modified_ms() };
         let users =
-            UserList::open(records.clone(), &config, name.clone(), pair.is_some(), directory.users(), read).await;
+            UserList::open(records.clone(), &config, name.clone(), pair.is_some(), users_file.users(), read).await;
         let book = users.clone();
         let inner = InnerFrontEnd::new(&name);
         let connect = inner.reachable(&records, connect);
@@ -186,7 +173,7 @@ impl Gateway {
             peers: pair.clone().filter(|_| !serves_alone).map(|pair| Arc::new(pair) as Arc<dyn Peers>),
             pair,
             serves_alone,
-            history: history::open(&config, directory.copies().is_some()),
+            history: history::open(&config, users_file.copies().is_some()),
             name_of: Arc::new(move |whose: &str| {
                 book.phone_book_at_hand().name_of(whose).unwrap_or_default().to_owned()
             }),
@@ -203,22 +190,22 @@ impl Gateway {
         troubles.set_file(ADDRESS_BOOK_RULES, of_address_book_rules(&unused_rules));
         troubles.set_file(VOTER_CERTIFICATE, node.pair.as_ref().and_then(of_voter_certificate));
         let (mut plan, mut in_use) = add_links(plan, &config, options.cti_connector, &node, &troubles, &users);
-        plan = plan.child(reload_child(&config, directory.clone(), node.clone(), users.clone()));
+        plan = plan.child(reload_child(&config, users_file.clone(), node.clone(), users.clone()));
         plan = plan.child(user_list_child(node.clone(), users.clone()));
         plan = plan.child(history_child(node.clone()));
-        let backups = NightlyBackups::of(&config, directory.copies().is_some());
+        let backups = NightlyBackups::of(&config, users_file.copies().is_some());
         plan = plan.child(backup_child(node.records.clone(), backups.clone()));
         let contacts = Contacts::new(&config, dial_plan.clone(), users.clone(), troubles.clone());
         plan = plan.child(contacts_child(&config, contacts.clone()));
         let accounts = Arc::new(SiteAccounts::new(node.records.clone()).sign_ins_only(serves_alone));
         let domain = DomainGroups::of(&config, accounts.clone());
         plan = plan.child(domain_groups_child(&config, domain.clone(), users.clone(), accounts.clone()));
-        let copies = directory.copies().cloned();
+        let copies = users_file.copies().cloned();
         plan = plan.child(active_directory_child(&config, users.clone(), copies, troubles.clone(), dial_plan));
         let sign_ins = domain.as_ref().map(|domain| domain.sign_ins.clone());
         let phone_page = Phones::of(&config, &node, &threads, &users, inner.clone(), accounts.clone(), sign_ins);
         plan = plan.child(phones_child(&config, node.clone(), inner, phone_page.clone()));
-        let presence = Presence::of(&config, directory.copies());
+        let presence = Presence::of(&config, users_file.copies());
         if let Some(presence) = presence.clone() {
             plan = plan.child(presence_child(&Arc::new(config.clone()), node.clone(), presence, engines.client()));
         }
@@ -234,7 +221,7 @@ impl Gateway {
         let backend = Arc::new(NodeBackend {
             node: node.clone(),
             arbiters: threads.arbiters.clone(),
-            directory,
+            users_file,
             users,
             contacts,
             engines: in_use,
@@ -242,7 +229,7 @@ impl Gateway {
             certificates,
             name,
             users_config: config.users.clone(),
-            began: membership.began(),
+            started_at: membership.started_at(),
             may_serve_alone: membership.may_serve_alone(),
             drain_state: Default::default(),
             accounts,
@@ -260,7 +247,7 @@ impl Gateway {
         match &node.pair {
             Some(pair) if serves_alone => {
                 exit_reason = pair.failed();
-                node.history.record(alone::history_entry());
+                node.history.record(backend::alone::history_entry());
             }
             Some(pair) => plan = plan.child(takeover_child(node.clone(), pair.clone(), report_exit)),
             None => {}
@@ -330,11 +317,11 @@ impl Gateway {
     pub async fn failed(&mut self) {
         let exit_reason = async {
             // Err: there is no cluster, so no reason will come.
-            let reported = self.exit_reason.wait_for(Option::is_some).await.map(|why| why.clone());
+            let reported = self.exit_reason.wait_for(Option::is_some).await.map(|error| error.clone());
             match reported {
-                Ok(why) => {
+                Ok(error) => {
                     error!(
-                        reason = why.unwrap_or_default(),
+                        reason = error.unwrap_or_default(),
                         "exiting: this node was fenced, or its store failed; restart it to rejoin"
                     )
                 }

@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use arc_swap::ArcSwap;
 
+use super::auth::guesses::Guesses;
 use super::backend::Backend;
-use super::guesses::Guesses;
 
 pub struct BackendSlot {
     backend: ArcSwap<Arc<dyn Backend>>,

@@ -2,88 +2,69 @@
 //!
 //! It runs on its own thread: a node busy with calls still answers administrators, and their requests delay no call. It
 //! reads and controls the node through [`Backend`], and depends on no actor.
+//!
+//! A module imports only from those listed before it:
+//!
+//! | module | content |
+//! |---|---|
+//! | `view` | the data of requests and responses |
+//! | `metrics`, `page` | the Prometheus text; the files of both pages |
+//! | `backend` | the traits that a node implements |
+//! | `http` | error responses, bodies, streams, limits, masking |
+//! | `auth` | tokens, passwords, lock-out |
+//! | `backend_slot` | the active backend |
+//! | `events` | the journal of changes |
+//! | `routes` | the handlers, their roles and the OpenAPI document |
+//! | `server` | listeners and connections |
 
-mod account_book;
-mod account_store;
-mod accounts;
-mod api;
 mod auth;
 mod backend;
 mod backend_slot;
-mod backup;
-mod body_timeout;
-mod changes;
-mod connections;
-mod directory;
-mod domain_check;
-mod dry_run;
-mod event;
-mod guard;
-mod guesses;
-mod history;
+mod events;
 mod http;
-mod identity;
-mod journal;
-mod json_body;
-mod link_test;
-mod lock_out;
-mod log_level;
-mod masking;
 mod metrics;
-mod nodes;
-mod openapi;
-mod own_password;
 mod page;
-mod password;
-mod phone;
-mod problem;
-mod rate_limit;
-mod reporter;
-mod role;
-mod scan_queue;
+mod routes;
 mod server;
-mod sign_in;
-mod state;
-mod stream;
-mod stream_limit;
-mod trace;
-mod user_import;
-mod users;
 mod view;
-mod write_timeout;
 
-pub use account_book::{Account, AccountBook, SignIn};
-pub use account_store::{AccountStore, AccountsChange};
-pub use accounts::{AccountChange, AccountView, NewAccount};
-pub use backend::{AdminCommand, Author, Backend, NodeCommand, NotDone, TRACE_S_MAX, TraceRequest, TroubleSource};
-pub use backup::BackupParts;
-pub(crate) use domain_check::FoundAccount;
-pub use domain_check::{DomainCheck, DomainRefusal, DomainRole, DomainSignIn};
-pub use event::{Event, NodeEvent};
-pub use log_level::{LogLevelRequest, LogLevelView};
-pub(crate) use masking::is_masked_id;
-pub use metrics::{Figures, names as metric_names, seconds_until};
-pub use password::hash_of;
-pub use phone::{
-    AppearanceView, MissedCallView, PhoneBackend, PhoneCallState, PhoneCallView, PhoneChange, PhoneCommand,
-    PhoneSignedInView, PhoneStatus, PhoneView,
+pub use self::auth::password::hash_of;
+pub(crate) use self::auth::phone_holders::may_control;
+pub use self::backend::account_book::{Account, AccountBook, SignIn};
+pub use self::backend::account_store::{AccountStore, AccountsChange};
+pub(crate) use self::backend::domain_check::FoundAccount;
+pub use self::backend::domain_check::{DomainCheck, DomainRefusal, DomainRole, DomainSignIn};
+pub use self::backend::phone::{PhoneBackend, PhoneChange};
+pub(crate) use self::backend::phone_order::{NodeTime, OrderError, PhoneAction, PhoneOrder};
+pub use self::backend::restore::BackupParts;
+pub use self::backend::{
+    AdminCommand, Author, Backend, NodeCommand, NotDone, TRACE_S_MAX, TraceRequest, TroubleSource,
 };
-pub(crate) use phone::{NodeTime, OrderError, PhoneAction, PhoneOrder, may_control};
-pub use role::Role;
-pub use server::{AdminServer, StartError, check_certificate, check_secret};
-pub use sign_in::{MeView, SignedInView};
-pub use state::OPERATOR_HEADER;
-pub(crate) use view::SERVES_ALONE;
-pub use view::backup::{BackupView, RestoredView, SkippedView};
-pub use view::directory::{Availability, DirectoryColumn, DirectoryEntryView, PhoneState, ShownPresenceView};
-pub use view::history::{HistoryEntryView, HistoryFiguresView, HistoryView, MissingNodeView, NodePointsView};
-pub use view::link_test::{FunctionView, LinkTestView, PhoneTestView, Trouble, Works};
-pub use view::presence::{PresencePoolView, PresenceView};
-pub use view::trunk::{TrunkPeerView, TrunkView};
-pub use view::users::{
+pub use self::events::event::{Event, NodeEvent};
+pub use self::http::OPERATOR_HEADER;
+pub(crate) use self::http::masking::is_masked_id;
+pub use self::metrics::{Figures, names as metric_names, seconds_until};
+pub use self::routes::accounts::{AccountChange, AccountView, NewAccount};
+pub use self::routes::log_level::{LogLevelRequest, LogLevelView};
+pub(crate) use self::routes::openapi_document;
+pub use self::routes::sign_in::{MeView, SignedInView};
+pub use self::server::{AdminServer, StartError, check_certificate, check_secret};
+pub(crate) use self::view::SERVES_ALONE;
+pub use self::view::backup::{BackupView, RestoredView, SkippedView};
+pub use self::view::history::{HistoryEntryView, HistoryFiguresView, HistoryView, MissingNodeView, NodePointsView};
+pub use self::view::link_test::{FunctionView, LinkTestView, PhoneTestView, Trouble, Works};
+pub use self::view::phone::{
+    AppearanceView, MissedCallView, PhoneCallState, PhoneCallView, PhoneCommand, PhoneSignedInView, PhoneStatus,
+    PhoneView,
+};
+pub use self::view::phone_book::{Availability, DirectoryColumn, DirectoryEntryView, PhoneState, ShownPresenceView};
+pub use self::view::presence::{PresencePoolView, PresenceView};
+pub use self::view::role::Role;
+pub use self::view::trunk::{TrunkPeerView, TrunkView};
+pub use self::view::users::{
     EnteredUser, ImportChangeView, ImportView, ListedUserView, RowProblemView, UserColumn, UserSourceView,
 };
-pub use view::{
+pub use self::view::{
     CallView, ClusterView, Done, DrainEndedView, DrainedView, LinkView, NearestView, NodeView, Readiness, RefusalView,
     SeenNode, ServiceView, SessionColumn, SessionView, TakeoverView, TroubleView, UsersFileView, UsersView, VoterView,
 };

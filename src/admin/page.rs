@@ -69,26 +69,57 @@ const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; i
                       base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'; \
                       trusted-types 'none'";
 
-/// No token is needed, because the files contain no data of the node. The page requests data with the
-/// administrator's token.
-pub fn routes<S: Clone + Send + Sync + 'static>() -> Router<S> {
-    Router::new().route("/", get(index)).route("/phone", get(phone)).route("/page/{part}", get(part))
-}
-
 /// For the listeners of the phone page.
 pub fn phone_routes() -> Router {
     Router::new().route("/", get(phone)).route("/page/{part}", get(part))
 }
 
-async fn phone() -> Response {
+/// The phone page, also on the listeners of [phone_page].
+#[utoipa::path(
+    get, path = "/phone", operation_id = "phonePage", tag = "Page",
+    responses(
+        (
+            status = 200,
+            body = String,
+            content_type = "text/html",
+            description = "The page. It loads its data from this API.",
+        ),
+    ),
+)]
+pub(super) async fn phone() -> Response {
     served("text/html; charset=utf-8", include_str!("page/phone.html"))
 }
 
-async fn index() -> Response {
+/// The operator's page.
+#[utoipa::path(
+    get, path = "/", operation_id = "page", tag = "Page",
+    responses(
+        (
+            status = 200,
+            body = String,
+            content_type = "text/html",
+            description = "The page. It loads its data from this API.",
+        ),
+    ),
+)]
+pub(super) async fn index() -> Response {
     served("text/html; charset=utf-8", include_str!("page/index.html"))
 }
 
-async fn part(Path(name): Path<String>) -> Response {
+/// A part of the operator's page.
+#[utoipa::path(
+    get, path = "/page/{part}", operation_id = "pagePart", tag = "Page",
+    params(("part" = String, Path)),
+    responses(
+        (
+            status = 200,
+            content((String = "text/css"), (String = "text/javascript"), (String = "image/svg+xml")),
+            description = "A style sheet, script or icon.",
+        ),
+        (status = 404, body = String, description = "The page has no such part."),
+    ),
+)]
+pub(super) async fn part(Path(name): Path<String>) -> Response {
     let name = ALIASES.iter().find(|(former, _)| *former == name).map_or(name.as_str(), |(_, present)| present);
     match PARTS.iter().find(|(known, _, _)| *known == name) {
         Some((_, kind, text)) => served(kind, text),

@@ -22,6 +22,7 @@ pub mod users;
 pub mod witness;
 mod workbook;
 
+use std::io::Write;
 use std::process::ExitCode;
 
 use clap::error::{ContextKind, ContextValue};
@@ -89,6 +90,9 @@ pub enum Command {
     /// Only `serve` starts it.
     #[command(hide = true)]
     ExitWatch(exit_watch::ExitWatch),
+    /// Print the OpenAPI document that a node serves.
+    #[command(hide = true)]
+    Openapi,
 }
 
 /// Parses the command line. If the first word is missing (`lyncpin status`), the error suggests the whole command.
@@ -132,6 +136,7 @@ pub fn run(cli: Cli) -> std::io::Result<ExitCode> {
         Command::Lab(command) => command.run(&mut out, &mut err),
         Command::Completions(command) => command.run(&mut out),
         Command::ExitWatch(command) => command.run(),
+        Command::Openapi => writeln!(out, "{}", crate::admin::openapi_document()).map(|()| ExitCode::SUCCESS),
     }
 }
 

@@ -5,8 +5,7 @@ use std::sync::Arc;
 use futures_util::future::BoxFuture;
 use parking_lot::Mutex;
 
-use super::backup::right_of;
-use crate::admin::{AccountBook, AccountStore, AccountsChange, NotDone};
+use crate::admin::{Account, AccountBook, AccountStore, AccountsChange, NotDone};
 use crate::clock::now_ms;
 use crate::store::site::{Edit, EditError};
 use crate::store::{RecordBody, Records};
@@ -42,7 +41,7 @@ impl AccountStore for SiteAccounts {
         let version = self.records.store().read(KEY).map_or(0, |record| record.version);
         let mut decoded = self.decoded.lock();
         if decoded.1 != version {
-            let loaded = self.records.load::<AccountBook>(KEY).map_err(|why| NotDone::Failed(why.to_string()))?;
+            let loaded = self.records.load::<AccountBook>(KEY).map_err(|error| NotDone::Failed(error.to_string()))?;
             *decoded = loaded.map_or_else(Default::default, |loaded| (Arc::new(loaded.value), loaded.version));
         }
         Ok(decoded.0.clone())
@@ -51,7 +50,7 @@ impl AccountStore for SiteAccounts {
     fn change(&self, change: AccountsChange) -> BoxFuture<'_, Result<(), NotDone>> {
         Box::pin(async move {
             let failed =
-                |why: &dyn std::fmt::Display| NotDone::Failed(format!("the accounts cannot be changed now: {why}"));
+                |error: &dyn std::fmt::Display| NotDone::Failed(format!("the accounts cannot be changed now: {error}"));
             // A removal is noted before it is made, so that no restore undoes it.
             let mut noted: Vec<String> = Vec::new();
             loop {
@@ -69,18 +68,23 @@ impl AccountStore for SiteAccounts {
                     removed = gone.map(right_of).filter(|right| !noted.contains(right)).collect();
                     Ok(if removed.is_empty() { Edit::Put(book) } else { Edit::Keep })
                 };
-                self.records.edit(KEY, edit).await.map_err(|why| match why {
-                    EditError::Rejected(why) => why,
-                    why => failed(&why),
+                self.records.edit(KEY, edit).await.map_err(|error| match error {
+                    EditError::Rejected(error) => error,
+                    error => failed(&error),
                 })?;
                 if removed.is_empty() {
                     return Ok(());
                 }
-                self.records.note_removed(&removed, now_ms()).await.map_err(|why| failed(&why))?;
+                self.records.note_removed(&removed, now_ms()).await.map_err(|error| failed(&error))?;
                 noted.extend(removed);
             }
         })
     }
+}
+
+/// The right that an account gives, for [`crate::store::removals`].
+pub(super) fn right_of(account: &Account) -> String {
+    format!("account\n{}", account.name)
 }
 
 #[cfg(test)]

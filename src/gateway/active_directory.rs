@@ -32,7 +32,7 @@ pub fn active_directory(config: &Config) -> ActiveDirectory {
 /// TLS to the domain controllers, with the authorities that the file contains then.
 pub(super) fn tls(config: &Config) -> LoadTls {
     let authorities = config.active_directory.authorities.clone();
-    Arc::new(move || library_tls(authorities.as_deref()).map_err(|why| chain(&why)))
+    Arc::new(move || library_tls(authorities.as_deref()).map_err(|error| chain(&error)))
 }
 
 /// Reads Active Directory every `poll_s`, while this node is the one that does so.
@@ -137,10 +137,10 @@ impl Poll {
                     store_contacts(list, &self.plan, contacts).await;
                 }
             }
-            Err(why) => {
-                let trouble = SourceTrouble { problem: why.to_string(), remedy: why.remedy().to_owned() };
+            Err(error) => {
+                let trouble = SourceTrouble { problem: error.to_string(), remedy: error.remedy().to_owned() };
                 reading.report(list, trouble.clone()).await;
-                reading.narrow(list, &why, trouble).await;
+                reading.narrow(list, &error, trouble).await;
             }
         }
     }
@@ -154,7 +154,7 @@ impl Poll {
                 Ok(_) => {
                     info!(users = head.count, "the users of Active Directory are removed, as servers = [] demands")
                 }
-                Err(why) => warn!(reason = %why, "the users of Active Directory cannot be removed yet"),
+                Err(error) => warn!(reason = %error, "the users of Active Directory cannot be removed yet"),
             }
             store_contacts(&self.list, &self.plan, Vec::new()).await;
             return;
@@ -164,9 +164,9 @@ impl Poll {
             remedy: "add the section on both nodes, or write servers = [] in it to remove these users".to_owned(),
         };
         if head.trouble.as_ref() != Some(&trouble)
-            && let Err(why) = self.list.report_trouble(SOURCE, trouble).await
+            && let Err(error) = self.list.report_trouble(SOURCE, trouble).await
         {
-            warn!(reason = %why, "a trouble with Active Directory cannot be stored yet");
+            warn!(reason = %error, "a trouble with Active Directory cannot be stored yet");
         }
     }
 }
@@ -179,7 +179,7 @@ async fn store_contacts(list: &UserList, plan: &DialPlan, mut contacts: Vec<(Str
     match list.replace_contacts(contacts).await {
         Ok(0) => {}
         Ok(_) => info!(people = count, "people for the company directory read from Active Directory"),
-        Err(why) => warn!(reason = %why, "the people of Active Directory cannot be stored; this is tried again"),
+        Err(error) => warn!(reason = %error, "the people of Active Directory cannot be stored; this is tried again"),
     }
 }
 
@@ -195,11 +195,11 @@ impl Reading {
     }
 
     /// While `base` is missing, removes the users whom the rest of the domain does not confirm.
-    async fn narrow(&mut self, list: &Arc<UserList>, why: &NotRead, trouble: SourceTrouble) {
-        let Some(users) = self.directory.users_anywhere(why).await.or(self.anywhere.take()) else { return };
+    async fn narrow(&mut self, list: &Arc<UserList>, error: &NotRead, trouble: SourceTrouble) {
+        let Some(users) = self.directory.users_anywhere(error).await.or(self.anywhere.take()) else { return };
         self.stored = None;
-        if let Err(why) = list.narrow(SOURCE, users.clone(), trouble).await {
-            warn!(reason = %why, "the users of Active Directory cannot be stored; this is tried again");
+        if let Err(error) = list.narrow(SOURCE, users.clone(), trouble).await {
+            warn!(reason = %error, "the users of Active Directory cannot be stored; this is tried again");
             self.anywhere = Some(users);
         }
     }
@@ -220,7 +220,7 @@ impl Reading {
                     info!(users = count, left_out, "users read from Active Directory");
                 }
             }
-            Err(why) => warn!(reason = %why, "the users of Active Directory cannot be stored; this is tried again"),
+            Err(error) => warn!(reason = %error, "the users of Active Directory cannot be stored; this is tried again"),
         }
     }
 
@@ -231,7 +231,7 @@ impl Reading {
         error!(reason = trouble.problem, "Active Directory cannot be read, its users stay in use: {}", trouble.remedy);
         match list.report_trouble(SOURCE, trouble.clone()).await {
             Ok(()) => self.trouble = Some(trouble),
-            Err(why) => warn!(reason = %why, "a trouble with Active Directory cannot be stored yet"),
+            Err(error) => warn!(reason = %error, "a trouble with Active Directory cannot be stored yet"),
         }
     }
 }

@@ -1,4 +1,20 @@
-//! The admin API's backend of a running node: status and commands.
+//! The admin API's backends. This file has that of a running node; [`starting`] and [`witness`] have the others.
+
+pub(super) mod alone;
+pub(super) mod backup;
+pub(super) mod cluster_status;
+mod drain;
+mod history;
+pub(super) mod peer_requests;
+mod phone_book;
+mod refusals;
+mod reload;
+mod session_summary;
+mod session_views;
+pub(super) mod starting;
+mod trace_target;
+mod users;
+pub(super) mod witness;
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -10,25 +26,22 @@ use futures_util::stream;
 use tokio::sync::oneshot;
 use tokio::time::timeout;
 
+use self::backup::NightlyBackups;
+use self::cluster_status::{cluster_view, ms, takeover_view};
+use self::drain::DrainState;
+use self::peer_requests::execute_at;
+use self::phone_book::PhoneStates;
+use self::refusals::{NearestEntries, remedy_of};
+use self::trace_target::follow;
 use super::accounts::SiteAccounts;
-use super::alone;
-use super::backup::NightlyBackups;
 use super::certificates::Certificates;
-use super::cluster_status::{self, cluster_view, takeover_view};
 use super::contacts::Contacts;
-use super::directory::PhoneStates;
 use super::domain_groups::DomainGroups;
-use super::drain::DrainState;
-use super::history;
-use super::peer_requests::execute_at;
 use super::phone_check::LinkTests;
 use super::phones::Phones;
-use super::presence::Presence;
-use super::refusals::{NearestEntries, remedy_of};
-use super::trace_target::follow;
+use super::presence::{Presence, centre_troubles};
 use super::troubles::{Troubles, users_view};
 use super::trunk::Trunk;
-use super::users;
 use crate::actor::node::Node;
 use crate::actor::node::link_status::{AskStatus, LinkStatus};
 use crate::actor::node::links::LinkEntry;
@@ -39,8 +52,7 @@ use crate::admin::{
     TraceRequest, TroubleSource, UserColumn, UserSourceView,
 };
 use crate::config::Users;
-use crate::directory::DirectoryWatch;
-use crate::directory::MemoryLimit;
+use crate::directory::{DirectoryWatch, MemoryLimit};
 use crate::history::{Entry, Query, Span};
 use crate::machine::order::Order;
 use crate::machine::user_list::Source;
@@ -52,12 +64,12 @@ use crate::users::UserList;
 
 /// A session thread that does not answer within this time counts as hung.
 const PROBE: Duration = Duration::from_millis(500);
-const LINK_ANSWERS_WITHIN: Duration = Duration::from_millis(500);
+const LINK_STATUS_TIMEOUT: Duration = Duration::from_millis(500);
 
 pub struct NodeBackend {
     pub(super) node: Arc<Node>,
     pub(super) arbiters: Arc<[ArbiterHandle]>,
-    pub(super) directory: Arc<DirectoryWatch>,
+    pub(super) users_file: Arc<DirectoryWatch>,
     pub(super) users: Arc<UserList>,
     pub(super) contacts: Arc<Contacts>,
     /// Every TLS engine that loads its certificates from files.
@@ -66,7 +78,7 @@ pub struct NodeBackend {
     pub(super) certificates: Certificates,
     pub(super) name: String,
     pub(super) users_config: Users,
-    pub(super) began: Instant,
+    pub(super) started_at: Instant,
     pub(super) may_serve_alone: bool,
     pub(super) drain_state: Arc<DrainState>,
     pub(super) accounts: Arc<SiteAccounts>,
@@ -117,7 +129,7 @@ impl NodeBackend {
 
     /// Whether every session thread accepts work and answers.
     pub async fn threads_answer(&self) -> bool {
-        let asked = self.arbiters.iter().map(|arbiter| {
+        let pending = self.arbiters.iter().map(|arbiter| {
             let (reply, receiver) = oneshot::channel();
             let is_taken = arbiter.spawn_fn(move || {
                 // Err: the time-out has passed.
@@ -125,10 +137,10 @@ impl NodeBackend {
             });
             async move { is_taken && matches!(timeout(PROBE, receiver).await, Ok(Ok(()))) }
         });
-        join_all(asked).await.into_iter().all(|answers| answers)
+        join_all(pending).await.into_iter().all(|answers| answers)
     }
 
-    pub(super) fn pair(&self) -> Result<&ClusterNode, NotDone> {
+    fn pair(&self) -> Result<&ClusterNode, NotDone> {
         let alone =
             || NotDone::Refused("this needs a pair, and this node is alone: it has no [[cluster.voter]]".to_owned());
         self.node.pair.as_ref().ok_or_else(alone)
@@ -156,20 +168,24 @@ impl Backend for NodeBackend {
             links: node.links.iter().count(),
             links_down: node.links.iter().filter(|link| !link.is_up()).map(|link| link.name.clone()).collect(),
             last_takeover: node.last_takeover.last().map(takeover_view),
-            users: Some(users_view(&self.directory, &self.users)),
-            presence: self.presence_view(),
-            trunk: self.trunk_view(),
+            users: Some(users_view(&self.users_file, &self.users)),
+            presence: self.presence.as_ref().map(Presence::view),
+            trunk: self.trunk.as_ref().map(Trunk::view),
             backup: self.backups.as_ref().map(|backups| backups.view()),
         };
-        let mut troubles = self.troubles.all(&self.directory);
+        let mut troubles = self.troubles.all(&self.users_file);
         troubles.extend(alone::trouble(node));
         troubles.extend(users::troubles(&self.users));
         troubles.extend(self.domain.iter().flat_map(|domain| domain.sign_ins.troubles()));
         troubles.extend(history::trouble(&self.node));
         troubles.extend(self.backups.as_ref().and_then(|backups| backups.trouble()));
-        troubles.extend(self.presence_troubles());
-        troubles.extend(self.trunk_troubles());
-        NodeView { troubles, ..cluster_status::node_view(&self.name, self.began, node.pair.as_ref(), Some(service)) }
+        troubles.extend(centre_troubles(node));
+        troubles.extend(self.presence.iter().flat_map(Presence::troubles));
+        troubles.extend(self.trunk.iter().flat_map(Trunk::troubles));
+        NodeView {
+            troubles,
+            ..cluster_status::node_view(&self.name, self.started_at, node.pair.as_ref(), Some(service))
+        }
     }
 
     fn set_admin_troubles(&self, source: TroubleSource) {
@@ -247,7 +263,7 @@ impl Backend for NodeBackend {
         order: Option<Order<DirectoryColumn>>,
         limit: usize,
     ) -> (Vec<DirectoryEntryView>, usize) {
-        self.directory_entries(search, order, limit)
+        self.phone_book_entries(search, order, limit)
     }
 
     fn accounts(&self) -> Result<&dyn AccountStore, NotDone> {
@@ -269,11 +285,11 @@ impl Backend for NodeBackend {
 
     fn links(&self) -> BoxFuture<'_, Vec<LinkView>> {
         Box::pin(async move {
-            let asked = self.node.links.iter().map(|link| async move {
+            let pending = self.node.links.iter().map(|link| async move {
                 let mail = link.mail()?;
-                timeout(LINK_ANSWERS_WITHIN, mail.status.send(AskStatus)).await.ok()?.ok()
+                timeout(LINK_STATUS_TIMEOUT, mail.status.send(AskStatus)).await.ok()?.ok()
             });
-            let answers = join_all(asked).await;
+            let answers = join_all(pending).await;
             let view = |(link, answer): (&Arc<LinkEntry>, Option<LinkStatus>)| {
                 match answer {
                     Some(status) => LinkView {
@@ -298,7 +314,7 @@ impl Backend for NodeBackend {
                             .to_owned(),
                         generation: 0,
                         last_error: Some(match self.troubles.of_link(&link.name) {
-                            Some(why) => format!("its password cannot be read: {why}"),
+                            Some(reason) => format!("its password cannot be read: {reason}"),
                             None => "its actor does not answer".to_owned(),
                         }),
                         next_try_in_ms: None,
@@ -409,8 +425,8 @@ impl Backend for NodeBackend {
         Box::pin(self.restore_file(file, also_removed))
     }
 
-    fn trace(&self, wish: TraceRequest) -> Result<Tracing, NotDone> {
-        follow(&self.node, &self.name, &wish)
+    fn trace(&self, request: TraceRequest) -> Result<Tracing, NotDone> {
+        follow(&self.node, &self.name, &request)
     }
 
     fn execute(&self, command: AdminCommand) -> BoxFuture<'_, Result<Done, NotDone>> {
@@ -430,8 +446,4 @@ impl Backend for NodeBackend {
             }
         })
     }
-}
-
-pub(super) fn ms(took: Duration) -> u64 {
-    took.as_millis().try_into().unwrap_or(u64::MAX)
 }

@@ -8,7 +8,7 @@ use tracing::{error, info, warn};
 
 use super::settings::link_password;
 use super::troubles::Troubles;
-use super::users::use_list;
+use super::user_list::use_list;
 use crate::actor::failover::takeover::{self, Stopped, take_over_soon};
 use crate::actor::link::LinkActor;
 use crate::actor::node::Node;
@@ -23,7 +23,7 @@ use crate::transport::{TlsClient, TlsError};
 use crate::users::{FileRead, UserList};
 
 /// Interval between two attempts to read a password.
-const PASSWORD_PAUSE: Duration = Duration::from_secs(2);
+const PASSWORD_RETRY_DELAY: Duration = Duration::from_secs(2);
 
 /// One CTI link. After a restart of its actor the sessions bind to the new one.
 pub(super) fn link_child(
@@ -42,8 +42,8 @@ pub(super) fn link_child(
         async move {
             let password = match link_password(&config) {
                 Ok(password) => password,
-                Err(why) => {
-                    starter.local_task(move |stop, _| until_it_has_its_password(config, why, troubles, stop));
+                Err(error) => {
+                    starter.local_task(move |stop, _| wait_for_password(config, error, troubles, stop));
                     return Ok(());
                 }
             };
@@ -73,16 +73,16 @@ fn phone_names(link: &Cti, node: Arc<Node>, users: Arc<UserList>) -> Arc<dyn Fn(
 
 /// Runs in place of a link whose password cannot be read. When it can, the link starts. The other links work
 /// meanwhile.
-async fn until_it_has_its_password(link: Cti, why: SecretError, troubles: Arc<Troubles>, mut stop: StopSignal) -> Exit {
-    error!(link = %link.name, reason = %why, "the link stays down until its password can be read");
-    troubles.link_waits(&link.name, Some(why.to_string()));
+async fn wait_for_password(link: Cti, error: SecretError, troubles: Arc<Troubles>, mut stop: StopSignal) -> Exit {
+    error!(link = %link.name, reason = %error, "the link stays down until its password can be read");
+    troubles.set_link_error(&link.name, Some(error.to_string()));
     loop {
         tokio::select! {
             () = stop.stopped() => return Exit::Normal,
-            () = tokio::time::sleep(PASSWORD_PAUSE) => {}
+            () = tokio::time::sleep(PASSWORD_RETRY_DELAY) => {}
         }
         if link_password(&link).is_ok() {
-            troubles.link_waits(&link.name, None);
+            troubles.set_link_error(&link.name, None);
             return Exit::Normal;
         }
     }
@@ -106,7 +106,7 @@ pub(super) fn takeover_child(
                 let mut failed = pair.failed();
                 let reason = tokio::select! {
                     () = stop.stopped() => None,
-                    Ok(why) = failed.wait_for(Option::is_some) => why.clone(),
+                    Ok(error) = failed.wait_for(Option::is_some) => error.clone(),
                     stopped = takeover::run(&node, &pair, pair.watch()) => match stopped {
                         Stopped::Fenced => Some("the other node has taken its sessions over".to_owned()),
                         Stopped::StoreClosed => None,
@@ -126,13 +126,13 @@ pub(super) fn takeover_child(
 /// Checks the users file regularly and publishes changes.
 pub(super) fn reload_child(
     config: &Config,
-    directory: Arc<DirectoryWatch>,
+    users_file: Arc<DirectoryWatch>,
     node: Arc<Node>,
     list: Arc<UserList>,
 ) -> ChildSpec {
     let period = Duration::from_secs(u64::from(config.users.reload_s));
     ChildSpec::new("users", move |starter| {
-        let (directory, node, list) = (directory.clone(), node.clone(), list.clone());
+        let (users_file, node, list) = (users_file.clone(), node.clone(), list.clone());
         async move {
             starter.local_task(move |mut stop, _| async move {
                 loop {
@@ -146,13 +146,13 @@ pub(super) fn reload_child(
                         () = stop.stopped() => return Exit::Normal,
                         () = pause => {}
                     }
-                    let (looking, shared) = (directory.clone(), list.users_of_newer_file());
+                    let (polled, shared) = (users_file.clone(), list.users_of_newer_file());
                     let look = move || {
-                        looking.expect(shared);
-                        looking.look()
+                        polled.expect(shared);
+                        polled.look()
                     };
                     let Ok(looked) = tokio::task::spawn_blocking(look).await else { continue };
-                    take_reload(&node, &directory, &list, looked).await;
+                    apply_reload(&node, &users_file, &list, looked).await;
                 }
             });
             Ok(())
@@ -160,12 +160,12 @@ pub(super) fn reload_child(
     })
 }
 
-pub(super) async fn take_reload(node: &Node, directory: &DirectoryWatch, list: &Arc<UserList>, looked: Reload) {
+pub(super) async fn apply_reload(node: &Node, users_file: &DirectoryWatch, list: &Arc<UserList>, looked: Reload) {
     match looked {
         Reload::Unchanged | Reload::Settling => {}
         Reload::Loaded { users, warnings } => {
             warnings.iter().for_each(|warning| warn!("{warning}"));
-            list.take_file(directory.users(), FileRead::WhileRunning).await;
+            list.take_file(users_file.users(), FileRead::WhileRunning).await;
             use_list(node, list);
             info!(users, "users reloaded");
         }

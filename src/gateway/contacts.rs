@@ -94,16 +94,16 @@ impl Contacts {
     async fn send(&self) -> usize {
         let mut own = self.own.lock().await;
         let Some(own) = &mut own.used else { return 0 };
-        if let Err(why) = self.list.publish_contacts(own).await {
-            warn!(reason = %why, "the contacts are not sent to the other nodes yet");
+        if let Err(error) = self.list.publish_contacts(own).await {
+            warn!(reason = %error, "the contacts are not sent to the other nodes yet");
         }
         own.len()
     }
 
     /// The setting is gone, and with it the people of the file.
     async fn withdraw(&self) {
-        while let Err(why) = self.list.withdraw_contacts().await {
-            warn!(reason = %why, "the people of the former contacts file are not removed yet");
+        while let Err(error) = self.list.withdraw_contacts().await {
+            warn!(reason = %error, "the people of the former contacts file are not removed yet");
             tokio::time::sleep(RETRY).await;
         }
         std::future::pending().await

@@ -20,21 +20,21 @@ use crate::id::SessionId;
 
 /// Extra time after the login: the phone system may still be starting, or the driver may still be identifying
 /// it.
-const SETTLES_WITHIN: Duration = Duration::from_secs(8);
+const SETTLE_TIMEOUT: Duration = Duration::from_secs(8);
 /// Interval between two checks of the link's status.
-const LOOK: Duration = Duration::from_millis(5);
+const POLL_INTERVAL: Duration = Duration::from_millis(5);
 /// Answers and events that can wait to be read. A test of a phone causes only a few.
 const MAIL_MAX: usize = 1_024;
 /// Time-out for a clean logout.
-const ENDS_WITHIN: Duration = Duration::from_secs(1);
+const LOGOUT_TIMEOUT: Duration = Duration::from_secs(1);
 
 pub struct Conversation {
     link: Addr<LinkActor>,
     session: SessionId,
     mail: mpsc::Receiver<FromLink>,
     events: VecDeque<Event>,
-    asked: u64,
-    answer_within: Duration,
+    requests_sent: u64,
+    request_timeout: Duration,
     /// Advice for the phone system's administrator. The link works without it.
     pub advice: Option<&'static str>,
 }
@@ -74,16 +74,16 @@ impl Conversation {
     ) -> Result<Self, Trouble> {
         let password = match config.password().map(|source| source.load()).transpose() {
             Ok(password) => password.unwrap_or_else(|| Secret::new("")),
-            Err(why) => {
+            Err(error) => {
                 return Err(Trouble::new(
-                    format!("the password cannot be read: {why}"),
+                    format!("the password cannot be read: {error}"),
                     "correct password_file or password_env",
                 ));
             }
         };
         let link = LinkActor::new(config.clone(), driver(&password), link_connector(config)).start();
-        let patience = Duration::from_millis(config.connect_timeout_ms + config.request_timeout_ms) + SETTLES_WITHIN;
-        let began = Instant::now();
+        let time_max = Duration::from_millis(config.connect_timeout_ms + config.request_timeout_ms) + SETTLE_TIMEOUT;
+        let started_at = Instant::now();
         let advice = loop {
             let Ok(status) = link.send(AskStatus).await else {
                 return Err(Trouble::new("the link ended by itself", "please report this"));
@@ -91,20 +91,20 @@ impl Conversation {
             if status.state == "up" {
                 break status.advice;
             }
-            let is_over = began.elapsed() > patience || (status.state == "down" && status.last_error.is_some());
+            let is_over = started_at.elapsed() > time_max || (status.state == "down" && status.last_error.is_some());
             if is_over || status.generation > 1 {
                 let cause =
                     status.last_error.unwrap_or_else(|| "the phone system does not finish the log-in".to_owned());
                 return Err(Trouble::new(cause, status.remedy.unwrap_or("look at the phone system's log")));
             }
-            sleep(LOOK).await;
+            sleep(POLL_INTERVAL).await;
         };
         let (mails, mail) = mpsc::channel(MAIL_MAX);
         let session = SessionId::new("check-phones");
         link.do_send(Bind { session: session.clone(), inbox: Inbox(mails).start().recipient(), has_calls: false });
         link.do_send(Recovered { session: session.clone() });
-        let answer_within = Duration::from_millis(config.request_timeout_ms);
-        Ok(Self { link, session, mail, events: VecDeque::new(), asked: 0, answer_within, advice })
+        let request_timeout = Duration::from_millis(config.request_timeout_ms);
+        Ok(Self { link, session, mail, events: VecDeque::new(), requests_sent: 0, request_timeout, advice })
     }
 
     /// The features that the phone system reports. `None`: it reports none.
@@ -125,14 +125,14 @@ impl Conversation {
 
     /// Sends a service to the phone system and waits for the result.
     pub async fn ask(&mut self, service: Service) -> Result<Outcome, NotDone> {
-        self.asked += 1;
-        let ask = ServiceId(self.asked);
-        let deadline_ms = self.answer_within.as_millis() as u64;
+        self.requests_sent += 1;
+        let ask = ServiceId(self.requests_sent);
+        let deadline_ms = self.request_timeout.as_millis() as u64;
         self.link.do_send(Invoke { session: self.session.clone(), ask, service, deadline_ms });
         // The link answers each in time, but events may have filled the queue.
-        let within = self.answer_within + SETTLES_WITHIN;
+        let time_max = self.request_timeout + SETTLE_TIMEOUT;
         loop {
-            let mail = match timeout(within, self.mail.recv()).await {
+            let mail = match timeout(time_max, self.mail.recv()).await {
                 Ok(Some(mail)) => mail,
                 Ok(None) => return Err(NotDone::Failed(LinkFailed::Lost)),
                 Err(_) => return Err(NotDone::Failed(LinkFailed::TimedOut)),
@@ -142,7 +142,7 @@ impl Conversation {
                     return match result {
                         Ok(Outcome::Failed(failure)) => Err(NotDone::Refused(failure)),
                         Ok(outcome) => Ok(outcome),
-                        Err(why) => Err(NotDone::Failed(why)),
+                        Err(reason) => Err(NotDone::Failed(reason)),
                     };
                 }
                 FromLink::Event(event) => self.events.push_back(event),
@@ -151,13 +151,13 @@ impl Conversation {
         }
     }
 
-    /// Returns the next event that `look` accepts, including events that have already arrived. Events before it
+    /// Returns the next event that `select` accepts, including events that have already arrived. Events before it
     /// are dropped.
-    pub async fn event<T>(&mut self, within: Duration, look: impl Fn(&Event) -> Option<T>) -> Option<T> {
-        let looking = async {
+    pub async fn event<T>(&mut self, time_max: Duration, select: impl Fn(&Event) -> Option<T>) -> Option<T> {
+        let selecting = async {
             loop {
                 while let Some(event) = self.events.pop_front() {
-                    if let Some(found) = look(&event) {
+                    if let Some(found) = select(&event) {
                         return Some(found);
                     }
                 }
@@ -168,7 +168,7 @@ impl Conversation {
                 }
             }
         };
-        timeout(within, looking).await.ok().flatten()
+        timeout(time_max, selecting).await.ok().flatten()
     }
 
     /// Stops the monitors and logs out.
@@ -176,15 +176,15 @@ impl Conversation {
         self.link.do_send(Unbind { session: self.session.clone() });
         let ending = async {
             while self.link.send(AskStatus).await.is_ok_and(|status| status.monitors + status.outstanding > 0) {
-                sleep(LOOK).await;
+                sleep(POLL_INTERVAL).await;
             }
             self.link.do_send(DrainLink);
             while self.link.send(AskStatus).await.is_ok_and(|status| status.state != "down") {
-                sleep(LOOK).await;
+                sleep(POLL_INTERVAL).await;
             }
         };
         // Err: time-out. The phone system ends the session by itself.
-        let _ = timeout(ENDS_WITHIN, ending).await;
+        let _ = timeout(LOGOUT_TIMEOUT, ending).await;
     }
 }
 
@@ -192,9 +192,9 @@ impl NotDone {
     /// The cause and its remedy, for the report.
     pub fn trouble(&self, phone: &str) -> Trouble {
         let failure = match self {
-            Self::Failed(why) => {
+            Self::Failed(error) => {
                 return Trouble::new(
-                    why.to_string(),
+                    error.to_string(),
                     "check whether the phone system is overloaded, or raise request_timeout_ms",
                 );
             }

@@ -8,7 +8,7 @@ use futures_util::future::BoxFuture;
 use tokio::time::sleep;
 use tracing::{info, warn};
 
-use super::SiteAccounts;
+use super::accounts::SiteAccounts;
 use super::domain_sign_ins::{Check, DomainSignIns, Review};
 use crate::admin::{AccountBook, AccountStore, DomainCheck, DomainRefusal, DomainRole, DomainSignIn, FoundAccount};
 use crate::admin::{NotDone, Role};
@@ -86,8 +86,8 @@ pub(super) fn domain_groups_child(
                     loop {
                         if !list.reads_active_directory() {
                             domain.iter().for_each(|domain| domain.sign_ins.forget_groups());
-                        } else if let Err(why) = check_again(domain.as_deref(), &accounts).await {
-                            warn!(reason = %why, "sign-ins with domain accounts cannot be updated yet");
+                        } else if let Err(error) = check_again(domain.as_deref(), &accounts).await {
+                            warn!(reason = %error, "sign-ins with domain accounts cannot be updated yet");
                         }
                         if let Some(domain) = &domain {
                             domain.sign_ins.look_up_unreadable().await;
@@ -117,14 +117,14 @@ async fn check_again(domain: Option<&DomainGroups>, accounts: &SiteAccounts) -> 
     let of_groups = review(Check::AdminGroups, domain.map_or(&[], |domain| &domain.groups)).await;
     // By the id of the sign-in, so that one that begins meanwhile is checked the next time. `None`: it ends.
     let mut changes = BTreeMap::new();
-    for (sign_in, DomainRole { account, role: former }) in book.domain_sign_ins(now_ms()) {
+    for (sign_in, DomainRole { account, role: previous }) in book.domain_sign_ins(now_ms()) {
         let role = match of_groups.person(account) {
             Some(person) => domain.and_then(|domain| domain.role(&person.account)),
-            None => Some(*former),
+            None => Some(*previous),
         };
         let keeps = |review: &Review| review.keeps(account, sign_in.began_ms, sign_in.password_set_ms);
         let role = role.filter(|_| keeps(&of_accounts) && keeps(&of_groups));
-        if role != Some(*former) {
+        if role != Some(*previous) {
             info!(operator = sign_in.name, role = role.map_or("none", Role::name), "the role of a sign-in changes");
             changes.insert(sign_in.id.clone(), role);
         }

@@ -10,7 +10,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use parking_lot::{Mutex, MutexGuard};
 use tracing::warn;
 
-use super::SiteAccounts;
+use super::accounts::SiteAccounts;
 use super::active_directory::tls;
 use crate::admin::{AccountBook, AccountStore, DomainRefusal, FoundAccount, TroubleView};
 use crate::clock::now_ms;
@@ -142,7 +142,7 @@ impl DomainSignIns {
         if let Err(Refusal::Hidden { id, account, attribute }) = &checked {
             self.faults().note(id, account, Standing::Hidden(attribute));
         }
-        checked.map_err(|why| DomainRefusal { reason: why.to_string(), is_down })
+        checked.map_err(|error| DomainRefusal { reason: error.to_string(), is_down })
     }
 
     /// Looks these accounts up, with their membership in `groups`. `is_anybody_signed_in`: a failure starts the time of
@@ -170,7 +170,7 @@ impl DomainSignIns {
     async fn look_up(&self, ids: &[String], groups: &[String]) -> Option<BTreeMap<String, Person>> {
         let answer = self.accounts.look_up(ids, groups).await;
         self.is_down.store(answer.is_err(), Ordering::Relaxed);
-        let answer = answer.inspect_err(|why| warn!(reason = %why, "domain accounts cannot be checked")).ok()?;
+        let answer = answer.inspect_err(|error| warn!(reason = %error, "domain accounts cannot be checked")).ok()?;
         let mut faults = self.faults();
         if !groups.is_empty() {
             faults.lost_groups = answer.lost_groups;

@@ -121,8 +121,8 @@ struct LinkTls {
 impl LinkTls {
     fn of(link: &Cti) -> Self {
         let tls = Self { link: link.clone(), loaded: OnceLock::new() };
-        if let Err(why) = tls.load() {
-            error!(link = %link.name, reason = %chain(&why), "the link stays down until its TLS files can be used");
+        if let Err(error) = tls.load() {
+            error!(link = %link.name, reason = %chain(&error), "the link stays down until its TLS files can be used");
         }
         tls
     }
@@ -141,7 +141,7 @@ impl LinkTls {
 impl TlsClient for LinkTls {
     fn connect<'a>(&'a self, host: &'a str, socket: TcpStream) -> BoxFuture<'a, io::Result<Secured>> {
         Box::pin(async move {
-            match self.load().map_err(|why| io::Error::other(chain(&why)))? {
+            match self.load().map_err(|error| io::Error::other(chain(&error)))? {
                 Some(tls) => tls.connect(host, socket).await,
                 None => Err(io::Error::other("no authority is configured")),
             }

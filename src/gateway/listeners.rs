@@ -4,7 +4,8 @@ use std::sync::Arc;
 
 use tokio::sync::watch;
 
-use super::{StartError, WorkerThreads};
+use super::start_error::StartError;
+use super::worker_threads::WorkerThreads;
 use crate::actor::node::{Connect, Node};
 use crate::config::{self, Config};
 use crate::transport::{ConnectOptions, Connector, ListenOptions, Listener, TlsEngine};

@@ -4,7 +4,8 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Instant;
 
-use super::{StartError, StartingBackend};
+use super::backend::starting::StartingBackend;
+use super::start_error::StartError;
 use crate::actor::alone::Modes;
 use crate::actor::node::Node;
 use crate::clock::Clock;
@@ -16,7 +17,7 @@ use crate::store::{FencedStore, MemoryStore, Records};
 
 pub(crate) struct Membership {
     without_quorum: WithoutQuorum,
-    began: Instant,
+    started_at: Instant,
     /// `None`: this is a single node, or its voter has not started.
     modes: Option<Modes<ClusterNode>>,
     /// Reports to the other nodes until a gateway does.
@@ -25,7 +26,7 @@ pub(crate) struct Membership {
 
 impl Membership {
     pub fn new(without_quorum: WithoutQuorum) -> Self {
-        Self { without_quorum, began: Instant::now(), modes: None, starting: None }
+        Self { without_quorum, started_at: Instant::now(), modes: None, starting: None }
     }
 
     pub fn pair(&self) -> Option<&ClusterNode> {
@@ -36,8 +37,8 @@ impl Membership {
         self.modes.is_some() && self.without_quorum == WithoutQuorum::ServeAlone
     }
 
-    pub(super) fn began(&self) -> Instant {
-        self.began
+    pub(super) fn started_at(&self) -> Instant {
+        self.started_at
     }
 
     /// Joins with a new incarnation. Waits until a quorum accepts it, or until the node may serve alone. `site_file`:

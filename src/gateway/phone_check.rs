@@ -32,12 +32,12 @@ pub async fn check_link(
         advice: None,
         phones: Vec::new(),
     };
-    let began = Instant::now();
+    let started_at = Instant::now();
     let (mut conversation, mut findings) = match Findings::begin(link).await {
         Ok(begun) => begun,
         Err(trouble) => return LinkTestView { trouble: Some(trouble), ..found },
     };
-    found.logged_in_ms = Some(began.elapsed().as_millis() as u64);
+    found.logged_in_ms = Some(started_at.elapsed().as_millis() as u64);
     found.trouble = findings.of_link().await;
     let offered = conversation.features().await;
     for phone in phones {
@@ -69,7 +69,7 @@ impl LinkTests {
 
     pub async fn run(&self, link: &str, phone: Option<String>) -> Result<LinkTestView, admin::NotDone> {
         let found = self.links.iter().find(|(config, _)| config.name == link).cloned();
-        let refused = |why: String| admin::NotDone::Refused(why);
+        let refused = |reason: String| admin::NotDone::Refused(reason);
         let (config, system) = found.ok_or_else(|| refused(format!("this node has no link {link}")))?;
         let permit = self.permit.clone().try_acquire_owned();
         let permit = permit.map_err(|_| refused("another test is running; try again in a moment".to_owned()))?;
@@ -81,7 +81,7 @@ impl LinkTests {
             let _ = reply.send(block_on(check_link(&config, system, phone.iter(), None)));
         };
         let begun = std::thread::Builder::new().name("link-test".into()).spawn(test);
-        begun.map_err(|why| admin::NotDone::Failed(format!("the test cannot be started: {why}")))?;
+        begun.map_err(|reason| admin::NotDone::Failed(format!("the test cannot be started: {reason}")))?;
         receiver.await.map_err(|_| {
             admin::NotDone::Failed("the test failed internally; please report the panic in the log".into())
         })

@@ -25,8 +25,9 @@ pub(super) use self::closed_pages::phones_child;
 use self::home::Home;
 pub(super) use self::inner::InnerFrontEnd;
 use self::mirror::Mirror;
+use super::accounts::SiteAccounts;
 use super::domain_sign_ins::DomainSignIns;
-use super::{SiteAccounts, WorkerThreads};
+use super::worker_threads::WorkerThreads;
 use crate::actor::node::Node;
 use crate::actor::personal_phone::{choice, key};
 use crate::admin::{AccountStore, NotDone, PhoneStatus, may_control};
@@ -141,8 +142,8 @@ impl Phones {
     fn record(&self, user: &str) -> PersonalPhone {
         match self.node.records.load::<PersonalPhone>(&key(user)) {
             Ok(loaded) => loaded.map(|loaded| loaded.value).unwrap_or_default(),
-            Err(why) => {
-                warn!(user, reason = %why, "the record of a phone page's user cannot be read");
+            Err(error) => {
+                warn!(user, reason = %error, "the record of a phone page's user cannot be read");
                 PersonalPhone::default()
             }
         }
@@ -161,9 +162,9 @@ impl Phones {
             let is_needed = stored.is_some() || phone != PersonalPhone::default();
             Ok::<_, std::convert::Infallible>(if is_needed { Edit::Put(phone) } else { Edit::Keep })
         };
-        self.node.records.edit(&key(user), edit).await.map_err(|why| match why {
+        self.node.records.edit(&key(user), edit).await.map_err(|error| match error {
             EditError::Rejected(never) => match never {},
-            why => NotDone::Failed(format!("this cannot be stored now: {why}")),
+            error => NotDone::Failed(format!("this cannot be stored now: {error}")),
         })
     }
 
@@ -181,11 +182,11 @@ impl Phones {
     /// Both numbers are as the phone system of this link writes them.
     pub(super) fn answered_in_lync(&self, link: &str, called: &str, caller: &str, within_ms: u64) {
         let rules = self.node.rules.load_full();
-        let (numbers, directory) = (rules.numbers(link), &rules.directory);
-        let Some(device) = directory.device_of_number(called, numbers.system) else { return };
+        let (numbers, user_list) = (rules.numbers(link), &rules.directory);
+        let Some(device) = user_list.device_of_number(called, numbers.system) else { return };
         let number = if caller.is_empty() { String::new() } else { numbers.shown(caller) };
         let answered = AnsweredElsewhere { number, at_ms: now_ms(), within_ms };
-        for user in directory.entries_of_device(device, numbers.system).map(|entry| entry.sip) {
+        for user in user_list.entries_of_device(device, numbers.system).map(|entry| entry.sip) {
             // Missed calls are noted for people who are signed in to the phone page.
             if self.record(user).sign_ins(now_ms()).next().is_some() {
                 let answered = answered.clone();
@@ -198,18 +199,18 @@ impl Phones {
         let (itself, user) = (self.itself.clone(), user.to_owned());
         tokio::spawn(async move {
             if let Some(phones) = itself.upgrade()
-                && let Err(why) = phones.change_record(&user, change).await
+                && let Err(error) = phones.change_record(&user, change).await
             {
-                warn!(user, reason = %why, "missed calls cannot be stored");
+                warn!(user, reason = %error, "missed calls cannot be stored");
             }
         });
     }
 
     /// The phone that this person controls: the chosen one, or the only one. Err: what the page shows instead.
     fn own_phone(&self, user: &str) -> Result<Appearance, (PhoneStatus, Option<String>)> {
-        let directory = self.node.rules.load().directory.clone();
+        let user_list = self.node.rules.load().directory.clone();
         let chosen = choice(&self.node.records, user);
-        directory.chosen_appearance(user, None, chosen.as_ref()).map_err(|refusal| match refusal {
+        user_list.chosen_appearance(user, None, chosen.as_ref()).map_err(|refusal| match refusal {
             Refusal::UserAmbiguous => (PhoneStatus::NotChosen, None),
             Refusal::NoClientLicense => {
                 (PhoneStatus::Refused, Some("you may not control your phone; please ask your administrator".to_owned()))
@@ -227,14 +228,14 @@ impl Phones {
     }
 
     /// Why a sign-in failed, for the person.
-    fn explain(&self, user: &str, device: &str, why: &SignInError) -> String {
+    fn explain(&self, user: &str, device: &str, error: &SignInError) -> String {
         const UNKNOWN_PHONE: [&str; 3] = ["invalidDeviceID", "invalidMonitorObject", "objectNotKnown"];
         let refusals = self.node.refusals.latest();
         let is_taken = refusals
             .iter()
             .find(|refused| refused.user.eq_ignore_ascii_case(user))
             .is_some_and(|refused| refused.reason == Refusal::StationInUseByAnotherUser.name());
-        let text = match why {
+        let text = match error {
             SignInError::Invite(_) if is_taken => "another person is signed in at this phone",
             SignInError::NotNormal { .. } => "the phone system cannot be reached now",
             SignInError::Refused { failure: Failure::Operation(name), .. }

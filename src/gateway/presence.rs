@@ -9,8 +9,8 @@ use tokio::task::spawn_blocking;
 use tokio::time::{Instant, sleep};
 
 use super::settings::seconds;
+use super::start_error::StartError;
 use super::tls::Engines;
-use super::{NodeBackend, StartError};
 use crate::actor::messages::AskCentre;
 use crate::actor::node::Node;
 use crate::admin::{PresencePoolView, PresenceView, TroubleView};
@@ -24,7 +24,7 @@ use crate::supervision::spec::ChildSpec;
 use crate::transport::{ConnectOptions, Connector, Gate, TlsClient, TlsEngine, TlsError, chain, watch};
 
 /// Pause before a pool's certificate is loaded again.
-const CERTIFICATE_PAUSE: Duration = Duration::from_secs(5);
+const CERTIFICATE_RETRY_DELAY: Duration = Duration::from_secs(5);
 /// How often the list of users is checked for a change.
 const DOMAINS_EVERY: Duration = Duration::from_secs(2);
 /// Silence after which the kernel probes a front end. An idle connection carries the choices that people make in Lync.
@@ -49,7 +49,12 @@ impl Presence {
         })
     }
 
-    fn view(&self) -> PresenceView {
+    /// Tries refused requests again.
+    pub fn retry(&self) {
+        self.control.retry();
+    }
+
+    pub fn view(&self) -> PresenceView {
         let state = self.state.get();
         let pools = state.pools.into_iter().map(|pool| PresencePoolView {
             name: pool.name,
@@ -61,7 +66,7 @@ impl Presence {
         PresenceView { works_here: state.works_here, people: state.people, pools: pools.collect() }
     }
 
-    fn troubles(&self) -> Vec<TroubleView> {
+    pub fn troubles(&self) -> Vec<TroubleView> {
         let mut troubles = Vec::new();
         if let Some(first) = self.rules.problems().first() {
             let place = [first.file.clone(), first.line.map(|line| format!("line {line}"))];
@@ -85,30 +90,30 @@ impl Presence {
 
     fn troubles_of(&self, pool: PoolState) -> Vec<TroubleView> {
         let (name, progress) = (&pool.name, self.control.progress(&pool.name));
-        let down = pool.why.filter(|_| !pool.is_up).map(|why| {
+        let down = pool.why.filter(|_| !pool.is_up).map(|reason| {
             let wait_s = progress.next_attempt.map_or(0, |at| (at - Instant::now()).as_millis().div_ceil(1_000));
             TroubleView {
                 what: "presence_pool".to_owned(),
-                says: format!("the Lync pool {name} gets no presence: {why}"),
+                says: format!("the Lync pool {name} gets no presence: {reason}"),
                 remedy: format!(
                     "see PRESENCE.md, \"If it does not work\"; the next attempt is in {wait_s} s, or at once after \
                      `lyncpin ctl reload`"
                 ),
             }
         });
-        let refused = pool.last_refusal.map(|why| TroubleView {
+        let refused = pool.last_refusal.map(|reason| TroubleView {
             what: "presence_person".to_owned(),
             says: format!(
-                "the Lync pool {name} accepts no presence for {}, the last one because {why}",
+                "the Lync pool {name} accepts no presence for {}, the last one because {reason}",
                 people(pool.refused)
             ),
             remedy: "remove that cause, then run `lyncpin ctl reload`; otherwise the next attempt is within an hour"
                 .to_owned(),
         });
-        let delayed = progress.delayed.map(|Delayed { count, sip, why }| TroubleView {
+        let delayed = progress.delayed.map(|Delayed { count, sip, why: reason }| TroubleView {
             what: "presence_delayed".to_owned(),
             says: format!(
-                "the presence of {} is delayed at the Lync pool {name}, that of {sip} because {why}",
+                "the presence of {} is delayed at the Lync pool {name}, that of {sip} because {reason}",
                 people(count)
             ),
             remedy: "the node retries automatically; if this lasts, see the event log of the pool".to_owned(),
@@ -140,23 +145,13 @@ fn people(count: usize) -> String {
     format!("{count} {}", if count == 1 { "person" } else { "people" })
 }
 
-impl NodeBackend {
-    pub(super) fn presence_view(&self) -> Option<PresenceView> {
-        self.presence.as_ref().map(Presence::view)
-    }
-
-    pub(super) fn presence_troubles(&self) -> Vec<TroubleView> {
-        let of_links = self.node.centre.faults().into_iter().map(|(link, fault)| TroubleView {
-            what: fault.name.to_owned(),
-            says: format!("CTI link {link}: {}", fault.text),
-            remedy: fault.remedy.to_owned(),
-        });
-        of_links.chain(self.presence.iter().flat_map(Presence::troubles)).collect()
-    }
-
-    pub(super) fn retry_presence(&self) {
-        self.presence.iter().for_each(|presence| presence.control.retry());
-    }
+/// Faults that the contact centre reports over the CTI links.
+pub(super) fn centre_troubles(node: &Node) -> impl Iterator<Item = TroubleView> {
+    node.centre.faults().into_iter().map(|(link, fault)| TroubleView {
+        what: fault.name.to_owned(),
+        says: format!("CTI link {link}: {}", fault.text),
+        remedy: fault.remedy.to_owned(),
+    })
 }
 
 /// Synchronises presence while this node is the one that does so, and follows the file with the rules.
@@ -198,7 +193,7 @@ fn setup(config: &Arc<Config>, node: &Arc<Node>, presence: &Presence, engine: Op
     let centres = config.cti.iter().filter(|link| link.address.system.facts().is_contact_centre);
     let centres = centres.map(|link| config.system_of(link).map(Arc::from)).collect();
     let shared = || node.clone();
-    let (directory, asking, acting, leaving, counting) = (shared(), shared(), shared(), shared(), shared());
+    let (listing, asking, acting, leaving, counting) = (shared(), shared(), shared(), shared(), shared());
     Setup {
         records: node.records.clone(),
         clock: node.clock,
@@ -206,7 +201,7 @@ fn setup(config: &Arc<Config>, node: &Arc<Node>, presence: &Presence, engine: Op
         rules: presence.rules.clone(),
         board: node.centre.clone(),
         centres,
-        directory: Box::new(move || directory.rules.load().directory.clone()),
+        directory: Box::new(move || listing.rules.load().directory.clone()),
         ask_centre: Box::new(move |system, ask| {
             // Every link may report statuses. One that is up sets them.
             let is_for_all = ask == CentreAsk::Follow;
@@ -246,11 +241,11 @@ async fn serve(
         true => loop {
             match engines(&config, &pool) {
                 Ok(engines) => break (engines.client(), engines.first()),
-                Err(why) => {
-                    let why = format!("its certificates cannot be used: {}", chain(&why));
+                Err(reason) => {
+                    let reason = format!("its certificates cannot be used: {}", chain(&reason));
                     // Err: the worker has ended, and with it this task.
-                    let _ = events.send(PoolEvent::Down { why }).await;
-                    sleep(CERTIFICATE_PAUSE).await;
+                    let _ = events.send(PoolEvent::Down { why: reason }).await;
+                    sleep(CERTIFICATE_RETRY_DELAY).await;
                 }
             }
         },
@@ -262,7 +257,7 @@ async fn serve(
                 let name = pool.name.clone();
                 let report = move |outcome: Result<(), TlsError>| match outcome {
                     Ok(()) => tracing::info!(pool = name, "certificates reloaded; connections from now on use them"),
-                    Err(why) => tracing::error!(pool = name, "the new certificates are rejected: {why}"),
+                    Err(reason) => tracing::error!(pool = name, "the new certificates are rejected: {reason}"),
                 };
                 watch(own, period, report).await;
             }

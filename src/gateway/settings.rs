@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use super::StartError;
+use super::start_error::StartError;
 use crate::actor::node::flows::FlowOptions;
 use crate::config::{self, Config, Secret, SecretError};
 use crate::csta::Features;
@@ -15,7 +15,7 @@ use crate::sip::stream::Limits;
 use crate::trace::Collector;
 
 /// The rules that a node's sessions use.
-pub fn rules(config: &Config, directory: Arc<Directory>, dial_plan: DialPlan, bound_port: u16) -> Rules {
+pub fn rules(config: &Config, users: Arc<Directory>, dial_plan: DialPlan, bound_port: u16) -> Rules {
     let sip = &config.sip;
     let switches = config.profile.iter().map(|profile| {
         let switches = Switches {
@@ -47,7 +47,7 @@ pub fn rules(config: &Config, directory: Arc<Directory>, dial_plan: DialPlan, bo
         phone_context: sip.phone_context.clone(),
         features: Arc::new(Features::standard()),
         switches: switches.collect(),
-        directory,
+        directory: users,
         dial_plan: Arc::new(dial_plan),
         partitioned_systems: partitioned.map(|link| config.system_of(link)).collect(),
         systems: config.cti.iter().filter_map(|link| Some((link.name.clone(), config.system_of(link)?))).collect(),

@@ -51,17 +51,17 @@ impl Gateway {
         match timeout(HAND_OVER_TIMEOUT, self.backend.leave()).await {
             Ok(Ok(done)) => {
                 info!(moved = done.moved, stayed = done.stayed, "users handed over");
-                let began = Instant::now();
+                let started_at = Instant::now();
                 if let Some(trunk) = &self.backend.trunk {
                     trunk.until_quiet(&self.node, self.linger).await;
                 }
                 // Requests that arrive meanwhile are relayed to the other node.
-                while self.node.flows.accepted() > 0 && began.elapsed() < self.linger {
+                while self.node.flows.accepted() > 0 && started_at.elapsed() < self.linger {
                     sleep(Duration::from_millis(10)).await;
                 }
             }
-            Ok(Err(why)) => {
-                warn!(reason = %why, "users are not handed over; the other node takes them over when it can");
+            Ok(Err(error)) => {
+                warn!(reason = %error, "users are not handed over; the other node takes them over when it can");
                 // Its calls may have moved all the same.
                 if let Some(trunk) = self.backend.trunk.as_ref().filter(|_| self.node.is_draining()) {
                     trunk.until_quiet(&self.node, self.linger).await;
@@ -72,14 +72,14 @@ impl Gateway {
         self.drain();
     }
 
-    async fn stop_parts(&mut self, patience: Duration) {
+    async fn stop_parts(&mut self, time_max: Duration) {
         let node = self.node.clone();
         // Err: it panicked. The history lacks its end.
         let _ = tokio::task::spawn_blocking(move || node.history.close()).await;
         // Err: the supervisors have already ended.
         let _ = self.stop.send(true);
-        ended(&mut self.sessions, patience).await;
-        ended(&mut self.supervisor, patience).await;
+        ended(&mut self.sessions, time_max).await;
+        ended(&mut self.supervisor, time_max).await;
         // Err: no listener is left.
         let _ = self.closing.send(true);
         for accepting in &mut self.accepting {
@@ -92,18 +92,18 @@ impl Gateway {
             }
         };
         // The threads end next. Messages that are not yet written are then lost.
-        let _ = timeout(FLUSH_TIMEOUT.min(patience), written).await;
+        let _ = timeout(FLUSH_TIMEOUT.min(time_max), written).await;
         if let Some(trunk) = &self.backend.trunk {
-            trunk.calls.close(FLUSH_TIMEOUT.min(patience)).await;
+            trunk.calls.close(FLUSH_TIMEOUT.min(time_max)).await;
         }
     }
 }
 
 /// Waits until a part has ended that was asked to. A part that has failed ended earlier, and must not be awaited
 /// again.
-async fn ended<T>(part: &mut JoinHandle<T>, patience: Duration) {
+async fn ended<T>(part: &mut JoinHandle<T>, time_max: Duration) {
     if !part.is_finished() {
         // Err: it does not end, or it panics. It is dropped with its thread.
-        let _ = timeout(patience, part).await;
+        let _ = timeout(time_max, part).await;
     }
 }

@@ -20,7 +20,7 @@ use crate::machine::dialog_kind::DialogKind;
 use crate::sip::reason_of;
 use crate::store::{Change, Claims, Command, Reply};
 
-const PATIENCE: Duration = Duration::from_secs(30);
+const TIMEOUT: Duration = Duration::from_secs(30);
 
 async fn start() -> (Gateway, TempDir) {
     let folder = tempfile::tempdir().unwrap();
@@ -32,8 +32,8 @@ async fn start() -> (Gateway, TempDir) {
         free_address().unwrap(),
     );
     let config = check(&text).unwrap();
-    let (directory, _) = DirectoryWatch::open(&config, &Lines::default()).unwrap();
-    (Gateway::start(config, Arc::new(directory), Options::default()).await.unwrap(), folder)
+    let (users_file, _) = DirectoryWatch::open(&config, &Lines::default()).unwrap();
+    (Gateway::start(config, Arc::new(users_file), Options::default()).await.unwrap(), folder)
 }
 
 /// Adds a node that owns a record, then fences it. True: the gateway has started to take over.
@@ -58,7 +58,7 @@ fn a_node_whose_takeover_task_has_panicked_still_takes_over() {
     block_on(async {
         let (gateway, _folder) = start().await;
         let taking_over = async { while !takes_over(&gateway).await {} };
-        timeout(PATIENCE, taking_over).await.expect("it takes over");
+        timeout(TIMEOUT, taking_over).await.expect("it takes over");
         assert_eq!(PANICS.get(), 0);
         gateway.stop().await;
     });
@@ -69,7 +69,7 @@ fn a_node_whose_takeover_task_panics_repeatedly_ends() {
     PANICS.set(u32::MAX);
     block_on(async {
         let (mut gateway, _folder) = start().await;
-        timeout(PATIENCE, gateway.failed()).await.expect("its service manager is to start it again");
+        timeout(TIMEOUT, gateway.failed()).await.expect("its service manager is to start it again");
         gateway.stop().await;
     });
 }
@@ -83,7 +83,7 @@ async fn notify(pool: &mut TcpStream, cseq: u32) -> String {
     );
     pool.write_all(request.as_bytes()).await.unwrap();
     let mut answer = vec![0; 4_096];
-    let length = timeout(PATIENCE, pool.read(&mut answer)).await.unwrap().unwrap();
+    let length = timeout(TIMEOUT, pool.read(&mut answer)).await.unwrap().unwrap();
     String::from_utf8_lossy(&answer[..length]).lines().next().unwrap_or_default().to_owned()
 }
 

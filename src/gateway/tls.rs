@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::StartError;
+use super::start_error::StartError;
 use crate::config::{self, Config, LastGood};
 use crate::transport::{
     ClientCertificates, ClientPurpose, Copies, KeptEngine, NamePattern, RustlsEngine, TlsEngine, TlsError, TlsFiles,

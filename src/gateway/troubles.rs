@@ -40,10 +40,10 @@ impl Troubles {
     }
 
     /// `None`: the password has been read.
-    pub fn link_waits(&self, name: &str, why: Option<String>) {
+    pub fn set_link_error(&self, name: &str, reason: Option<String>) {
         let mut links = self.links.lock();
-        match why {
-            Some(why) => links.insert(name.to_owned(), why),
+        match reason {
+            Some(reason) => links.insert(name.to_owned(), reason),
             None => links.remove(name),
         };
     }
@@ -77,14 +77,14 @@ impl Troubles {
     }
 
     /// All problems of a node that serves users.
-    pub fn all(&self, directory: &DirectoryWatch) -> Vec<TroubleView> {
+    pub fn all(&self, users_file: &DirectoryWatch) -> Vec<TroubleView> {
         let links = self.links.lock().clone();
-        let link = |(name, why): (String, String)| TroubleView {
+        let link = |(name, reason): (String, String)| TroubleView {
             what: "link_password".to_owned(),
-            says: format!("CTI link {name} stays down, because its password cannot be read: {why}"),
+            says: format!("CTI link {name} stays down, because its password cannot be read: {reason}"),
             remedy: "check that the service's user can read the file; the link comes up within seconds".to_owned(),
         };
-        let mut all: Vec<TroubleView> = of_users(directory).into_iter().chain(self.of_sip()).collect();
+        let mut all: Vec<TroubleView> = of_users(users_file).into_iter().chain(self.of_sip()).collect();
         all.extend(links.into_iter().map(link));
         all.extend(self.files.lock().values().cloned());
         all.extend(self.of_admin());
@@ -92,14 +92,14 @@ impl Troubles {
     }
 
     fn of_sip(&self) -> Option<TroubleView> {
-        let why = self.sip.as_ref()?.trouble()?;
+        let reason = self.sip.as_ref()?.trouble()?;
         let state = match self.has_no_certificate() {
             true => "TLS connections are refused",
             false => "the last good ones stay in use",
         };
         Some(TroubleView {
             what: "sip_certificate".to_owned(),
-            says: format!("the certificate files of [sip.tls] cannot be used, {state}: {why}"),
+            says: format!("the certificate files of [sip.tls] cannot be used, {state}: {reason}"),
             remedy: "put a good certificate, its key and the authorities in place; they are loaded within seconds"
                 .to_owned(),
         })
@@ -118,18 +118,20 @@ pub(super) fn of_address_book_rules(problems: &[Problem]) -> Option<TroubleView>
 }
 
 pub(super) fn of_voter_certificate(pair: &ClusterNode) -> Option<TroubleView> {
-    let why = pair.certificate_trouble()?;
+    let reason = pair.certificate_trouble()?;
     Some(TroubleView {
         what: VOTER_CERTIFICATE.to_owned(),
-        says: format!("the certificate files of [cluster.tls] cannot be used, the last good ones stay in use: {why}"),
+        says: format!(
+            "the certificate files of [cluster.tls] cannot be used, the last good ones stay in use: {reason}"
+        ),
         remedy: "put a good certificate, its key and the authority in place, then run `lyncpin ctl reload`".to_owned(),
     })
 }
 
-pub(super) fn of_users(directory: &DirectoryWatch) -> Option<TroubleView> {
-    let count = directory.list().count;
+pub(super) fn of_users(users_file: &DirectoryWatch) -> Option<TroubleView> {
+    let count = users_file.list().count;
     let says = format!("the users file is rejected, the last good one with {} stays in use", counted(count, "user"));
-    of_file("users_file", &says, &directory.problems())
+    of_file("users_file", &says, &users_file.problems())
 }
 
 /// A file that is not used because of these problems. `says`: what is used instead. `None`: it has no problems.
@@ -161,8 +163,8 @@ fn place_and_rule(problem: &Problem) -> String {
     format!("{}: {}", place.join(", "), problem.allowed)
 }
 
-pub(super) fn users_view(directory: &DirectoryWatch, users: &UserList) -> UsersView {
-    let (own, in_use) = (directory.list(), users.in_use());
+pub(super) fn users_view(users_file: &DirectoryWatch, users: &UserList) -> UsersView {
+    let (own, in_use) = (users_file.list(), users.in_use());
     let text = |digest: u64| format!("{digest:016x}");
     let counts = users.uses_own_file();
     let file = UsersFileView { count: own.count, digest: text(own.digest), is_new: own.is_new, counts };

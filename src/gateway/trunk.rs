@@ -8,8 +8,9 @@ use tokio::sync::watch;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::listeners::listen;
+use super::phones::Phones;
+use super::start_error::StartError;
 use super::tls::Engines;
-use super::{NodeBackend, Phones, StartError};
 use crate::actor::node::Node;
 use crate::admin::{TroubleView, TrunkPeerView, TrunkView};
 use crate::config::{self, Config, LastGood};
@@ -20,9 +21,9 @@ use crate::transport::{ConnectOptions, Connector, KeptEngine, Listener};
 use crate::trunk::{self, Moved, Options, PeerState, connect, is_in_set_up};
 
 /// The calls of a node move within this time, or stay.
-const MOVED_WITHIN: Duration = Duration::from_secs(30);
+const MOVE_TIMEOUT: Duration = Duration::from_secs(30);
 /// Interval at which a node that is being stopped looks whether the last calls were answered.
-const LOOK: Duration = Duration::from_millis(50);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// The trunk as the rest of the node sees it.
 #[derive(Clone)]
@@ -127,7 +128,7 @@ impl Trunk {
 
     /// Gives all calls to another node. Returns how many stay.
     pub async fn hand_over(&self, successor: &str) -> usize {
-        match timeout(MOVED_WITHIN, self.calls.hand_over(successor)).await {
+        match timeout(MOVE_TIMEOUT, self.calls.hand_over(successor)).await {
             Ok(Moved { stayed, in_set_up, .. }) => {
                 self.in_set_up.lock().extend(in_set_up);
                 stayed
@@ -138,19 +139,19 @@ impl Trunk {
 
     /// Waits until the calls that have moved are answered, and no peer is exchanging messages. Until then this node
     /// passes them on.
-    pub async fn until_quiet(&self, node: &Node, within: Duration) {
-        let began = Instant::now();
+    pub async fn until_quiet(&self, node: &Node, time_max: Duration) {
+        let started_at = Instant::now();
         let mut waiting = std::mem::take(&mut *self.in_set_up.lock());
-        while began.elapsed() < within {
+        while started_at.elapsed() < time_max {
             waiting.retain(|key| is_in_set_up(&node.records, key));
             if waiting.is_empty() && !self.calls.state().is_busy {
                 return;
             }
-            sleep(LOOK).await;
+            sleep(POLL_INTERVAL).await;
         }
     }
 
-    fn view(&self) -> TrunkView {
+    pub fn view(&self) -> TrunkView {
         let (state, config) = (self.calls.state(), &self.config);
         let peers = state.peers.into_iter().map(|peer| TrunkPeerView {
             side: config.peer(&peer.name).map(|known| known.side.keyword().to_owned()).unwrap_or_default(),
@@ -162,7 +163,7 @@ impl Trunk {
         TrunkView { calls: state.calls, peers: peers.collect() }
     }
 
-    fn troubles(&self) -> Vec<TroubleView> {
+    pub fn troubles(&self) -> Vec<TroubleView> {
         let down = self.calls.state().peers.into_iter().filter(|peer| !peer.is_up);
         let trouble = |peer: PeerState| TroubleView {
             what: "trunk_peer".to_owned(),
@@ -179,16 +180,6 @@ impl Trunk {
             remedy: "enter the gateway there as a trunk, or set the peer's password here; see TRUNK.md".to_owned(),
         });
         down.map(trouble).chain(refusing).collect()
-    }
-}
-
-impl NodeBackend {
-    pub(super) fn trunk_view(&self) -> Option<TrunkView> {
-        self.trunk.as_ref().map(Trunk::view)
-    }
-
-    pub(super) fn trunk_troubles(&self) -> Vec<TroubleView> {
-        self.trunk.as_ref().map(Trunk::troubles).unwrap_or_default()
     }
 }
 

@@ -1,10 +1,12 @@
 //! One entry of the history, and how entries are selected.
 
 use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
 
-/// The subject of an entry.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+/// The subject of an entry. `other` is known to newer versions only.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
+#[schema(as = HistoryKind)]
 pub enum Kind {
     /// A sign-in was refused.
     Refusal,

@@ -4,13 +4,14 @@
 use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
 
 /// Length of a slot in seconds, and number of slots.
 const RINGS: [(u64, usize); 3] = [(60, 64), (600, 160), (3600, 752)];
 pub(super) const SLOTS: usize = RINGS[0].1 + RINGS[1].1 + RINGS[2].1;
 
 /// The time that a graph shows.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum Span {
     Hour,
@@ -39,7 +40,8 @@ impl Span {
 }
 
 /// The figures of one node for one step of a graph.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[schema(as = HistoryPoint)]
 pub struct Point {
     /// Its begin, in milliseconds since 1970.
     pub at_ms: u64,

@@ -3,6 +3,7 @@
 mod holders;
 
 use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
 
 use self::holders::Holders;
 use super::appearance::{Appearance, AppearanceRef, split_phone};
@@ -49,7 +50,7 @@ pub struct PersonalPhone {
 }
 
 /// The line appearance that its user has chosen to control.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Choice {
     pub line: String,
     pub device: String,

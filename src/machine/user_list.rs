@@ -3,13 +3,15 @@
 pub mod merge;
 
 use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
 
 use super::appearance::Appearance;
 use super::text_rows::TextRows;
 
 /// Where an entry comes from. If several sources have the same user, the first one of this list counts.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
+#[schema(as = UserSource)]
 pub enum Source {
     /// An administrator entered it on the page, through the API or by an import.
     Entered,

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::source::Source;
+use super::source::{Source, words};
 
 /// The layer of each folder or file beside a `lib.rs` or `mod.rs`, which lists them below `// layer N` lines.
 pub fn listed_in(lib: &str) -> BTreeMap<String, usize> {
@@ -41,7 +41,8 @@ pub fn breaches(source: &Source, folder: &[&str], layers: &BTreeMap<String, usiz
     found
 }
 
-/// Modules of `folder` that import each other in a circle, and those that depend on them.
+/// Modules of `folder` that import each other in a circle, and those that depend on them. A name that the folder's own
+/// file imports from one of its modules counts as that module.
 pub fn cycle(sources: &[&Source], folder: &[&str]) -> Vec<String> {
     let mut imports = BTreeMap::<String, BTreeSet<String>>::new();
     for source in sources {
@@ -50,6 +51,14 @@ pub fn cycle(sources: &[&Source], folder: &[&str]) -> Vec<String> {
         let names = targets(&source.code, &module, folder).into_iter().map(|(_, name)| name);
         imports.entry(own.clone()).or_default().extend(names.filter(|name| name != own));
     }
+    let root = sources.iter().find(|source| module_of(&source.path) == folder);
+    let origins = root.map(|root| origins(&root.code)).unwrap_or_default();
+    let modules: BTreeSet<String> = imports.keys().cloned().collect();
+    for (own, names) in &mut imports {
+        let indirect = names.iter().filter(|name| !modules.contains(*name)).filter_map(|name| origins.get(name));
+        let indirect: Vec<String> = indirect.filter(|origin| *origin != own).cloned().collect();
+        names.extend(indirect);
+    }
     loop {
         let left: BTreeSet<String> = imports.keys().cloned().collect();
         imports.retain(|_, names| !names.is_disjoint(&left));
@@ -57,6 +66,17 @@ pub fn cycle(sources: &[&Source], folder: &[&str]) -> Vec<String> {
             return imports.into_keys().collect();
         }
     }
+}
+
+/// For each name that a file imports, the first module of its path.
+fn origins(code: &str) -> BTreeMap<String, String> {
+    let mut origins = BTreeMap::new();
+    for (_, path) in code.split(';').filter_map(|statement| statement.rsplit_once("use ")) {
+        let mut names = words(path).map(|(_, word)| word).filter(|word| *word != "self");
+        let Some(module) = names.next() else { continue };
+        origins.extend(names.map(|name| (name.to_owned(), module.to_owned())));
+    }
+    origins
 }
 
 fn owned(names: &[&str]) -> Vec<String> {

@@ -111,10 +111,26 @@ fn the_folders_of_the_actors_form_no_cycle() {
 
 #[test]
 fn modules_of_these_folders_do_not_import_each_other_in_a_circle() {
-    for (path, folder) in [("src/csta", "csta"), ("cluster/src/log", "log"), ("chaos/src/live", "live")] {
-        let sources: Vec<&Source> = read_all(&[path]).into_iter().filter(|source| !source.is_test).collect();
+    let all = read_all(&["src", "cluster/src", "chaos/src"]);
+    for path in [
+        "src/admin",
+        "src/admin/auth",
+        "src/admin/backend",
+        "src/admin/http",
+        "src/admin/routes",
+        "src/admin/server",
+        "src/admin/view",
+        "src/csta",
+        "src/gateway",
+        "src/gateway/backend",
+        "cluster/src/log",
+        "chaos/src/live",
+    ] {
+        let is_inside = |source: &&Source| !source.is_test && source.path.starts_with(path);
+        let sources: Vec<&Source> = all.iter().copied().filter(is_inside).collect();
         assert!(sources.len() > 5, "{path} is where this test looks");
-        fail_if_any(&format!("an import circle in {path}"), &layers::cycle(&sources, &[folder]));
+        let folder: Vec<&str> = path.split('/').skip_while(|name| *name != "src").skip(1).collect();
+        fail_if_any(&format!("an import circle in {path}"), &layers::cycle(&sources, &folder));
     }
     let [one, two, three, four] = [
         ("src/csta/one.rs", "use super::{Name, two::Two};"),
@@ -125,6 +141,9 @@ fn modules_of_these_folders_do_not_import_each_other_in_a_circle() {
     .map(|(path, text)| Source::of(path, text));
     assert_eq!(layers::cycle(&[&one, &two, &three, &four], &["csta"]), ["one", "three", "two"]);
     assert!(layers::cycle(&[&one, &two, &four], &["csta"]).is_empty());
+    let root = Source::of("src/csta/mod.rs", "pub use self::one::Name;");
+    let two = Source::of("src/csta/two.rs", "use super::Name;");
+    assert_eq!(layers::cycle(&[&root, &one, &two], &["csta"]), ["one", "two"], "through a re-export");
 }
 
 #[test]

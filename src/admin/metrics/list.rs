@@ -2,7 +2,8 @@
 
 use super::Kind::{Counter, Gauge};
 use super::{Metric, Sample, Scrape};
-use crate::admin::{ClusterView, PresencePoolView, PresenceView, ServiceView, VoterView};
+use crate::admin::view::presence::{PresencePoolView, PresenceView};
+use crate::admin::view::{ClusterView, ServiceView, VoterView};
 use crate::machine::effect::EndReason;
 use crate::machine::profile::Profile;
 use crate::machine::refusal::Refusal;

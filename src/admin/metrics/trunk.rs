@@ -3,7 +3,7 @@
 use super::Kind::{Counter, Gauge};
 use super::list::counted;
 use super::{Metric, Sample, Scrape};
-use crate::admin::{TrunkPeerView, TrunkView};
+use crate::admin::view::trunk::{TrunkPeerView, TrunkView};
 
 pub(super) const LIST: &[Metric] = &[
     Metric {

@@ -1,10 +1,11 @@
 //! The history of all nodes, as the API returns it.
 
 use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
 
 use crate::history::{Kind, Point, Span};
 
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct HistoryView {
     /// Newest first.
     pub entries: Vec<HistoryEntryView>,
@@ -13,7 +14,7 @@ pub struct HistoryView {
     pub missing: Vec<MissingNodeView>,
 }
 
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct HistoryEntryView {
     /// Milliseconds since 1970.
     pub at_ms: u64,
@@ -23,42 +24,50 @@ pub struct HistoryEntryView {
     pub is_problem: bool,
     /// The SIP address of the user concerned.
     pub user: String,
-    /// The user's present name in the company directory.
+    /// The user's present name in the phone book, or empty.
     #[serde(default)]
+    #[schema(required)]
     pub user_name: String,
-    /// The administrator who did it.
+    /// The administrator who did it, or empty.
     pub by: String,
-    /// The user's phone.
+    /// The user's phone, or empty.
     pub device: String,
-    /// The other party of a call, or the line that was requested.
+    /// The other party of a call, or the line that a refused sign-in requested. `[history] calls` sets how much of a
+    /// number is stored.
     pub number: String,
-    /// Whose number it was, by the company directory at that time.
+    /// Whose number it was, by the phone book at that time, or empty. Names of calls are only stored with
+    /// `[history] calls = "full"`.
     #[serde(default)]
+    #[schema(required)]
     pub name: String,
+    /// The event, in plain words.
     pub says: String,
     /// A stable name: `line_unknown`, `signed_out`.
     pub reason: String,
+    /// The remedy, or empty.
     pub remedy: String,
 }
 
 /// A node whose part is missing.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct MissingNodeView {
     pub node: String,
     pub why: String,
 }
 
 /// Figures for graphs: the same points in time for each node.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct HistoryFiguresView {
+    #[schema(inline)]
     pub span: Span,
     /// Time between two points.
+    #[schema(minimum = 1)]
     pub step_s: u64,
     pub nodes: Vec<NodePointsView>,
     pub missing: Vec<MissingNodeView>,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct NodePointsView {
     pub node: String,
     /// Oldest first.

@@ -3,9 +3,12 @@
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use super::schema;
 
 /// Why something does not work, and how to fix it.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Trouble {
     pub cause: String,
     pub remedy: String,
@@ -24,20 +27,25 @@ impl fmt::Display for Trouble {
 }
 
 /// The test of one link.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct LinkTestView {
     pub link: String,
-    /// `None`: the default one.
+    /// The phone system. `None`: the default one.
+    #[schema(required)]
     pub system: Option<String>,
     pub address: String,
+    /// Duration of the login; `None`: it failed.
+    #[schema(required)]
     pub logged_in_ms: Option<u64>,
+    #[schema(required)]
     pub trouble: Option<Trouble>,
     /// Settings that should be changed, although the link serves: one on each line.
+    #[schema(required)]
     pub advice: Option<String>,
     pub phones: Vec<PhoneTestView>,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct PhoneTestView {
     pub phone: String,
     pub functions: Vec<FunctionView>,
@@ -57,12 +65,15 @@ pub enum Works {
 }
 
 /// Something that users do with their phone: "make calls".
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct FunctionView {
+    /// make calls, answer calls, ...
     pub name: String,
+    #[schema(schema_with = schema::works)]
     pub works: Works,
     /// Without it, Lync cannot be used with this phone.
     pub is_needed: bool,
+    #[schema(required)]
     pub trouble: Option<Trouble>,
 }
 

@@ -1,32 +1,45 @@
-//! The pair's list of users, as the API returns it.
+//! The pair's user list, as the API returns it.
 
 use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
 
+use super::schema;
+use crate::directory::Appearance;
 use crate::directory::active_directory::LeftOutAccounts;
-use crate::machine::user_list::Source;
+use crate::machine::user_list::{ListedUser, Person, Source};
 
-/// One entry of the list.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+/// An entry of the user list: one user's right to one line on one phone.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct ListedUserView {
     /// Names the entry in a change.
     pub id: String,
     /// A change must name the version it was made from. 0: entries of this source cannot be changed here.
     pub version: u64,
     pub source: Source,
+    /// The SIP address.
     pub user: String,
     pub name: String,
     pub department: String,
     #[serde(default)]
+    #[schema(required)]
     pub title: String,
     #[serde(default)]
+    #[schema(required)]
     pub mail: String,
+    /// The Line URI.
     pub line: String,
+    /// The phone's name in the phone system.
     pub device: String,
+    #[schema(required)]
     pub partition: Option<String>,
+    /// The phone system. `None`: the default one.
+    #[schema(required)]
     pub system: Option<String>,
     pub is_licensed: bool,
     /// Why the entry is not used as it stands, and how to fix it.
+    #[schema(required)]
     pub problem: Option<String>,
+    #[schema(required)]
     pub remedy: Option<String>,
 }
 
@@ -42,33 +55,41 @@ pub enum UserColumn {
 }
 
 /// One source of the list, and whether it can be read.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct UserSourceView {
     pub source: Source,
     /// Entries of this source that are in use.
     pub users: usize,
     /// When its present users were read, in milliseconds since 1970. `None`: never.
+    #[schema(required)]
     pub read_at_ms: Option<u64>,
     /// Why it cannot be read now, and how to fix it. Its last valid users stay in use.
+    #[schema(required)]
     pub problem: Option<String>,
+    #[schema(required)]
     pub remedy: Option<String>,
     /// Accounts of Active Directory with remote call control that are no users, by reason.
     #[serde(default)]
+    #[schema(required)]
     pub left_out: Vec<LeftOutAccounts>,
 }
 
 /// A user as an administrator enters it.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct EnteredUser {
+    /// The SIP address.
     pub user: String,
+    /// The Line URI of the account.
     pub line: String,
+    /// The phone's name in the phone system.
     pub device: String,
     #[serde(default)]
     pub partition: Option<String>,
     #[serde(default)]
     pub system: Option<String>,
     #[serde(default = "yes")]
+    #[schema(default = true)]
     pub is_licensed: bool,
     #[serde(default)]
     pub name: String,
@@ -85,16 +106,16 @@ fn yes() -> bool {
 }
 
 /// A fault in one field of an entered user.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct FieldProblemView {
-    /// The field's name in [`EnteredUser`].
+    /// The field's name in `EnteredUser`.
     pub field: String,
     pub says: String,
     pub remedy: String,
 }
 
 /// The result of an import, or its preview.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct ImportView {
     /// The users were entered. `false`: this is a preview.
     pub is_entered: bool,
@@ -114,9 +135,10 @@ pub struct ImportView {
 }
 
 /// One user that an import enters, changes or removes.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct ImportChangeView {
     /// `new`, `changed` or `removed`.
+    #[schema(schema_with = schema::import_change)]
     pub change: String,
     pub user: String,
     /// "tel:5101 at 5101", and for a change the differences: "device: 5101 → 5102".
@@ -124,14 +146,30 @@ pub struct ImportChangeView {
 }
 
 /// A row of a file that cannot be used as it stands.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct RowProblemView {
     /// The row is used all the same.
     pub is_warning: bool,
     /// `None`: the file as a whole.
+    #[schema(required)]
     pub line: Option<usize>,
     pub field: String,
+    #[schema(required)]
     pub value: Option<String>,
     pub says: String,
     pub remedy: String,
+}
+
+/// An entry as the list shows it, to compare it with others.
+pub(crate) fn entry_of(view: ListedUserView) -> ListedUser {
+    let appearance = Appearance {
+        sip: view.user,
+        line: view.line,
+        device: view.device,
+        partition: view.partition,
+        licensed: view.is_licensed,
+        system: view.system,
+    };
+    let person = Person { name: view.name, department: view.department, title: view.title, mail: view.mail };
+    ListedUser { id: view.id, appearance, person }
 }

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
 
 use super::LeftOut;
 
@@ -12,10 +13,12 @@ const REASONS_MAX: usize = 20;
 const NAMED_MAX: usize = 250;
 
 /// Accounts with remote call control that cannot control a phone for the same reason.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct LeftOutAccounts {
     pub why: String,
     pub remedy: String,
+    /// Their number.
+    #[schema(minimum = 1)]
     pub accounts: usize,
     /// The SIP addresses of the first ones.
     pub named: Vec<String>,

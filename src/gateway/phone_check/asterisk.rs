@@ -8,7 +8,7 @@ use super::function::{ANSWER, SEE};
 use crate::admin::{FunctionView, Works};
 use crate::config::{Cti, SideEffect};
 use crate::cti::asterisk::{self, AsteriskDriver, Finding};
-use crate::gateway::{Conversation, Trouble};
+use crate::gateway::conversation::{Conversation, Trouble};
 
 /// Findings that can wait to be read: those about the link, or about one phone.
 const FINDINGS_MAX: usize = 64;

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use crate::admin::{FunctionView, Works};
 use crate::csta::{Event, EventBody, Features, Service};
-use crate::gateway::{Conversation, NotDone, Trouble};
+use crate::gateway::conversation::{Conversation, NotDone, Trouble};
 
 pub const SEE: &str = "see calls";
 pub const MAKE: &str = "make calls";
@@ -14,7 +14,7 @@ pub const HOLD: &str = "hold calls";
 pub const RESUME: &str = "resume calls";
 
 /// A phone system reports a phone that is not registered this long after its monitor has started.
-const OUT_OF_SERVICE_WITHIN: Duration = Duration::from_millis(300);
+const OUT_OF_SERVICE_TIMEOUT: Duration = Duration::from_millis(300);
 
 /// Functions with their services, named as in GetCSTAFeatures. One of the services is enough. The flag is
 /// `is_needed`.
@@ -36,7 +36,7 @@ const CALLS: [(&str, &[&str], bool); 12] = [
 /// Checks all functions. Calls are not tried, so the phone does not ring.
 pub async fn functions(link: &mut Conversation, phone: &str, offered: Option<&Features>) -> Vec<FunctionView> {
     let done = |name, is_needed, result: Result<(), NotDone>| {
-        let trouble = result.err().map(|why| why.trouble(phone));
+        let trouble = result.err().map(|error| error.trouble(phone));
         let name = str::to_owned(name);
         FunctionView { name, works: if trouble.is_none() { Works::Yes } else { Works::No }, is_needed, trouble }
     };
@@ -47,7 +47,7 @@ pub async fn functions(link: &mut Conversation, phone: &str, offered: Option<&Fe
     let mut functions = vec![done(SEE, true, Ok(()))];
     let is_out =
         |event: &Event| (event.xref == xref && matches!(event.body, EventBody::OutOfService { .. })).then_some(());
-    if link.event(OUT_OF_SERVICE_WITHIN, is_out).await.is_some() {
+    if link.event(OUT_OF_SERVICE_TIMEOUT, is_out).await.is_some() {
         let remedy = "connect the phone and check that it is registered. At Cisco CUCM, check that a phone of the \
                       link's user has this number";
         let trouble = Some(Trouble::new("the phone is out of service", remedy));
@@ -68,7 +68,7 @@ pub async fn functions(link: &mut Conversation, phone: &str, offered: Option<&Fe
         ("do not disturb", Service::GetDoNotDisturb { device: device.clone() }),
     ] {
         functions.push(match link.ask(service).await {
-            Err(why) if why.is_not_supported() => {
+            Err(error) if error.is_not_supported() => {
                 FunctionView { name: name.to_owned(), works: Works::No, is_needed: false, trouble: Some(not_offered()) }
             }
             result => done(name, false, result.map(drop)),

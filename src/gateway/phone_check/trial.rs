@@ -5,12 +5,12 @@ use std::time::Duration;
 use super::function::{ANSWER, END, HOLD, MAKE, RESUME};
 use crate::admin::{FunctionView, Works};
 use crate::csta::{ConnectionId, Event, EventBody, LocalState, Outcome, Service};
-use crate::gateway::{Conversation, NotDone, Trouble};
+use crate::gateway::conversation::{Conversation, NotDone, Trouble};
 
 /// Time-out until the phone rings. The user may have to lift the caller's phone first.
-const RINGS_WITHIN: Duration = Duration::from_secs(10);
+const RING_TIMEOUT: Duration = Duration::from_secs(10);
 const RINGS_FOR: Duration = Duration::from_secs(2);
-const EVENT_WITHIN: Duration = Duration::from_secs(5);
+const EVENT_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Makes a test call and records for each function whether it works. The first failure ends the call.
 pub async fn run(link: &mut Conversation, caller: &str, phone: &str, functions: &mut [FunctionView]) {
@@ -46,11 +46,11 @@ async fn ring(
     phone: &str,
     placed: &mut Option<ConnectionId>,
 ) -> Result<ConnectionId, Trouble> {
-    let seen = link.monitor(phone).await.map_err(|why| why.trouble(phone))?;
+    let seen = link.monitor(phone).await.map_err(|error| error.trouble(phone))?;
     let (calling, called) = (caller.to_owned(), phone.to_owned());
     let auto_originate = Some("doNotPrompt".to_owned());
     let made = link.ask(Service::MakeCall { calling, called, auto_originate, correlator: None }).await;
-    match made.map_err(|why| why.trouble(caller))? {
+    match made.map_err(|error| error.trouble(caller))? {
         Outcome::MakeCall { calling } => *placed = Some(calling),
         _ => return Err(Trouble::new("the answer to MakeCall names no call", "please report this")),
     }
@@ -61,7 +61,7 @@ async fn ring(
         }
         _ => None,
     };
-    let rung = link.event(RINGS_WITHIN, is_ringing).await.ok_or_else(|| {
+    let rung = link.event(RING_TIMEOUT, is_ringing).await.ok_or_else(|| {
         Trouble::new(
             format!("{caller} calls, and the phone system does not report that {phone} rings"),
             format!("lift {caller} if it rings itself; check whether {phone} is registered, free, and not forwarded"),
@@ -81,7 +81,7 @@ async fn control(link: &mut Conversation, step: &str, call: ConnectionId) -> Res
         RESUME => Service::RetrieveCall { call },
         _ => Service::ClearConnection { connection: call, reason: None },
     };
-    link.ask(service).await.map_err(|why: NotDone| why.trouble(&phone))?;
+    link.ask(service).await.map_err(|error: NotDone| error.trouble(&phone))?;
     let is_reported = |event: &Event| {
         let is_it = match &event.body {
             EventBody::Established { .. } => step == ANSWER,
@@ -92,7 +92,7 @@ async fn control(link: &mut Conversation, step: &str, call: ConnectionId) -> Res
         };
         (is_it && event.body.call().is_some_and(|call| call == id)).then_some(())
     };
-    link.event(EVENT_WITHIN, is_reported).await.ok_or_else(|| {
+    link.event(EVENT_TIMEOUT, is_reported).await.ok_or_else(|| {
         Trouble::new(
             "the phone system has accepted the command, but no event confirms it",
             "check whether the phone allows remote control; PHONES.md names the setting for each system",

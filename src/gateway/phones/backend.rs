@@ -77,8 +77,8 @@ impl PhoneBackend for Phones {
 
     fn appearances(&self, user: String) -> BoxFuture<'_, Vec<AppearanceView>> {
         Box::pin(async move {
-            let directory = self.node.rules.load().directory.clone();
-            let own = directory.appearances_of(&user).filter(|entry| entry.licensed).map(Appearance::from);
+            let user_list = self.node.rules.load().directory.clone();
+            let own = user_list.appearances_of(&user).filter(|entry| entry.licensed).map(Appearance::from);
             let own: Vec<Appearance> = own.take(PROBED_MAX).collect();
             let present = self.own_phone(&user).ok();
             let listings = join_all(own.iter().map(|entry| self.listing(entry))).await;
@@ -111,8 +111,8 @@ impl PhoneBackend for Phones {
     fn choose(&self, user: String, choice: Choice) -> BoxFuture<'_, Result<Done, NotDone>> {
         Box::pin(async move {
             let not_yours = || NotDone::Refused("this phone is not one of yours".to_owned());
-            let directory = self.node.rules.load().directory.clone();
-            let appearance = directory.entry_of(&user, &choice).ok_or_else(not_yours)?;
+            let user_list = self.node.rules.load().directory.clone();
+            let appearance = user_list.entry_of(&user, &choice).ok_or_else(not_yours)?;
             let (entry, phone) = (appearance.without_phone(), split_phone(&appearance.device).1);
             let listing = match (self.listing(&entry).await, phone) {
                 (None, Some(_)) => return Err(NotDone::Failed("the phone system cannot be reached now".to_owned())),
@@ -133,9 +133,9 @@ impl PhoneBackend for Phones {
     fn execute(&self, user: String, command: PhoneCommand) -> BoxFuture<'_, Result<Done, NotDone>> {
         Box::pin(async move {
             let order = PhoneOrder { action: PhoneAction::Command(command), id: None, deadline: None };
-            self.order_anywhere(&user, order).await.map_err(|why| match why {
-                OrderError::NotDone(why) => why,
-                why => NotDone::Failed(why.to_string()),
+            self.order_anywhere(&user, order).await.map_err(|error| match error {
+                OrderError::NotDone(error) => error,
+                error => NotDone::Failed(error.to_string()),
             })
         })
     }

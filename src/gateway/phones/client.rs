@@ -33,7 +33,7 @@ type SharedResult = Arc<OnceCell<Result<Done, OrderError>>>;
 pub(super) struct PhoneClient {
     pub user: String,
     phones: Weak<Phones>,
-    shown: watch::Sender<Arc<PhoneView>>,
+    published: watch::Sender<Arc<PhoneView>>,
     state: Mutex<State>,
     /// Something has changed on which the session depends.
     nudge: Notify,
@@ -52,7 +52,7 @@ struct State {
     status: PhoneStatus,
     problem: Option<String>,
     /// When each call was first seen, in milliseconds since 1970.
-    began: BTreeMap<String, u64>,
+    started_at: BTreeMap<String, u64>,
     /// Calls that the person has declined or sent elsewhere on the page: they are not missed.
     dismissed: VecDeque<String>,
     /// The last orders, by id.
@@ -64,7 +64,7 @@ impl PhoneClient {
         Arc::new(Self {
             user: user.to_owned(),
             phones,
-            shown: watch::Sender::default(),
+            published: watch::Sender::default(),
             state: Mutex::default(),
             nudge: Notify::new(),
             used: Mutex::new(Instant::now()),
@@ -76,18 +76,18 @@ impl PhoneClient {
     }
 
     pub fn watch(&self) -> watch::Receiver<Arc<PhoneView>> {
-        self.is_used();
-        self.shown.subscribe()
+        self.touch();
+        self.published.subscribe()
     }
 
-    fn is_used(&self) {
+    fn touch(&self) {
         *self.used.lock() = Instant::now();
     }
 
     /// For how long no page has been open.
     pub fn idle(&self) -> Duration {
-        if self.shown.receiver_count() > 0 {
-            self.is_used();
+        if self.published.receiver_count() > 0 {
+            self.touch();
         }
         self.used.lock().elapsed()
     }
@@ -112,8 +112,8 @@ impl PhoneClient {
             return true;
         }
         // A session follows a choice by itself, but not a change of the list of users.
-        let directory = phones.node.rules.load().directory.clone();
-        let is_choice = directory.entry_of(&self.user, &Choice::of(&controlled)).is_some()
+        let user_list = phones.node.rules.load().directory.clone();
+        let is_choice = user_list.entry_of(&self.user, &Choice::of(&controlled)).is_some()
             && phones.record(&self.user).chosen == Some(Choice::of(&own))
             && self.state(|state| state.chosen != Some(Choice::of(&own)));
         if is_choice {
@@ -153,16 +153,19 @@ impl PhoneClient {
                             () = self.serve(&session) => {}
                             () = self.until_outdated() => self.end().await,
                         }
-                        self.is_now(PhoneStatus::Connecting, None);
+                        self.set_status(PhoneStatus::Connecting, None);
                         sleep(RETRY.delay(1)).await;
                         continue;
                     }
-                    Err(why) => {
-                        debug!(user = self.user, reason = %why, "the phone page cannot sign in");
-                        self.is_now(PhoneStatus::Refused, Some(phones.explain(&self.user, &appearance.device, &why)));
+                    Err(error) => {
+                        debug!(user = self.user, reason = %error, "the phone page cannot sign in");
+                        self.set_status(
+                            PhoneStatus::Refused,
+                            Some(phones.explain(&self.user, &appearance.device, &error)),
+                        );
                     }
                 },
-                Err((status, problem)) => self.is_now(status, problem),
+                Err((status, problem)) => self.set_status(status, problem),
             }
             drop(phones);
             // After a change, another client may need a moment to leave the phone.
@@ -188,7 +191,7 @@ impl PhoneClient {
         if self.can("getForwarding") {
             let _ = session.forwarding().await;
         }
-        self.is_now(PhoneStatus::Ready, None);
+        self.set_status(PhoneStatus::Ready, None);
         Ok(session)
     }
 
@@ -209,7 +212,7 @@ impl PhoneClient {
                 None => match session.refresh().await {
                     Ok(_) => {}
                     // The node is busy, and the session still exists.
-                    Err(why) if why.is_for_now() => sleep(RETRY.delay(1)).await,
+                    Err(error) if error.is_for_now() => sleep(RETRY.delay(1)).await,
                     Err(_) => return,
                 },
             }
@@ -258,7 +261,7 @@ impl PhoneClient {
         }
     }
 
-    fn is_now(&self, status: PhoneStatus, problem: Option<String>) {
+    fn set_status(&self, status: PhoneStatus, problem: Option<String>) {
         self.state(|state| {
             (state.status, state.problem) = (status, problem);
             if status != PhoneStatus::Ready {
@@ -282,9 +285,9 @@ impl PhoneClient {
             let calls = state.session.as_ref().map(RccUser::view);
             let now_ms = super::now_ms();
             if let Some(calls) = &calls {
-                state.began.retain(|id, _| calls.call(id).is_some());
+                state.started_at.retain(|id, _| calls.call(id).is_some());
                 for call in calls.calls() {
-                    state.began.entry(call.id.clone()).or_insert(now_ms);
+                    state.started_at.entry(call.id.clone()).or_insert(now_ms);
                 }
             }
             let status = match &calls {
@@ -298,7 +301,7 @@ impl PhoneClient {
             let (line, device) =
                 phone.map(|phone| (phone.line.clone(), phone.without_phone().device)).unwrap_or_default();
             let view = PhoneView { status, problem: state.problem.clone(), line, device, can, ..PhoneView::default() };
-            phones.view(&self.user, view, calls.as_ref(), &state.began)
+            phones.view(&self.user, view, calls.as_ref(), &state.started_at)
         });
         if self.publish(view) {
             phones.mirror.changed(key(&self.user));
@@ -307,10 +310,10 @@ impl PhoneClient {
 
     /// False: the pages have this view already.
     pub fn publish(&self, view: PhoneView) -> bool {
-        self.shown.send_if_modified(|shown| {
-            let is_new = **shown != view;
+        self.published.send_if_modified(|published| {
+            let is_new = **published != view;
             if is_new {
-                *shown = Arc::new(view);
+                *published = Arc::new(view);
             }
             is_new
         })
@@ -338,7 +341,7 @@ impl PhoneClient {
         let reply = command.await;
         let has_no_effect = match &reply {
             Ok(reply) => !reply.is_done(),
-            Err(why) => why.is_definite(),
+            Err(error) => error.is_definite(),
         };
         if has_no_effect && !session.with_view(|view| view.has_ended(call)) {
             self.state(|state| state.dismissed.retain(|dismissed| dismissed != call));
@@ -353,13 +356,13 @@ impl PhoneClient {
     }
 
     /// The signed-in session. Right after a takeover or a change of the person's entry, a command waits for it.
-    pub async fn session(&self, within: Duration) -> Result<RccUser, OrderError> {
-        self.is_used();
+    pub async fn session(&self, time_max: Duration) -> Result<RccUser, OrderError> {
+        self.touch();
         let present = || {
             let session = self.state(|state| state.session.clone());
             session.filter(|session| session.is_signed_in() && self.is_on_own_phone())
         };
-        let mut changes = self.shown.subscribe();
+        let mut changes = self.published.subscribe();
         let waiting = async {
             loop {
                 if let Some(session) = present() {
@@ -368,7 +371,7 @@ impl PhoneClient {
                 changes.changed().await.ok()?;
             }
         };
-        let session = timeout(within, waiting).await.ok().flatten();
+        let session = timeout(time_max, waiting).await.ok().flatten();
         session.ok_or_else(|| {
             let problem = self.state(|state| state.problem.clone());
             problem.map_or(OrderError::Late, |problem| NotDone::Failed(problem).into())
@@ -393,19 +396,23 @@ pub(super) fn other_party(call: &crate::client::Call) -> &str {
 
 /// The message to the person about the result of a command.
 pub(super) fn outcome(reply: Result<Reply, Unanswered>) -> Result<(), NotDone> {
-    let refused = |why: &str| Err(NotDone::Refused(why.to_owned()));
+    let refused = |reason: &str| Err(NotDone::Refused(reason.to_owned()));
     match reply {
         Ok(reply) => {
             let Some(failure) = reply.refusal() else { return Ok(()) };
             match failure.value().unwrap_or_default() {
-                why if why.contains("Called") || why.contains("estination") => refused("this number cannot be dialled"),
-                why if why.contains("OutOfService") => refused("the phone is not connected"),
-                why if why.starts_with("noCall") || why.contains("onnection") => refused("this call has ended"),
+                reason if reason.contains("Called") || reason.contains("estination") => {
+                    refused("this number cannot be dialled")
+                }
+                reason if reason.contains("OutOfService") => refused("the phone is not connected"),
+                reason if reason.starts_with("noCall") || reason.contains("onnection") => {
+                    refused("this call has ended")
+                }
                 "serviceNotSupported" => refused("your phone system cannot do this"),
                 _ => refused("the phone system refuses this now"),
             }
         }
-        Err(why) if why.is_definite() => Err(NotDone::Failed("this could not be done now; try again".to_owned())),
+        Err(reason) if reason.is_definite() => Err(NotDone::Failed("this could not be done now; try again".to_owned())),
         Err(_) => Err(NotDone::Failed("the phone system did not answer; look at your phone".to_owned())),
     }
 }

@@ -20,9 +20,9 @@ use crate::supervision::spec::ChildSpec;
 /// A client ends this long after its last page was closed, unless this node keeps watch for all.
 const LINGER: Duration = Duration::from_secs(60);
 /// Pause before each client of a closed page starts. After a takeover, the users of Lync and open pages come first.
-const START_PAUSE: Duration = Duration::from_millis(5);
+const START_DELAY: Duration = Duration::from_millis(5);
 /// After a check of the domain accounts, the pause before the next one is at least this many times as long.
-const ACCOUNTS_PAUSE: u32 = 20;
+const ACCOUNTS_DELAY_FACTOR: u32 = 20;
 /// Interval between two looks for another list of users, or other accounts.
 const RIGHTS_EVERY: Duration = Duration::from_millis(250);
 
@@ -99,18 +99,18 @@ impl Phones {
             let signed_in: BTreeMap<String, &str> = signed_in.map(|(user, _)| (key(user), user.as_str())).collect();
             for user in signed_in.values() {
                 if !self.clients().contains_key(&key(user)) {
-                    sleep(START_PAUSE).await;
+                    sleep(START_DELAY).await;
                 }
-                if let Err(why) = self.client(user) {
-                    warn!(reason = %why, "missed calls of some people are not noticed");
+                if let Err(error) = self.client(user) {
+                    warn!(reason = %error, "missed calls of some people are not noticed");
                     break;
                 }
             }
             self.end_unused(&signed_in).await;
             if (is_oldest || is_home) && next_check <= Instant::now() {
-                let began = Instant::now();
+                let started_at = Instant::now();
                 self.check_accounts(&records).await;
-                next_check = Instant::now() + began.elapsed() * ACCOUNTS_PAUSE;
+                next_check = Instant::now() + started_at.elapsed() * ACCOUNTS_DELAY_FACTOR;
             }
         }
     }

@@ -4,11 +4,11 @@ use std::collections::BTreeSet;
 
 use tracing::{info, warn};
 
-use super::super::domain_sign_ins::{Check, Review};
 use super::{Phones, now_ms};
 use crate::actor::personal_phone::key;
 use crate::admin::{AccountStore, NotDone, PhoneBackend};
 use crate::directory::active_directory::Person;
+use crate::gateway::domain_sign_ins::{Check, Review};
 use crate::machine::personal_phone::{PersonalPhone, PhoneAccount, PhoneSignIn};
 
 /// The domain accounts that have something to lose at this address.
@@ -48,8 +48,8 @@ impl Phones {
                 }
                 self.end_sign_ins(user, phone, &review).await
             };
-            if let Err(why) = checked.await {
-                return warn!(user, reason = %why, "sign-ins to the phone page cannot be updated yet");
+            if let Err(error) = checked.await {
+                return warn!(user, reason = %error, "sign-ins to the phone page cannot be updated yet");
             }
         }
     }

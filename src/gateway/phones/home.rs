@@ -32,7 +32,7 @@ const BACKLOG_READ_MS: u64 = 2_000;
 
 /// See the diagram above.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(super) enum Place {
+pub(super) enum Location {
     #[default]
     Unknown,
     Here,
@@ -40,7 +40,7 @@ pub(super) enum Place {
 }
 
 pub(super) struct Home {
-    pub place: watch::Sender<Place>,
+    pub location: watch::Sender<Location>,
     /// Names this node's clock.
     pub clock: u32,
     times: Mutex<Times>,
@@ -71,7 +71,11 @@ impl Times {
 impl Home {
     pub fn new() -> Self {
         // Err: the kernel provides no random numbers. Then no person can sign in either.
-        Self { place: watch::Sender::default(), clock: getrandom::u32().unwrap_or_default(), times: Mutex::default() }
+        Self {
+            location: watch::Sender::default(),
+            clock: getrandom::u32().unwrap_or_default(),
+            times: Mutex::default(),
+        }
     }
 
     fn times(&self) -> MutexGuard<'_, Times> {
@@ -79,22 +83,22 @@ impl Home {
     }
 
     pub fn is_here(&self) -> bool {
-        *self.place.borrow() == Place::Here
+        *self.location.borrow() == Location::Here
     }
 
     /// Waits until the clients run on this node, or until they do not.
     pub async fn until_here(&self, is_here: bool) {
         // Err: never, `self` has the sender.
-        let _ = self.place.subscribe().wait_for(|place| (*place == Place::Here) == is_here).await;
+        let _ = self.location.subscribe().wait_for(|location| (*location == Location::Here) == is_here).await;
     }
 
-    fn is_now(&self, place: Place) {
-        self.place.send_if_modified(|known| std::mem::replace(known, place.clone()) != place);
+    fn set_location(&self, location: Location) {
+        self.location.send_if_modified(|known| std::mem::replace(known, location.clone()) != location);
     }
 
     pub fn answered(&self, node: &str, time: NodeTime, now: Moment) {
         self.times().of_home = Some((time, now));
-        self.is_now(Place::At(node.to_owned()));
+        self.set_location(Location::At(node.to_owned()));
     }
 
     /// The earliest time at which a request that is read now may have arrived.
@@ -129,11 +133,11 @@ impl Phones {
             let older = self.older_node();
             let serving = async {
                 if let Some((_, node)) = &older {
-                    self.home.is_now(Place::Unknown);
+                    self.home.set_location(Location::Unknown);
                     self.mirror(node).await;
                     info!(node, "this node runs its own phone page: the other one has none, or an older version");
                 }
-                self.home.is_now(Place::Here);
+                self.home.set_location(Location::Here);
                 std::future::pending::<()>().await;
             };
             let changed = async {

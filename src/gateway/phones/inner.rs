@@ -6,10 +6,10 @@ use std::time::Duration;
 
 use tokio::time::sleep;
 
-use super::super::WorkerThreads;
 use crate::actor::flow::outbound::open_ahead;
 use crate::actor::node::{Connect, Node};
 use crate::client::{FrontEnd, FrontEndOptions, RccUser, UserOptions};
+use crate::gateway::worker_threads::WorkerThreads;
 use crate::machine::effect::NextHop;
 use crate::store::Records;
 use crate::transport::{Accepted, Peer, Stream};

@@ -104,10 +104,10 @@ impl Phones {
     pub(super) fn views(&self, users: &[String]) -> Vec<PhoneView> {
         let view = |user: &String| match self.client(user) {
             Ok(client) => PhoneView::clone(&client.watch().borrow()),
-            Err(why) => PhoneView {
+            Err(error) => PhoneView {
                 user: user.clone(),
                 status: crate::admin::PhoneStatus::Refused,
-                problem: Some(why.to_string()),
+                problem: Some(error.to_string()),
                 ..PhoneView::default()
             },
         };
@@ -151,9 +151,9 @@ impl Phones {
                 }
                 Ok(())
             }
-            Err(why) => {
+            Err(error) => {
                 self.mirror.stale().extend(wanted.into_iter().map(|(_, key)| key));
-                Err(why)
+                Err(error)
             }
         }
     }

@@ -6,7 +6,7 @@ use tokio::time::{sleep, timeout};
 
 use super::Phones;
 use super::client::{PhoneClient, outcome};
-use super::home::Place;
+use super::home::Location;
 use super::peer::{PeerError, Request};
 use crate::actor::personal_phone::key;
 use crate::admin::{Done, NodeTime, NotDone, OrderError, PhoneAction, PhoneBackend, PhoneCommand, PhoneOrder};
@@ -16,7 +16,7 @@ use crate::machine::personal_phone::PersonalPhone;
 use crate::store::site::{Edit, EditError};
 
 /// A command is sent to the phone system within this time, or never. The page reports it one second later.
-const SENT_WITHIN_MS: u64 = 9_000;
+const SEND_TIMEOUT_MS: u64 = 9_000;
 /// The session answers at the deadline. This much later, its answer is no longer awaited.
 const ANSWER_LATE_MS: u64 = 700;
 const RETRY_AFTER: Duration = Duration::from_millis(100);
@@ -38,7 +38,7 @@ impl Phones {
             return self.order_at_home(user, order).await;
         }
         // This client sends no deadline and no copies. So this node does both, as the page would.
-        let deadline = self.home.earliest_arrival(self.node.clock.now()).after_ms(SENT_WITHIN_MS);
+        let deadline = self.home.earliest_arrival(self.node.clock.now()).after_ms(SEND_TIMEOUT_MS);
         order.id = order.id.or_else(|| getrandom::u64().ok().map(|bits| format!("{bits:016x}")));
         let may_repeat =
             order.id.is_some() && !matches!(order.action, PhoneAction::Command(PhoneCommand::Digits { .. }));
@@ -58,11 +58,11 @@ impl Phones {
     }
 
     async fn order_at_home(&self, user: &str, order: PhoneOrder) -> Result<Done, OrderError> {
-        let mut places = self.home.place.subscribe();
+        let mut places = self.home.location.subscribe();
         let place = places.borrow_and_update().clone();
         match place {
-            Place::Here => self.order_here(user, order).await,
-            Place::At(node) if self.node.may_act() => tokio::select! {
+            Location::Here => self.order_here(user, order).await,
+            Location::At(node) if self.node.may_act() => tokio::select! {
                 reply = self.ask(&node, Request::Order { user: user.to_owned(), order }) => match reply {
                     Ok(result) => result,
                     Err(PeerError::NotSupported | PeerError::NotNow) => Err(OrderError::Late),
@@ -70,7 +70,7 @@ impl Phones {
                 },
                 _ = places.changed() => Err(OrderError::Unanswered),
             },
-            Place::At(_) | Place::Unknown => Err(OrderError::Late),
+            Location::At(_) | Location::Unknown => Err(OrderError::Late),
         }
     }
 
@@ -80,7 +80,7 @@ impl Phones {
         let now = self.node.clock.now();
         let deadline =
             deadline.filter(|time| time.clock == self.home.clock && time.at > now).ok_or(OrderError::Late)?;
-        let deadline = deadline.at.min(now.after_ms(SENT_WITHIN_MS));
+        let deadline = deadline.at.min(now.after_ms(SEND_TIMEOUT_MS));
         let client = self.client(user)?;
         let carrying_out = async || match action {
             PhoneAction::Choose(choice) => Ok(self.choose(user.to_owned(), choice).await?),
@@ -111,7 +111,7 @@ impl Phones {
             let sending = timeout(left(ANSWER_LATE_MS), send(client, &session, command));
             match sending.await.unwrap_or(Ok(Err(Unanswered::TimedOut)))? {
                 Err(Unanswered::Sip { status: 481, is_repeat: false, .. }) => client.sign_in_again(&session),
-                Err(why) if why.is_definite() && why.is_for_now() => sleep(RETRY_AFTER).await,
+                Err(error) if error.is_definite() && error.is_for_now() => sleep(RETRY_AFTER).await,
                 Ok(reply) if !reply.is_done() && left(0).is_zero() => break,
                 reply => {
                     outcome(reply)?;
@@ -130,8 +130,8 @@ impl Phones {
             let mut phone = phone.cloned().unwrap_or_default();
             if phone.begin_dialling(id) { Ok(Edit::Put(phone)) } else { Err(()) }
         };
-        let failed = |why: &str| NotDone::Failed(why.to_owned());
-        self.node.records.edit(&key(user), edit).await.map_err(|why| match why {
+        let failed = |reason: &str| NotDone::Failed(reason.to_owned());
+        self.node.records.edit(&key(user), edit).await.map_err(|reason| match reason {
             EditError::Rejected(()) => failed("this number may have been dialled; look at your phone"),
             _ => failed("this number could not be dialled now; try again"),
         })

@@ -68,13 +68,13 @@ pub(in crate::gateway) fn answer(phones: Option<Arc<Phones>>, message: &[u8]) ->
 impl Phones {
     pub(super) async fn ask<T: DeserializeOwned>(&self, node: &str, request: Request) -> Result<T, PeerError> {
         let pair = self.node.pair.as_ref().ok_or(PeerError::NotSupported)?;
-        let within = if matches!(request, Request::Order { .. }) { ORDER_TIMEOUT } else { READ_TIMEOUT };
+        let time_max = if matches!(request, Request::Order { .. }) { ORDER_TIMEOUT } else { READ_TIMEOUT };
         let mut message = serde_json::to_vec(&Envelope { phone_page: request }).map_err(|_| PeerError::NotNow)?;
         // Without the line break, version 0.1.0 does not report that the request is unknown.
         message.push(b'\n');
-        match pair.send_within(node, message, within).await {
+        match pair.send_within(node, message, time_max).await {
             Ok(reply) => serde_json::from_slice(&reply).unwrap_or(Err(PeerError::Unanswered)),
-            Err(why) if why.contains("unknown variant") => Err(PeerError::NotSupported),
+            Err(error) if error.contains("unknown variant") => Err(PeerError::NotSupported),
             Err(_) => Err(PeerError::Unanswered),
         }
     }

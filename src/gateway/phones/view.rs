@@ -27,13 +27,13 @@ pub(super) fn commands(features: &Features) -> Vec<String> {
 }
 
 impl Phones {
-    /// Completes the view of a client: `began` has the time when each call was first seen.
+    /// Completes the view of a client: `started_at` has the time when each call was first seen.
     pub(super) fn view(
         &self,
         user: &str,
         view: PhoneView,
         calls: Option<&CallView>,
-        began: &BTreeMap<String, u64>,
+        started_at: &BTreeMap<String, u64>,
     ) -> PhoneView {
         let record = self.record(user);
         let call = |call: &Call| {
@@ -45,7 +45,7 @@ impl Phones {
                 name: self.name_of(&number),
                 number,
                 others: call.parties.len(),
-                since_ms: began.get(&call.id).copied().unwrap_or_default(),
+                since_ms: started_at.get(&call.id).copied().unwrap_or_default(),
             }
         };
         let missed = |call: &crate::machine::personal_phone::MissedCall| MissedCallView {

@@ -13,7 +13,8 @@ use serde_json::{Value, json};
 
 use super::fake_node::{AdminRig, PASSWORD, well};
 
-/// The part of JSON Schema that the document uses, but stricter: an object has every named property, and no other.
+/// The part of JSON Schema that the document uses, but stricter: an object has every required property, and no
+/// unnamed one.
 struct Document(Value);
 
 impl Document {
@@ -60,8 +61,11 @@ impl Document {
                 Some(named) => {
                     let (there, reply): (BTreeSet<&String>, BTreeSet<&String>) =
                         (fields.keys().collect(), named.keys().collect());
+                    let is_required =
+                        |name: &str| schema["required"].as_array().is_some_and(|all| all.contains(&json!(name)));
                     let odd =
-                        there.symmetric_difference(&reply).map(|name| format!("{at}.{name} stands on one side alone"));
+                        there.symmetric_difference(&reply).filter(|name| there.contains(*name) || is_required(name));
+                    let odd = odd.map(|name| format!("{at}.{name} stands on one side alone"));
                     let inner = fields.iter().filter_map(|(name, value)| Some((name, value, named.get(name)?)));
                     let inner =
                         inner.flat_map(|(name, value, schema)| self.faults(value, schema, &format!("{at}.{name}")));
@@ -132,7 +136,7 @@ fn send_with(rig: &AdminRig, token: &str, method: &str, path: &str, body: &str) 
         head.lines().find_map(|line| line.to_ascii_lowercase().strip_prefix("content-type: ").map(str::to_owned));
     let kind = kind.unwrap_or_default().split(';').next().unwrap_or_default().to_owned();
     let body = match kind.as_str() {
-        "application/json" => serde_json::from_reader(lines).unwrap(),
+        "application/json" if method != "HEAD" => serde_json::from_reader(lines).unwrap(),
         _ => Value::Null,
     };
     Answer { status, kind, body }
@@ -192,6 +196,42 @@ async fn every_response_matches_the_document() {
         }
     }
     assert!(checked >= 20, "{checked} answers were held against their schema");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn every_route_refuses_the_roles_below_its_own_and_a_viewer_changes_nothing() {
+    let rig = AdminRig::open("", None).await;
+    let document = document(&rig).await;
+    let mut refused = 0;
+    for (name, role) in [("grace", Role::Viewer), ("linus", Role::Operator)] {
+        rig.add_account(name, role).await;
+        let credentials = json!({ "name": name, "password": PASSWORD }).to_string();
+        let signed_in = send(&rig, "POST", "/api/v1/sign-in", &credentials);
+        let token = signed_in.body["token"].as_str().expect("a token");
+        for (path, methods) in document.0["paths"].as_object().expect("paths") {
+            for (method, operation) in methods.as_object().expect("methods") {
+                let Some(least) = operation.get("x-lyncpin-role") else {
+                    let is_open = !path.starts_with("/api/v1") && path != "/metrics";
+                    assert!(is_open || method == "post" && path.ends_with("/sign-in"), "{method} {path} has no role");
+                    continue;
+                };
+                let least: Role = serde_json::from_value(least.clone()).unwrap();
+                let is_personal = ["/api/v1/sign-in", "/api/v1/me/password"].contains(&path.as_str());
+                assert!(least != Role::Viewer || method == "get" || is_personal, "a viewer may {method} {path}");
+                if least > role {
+                    let answer = send_with(&rig, token, &method.to_uppercase(), &path.replace(['{', '}'], ""), "");
+                    assert_eq!(answer.status, 403, "{method} {path} as {role}");
+                    refused += 1;
+                }
+            }
+        }
+        for (method, path, status) in
+            [("PATCH", "/api/v1/node", 403), ("HEAD", "/api/v1/backup", 403), ("HEAD", "/api/v1/node", 200)]
+        {
+            assert_eq!(send_with(&rig, token, method, path, "").status, status, "{method} {path} as {role}");
+        }
+    }
+    assert!(refused >= 35, "{refused} requests were refused");
 }
 
 #[tokio::test(flavor = "multi_thread")]

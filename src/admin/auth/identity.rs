@@ -1,0 +1,155 @@
+//! Who sent a request, and how that was proved.
+
+use std::net::IpAddr;
+use std::sync::Arc;
+use std::time::Instant;
+
+use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
+use axum::response::Response;
+use base64::Engine;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use blake2::{Blake2s256, Digest};
+use tracing::info;
+
+use super::password::Verdict;
+use super::token::Authenticator;
+use crate::admin::backend::{Backend, NotDone};
+use crate::admin::http::OPERATOR_HEADER;
+use crate::admin::http::response::{answer, problem};
+use crate::admin::view::role::Role;
+use crate::clock::now_ms;
+
+/// Begins every token of a sign-in, so that an expired one is not counted as a guess of the configured token.
+const TOKEN_PREFIX: &str = "lyncpin-sign-in-";
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Identity {
+    /// The account's name, or the unproved name in the header.
+    pub name: String,
+    pub role: Role,
+    pub proof: Proof,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Proof {
+    /// A sign-in with name and password, by its id.
+    SignIn(String),
+    /// The same with a domain account.
+    Domain(String),
+    /// The token of `[admin] secret_file`.
+    Token,
+    /// No token is configured: a caller that reaches the listener on this machine is its administrator.
+    Nothing,
+}
+
+impl Proof {
+    pub fn name(&self) -> &'static str {
+        match self {
+            Self::SignIn(_) => "password",
+            Self::Domain(_) => "domain",
+            Self::Token => "token",
+            Self::Nothing => "nothing",
+        }
+    }
+
+    /// The id of the sign-in, if there is one.
+    pub fn sign_in(&self) -> Option<&str> {
+        match self {
+            Self::SignIn(id) | Self::Domain(id) => Some(id),
+            Self::Token | Self::Nothing => None,
+        }
+    }
+}
+
+/// A new token and the id of its sign-in. `None`: the kernel provides no random numbers.
+pub fn new_token() -> Option<(String, String)> {
+    let token = format!("{TOKEN_PREFIX}{}", random_text()?);
+    let id = hashed_token(&token);
+    Some((token, id))
+}
+
+/// 256 random bits.
+pub fn random_text() -> Option<String> {
+    let mut bits = [0; 32];
+    getrandom::fill(&mut bits).ok()?;
+    Some(URL_SAFE_NO_PAD.encode(bits))
+}
+
+/// The store contains only this hash. A token is random, so that a fast hash is enough.
+pub fn hashed_token(token: &str) -> String {
+    URL_SAFE_NO_PAD.encode(Blake2s256::digest(token))
+}
+
+/// The name in the header; it is not authenticated.
+pub fn operator_of(headers: &HeaderMap) -> String {
+    let operator = headers.get(OPERATOR_HEADER).and_then(|value| value.to_str().ok()).unwrap_or_default();
+    operator.chars().take(64).collect()
+}
+
+/// Err: the answer to a request that is not let in.
+pub async fn identify(
+    backend: Arc<dyn Backend>,
+    authenticator: &Authenticator,
+    from: IpAddr,
+    headers: &HeaderMap,
+) -> Result<Identity, Response> {
+    let authorization = headers.get(header::AUTHORIZATION).and_then(|value| value.to_str().ok());
+    let bearer = authorization.and_then(|value| value.split_once(' ')).map(|(_, token)| token.trim());
+    if let Some(token) = bearer.filter(|token| token.starts_with(TOKEN_PREFIX)) {
+        return match signed_in(backend, &hashed_token(token)) {
+            Ok(Some(identity)) => Ok(identity),
+            Ok(None) => Err(unauthorized("this sign-in has ended; sign in again")),
+            Err(NotDone::Refused(reason)) => Err(unauthorized(&reason)),
+            // 503: a page that is signed in stays so while the node starts.
+            Err(failed) => Err(answer(Err(failed))),
+        };
+    }
+    match authenticator.check(from, authorization, Instant::now()).await {
+        Verdict::Granted => {
+            let proof = if authenticator.has_secret() { Proof::Token } else { Proof::Nothing };
+            Ok(Identity { name: operator_of(headers), role: Role::Administrator, proof })
+        }
+        Verdict::Denied => Err(unauthorized("the token is missing or wrong")),
+        Verdict::LockedOut => {
+            info!(peer = %from, "locked out of the admin API for a minute: too many wrong tokens");
+            Err(problem(StatusCode::TOO_MANY_REQUESTS, "too many wrong tokens; try again in a minute"))
+        }
+    }
+}
+
+pub fn unauthorized(reason: &str) -> Response {
+    let mut refused = problem(StatusCode::UNAUTHORIZED, reason);
+    let ask = HeaderValue::from_static("Basic realm=\"Lyncpin\", charset=\"UTF-8\"");
+    refused.headers_mut().insert(header::WWW_AUTHENTICATE, ask);
+    refused
+}
+
+/// `None`: the sign-in has ended, or never existed. Err: this node cannot read the sign-ins yet.
+pub fn signed_in(backend: Arc<dyn Backend>, id: &str) -> Result<Option<Identity>, NotDone> {
+    let now_ms = now_ms();
+    let book = backend.accounts()?.load()?;
+    let Some((sign_in, role)) = book.sign_in(id, now_ms) else { return Ok(None) };
+    if sign_in.is_use_due(now_ms) {
+        let id = id.to_owned();
+        // Err: there is no quorum. The next request tries again.
+        tokio::spawn(
+            async move { backend.accounts()?.change(Box::new(move |book| book.use_sign_in(&id, now_ms))).await },
+        );
+    }
+    let proof = if sign_in.domain.is_some() { Proof::Domain } else { Proof::SignIn };
+    Ok(Some(Identity { name: sign_in.name.clone(), role, proof: proof(id.to_owned()) }))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_token_is_random_and_its_id_does_not_contain_it() {
+        let ((one, id), (other, _)) = (new_token().unwrap(), new_token().unwrap());
+        assert_ne!(one, other);
+        assert_eq!(one.len(), TOKEN_PREFIX.len() + 43);
+        assert_eq!(id, hashed_token(&one));
+        assert!(!id.contains(&one[TOKEN_PREFIX.len()..]));
+    }
+}

@@ -1,0 +1,69 @@
+//! Passwords and tokens stored as Argon2 hashes.
+
+use std::sync::Arc;
+
+use argon2::Argon2;
+use argon2::password_hash::{PasswordHash, PasswordHasher, PasswordVerifier, SaltString};
+use tokio::sync::Semaphore;
+
+/// Fits no password. Compared if a name is unknown, so that the answer takes the same time.
+const DECOY: &str = "$argon2id$v=19$m=19456,t=2,p=1$AAAAAAAAAAAAAAAAAAAAAA$AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA";
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Verdict {
+    Granted,
+    /// 401: the token or password is missing or wrong.
+    Denied,
+    /// 429: too many wrong ones.
+    LockedOut,
+}
+
+/// The hash of a token or password. `None`: the kernel provides no random numbers. Slow on purpose.
+pub fn hash_of(secret: &str) -> Option<String> {
+    let mut bits = [0; 16];
+    getrandom::fill(&mut bits).ok()?;
+    let salt = SaltString::encode_b64(&bits).ok()?;
+    Argon2::default().hash_password(secret.as_bytes(), &salt).ok().map(|hash| hash.to_string())
+}
+
+/// Compares secrets with their hashes, one at a time and off the thread that answers health checks. So guessing
+/// uses one core at most.
+pub struct PasswordCheck {
+    turn: Arc<Semaphore>,
+}
+
+impl Default for PasswordCheck {
+    fn default() -> Self {
+        Self { turn: Arc::new(Semaphore::new(1)) }
+    }
+}
+
+impl PasswordCheck {
+    /// `count` is called when it is this secret's turn, and counts it as a wrong guess. False: the client is locked
+    /// out. `hash`: `None` if the name is unknown.
+    pub async fn check(&self, count: impl FnOnce() -> bool, secret: String, hash: Option<String>) -> Verdict {
+        let Ok(turn) = self.turn.clone().acquire_owned().await else { return Verdict::Denied };
+        if !count() {
+            return Verdict::LockedOut;
+        }
+        let compared = tokio::task::spawn_blocking(move || {
+            // The turn lasts even if the client disconnects.
+            let _turn = turn;
+            PasswordHash::new(hash.as_deref().unwrap_or(DECOY))
+                .is_ok_and(|hash| Argon2::default().verify_password(secret.as_bytes(), &hash).is_ok())
+        });
+        if compared.await.unwrap_or(false) { Verdict::Granted } else { Verdict::Denied }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_unknown_name_costs_as_much_as_a_wrong_password() {
+        let cost = |hash: &str| hash.split('$').take(4).map(str::to_owned).collect::<Vec<_>>();
+        assert_eq!(cost(DECOY), cost(&hash_of("a long password").unwrap()));
+        assert!(PasswordHash::new(DECOY).unwrap().hash.is_some());
+    }
+}

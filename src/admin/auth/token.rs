@@ -1,0 +1,231 @@
+//! Checks the token of `[admin] secret_file`, in constant time or with its Argon2 hash.
+
+use std::net::IpAddr;
+use std::sync::OnceLock;
+use std::time::Instant;
+
+use argon2::Params;
+use argon2::password_hash::PasswordHash;
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
+use parking_lot::Mutex;
+
+use super::lock_out::LockOut;
+use super::password::{PasswordCheck, Verdict};
+use crate::config::{Secret, SecretError, SecretSource};
+
+/// Why the configured token cannot be used.
+#[derive(Debug, thiserror::Error)]
+pub enum TokenError {
+    #[error(transparent)]
+    Unreadable(#[from] SecretError),
+    #[error("{0}")]
+    InvalidHash(argon2::password_hash::Error),
+    #[error("it has no salt or no hash; make one with `lyncpin ctl hash`")]
+    IncompleteHash,
+}
+
+/// The content of `secret_file`.
+enum StoredSecret {
+    Token(Secret),
+    Hash(String),
+    /// Unreadable when the node started. Each request tries again, and is rejected until the file can be read.
+    Awaited {
+        source: SecretSource,
+        found: OnceLock<Box<StoredSecret>>,
+    },
+}
+
+impl StoredSecret {
+    /// Err: the content looks like a hash but is not a valid one.
+    fn of(secret: Secret) -> Result<Self, TokenError> {
+        if !secret.reveal().starts_with("$argon2") {
+            return Ok(Self::Token(secret));
+        }
+        let hash = PasswordHash::new(secret.reveal()).map_err(TokenError::InvalidHash)?;
+        Params::try_from(&hash).map_err(TokenError::InvalidHash)?;
+        if hash.salt.is_none() || hash.hash.is_none() {
+            return Err(TokenError::IncompleteHash);
+        }
+        Ok(Self::Hash(secret.reveal().to_owned()))
+    }
+
+    /// Err: why all requests are rejected.
+    fn found(&self) -> Result<&Self, TokenError> {
+        let Self::Awaited { source, found } = self else { return Ok(self) };
+        if let Some(found) = found.get() {
+            return Ok(found);
+        }
+        let secret = source.load()?;
+        let stored = Self::of(secret)?;
+        Ok(found.get_or_init(|| Box::new(stored)))
+    }
+}
+
+pub struct Authenticator {
+    stored: Option<StoredSecret>,
+    hashes: PasswordCheck,
+    lock_out: LockOut,
+    /// The last token that matched the hash: Argon2 is slow on purpose, and a page sends a request every
+    /// second.
+    cached: Mutex<Option<Secret>>,
+    comparing: tokio::sync::Mutex<()>,
+}
+
+impl Authenticator {
+    /// Err: the secret looks like a hash but is not a valid one.
+    pub fn new(secret: Option<Secret>) -> Result<Self, TokenError> {
+        Ok(Self::with(secret.map(StoredSecret::of).transpose()?))
+    }
+
+    /// For a secret that cannot be read yet.
+    pub fn awaiting(source: SecretSource) -> Self {
+        Self::with(Some(StoredSecret::Awaited { source, found: OnceLock::new() }))
+    }
+
+    fn with(stored: Option<StoredSecret>) -> Self {
+        let (hashes, lock_out) = Default::default();
+        Self { stored, hashes, lock_out, cached: Mutex::default(), comparing: Default::default() }
+    }
+
+    /// Why all requests are rejected. `None`: the secret has been read, or none is configured.
+    pub fn trouble(&self) -> Option<TokenError> {
+        self.stored.as_ref()?.found().err()
+    }
+
+    pub fn has_secret(&self) -> bool {
+        self.stored.is_some()
+    }
+
+    /// `authorization`: the header as received. Programs send Bearer, browsers send Basic with any user name.
+    pub async fn check(&self, from: IpAddr, authorization: Option<&str>, now: Instant) -> Verdict {
+        let Some(stored) = &self.stored else { return Verdict::Granted };
+        let Ok(stored) = stored.found() else { return Verdict::Denied };
+        let lock_out = &self.lock_out;
+        if lock_out.is_on(from, now) {
+            return Verdict::LockedOut;
+        }
+        let Some(token) = authorization.and_then(token_of) else { return Verdict::Denied };
+        let verdict = match stored {
+            StoredSecret::Hash(hash) => self.check_hash(from, now, &token, hash).await,
+            StoredSecret::Token(secret) if are_same(secret.reveal().as_bytes(), token.as_bytes()) => Verdict::Granted,
+            StoredSecret::Token(_) | StoredSecret::Awaited { .. } => {
+                lock_out.count(from, now);
+                Verdict::Denied
+            }
+        };
+        if verdict == Verdict::Granted {
+            lock_out.forget(from);
+        }
+        verdict
+    }
+
+    async fn check_hash(&self, from: IpAddr, now: Instant, token: &str, hash: &str) -> Verdict {
+        if self.is_cached(token) {
+            return Verdict::Granted;
+        }
+        // A page that is opened sends several requests at once: the first one compares for all.
+        let _comparing = self.comparing.lock().await;
+        if self.is_cached(token) {
+            return Verdict::Granted;
+        }
+        let verdict =
+            self.hashes.check(|| self.lock_out.count(from, now), token.to_owned(), Some(hash.to_owned())).await;
+        if verdict == Verdict::Granted {
+            *self.cached.lock() = Some(Secret::new(token));
+        }
+        verdict
+    }
+
+    fn is_cached(&self, token: &str) -> bool {
+        let cached = self.cached.lock();
+        cached.as_ref().is_some_and(|cached| are_same(cached.reveal().as_bytes(), token.as_bytes()))
+    }
+}
+
+fn token_of(authorization: &str) -> Option<String> {
+    let (scheme, rest) = authorization.split_once(' ')?;
+    if scheme.eq_ignore_ascii_case("bearer") {
+        return Some(rest.trim().to_owned());
+    }
+    if !scheme.eq_ignore_ascii_case("basic") {
+        return None;
+    }
+    let decoded = String::from_utf8(STANDARD.decode(rest.trim()).ok()?).ok()?;
+    decoded.split_once(':').map(|(_, token)| token.to_owned())
+}
+
+/// Compares in constant time: the duration reveals only the length.
+fn are_same(one: &[u8], other: &[u8]) -> bool {
+    one.len() == other.len() && one.iter().zip(other).fold(0, |wrong, (a, b)| wrong | (a ^ b)) == 0
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::admin::auth::lock_out::FAILURES_MAX;
+    use crate::admin::auth::password::hash_of;
+
+    const HERE: IpAddr = IpAddr::V4(std::net::Ipv4Addr::LOCALHOST);
+    const THERE: IpAddr = IpAddr::V4(std::net::Ipv4Addr::new(10, 0, 0, 9));
+
+    fn authenticator(secret: &str) -> Authenticator {
+        Authenticator::new(Some(Secret::new(secret))).unwrap()
+    }
+
+    #[tokio::test]
+    async fn only_the_token_is_granted_access_also_by_its_hash() {
+        let hash = hash_of("correct horse").unwrap();
+        assert!(hash.starts_with("$argon2id$"));
+        for authenticator in [authenticator("correct horse"), authenticator(&hash)] {
+            let now = Instant::now();
+            let check = async |header: Option<&str>| authenticator.check(HERE, header, now).await;
+            assert_eq!(check(Some("Bearer correct horse")).await, Verdict::Granted);
+            assert_eq!(check(Some("bearer  correct horse ")).await, Verdict::Granted);
+            let basic = format!("Basic {}", STANDARD.encode("me:correct horse"));
+            assert_eq!(check(Some(&basic)).await, Verdict::Granted);
+            for wrong in ["Bearer correct", "Bearer", "Basic !!", "Digest correct horse", "", "Bearer correct horsf"] {
+                assert_eq!(check(Some(wrong)).await, Verdict::Denied, "{wrong}");
+            }
+            assert_eq!(check(None).await, Verdict::Denied);
+            assert_eq!(check(Some(&format!("Bearer {hash}"))).await, Verdict::Denied, "the hash is not the token");
+        }
+        assert!(Authenticator::new(Some(Secret::new("$argon2id$broken"))).is_err());
+    }
+
+    #[tokio::test]
+    async fn an_unreadable_token_rejects_all_requests_until_it_can_be_read() {
+        let folder = tempfile::tempdir().unwrap();
+        let file = folder.path().join("token");
+        let authenticator = Authenticator::awaiting(SecretSource::File(file.clone()));
+        let now = Instant::now();
+        for header in [None, Some("Bearer "), Some("Bearer right")] {
+            assert_eq!(authenticator.check(HERE, header, now).await, Verdict::Denied, "{header:?}");
+        }
+        assert!(
+            authenticator.has_secret()
+                && authenticator.trouble().is_some_and(|error| error.to_string().contains("token"))
+        );
+        std::fs::write(&file, "right\n").unwrap();
+        assert!(authenticator.trouble().is_none());
+        assert_eq!(authenticator.check(HERE, Some("Bearer right"), now).await, Verdict::Granted);
+        assert_eq!(authenticator.check(HERE, Some("Bearer wrong"), now).await, Verdict::Denied);
+    }
+
+    #[tokio::test]
+    async fn wrong_tokens_lock_an_address_out_and_the_right_one_clears_them() {
+        let authenticator = authenticator("right");
+        let now = Instant::now();
+        for round in 0..3 {
+            for _ in 1..FAILURES_MAX {
+                assert_eq!(authenticator.check(THERE, Some("Bearer wrong"), now).await, Verdict::Denied, "{round}");
+            }
+            assert_eq!(authenticator.check(THERE, Some("Bearer right"), now).await, Verdict::Granted);
+        }
+        for _ in 0..FAILURES_MAX {
+            assert_eq!(authenticator.check(THERE, Some("Bearer wrong"), now).await, Verdict::Denied);
+        }
+        assert_eq!(authenticator.check(THERE, Some("Bearer right"), now).await, Verdict::LockedOut);
+        assert_eq!(authenticator.check(HERE, Some("Bearer right"), now).await, Verdict::Granted);
+    }
+}

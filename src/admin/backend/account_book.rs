@@ -1,0 +1,432 @@
+//! The accounts of a site and their sign-ins. They are one record: a rule about all of them also holds when two
+//! administrators change them on different nodes.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde::{Deserialize, Serialize};
+
+use super::NotDone;
+use super::domain_check::DomainRole;
+use crate::admin::view::role::Role;
+
+const ACCOUNTS_MAX: usize = 200;
+/// If there are more, the one that was unused for the longest time ends.
+const SIGN_INS_MAX: usize = 400;
+const SIGN_INS_OF_ACCOUNT_MAX: usize = 20;
+const NAME_BYTES_MAX: usize = 64;
+
+/// A sign-in ends after this time without a request.
+const IDLE_MAX_MS: u64 = 2 * 3_600_000;
+/// It ends after this time in any case.
+const SIGN_IN_MAX_MS: u64 = 24 * 3_600_000;
+/// The time of the last request is stored this often at most: each time is a commit.
+const USE_STORED_EVERY_MS: u64 = 10 * 60_000;
+
+/// Times are in milliseconds since 1970.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct AccountBook {
+    #[serde(default)]
+    accounts: Vec<Account>,
+    #[serde(default)]
+    sign_ins: Vec<SignIn>,
+    /// The checks of signed-in domain accounts that fail, for either page, and since when.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub(crate) unchecked_since_ms: BTreeMap<String, u64>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Account {
+    /// As [`account_name`] returns it.
+    pub name: String,
+    pub role: Role,
+    /// The Argon2 hash of the password.
+    pub password: String,
+    /// The SIP address of the person whose phone the account controls on the phone page.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub user: Option<String>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SignIn {
+    /// The hash of its token.
+    pub id: String,
+    /// Of the account, which has the role unless it is a domain account.
+    pub name: String,
+    pub(crate) began_ms: u64,
+    used_ms: u64,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub domain: Option<DomainRole>,
+    /// When the password of its domain account was set. A later one ends the sign-in.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) password_set_ms: Option<u64>,
+}
+
+impl SignIn {
+    pub fn new(id: String, name: String, now_ms: u64) -> Self {
+        Self { id, name, began_ms: now_ms, used_ms: now_ms, domain: None, password_set_ms: None }
+    }
+
+    pub fn of_domain(id: String, name: String, domain: DomainRole, now_ms: u64) -> Self {
+        Self { domain: Some(domain), ..Self::new(id, name, now_ms) }
+    }
+
+    fn is_of(&self, account: &str) -> bool {
+        self.domain.is_none() && self.name == account
+    }
+
+    fn is_valid(&self, now_ms: u64) -> bool {
+        now_ms.saturating_sub(self.used_ms) < IDLE_MAX_MS && now_ms.saturating_sub(self.began_ms) < SIGN_IN_MAX_MS
+    }
+
+    /// Whether the time of a request now must be stored.
+    pub fn is_use_due(&self, now_ms: u64) -> bool {
+        now_ms.saturating_sub(self.used_ms) >= USE_STORED_EVERY_MS
+    }
+}
+
+/// The name as it is stored: in lower case, so that `Grace` and `grace` are one account. Err: why it cannot be one.
+pub fn account_name(text: &str) -> Result<String, NotDone> {
+    let name = text.trim().to_lowercase();
+    let is_allowed = |c: char| c.is_alphanumeric() || ".-_@".contains(c);
+    if name.is_empty() || name.len() > NAME_BYTES_MAX || !name.chars().all(is_allowed) {
+        return Err(refused(format!(
+            "an account's name has 1 to {NAME_BYTES_MAX} letters, digits or the characters . - _ @"
+        )));
+    }
+    Ok(name)
+}
+
+fn refused(reason: impl Into<String>) -> NotDone {
+    NotDone::Refused(reason.into())
+}
+
+impl AccountBook {
+    /// Sorted by name.
+    pub fn accounts(&self) -> &[Account] {
+        &self.accounts
+    }
+
+    pub fn account(&self, name: &str) -> Option<&Account> {
+        self.accounts.iter().find(|account| account.name == name)
+    }
+
+    /// How many sign-ins of this account are valid now.
+    pub fn sign_ins_of(&self, name: &str, now_ms: u64) -> usize {
+        self.sign_ins.iter().filter(|sign_in| sign_in.is_of(name) && sign_in.is_valid(now_ms)).count()
+    }
+
+    pub fn add(&mut self, account: Account) -> Result<(), NotDone> {
+        if self.account(&account.name).is_some() {
+            return Err(refused(format!("there is an account {} already; change that one", account.name)));
+        }
+        if self.accounts.len() >= ACCOUNTS_MAX {
+            return Err(refused(format!("there are {ACCOUNTS_MAX} accounts already; remove an unused one")));
+        }
+        self.accounts.push(account);
+        self.accounts.sort_by(|one, other| one.name.cmp(&other.name));
+        Ok(())
+    }
+
+    /// Changes role or password. A new password ends the account's sign-ins.
+    ///
+    /// `keeps_administrator`: the last administrator keeps the role.
+    pub fn change(
+        &mut self,
+        name: &str,
+        role: Option<Role>,
+        password: Option<String>,
+        keeps_administrator: bool,
+    ) -> Result<(), NotDone> {
+        if keeps_administrator && role.is_some_and(|role| role != Role::Administrator) {
+            self.check_not_last(name)?;
+        }
+        let account = self.accounts.iter_mut().find(|account| account.name == name).ok_or_else(|| unknown(name))?;
+        account.role = role.unwrap_or(account.role);
+        if let Some(password) = password {
+            account.password = password;
+            self.sign_ins.retain(|sign_in| !sign_in.is_of(name));
+        }
+        Ok(())
+    }
+
+    /// `None`: the account controls no phone.
+    pub fn change_user(&mut self, name: &str, user: Option<String>) -> Result<(), NotDone> {
+        let account = self.accounts.iter_mut().find(|account| account.name == name).ok_or_else(|| unknown(name))?;
+        account.user = user;
+        Ok(())
+    }
+
+    /// Sets the password that its owner has chosen. `checked`: the account whose former password was right. All other
+    /// sign-ins of the account end.
+    pub fn change_own_password(&mut self, sign_in: &str, checked: &Account, password: String) -> Result<(), NotDone> {
+        let account = self.accounts.iter_mut().find(|account| *account == checked).ok_or_else(changed_meanwhile)?;
+        account.password = password;
+        self.sign_ins.retain(|other| other.id == sign_in || !other.is_of(&checked.name));
+        Ok(())
+    }
+
+    /// Also ends its sign-ins.
+    pub fn remove(&mut self, name: &str, keeps_administrator: bool) -> Result<(), NotDone> {
+        if self.account(name).is_none() {
+            return Err(unknown(name));
+        }
+        if keeps_administrator {
+            self.check_not_last(name)?;
+        }
+        self.accounts.retain(|account| account.name != name);
+        self.sign_ins.retain(|sign_in| !sign_in.is_of(name));
+        Ok(())
+    }
+
+    fn check_not_last(&self, name: &str) -> Result<(), NotDone> {
+        let mut administrators = self.accounts.iter().filter(|account| account.role == Role::Administrator);
+        match (administrators.next(), administrators.next()) {
+            (Some(last), None) if last.name == name => Err(refused(format!(
+                "{name} is the last administrator; make another account administrator first, or configure a token \
+                 ([admin] secret_file)"
+            ))),
+            _ => Ok(()),
+        }
+    }
+
+    /// The sign-in with this id and its present role, if it is still valid.
+    pub fn sign_in(&self, id: &str, now_ms: u64) -> Option<(&SignIn, Role)> {
+        let sign_in = self.sign_ins.iter().find(|sign_in| sign_in.id == id && sign_in.is_valid(now_ms))?;
+        let role = match &sign_in.domain {
+            Some(domain) => domain.role,
+            None => self.account(&sign_in.name)?.role,
+        };
+        Some((sign_in, role))
+    }
+
+    /// The domain accounts that are signed in, each once.
+    pub fn domain_accounts(&self, now_ms: u64) -> BTreeSet<&str> {
+        self.domain_sign_ins(now_ms).map(|(_, domain)| domain.account.as_str()).collect()
+    }
+
+    pub(crate) fn domain_sign_ins(&self, now_ms: u64) -> impl Iterator<Item = (&SignIn, &DomainRole)> {
+        let valid = self.sign_ins.iter().filter(move |sign_in| sign_in.is_valid(now_ms));
+        valid.filter_map(|sign_in| Some((sign_in, sign_in.domain.as_ref()?)))
+    }
+
+    /// Gives domain accounts their present role, and ends the sign-ins of those without one. Only these `accounts` have
+    /// been looked up.
+    pub fn update_domain_roles(&mut self, accounts: &[String], roles: &BTreeMap<String, Role>) {
+        let change = |sign_in: &SignIn| {
+            let domain = sign_in.domain.as_ref().filter(|domain| accounts.contains(&domain.account))?;
+            Some((sign_in.id.clone(), roles.get(&domain.account).copied()))
+        };
+        self.change_domain_sign_ins(&self.sign_ins.iter().filter_map(change).collect());
+    }
+
+    /// `roles`: by the id of a sign-in. `None` ends it.
+    pub(crate) fn change_domain_sign_ins(&mut self, roles: &BTreeMap<String, Option<Role>>) {
+        self.sign_ins.retain_mut(|sign_in| {
+            let (Some(domain), Some(role)) = (&mut sign_in.domain, roles.get(&sign_in.id)) else { return true };
+            domain.role = role.unwrap_or(domain.role);
+            role.is_some()
+        });
+    }
+
+    /// Adds a sign-in, and removes those that have ended. `checked`: the account whose password was right. Refused
+    /// if it has changed since.
+    pub fn begin_sign_in(&mut self, sign_in: SignIn, checked: &Account) -> Result<(), NotDone> {
+        if self.account(&sign_in.name) != Some(checked) {
+            return Err(changed_meanwhile());
+        }
+        self.begin_domain_sign_in(sign_in);
+        Ok(())
+    }
+
+    /// As [`Self::begin_sign_in`], for an account that Active Directory has checked.
+    pub fn begin_domain_sign_in(&mut self, sign_in: SignIn) {
+        let now_ms = sign_in.began_ms;
+        self.sign_ins.retain(|other| other.is_valid(now_ms));
+        // A domain account stays the same when it is renamed.
+        let account = |sign_in: &SignIn| sign_in.domain.as_ref().map_or(&sign_in.name, |own| &own.account).clone();
+        let own = account(&sign_in);
+        while self.sign_ins.iter().filter(|other| account(other) == own).count() >= SIGN_INS_OF_ACCOUNT_MAX {
+            self.end_longest_unused(|other| account(other) == own);
+        }
+        while self.sign_ins.len() >= SIGN_INS_MAX {
+            self.end_longest_unused(|_| true);
+        }
+        self.sign_ins.push(sign_in);
+    }
+
+    fn end_longest_unused(&mut self, is_meant: impl Fn(&SignIn) -> bool) {
+        let meant = self.sign_ins.iter().enumerate().filter(|(_, sign_in)| is_meant(sign_in));
+        if let Some((at, _)) = meant.min_by_key(|(_, sign_in)| sign_in.used_ms) {
+            self.sign_ins.remove(at);
+        }
+    }
+
+    pub fn end_sign_in(&mut self, id: &str) -> Result<(), NotDone> {
+        self.sign_ins.retain(|sign_in| sign_in.id != id);
+        Ok(())
+    }
+
+    /// Stores the time of a request.
+    pub fn use_sign_in(&mut self, id: &str, now_ms: u64) -> Result<(), NotDone> {
+        if let Some(sign_in) = self.sign_ins.iter_mut().find(|sign_in| sign_in.id == id && sign_in.is_use_due(now_ms)) {
+            sign_in.used_ms = now_ms;
+        }
+        Ok(())
+    }
+}
+
+fn changed_meanwhile() -> NotDone {
+    refused("the account has just been changed; sign in again")
+}
+
+fn unknown(name: &str) -> NotDone {
+    refused(format!("there is no account {name}"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const HOUR: u64 = 3_600_000;
+
+    fn account(name: &str, role: Role) -> Account {
+        Account { name: name.to_owned(), role, password: "hash".to_owned(), user: None }
+    }
+
+    fn book(accounts: &[(&str, Role)]) -> AccountBook {
+        let mut book = AccountBook::default();
+        accounts.iter().for_each(|(name, role)| book.add(account(name, *role)).unwrap());
+        book
+    }
+
+    fn begin(book: &mut AccountBook, id: &str, name: &str, now_ms: u64) {
+        let checked = book.account(name).unwrap().clone();
+        book.begin_sign_in(SignIn::new(id.to_owned(), name.to_owned(), now_ms), &checked).unwrap();
+    }
+
+    #[test]
+    fn a_name_is_stored_in_one_spelling() {
+        let name = |text: &str| account_name(text).ok();
+        assert_eq!(name(" Grace.Hopper ").as_deref(), Some("grace.hopper"));
+        assert_eq!(name("JÜRGEN@contoso.com").as_deref(), Some("jürgen@contoso.com"));
+        for wrong in ["", "  ", "a b", "a/b", "<b>", "a\nb", &"x".repeat(65)] {
+            assert_eq!(name(wrong), None, "{wrong:?}");
+        }
+    }
+
+    #[test]
+    fn a_sign_in_ends_when_it_is_not_used_and_after_a_day_in_any_case() {
+        let mut book = book(&[("grace", Role::Viewer)]);
+        begin(&mut book, "1", "grace", HOUR);
+        assert!(book.sign_in("1", 3 * HOUR - 1).is_some() && book.sign_in("2", HOUR).is_none());
+        assert!(book.sign_in("1", 3 * HOUR).is_none(), "two hours without a request");
+        for hour in 1..25 {
+            book.use_sign_in("1", hour * HOUR).unwrap();
+            assert!(book.sign_in("1", hour * HOUR).is_some(), "{hour}");
+        }
+        assert!(book.sign_in("1", 25 * HOUR).is_none(), "a day");
+        let stored = book.clone();
+        book.use_sign_in("1", 24 * HOUR + USE_STORED_EVERY_MS - 1).unwrap();
+        assert_eq!(book, stored, "not each request is a commit");
+    }
+
+    #[test]
+    fn sign_ins_are_bounded_and_the_longest_unused_ends_first() {
+        let mut book = book(&[("grace", Role::Viewer), ("linus", Role::Viewer)]);
+        begin(&mut book, "linus", "linus", 0);
+        for n in 0..=SIGN_INS_OF_ACCOUNT_MAX {
+            begin(&mut book, &n.to_string(), "grace", 1 + n as u64);
+        }
+        assert_eq!(book.sign_ins_of("grace", 100), SIGN_INS_OF_ACCOUNT_MAX);
+        assert!(book.sign_in("0", 100).is_none() && book.sign_in("1", 100).is_some());
+        assert!(book.sign_in("linus", 100).is_some(), "one account cannot end the sign-ins of another");
+        for n in 0..2 * SIGN_INS_MAX {
+            let name = format!("user{}", n % 100);
+            // Err: it is there already.
+            let _ = book.add(account(&name, Role::Viewer));
+            begin(&mut book, &format!("x{n}"), &name, 200);
+        }
+        assert_eq!(book.sign_ins.len(), SIGN_INS_MAX);
+        begin(&mut book, "new", "grace", 200 + IDLE_MAX_MS);
+        assert_eq!(book.sign_ins.len(), 1, "those that have ended are removed");
+    }
+
+    #[test]
+    fn a_new_password_ends_the_sign_ins_and_a_new_role_applies_to_them() {
+        let mut book = book(&[("grace", Role::Viewer), ("linus", Role::Viewer)]);
+        for name in ["grace", "linus"] {
+            begin(&mut book, name, name, 0);
+        }
+        let checked = book.account("grace").unwrap().clone();
+        book.change("grace", None, Some("new".to_owned()), true).unwrap();
+        assert_eq!((book.sign_ins_of("grace", 1), book.sign_ins_of("linus", 1)), (0, 1));
+        assert_eq!(book.account("grace").unwrap(), &Account { password: "new".into(), ..checked.clone() });
+        let late = SignIn::new("late".into(), "grace".into(), 1);
+        assert!(book.begin_sign_in(late, &checked).is_err(), "the former password was checked");
+        book.change("linus", Some(Role::Operator), None, true).unwrap();
+        assert_eq!(book.sign_in("linus", 1).unwrap().1, Role::Operator);
+        book.remove("linus", true).unwrap();
+        book.add(account("linus", Role::Administrator)).unwrap();
+        assert!(book.sign_in("linus", 1).is_none(), "another person may have the name now");
+        assert!(book.change("nobody", None, None, true).is_err() && book.remove("nobody", true).is_err());
+    }
+
+    #[test]
+    fn a_password_change_keeps_only_the_current_sign_in() {
+        let mut book = book(&[("grace", Role::Viewer)]);
+        for id in ["here", "there"] {
+            begin(&mut book, id, "grace", 0);
+        }
+        let checked = book.account("grace").unwrap().clone();
+        book.change_own_password("here", &checked, "new".to_owned()).unwrap();
+        assert!(book.sign_in("here", 1).is_some() && book.sign_in("there", 1).is_none());
+        assert!(book.change_own_password("here", &checked, "newer".to_owned()).is_err(), "the old one was checked");
+        assert_eq!(book.account("grace").unwrap().password, "new");
+    }
+
+    #[test]
+    fn a_domain_account_has_the_role_of_its_groups_and_is_no_local_account_of_that_name() {
+        let mut book = book(&[("grace", Role::Administrator)]);
+        let domain = |account: &str, role| DomainRole { account: account.to_owned(), role };
+        let begin = |book: &mut AccountBook, id: &str, account: &str| {
+            let domain = domain(account, Role::Operator);
+            book.begin_domain_sign_in(SignIn::of_domain(id.to_owned(), "grace".to_owned(), domain, 0));
+        };
+        begin(&mut book, "1", "a");
+        begin(&mut book, "2", "b");
+        assert_eq!(book.sign_in("1", 1).unwrap().1, Role::Operator);
+        assert_eq!((book.sign_ins_of("grace", 1), book.domain_accounts(1).len()), (0, 2));
+        book.change("grace", None, Some("new".to_owned()), true).unwrap();
+        assert!(book.sign_in("1", 1).is_some());
+        begin(&mut book, "3", "c");
+        let looked_up = ["a", "b"].map(str::to_owned);
+        book.update_domain_roles(&looked_up, &BTreeMap::from([("a".to_owned(), Role::Viewer)]));
+        assert_eq!(book.sign_in("1", 1).unwrap().1, Role::Viewer);
+        assert!(book.sign_in("2", 1).is_none(), "it has left the group");
+        assert!(book.sign_in("3", 1).is_some(), "it signed in meanwhile");
+    }
+
+    #[test]
+    fn the_last_administrator_stays_unless_there_is_a_token() {
+        let mut book = book(&[("ada", Role::Administrator), ("grace", Role::Administrator), ("linus", Role::Viewer)]);
+        book.remove("linus", true).unwrap();
+        book.change("ada", Some(Role::Operator), None, true).unwrap();
+        assert!(book.remove("grace", true).is_err());
+        assert!(book.change("grace", Some(Role::Viewer), None, true).is_err());
+        book.change("grace", Some(Role::Administrator), Some("new".to_owned()), true).unwrap();
+        book.remove("ada", true).unwrap();
+        book.remove("grace", false).unwrap();
+        assert!(book.accounts().is_empty());
+    }
+
+    #[test]
+    fn accounts_are_bounded_and_each_name_is_there_once() {
+        let mut book = AccountBook::default();
+        for n in 0..ACCOUNTS_MAX {
+            book.add(account(&format!("user{n}"), Role::Viewer)).unwrap();
+        }
+        assert!(book.add(account("user1", Role::Viewer)).is_err_and(|error| error.to_string().contains("already")));
+        assert!(book.add(account("one-more", Role::Viewer)).is_err());
+        assert!(book.accounts().is_sorted_by_key(|account| &account.name));
+    }
+}

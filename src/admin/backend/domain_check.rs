@@ -1,0 +1,53 @@
+//! The interface between signing in and Active Directory.
+
+use futures_util::future::BoxFuture;
+use serde::{Deserialize, Serialize};
+
+use crate::admin::view::role::Role;
+use crate::config::Secret;
+
+/// A domain account with the role that its groups give it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct DomainRole {
+    /// The account's objectGUID, which stays the same when it is renamed.
+    pub account: String,
+    pub role: Role,
+}
+
+/// A domain account whose password was right.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct DomainSignIn {
+    /// `grace@contoso.com`.
+    pub name: String,
+    pub domain: DomainRole,
+}
+
+/// Why a domain account does not sign in.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct DomainRefusal {
+    /// For the log, not for the person who tries.
+    pub reason: String,
+    /// No domain controller answers, so the password was not checked.
+    pub is_down: bool,
+}
+
+/// The domain account that a typed name means, before its password is checked.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct FoundAccount {
+    /// Its objectGUID.
+    pub(crate) id: String,
+    /// When its password was set, in milliseconds since 1970.
+    pub(crate) password_set_ms: Option<u64>,
+}
+
+pub trait DomainCheck: Send + Sync {
+    /// `None`: there is no such account, or that is not known. Wrong passwords are then counted by the name.
+    fn find(&self, _name: String) -> BoxFuture<'_, Option<FoundAccount>> {
+        Box::pin(async { None })
+    }
+
+    fn check(&self, name: String, password: Secret) -> BoxFuture<'_, Result<DomainSignIn, DomainRefusal>>;
+
+    /// Whether the last question to Active Directory had no answer.
+    fn is_down(&self) -> bool;
+}

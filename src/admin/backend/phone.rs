@@ -1,0 +1,84 @@
+//! The interface between the phone page and a node.
+
+use std::sync::Arc;
+
+use futures_util::future::BoxFuture;
+use tokio::sync::watch;
+
+use super::NotDone;
+use super::domain_check::{DomainRefusal, FoundAccount};
+use super::phone_order::{NodeTime, OrderError, PhoneAction, PhoneOrder};
+use crate::admin::view::Done;
+use crate::admin::view::phone::{AppearanceView, PhoneCommand, PhoneView};
+use crate::config::Secret;
+use crate::machine::personal_phone::{Choice, PersonalPhone};
+
+/// A change of a person's record. It is called again if another node has changed the record meanwhile.
+pub type PhoneChange = Box<dyn Fn(&mut PersonalPhone) + Send + Sync>;
+
+/// `user` is always the SIP address of the person who has signed in.
+pub trait PhoneBackend: Send + Sync {
+    /// Checks a domain account. Returns its objectGUID and its user. `None`: there is no Active Directory.
+    fn check_domain_account(
+        &self,
+        name: String,
+        password: Secret,
+    ) -> BoxFuture<'_, Option<Result<(String, String), DomainRefusal>>>;
+
+    /// False: there is no Active Directory, so an unknown name must take as long as an account of the gateway.
+    fn has_domain(&self) -> bool {
+        true
+    }
+
+    /// `None`: there is no such account, or that is not known. Wrong passwords are then counted by the name.
+    fn find_domain_account(&self, _name: String) -> BoxFuture<'_, Option<FoundAccount>> {
+        Box::pin(async { None })
+    }
+
+    /// False: the user list has this domain account at another address, or another one at this address.
+    fn is_address_of(&self, _user: &str, _account: &str) -> bool {
+        true
+    }
+
+    /// The objectGUID of the domain account that the user list has at this address.
+    fn listed_account(&self, _user: String) -> BoxFuture<'_, Option<String>> {
+        Box::pin(async { None })
+    }
+
+    /// Whether the user list has a phone for this person.
+    fn has_phone(&self, user: &str) -> bool;
+
+    fn load(&self, user: &str) -> Result<PersonalPhone, NotDone>;
+
+    fn change(&self, user: String, change: PhoneChange) -> BoxFuture<'_, Result<(), NotDone>>;
+
+    /// The phone's present state, which changes with it.
+    fn watch(&self, user: &str) -> Result<watch::Receiver<Arc<PhoneView>>, NotDone>;
+
+    fn appearances(&self, user: String) -> BoxFuture<'_, Vec<AppearanceView>>;
+
+    /// Every session of the person moves to this phone.
+    fn choose(&self, user: String, choice: Choice) -> BoxFuture<'_, Result<Done, NotDone>>;
+
+    fn execute(&self, user: String, command: PhoneCommand) -> BoxFuture<'_, Result<Done, NotDone>>;
+
+    /// A recent time of the node that carries commands out. `None`: pages should use another node.
+    fn time(&self) -> Option<NodeTime> {
+        Some(NodeTime::default())
+    }
+
+    /// Whether this node has no quorum, and serves only as the last resort.
+    fn serves_alone(&self) -> bool {
+        false
+    }
+
+    /// As [`Self::choose`] or [`Self::execute`], at most once for each id and never after the deadline. The default
+    /// ignores both.
+    fn order(&self, user: String, order: PhoneOrder) -> BoxFuture<'_, Result<Done, OrderError>> {
+        let doing = match order.action {
+            PhoneAction::Command(command) => self.execute(user, command),
+            PhoneAction::Choose(choice) => self.choose(user, choice),
+        };
+        Box::pin(async { Ok(doing.await?) })
+    }
+}

@@ -1,0 +1,65 @@
+//! A command with its deadline. The deadline is a time of the node that carries the command out: the page receives
+//! that node's time with the events, and adds the time that is left. So the browser's clock does not matter, and a
+//! request that has waited in a socket is recognised as late.
+
+use std::fmt;
+use std::str::FromStr;
+
+use serde::{Deserialize, Serialize};
+
+use super::NotDone;
+use crate::admin::view::phone::PhoneCommand;
+use crate::id::Moment;
+use crate::machine::personal_phone::Choice;
+
+/// A time on the clock of one node, written as `3f2a91c0.1766744589000`.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct NodeTime {
+    /// Random, and new with each start of a node. Times of two clocks cannot be compared.
+    pub clock: u32,
+    pub at: Moment,
+}
+
+impl fmt::Display for NodeTime {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{:08x}.{}", self.clock, self.at.0)
+    }
+}
+
+impl FromStr for NodeTime {
+    type Err = std::num::ParseIntError;
+
+    fn from_str(text: &str) -> Result<Self, Self::Err> {
+        let (clock, ms) = text.split_once('.').unwrap_or((text, ""));
+        Ok(Self { clock: u32::from_str_radix(clock, 16)?, at: Moment(ms.parse()?) })
+    }
+}
+
+/// A request that changes something at a person's phone.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PhoneOrder {
+    pub action: PhoneAction,
+    /// The same in each copy of one request. Only one copy is carried out.
+    pub id: Option<String>,
+    /// `None`: the time counts from the request's arrival.
+    pub deadline: Option<NodeTime>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum PhoneAction {
+    Command(PhoneCommand),
+    Choose(Choice),
+}
+
+/// Why an order has no success.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
+pub enum OrderError {
+    #[error(transparent)]
+    NotDone(#[from] NotDone),
+    /// Definite for this copy. Also if the deadline is a time of a node that no longer carries commands out.
+    #[error("this could not be done in time, and will not be done later")]
+    Late,
+    /// Unsettled. A copy with the same id may be sent.
+    #[error("the other node did not answer; look at your phone")]
+    Unanswered,
+}

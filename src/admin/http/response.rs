@@ -1,0 +1,37 @@
+//! Responses to commands, and error responses.
+
+use axum::http::StatusCode;
+use axum::response::{IntoResponse, Response};
+use axum::{Extension, Json};
+use serde::Serialize;
+use utoipa::ToSchema;
+
+use crate::admin::backend::NotDone;
+use crate::admin::view::Done;
+
+/// The JSON body of an error.
+#[derive(Debug, Serialize, ToSchema)]
+pub(crate) struct Problem {
+    /// The fault and its remedy, as text.
+    error: String,
+}
+
+pub(crate) fn problem(status: StatusCode, error: impl Into<String>) -> Response {
+    (status, Json(Problem { error: error.into() })).into_response()
+}
+
+/// The user whom a request concerned. Its handler adds it to the response, because the address has only an id.
+#[derive(Clone, Debug)]
+pub(crate) struct AuditTarget(pub String);
+
+/// The result of a request in words. Its handler adds it to the response.
+#[derive(Clone, Debug)]
+pub(crate) struct AuditDetail(pub String);
+
+pub(crate) fn answer(outcome: Result<Done, NotDone>) -> Response {
+    match outcome {
+        Ok(done) => (Extension(AuditDetail(done.done.clone())), Json(done)).into_response(),
+        Err(NotDone::Refused(reason)) => problem(StatusCode::CONFLICT, reason),
+        Err(NotDone::Failed(reason)) => problem(StatusCode::SERVICE_UNAVAILABLE, reason),
+    }
+}

@@ -1,0 +1,39 @@
+//! Server-sent events (WHATWG HTML), and the responses when a limit of streams is reached.
+
+use axum::body::Body;
+use axum::http::{HeaderValue, StatusCode, header};
+use axum::response::{IntoResponse, Response};
+use futures_util::StreamExt;
+
+use super::response::problem;
+use super::stream_limit::{OpenStream, TooManyStreams};
+
+/// The response that sends these events.
+pub(crate) fn event_stream(events: Body, open: OpenStream) -> Response {
+    // Otherwise nginx and similar proxies would buffer the stream.
+    let headers = [("content-type", "text/event-stream"), ("x-accel-buffering", "no")];
+    holding((headers, events).into_response(), open)
+}
+
+/// The same response. `held` is dropped when its body ends, or its connection does.
+pub(crate) fn holding(response: Response, held: impl Send + 'static) -> Response {
+    response.map(|body| {
+        Body::from_stream(body.into_data_stream().inspect(move |_| {
+            let _moved_here = &held;
+        }))
+    })
+}
+
+/// Answers 429 with the time after which to try again.
+pub(crate) fn too_many(error: &TooManyStreams) -> Response {
+    try_later(StatusCode::TOO_MANY_REQUESTS, problem(StatusCode::TOO_MANY_REQUESTS, error.to_string()))
+}
+
+/// Answers 503 with the time after which to try again.
+pub fn full(refused: Response) -> Response {
+    try_later(StatusCode::SERVICE_UNAVAILABLE, refused)
+}
+
+fn try_later(status: StatusCode, refused: Response) -> Response {
+    (status, [(header::RETRY_AFTER, HeaderValue::from_static("5"))], refused).into_response()
+}

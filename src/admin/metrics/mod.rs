@@ -1,0 +1,232 @@
+//! Metrics in the Prometheus text format. [`list`] defines all of them. Alert rules, dashboard and tests follow
+//! it.
+
+mod list;
+mod trunk;
+
+use std::fmt::Write;
+
+use super::view::{ClusterView, LinkView, NodeView};
+pub use crate::clock::seconds_until;
+use crate::transport::OpenFiles;
+
+/// The data for one scrape.
+pub struct Scrape {
+    pub node: NodeView,
+    pub cluster: Option<ClusterView>,
+    pub links: Vec<LinkView>,
+    pub counters: Vec<(&'static str, &'static str, u64)>,
+    pub figures: Figures,
+    pub is_ready: bool,
+}
+
+/// Values that only the metrics contain.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Figures {
+    /// Services that the PBX was asked to execute for users: service, outcome, count.
+    pub services: Vec<(&'static str, &'static str, u64)>,
+    /// Events of the PBX that sessions received.
+    pub events: u64,
+    /// Duration of the last takeover. 0: there was none.
+    pub takeover_last_ms: u64,
+    /// Traces that are running.
+    pub traces: u64,
+    /// Trace lines and collector copies that were dropped.
+    pub trace_lost: u64,
+    /// How often each link came up again after the first time.
+    pub link_reconnects: Vec<(String, u64)>,
+    /// Entries of the user list that are in use, by source.
+    pub listed_users: Vec<(&'static str, u64)>,
+    /// Entries that are not, because another one counts or they are faulty. `None`: this node has no users.
+    pub unused_entries: Option<u64>,
+    /// Certificates in use: purpose, and seconds until they expire. Negative: expired.
+    pub certificates: Vec<(&'static str, i64)>,
+    /// The open files of this process.
+    pub files: OpenFiles,
+}
+
+/// The names of all metrics.
+pub fn names() -> impl Iterator<Item = &'static str> {
+    all().map(|metric| metric.name)
+}
+
+fn all() -> impl Iterator<Item = &'static Metric> {
+    list::LIST.iter().chain(trunk::LIST)
+}
+
+#[derive(Clone, Copy)]
+enum Kind {
+    Counter,
+    Gauge,
+}
+
+/// One metric: its description for the scraper, and the source of its samples.
+struct Metric {
+    name: &'static str,
+    kind: Kind,
+    help: &'static str,
+    /// Empty if a node has no such value: a witness has no links.
+    samples: fn(&Scrape) -> Vec<Sample>,
+}
+
+struct Sample {
+    labels: Vec<(&'static str, String)>,
+    value: f64,
+}
+
+impl Sample {
+    fn of(value: u64) -> Self {
+        // Exact up to 2^53, as every sample of Prometheus is.
+        Self { labels: Vec::new(), value: value as f64 }
+    }
+
+    fn labelled(label: &'static str, name: &str, value: u64) -> Self {
+        Self::of(value).and(label, name)
+    }
+
+    fn and(mut self, label: &'static str, name: &str) -> Self {
+        self.labels.push((label, name.to_owned()));
+        self
+    }
+}
+
+impl Scrape {
+    pub fn text(&self) -> String {
+        let mut page = String::new();
+        for Metric { name, kind, help, samples } in all() {
+            let samples = samples(self);
+            if samples.is_empty() {
+                continue;
+            }
+            let kind = match kind {
+                Kind::Counter => "counter",
+                Kind::Gauge => "gauge",
+            };
+            // Err: never, because it writes to a string.
+            let _ = writeln!(page, "# HELP {name} {help}\n# TYPE {name} {kind}");
+            for Sample { labels, value } in samples {
+                let labels: Vec<String> =
+                    labels.iter().map(|(label, text)| format!("{label}=\"{}\"", escaped(text))).collect();
+                let _ = match labels.is_empty() {
+                    true => writeln!(page, "{name} {value}"),
+                    false => writeln!(page, "{name}{{{}}} {value}", labels.join(",")),
+                };
+            }
+        }
+        page
+    }
+}
+
+fn escaped(text: &str) -> String {
+    text.replace('\\', "\\\\").replace('"', "\\\"").replace('\n', "\\n")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::admin::view::{ServiceView, TroubleView};
+
+    fn link(name: &str, state: &str) -> LinkView {
+        LinkView {
+            name: name.to_owned(),
+            address: String::new(),
+            state: state.to_owned(),
+            generation: 2,
+            last_error: None,
+            next_try_in_ms: None,
+            sessions: 0,
+            monitors: 0,
+            recovering: 0,
+            outstanding: 0,
+            heartbeat_rtt_ms: None,
+            unreadable: None,
+        }
+    }
+
+    fn alone(service: Option<ServiceView>) -> Scrape {
+        let node = NodeView { name: "node1".into(), version: "0.1.0".into(), service, ..NodeView::default() };
+        let (counters, figures) = (Vec::new(), Figures::default());
+        Scrape { node, cluster: None, links: Vec::new(), counters, figures, is_ready: true }
+    }
+
+    fn serving() -> Option<ServiceView> {
+        Some(ServiceView {
+            is_ready: true,
+            links_up: 1,
+            links: 2,
+            links_down: vec!["cm2".to_owned()],
+            ..ServiceView::default()
+        })
+    }
+
+    #[test]
+    fn each_metric_has_one_head_before_its_samples() {
+        let mut scrape = alone(serving());
+        scrape.links = vec![link("cm\"1", "up"), link("cm2", "down")];
+        scrape.counters = vec![("sign_in_refused", "line_unknown", 3), ("sign_in_refused", "user_unknown", 1)];
+        scrape.figures.certificates = vec![("sip", -5)];
+        scrape.figures.takeover_last_ms = 41;
+        scrape.figures.services = vec![("MakeCall", "ok", 7), ("MakeCall", "refused", 1)];
+        let text = scrape.text();
+        assert!(text.contains("lyncpin_link_up{link=\"cm\\\"1\"} 1\nlyncpin_link_up{link=\"cm2\"} 0\n"), "{text}");
+        assert!(text.contains("lyncpin_sign_in_refusals_total{reason=\"line_unknown\"} 3\n"), "{text}");
+        assert!(text.contains("lyncpin_certificate_expiry_seconds{use=\"sip\"} -5\n"), "{text}");
+        assert!(text.contains("lyncpin_takeover_last_seconds 0.041\n"), "{text}");
+        assert!(text.contains("lyncpin_services_total{service=\"MakeCall\",outcome=\"refused\"} 1\n"), "{text}");
+        let heads: Vec<&str> = text.lines().filter(|line| line.starts_with("# TYPE")).collect();
+        let mut once = heads.clone();
+        once.sort();
+        once.dedup();
+        assert_eq!(heads.len(), once.len(), "{text}");
+        for sample in text.lines().filter(|line| !line.starts_with('#')) {
+            let name = sample.split(['{', ' ']).next().unwrap();
+            assert!(heads.iter().any(|head| head.split(' ').nth(2) == Some(name)), "{sample}");
+        }
+    }
+
+    #[test]
+    fn a_broken_file_is_a_figure_of_its_own_and_so_are_lists_that_differ() {
+        let trouble = |what: &str| TroubleView { what: what.into(), says: String::new(), remedy: String::new() };
+        let mut scrape = alone(serving());
+        scrape.cluster = Some(ClusterView::default());
+        let text = scrape.text();
+        assert!(text.contains("lyncpin_input_broken{input=\"users_file\"} 0\n"), "{text}");
+        assert!(text.contains("lyncpin_users_differ 0\n"), "{text}");
+        scrape.node.troubles = vec![trouble("users_file"), trouble("link_password"), trouble("link_password")];
+        scrape.cluster = Some(ClusterView { troubles: vec![trouble("users_differ")], ..ClusterView::default() });
+        let text = scrape.text();
+        for sample in [
+            "lyncpin_input_broken{input=\"users_file\"} 1",
+            "lyncpin_input_broken{input=\"link_password\"} 2",
+            "lyncpin_input_broken{input=\"sip_certificate\"} 0",
+            "lyncpin_users_differ 1",
+        ] {
+            assert!(text.lines().any(|line| line == sample), "{sample}\n{text}");
+        }
+    }
+
+    #[test]
+    fn a_counter_is_there_before_it_first_counts() {
+        // `increase()` sees nothing of a counter whose first sample is 1.
+        let text = alone(serving()).text();
+        for sample in [
+            "lyncpin_takeovers_total 0",
+            "lyncpin_session_restarts_total 0",
+            "lyncpin_sessions_parked_total 0",
+            "lyncpin_events_total 0",
+            "lyncpin_sign_in_refusals_total{reason=\"line_not_allowed\"} 0",
+            "lyncpin_sign_ins_total{client=\"lync2013\"} 0",
+        ] {
+            assert!(text.lines().any(|line| line == sample), "{sample}\n{text}");
+        }
+    }
+
+    #[test]
+    fn a_witness_does_not_count_as_a_node_that_serves() {
+        // Regression: a witness reported `lyncpin_ready 1`. So the sum over all voters was never 0, and
+        // LyncpinNobodyServes never fired.
+        let text = alone(None).text();
+        assert!(!text.contains("lyncpin_ready") && !text.contains("lyncpin_sessions"), "{text}");
+        assert!(text.contains("lyncpin_build_info{version=\"0.1.0\"} 1\n"), "{text}");
+    }
+}

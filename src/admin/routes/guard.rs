@@ -1,0 +1,130 @@
+//! The checks before each request: rate limit, sign-in, role, and protection against pages of other sites.
+
+use std::future::ready;
+use std::net::IpAddr;
+use std::sync::Arc;
+
+use axum::body::Body;
+use axum::extract::{ConnectInfo, Request, State};
+use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
+use axum::middleware::Next;
+use axum::response::Response;
+use futures_util::StreamExt;
+use tracing::info;
+
+use super::state::AdminState;
+use super::table::{Access, Policies, Policy};
+use crate::admin::auth::identity::{Identity, hashed_token, identify, signed_in};
+use crate::admin::http::masking::masked_answer;
+use crate::admin::http::rate_limit::{Sender, too_fast};
+use crate::admin::http::response::problem;
+use crate::admin::http::{Caller, OPERATOR_HEADER};
+use crate::admin::view::role::Role;
+use crate::history::Entry;
+use crate::logging::AUDIT;
+use crate::machine::transaction::fingerprint;
+
+/// The key of the rate limit. Behind a balancer all people have one address, so a signed-in person counts alone.
+fn sender(state: &AdminState, from: IpAddr, headers: &HeaderMap) -> Sender {
+    let token = headers.get(header::AUTHORIZATION).and_then(|value| value.to_str().ok()?.strip_prefix("Bearer "));
+    let person = token.and_then(|token| signed_in(state.backend(), &hashed_token(token)).ok()?);
+    person.map_or(Sender::Address(from), |person| Sender::Person(fingerprint(person.name.as_bytes())))
+}
+
+pub async fn guard(
+    State((state, policies)): State<(Arc<AdminState>, Arc<Policies>)>,
+    ConnectInfo(Caller(from)): ConnectInfo<Caller>,
+    mut request: Request,
+    next: Next,
+) -> Response {
+    if let Some(refused) = too_fast(&state.rate_limit, sender(&state, from.ip(), request.headers())) {
+        return refused;
+    }
+    let Policy { access, audit } = policies.of(&request).unwrap_or(Policy::UNDECLARED);
+    let identity = match access {
+        Access::Public | Access::SignIn => None,
+        Access::Role(least) => {
+            match identify(state.backend(), &state.authenticator, from.ip(), request.headers()).await {
+                Ok(identity) if identity.role < least => {
+                    let Identity { name, role, .. } = identity;
+                    return problem(StatusCode::FORBIDDEN, format!("{name} is {role}; this requires the role {least}"));
+                }
+                Ok(identity) => Some(identity),
+                Err(refused) => return refused,
+            }
+        }
+    };
+    let headers = request.headers();
+    if !state.authenticator.has_secret() && !is_local_name(headers) {
+        return problem(StatusCode::FORBIDDEN, "without a token this API answers to localhost and addresses only");
+    }
+    let is_changing = !request.method().is_safe();
+    // A page of another site can use a password that the browser remembers, but not the token of a sign-in.
+    let is_signed_in = identity.as_ref().is_some_and(|identity| identity.proof.sign_in().is_some());
+    if is_changing && !is_signed_in && !headers.contains_key(OPERATOR_HEADER) {
+        let reason =
+            format!("a request that changes something carries the header {OPERATOR_HEADER} with the operator's name");
+        return problem(StatusCode::FORBIDDEN, reason);
+    }
+    // Signing in writes audit lines of its own.
+    let Some(identity) = identity else { return next.run(request).await };
+    request.extensions_mut().insert(identity.clone());
+    if !is_changing {
+        // The viewer's own name may have digits.
+        let is_masked = identity.role == Role::Viewer && request.uri().path() != "/api/v1/me";
+        let download = audit.download(&request);
+        let answer = while_signed_in(&state, &identity, next.run(request).await);
+        if let Some(entry) = download.filter(|_| answer.status().is_success()) {
+            let (operator, proof) = (identity.name, identity.proof.name());
+            info!(target: AUDIT, operator, proof, peer = %from, change = entry.says, "audit: an operator downloaded a file");
+            state.backend().record(Entry { by: operator, ..entry });
+        }
+        return if is_masked { masked_answer(answer).await } else { answer };
+    }
+    let (request, entry) = audit.change(request).await;
+    let (backend, Identity { name: operator, proof, .. }) = (state.backend(), identity.clone());
+    let (proof, what) = (proof.name(), format!("{} {}", request.method(), request.uri().path()));
+    // In a task of its own: if the client disconnects, a change must not stop half-way and leave users without
+    // service.
+    let change = tokio::spawn(async move {
+        info!(target: AUDIT, operator, proof, peer = %from, what, "audit: an operator begins to change something");
+        let response = next.run(request).await;
+        let entry = entry.and_then(|entry| audit.with_outcome(entry, &response));
+        let (status, change) = (response.status().as_u16(), entry.as_ref().map(|entry| entry.says.as_str()));
+        info!(target: AUDIT, operator, proof, peer = %from, what, status, change, "audit: an operator changed something");
+        if let Some(entry) = entry {
+            backend.record(Entry { by: operator, ..entry });
+        }
+        response
+    });
+    let answer = change.await.unwrap_or_else(|_| {
+        problem(StatusCode::INTERNAL_SERVER_ERROR, "the request failed; please report the panic in the node's log")
+    });
+    while_signed_in(&state, &identity, answer)
+}
+
+/// Ends a stream of events or of a trace with the sign-in, or when the account has another role.
+fn while_signed_in(state: &Arc<AdminState>, identity: &Identity, answer: Response) -> Response {
+    let kind = answer.headers().get(header::CONTENT_TYPE).map(HeaderValue::as_bytes).unwrap_or_default();
+    let Some(id) = identity.proof.sign_in() else { return answer };
+    if kind != b"text/event-stream" && kind != b"application/x-ndjson" {
+        return answer;
+    }
+    let (state, identity, id) = (state.clone(), identity.clone(), id.to_owned());
+    let is_valid = move || signed_in(state.backend(), &id).is_ok_and(|now| now.as_ref() == Some(&identity));
+    let (head, body) = answer.into_parts();
+    // Both streams send something every few seconds.
+    let body = body.into_data_stream().take_while(move |_| ready(is_valid()));
+    Response::from_parts(head, Body::from_stream(body))
+}
+
+/// Any other name may belong to an attacker whose DNS server points it here (DNS rebinding).
+fn is_local_name(headers: &HeaderMap) -> bool {
+    let host = headers.get(header::HOST).and_then(|host| host.to_str().ok()).unwrap_or_default();
+    let name = match host.rsplit_once(':') {
+        Some((name, port)) if port.bytes().all(|byte| byte.is_ascii_digit()) => name,
+        _ => host,
+    };
+    let name = name.trim_matches(['[', ']']);
+    name.eq_ignore_ascii_case("localhost") || name.parse::<IpAddr>().is_ok()
+}

@@ -1,0 +1,74 @@
+//! Health checks and metrics.
+
+use axum::extract::State;
+use axum::http::{StatusCode, Uri, header};
+use axum::response::{IntoResponse, Response};
+use utoipa_axum::routes;
+
+use super::audit::Audit;
+use super::state::{AdminState, Shared};
+use super::table::{Access, RouteTable};
+use crate::admin::metrics::{Scrape, seconds_until};
+use crate::admin::view::SERVES_ALONE;
+use crate::admin::view::role::Role;
+use crate::machine::alone::LAST_RESORT;
+use crate::transport::OpenFiles;
+
+pub(super) fn declare(table: &mut RouteTable<AdminState>) {
+    table.add(routes!(livez), Access::Public, Audit::None);
+    table.add(routes!(readyz), Access::Public, Audit::None);
+    table.add(routes!(metrics), Role::Viewer, Audit::None);
+}
+
+/// Whether the process answers.
+#[utoipa::path(
+    get, path = "/livez", operation_id = "livez", tag = "Health",
+    responses((status = 200, body = String, description = "The process runs.")),
+)]
+async fn livez() -> &'static str {
+    "ok\n"
+}
+
+/// Whether this node is ready for users. Checks every part that a request passes.
+///
+/// A node that serves alone is not ready. With the query `?last-resort` it answers 200.
+#[utoipa::path(
+    get, path = "/readyz", operation_id = "readyz", tag = "Health",
+    responses(
+        (status = 200, body = String, description = "It is ready."),
+        (status = 503, body = String, description = "Not ready, with every reason."),
+    ),
+)]
+async fn readyz(State(state): Shared, uri: Uri) -> Response {
+    match state.backend().readiness().await {
+        Ok(()) => "ready\n".into_response(),
+        Err(reasons) if reasons == [SERVES_ALONE] && uri.query() == Some(LAST_RESORT) => {
+            format!("{SERVES_ALONE}\n").into_response()
+        }
+        Err(reasons) => {
+            (StatusCode::SERVICE_UNAVAILABLE, format!("not ready: {}\n", reasons.join("; "))).into_response()
+        }
+    }
+}
+
+/// Counters and gauges for Prometheus.
+#[utoipa::path(
+    get, path = "/metrics", operation_id = "metrics", tag = "Health",
+    responses((status = 200, body = String, description = "Text format 0.0.4.")),
+)]
+async fn metrics(State(state): Shared) -> Response {
+    let mut figures = state.backend().figures();
+    let facts = state.certificate.as_ref().and_then(|engine| engine.facts());
+    let own = facts.map(|facts| ("admin", seconds_until(facts.not_after_unix_s)));
+    figures.certificates.extend(own);
+    figures.files = OpenFiles::now();
+    let scrape = Scrape {
+        node: state.backend().node(),
+        cluster: state.backend().cluster().await,
+        links: state.backend().links().await,
+        counters: state.backend().counters(),
+        figures,
+        is_ready: state.backend().readiness().await.is_ok(),
+    };
+    ([(header::CONTENT_TYPE, "text/plain; version=0.0.4")], scrape.text()).into_response()
+}

@@ -1,0 +1,213 @@
+//! `/api/v1/history`: what happened on all nodes, as a list, as a table for spreadsheets, and as figures for graphs.
+
+use axum::Json;
+use axum::extract::{Query, State};
+use axum::http::{StatusCode, header};
+use axum::response::{IntoResponse, Response};
+use serde::Deserialize;
+use utoipa::IntoParams;
+use utoipa_axum::routes;
+
+use super::audit::Audit;
+use super::state::{AdminState, Shared};
+use super::table::RouteTable;
+use crate::admin::http::response::{Problem, problem};
+use crate::admin::view::history::{HistoryEntryView, HistoryFiguresView, HistoryView};
+use crate::admin::view::role::Role;
+use crate::admin::view::schema;
+use crate::clock::utc;
+use crate::directory::csv_cell;
+use crate::history::{self, Kind, Span};
+
+const ENTRIES_USUAL: usize = 200;
+const ENTRIES_MAX: usize = 10_000;
+/// Rows of a table for spreadsheets.
+const ROWS_MAX: usize = 100_000;
+
+pub(super) fn declare(table: &mut RouteTable<AdminState>) {
+    table.add(routes!(list), Role::Viewer, Audit::None);
+    table.add(routes!(figures), Role::Viewer, Audit::None);
+    table.add(routes!(export), Role::Operator, Audit::Download("downloaded the history, which has call data"));
+}
+
+#[derive(Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+struct Parameters {
+    /// Part of a user, an administrator or a phone.
+    #[serde(default)]
+    #[param(default = "")]
+    like: String,
+    /// Only these kinds, separated by commas: refusal, session, call, takeover, node, link, change.
+    #[serde(default)]
+    #[param(default = "", example = "refusal,call")]
+    kind: String,
+    /// Only entries since then, in milliseconds since 1970.
+    #[serde(default)]
+    #[param(default = 0)]
+    since_ms: u64,
+    /// Only entries until then.
+    until_ms: Option<u64>,
+}
+
+#[derive(Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+struct ListLimit {
+    #[param(default = json!(ENTRIES_USUAL), maximum = 10_000)]
+    max: Option<usize>,
+}
+
+#[derive(Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+struct ExportLimit {
+    #[param(default = json!(ROWS_MAX), maximum = 100_000)]
+    max: Option<usize>,
+}
+
+#[derive(Debug, thiserror::Error)]
+#[error("there is no kind {name:?}; expected some of {}", Kind::ALL.map(Kind::name).join(", "))]
+struct UnknownKindError {
+    name: String,
+}
+
+impl Parameters {
+    fn query(self, max: usize) -> Result<history::Query, UnknownKindError> {
+        let names = self.kind.split(',').map(str::trim).filter(|name| !name.is_empty());
+        let kinds: Result<Vec<Kind>, _> = names
+            .map(|name| {
+                let found = Kind::ALL.into_iter().find(|kind| kind.name() == name);
+                found.ok_or_else(|| UnknownKindError { name: name.to_owned() })
+            })
+            .collect();
+        Ok(history::Query {
+            like: self.like.trim().trim_start_matches("sip:").to_lowercase(),
+            kinds: kinds?,
+            since_ms: self.since_ms,
+            until_ms: self.until_ms.unwrap_or(u64::MAX),
+            max,
+        })
+    }
+}
+
+/// The history of all nodes for the last 30 days.
+#[utoipa::path(
+    get, path = "/api/v1/history", operation_id = "history", tag = "Look",
+    params(Parameters, ListLimit),
+    responses(
+        (status = 200, body = HistoryView, description = "Newest first. A node that does not answer is named."),
+        (status = 422, body = Problem, description = "A kind that does not exist."),
+    ),
+)]
+async fn list(State(state): Shared, Query(parameters): Query<Parameters>, Query(limit): Query<ListLimit>) -> Response {
+    let max = limit.max.unwrap_or(ENTRIES_USUAL).min(ENTRIES_MAX);
+    match parameters.query(max) {
+        Ok(query) => Json(state.backend().history(query).await).into_response(),
+        Err(error) => problem(StatusCode::UNPROCESSABLE_ENTITY, error.to_string()),
+    }
+}
+
+/// The history as a table for spreadsheets.
+#[utoipa::path(
+    get, path = "/api/v1/history.csv", operation_id = "historyTable", tag = "Look",
+    params(Parameters, ExportLimit),
+    responses(
+        (
+            status = 200,
+            body = String,
+            content_type = "text/csv",
+            description = "No cell is a formula. The last rows name the nodes whose part is missing.",
+        ),
+        (status = 422, body = Problem, description = "A kind that does not exist."),
+    ),
+)]
+async fn export(
+    State(state): Shared,
+    Query(parameters): Query<Parameters>,
+    Query(limit): Query<ExportLimit>,
+) -> Response {
+    let max = limit.max.unwrap_or(ROWS_MAX).min(ROWS_MAX);
+    let query = match parameters.query(max) {
+        Ok(query) => query,
+        Err(error) => return problem(StatusCode::UNPROCESSABLE_ENTITY, error.to_string()),
+    };
+    let history = state.backend().history(query).await;
+    // A long table must not delay health checks.
+    let Ok(table) = tokio::task::spawn_blocking(move || csv_of(&history)).await else {
+        return problem(StatusCode::INTERNAL_SERVER_ERROR, "the export failed; please report the panic in the log");
+    };
+    let attachment = "attachment; filename=\"lyncpin-history.csv\"";
+    ([(header::CONTENT_TYPE, "text/csv; charset=utf-8"), (header::CONTENT_DISPOSITION, attachment)], table)
+        .into_response()
+}
+
+/// Begins with a byte order mark, by which Excel recognizes UTF-8. No text of a user is a formula.
+fn csv_of(history: &HistoryView) -> String {
+    let mut table =
+        "\u{feff}time (UTC),node,kind,user,administrator,phone,number,name,what,reason,remedy\r\n".to_owned();
+    for entry in &history.entries {
+        let HistoryEntryView { at_ms, node, kind, user, by, device, number, name, says, reason, remedy, .. } = entry;
+        let time = utc(*at_ms);
+        let cells: [&str; 11] = [&time, node, kind.name(), user, by, device, number, name, says, reason, remedy];
+        table += &cells.map(csv_cell).join(",");
+        table += "\r\n";
+    }
+    for missing in &history.missing {
+        table += &csv_cell(&format!("{} is missing: {}", missing.node, missing.why));
+        table += "\r\n";
+    }
+    table
+}
+
+#[derive(Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+struct Graph {
+    #[serde(default)]
+    #[param(schema_with = schema::span_parameter)]
+    span: Span,
+}
+
+/// Sessions, calls, refused sign-ins and takeovers over time, for graphs.
+#[utoipa::path(
+    get, path = "/api/v1/history/figures", operation_id = "historyFigures", tag = "Look",
+    params(Graph),
+    responses((status = 200, body = HistoryFiguresView, description = "The same points in time for each node.")),
+)]
+async fn figures(State(state): Shared, Query(Graph { span }): Query<Graph>) -> Response {
+    Json(state.backend().history_figures(span).await).into_response()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::admin::view::history::MissingNodeView;
+
+    #[test]
+    fn no_text_of_a_user_is_a_formula_in_the_table() {
+        let entry = HistoryEntryView {
+            at_ms: 1_766_299_303_000,
+            node: "node1".into(),
+            kind: Kind::Refusal,
+            user: "=cmd|' /C calc'!A0".into(),
+            by: "+1".into(),
+            number: "@SUM(1)".into(),
+            name: "-Bob".into(),
+            says: "-1;=2 \"x\"\r\n".into(),
+            ..HistoryEntryView::default()
+        };
+        let missing = vec![MissingNodeView { node: "node2".into(), why: "it does not answer".into() }];
+        let table = csv_of(&HistoryView { entries: vec![entry], missing, has_more: false });
+        let rows: Vec<&str> = table.lines().skip(1).collect();
+        assert_eq!(rows.len(), 2, "a line break in a text begins no row: {table}");
+        let row = "\"2025-12-21 06:41:43\",\"node1\",\"refusal\",\"'=cmd|' /C calc'!A0\",\"'+1\",\"\",\"'@SUM(1)\",\"'-Bob\",\"'-1;'=2 \"\"x\"\"  \",\"\",\"\"";
+        assert_eq!(rows, [row, "\"node2 is missing: it does not answer\""]);
+    }
+
+    #[test]
+    fn a_kind_that_does_not_exist_is_named_with_those_that_do() {
+        let parameters =
+            |kind: &str| Parameters { like: " sip:ALICE@x ".into(), kind: kind.into(), since_ms: 0, until_ms: None };
+        let query = parameters("call, refusal").query(5).unwrap();
+        assert_eq!((query.like.as_str(), query.kinds, query.max), ("alice@x", vec![Kind::Call, Kind::Refusal], 5));
+        let message = parameters("cal").query(5).unwrap_err().to_string();
+        assert!(message.contains("\"cal\"") && message.contains("refusal, session"), "{message}");
+    }
+}

@@ -1,0 +1,40 @@
+//! The phone page: people choose and control their own phone. Its routes are also on the admin port, and
+//! `[phone_page] listen` gives it listeners that have no other routes.
+//!
+//! No route takes the name of a user: each one is about the person who has signed in.
+//! The handlers write their own audit lines.
+
+mod control;
+mod events;
+mod identity;
+pub(crate) mod order;
+mod own_password;
+mod sign_in;
+pub(crate) mod state;
+
+use std::sync::Arc;
+
+use axum::extract::DefaultBodyLimit;
+use axum::{Router, middleware};
+
+pub(crate) use self::state::PhoneState;
+use super::table::RouteTable;
+
+const BODY_BYTES_MAX: usize = 16 * 1024;
+
+pub(super) fn table() -> RouteTable<PhoneState> {
+    let mut table = RouteTable::new();
+    sign_in::declare(&mut table);
+    own_password::declare(&mut table);
+    control::declare(&mut table);
+    events::declare(&mut table);
+    table
+}
+
+pub(crate) fn router(state: Arc<PhoneState>) -> Router {
+    let router = table().into_router(|guarded, policies| {
+        let guard = middleware::from_fn_with_state((state.clone(), policies), identity::guard);
+        guarded.layer(DefaultBodyLimit::max(BODY_BYTES_MAX)).route_layer(guard)
+    });
+    router.with_state(state)
+}

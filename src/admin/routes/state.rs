@@ -1,0 +1,71 @@
+//! State that all requests of the admin API share.
+
+use std::sync::Arc;
+
+use axum::extract::State;
+
+use super::import_queue::ImportQueue;
+use crate::admin::auth::token::Authenticator;
+use crate::admin::backend::Backend;
+use crate::admin::backend_slot::BackendSlot;
+use crate::admin::events::journal::Journal;
+use crate::admin::http::rate_limit::{RateLimit, Sender};
+use crate::admin::http::scan_queue::ScanQueue;
+use crate::admin::view::TroubleView;
+use crate::transport::KeptEngine;
+
+pub struct AdminState {
+    slot: Arc<BackendSlot>,
+    pub(super) authenticator: Authenticator,
+    pub(super) rate_limit: RateLimit<Sender>,
+    pub(crate) journal: Arc<Journal>,
+    /// The certificate of the listeners that use TLS.
+    pub(super) certificate: Option<Arc<KeptEngine>>,
+    pub(super) scans: ScanQueue,
+    pub(super) imports: ImportQueue,
+}
+
+impl AdminState {
+    pub fn new(
+        slot: Arc<BackendSlot>,
+        authenticator: Authenticator,
+        journal: Arc<Journal>,
+        certificate: Option<Arc<KeptEngine>>,
+    ) -> Self {
+        Self {
+            slot,
+            authenticator,
+            rate_limit: RateLimit::default(),
+            journal,
+            certificate,
+            scans: ScanQueue::default(),
+            imports: ImportQueue::default(),
+        }
+    }
+
+    /// For the phone page.
+    pub(crate) fn slot(&self) -> Arc<BackendSlot> {
+        self.slot.clone()
+    }
+
+    pub(crate) fn backend(&self) -> Arc<dyn Backend> {
+        self.slot.backend()
+    }
+
+    /// Problems with the files of the admin API itself.
+    pub fn troubles(&self) -> Vec<TroubleView> {
+        let secret = self.authenticator.trouble().map(|reason| TroubleView {
+            what: "admin_secret".to_owned(),
+            says: format!("the token of [admin] cannot be read, so all operators are rejected: {reason}"),
+            remedy: "check that the service's user can read the file; the node retries automatically".to_owned(),
+        });
+        let certificate = self.certificate.as_ref().and_then(|engine| engine.trouble()).map(|reason| TroubleView {
+            what: "admin_certificate".to_owned(),
+            says: format!("the certificate files of [admin] cannot be used: {reason}"),
+            remedy: "put a good certificate and its key in place; they are loaded within seconds".to_owned(),
+        });
+        secret.into_iter().chain(certificate).collect()
+    }
+}
+
+pub(crate) type Shared = State<Arc<AdminState>>;

@@ -1,0 +1,94 @@
+//! `POST /api/v1/trace`: the messages of one user as they are sent and received, one JSON object per line.
+
+use std::convert::Infallible;
+use std::time::Duration;
+
+use axum::Extension;
+use axum::body::{Body, Bytes};
+use axum::extract::{ConnectInfo, State};
+use axum::http::{StatusCode, header};
+use axum::response::{IntoResponse, Response};
+use futures_util::stream;
+use tokio::time::timeout;
+use tracing::info;
+use utoipa_axum::routes;
+
+use super::audit::Audit;
+use super::responses::{Failed, Refused};
+use super::state::{AdminState, Shared};
+use super::table::RouteTable;
+use crate::admin::auth::identity::Identity;
+use crate::admin::backend::{NotDone, TRACE_S_MAX, TraceRequest};
+use crate::admin::http::Caller;
+use crate::admin::http::json_body::{JsonBody, RequestBody};
+use crate::admin::http::response::{AuditTarget, problem};
+use crate::admin::view::role::Role;
+use crate::logging::AUDIT;
+use crate::trace::{Tracing, masked};
+
+/// After this time without a line, an empty one is sent. This detects whether the client is still connected.
+const SILENCE_MAX: Duration = Duration::from_secs(5);
+
+pub(super) fn declare(table: &mut RouteTable<AdminState>) {
+    table.add(routes!(begin), Role::Operator, Audit::Change("followed the messages of a user"));
+}
+
+impl RequestBody for TraceRequest {
+    const EXAMPLE: &str = r#"{"who": "alice@contoso.com", "shows_numbers": false, "for_s": 600}"#;
+}
+
+/// Follow one user's SIP and CSTA as it happens.
+#[utoipa::path(
+    post, path = "/api/v1/trace", operation_id = "trace", tag = "Look",
+    request_body = TraceRequest,
+    responses(
+        (
+            status = 200,
+            body = String,
+            content_type = "application/x-ndjson",
+            description = "One JSON object a line; an empty line after five seconds of silence. Ends after for_s.",
+        ),
+        Refused,
+        Failed,
+    ),
+)]
+async fn begin(
+    State(state): Shared,
+    ConnectInfo(Caller(from)): ConnectInfo<Caller>,
+    Extension(Identity { name: operator, .. }): Extension<Identity>,
+    JsonBody(request): JsonBody<TraceRequest>,
+) -> Response {
+    if request.who.trim().is_empty() || !(1..=TRACE_S_MAX).contains(&request.for_s) {
+        let expected = format!("expected the user to follow in \"who\", and \"for_s\" from 1 to {TRACE_S_MAX}");
+        return problem(StatusCode::BAD_REQUEST, expected);
+    }
+    let TraceRequest { who, shows_numbers, for_s } = request.clone();
+    let begun = match state.scans.run(state.backend(), |backend| backend.trace(request)).await {
+        Ok(begun) => begun,
+        Err(unanswered) => return unanswered.into_response(),
+    };
+    match begun {
+        Ok(tracing) => {
+            info!(target: AUDIT, operator, peer = %from, user = %who, shows_numbers, for_s, "audit: an operator follows a user");
+            // A number may have been typed instead of an address.
+            let user = if who.contains('@') { who } else { masked(&who) };
+            let kind = [(header::CONTENT_TYPE, "application/x-ndjson"), (header::CACHE_CONTROL, "no-store")];
+            (kind, Extension(AuditTarget(user)), Body::from_stream(stream::unfold(tracing, next))).into_response()
+        }
+        Err(NotDone::Refused(reason)) => problem(StatusCode::CONFLICT, reason),
+        Err(NotDone::Failed(reason)) => problem(StatusCode::SERVICE_UNAVAILABLE, reason),
+    }
+}
+
+async fn next(mut tracing: Tracing) -> Option<(Result<Bytes, Infallible>, Tracing)> {
+    let line = match timeout(SILENCE_MAX, tracing.next()).await {
+        Ok(line) => {
+            // Err: never, every field can be written.
+            let mut line = serde_json::to_vec(&line?).unwrap_or_default();
+            line.push(b'\n');
+            line
+        }
+        Err(_) => b"\n".to_vec(),
+    };
+    Some((Ok(line.into()), tracing))
+}

@@ -1,0 +1,233 @@
+//! The listeners of the admin API, and the thread that serves them.
+
+mod body_timeout;
+mod connections;
+mod listener;
+mod other_nodes;
+mod phone;
+mod write_timeout;
+
+use std::io;
+use std::net::SocketAddr;
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::thread::JoinHandle;
+use std::time::Duration;
+
+use tokio::sync::{oneshot, watch};
+use tracing::{error, info};
+
+use self::connections::SURPLUS_MAX;
+use self::listener::serve;
+use super::auth::token::{Authenticator, TokenError};
+use super::backend::{Backend, TroubleSource};
+use super::backend_slot::BackendSlot;
+use super::events::journal::Journal;
+use super::events::reporter::Reporter;
+use super::routes;
+use super::routes::state::AdminState;
+use crate::config::{Admin, LastGood, Secret, SecretError, SecretSource};
+use crate::transport::{
+    ClientCertificates, Copies, KeptEngine, ListenOptions, Listener, RustlsEngine, TlsEngine, TlsError, TlsFiles,
+    TlsOptions,
+};
+
+/// Interval between two checks of the certificate files. The same as the default of `[sip.tls] reload_s`.
+pub(super) const RELOAD_EVERY: Duration = Duration::from_secs(5);
+
+/// Reserved for administrators, metrics and health checks: they must work when the node has no other descriptor
+/// left.
+const SPARE_DESCRIPTORS: usize = 16;
+
+#[derive(Debug, thiserror::Error)]
+pub enum StartError {
+    #[error("the admin API cannot listen on {address}: is the port taken? Name another one in [admin] listen")]
+    Listen {
+        address: String,
+        #[source]
+        source: io::Error,
+    },
+    #[error("the certificates of the admin API cannot be used")]
+    Tls(#[from] TlsError),
+    #[error("the token of the admin API cannot be read")]
+    Secret(#[from] SecretError),
+    #[error("[admin] secret_file holds an invalid Argon2 hash: {0}")]
+    Hash(String),
+    #[error("the thread of the admin API cannot be started")]
+    Thread(#[source] io::Error),
+}
+
+/// Serves until it is dropped.
+pub struct AdminServer {
+    pub(super) slot: Arc<BackendSlot>,
+    troubles: TroubleSource,
+    addresses: Vec<SocketAddr>,
+    pub(super) phone_addresses: Vec<SocketAddr>,
+    pub(super) closing: watch::Sender<bool>,
+    thread: Option<JoinHandle<()>>,
+}
+
+impl AdminServer {
+    /// Returns when every listener is bound. `backend` answers until [another one is set](Self::switch_to).
+    /// Without a configured address, there is no admin API.
+    pub async fn start(config: &Admin, backend: Arc<dyn Backend>) -> Result<Self, StartError> {
+        Self::start_with(config, backend, None).await
+    }
+
+    /// As [`Self::start`], for a node that keeps copies of its last good files. After its first start, a broken
+    /// file stops neither the node nor this API. Without its token, the API answers health checks only.
+    pub async fn start_with(
+        config: &Admin,
+        backend: Arc<dyn Backend>,
+        copies: Option<LastGood>,
+    ) -> Result<Self, StartError> {
+        let has_started = copies.as_ref().is_some_and(LastGood::has_started);
+        let load = |source: &SecretSource| -> Result<Authenticator, StartError> {
+            Authenticator::new(Some(source.load()?)).map_err(invalid_hash)
+        };
+        let authenticator = match config.secret().map(|source| (load(&source), source)) {
+            Some((Err(_), source)) if has_started => Authenticator::awaiting(source),
+            Some((authenticator, _)) => authenticator?,
+            None => Authenticator::new(None).map_err(invalid_hash)?,
+        };
+        let mut run_id = [0; 8];
+        getrandom::fill(&mut run_id).map_err(|reason| StartError::Thread(io::Error::other(reason.to_string())))?;
+        let journal = Arc::new(Journal::new(u64::from_le_bytes(run_id)));
+        let (slot, certificate) = (BackendSlot::of(backend), engine(config, copies, "admin")?);
+        let reporter = Reporter::new(slot.clone(), journal.clone());
+        let state = Arc::new(AdminState::new(slot.clone(), authenticator, journal.clone(), certificate.clone()));
+        let (closing, closed) = watch::channel(false);
+        let (publish, receiver) = oneshot::channel();
+        let (config, troubles) = (config.clone(), troubles_of(&state));
+        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(StartError::Thread)?;
+        let serve = move || {
+            runtime.block_on(async move {
+                let listeners = match bind(&config, certificate.as_ref()).await {
+                    Ok(listeners) => listeners,
+                    Err(error) => {
+                        // Err: the caller no longer waits.
+                        let _ = publish.send(Err(error));
+                        return;
+                    }
+                };
+                let addresses = listeners.iter().map(Listener::address).collect();
+                let _ = publish.send(Ok(addresses));
+                let reporting = tokio::spawn(report(reporter, journal, closed.clone()));
+                // Ends with the runtime.
+                certificate.map(|engine| tokio::spawn(crate::transport::watch(engine, RELOAD_EVERY, reloaded)));
+                let app = routes::router(state);
+                let serving = |listener| serve(listener, app.clone(), config.connections_max, closed.clone());
+                futures_util::future::join_all(listeners.into_iter().map(serving)).await;
+                reporting.abort();
+            });
+        };
+        let thread = std::thread::Builder::new().name("admin".into()).spawn(serve).map_err(StartError::Thread)?;
+        let addresses = receiver.await.map_err(|_| StartError::Thread(io::ErrorKind::BrokenPipe.into()))??;
+        Ok(Self { slot, troubles, addresses, phone_addresses: Vec::new(), closing, thread: Some(thread) })
+    }
+
+    /// Requests from now on use this backend: the node is running.
+    pub fn switch_to(&self, backend: Arc<dyn Backend>) {
+        backend.set_admin_troubles(self.troubles.clone());
+        self.slot.switch_to(backend);
+    }
+
+    /// The addresses of the listeners, in configured order.
+    pub fn addresses(&self) -> &[SocketAddr] {
+        &self.addresses
+    }
+
+    /// Those of the phone page.
+    pub fn phone_addresses(&self) -> &[SocketAddr] {
+        &self.phone_addresses
+    }
+}
+
+impl Drop for AdminServer {
+    fn drop(&mut self) {
+        self.closing.send_replace(true);
+        // Not joined: the thread ends with its connections, and an open event stream must not delay the shutdown.
+        drop(self.thread.take());
+    }
+}
+
+fn invalid_hash(error: TokenError) -> StartError {
+    StartError::Hash(error.to_string())
+}
+
+fn troubles_of(state: &Arc<AdminState>) -> TroubleSource {
+    let state = Arc::downgrade(state);
+    Arc::new(move || state.upgrade().map(|state| state.troubles()).unwrap_or_default())
+}
+
+pub(super) async fn bind(config: &Admin, certificate: Option<&Arc<KeptEngine>>) -> Result<Vec<Listener>, StartError> {
+    let mut listeners = Vec::new();
+    for address in &config.listen {
+        let failed = |source| StartError::Listen { address: address.to_string(), source };
+        let target = format!("{}:{}", address.host, address.port);
+        let socket = tokio::net::lookup_host(target).await.map_err(failed)?.next();
+        let socket = socket.ok_or_else(|| failed(io::ErrorKind::AddrNotAvailable.into()))?;
+        let usual = ListenOptions::new(socket);
+        // `Connections` enforces the configured limit. It can only choose among connections that the listener accepts.
+        let arriving = usual.handshakes_pending_max + 2 * usual.accepted_queue_max;
+        let connections_max = config.connections_max + 2 * SURPLUS_MAX + arriving;
+        let options = ListenOptions {
+            peers_allowed: config.trusted_peers.clone(),
+            connections_max,
+            connections_per_peer_max: connections_max,
+            spare_descriptors: SPARE_DESCRIPTORS,
+            ..usual
+        };
+        let engine = certificate.filter(|_| address.security.is_secure()).cloned();
+        let engine = engine.map(|engine| -> Arc<dyn TlsEngine> { engine });
+        listeners.push(Listener::bind(options, engine).await.map_err(failed)?);
+    }
+    Ok(listeners)
+}
+
+/// The TLS engine of all listeners. `None`: no listener uses TLS.
+pub(super) fn engine(
+    config: &Admin,
+    copies: Option<LastGood>,
+    name: &'static str,
+) -> Result<Option<Arc<KeptEngine>>, TlsError> {
+    if !config.listen.iter().any(|address| address.security.is_secure()) {
+        return Ok(None);
+    }
+    let file = |path: &Option<PathBuf>| path.clone().unwrap_or_default();
+    let files = TlsFiles { certificate: file(&config.cert), key: file(&config.key), authorities: file(&config.cert) };
+    let copies = copies.map(|last_good| Copies { last_good, name });
+    let make = |files| -> Result<Arc<dyn TlsEngine>, TlsError> {
+        // Administrators authenticate with a token, not with a certificate.
+        let options = TlsOptions { clients: ClientCertificates::NotAsked, ..TlsOptions::new(files) };
+        Ok(Arc::new(RustlsEngine::new(options)?))
+    };
+    Ok(Some(Arc::new(KeptEngine::new(files, copies, make)?)))
+}
+
+/// Loads the certificate as a start does.
+pub fn check_certificate(config: &Admin) -> Result<(), StartError> {
+    Ok(engine(config, None, "admin").map(drop)?)
+}
+
+/// Checks the token, or its hash, as a start does.
+pub fn check_secret(secret: Secret) -> Result<(), StartError> {
+    Authenticator::new(Some(secret)).map(drop).map_err(invalid_hash)
+}
+
+fn reloaded(outcome: Result<(), TlsError>) {
+    match outcome {
+        Ok(()) => info!("the certificate of the admin API was reloaded"),
+        Err(error) => error!("the new certificate of the admin API is rejected, the old one stays in use: {error}"),
+    }
+}
+
+/// Reports changes until the server closes; then every event stream ends.
+async fn report(reporter: Reporter, journal: Arc<Journal>, mut closed: watch::Receiver<bool>) {
+    tokio::select! {
+        () = reporter.run() => {}
+        // Err: the server was dropped.
+        _ = closed.wait_for(|closed| *closed) => {}
+    }
+    journal.close();
+}

@@ -1,0 +1,72 @@
+//! The listeners of the phone page, on a thread of their own: thousands of pages must not delay administrators.
+
+use axum::Router;
+use axum::extract::State;
+use axum::http::{StatusCode, Uri};
+use axum::routing::get;
+use tokio::sync::oneshot;
+use tracing::{error, info};
+
+use super::listener::serve;
+use super::other_nodes;
+use super::{AdminServer, RELOAD_EVERY, StartError, bind, engine};
+use crate::admin::page;
+use crate::admin::routes::phone::state::Shared;
+use crate::admin::routes::phone::{PhoneState, router};
+use crate::config::{LastGood, PhonePage};
+use crate::machine::alone::LAST_RESORT;
+use crate::transport::{Listener, TlsError};
+
+/// The health check of a balancer. A drained node still serves pages. One that is alone is only the last resort.
+async fn readyz(State(state): Shared, uri: Uri) -> (StatusCode, &'static str) {
+    match state.time().is_some() && (!state.serves_alone() || uri.query() == Some(LAST_RESORT)) {
+        true => (StatusCode::OK, "ready\n"),
+        false => (StatusCode::SERVICE_UNAVAILABLE, "not ready\n"),
+    }
+}
+
+impl AdminServer {
+    /// Returns when every listener is bound. Does nothing if none is configured.
+    pub async fn serve_phone_page(&mut self, config: &PhonePage, copies: Option<LastGood>) -> Result<(), StartError> {
+        if !config.is_on() {
+            return Ok(());
+        }
+        let state = PhoneState::new(self.slot.clone());
+        let app = Router::new().route("/livez", get(|| async { "ok\n" })).route("/readyz", get(readyz));
+        let app = app.with_state(state.clone());
+        let app = other_nodes::permit(app.merge(page::phone_routes()).merge(router(state)), &config.nodes);
+        let config = config.listeners();
+        let reloaded = |outcome: Result<(), TlsError>| match outcome {
+            Ok(()) => info!("the certificate of the phone page was reloaded"),
+            Err(reason) => {
+                error!("the new certificate of the phone page is rejected, the old one stays in use: {reason}")
+            }
+        };
+        let certificate = engine(&config, copies, "phone_page")?;
+        let closed = self.closing.subscribe();
+        let (reply, receiver) = oneshot::channel();
+        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(StartError::Thread)?;
+        let serving = move || {
+            runtime.block_on(async move {
+                let listeners = match bind(&config, certificate.as_ref()).await {
+                    Ok(listeners) => listeners,
+                    Err(error) => {
+                        // Err: the caller no longer waits.
+                        let _ = reply.send(Err(error));
+                        return;
+                    }
+                };
+                let _ = reply.send(Ok(listeners.iter().map(Listener::address).collect()));
+                // Ends with the runtime.
+                certificate.map(|engine| tokio::spawn(crate::transport::watch(engine, RELOAD_EVERY, reloaded)));
+                let serving = |listener| serve(listener, app.clone(), config.connections_max, closed.clone());
+                futures_util::future::join_all(listeners.into_iter().map(serving)).await;
+            });
+        };
+        // Not joined: it ends with its connections.
+        std::thread::Builder::new().name("phone-page".into()).spawn(serving).map_err(StartError::Thread)?;
+        self.phone_addresses =
+            receiver.await.map_err(|_| StartError::Thread(std::io::ErrorKind::BrokenPipe.into()))??;
+        Ok(())
+    }
+}

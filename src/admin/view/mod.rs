@@ -1,0 +1,387 @@
+//! The data that administrators see, with the same names in the API, in `lyncpin ctl --json` and on the page.
+
+pub mod backup;
+pub mod history;
+pub mod link_test;
+pub mod phone;
+pub mod phone_book;
+pub mod presence;
+pub mod role;
+pub(super) mod schema;
+pub mod trunk;
+pub mod users;
+
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use self::backup::BackupView;
+use self::presence::PresenceView;
+use self::trunk::TrunkView;
+use crate::machine::user_list::Source;
+pub use crate::store::cluster_node::Status as VoterView;
+
+/// One node, as reported by itself.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct NodeView {
+    pub name: String,
+    pub version: String,
+    /// The commit from which the program was built. `None`: a version before 0.3.0.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub commit: Option<String>,
+    /// The highest feature level that this version supports. Used once every node supports it.
+    pub feature_level_max: u32,
+    pub uptime_s: u64,
+    /// Its voter. `None`: the node runs alone.
+    #[schema(value_type = Option<schema::Status>, required)]
+    pub voter: Option<VoterView>,
+    /// Its service for users. `None`: it is a witness.
+    #[schema(required)]
+    pub service: Option<ServiceView>,
+    /// Problems that an administrator must fix, although the node runs.
+    #[serde(default)]
+    #[schema(required)]
+    pub troubles: Vec<TroubleView>,
+}
+
+/// A problem that a node or a pair works around until an administrator has fixed it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct TroubleView {
+    /// A stable name, e.g. `users_file` or `users_differ`.
+    pub what: String,
+    pub says: String,
+    /// How to fix it.
+    pub remedy: String,
+}
+
+/// Why a node that serves alone is not ready. The health check for the last resort ignores this reason.
+pub(crate) const SERVES_ALONE: &str = "serves alone";
+
+/// The service of a data node for its users.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct ServiceView {
+    pub is_ready: bool,
+    /// Every reason why not, in plain words.
+    pub not_ready: Vec<String>,
+    pub is_draining: bool,
+    /// Its process is being stopped and hands its users over.
+    #[serde(default)]
+    #[schema(required)]
+    pub is_stopping: bool,
+    /// Set if its last drain ended by itself, because no other node served. Cleared by the next command of an
+    /// administrator.
+    #[serde(default)]
+    #[schema(required)]
+    pub drain_ended: Option<DrainEndedView>,
+    /// It waits for other voters and has no users yet.
+    #[serde(default)]
+    #[schema(required)]
+    pub is_starting: bool,
+    /// It has no quorum and serves from its own copy of the records. It is not ready, except as the last resort.
+    #[serde(default)]
+    #[schema(required)]
+    pub serves_alone: bool,
+    /// It is configured to serve alone without a quorum.
+    #[serde(default)]
+    #[schema(required)]
+    pub may_serve_alone: bool,
+    /// Sessions it serves.
+    pub sessions: usize,
+    /// Calls in those sessions. A call between two users of this node counts once.
+    pub calls: usize,
+    /// SIP connections.
+    pub flows: usize,
+    pub links_up: usize,
+    pub links: usize,
+    /// Names of the links that are not up.
+    #[serde(default)]
+    #[schema(required)]
+    pub links_down: Vec<String>,
+    /// The last time that sessions moved: to this node after a failure, or from this node as planned.
+    #[serde(default)]
+    #[schema(required)]
+    pub last_takeover: Option<TakeoverView>,
+    /// `None`: the node is starting, or its version does not report them.
+    #[serde(default)]
+    #[schema(required)]
+    pub users: Option<UsersView>,
+    /// `None`: no Lync pool is configured for presence.
+    #[serde(default)]
+    #[schema(required)]
+    pub presence: Option<PresenceView>,
+    /// `None`: no trunk is configured.
+    #[serde(default)]
+    #[schema(required)]
+    pub trunk: Option<TrunkView>,
+    /// `None`: the node writes no nightly backups.
+    #[serde(default)]
+    #[schema(required)]
+    pub backup: Option<BackupView>,
+}
+
+/// A node's user list, for comparison with another node.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct UsersView {
+    pub count: usize,
+    /// Identical for the same users, lines and devices in any order.
+    pub digest: String,
+    /// The list has just changed. The other node may not have read it yet.
+    pub is_new: bool,
+    /// `None`: the node's version has no shared list, and uses its own file.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub file: Option<UsersFileView>,
+}
+
+/// The users of a node's own file.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct UsersFileView {
+    pub count: usize,
+    pub digest: String,
+    pub is_new: bool,
+    /// All nodes use the users of this file. Of two that differ, the one that was changed last counts.
+    pub counts: bool,
+}
+
+/// A drain that ended by itself, because no other node served.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct DrainEndedView {
+    /// Milliseconds since 1970.
+    pub at_ms: u64,
+    /// "node1 does not answer"
+    pub why: String,
+}
+
+/// Which machine can be stopped, and which one must keep running.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct DrainedView {
+    /// It has no sessions and accepts none.
+    pub can_be_stopped: String,
+    /// It serves the users of both.
+    pub served_by: String,
+}
+
+impl fmt::Display for DrainedView {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} can be stopped now; {} serves its users", self.can_be_stopped, self.served_by)
+    }
+}
+
+/// Sessions moved to another node.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct TakeoverView {
+    /// When it ended, in milliseconds since 1970.
+    pub at_ms: u64,
+    /// True: a switchover or a drain. False: `from` failed.
+    pub is_planned: bool,
+    /// `None`: its name is no longer known.
+    #[schema(required)]
+    pub from: Option<String>,
+    pub to: String,
+    /// Sessions that moved. `stayed`: those that should have moved and did not.
+    pub moved: usize,
+    pub stayed: usize,
+    /// The longest time that a session may have been without service. As planned: from its stop here to its
+    /// start there. After a failure: from the last contact with the failed node to the start of the last
+    /// session.
+    pub gap_ms: u64,
+}
+
+/// The whole pair, as one node sees it.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct ClusterView {
+    pub name: String,
+    /// Increases when the cluster is recovered by force.
+    pub epoch: u64,
+    pub feature_level: u32,
+    #[schema(required)]
+    pub leader: Option<u64>,
+    pub nodes: Vec<SeenNode>,
+    /// How many more voters may fail before no node can serve.
+    pub spare_failures: usize,
+    pub ready_for_switchover: Readiness,
+    pub ready_for_upgrade: Readiness,
+    /// `None`: no node is empty after a drain, or no other node serves.
+    #[serde(default)]
+    #[schema(required)]
+    pub drained: Option<DrainedView>,
+    /// Problems that no node can detect alone.
+    #[serde(default)]
+    #[schema(required)]
+    pub troubles: Vec<TroubleView>,
+}
+
+/// One voter, as another one sees it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct SeenNode {
+    pub id: u64,
+    pub name: String,
+    #[schema(schema_with = schema::voter_role)]
+    pub role: String,
+    pub address: String,
+    /// Entries that it has not applied yet. `None`: it did not answer.
+    #[schema(required)]
+    pub lag: Option<u64>,
+    #[schema(required)]
+    pub says: Option<NodeView>,
+}
+
+/// Yes, or no with every reason.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[schema(as = Judgement)]
+pub struct Readiness {
+    pub is_so: bool,
+    pub reasons: Vec<String>,
+}
+
+impl Readiness {
+    pub fn of(reasons: Vec<String>) -> Self {
+        Self { is_so: reasons.is_empty(), reasons }
+    }
+}
+
+/// One user's session, whichever node serves it.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, ToSchema)]
+pub struct SessionView {
+    pub id: String,
+    pub user: String,
+    /// The user's name in the phone book. Empty: it is unknown.
+    #[serde(default)]
+    #[schema(required)]
+    pub name: String,
+    pub device: String,
+    pub line: String,
+    pub link: String,
+    /// The node that serves it.
+    pub node: String,
+    pub client: String,
+    /// When the user signed in, in milliseconds since 1970. `None`: version 0.1.0 did not store it.
+    #[serde(default)]
+    #[schema(required)]
+    pub since_ms: Option<u64>,
+    /// The client was notified that the phone is out of service.
+    pub is_out_of_service: bool,
+    pub monitors: usize,
+    pub calls: Vec<CallView>,
+}
+
+/// The columns by which sessions can be sorted.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum SessionColumn {
+    /// The name, or the address of a person without one.
+    User,
+    Device,
+    /// The number of calls.
+    Calls,
+    Node,
+    Link,
+}
+
+/// One call, as the user's phone sees it.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, ToSchema)]
+pub struct CallView {
+    /// connected, alerting, hold, initiated, queued or fail.
+    pub state: String,
+    /// The other parties, numbers masked.
+    pub with: Vec<String>,
+    /// Their names in the phone book, in the same order. Empty: it is unknown.
+    #[serde(default)]
+    #[schema(required)]
+    pub names: Vec<String>,
+    /// When it began, in milliseconds since 1970. `None`: it began under a version that did not store the time.
+    #[schema(required)]
+    pub since_ms: Option<u64>,
+}
+
+/// One CTI link of one node.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct LinkView {
+    pub name: String,
+    pub address: String,
+    /// up, down, connecting, authenticating, syncing, draining, or no answer.
+    pub state: String,
+    /// How often it has connected.
+    pub generation: u64,
+    #[schema(required)]
+    pub last_error: Option<String>,
+    #[schema(required)]
+    pub next_try_in_ms: Option<u64>,
+    pub sessions: usize,
+    pub monitors: usize,
+    pub recovering: usize,
+    pub outstanding: usize,
+    #[schema(required)]
+    pub heartbeat_rtt_ms: Option<u64>,
+    /// The last decoding error of a message from the phone system.
+    #[serde(default)]
+    #[schema(required)]
+    pub unreadable: Option<String>,
+}
+
+/// A sign-in that was refused.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct RefusalView {
+    /// Milliseconds since 1970.
+    pub at_ms: u64,
+    /// The node that refused it.
+    #[serde(default)]
+    #[schema(required)]
+    pub node: String,
+    pub user: String,
+    /// The requested line. Empty: the client requested none.
+    #[serde(default)]
+    #[schema(required)]
+    pub line: String,
+    /// `no_client_license`, `line_unknown` ...
+    pub reason: String,
+    /// How to fix it.
+    pub remedy: String,
+    /// The client's User-Agent.
+    pub client: String,
+    /// The entry of the list that was probably meant. `None`: nothing is similar, or it was not looked for yet.
+    #[serde(default)]
+    #[schema(required)]
+    pub nearest: Option<NearestView>,
+}
+
+/// An entry of the user list that resembles a refused sign-in.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct NearestView {
+    pub user: String,
+    /// Empty: it is unknown.
+    pub name: String,
+    pub line: String,
+    pub device: String,
+    pub source: Source,
+}
+
+/// The result of a command.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct Done {
+    pub done: String,
+    /// Sessions that moved to another node.
+    #[serde(default)]
+    #[schema(required)]
+    pub moved: usize,
+    /// Sessions that should have moved and stayed.
+    #[serde(default)]
+    #[schema(required)]
+    pub stayed: usize,
+    /// The longest time that one of them was without service.
+    #[serde(default)]
+    #[schema(required)]
+    pub pause_max_ms: Option<u64>,
+    /// Set after a drain that left no session behind.
+    #[serde(default)]
+    #[schema(required)]
+    pub drained: Option<DrainedView>,
+}
+
+impl Done {
+    pub fn new(done: impl Into<String>) -> Self {
+        Self { done: done.into(), ..Self::default() }
+    }
+}

@@ -1,0 +1,106 @@
+//! Backup and restore of a node that serves users.
+//!
+//! A backup has all records. A restore adds by meaning, and changes nothing that is here:
+//!
+//! | in the backup | restored |
+//! |---|---|
+//! | accounts, entered users | if they are missing, and were not removed after the backup |
+//! | chosen phones, missed calls | if the person has none here |
+//! | sessions of Lync clients, calls of the trunk | once, into a pair that has lost its store |
+//! | sign-ins at the pages | never |
+//! | users and contacts of files and Active Directory, presence | never: their sources are read again |
+
+mod accounts;
+mod choices;
+mod contents;
+mod nightly;
+mod report;
+mod sessions;
+mod store_mark;
+
+use std::sync::Arc;
+
+use self::contents::Contents;
+pub(crate) use self::nightly::{NightlyBackups, backup_child};
+use self::report::Report;
+use super::NodeBackend;
+use crate::admin::{Backend, BackupParts, NotDone, RestoredView};
+use crate::directory::{ListSize, MemoryLimit};
+use crate::gateway::user_list::use_list;
+use crate::store::backup::{self, Snapshot};
+use crate::store::removals::{self, Removals};
+use crate::store::{Record, Records};
+use crate::users::UserList;
+
+/// All records of this node's copy, and their approximate size.
+async fn snapshot(records: &Records) -> (Snapshot, usize) {
+    // Err: there is no quorum. An earlier backup has usually marked the store.
+    let _ = store_mark::set(records).await;
+    records.snapshot()
+}
+
+/// A restore has stopped half-way.
+fn interrupted(error: impl std::fmt::Display) -> NotDone {
+    NotDone::Failed(format!("the restore is not complete; run it again: {error}"))
+}
+
+/// The same records, if the voters have the memory for their users.
+async fn if_they_fit(
+    list: Arc<UserList>,
+    saved: Vec<Record>,
+    voters: Option<Vec<MemoryLimit>>,
+) -> Result<Vec<Record>, NotDone> {
+    let checking = tokio::task::spawn_blocking(move || {
+        let (mut size, mut written) = (ListSize::default(), 0);
+        for (user, is_saved) in list.entered_with(&saved) {
+            size.add_user(&user.appearance, &user.person);
+            written += usize::from(is_saved);
+        }
+        size.too_large(written, 0, voters.as_deref()).map_or(Ok(saved), |problem| {
+            let remedy = "raise the memory limit of each node and of the witness";
+            Err(NotDone::Refused(format!("nothing was restored: {}; {remedy}", problem.allowed)))
+        })
+    });
+    checking.await.map_err(interrupted)?
+}
+
+impl NodeBackend {
+    pub(super) async fn backup_file(&self) -> Result<Vec<u8>, NotDone> {
+        let records = &self.node.records;
+        records.store().catch_up().await.map_err(|error| NotDone::Failed(error.to_string()))?;
+        let (snapshot, _) = snapshot(records).await;
+        tokio::task::spawn_blocking(|| backup::write(snapshot))
+            .await
+            .map_err(|error| NotDone::Failed(error.to_string()))
+    }
+
+    /// Reads the whole file before it changes anything.
+    pub(super) async fn restore_file(&self, file: BackupParts, also_removed: bool) -> Result<RestoredView, NotDone> {
+        if self.node.serves_alone {
+            return Err(NotDone::Refused("nothing was restored: this node serves alone; wait for a quorum".to_owned()));
+        }
+        let busy = |_| NotDone::Refused("nothing was restored: another restore runs at this node".to_owned());
+        let _only_one = self.restoring.try_lock().map_err(busy)?;
+        let refused = |error: &dyn std::fmt::Display| NotDone::Refused(format!("nothing was restored: {error}"));
+        let contents = Contents::read(file).await.map_err(|error| refused(&error))?;
+        let records = &self.node.records;
+        records.store().catch_up().await.map_err(interrupted)?;
+        let saved_users = if_they_fit(self.users.clone(), contents.users, self.memory_limits().await).await?;
+        let saved_removals = Arc::new(Removals::of(&contents.removals).map_err(|error| refused(&error))?);
+        let removals = Removals::of(&records.store().scan(removals::PREFIX)).map_err(|error| refused(&error))?;
+        let is_removed = {
+            let (removals, saved) = (Arc::new(removals), saved_removals.clone());
+            move |right: &str| !also_removed && removals.has_since(&saved, right)
+        };
+
+        records.add_removals(&saved_removals).await.map_err(interrupted)?;
+        let accounts = accounts::restore(&self.accounts, contents.accounts, is_removed.clone()).await?;
+        // Before the users: a client that signs in as soon as its user is back must find the chosen phone.
+        let choices = choices::restore(records, contents.choices).await.map_err(interrupted)?;
+        let users = self.users.restore(saved_users, is_removed).await.map_err(interrupted)?;
+        self.users.rebuild().await;
+        use_list(&self.node, &self.users);
+        let sessions = sessions::restore(&self.node, contents.dialogs, contents.mark).await?;
+        Ok(Report { accounts, users, choices, sessions, others: contents.others }.view())
+    }
+}

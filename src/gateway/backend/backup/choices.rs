@@ -1,0 +1,67 @@
+//! Restores the phones that people have chosen and their missed calls, without their sign-ins to the phone page.
+
+use std::collections::BTreeMap;
+use std::convert::Infallible;
+use std::sync::Arc;
+
+use crate::actor::personal_phone::PREFIX;
+use crate::machine::personal_phone::PersonalPhone;
+use crate::machine::restore::{Skip, Tally};
+use crate::store::site::{Edit, EditError};
+use crate::store::{Record, Records, part_of};
+
+/// Records in one change.
+const BATCH: usize = 64;
+
+pub(super) async fn restore(records: &Records, saved: Vec<Record>) -> Result<Tally, EditError<Infallible>> {
+    let mut tally = Tally::default();
+    for some in saved.chunks(BATCH) {
+        let mut phones: BTreeMap<Arc<str>, PersonalPhone> = BTreeMap::new();
+        for record in some {
+            match part_of::<PersonalPhone, PersonalPhone>(record) {
+                Ok(phone) => drop(phones.insert(record.key.clone(), phone)),
+                Err(_) => tally.skip(Skip::Unreadable, record.key.trim_start_matches(PREFIX)),
+            }
+        }
+        let keys: Vec<Arc<str>> = phones.keys().cloned().collect();
+        // The change may be repeated. Its last outcome counts.
+        let mut skipped: BTreeMap<String, Option<Skip>> = BTreeMap::new();
+        let decide = |key: &str, present: Option<&PersonalPhone>| {
+            let merged = merged(present, &phones[key]);
+            skipped.insert(key.to_owned(), merged.as_ref().err().copied());
+            Ok(merged.map_or(Edit::Keep, Edit::Put))
+        };
+        records.edit_all(&keys, decide).await?;
+        // The others are restored for the accounts that they name, and are not counted.
+        for (key, skip) in skipped.into_iter().filter(|(key, _)| phones[key.as_str()].has_belongings()) {
+            match skip {
+                Some(reason) => tally.skip(reason, key.trim_start_matches(PREFIX)),
+                None => tally.restored += 1,
+            }
+        }
+    }
+    Ok(tally)
+}
+
+/// The person may have signed in to the page again, and has a record without a choice then.
+fn merged(present: Option<&PersonalPhone>, saved: &PersonalPhone) -> Result<PersonalPhone, Skip> {
+    let Some(present) = present else {
+        let mut phone = saved.clone();
+        phone.admit(saved);
+        phone.end(|_| true);
+        return Ok(phone);
+    };
+    let mut phone = present.clone();
+    if !phone.admit(saved) {
+        return if phone == *present { Err(Skip::Changed) } else { Ok(phone) };
+    }
+    phone.chosen = phone.chosen.or_else(|| saved.chosen.clone());
+    if phone.missed.is_empty() {
+        phone.missed = saved.missed.clone();
+    }
+    match (phone != *present, saved.chosen.is_none() || phone.chosen == saved.chosen) {
+        (true, _) => Ok(phone),
+        (false, true) => Err(Skip::Present),
+        (false, false) => Err(Skip::Changed),
+    }
+}

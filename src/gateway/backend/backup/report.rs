@@ -1,0 +1,45 @@
+//! Words the outcome of a restore.
+
+use crate::admin::{Done, RestoredView, SkippedView};
+use crate::machine::restore::{Skip, Tally};
+use crate::plural::counted;
+
+pub(super) struct Report {
+    pub accounts: Tally,
+    pub users: Tally,
+    pub choices: Tally,
+    pub sessions: Tally,
+    pub others: Tally,
+}
+
+impl Report {
+    pub fn view(self) -> RestoredView {
+        let parts = [
+            ("accounts", "account", &self.accounts),
+            ("users", "entered user", &self.users),
+            ("choices", "chosen phone", &self.choices),
+            ("sessions", "session", &self.sessions),
+            ("records", "record", &self.others),
+        ];
+        let restored: Vec<String> = parts[..4].iter().map(|(_, thing, tally)| counted(tally.restored, thing)).collect();
+        let mut skipped = Vec::new();
+        for (what, thing, tally) in parts {
+            for (error, (count, names)) in &tally.skipped {
+                let ((reason, words), more) = (error.describe(), if *count > names.len() { ", ..." } else { "" });
+                let says = format!("{} ({}{more}): {words}", counted(*count, thing), names.join(", "));
+                let (what, reason, is_problem) =
+                    (what.to_owned(), reason.to_owned(), matches!(error, Skip::Limit | Skip::Unreadable));
+                skipped.push(SkippedView { what, reason, count: *count, names: names.clone(), says, is_problem });
+            }
+        }
+        let skipped_count: usize = skipped.iter().map(|skipped| skipped.count).sum();
+        RestoredView {
+            done: Done::new(format!("{} restored, {skipped_count} skipped", restored.join(", "))),
+            accounts: self.accounts.restored,
+            users: self.users.restored,
+            choices: self.choices.restored,
+            sessions: self.sessions.restored,
+            skipped,
+        }
+    }
+}

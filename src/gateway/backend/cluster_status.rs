@@ -1,0 +1,445 @@
+//! The status of the cluster: the reports of all voters, and whether a switchover or an upgrade may begin.
+
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Weak;
+use std::time::{Duration, Instant};
+
+use serde::{Deserialize, Serialize};
+
+use super::NodeBackend;
+use crate::actor::node::last_takeover::Takeover;
+use crate::admin::{
+    AdminCommand, Backend, ClusterView, Done, DrainedView, NodeView, NotDone, Readiness, RefusalView, SeenNode,
+    ServiceView, TakeoverView, TroubleView,
+};
+use crate::directory::MemoryLimit;
+use crate::gateway::troubles::{correct_refusal_advice, users_differ};
+use crate::id::Moment;
+use crate::store::cluster_node::{ClusterNode, FEATURE_LEVEL, StatusSource};
+
+/// A voter further behind than this does not count as a spare.
+const LAG_MAX: u64 = 10_000;
+/// Refused sign-ins in one report to another node.
+const REFUSALS_MAX: usize = 64;
+
+pub(super) fn node_view(
+    name: &str,
+    started_at: Instant,
+    pair: Option<&ClusterNode>,
+    service: Option<ServiceView>,
+) -> NodeView {
+    NodeView {
+        name: name.to_owned(),
+        version: env!("CARGO_PKG_VERSION").to_owned(),
+        commit: Some(env!("LYNCPIN_COMMIT").to_owned()),
+        feature_level_max: FEATURE_LEVEL,
+        uptime_s: started_at.elapsed().as_secs(),
+        voter: pair.map(ClusterNode::status),
+        service,
+        troubles: Vec::new(),
+    }
+}
+
+pub(super) async fn cluster_view(pair: &ClusterNode, own: NodeView) -> ClusterView {
+    let (name, epoch) = pair.cluster();
+    let status = pair.status();
+    let mut statuses: BTreeMap<u64, Option<NodeView>> = pair
+        .peer_statuses()
+        .await
+        .into_iter()
+        .map(|(id, bytes)| (id, bytes.and_then(|bytes| serde_json::from_slice(&bytes).ok())))
+        .collect();
+    statuses.insert(status.id, Some(own));
+    let newest = statuses.values().flatten().filter_map(|node| node.voter.as_ref()?.last).max().unwrap_or_default();
+    let mut nodes: Vec<SeenNode> = status
+        .voters
+        .iter()
+        .map(|(id, voter)| {
+            let says = statuses.remove(id).flatten();
+            let applied = says.as_ref().and_then(|node| node.voter.as_ref()).and_then(|voter| voter.applied);
+            SeenNode {
+                id: *id,
+                name: voter.name.clone(),
+                role: voter.role.to_string(),
+                address: voter.address.clone(),
+                lag: says.is_some().then(|| newest.saturating_sub(applied.unwrap_or_default())),
+                says,
+            }
+        })
+        .collect();
+    // A voter that has lost its disk gets a new id. Sorted by name, it keeps its place.
+    nodes.sort_by(|one, other| one.name.cmp(&other.name));
+    let spare_failures = spare_failures(&nodes, &status.voting);
+    let troubles: Vec<TroubleView> = users_differ(&nodes).into_iter().collect();
+    ClusterView {
+        name,
+        epoch,
+        feature_level: status.feature_level,
+        leader: status.leader,
+        ready_for_switchover: Readiness::of(against_switchover(&nodes)),
+        ready_for_upgrade: Readiness::of(against_upgrade(&nodes, &troubles, spare_failures)),
+        spare_failures,
+        drained: drained(&nodes),
+        troubles,
+        nodes,
+    }
+}
+
+/// The node that a drain has emptied, if another one serves.
+fn drained(nodes: &[SeenNode]) -> Option<DrainedView> {
+    let is_empty = |service: &ServiceView| service.is_draining && service.sessions == 0 && !service.is_stopping;
+    let of = |is_so: &dyn Fn(&ServiceView) -> bool| nodes.iter().find(|node| service(node).is_some_and(is_so));
+    let (empty, serving) = (of(&is_empty)?, of(&|service| service.is_ready && !service.is_stopping)?);
+    Some(DrainedView { can_be_stopped: empty.name.clone(), served_by: serving.name.clone() })
+}
+
+/// The refused sign-ins of all nodes that answer, newest first.
+pub(super) async fn refusals(pair: &ClusterNode, own: NodeView, refusals: Vec<RefusalView>) -> Vec<RefusalView> {
+    let statuses: Vec<Vec<u8>> = pair.peer_statuses().await.into_values().flatten().collect();
+    let others = statuses.iter().filter_map(|bytes| serde_json::from_slice::<Additions>(bytes).ok());
+    let mut all = refusals;
+    all.extend(others.flat_map(|other| other.refusals));
+    all.sort_by_key(|refusal| Reverse(refusal.at_ms));
+    let nodes = statuses.iter().filter_map(|bytes| serde_json::from_slice::<NodeView>(bytes).ok());
+    let mut nodes: Vec<NodeView> = nodes.chain([own]).collect();
+    nodes.sort_by(|one, other| one.name.cmp(&other.name));
+    let services = nodes.iter().filter_map(|node| Some((node.name.as_str(), node.service.as_ref()?)));
+    correct_refusal_advice(&mut all, &services.collect::<Vec<_>>());
+    all
+}
+
+/// How many voters may fail before the majority is lost. A voter that is being added does not count yet.
+fn spare_failures(nodes: &[SeenNode], voting: &BTreeSet<u64>) -> usize {
+    let is_good = |node: &&SeenNode| voting.contains(&node.id) && node.lag.is_some_and(|lag| lag <= LAG_MAX);
+    nodes.iter().filter(is_good).count().saturating_sub(voting.len() / 2 + 1)
+}
+
+fn service(node: &SeenNode) -> Option<&ServiceView> {
+    node.says.as_ref()?.service.as_ref()
+}
+
+fn against_switchover(nodes: &[SeenNode]) -> Vec<String> {
+    let mut reasons = Vec::new();
+    let data: Vec<&SeenNode> = nodes.iter().filter(|node| node.role == "data").collect();
+    if data.len() < 2 {
+        reasons.push("there is one node only that serves users".to_owned());
+    }
+    for node in data {
+        match service(node) {
+            None => reasons.push(format!("{} does not answer", node.name)),
+            Some(service) => {
+                let own = service.not_ready.iter().map(|error| format!("{}: {error}", node.name));
+                reasons.extend(own);
+                if service.links > 0 && service.links_up == 0 && !service.is_starting {
+                    reasons.push(format!("{} has no CTI link that is up", node.name));
+                }
+            }
+        }
+        if let Some(lag) = node.lag.filter(|lag| *lag > LAG_MAX) {
+            reasons.push(format!("{} is {lag} entries behind", node.name));
+        }
+    }
+    reasons
+}
+
+fn against_upgrade(nodes: &[SeenNode], troubles: &[TroubleView], spare_failures: usize) -> Vec<String> {
+    let mut reasons = against_switchover(nodes);
+    for node in nodes {
+        let own = node.says.iter().flat_map(|says| &says.troubles);
+        reasons.extend(own.map(|trouble| format!("{}: {}", node.name, trouble.says)));
+    }
+    reasons.extend(troubles.iter().map(|trouble| trouble.says.clone()));
+    for node in nodes.iter().filter(|node| node.role != "data" && node.says.is_none()) {
+        reasons.push(format!("{} does not answer", node.name));
+    }
+    // Two machines never have a spare voter. They rely on the other node to serve alone.
+    let may_serve_alone = |node: &SeenNode| service(node).is_some_and(|service| service.may_serve_alone);
+    if spare_failures == 0 && !(nodes.len() == 2 && nodes.iter().all(may_serve_alone)) {
+        reasons.push("no voter may be lost now: a node that is stopped for its upgrade would stop the pair".to_owned());
+    }
+    reasons
+}
+
+/// Whether a successor's CTI links suffice. A node with a trunk and no link that is up has only calls to lose, so its
+/// successor needs no link.
+fn links_suffice(cluster: &ClusterView, own: &str, successor: &ServiceView) -> bool {
+    let own = cluster.nodes.iter().find(|node| node.name == own).and_then(service);
+    successor.links_up > 0 || own.is_some_and(|own| own.trunk.is_some() && own.links_up == 0)
+}
+
+/// The node that can take this one's trunk calls. It may be unable to take users.
+pub(super) fn successor_for_calls(cluster: &ClusterView, own: &str) -> Option<String> {
+    let takes_calls = |node: &&SeenNode| {
+        let may_act = node.says.as_ref().and_then(|says| says.voter.as_ref()).is_some_and(|voter| voter.may_act);
+        let is_leaving = |service: &ServiceView| service.is_draining || service.is_stopping;
+        may_act && service(node).is_some_and(|service| service.trunk.is_some() && !is_leaving(service))
+    };
+    cluster.nodes.iter().filter(|node| node.name != own).find(takes_calls).map(|node| node.name.clone())
+}
+
+#[derive(Debug, thiserror::Error)]
+pub(super) enum NoSuccessorError {
+    #[error("there is no other node that serves users")]
+    NoOtherNode,
+    /// With one reason for each other node.
+    #[error("no other node can take the users: {}", reasons.join("; "))]
+    NotReady { reasons: Vec<String> },
+}
+
+/// The node that can take this one's users.
+pub(super) fn successor(cluster: &ClusterView, own: &str) -> Result<String, NoSuccessorError> {
+    let has_links = |service: &ServiceView| links_suffice(cluster, own, service);
+    let others = || cluster.nodes.iter().filter(|node| node.role == "data" && node.name != own);
+    let is_ready = |node: &&SeenNode| {
+        service(node).is_some_and(|service| service.is_ready && !service.is_stopping && has_links(service))
+            && node.lag.is_some_and(|lag| lag <= LAG_MAX)
+    };
+    if let Some(successor) = others().find(is_ready) {
+        return Ok(successor.name.clone());
+    }
+    let reasons: Vec<String> = others()
+        .map(|node| match service(node) {
+            None => format!("{} does not answer", node.name),
+            Some(service) if service.is_stopping => format!("{} is being stopped", node.name),
+            Some(service) if service.is_draining => {
+                let name = &node.name;
+                format!("{name} is draining; end that first (`lyncpin ctl undrain` at {name}), or stop {name} instead")
+            }
+            Some(service) if !has_links(service) && !service.is_starting => {
+                format!("{} has no CTI link that is up", node.name)
+            }
+            Some(service) => format!("{} is not ready: {}", node.name, service.not_ready.join(", ")),
+        })
+        .collect();
+    Err(if reasons.is_empty() { NoSuccessorError::NoOtherNode } else { NoSuccessorError::NotReady { reasons } })
+}
+
+/// Whether a node that cannot take users now may take them in a moment: it answers, has a link to the PBX or is
+/// starting, and is not drained. A drain there ends by itself when this node stops.
+pub(super) fn may_have_successor_soon(cluster: &ClusterView, own: &str, is_stopping: bool) -> bool {
+    let others = cluster.nodes.iter().filter(|node| node.role == "data" && node.name != own);
+    let may_take = |service: &ServiceView| !service.is_stopping && (is_stopping || !service.is_draining);
+    let has_links_soon = |service: &ServiceView| links_suffice(cluster, own, service) || service.is_starting;
+    others.filter_map(service).any(|service| may_take(service) && has_links_soon(service))
+}
+
+pub(super) async fn backup(pair: &ClusterNode) -> Result<Vec<u8>, NotDone> {
+    pair.backup().await.map_err(|error| NotDone::Failed(error.to_string()))
+}
+
+pub(super) async fn execute(pair: &ClusterNode, own: NodeView, command: AdminCommand) -> Result<Done, NotDone> {
+    let failed = |error: std::io::Error| NotDone::Failed(error.to_string());
+    match command {
+        AdminCommand::AddVoter { id, address, is_witness } => {
+            pair.add_voter(id, &address, is_witness).await.map_err(failed)?;
+            Ok(Done::new(format!("voter {id} has caught up and votes")))
+        }
+        AdminCommand::RemoveVoter { id } => {
+            pair.remove_voter(id).await.map_err(|error| NotDone::Refused(error.to_string()))?;
+            Ok(Done::new(format!("voter {id} is removed permanently")))
+        }
+        AdminCommand::RaiseFeatureLevel => {
+            let cluster = cluster_view(pair, own).await;
+            let silent: Vec<&str> =
+                cluster.nodes.iter().filter(|node| node.says.is_none()).map(|node| node.name.as_str()).collect();
+            if !silent.is_empty() {
+                let error = format!("{} does not answer, and may be of an older version", silent.join(", "));
+                return Err(NotDone::Refused(error));
+            }
+            let common = cluster.nodes.iter().filter_map(|node| Some(node.says.as_ref()?.feature_level_max)).min();
+            let common = common.unwrap_or_default();
+            if pair.allows(common) {
+                return Ok(Done::new(format!("the cluster is at feature level {} already", cluster.feature_level)));
+            }
+            let level = pair.raise(common).await.map_err(failed)?;
+            Ok(Done::new(format!("the cluster is at feature level {level}")))
+        }
+        AdminCommand::Restore { .. } => {
+            Err(NotDone::Refused("a witness owns no records; send the backup to a node".to_owned()))
+        }
+        AdminCommand::Drain | AdminCommand::Undrain | AdminCommand::Switchover | AdminCommand::Reload => {
+            Err(NotDone::Refused("a witness serves no users".to_owned()))
+        }
+        AdminCommand::SaveUser { .. } | AdminCommand::RemoveUser { .. } | AdminCommand::ImportUsers { .. } => {
+            Err(NotDone::Refused("a witness has no list of users; send the request to a node".to_owned()))
+        }
+    }
+}
+
+/// The report of one node to another: its status, its refused sign-ins and its memory limit.
+#[derive(Serialize)]
+struct NodeStatus {
+    #[serde(flatten)]
+    node: NodeView,
+    refusals: Vec<RefusalView>,
+    memory_limit: Option<MemoryLimit>,
+}
+
+/// The parts of [`NodeStatus`] that older versions do not send.
+#[derive(Deserialize)]
+struct Additions {
+    #[serde(default)]
+    refusals: Vec<RefusalView>,
+    memory_limit: Option<MemoryLimit>,
+}
+
+/// The limits of the other voters that report one.
+pub(super) async fn memory_limits(pair: &ClusterNode) -> Vec<MemoryLimit> {
+    let statuses = pair.peer_statuses().await.into_values().flatten();
+    statuses.filter_map(|bytes| serde_json::from_slice::<Additions>(&bytes).ok()?.memory_limit).collect()
+}
+
+/// Reports the status of a node to the others while its backend exists.
+pub(crate) struct NodeStatusSource<D>(pub Weak<D>);
+
+impl<D: Backend> StatusSource for NodeStatusSource<D> {
+    fn status(&self) -> Vec<u8> {
+        let Some(backend) = self.0.upgrade() else { return Vec::new() };
+        let refusals = backend.refusals().into_iter().take(REFUSALS_MAX).collect();
+        let node = backend.node();
+        let memory_limit = MemoryLimit::own(&node.name, node.service.is_none());
+        // Err: never, every field can be written.
+        serde_json::to_vec(&NodeStatus { node, refusals, memory_limit }).unwrap_or_default()
+    }
+}
+
+impl NodeBackend {
+    /// Keeps the newest takeover that any node reports. The node that handed its sessions over may be stopped
+    /// next.
+    pub(super) fn remember_takeover(&self, cluster: &ClusterView) {
+        let reported =
+            cluster.nodes.iter().filter_map(|node| node.says.as_ref()?.service.as_ref()?.last_takeover.as_ref());
+        let own = self.node.last_takeover.last().map(|last| last.at.0);
+        if let Some(newest) = reported.max_by_key(|reported| reported.at_ms)
+            && own.is_none_or(|at| newest.at_ms > at)
+        {
+            let TakeoverView { at_ms, is_planned, from, to, moved, stayed, gap_ms } = newest.clone();
+            let (at, gap) = (Moment(at_ms), Duration::from_millis(gap_ms));
+            self.node.last_takeover.was(Takeover { at, is_planned, from, to, moved, stayed, gap });
+        }
+    }
+}
+
+pub(super) fn takeover_view(last: Takeover) -> TakeoverView {
+    let Takeover { at, is_planned, from, to, moved, stayed, gap } = last;
+    TakeoverView { at_ms: at.0, is_planned, from, to, moved, stayed, gap_ms: ms(gap) }
+}
+
+pub(super) fn ms(took: Duration) -> u64 {
+    took.as_millis().try_into().unwrap_or(u64::MAX)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn node(id: u64, role: &str, lag: Option<u64>, not_ready: &[&str]) -> SeenNode {
+        let service = (role == "data").then(|| ServiceView {
+            is_ready: not_ready.is_empty(),
+            not_ready: not_ready.iter().map(ToString::to_string).collect(),
+            links_up: 1,
+            links: 1,
+            ..ServiceView::default()
+        });
+        let says = lag.map(|_| NodeView { name: format!("node{id}"), service, ..NodeView::default() });
+        SeenNode { id, name: format!("node{id}"), role: role.into(), address: String::new(), lag, says }
+    }
+
+    #[test]
+    fn a_healthy_cluster_is_redundant_and_ready_for_switchover_and_upgrade() {
+        let nodes = [node(1, "data", Some(0), &[]), node(2, "data", Some(3), &[]), node(3, "witness", Some(9), &[])];
+        assert_eq!(spare_failures(&nodes, &BTreeSet::from([1, 2, 3])), 1);
+        let voting = BTreeSet::from([1, 2]);
+        assert_eq!(spare_failures(&nodes, &voting), 0, "one that is being taken in has no vote yet");
+        assert_eq!((against_switchover(&nodes), against_upgrade(&nodes, &[], 1)), (vec![], vec![]));
+    }
+
+    #[test]
+    fn a_successor_without_a_quorum_for_a_moment_is_waited_for() {
+        let seen = |other: SeenNode| ClusterView {
+            nodes: vec![node(1, "data", Some(0), &[]), other, node(3, "witness", Some(0), &[])],
+            ..ClusterView::default()
+        };
+        let without_quorum = seen(node(2, "data", Some(0), &["no quorum"]));
+        assert!(successor(&without_quorum, "node1").is_err());
+        assert!(may_have_successor_soon(&without_quorum, "node1", false));
+        assert!(!may_have_successor_soon(&seen(node(2, "data", None, &[])), "node1", false), "it is gone");
+        let mut starting = seen(node(2, "data", Some(0), &["starting"]));
+        let service = starting.nodes[1].says.as_mut().and_then(|says| says.service.as_mut()).unwrap();
+        (service.is_starting, service.links_up) = (true, 0);
+        assert!(may_have_successor_soon(&starting, "node1", false));
+        assert_eq!(
+            successor(&starting, "node1").unwrap_err().to_string(),
+            "no other node can take the users: node2 is not ready: starting"
+        );
+        let mut draining = seen(node(2, "data", Some(0), &["it is draining"]));
+        let service = draining.nodes[1].says.as_mut().and_then(|says| says.service.as_mut()).unwrap();
+        service.is_draining = true;
+        assert!(!may_have_successor_soon(&draining, "node1", false), "an operator has drained it");
+        assert!(may_have_successor_soon(&draining, "node1", true), "it takes users again when this one is stopped");
+        assert!(successor(&draining, "node1").unwrap_err().to_string().contains("`lyncpin ctl undrain` at node2"));
+        let service = draining.nodes[1].says.as_mut().and_then(|says| says.service.as_mut()).unwrap();
+        service.is_stopping = true;
+        assert!(!may_have_successor_soon(&draining, "node1", true), "both are being stopped");
+    }
+
+    #[test]
+    fn the_machine_that_may_be_stopped_is_named_and_so_is_the_one_that_may_not() {
+        let mut nodes = [node(1, "data", Some(0), &[]), node(2, "data", Some(0), &["it is draining"])];
+        assert_eq!(drained(&nodes), None, "it is not ready for another reason");
+        let is = |node: &mut SeenNode, change: fn(&mut ServiceView)| {
+            change(node.says.as_mut().and_then(|says| says.service.as_mut()).unwrap());
+        };
+        is(&mut nodes[1], |service| service.is_draining = true);
+        let text = drained(&nodes).map(|drained| drained.to_string());
+        assert_eq!(text.as_deref(), Some("node2 can be stopped now; node1 serves its users"));
+        is(&mut nodes[1], |service| service.sessions = 1);
+        assert_eq!(drained(&nodes), None, "a user is still there");
+        is(&mut nodes[1], |service| service.sessions = 0);
+        is(&mut nodes[0], |service| service.is_ready = false);
+        assert_eq!(drained(&nodes), None, "no other node serves");
+    }
+
+    #[test]
+    fn a_silent_witness_leaves_the_switchover_and_forbids_the_upgrade() {
+        let nodes = [node(1, "data", Some(0), &[]), node(2, "data", Some(0), &[]), node(3, "witness", None, &[])];
+        assert_eq!(spare_failures(&nodes, &BTreeSet::from([1, 2, 3])), 0);
+        assert_eq!(against_switchover(&nodes), Vec::<String>::new());
+        let reasons = against_upgrade(&nodes, &[], 0);
+        assert_eq!(reasons.len(), 2, "{reasons:?}");
+        assert!(reasons[0].contains("node3 does not answer"), "{reasons:?}");
+    }
+
+    #[test]
+    fn two_machines_are_ready_for_an_upgrade_if_both_may_serve_alone() {
+        let mut nodes = [node(1, "data", Some(0), &[]), node(2, "data", Some(0), &[])];
+        for at in 0..2 {
+            assert_eq!(against_upgrade(&nodes, &[], 0).len(), 1);
+            nodes[at].says.as_mut().and_then(|says| says.service.as_mut()).unwrap().may_serve_alone = true;
+        }
+        assert_eq!(against_upgrade(&nodes, &[], 0), [""; 0]);
+    }
+
+    #[test]
+    fn troubles_and_differing_user_lists_forbid_an_upgrade() {
+        let mut nodes = [node(1, "data", Some(0), &[]), node(2, "data", Some(0), &[])];
+        let trouble = |says: &str| TroubleView { what: String::new(), says: says.into(), remedy: String::new() };
+        nodes[1].says.as_mut().unwrap().troubles = vec![trouble("the users file is rejected")];
+        let reasons = against_upgrade(&nodes, &[trouble("they differ")], 1);
+        assert_eq!(reasons, ["node2: the users file is rejected", "they differ"]);
+        assert_eq!(against_switchover(&nodes), [""; 0], "both serve");
+    }
+
+    #[test]
+    fn each_reason_against_a_switchover_is_listed() {
+        let nodes = [
+            node(1, "data", Some(0), &[]),
+            node(2, "data", Some(LAG_MAX + 1), &["it is draining"]),
+            node(3, "witness", Some(0), &[]),
+        ];
+        let reasons = against_switchover(&nodes);
+        assert_eq!(reasons, ["node2: it is draining", "node2 is 10001 entries behind"]);
+        assert_eq!(spare_failures(&nodes, &BTreeSet::from([1, 2, 3])), 0, "one that far behind could not go on");
+    }
+}

@@ -1,0 +1,155 @@
+//! The admin API's backend of a starting node, which reports the voters it waits for.
+
+use std::sync::{Arc, OnceLock};
+use std::time::{Duration, Instant};
+
+use futures_util::future::{BoxFuture, join_all};
+use tokio::net::TcpStream;
+use tokio::sync::watch;
+use tokio::time::{sleep, timeout};
+
+use super::cluster_status::{NodeStatusSource, node_view};
+use crate::admin::{
+    AccountStore, AdminCommand, Backend, ClusterView, Done, LinkView, NodeView, NotDone, PhoneBackend, RefusalView,
+    ServiceView, SessionColumn, SessionView,
+};
+use crate::config::{Cluster, Config};
+use crate::machine::order::Order;
+use crate::store::cluster_node::ClusterNode;
+
+/// Interval between two polls of the other voters. A normal start is complete before the first one.
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
+const PROBE_TIMEOUT: Duration = Duration::from_millis(500);
+
+/// Serves no user yet, and refuses all commands with the reason.
+pub struct StartingBackend {
+    name: String,
+    started_at: Instant,
+    /// The other voters and their addresses.
+    others: Vec<(u32, String)>,
+    waits: watch::Sender<String>,
+    /// This node's voter, after it has started.
+    pair: OnceLock<ClusterNode>,
+}
+
+impl StartingBackend {
+    pub fn of(config: &Config) -> Arc<Self> {
+        let others = config.cluster.voter.iter().filter(|voter| voter.id != config.node.id);
+        Arc::new(Self {
+            name: Cluster::voter_name(config.node.id),
+            started_at: Instant::now(),
+            others: others.map(|voter| (voter.id, voter.address.clone())).collect(),
+            waits: watch::Sender::new("starting".to_owned()),
+            pair: OnceLock::new(),
+        })
+    }
+
+    /// While this backend exists, other nodes see that this one is starting. A node that shuts down waits for it.
+    pub(crate) fn report_to(self: &Arc<Self>, pair: &ClusterNode) {
+        // Err: it is the same voter.
+        let _ = self.pair.set(pair.clone());
+        pair.set_status_source(Arc::new(NodeStatusSource(Arc::downgrade(self))));
+    }
+
+    /// Polls the other voters until dropped. Calls `on_change` when the node waits for something else.
+    pub async fn poll_voters(&self, on_change: impl Fn(&str)) {
+        loop {
+            sleep(POLL_INTERVAL).await;
+            let pending = self.others.iter().map(|(id, address)| async move {
+                let connected = timeout(PROBE_TIMEOUT, TcpStream::connect(address)).await;
+                (!matches!(connected, Ok(Ok(_)))).then_some(*id)
+            });
+            let missing_ids: Vec<u32> = join_all(pending).await.into_iter().flatten().collect();
+            let waits = waits_for(&missing_ids, self.others.len() + 1);
+            if *self.waits.borrow() != waits {
+                on_change(&waits);
+                self.waits.send_replace(waits);
+            }
+        }
+    }
+
+    fn not_yet<T>(&self) -> Result<T, NotDone> {
+        Err(NotDone::Failed(format!("this node is {}", *self.waits.borrow())))
+    }
+}
+
+fn waits_for(missing_ids: &[u32], voters: usize) -> String {
+    let ids: Vec<String> = missing_ids.iter().map(u32::to_string).collect();
+    let missing = match ids.as_slice() {
+        [] => return "starting".to_owned(),
+        [one] => format!("voter {one} does not answer"),
+        [most @ .., last] => format!("voters {} and {last} do not answer", most.join(", ")),
+    };
+    match (voters - missing_ids.len()) > voters / 2 {
+        true => format!("starting: {missing}, and the first start of a pair needs all of them"),
+        false => format!("starting: waits for a quorum; {missing}"),
+    }
+}
+
+impl Backend for StartingBackend {
+    fn node(&self) -> NodeView {
+        let not_ready = vec![self.waits.borrow().clone()];
+        let service = ServiceView { not_ready, is_starting: true, ..ServiceView::default() };
+        node_view(&self.name, self.started_at, self.pair.get(), Some(service))
+    }
+
+    fn readiness(&self) -> BoxFuture<'_, Result<(), Vec<String>>> {
+        Box::pin(async { Err(vec![self.waits.borrow().clone()]) })
+    }
+
+    fn cluster(&self) -> BoxFuture<'_, Option<ClusterView>> {
+        Box::pin(async { None })
+    }
+
+    fn sessions(&self, _: &str, _: Option<Order<SessionColumn>>, _: usize) -> (Vec<SessionView>, usize) {
+        (Vec::new(), 0)
+    }
+
+    fn accounts(&self) -> Result<&dyn AccountStore, NotDone> {
+        self.not_yet()
+    }
+
+    fn phone(&self) -> Result<&dyn PhoneBackend, NotDone> {
+        self.not_yet()
+    }
+
+    fn links(&self) -> BoxFuture<'_, Vec<LinkView>> {
+        Box::pin(async { Vec::new() })
+    }
+
+    fn refusals(&self) -> Vec<RefusalView> {
+        Vec::new()
+    }
+
+    fn counters(&self) -> Vec<(&'static str, &'static str, u64)> {
+        Vec::new()
+    }
+
+    fn backup(&self) -> BoxFuture<'_, Result<Vec<u8>, NotDone>> {
+        Box::pin(async { self.not_yet() })
+    }
+
+    fn execute(&self, _: AdminCommand) -> BoxFuture<'_, Result<Done, NotDone>> {
+        Box::pin(async { self.not_yet() })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_starting_node_names_the_missing_voters() {
+        let reported = [&[][..], &[2, 3], &[3], &[2, 3, 4]]
+            .map(|missing_ids| waits_for(missing_ids, if missing_ids.len() > 2 { 5 } else { 3 }));
+        assert_eq!(
+            reported,
+            [
+                "starting",
+                "starting: waits for a quorum; voters 2 and 3 do not answer",
+                "starting: voter 3 does not answer, and the first start of a pair needs all of them",
+                "starting: waits for a quorum; voters 2, 3 and 4 do not answer",
+            ]
+        );
+    }
+}

@@ -1,0 +1,127 @@
+//! The admin API's backend of a witness.
+
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use futures_util::future::BoxFuture;
+
+use super::cluster_status::{self, NodeStatusSource, cluster_view, node_view};
+use super::history;
+use super::peer_requests::execute_at;
+use crate::admin::{
+    AdminCommand, Author, Backend, ClusterView, Done, Figures, HistoryFiguresView, HistoryView, LinkView, NodeCommand,
+    NodeView, NotDone, RefusalView, SessionColumn, SessionView, TroubleSource,
+};
+use crate::config::Config;
+use crate::gateway::certificates::Certificates;
+use crate::gateway::troubles::{Troubles, VOTER_CERTIFICATE, of_voter_certificate};
+use crate::history::{Query, Span};
+use crate::machine::order::Order;
+use crate::store::cluster_node::ClusterNode;
+use crate::store::peers::Peers;
+
+/// After its start, a witness without a quorum still counts as ready for this long.
+const STARTING: Duration = Duration::from_secs(2);
+
+/// A witness votes and serves no users.
+pub struct WitnessBackend {
+    pair: ClusterNode,
+    certificates: Certificates,
+    troubles: Troubles,
+    started_at: Instant,
+}
+
+impl WitnessBackend {
+    /// Also reports its status to the other nodes.
+    pub fn of(pair: ClusterNode, config: &Config) -> Arc<Self> {
+        let certificates = Certificates::of(config, None);
+        let troubles = Troubles::default();
+        troubles.set_file(VOTER_CERTIFICATE, of_voter_certificate(&pair));
+        let backend = Arc::new(Self { pair, certificates, troubles, started_at: Instant::now() });
+        backend.pair.set_status_source(Arc::new(NodeStatusSource(Arc::downgrade(&backend))));
+        backend
+    }
+}
+
+impl WitnessBackend {
+    async fn reload(&self) -> Result<Done, NotDone> {
+        let pair = self.pair.clone();
+        let reloading = tokio::task::spawn_blocking(move || pair.reload_certificates());
+        let reloaded = reloading.await.map_err(|error| NotDone::Failed(error.to_string()))?;
+        reloaded.map_err(|error| {
+            NotDone::Failed(format!("the certificates between voters are rejected, the old ones stay in use: {error}"))
+        })?;
+        self.certificates.cluster_reloaded();
+        self.troubles.set_file(VOTER_CERTIFICATE, None);
+        Ok(Done::new("the certificates are reloaded. Other changes to the configuration need a restart"))
+    }
+}
+
+impl Backend for WitnessBackend {
+    fn node(&self) -> NodeView {
+        let troubles = self.troubles.of_witness();
+        NodeView { troubles, ..node_view(&self.pair.name(), self.started_at, Some(&self.pair), None) }
+    }
+
+    fn set_admin_troubles(&self, source: TroubleSource) {
+        self.troubles.set_admin_troubles(source);
+    }
+
+    fn readiness(&self) -> BoxFuture<'_, Result<(), Vec<String>>> {
+        let is_ready = self.pair.may_act() || self.started_at.elapsed() < STARTING;
+        Box::pin(async move { if is_ready { Ok(()) } else { Err(vec!["no leader".to_owned()]) } })
+    }
+
+    fn cluster(&self) -> BoxFuture<'_, Option<ClusterView>> {
+        Box::pin(async move { Some(cluster_view(&self.pair, self.node()).await) })
+    }
+
+    fn sessions(&self, _: &str, _: Option<Order<SessionColumn>>, _: usize) -> (Vec<SessionView>, usize) {
+        (Vec::new(), 0)
+    }
+
+    fn links(&self) -> BoxFuture<'_, Vec<LinkView>> {
+        Box::pin(async { Vec::new() })
+    }
+
+    fn refusals(&self) -> Vec<RefusalView> {
+        Vec::new()
+    }
+
+    fn refusals_everywhere(&self) -> BoxFuture<'_, Vec<RefusalView>> {
+        Box::pin(cluster_status::refusals(&self.pair, self.node(), Vec::new()))
+    }
+
+    fn history(&self, query: Query) -> BoxFuture<'_, HistoryView> {
+        Box::pin(history::history(Some(&self.pair), None, query))
+    }
+
+    fn history_figures(&self, span: Span) -> BoxFuture<'_, HistoryFiguresView> {
+        Box::pin(history::figures(Some(&self.pair), None, span))
+    }
+
+    fn execute_at(&self, node: String, command: NodeCommand, author: Author) -> BoxFuture<'_, Result<Done, NotDone>> {
+        Box::pin(async move { execute_at(&self.pair, &node, command, author).await })
+    }
+
+    fn counters(&self) -> Vec<(&'static str, &'static str, u64)> {
+        Vec::new()
+    }
+
+    fn figures(&self) -> Figures {
+        Figures { certificates: self.certificates.expiries(), ..Figures::default() }
+    }
+
+    fn backup(&self) -> BoxFuture<'_, Result<Vec<u8>, NotDone>> {
+        Box::pin(cluster_status::backup(&self.pair))
+    }
+
+    fn execute(&self, command: AdminCommand) -> BoxFuture<'_, Result<Done, NotDone>> {
+        Box::pin(async move {
+            match command {
+                AdminCommand::Reload => self.reload().await,
+                command => cluster_status::execute(&self.pair, self.node(), command).await,
+            }
+        })
+    }
+}
