@@ -13,7 +13,7 @@ pub mod retry;
 pub mod voters;
 pub mod wait;
 
-/// The size of a costly test. `LYNCPIN_LONG` selects the larger one, as `.ci/run --long` does.
+/// The size of a costly test. `LYNCPIN_LONG` selects the larger one, as `.ci/long` does.
 pub fn size(usual: usize, long: usize) -> usize {
     if std::env::var_os("LYNCPIN_LONG").is_some() { long } else { usual }
 }
