@@ -173,13 +173,13 @@ impl fmt::Display for Tally {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         writeln!(
             f,
-            "{:<14}{:>7}{:>6}{:>9}{:>14}{:>12}{:>16}",
+            "{:<18}{:>7}{:>6}{:>9}{:>14}{:>12}{:>16}",
             "scenario", "green", "RED", "invalid", "time", "answered", "longest pause"
         )?;
         let mut line = |name: &str, row: &Row| {
             let Row { green, red, invalid, lasted_ms, acknowledged, longest_pause_ms } = row;
             let time = time(lasted_ms / 1000);
-            writeln!(f, "{name:<14}{green:>7}{red:>6}{invalid:>9}{time:>14}{acknowledged:>12}{longest_pause_ms:>13} ms")
+            writeln!(f, "{name:<18}{green:>7}{red:>6}{invalid:>9}{time:>14}{acknowledged:>12}{longest_pause_ms:>13} ms")
         };
         self.scenarios.iter().try_for_each(|(name, row)| line(name, row))?;
         line("all", &self.all())?;

@@ -15,7 +15,7 @@ use crate::verdict::Verdict;
 /// Carries out the command line.
 pub fn run(live: &Live) -> ExitCode {
     if live.list {
-        SCENARIOS.iter().for_each(|scenario| println!("{:<14}{}", scenario.name, scenario.about));
+        SCENARIOS.iter().for_each(|scenario| println!("{:<18}{}", scenario.name, scenario.about));
         return ExitCode::SUCCESS;
     }
     let seed = live.seed.unwrap_or_else(|| {
@@ -42,7 +42,7 @@ pub fn run(live: &Live) -> ExitCode {
         println!("\n== {} scenarios, seed {seed}", names.len());
         for (name, code, took) in &codes {
             let label = ["green", "RED", "not made", "invalid"].get(usize::from(*code)).copied().unwrap_or("not made");
-            println!("{name:<14}{label:<10}{:>4} s", took.as_secs());
+            println!("{name:<18}{label:<10}{:>4} s", took.as_secs());
         }
     }
     // A broken invariant is worse than a run that proves nothing.
