@@ -92,6 +92,9 @@ use crate::trace::Tap;
 use crate::transport::{Accepted, Listener, Stream};
 use crate::users::{FileRead, UserList};
 
+#[doc(hidden)]
+pub use crate::old_paths::gateway::*;
+
 /// Below `[node] data_dir`: entered users and accounts of a node that runs alone.
 const SITE_FILE: &str = "site";
 

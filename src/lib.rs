@@ -59,3 +59,5 @@ pub mod gateway;
 pub mod lab;
 // layer 7: commands
 pub mod cli;
+
+mod old_paths;

@@ -30,6 +30,9 @@ pub use parts::Parts;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
+#[doc(hidden)]
+pub use crate::old_paths::store::*;
+
 /// A type that can be a record's body. `KIND` is the type byte of its envelope. It is never reused for another
 /// type.
 pub trait RecordBody: Serialize + DeserializeOwned {

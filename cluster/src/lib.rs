@@ -21,6 +21,7 @@ pub mod membership;
 pub mod memory;
 pub mod mutant;
 pub mod node;
+mod old_paths;
 pub mod peer;
 pub mod raft;
 pub mod record;
@@ -42,3 +43,6 @@ pub use machine::{Command, Machine, Reply, Snapshot};
 pub use memory::MemoryStore;
 pub use record::{Body, Change, Claim, Claims, Incarnation, Limit, Record, Refusal, SITE};
 pub use store::{CommitError, FencedStore, Member, Notice, Pending, Watch, Watched};
+
+#[doc(hidden)]
+pub use crate::old_paths::*;

@@ -52,6 +52,9 @@ pub use self::error::OpenError;
 pub use self::identity::Identity;
 pub use self::writer::Mode;
 
+#[doc(hidden)]
+pub use crate::old_paths::log::*;
+
 /// A disk that works on one batch for this long hangs. Shorter pauses are normal on a busy disk.
 const HUNG: Duration = Duration::from_secs(3);
 const LOOK: Duration = Duration::from_millis(100);

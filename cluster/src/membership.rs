@@ -21,6 +21,9 @@ use crate::raft::Voter;
 use crate::replica::Replica;
 use crate::wire::{self, Kind};
 
+#[doc(hidden)]
+pub use crate::old_paths::membership::*;
+
 const NODE_NUMBER_BITS: u32 = 16;
 /// Catching up may include the transfer of a whole snapshot.
 const CHANGE_MS: u64 = 120_000;

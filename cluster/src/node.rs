@@ -43,6 +43,9 @@ use crate::wire::{Hello, PROTOCOL, StopNotice};
 
 pub use self::local_node::LocalNode;
 
+#[doc(hidden)]
+pub use crate::old_paths::node::*;
+
 /// The highest feature level that this version supports. Its features may be used only when [`Node::allows`] it.
 pub const FEATURE_LEVEL: u32 = 4;
 /// The feature level of version 0.1.0.

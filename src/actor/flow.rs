@@ -5,12 +5,17 @@ pub mod outbound;
 
 use tokio::io::{AsyncRead, AsyncWrite};
 
-use crate::actor::node::flows::{FlowHandle, FlowOptions};
+use crate::actor::node::flows::FlowHandle;
+#[doc(hidden)]
+pub use crate::actor::node::flows::FlowOptions;
 use crate::mutant::{Mutant, mutant};
 use crate::sip::Message;
 use crate::trace::Tap;
 pub(crate) use crate::transport::flow::WRITE_TIMEOUT_MS;
 use crate::transport::flow::{Closed, Event, Flow};
+
+#[doc(hidden)]
+pub use crate::old_paths::actor::flow::*;
 
 /// Why a flow ended; stable names for the counters.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -49,6 +49,9 @@ use crate::machine::link::{Effect, Input, Link, LinkRequest, LinkState, LinkTimi
 use crate::machine::recovery::Recovery;
 use crate::trace::Tap;
 
+#[doc(hidden)]
+pub use crate::old_paths::actor::link::*;
+
 /// Messages that the link's mailbox holds. A service that it refuses counts as not sent.
 const MAILBOX_MAX: usize = 4_096;
 /// Delay before a full session mailbox is tried again.

@@ -27,3 +27,6 @@ pub mod session;
 // layer 6
 pub mod alone;
 pub mod peers;
+
+#[doc(hidden)]
+pub use crate::old_paths::actor::*;

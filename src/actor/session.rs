@@ -22,7 +22,9 @@ use crate::actor::messages::{Bind, HasCalls, Invoke, Recovered, Unbind};
 use crate::actor::node::Node;
 use crate::actor::node::links::LinkMail;
 use crate::actor::node::live_calls::CallsOfOne;
-use crate::actor::node::session_handle::{LastFlows, MAILBOX_MAX, SessionMail};
+#[doc(hidden)]
+pub use crate::actor::node::session_handle::MAILBOX_MAX;
+use crate::actor::node::session_handle::{LastFlows, SessionMail};
 use crate::actor::record::resolve::Expected;
 use crate::actor::{record, router};
 use crate::cti::LinkFailed;
@@ -36,6 +38,9 @@ use crate::mutant::{Mutant, mutant};
 use crate::sip;
 use crate::store::CommitRefused;
 use crate::supervision::child::ChildHandle;
+
+#[doc(hidden)]
+pub use crate::old_paths::actor::session::*;
 
 const SEND_DELAY_MAX_MS: u64 = 2_000;
 

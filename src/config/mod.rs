@@ -60,3 +60,6 @@ pub(crate) use sip::NO_NAME;
 pub use sip::{Limits, Sip, Tls, TlsVersion, Transport};
 pub use text::{NotText, SAVE_AS_UTF8, Text, in_every_code_page, pem};
 pub use trunk::{Trunk, TrunkCode, TrunkPeer, TrunkSide};
+
+#[doc(hidden)]
+pub use crate::old_paths::config::*;

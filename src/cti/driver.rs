@@ -10,6 +10,9 @@ use crate::id::Moment;
 use crate::machine::link::{LinkRequest, Received, Ticket, Unreadable};
 use crate::machine::phone_book::NamedPhone;
 
+#[doc(hidden)]
+pub use crate::old_paths::cti::driver::*;
+
 /// Limit of unreadable documents in a row. After that, the peer is probably not the configured PBX.
 pub const UNREADABLE_IN_A_ROW_MAX: u32 = 16;
 

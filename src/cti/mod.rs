@@ -14,7 +14,8 @@
 
 pub mod centre;
 pub mod connector;
-mod driver;
+#[doc(hidden)]
+pub mod driver;
 #[macro_use]
 mod registry;
 
@@ -30,3 +31,6 @@ pub use connector::{BoxedStream, ByteStream, Connecting, Connector};
 pub use driver::{Driver, EncodeError, LinkBroken, Output, UNREADABLE_IN_A_ROW_MAX};
 pub(crate) use registry::driver_has_password;
 pub use registry::{Registration, connector, driver};
+
+#[doc(hidden)]
+pub use crate::old_paths::cti::*;

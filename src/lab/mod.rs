@@ -17,3 +17,6 @@ pub mod trunk;
 pub mod users;
 pub mod views;
 pub mod workload;
+
+#[doc(hidden)]
+pub use crate::old_paths::lab::*;

@@ -29,6 +29,9 @@ use crate::backoff::Backoff;
 use crate::csta::{Failure, Outcome};
 use crate::id::Moment;
 
+#[doc(hidden)]
+pub use crate::old_paths::machine::link::*;
+
 /// One CTI link.
 ///
 /// ```text

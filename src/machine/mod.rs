@@ -45,3 +45,6 @@ pub mod transaction;
 pub mod trunk;
 pub mod user_import;
 pub mod user_list;
+
+#[doc(hidden)]
+pub use crate::old_paths::machine::*;

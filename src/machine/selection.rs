@@ -1,6 +1,7 @@
 //! Which link a new session gets: round robin over the links that are up, in configured order.
 
-use crate::config::LINKS_MAX;
+#[doc(hidden)]
+pub use crate::config::LINKS_MAX;
 
 /// There are too few or too many CTI addresses.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]

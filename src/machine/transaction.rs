@@ -13,6 +13,9 @@ use crate::sip::transaction::RequestId;
 pub use crate::sip::transaction::{fingerprint, invite_key};
 use crate::sip::{Malformed, Message, Via, transaction};
 
+#[doc(hidden)]
+pub use crate::old_paths::machine::transaction::*;
+
 /// Most other flows kept for one open request.
 const WAYS_MAX: usize = 4;
 /// Responses kept for retransmitted requests.

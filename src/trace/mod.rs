@@ -24,6 +24,9 @@ pub use tap::{TRACE_LINES_MAX, Tap, TooMany, Tracing};
 
 use std::net::SocketAddr;
 
+#[doc(hidden)]
+pub use crate::old_paths::trace::*;
+
 /// The two ends of a flow.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Ends {

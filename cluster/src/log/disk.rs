@@ -2,6 +2,9 @@
 
 use std::io;
 
+#[doc(hidden)]
+pub use crate::old_paths::log::disk::*;
+
 /// One change of a batch.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Write {

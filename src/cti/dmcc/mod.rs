@@ -26,6 +26,9 @@ use crate::csta::{self, EventBody, Failure, Outcome, Payload, Service};
 use crate::id::Moment;
 use crate::machine::link::{LinkRequest, LoginRefusal, Received, SystemStatus, Ticket};
 
+#[doc(hidden)]
+pub use crate::old_paths::cti::dmcc::*;
+
 /// Limit of services that wait for device ids. More are refused.
 const WAITING_MAX: usize = 1_000;
 /// Limit of device ids that are released at a time.

@@ -48,3 +48,6 @@ pub use server::{PbxLab, StartError};
 pub use settings::features;
 pub use shared::SharedPbx;
 pub use view::{CallView, DeviceView};
+
+#[doc(hidden)]
+pub use crate::old_paths::lab::pbx::*;

@@ -29,6 +29,9 @@ use crate::transport::{RustlsEngine, TlsClient, TlsError, TlsFiles, TlsOptions};
 use engine::Engine;
 use history_file::HistoryFile;
 
+#[doc(hidden)]
+pub use crate::old_paths::lab::users::*;
+
 /// The run could not begin, or its history is incomplete: exit status 2.
 #[derive(Debug, thiserror::Error)]
 pub enum UsersError {
