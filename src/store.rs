@@ -146,7 +146,7 @@ impl Records {
                 let body = body.into();
                 Some(self.propose(Change::Put { writer: self.0.incarnation, key: key.into(), expected, claims, body }))
             }
-            Err(why) => Some(Commit(Err(Some(CommitRefused::Unwritable(why))))),
+            Err(error) => Some(Commit(Err(Some(CommitRefused::Unwritable(error))))),
         }
     }
 
@@ -163,7 +163,7 @@ impl Records {
     pub fn confirm(&self, key: &str, version: u64) -> Commit {
         let pending = match self.0.store.confirm().now() {
             Ok(Ok(())) => return Commit::known(version),
-            Ok(Err(why)) => return Commit(Ok(Pending::ready(Err(why)))),
+            Ok(Err(error)) => return Commit(Ok(Pending::ready(Err(error)))),
             Err(pending) => pending,
         };
         let (records, key) = (self.clone(), key.to_owned());
@@ -259,7 +259,7 @@ impl Records {
                 }
                 Ok(Loaded { key, value, version, owner, claims })
             }
-            Err(why) => Err(Unreadable { key, why }),
+            Err(error) => Err(Unreadable { key, why: error }),
         }
     }
 
@@ -283,7 +283,7 @@ impl Records {
 /// Reads only those members of `T` that `G` names.
 pub fn part_of<T: RecordBody, G: DeserializeOwned>(record: &Record) -> Result<G, Unreadable> {
     let part = expand(&record.body, T::DICTIONARY).and_then(|body| envelope::decode_partial(T::KIND, &body));
-    part.map_err(|why| Unreadable { key: record.key.clone(), why })
+    part.map_err(|error| Unreadable { key: record.key.clone(), why: error })
 }
 
 /// A change in progress. Resolves to the record's new version. Dropping it does not cancel the change.

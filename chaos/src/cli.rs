@@ -134,8 +134,8 @@ pub fn run(cli: Cli) -> ExitCode {
 }
 
 fn or_two(what: &str, result: Result<ExitCode, impl std::fmt::Display>) -> ExitCode {
-    result.unwrap_or_else(|why| {
-        eprintln!("chaos: {what}: {why}");
+    result.unwrap_or_else(|error| {
+        eprintln!("chaos: {what}: {error}");
         ExitCode::from(2)
     })
 }
@@ -170,7 +170,7 @@ fn replay(seed: u64, scenario: Option<&str>, dir: &Path, program: Option<PathBuf
     };
     let history = match History::open(&folder.join("history.jsonl")) {
         Ok(history) => history,
-        Err(why) => return or_two(&folder.display().to_string(), Err(why)),
+        Err(error) => return or_two(&folder.display().to_string(), Err(error)),
     };
     println!("{}", history.run.replay);
     match Cli::try_parse_from(history.run.replay.split_whitespace()) {
@@ -180,7 +180,7 @@ fn replay(seed: u64, scenario: Option<&str>, dir: &Path, program: Option<PathBuf
             live::run(&live)
         }
         Ok(_) => or_two("replay", Err("the run's command is not one of ours")),
-        Err(why) => or_two("replay", Err(why)),
+        Err(error) => or_two("replay", Err(error)),
     }
 }
 
@@ -188,8 +188,8 @@ fn replay(seed: u64, scenario: Option<&str>, dir: &Path, program: Option<PathBuf
 fn or_one(outcome: anyhow::Result<()>) -> ExitCode {
     match outcome {
         Ok(()) => ExitCode::SUCCESS,
-        Err(why) => {
-            eprintln!("chaos: {why:#}");
+        Err(error) => {
+            eprintln!("chaos: {error:#}");
             ExitCode::FAILURE
         }
     }

@@ -398,7 +398,7 @@ impl History {
         if seal.sealed + 1 != body.len() || seal.digest != format!("{hash:016x}") {
             return Err(OpenError::Unsealed);
         }
-        let broken = |n: usize| move |why| OpenError::Line { line: n + 1, why };
+        let broken = |n: usize| move |reason| OpenError::Line { line: n + 1, why: reason };
         let run = serde_json::from_str(&body[0]).map_err(broken(0))?;
         let entry = |(n, line): (usize, &String)| serde_json::from_str(line).map_err(broken(n + 1));
         Ok(Self { run, entries: body[1..].iter().enumerate().map(entry).collect::<Result<_, _>>()? })

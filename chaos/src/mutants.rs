@@ -146,7 +146,7 @@ pub fn mutants(args: &MutantsArgs) -> anyhow::Result<()> {
 impl Planted {
     /// Runs seeds until one finds the bug.
     fn prove(&self) -> Proof {
-        let began = Instant::now();
+        let started_at = Instant::now();
         let others = (1..=self.seeds).filter(|seed| *seed != self.known);
         let seeds = std::iter::once(self.known).chain(others).take(self.seeds as usize);
         let (mutant, stops_on) = (Some(self.mutant), self.breaks.to_vec());
@@ -162,7 +162,7 @@ impl Planted {
             profile: self.profile,
             seeds: outcomes.into_iter().map(|outcome| outcome.seed).collect(),
             seeds_max: self.seeds,
-            seconds: began.elapsed().as_secs_f64(),
+            seconds: started_at.elapsed().as_secs_f64(),
         }
     }
 }

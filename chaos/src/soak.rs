@@ -155,12 +155,12 @@ impl Watch<'_> {
             let (code, folder) = self.live.make(name, seed);
             let came_of_it = match Verdict::open(&folder) {
                 Ok(verdict) => verdict.first_reason().unwrap_or_else(|| "green".to_owned()),
-                Err(why) => format!("no verdict: {why}"),
+                Err(error) => format!("no verdict: {error}"),
             };
             if code == 0
-                && let Err(why) = thin_out(&folder)
+                && let Err(error) = thin_out(&folder)
             {
-                eprintln!("chaos: {}: {why}", folder.display());
+                eprintln!("chaos: {}: {error}", folder.display());
             }
             self.print(&format!("{name}, seed {seed}: {came_of_it}"));
         }
@@ -168,7 +168,7 @@ impl Watch<'_> {
 
     /// Prints the last result, and the totals so far.
     fn print(&self, last: &str) {
-        let so_far = self.tally().map_or_else(|why| why.to_string(), |tally| tally.brief());
+        let so_far = self.tally().map_or_else(|error| error.to_string(), |tally| tally.brief());
         eprintln!(
             "{} of {}  {last}\n    {so_far}",
             time(self.began.elapsed().as_secs()),

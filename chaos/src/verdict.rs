@@ -136,61 +136,61 @@ pub fn judge(history: &History) -> Verdict {
 }
 
 fn too_little(history: &History, operations: &Operations, findings: &[Finding]) -> Vec<String> {
-    let mut why = Vec::new();
+    let mut reasons = Vec::new();
     if history.entries.is_empty() {
         return vec!["the history is empty".to_owned()];
     }
     if history.run.lost > 0 {
-        why.push(format!("{} entries of the history were lost", history.run.lost));
+        reasons.push(format!("{} entries of the history were lost", history.run.lost));
     }
     if operations.acknowledged < OPERATIONS_MIN {
-        why.push(format!("{} operations were acknowledged, fewer than {OPERATIONS_MIN}", operations.acknowledged));
+        reasons.push(format!("{} operations were acknowledged, fewer than {OPERATIONS_MIN}", operations.acknowledged));
     }
     let per_s_min = OPERATIONS_PER_S_MIN / u64::from(history.run.ease.max(1));
     if operations.per_s < per_s_min {
-        why.push(format!("{} operations/s were acknowledged, fewer than {per_s_min}", operations.per_s));
+        reasons.push(format!("{} operations/s were acknowledged, fewer than {per_s_min}", operations.per_s));
     }
     let all = operations.acknowledged + operations.failed + operations.unknown;
     if operations.unknown * 100 > all * UNKNOWN_PERCENT_MAX {
-        why.push(format!("{} of {all} results are unknown, more than {UNKNOWN_PERCENT_MAX} %", operations.unknown));
+        reasons.push(format!("{} of {all} results are unknown, more than {UNKNOWN_PERCENT_MAX} %", operations.unknown));
     }
     let faults = history.faults();
     for fault in faults.iter().filter(|fault| fault.proof.is_none()) {
-        why.push(format!("nothing shows that fault {} ({}) did anything", fault.fault, fault.kind.text()));
+        reasons.push(format!("nothing shows that fault {} ({}) did anything", fault.fault, fault.kind.text()));
     }
-    why.extend(no_takeover(history, &faults));
+    reasons.extend(no_takeover(history, &faults));
     let observed = |id| findings.iter().find(|finding| finding.id == id).map_or(0, |finding| finding.observed);
     let (attempts, changes, uses) = (observed("I12"), observed("I16"), observed("I18"));
     if faults.iter().any(|fault| fault.kind == Kind::Intruders) && attempts < ATTEMPTS_MIN {
-        why.push(format!("{attempts} intruders tried, fewer than {ATTEMPTS_MIN}"));
+        reasons.push(format!("{attempts} intruders tried, fewer than {ATTEMPTS_MIN}"));
     }
     let has = |kind, upgrade| faults.iter().any(|fault| fault.kind == kind) || history.run.scenario == upgrade;
     if has(Kind::PoolRestart, "presence-upgrade") && changes < CHANGES_MIN {
-        why.push(format!("{changes} changes of a status were followed, fewer than {CHANGES_MIN}"));
+        reasons.push(format!("{changes} changes of a status were followed, fewer than {CHANGES_MIN}"));
     }
     if has(Kind::PlannedRestart, "trunk-upgrade") && uses < USES_MIN {
-        why.push(format!("calls of the trunk were held, transferred or ended {uses} times, fewer than {USES_MIN}"));
+        reasons.push(format!("calls of the trunk were held, transferred or ended {uses} times, fewer than {USES_MIN}"));
     }
     if check::alone::was_never_alone(history) {
-        why.push("no node served alone".to_owned());
+        reasons.push("no node served alone".to_owned());
     }
     if history.run.scenario == "phone-page" && observed("I27") < check::page::OBSERVED_MIN {
-        why.push(format!("the phone page was observed only {} times", observed("I27")));
+        reasons.push(format!("the phone page was observed only {} times", observed("I27")));
     }
     let has = |wanted: fn(&What) -> bool| history.entries.iter().any(|entry| wanted(&entry.what));
     if !has(|what| matches!(what, What::Asked(_))) {
-        why.push("the PBX's account is empty".to_owned());
+        reasons.push("the PBX's account is empty".to_owned());
     }
     if !has(|what| matches!(what, What::Compared { .. })) {
-        why.push("the views were never compared".to_owned());
+        reasons.push("the views were never compared".to_owned());
     }
-    why
+    reasons
 }
 
 /// Checks the faults that must take the owner: each needs a new owner afterwards, and at least
 /// one must hit an owner.
 fn no_takeover(history: &History, faults: &[FaultSeen]) -> Vec<String> {
-    let mut why = Vec::new();
+    let mut reasons = Vec::new();
     let owner_faults: Vec<_> = faults.iter().filter(|fault| fault.takes_owner()).collect();
     let mut hit_an_owner = owner_faults.is_empty();
     for fault in owner_faults {
@@ -207,13 +207,13 @@ fn no_takeover(history: &History, faults: &[FaultSeen]) -> Vec<String> {
         let is_owner = acting.values().any(|owner| fault.nodes.contains(owner));
         hit_an_owner |= is_owner;
         if is_owner && !was_taken_over {
-            why.push(format!("no session changed its owner after fault {} ({})", fault.fault, fault.kind.text()));
+            reasons.push(format!("no session changed its owner after fault {} ({})", fault.fault, fault.kind.text()));
         }
     }
     if !hit_an_owner {
-        why.push("no fault hit a node that owned a session".to_owned());
+        reasons.push("no fault hit a node that owned a session".to_owned());
     }
-    why
+    reasons
 }
 
 impl Verdict {
@@ -234,7 +234,7 @@ impl Verdict {
         let first = breaches.min_by_key(|(_, breach)| breach.at_us);
         let reason =
             first.map(|(id, breach)| format!("{id} broken at {:.1} s: {}", breach.at_us as f64 / 1e6, breach.what));
-        reason.or_else(|| self.invalid.first().map(|why| format!("proves nothing: {why}")))
+        reason.or_else(|| self.invalid.first().map(|cause| format!("proves nothing: {cause}")))
     }
 
     /// 0 green, 1 red, 3 invalid.
@@ -298,7 +298,7 @@ impl fmt::Display for Verdict {
         if !silent.is_empty() {
             writeln!(f, "  not checked in this run: {}", silent.join(", "))?;
         }
-        self.invalid.iter().try_for_each(|why| writeln!(f, "  proves nothing: {why}"))?;
+        self.invalid.iter().try_for_each(|reason| writeln!(f, "  proves nothing: {reason}"))?;
         write!(f, "  again: {}", self.replay)
     }
 }

@@ -56,8 +56,8 @@ pub struct Reader {
     decoder: SnapshotDecoder,
 }
 
-fn invalid(why: impl std::fmt::Display) -> io::Error {
-    io::Error::new(io::ErrorKind::InvalidData, format!("not a whole backup: {why}"))
+fn invalid(reason: impl std::fmt::Display) -> io::Error {
+    io::Error::new(io::ErrorKind::InvalidData, format!("not a whole backup: {reason}"))
 }
 
 impl Reader {

@@ -114,7 +114,7 @@ impl Log {
         let (mut seen, mut looks) = (None, 0);
         while LOOK * looks < time {
             tokio::time::sleep(LOOK).await;
-            let now = self.0.queue.under_way();
+            let now = self.0.queue.in_flight();
             looks = if now.is_some() && now == seen { looks + 1 } else { 0 };
             seen = now;
         }
@@ -173,14 +173,18 @@ impl Log {
         self.0.tail.lock()
     }
 
-    async fn durable(&self, writes: Vec<Write>, promises: Option<high_water_mark::Promises>) -> io::Result<()> {
+    async fn durable(
+        &self,
+        writes: Vec<Write>,
+        acknowledged: Option<high_water_mark::AcknowledgedState>,
+    ) -> io::Result<()> {
         let (reply, receiver) = oneshot::channel();
-        self.0.queue.push(Job { writes, promises, done: Done::Reply(reply) });
+        self.0.queue.push(Job { writes, acknowledged, done: Done::Reply(reply) });
         receiver.await.map_err(|_| writer::gone())?
     }
 
-    fn promises(tail: &Tail) -> high_water_mark::Promises {
-        high_water_mark::Promises::of(tail.vote, tail.last())
+    fn acknowledged(tail: &Tail) -> high_water_mark::AcknowledgedState {
+        high_water_mark::AcknowledgedState::of(tail.vote, tail.last())
     }
 }
 
@@ -212,17 +216,17 @@ impl RaftLogStorage<Types> for Log {
     async fn save_vote(&mut self, vote: &Vote) -> Result<(), io::Error> {
         let mut writes = Vec::new();
         put(&mut writes, Name::Vote, &codec::encode(vote)?);
-        let (former, promises) = {
+        let (previous, acknowledged) = {
             let mut tail = self.tail();
-            (tail.vote.replace(*vote), Self::promises(&tail))
+            (tail.vote.replace(*vote), Self::acknowledged(&tail))
         };
         // The candidate has won. That is no new promise, and no entry was written since the vote for it. Consensus stands
         // still while this call waits, and the new leader's lease would expire.
-        if former.is_some_and(|former| former.leader_id == vote.leader_id && !former.committed) {
-            self.0.queue.push(Job { writes, promises: None, done: Done::Nothing });
+        if previous.is_some_and(|previous| previous.leader_id == vote.leader_id && !previous.committed) {
+            self.0.queue.push(Job { writes, acknowledged: None, done: Done::Nothing });
             return Ok(());
         }
-        self.durable(writes, Some(promises)).await
+        self.durable(writes, Some(acknowledged)).await
     }
 
     async fn save_committed(&mut self, committed: Option<LogId>) -> Result<(), io::Error> {
@@ -231,7 +235,7 @@ impl RaftLogStorage<Types> for Log {
         put(&mut writes, Name::Committed, &codec::encode(&committed)?);
         self.tail().committed = Some(committed);
         // No caller waits for it, and a start may find an older one.
-        self.0.queue.push_with_next(Job { writes, promises: None, done: Done::Nothing });
+        self.0.queue.push_with_next(Job { writes, acknowledged: None, done: Done::Nothing });
         Ok(())
     }
 
@@ -249,7 +253,7 @@ impl RaftLogStorage<Types> for Log {
         let entries: Vec<Entry> = entries.into_iter().collect();
         let encoded = entries.iter().map(codec::encode).collect::<io::Result<Vec<_>>>()?;
         let mut writes = Vec::new();
-        let promises = {
+        let acknowledged = {
             let mut tail = self.tail();
             if let Some(first) = entries.first().map(RaftEntry::index) {
                 if tail.entries.range(first..).next().is_some() {
@@ -260,40 +264,41 @@ impl RaftLogStorage<Types> for Log {
             for (entry, bytes) in entries.into_iter().zip(&encoded) {
                 tail.keep(entry, bytes.len() as u64);
             }
-            Self::promises(&tail)
+            Self::acknowledged(&tail)
         };
-        self.0.queue.push(Job { writes, promises: Some(promises), done: Done::Flushed(callback) });
+        self.0.queue.push(Job { writes, acknowledged: Some(acknowledged), done: Done::Flushed(callback) });
         Ok(())
     }
 
     async fn truncate_after(&mut self, last: Option<LogId>) -> Result<(), io::Error> {
-        let (writes, promises) = {
+        let (writes, acknowledged) = {
             let mut tail = self.tail();
             let first = last.map_or(0, |id| id.index() + 1);
             // In one batch, so that a power cut cannot leave half of a tail.
-            (tail.cut(first)?, Self::promises(&tail))
+            (tail.cut(first)?, Self::acknowledged(&tail))
         };
         let writes = if mutant(Mutant::TruncateForgotten) { Vec::new() } else { writes };
-        self.durable(writes, Some(promises)).await
+        self.durable(writes, Some(acknowledged)).await
     }
 
     async fn purge(&mut self, upto: LogId) -> Result<(), io::Error> {
         let mut writes = Vec::new();
         put(&mut writes, Name::Purged, &codec::encode(&upto)?);
-        let (gone, removals, promises) = {
+        let (gone, removals, acknowledged) = {
             let mut tail = self.tail();
             if tail.purged >= Some(upto) {
                 return Ok(());
             }
             tail.purged = Some(upto);
             let gone = tail.take_before(upto.index() + 1);
-            (gone, removals(&tail.segments.forget(upto.index())), Self::promises(&tail))
+            (gone, removals(&tail.segments.forget(upto.index())), Self::acknowledged(&tail))
         };
         self.0.queue.free(gone);
         // The purge index first. If the purge is interrupted, the rest is removed at the next open. Not awaited: the
         // snapshot is durable, and consensus would answer no heartbeat meanwhile.
-        let removals = removals.into_iter().map(|writes| Job { writes, promises: None, done: Done::Nothing }).collect();
-        self.0.queue.push(Job { writes, promises: Some(promises), done: Done::Then(removals) });
+        let removals =
+            removals.into_iter().map(|writes| Job { writes, acknowledged: None, done: Done::Nothing }).collect();
+        self.0.queue.push(Job { writes, acknowledged: Some(acknowledged), done: Done::Then(removals) });
         Ok(())
     }
 }

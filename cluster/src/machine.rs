@@ -196,7 +196,7 @@ impl Machine {
     }
 
     fn join(&mut self, node: Arc<str>) -> Reply {
-        let former = self
+        let previous = self
             .live()
             .filter(|_| !mutant(Mutant::JoinLeavesFormer))
             .find(|(_, name)| **name == node)
@@ -204,7 +204,7 @@ impl Machine {
         self.incarnation += 1;
         let incarnation = Incarnation(self.incarnation);
         self.live.insert(incarnation, node);
-        let inherited = former.map_or(0, |former| self.pass_records(former, incarnation));
+        let inherited = previous.map_or(0, |previous| self.pass_records(previous, incarnation));
         Reply::Joined { incarnation, inherited }
     }
 
@@ -243,16 +243,16 @@ impl Machine {
         for (index, change) in changes.into_iter().enumerate() {
             let key = change.key().clone();
             match self.change(change) {
-                Ok(former) => {
+                Ok(previous) => {
                     versions.push(self.revision);
                     if several {
-                        undo.push((key, former));
+                        undo.push((key, previous));
                     }
                 }
                 Err(refusal) => {
-                    for (key, former) in undo.into_iter().rev() {
+                    for (key, previous) in undo.into_iter().rev() {
                         self.remove(&key);
-                        if let Some(record) = former {
+                        if let Some(record) = previous {
                             self.insert(record);
                         }
                     }
@@ -279,9 +279,9 @@ impl Machine {
                 }
                 self.check_claims(&key, &claims)?;
                 self.revision = version;
-                let former = self.remove(&key);
+                let previous = self.remove(&key);
                 self.insert(Record { key, owner: writer, version, claims, body });
-                Ok(former)
+                Ok(previous)
             }
             Change::Amend { writer, key, expected, claims, body } => {
                 self.check_writer(writer, &key, expected, true)?;
@@ -301,11 +301,11 @@ impl Machine {
                 self.check_writer(writer, &key, expected, false)?;
                 let revision = self.revision + 1;
                 let record = self.records.get_mut(&key).ok_or(Refusal::Stale { version: 0 })?;
-                let former = record.clone();
+                let previous = record.clone();
                 record.owner = writer;
                 record.version = revision;
                 self.revision = revision;
-                Ok(Some(former))
+                Ok(Some(previous))
             }
         }
     }

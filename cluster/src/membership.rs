@@ -27,7 +27,7 @@ pub use crate::old_paths::membership::*;
 const NODE_NUMBER_BITS: u32 = 16;
 /// Catching up may include the transfer of a whole snapshot.
 const CHANGE_MS: u64 = 120_000;
-const UNDER_WAY_MS: u64 = 5_000;
+const IN_PROGRESS_MS: u64 = 5_000;
 /// A running voter has answered by then.
 const ALIVE_MS: u64 = 1_000;
 
@@ -59,12 +59,14 @@ pub enum Change {
 
 /// Changes the membership: directly if this node leads, otherwise through the leader.
 pub async fn change(replica: &Replica, links: &Links, change: Change) -> io::Result<()> {
-    let began = Instant::now();
+    let started_at = Instant::now();
     loop {
         match replica.leader() {
             Some(leader) if leader == replica.id() => return lead(replica, links, change).await,
             Some(leader) => return ask(links, leader, change).await,
-            None if began.elapsed() < Duration::from_millis(UNDER_WAY_MS) => sleep(Duration::from_millis(10)).await,
+            None if started_at.elapsed() < Duration::from_millis(IN_PROGRESS_MS) => {
+                sleep(Duration::from_millis(10)).await
+            }
             None => return Err(io::Error::new(io::ErrorKind::NotConnected, "there is no leader: a quorum is missing")),
         }
     }
@@ -92,10 +94,10 @@ pub(crate) async fn lead(replica: &Replica, links: &Links, change: Change) -> io
             // Catching up took time: check the voters and the node number again. The lock excludes
             // other changes until the end.
             let _alone = replica.one_change().await;
-            let former = refuse_if_taken(replica, links, id).await?;
-            let swap = [ChangeMembers::AddVoterIds([id].into()), without(replica, &former)];
+            let previous = refuse_if_taken(replica, links, id).await?;
+            let swap = [ChangeMembers::AddVoterIds([id].into()), without(replica, &previous)];
             commit(raft, Step::Vote(ChangeMembers::Batch(swap.into()))).await?;
-            tracing::info!(node = id, replaces = ?former, "a voter was added");
+            tracing::info!(node = id, replaces = ?previous, "a voter was added");
         }
         Change::Remove { id } => {
             let _alone = replica.one_change().await;
@@ -139,7 +141,7 @@ fn without(replica: &Replica, ids: &BTreeSet<u64>) -> ChangeMembers<u64, Voter> 
 /// Refuses to remove a running voter: the caller may have meant another one. Also refuses if the remaining voters
 /// have no running majority.
 async fn refuse_if_needed(replica: &Replica, links: &Links, id: u64) -> io::Result<()> {
-    let refused = |why: String| Err(io::Error::new(io::ErrorKind::InvalidInput, why));
+    let refused = |reason: String| Err(io::Error::new(io::ErrorKind::InvalidInput, reason));
     if !nodes_of(replica).contains_key(&id) {
         return refused(format!("there is no voter {id}"));
     }
@@ -160,20 +162,20 @@ async fn refuse_if_needed(replica: &Replica, links: &Links, id: u64) -> io::Resu
 /// The former members with this node number. Refused while one of them is running.
 async fn refuse_if_taken(replica: &Replica, links: &Links, id: u64) -> io::Result<BTreeSet<u64>> {
     let is_former = |other: &u64| *other != id && node_number(*other) == node_number(id);
-    let former: BTreeSet<u64> = nodes_of(replica).into_keys().filter(is_former).collect();
-    for former in &former {
-        if is_alive(replica, links, *former).await {
-            let why = format!("voter {former} has the same node number and is running");
-            return Err(io::Error::new(io::ErrorKind::AddrInUse, why));
+    let previous: BTreeSet<u64> = nodes_of(replica).into_keys().filter(is_former).collect();
+    for previous in &previous {
+        if is_alive(replica, links, *previous).await {
+            let reason = format!("voter {previous} has the same node number and is running");
+            return Err(io::Error::new(io::ErrorKind::AddrInUse, reason));
         }
     }
-    Ok(former)
+    Ok(previous)
 }
 
 /// Waits until the voter has the log. openraft counts a voter with a short log as caught up although it has
 /// received nothing. Then every commit would need a voter that may be unreachable.
 async fn has_caught_up(raft: &Raft, id: u64) -> io::Result<()> {
-    let began = Instant::now();
+    let started_at = Instant::now();
     let mut goal = None;
     loop {
         {
@@ -188,9 +190,9 @@ async fn has_caught_up(raft: &Raft, id: u64) -> io::Result<()> {
                 return Ok(());
             }
         }
-        if began.elapsed() > Duration::from_millis(CHANGE_MS) {
-            let why = format!("node {id} has not caught up in {} s: can this node reach it?", CHANGE_MS / 1_000);
-            return Err(io::Error::new(io::ErrorKind::TimedOut, why));
+        if started_at.elapsed() > Duration::from_millis(CHANGE_MS) {
+            let reason = format!("node {id} has not caught up in {} s: can this node reach it?", CHANGE_MS / 1_000);
+            return Err(io::Error::new(io::ErrorKind::TimedOut, reason));
         }
         sleep(Duration::from_millis(10)).await;
     }
@@ -198,7 +200,7 @@ async fn has_caught_up(raft: &Raft, id: u64) -> io::Result<()> {
 
 /// Commits a change. Waits for a change in progress, such as the first one of a new cluster.
 async fn commit(raft: &Raft, change: Step) -> io::Result<()> {
-    let began = Instant::now();
+    let started_at = Instant::now();
     loop {
         let done = match change.clone() {
             Step::Learn(id, voter) => raft.add_learner(id, voter, false).await,
@@ -212,7 +214,7 @@ async fn commit(raft: &Raft, change: Step) -> io::Result<()> {
             &refused,
             RaftError::APIError(ClientWriteError::ChangeMembershipError(ChangeMembershipError::InProgress(_)))
         );
-        if !is_busy || began.elapsed() > Duration::from_millis(UNDER_WAY_MS) {
+        if !is_busy || started_at.elapsed() > Duration::from_millis(IN_PROGRESS_MS) {
             return Err(io::Error::other(refused));
         }
         sleep(Duration::from_millis(10)).await;

@@ -259,9 +259,9 @@ impl Node {
         node.start_background_tasks(stop_notices, service_sender);
         let asking = match (mode, own) {
             (StartMode::Join { discovery }, Some(own)) => {
-                node.begin_task("joining the cluster", join::ask_to_be_added(node.clone(), discovery, own))
+                node.begin_task("joining the cluster", join::request_membership(node.clone(), discovery, own))
             }
-            _ => node.begin_task("asking to vote", join::ask_to_vote(node.clone())),
+            _ => node.begin_task("asking to vote", join::request_promotion(node.clone())),
         };
         node.0.tasks.lock().push(asking);
         Ok(node)

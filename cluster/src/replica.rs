@@ -42,7 +42,7 @@ pub const PROPOSALS_MAX: usize = 8_192;
 /// the record. Below 5 s, because a client's view must be correct again 5 s after a fault.
 pub const PROPOSAL_MS: u64 = 4_000;
 /// Pause before a command looks for the leader again.
-const NO_LEADER_PAUSE_MS: u64 = 5;
+const NO_LEADER_DELAY_MS: u64 = 5;
 
 /// A leader that hands over still replies to earlier requests: wait this long for the reply.
 const DEPOSED_MS: u64 = 50;
@@ -96,7 +96,7 @@ struct Inner {
     peers: Arc<dyn Peers>,
     runtime: Handle,
     lease: Lease,
-    under_way: AtomicUsize,
+    in_flight: AtomicUsize,
     /// Locked while this node, as leader, changes the membership.
     changing: tokio::sync::Mutex<()>,
     rounds: Rounds,
@@ -125,10 +125,10 @@ impl Replica {
         let Opened { applier, records } = Applier::open(snapshots).await?;
         let raft = Raft::build(id, config, network, log, applier).await.map_err(io::Error::other)?;
         let lease = Lease::new(timers.lease());
-        let (under_way, changing, rounds) = (AtomicUsize::new(0), Default::default(), Rounds::default());
+        let (in_flight, changing, rounds) = (AtomicUsize::new(0), Default::default(), Rounds::default());
         let (queue, votes) = (Mutex::default(), Votes::default());
         let inner =
-            Inner { id, role, timers, raft, records, peers, runtime, lease, under_way, changing, rounds, queue, votes };
+            Inner { id, role, timers, raft, records, peers, runtime, lease, in_flight, changing, rounds, queue, votes };
         Ok(Self(Arc::new(inner)))
     }
 
@@ -214,7 +214,7 @@ impl Replica {
         let mut metrics = self.0.raft.metrics();
         while metrics.borrow_watched().running_state.is_ok() && metrics.changed().await.is_ok() {}
         match self.0.raft.is_initialized().await {
-            Err(why) => format!("consensus has ended: {why}"),
+            Err(error) => format!("consensus has ended: {error}"),
             Ok(_) => "consensus has ended".to_owned(),
         }
     }
@@ -259,7 +259,7 @@ impl Replica {
                 }
                 Ok(_) => {
                     is_redirected = false;
-                    tokio::time::sleep(Duration::from_millis(NO_LEADER_PAUSE_MS)).await;
+                    tokio::time::sleep(Duration::from_millis(NO_LEADER_DELAY_MS)).await;
                     if Instant::now() >= deadline {
                         return Err(CommitError::NoQuorum);
                     }
@@ -290,7 +290,7 @@ impl Replica {
     /// Resolves when another node leads. The former leader may be frozen and never reply.
     async fn deposed(&self, asked: u64) {
         loop {
-            tokio::time::sleep(Duration::from_millis(NO_LEADER_PAUSE_MS)).await;
+            tokio::time::sleep(Duration::from_millis(NO_LEADER_DELAY_MS)).await;
             if self.leader().is_some_and(|leader| leader != asked) {
                 return;
             }
@@ -306,8 +306,8 @@ impl Replica {
     async fn follow_up_together(&self) -> Result<(), CommitError> {
         let Rounds { begun, done } = &self.0.rounds;
         let wanted = begun.load(Ordering::Acquire) + 1;
-        let patience = Duration::from_millis(PROPOSAL_MS);
-        let mut done = tokio::time::timeout(patience, done.lock()).await.map_err(|_| CommitError::NoQuorum)?;
+        let timeout = Duration::from_millis(PROPOSAL_MS);
+        let mut done = tokio::time::timeout(timeout, done.lock()).await.map_err(|_| CommitError::NoQuorum)?;
         if *done < wanted {
             let round = begun.fetch_add(1, Ordering::AcqRel) + 1;
             self.follow_up().await?;
@@ -333,7 +333,7 @@ impl Replica {
             if Instant::now() >= deadline {
                 return Err(error);
             }
-            tokio::time::sleep(Duration::from_millis(NO_LEADER_PAUSE_MS)).await;
+            tokio::time::sleep(Duration::from_millis(NO_LEADER_DELAY_MS)).await;
         }
     }
 
@@ -358,7 +358,7 @@ impl Replica {
         &self,
         work: impl Future<Output = Result<T, CommitError>> + Send + 'static,
     ) -> Pending<T> {
-        let count = self.0.under_way.fetch_add(1, Ordering::Relaxed);
+        let count = self.0.in_flight.fetch_add(1, Ordering::Relaxed);
         let place = InFlightGuard(self.0.clone());
         if count >= PROPOSALS_MAX {
             return Pending::ready(Err(CommitError::Full));
@@ -379,7 +379,7 @@ struct InFlightGuard(Arc<Inner>);
 
 impl Drop for InFlightGuard {
     fn drop(&mut self) {
-        self.0.under_way.fetch_sub(1, Ordering::Relaxed);
+        self.0.in_flight.fetch_sub(1, Ordering::Relaxed);
     }
 }
 

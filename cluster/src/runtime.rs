@@ -54,13 +54,13 @@ pub fn random() -> Option<u64> {
 }
 
 /// Pause before a task that panicked is restarted.
-const PANIC_PAUSE_MS: u64 = 100;
+const RESTART_DELAY_MS: u64 = 100;
 
 /// Restarts a task after a panic. The task must not depend on state in memory.
 pub async fn again_after_panic<F: Future<Output = ()>>(what: &'static str, mut begin: impl FnMut() -> F) {
     while AssertUnwindSafe(async { begin().await }).catch_unwind().await.is_err() {
         tracing::error!(task = what, "a task has panicked and is restarted");
-        tokio::time::sleep(Duration::from_millis(PANIC_PAUSE_MS)).await;
+        tokio::time::sleep(Duration::from_millis(RESTART_DELAY_MS)).await;
     }
 }
 

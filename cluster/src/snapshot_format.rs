@@ -129,8 +129,8 @@ fn encode(chunk: &Chunk) -> Vec<u8> {
     rmp_serde::to_vec_named(chunk).expect("memory takes every chunk")
 }
 
-fn invalid(why: &str) -> io::Error {
-    io::Error::new(io::ErrorKind::InvalidData, format!("a snapshot that cannot be read: {why}"))
+fn invalid(reason: &str) -> io::Error {
+    io::Error::new(io::ErrorKind::InvalidData, format!("a snapshot that cannot be read: {reason}"))
 }
 
 #[cfg(test)]

@@ -12,7 +12,7 @@ use crate::peer::{Links, Security};
 use crate::wire::{self, Hello, Kind, StopNotice};
 
 /// Time limit for the others to accept it.
-const TAKEN_WITHIN: Duration = Duration::from_millis(200);
+const DELIVERY_TIMEOUT: Duration = Duration::from_millis(200);
 
 /// Everything that another process needs to send a voter's stop notice.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -43,7 +43,7 @@ pub(crate) async fn send(links: &Links, others: impl Iterator<Item = u64>, stop_
     let sending = others.filter_map(|id| links.to(id)).map(|link| {
         let stop_notice = &stop_notice;
         // Err: that voter has stopped, too, or its release has no farewells. It waits for the lease to expire.
-        async move { drop(link.ask(Kind::StopNotice, stop_notice, TAKEN_WITHIN).await) }
+        async move { drop(link.ask(Kind::StopNotice, stop_notice, DELIVERY_TIMEOUT).await) }
     });
     join_all(sending).await;
 }

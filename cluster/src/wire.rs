@@ -172,7 +172,7 @@ pub fn encode<T: Serialize>(value: &T) -> Vec<u8> {
 }
 
 pub fn decode<T: DeserializeOwned>(body: &[u8]) -> io::Result<T> {
-    rmp_serde::from_slice(body).map_err(|why| io::Error::new(io::ErrorKind::InvalidData, why.to_string()))
+    rmp_serde::from_slice(body).map_err(|error| io::Error::new(io::ErrorKind::InvalidData, error.to_string()))
 }
 
 pub fn frame(kind: Kind, id: u64, body: &[u8]) -> Vec<u8> {
@@ -186,7 +186,7 @@ pub fn frame(kind: Kind, id: u64, body: &[u8]) -> Vec<u8> {
 
 /// The next frame; `None` at the end of the stream between two frames.
 pub async fn read<R: AsyncRead + Unpin>(reader: &mut R, bytes_max: usize) -> io::Result<Option<Frame>> {
-    let invalid = |why: String| io::Error::new(io::ErrorKind::InvalidData, why);
+    let invalid = |reason: String| io::Error::new(io::ErrorKind::InvalidData, reason);
     let mut length = [0; 4];
     if reader.read(&mut length[..1]).await? == 0 {
         return Ok(None);

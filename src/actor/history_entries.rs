@@ -62,10 +62,10 @@ impl Node {
         self.last_takeover.was(takeover);
     }
 
-    /// `why`: the reason why it is down, if it is known.
-    pub fn record_link(&self, link: &str, is_up: bool, why: Option<String>) {
-        let why = why.map(|why| format!(": {why}")).unwrap_or_default();
-        let text = if is_up { format!("{link} is up") } else { format!("{link} is down{why}") };
+    /// `reason`: the reason why it is down, if it is known.
+    pub fn record_link(&self, link: &str, is_up: bool, reason: Option<String>) {
+        let reason = reason.map(|reason| format!(": {reason}")).unwrap_or_default();
+        let text = if is_up { format!("{link} is up") } else { format!("{link} is down{reason}") };
         self.history.record(Entry { is_problem: !is_up, ..Entry::new(Kind::Link, text) });
     }
 
@@ -82,8 +82,8 @@ pub fn of_session(session: &Session, entry: Entry) -> Entry {
 }
 
 /// "after 3 min 12 s"
-fn after(began: Moment, now: Moment) -> String {
-    format!("after {}", length(now.ms_from(began)))
+fn after(started_at: Moment, now: Moment) -> String {
+    format!("after {}", length(now.ms_from(started_at)))
 }
 
 /// "3 min 12 s", "2 h 5 min".

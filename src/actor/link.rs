@@ -233,7 +233,7 @@ impl LinkActor {
             return Vec::new();
         }
         match self.driver.send_own(request, now) {
-            Ok(outputs) => outputs.into_iter().filter_map(|output| self.carry_out_output(output)).collect(),
+            Ok(outputs) => outputs.into_iter().filter_map(|output| self.handle_output(output)).collect(),
             Err(error) => {
                 tracing::warn!(link = %self.config.name, say = ?request, unsayable = %error, "request of the link not sent");
                 Vec::new()
@@ -269,7 +269,7 @@ impl LinkActor {
         tracing::info!(link = %self.config.name, generation, resumed, sessions = self.sessions.len(), "link up");
         self.times_up.fetch_add(1, Ordering::Relaxed);
         self.sessions.begin_generation(resumed);
-        self.to_stop.extend(self.prepared.expire(now.after_ms(prepared::KEPT_MS)));
+        self.to_stop.extend(self.prepared.expire(now.after_ms(prepared::RETENTION_MS)));
         if !resumed {
             self.to_stop.clear();
         }

@@ -24,7 +24,7 @@ use crate::sip::Message;
 use crate::store::peers::PeerHandler;
 
 /// Flows of other nodes that sessions here can use.
-const FAR_FLOWS_MAX: usize = 50_000;
+const REMOTE_FLOWS_MAX: usize = 50_000;
 
 /// Handles the messages of the other nodes.
 pub struct PeerReceiver(pub Weak<Node>);
@@ -35,7 +35,7 @@ impl PeerHandler for PeerReceiver {
         Box::pin(async move {
             let node = node.ok_or("this node has stopped")?;
             if peer_message.starts_with(reports::BEGIN) {
-                return reports::answer(&node, &peer_message).map_err(|why| why.to_string());
+                return reports::answer(&node, &peer_message).map_err(|reason| reason.to_string());
             }
             if peer_message.starts_with(call_service::BEGIN) {
                 let trunk = node.trunk().ok_or("this node has no trunk")?;
@@ -68,7 +68,7 @@ impl PeerHandler for PeerReceiver {
                     }
                 }
                 PeerMessage::SignIn { .. } if node.takes_no_more_users() || !node.may_act() => PeerReply::NotNow,
-                PeerMessage::SignIn { flow, peer, secure } => match far_flow(&node, from, flow, peer, secure) {
+                PeerMessage::SignIn { flow, peer, secure } => match remote_flow(&node, from, flow, peer, secure) {
                     Some(own) => sign_in::take_sign_in(&node, &own, &text),
                     None => PeerReply::NotNow,
                 },
@@ -82,14 +82,14 @@ impl PeerHandler for PeerReceiver {
                 PeerMessage::Prepare { sessions } => successor::prepare(&node, sessions).await,
                 PeerMessage::Take { session, version } => successor::take(&node, &[Offer { session, version }]).await,
                 PeerMessage::TakeAll { offers } => successor::take(&node, &offers).await,
-                PeerMessage::Supersede { endpoint, by, began } => {
-                    if let Some(older) = node.routes.older_at_endpoint(&endpoint, &by, began) {
+                PeerMessage::Supersede { endpoint, by, began: started_at } => {
+                    if let Some(older) = node.routes.older_at_endpoint(&endpoint, &by, started_at) {
                         older.notify(SessionNotice::End(Retire::Superseded));
                     }
                     PeerReply::Taken
                 }
             };
-            serde_json::to_vec(&answer).map_err(|why| why.to_string())
+            serde_json::to_vec(&answer).map_err(|reason| reason.to_string())
         })
     }
 }
@@ -98,7 +98,7 @@ fn take(node: &Arc<Node>, from: String, flow: u64, peer: SocketAddr, secure: boo
     let Ok(mut message) = Message::parse(text) else { return PeerReply::NotMine };
     deadline::from_other_node(&mut message, node.clock.now());
     if is_out_of_dialog(&message) && message.method() == Some("CANCEL") {
-        let own = far_flow(node, from, flow, peer, secure);
+        let own = remote_flow(node, from, flow, peer, secure);
         return match own.is_some_and(|own| sign_in::cancel_here(node, &own, message)) {
             true => PeerReply::Taken,
             false => PeerReply::NotMine,
@@ -109,19 +109,19 @@ fn take(node: &Arc<Node>, from: String, flow: u64, peer: SocketAddr, secure: boo
         return PeerReply::NotMine;
     }
     node.counters.count("relay", "taken");
-    let Some(own) = far_flow(node, from, flow, peer, secure) else { return PeerReply::NotMine };
+    let Some(own) = remote_flow(node, from, flow, peer, secure) else { return PeerReply::NotMine };
     node.tap.received(|| own.ends(), &message);
     router::receive(node, own.id, Box::new(message));
     PeerReply::Taken
 }
 
 /// The flow of this node that represents a flow of another node.
-fn far_flow(node: &Arc<Node>, from: String, flow: u64, peer: SocketAddr, secure: bool) -> Option<FlowHandle> {
+fn remote_flow(node: &Arc<Node>, from: String, flow: u64, peer: SocketAddr, secure: bool) -> Option<FlowHandle> {
     let mut flows = node.far_flows.lock();
     if let Some(handle) = flows.get(&(from.clone(), flow)) {
         return Some(handle.clone());
     }
-    if flows.len() >= FAR_FLOWS_MAX {
+    if flows.len() >= REMOTE_FLOWS_MAX {
         return None;
     }
     let handle = node.flows.open(None, peer, secure);
@@ -133,7 +133,7 @@ fn far_flow(node: &Arc<Node>, from: String, flow: u64, peer: SocketAddr, secure:
             node.tap.sent(|| carried.ends(), bytes);
             PeerMessage::Outgoing { flow }.with(bytes)
         };
-        has_panicked("flow of another node", relay::carry(&node, &from, &carried, encode).map(drop)).await;
+        has_panicked("flow of another node", relay::forward_queue(&node, &from, &carried, encode).map(drop)).await;
         if carried.outgoing.is_cut() {
             tracing::warn!(peer = %carried.peer, node = from, "messages dropped: the node with this connection is too slow");
         }

@@ -32,8 +32,8 @@ pub fn key(sip: &str) -> String {
 pub fn choice(records: &Records, sip: &str) -> Option<Choice> {
     match records.load::<PersonalPhone>(&key(sip)) {
         Ok(loaded) => loaded?.value.chosen,
-        Err(why) => {
-            warn!(user = sip, reason = %why, "the chosen phone cannot be read; the user's usual one is used");
+        Err(error) => {
+            warn!(user = sip, reason = %error, "the chosen phone cannot be read; the user's usual one is used");
             None
         }
     }

@@ -190,9 +190,9 @@ fn execute(node: &Arc<Node>, family: Family, effects: Vec<Effect<SessionHandle>>
                 Family::Sessions => out_of_dialog(node, flow, message),
                 Family::Calls => refuse_call(node, flow, message, NotRouted::NoDialog { has_ended: false }),
             },
-            Effect::Refuse { flow, message, why } => match family {
-                Family::Sessions => refuse(node, flow, &message, why),
-                Family::Calls => refuse_call(node, flow, message, why),
+            Effect::Refuse { flow, message, why: reason } => match family {
+                Family::Sessions => refuse(node, flow, &message, reason),
+                Family::Calls => refuse_call(node, flow, message, reason),
             },
         }
     }

@@ -183,7 +183,7 @@ impl SessionActor {
         let cx = crate::machine::session::Context { rules: &rules, now: self.now() };
         let effects = self.session.step(cx, input);
         if self.session.needs_lease_only() && self.node.may_act() {
-            self.carry_all_out(self.version, effects, ctx);
+            self.execute_all(self.version, effects, ctx);
         } else if !self.commit(effects, ctx) {
             return false;
         }
@@ -216,10 +216,10 @@ impl SessionActor {
             Ok(done) => self.committed(done, effects, ctx),
             Err(commit) => {
                 self.is_committing = true;
-                let began = self.now();
+                let started_at = self.now();
                 let wait = commit.into_actor(self).map(move |done, this, ctx| {
                     if effects.iter().any(|effect| matches!(effect, Effect::Send { .. })) {
-                        this.send_delay_ms = this.now().ms_from(began).min(SEND_DELAY_MAX_MS);
+                        this.send_delay_ms = this.now().ms_from(started_at).min(SEND_DELAY_MAX_MS);
                     }
                     if this.committed(done, effects, ctx) {
                         this.go_on(ctx);
@@ -235,7 +235,7 @@ impl SessionActor {
     fn committed(&mut self, done: Result<u64, CommitRefused>, effects: Vec<Effect>, ctx: &mut Context<Self>) -> bool {
         let reason = match done {
             Ok(version) if self.node.may_act() => {
-                self.carry_all_out(version, effects, ctx);
+                self.execute_all(version, effects, ctx);
                 return true;
             }
             // For example, the process was frozen during the commit.
@@ -251,7 +251,7 @@ impl SessionActor {
         let found = record::resolve::is_committed(self.node.clone(), self.session.id.clone(), expected);
         ctx.wait(found.into_actor(self).map(move |found, this, ctx| {
             match found {
-                Some(version) => this.carry_all_out(version, effects, ctx),
+                Some(version) => this.execute_all(version, effects, ctx),
                 None => this.stop_here(&reason, ctx),
             }
             this.go_on(ctx);
@@ -265,7 +265,7 @@ impl SessionActor {
         self.work(ctx);
     }
 
-    fn carry_all_out(&mut self, version: u64, effects: Vec<Effect>, ctx: &mut Context<Self>) {
+    fn execute_all(&mut self, version: u64, effects: Vec<Effect>, ctx: &mut Context<Self>) {
         self.version = version;
         self.open_questions.update(&self.session, self.at_work.take());
         let begun = self.count_calls();
@@ -313,7 +313,7 @@ impl SessionActor {
                     let _ = link.has_calls.try_send(HasCalls { session: self.session.id.clone(), has_calls });
                 }
             }
-            Effect::PhoneChanged { former, former_link } => self.phone_changed(&former, &former_link, ctx),
+            Effect::PhoneChanged { former: previous, former_link } => self.phone_changed(&previous, &former_link, ctx),
             Effect::Note(note) => self.note(&note),
             Effect::End(reason) => self.end(reason, ctx),
         }
@@ -352,7 +352,7 @@ impl SessionActor {
         ctx.stop();
     }
 
-    fn look_at_link(&mut self) {
+    fn check_link(&mut self) {
         if self.node.links.by_name(&self.session.link).is_some_and(|entry| entry.is_up()) {
             let rules = self.node.rules.load();
             self.session.awaits_its_turn(crate::machine::session::Context { rules: &rules, now: self.now() });
@@ -379,8 +379,8 @@ impl SessionActor {
         let delay = Duration::from_millis(deadline.ms_from(self.now()).max(1));
         let handle = ctx.run_later(delay, |this, ctx| {
             this.timer = None;
-            this.look_at_link();
-            this.look_at_flows(ctx);
+            this.check_link();
+            this.check_flows(ctx);
             if this.deadline() <= this.now() {
                 this.take(Input::Tick, ctx);
             } else {

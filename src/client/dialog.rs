@@ -235,14 +235,14 @@ pub(super) fn answer(request: &Message, status: u16, reason: &str, user_agent: &
 
 /// Whether a response asks to try again later: 503 always, 480 and 500 with Retry-After (RFC 3261 §20.33,
 /// §21.4.18, §21.5).
-pub(super) fn asks_to_retry(status: u16, has_retry_after: bool) -> bool {
+pub(super) fn is_retryable(status: u16, has_retry_after: bool) -> bool {
     status == 503 || (has_retry_after && matches!(status, 480 | 500))
 }
 
 /// Whether a response asks to try again later, and nothing was done.
 pub fn is_for_now(response: &Message) -> bool {
     let has_retry_after = response.headers.get("Retry-After").is_some();
-    response.status().is_some_and(|status| asks_to_retry(status, has_retry_after))
+    response.status().is_some_and(|status| is_retryable(status, has_retry_after))
 }
 
 /// Distinguishes two messages with the same CSeq.

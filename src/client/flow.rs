@@ -41,7 +41,7 @@ pub(super) struct Replies {
 ///
 /// `negotiate` is sent first, and the queue waits until a reply opens it. `receive` gets every message, and `None` for
 /// a malformed one.
-pub(super) async fn carry(
+pub(super) async fn run_connection(
     stream: impl AsyncRead + AsyncWrite + Unpin,
     mut queue: mpsc::Receiver<Bytes>,
     limits: Limits,

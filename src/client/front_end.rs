@@ -57,7 +57,7 @@ pub(super) struct Shared {
     /// Shared with the redialling tasks, which must not keep the other fields in memory.
     flows_changed: Arc<Notify>,
     flows_seen: AtomicU64,
-    flows_wanted: AtomicUsize,
+    flows_desired: AtomicUsize,
     turn: AtomicUsize,
     branches: AtomicU64,
     branch_salt: String,
@@ -86,7 +86,7 @@ impl FrontEnd {
             flows: Mutex::default(),
             flows_changed: Arc::default(),
             flows_seen: AtomicU64::new(0),
-            flows_wanted: AtomicUsize::new(0),
+            flows_desired: AtomicUsize::new(0),
             turn: AtomicUsize::new(0),
             branches: AtomicU64::new(0),
             branch_salt: ids.hex(4),
@@ -126,11 +126,11 @@ impl FrontEnd {
         if let Some(message) = &negotiate {
             shared.tap(Direction::Out, id, message);
         }
-        tokio::spawn(self.carry(id, stream, outgoing, negotiate));
+        tokio::spawn(self.run_connection(id, stream, outgoing, negotiate));
         Ok(id)
     }
 
-    fn carry<S>(
+    fn run_connection<S>(
         &self,
         id: FlowId,
         stream: S,
@@ -145,7 +145,7 @@ impl FrontEnd {
         async move {
             let receiver = weak.clone();
             let receive = move |message| receiver.upgrade().map(|s| s.receive(id, message)).unwrap_or_default();
-            let end = flow::carry(stream, outgoing, limits, negotiate, receive).await;
+            let end = flow::run_connection(stream, outgoing, limits, negotiate, receive).await;
             if let Some(shared) = weak.upgrade() {
                 shared.flow_ended(id, &end);
             }
@@ -173,7 +173,7 @@ impl FrontEnd {
         let id = FlowId(self.shared.flows_seen.fetch_add(1, Ordering::Relaxed) + 1);
         // The queue stays empty, and must stay open as long as the connection.
         let (speak, outgoing) = mpsc::channel(1);
-        let carried = self.carry(id, stream, outgoing, None);
+        let carried = self.run_connection(id, stream, outgoing, None);
         tokio::spawn(async move {
             carried.await;
             drop(speak);
@@ -192,7 +192,7 @@ impl FrontEnd {
     /// Keeps `count` connections up until the front end is dropped. It tries one address after the other,
     /// with back-off.
     pub fn keep_connected(&self, addresses: Vec<String>, count: usize) {
-        self.shared.flows_wanted.fetch_add(count, Ordering::Relaxed);
+        self.shared.flows_desired.fetch_add(count, Ordering::Relaxed);
         for nth in 0..count.min(FLOWS_MAX) {
             tokio::spawn(redial(Arc::downgrade(&self.shared), addresses.clone(), nth));
         }
@@ -241,7 +241,7 @@ async fn redial(shared: Weak<Shared>, addresses: Vec<String>, nth: usize) {
         turn += 1;
         match front_end.connect(address).await {
             Ok(flow) => {
-                let began = Instant::now();
+                let started_at = Instant::now();
                 let flows_changed = front_end.shared.flows_changed.clone();
                 drop(front_end);
                 loop {
@@ -256,14 +256,14 @@ async fn redial(shared: Weak<Shared>, addresses: Vec<String>, nth: usize) {
                     }
                     changed.await;
                 }
-                let pause = redial.ended(began.elapsed());
+                let pause = redial.ended(started_at.elapsed());
                 if !pause.is_zero() {
                     tokio::time::sleep(pause).await;
                 }
             }
             Err(ConnectError::TooMany) => return,
-            Err(why) => {
-                front_end.shared.set_trouble(format!("{address}: {why}"));
+            Err(error) => {
+                front_end.shared.set_trouble(format!("{address}: {error}"));
                 drop(front_end);
                 tokio::time::sleep(redial.refused()).await;
             }
@@ -411,8 +411,8 @@ impl Shared {
         }
     }
 
-    fn set_trouble(&self, why: String) {
-        *self.trouble.lock() = Some(why);
+    fn set_trouble(&self, reason: String) {
+        *self.trouble.lock() = Some(reason);
     }
 
     fn flow_ended(&self, id: FlowId, end: &FlowEnd) {

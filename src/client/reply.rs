@@ -67,7 +67,7 @@ pub enum Unanswered {
 impl Unanswered {
     /// The gateway asks to try again later.
     pub fn is_for_now(&self) -> bool {
-        matches!(self, Self::Sip { status, retry_after_s, .. } if dialog::asks_to_retry(*status, retry_after_s.is_some()))
+        matches!(self, Self::Sip { status, retry_after_s, .. } if dialog::is_retryable(*status, retry_after_s.is_some()))
     }
 
     /// Whether the service was certainly not carried out. After 408, 500 and 504 this is unknown. It is also

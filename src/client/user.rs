@@ -94,7 +94,7 @@ impl RccUser {
         let settle = |service, reply: Result<Reply, Unanswered>| match reply {
             Ok(Reply { outcome: Outcome::Failed(failure), .. }) => Err(SignInError::Refused { service, failure }),
             Ok(reply) => Ok(reply.outcome),
-            Err(why) => Err(SignInError::Service { service, why }),
+            Err(error) => Err(SignInError::Service { service, why: error }),
         };
         let features = settle("GetCSTAFeatures", features)?;
         let monitor = settle("MonitorStart", monitor)?;
@@ -370,7 +370,7 @@ fn conclusion(result: &Result<Exchange, Unanswered>, has_outcome: bool) -> Opera
             OperationResult::Unknown(format!("{} without an outcome", message.status().unwrap_or_default()))
         }
         Ok(_) => OperationResult::Ok,
-        Err(why) if why.is_definite() => OperationResult::Failed(why.to_string()),
-        Err(why) => OperationResult::Unknown(why.to_string()),
+        Err(error) if error.is_definite() => OperationResult::Failed(error.to_string()),
+        Err(error) => OperationResult::Unknown(error.to_string()),
     }
 }

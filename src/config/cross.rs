@@ -129,10 +129,10 @@ fn tls(config: &Config, found: &mut Vec<Problem>) {
             ("key", &tls.key, "needs its certificate's key"),
             ("ca", &tls.ca, "means TLS towards front ends, so their certificates need an authority"),
         ];
-        for (name, _, why) in files.into_iter().filter(|(_, path, _)| path.is_none()) {
+        for (name, _, reason) in files.into_iter().filter(|(_, path, _)| path.is_none()) {
             found.push(
                 Problem::fault("no_certificate", format!("sip.tls.{name}"))
-                    .allowed(format!("{address} {why}"))
+                    .allowed(format!("{address} {reason}"))
                     .remedy(format!("name the PEM file: {name} = \"{name}.pem\"")),
             );
         }

@@ -96,10 +96,10 @@ fn credentials(link: &Cti, key: impl Fn(&str) -> String, lines: &Lines, found: &
         "password_file" => link.password().is_some(),
         name => lines.has(&key(name)),
     };
-    for (name, why) in facts.needs.iter().filter(|(name, _)| !is_given(name)) {
+    for (name, reason) in facts.needs.iter().filter(|(name, _)| !is_given(name)) {
         found.push(
             Problem::fault("no_credentials", key(name))
-                .allowed(format!("{} {why}", link.address))
+                .allowed(format!("{} {reason}", link.address))
                 .remedy(format!("add a line `{name} = ...`")),
         );
     }

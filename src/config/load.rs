@@ -120,9 +120,9 @@ fn probable_mistake(line: &str) -> Option<(&'static str, &'static str)> {
 
 /// Reads a file. Relative paths in it start at its folder. A file that cannot be read is reported as a problem.
 pub fn load(path: &Path) -> Checked {
-    let unreadable = |why: String, remedy: &str| Checked {
+    let unreadable = |reason: String, remedy: &str| Checked {
         config: Config::default(),
-        problems: vec![Problem::fault("unreadable", path.display().to_string()).allowed(why).remedy(remedy)],
+        problems: vec![Problem::fault("unreadable", path.display().to_string()).allowed(reason).remedy(remedy)],
         lines: Lines::default(),
     };
     let bytes = match read_bounded(path, CONFIG_BYTES_MAX) {

@@ -58,7 +58,7 @@ fn contacts_within(config: &Config, plan: &DialPlan, room: Room) -> Result<Loade
     }
     let mut size = ListSize::default();
     loaded.people.iter().for_each(|(_, contact)| size.add_contact(contact));
-    room.check_list(size, FILE_CONTACT, config).map_err(|why| no_room(path, KEY, why))?;
+    room.check_list(size, FILE_CONTACT, config).map_err(|error| no_room(path, KEY, error))?;
     Ok(LoadedContacts { warnings: shortened(loaded.warnings.into_iter().map(in_file).collect()), ..loaded })
 }
 
@@ -164,7 +164,8 @@ fn numbers(record: &Record, table: &Table<'_>, plan: &DialPlan, warnings: &mut V
             match uri_of_number(plan, number).filter(|_| damage.is_none()) {
                 Some(uri) if numbers.len() < NUMBERS_MAX && !numbers.contains(&uri) => numbers.push(uri),
                 None if warnings.len() < WARNINGS_MAX => {
-                    let allowed = damage.map_or("this number cannot be dialled".to_owned(), |why| why.to_string());
+                    let allowed =
+                        damage.map_or("this number cannot be dialled".to_owned(), |reason| reason.to_string());
                     let problem = Problem::warning("contact_number", "phone").value(format!("{number:?}"));
                     let problem =
                         problem.allowed(allowed).remedy(damage.map_or("write e.g. +49 89 1234-5130", Damage::remedy));

@@ -23,8 +23,8 @@ pub fn dial_plan_at_start(
     let file = config.dial_plan.address_book_rules.as_deref();
     match (dial_plan(config), copies, file) {
         (Ok(plan), Some(copies), Some(file)) => {
-            if let Err(why) = std::fs::read(file).and_then(|bytes| copies.keep(COPY, &bytes)) {
-                tracing::warn!(reason = %why, "no copy of the address-book rules can be kept for a start with broken ones");
+            if let Err(error) = std::fs::read(file).and_then(|bytes| copies.keep(COPY, &bytes)) {
+                tracing::warn!(reason = %error, "no copy of the address-book rules can be kept for a start with broken ones");
             }
             Ok((plan, Vec::new()))
         }
@@ -54,10 +54,10 @@ pub fn dial_plan(config: &Config) -> Result<DialPlan, Vec<Problem>> {
     for (at, rule) in settings.rule.iter().enumerate().take(DIAL_RULES_MAX) {
         match Rule::new(at + 1, rule) {
             Ok(rule) => rules.push(rule),
-            Err(why) => faults.push(
+            Err(error) => faults.push(
                 Problem::fault("dial_pattern", format!("dial_plan.rule[{at}].pattern"))
                     .value(format!("{:?}", rule.pattern))
-                    .allowed(format!("this is not a valid regular expression: {why}"))
+                    .allowed(format!("this is not a valid regular expression: {error}"))
                     .remedy("correct it; single quotes keep TOML from reading the backslashes"),
             ),
         }
@@ -149,13 +149,15 @@ fn checks_that_need_a_country(config: &Config) -> impl Iterator<Item = &'static 
 /// Reads `Company_Phone_Number_Normalization_Rules.txt`: comments with `#`, and pairs of lines with a pattern
 /// and its translation.
 fn address_book(path: &Path) -> Result<Vec<Rule>, Vec<Problem>> {
-    let whole = |rule, why: String, remedy: &str| {
+    let whole = |rule, reason: String, remedy: &str| {
         let problem = Problem::fault(rule, "dial_plan.address_book_rules").value(path.display().to_string());
-        vec![problem.allowed(why).remedy(remedy)]
+        vec![problem.allowed(reason).remedy(remedy)]
     };
     let mut bytes = Vec::new();
     std::fs::File::open(path).and_then(|file| file.take(FILE_BYTES_MAX + 1).read_to_end(&mut bytes)).map_err(
-        |why| whole("unreadable", format!("the file cannot be read: {why}"), "check the path and its permissions"),
+        |reason| {
+            whole("unreadable", format!("the file cannot be read: {reason}"), "check the path and its permissions")
+        },
     )?;
     if bytes.len() as u64 > FILE_BYTES_MAX {
         return Err(whole(
@@ -164,11 +166,11 @@ fn address_book(path: &Path) -> Result<Vec<Rule>, Vec<Problem>> {
             "check that this is the right file",
         ));
     }
-    let text = Text::of(&bytes).map_err(|why| whole("no_text", why.to_string(), SAVE_AS_UTF8))?.text;
+    let text = Text::of(&bytes).map_err(|reason| whole("no_text", reason.to_string(), SAVE_AS_UTF8))?.text;
     let name = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
-    let fault = |line: usize, value: &str, why: String, remedy: &str| {
+    let fault = |line: usize, value: &str, reason: String, remedy: &str| {
         let problem = Problem { file: Some(name.clone()), ..Problem::fault("address_book_rule", "") };
-        problem.at(Some(line)).value(value).allowed(why).remedy(remedy)
+        problem.at(Some(line)).value(value).allowed(reason).remedy(remedy)
     };
     let lines = text.lines().map(str::trim).zip(1..);
     let mut lines = lines.filter(|(line, _)| !line.is_empty() && !line.starts_with('#'));
@@ -187,9 +189,12 @@ fn address_book(path: &Path) -> Result<Vec<Rule>, Vec<Problem>> {
         };
         match Rule::of(at, pattern, translation) {
             Ok(rule) => rules.push(rule),
-            Err(why) => {
-                faults.push(fault(at, pattern, format!("this is not a valid regular expression: {why}"), "correct it"))
-            }
+            Err(reason) => faults.push(fault(
+                at,
+                pattern,
+                format!("this is not a valid regular expression: {reason}"),
+                "correct it",
+            )),
         }
     }
     if faults.is_empty() { Ok(rules) } else { Err(faults) }

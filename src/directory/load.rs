@@ -47,7 +47,7 @@ pub(super) fn load_within(config: &Config, lines: &Lines, room: Room) -> Result<
         let (mut more, problems) = from_file(path, config.users.file_bytes_max, rows_max, room);
         let mut size = ListSize::default();
         more.iter().for_each(|row| size.add_user(&row.appearance, &row.person));
-        room.check_list(size, FILE_USER, config).map_err(|why| no_room(path, KEY, why))?;
+        room.check_list(size, FILE_USER, config).map_err(|error| no_room(path, KEY, error))?;
         // The rows of the file are many, and are not copied.
         more.splice(..0, rows);
         rows = more;
@@ -168,27 +168,27 @@ pub(super) fn content(
     if length > bytes_max as u64 {
         return Err(vec![too_long(path, key, bytes_max, "")]);
     }
-    room.check(length).map_err(|why| no_room(path, key, why))?;
+    room.check(length).map_err(|reason| no_room(path, key, reason))?;
     let mut bytes = Vec::with_capacity(length as usize);
     let opened = std::fs::File::open(path);
     if let Err(error) = opened.and_then(|file| file.take(bytes_max as u64 + 1).read_to_end(&mut bytes)) {
-        let why = match error.kind() {
+        let reason = match error.kind() {
             std::io::ErrorKind::NotFound => "there is no such file".to_owned(),
             _ => format!("the file cannot be read: {error}"),
         };
-        return Err(vec![fault_of_file(path, key, "unreadable", why, "check the path and its permissions")]);
+        return Err(vec![fault_of_file(path, key, "unreadable", reason, "check the path and its permissions")]);
     }
     // A pipe has no length, and a file may have grown.
     if bytes.len() > bytes_max {
         return Err(vec![too_long(path, key, bytes_max, "")]);
     }
-    room.check_rows(&bytes, rows_max).map_err(|why| no_room(path, key, why))?;
+    room.check_rows(&bytes, rows_max).map_err(|reason| no_room(path, key, reason))?;
     Ok(bytes)
 }
 
-pub(super) fn no_room(path: &Path, key: &str, why: NoRoom) -> Vec<Problem> {
+pub(super) fn no_room(path: &Path, key: &str, reason: NoRoom) -> Vec<Problem> {
     let remedy = "raise the memory limit of each node and of the witness, or remove rows or columns";
-    vec![fault_of_file(path, key, "memory", why.to_string(), remedy)]
+    vec![fault_of_file(path, key, "memory", reason.to_string(), remedy)]
 }
 
 fn too_long(path: &Path, key: &str, bytes_max: usize, how: &str) -> Problem {
@@ -201,7 +201,7 @@ pub(super) fn text_of(path: &Path, key: &str, bytes: Vec<u8>, bytes_max: usize) 
     match Text::of_owned(bytes) {
         Ok(text) if text.text.len() > bytes_max => Err(vec![too_long(path, key, bytes_max, " in UTF-8")]),
         Ok(text) => Ok(text),
-        Err(why) => Err(vec![fault_of_file(path, key, "csv_text", why.to_string(), SAVE_AS_UTF8)]),
+        Err(error) => Err(vec![fault_of_file(path, key, "csv_text", error.to_string(), SAVE_AS_UTF8)]),
     }
 }
 

@@ -24,7 +24,7 @@ pub struct Record {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct BadLine {
     pub line: usize,
-    pub why: Malformed,
+    pub reason: Malformed,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -86,9 +86,9 @@ impl Iterator for Records<'_> {
             let found = if is_short { split(self.rest, self.separator) } else { Err(Malformed::TooLong) };
             let (fields, bytes) = match found {
                 Ok(found) => found,
-                Err(why) => {
+                Err(error) => {
                     self.skip(end);
-                    return Some(Err(BadLine { line, why }));
+                    return Some(Err(BadLine { line, reason: error }));
                 }
             };
             self.skip(bytes);
@@ -186,7 +186,7 @@ mod tests {
         let record = |line, fields: [&str; 2]| Ok(Record { line, fields: fields.map(str::to_owned).to_vec() });
         assert_eq!(
             read,
-            [record(1, ["a", "b"]), Err(BadLine { line: 2, why: Malformed::OpenQuote }), record(3, ["e", "f"])]
+            [record(1, ["a", "b"]), Err(BadLine { line: 2, reason: Malformed::OpenQuote }), record(3, ["e", "f"])]
         );
     }
 
@@ -195,7 +195,7 @@ mod tests {
         let lines = |row: String| -> Vec<_> {
             Records::new(&format!("{row}\nb\n"), ',').map(|record| record.map(|record| record.line)).collect()
         };
-        let too_long = [Err(BadLine { line: 1, why: Malformed::TooLong }), Ok(2)];
+        let too_long = [Err(BadLine { line: 1, reason: Malformed::TooLong }), Ok(2)];
         assert_eq!(lines(",".repeat(FIELDS_MAX - 1) + "a"), [Ok(1), Ok(2)]);
         assert_eq!(lines(",".repeat(FIELDS_MAX) + "a"), too_long);
         assert_eq!(lines("a".repeat(ROW_BYTES_MAX + 1)), too_long);

@@ -191,8 +191,8 @@ fn folded(name: &str) -> String {
     letters.filter(|c| c.is_alphanumeric()).flat_map(char::to_lowercase).collect()
 }
 
-fn problem_of(BadLine { line, why }: BadLine) -> Problem {
-    let problem = match why {
+fn problem_of(BadLine { line, reason }: BadLine) -> Problem {
+    let problem = match reason {
         Malformed::OpenQuote => Problem::fault("csv_quote", "entry")
             .allowed("a quote is opened here and never closed")
             .remedy("close it, or remove it"),

@@ -115,10 +115,10 @@ impl DirectoryWatch {
             let fault = self.hold_back(&mut self.seen(), loss);
             return (self, Some(fault));
         }
-        let problem = self.keep_copy().err().map(|why| {
+        let problem = self.keep_copy().err().map(|reason| {
             Problem::warning(NO_COPY, "node.data_dir")
                 .value(format!("{:?}", self.config.node.data_dir.display().to_string()))
-                .allowed(format!("no copy of the users can be kept there for a start with a broken file: {why}"))
+                .allowed(format!("no copy of the users can be kept there for a start with a broken file: {reason}"))
                 .remedy("name a folder that the gateway can write to")
         });
         (self, problem)
@@ -257,8 +257,8 @@ impl DirectoryWatch {
                 if self.digest.swap(digest, Ordering::Relaxed) != digest {
                     seen.replaced = Some(Instant::now());
                 }
-                if let Err(why) = self.keep_copy() {
-                    tracing::warn!(reason = %why, "no copy of the users can be kept for a start with a broken file");
+                if let Err(error) = self.keep_copy() {
+                    tracing::warn!(reason = %error, "no copy of the users can be kept for a start with a broken file");
                 }
                 Reload::Loaded { users, warnings }
             }

@@ -31,8 +31,8 @@ pub(super) fn read(path: &Path) -> io::Result<Figures> {
     let mut text = Vec::new();
     match File::open(path) {
         Ok(file) => file.take(FILE_BYTES as u64).read_to_end(&mut text)?,
-        Err(why) if why.kind() == io::ErrorKind::NotFound => return Ok(figures),
-        Err(why) => return Err(why),
+        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(figures),
+        Err(error) => return Err(error),
     };
     for (place, line) in text.chunks(LINE_BYTES).enumerate() {
         if let Some(slot) = slot(line).filter(|slot| Figures::is_place_of(place, slot.at_s)) {

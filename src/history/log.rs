@@ -34,7 +34,7 @@ pub(super) struct Limits {
 /// The files in a folder, oldest first. A folder that does not exist has none.
 pub(super) fn segments(folder: &Path) -> io::Result<Vec<Segment>> {
     let files = match fs::read_dir(folder) {
-        Err(why) if why.kind() == io::ErrorKind::NotFound => return Ok(Vec::new()),
+        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(Vec::new()),
         files => files?,
     };
     let mut found = Vec::new();
@@ -98,7 +98,7 @@ pub(super) fn select(segments: &[Segment], query: &Query, found: &mut Vec<Entry>
             continue;
         }
         let text = match read(segment) {
-            Err(why) if why.kind() == io::ErrorKind::NotFound => continue,
+            Err(error) if error.kind() == io::ErrorKind::NotFound => continue,
             text => text?,
         };
         found.extend(fitting(&text, query, query.max - found.len()));
@@ -115,7 +115,7 @@ pub(super) fn prune(segments: &mut Vec<Segment>, limits: Limits, now_ms: u64, mo
             break;
         }
         match fs::remove_file(&first.path) {
-            Err(why) if why.kind() != io::ErrorKind::NotFound => return Err(why),
+            Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
             _ => segments.remove(0),
         };
     }
@@ -136,8 +136,8 @@ pub(super) fn append(
     prune(segments, limits, now_ms, more)?;
     let disk = rustix::fs::statvfs(folder)?;
     if disk.f_bavail.saturating_mul(disk.f_frsize) < FREE_BYTES_MIN + more {
-        let why = format!("less than {} MB are free", FREE_BYTES_MIN / 1024 / 1024);
-        return Err(io::Error::new(io::ErrorKind::StorageFull, why));
+        let reason = format!("less than {} MB are free", FREE_BYTES_MIN / 1024 / 1024);
+        return Err(io::Error::new(io::ErrorKind::StorageFull, reason));
     }
     let bytes_max = (limits.bytes_max / PARTS).min(FILE_BYTES_MAX);
     let is_usable = |last: &Segment| last.bytes + more <= bytes_max && last.first_ms / DAY_MS == now_ms / DAY_MS;

@@ -15,13 +15,13 @@ use super::{figures_file, now_ms};
 use crate::config::{self, CallRecords};
 
 /// Below the folder of the history.
-const FIGURES: &str = "figures";
+const METRICS_FOLDER: &str = "figures";
 /// Entries that can wait for the disk. Then the oldest ones are lost.
 const WAITING_MAX: usize = 16_384;
 /// Entries that are written together.
 const BATCH_MAX: usize = 256;
 /// An entry is written at once, and those that follow together after this time. So a killed process loses little.
-const WRITE_PAUSE: Duration = Duration::from_millis(100);
+const WRITE_DELAY: Duration = Duration::from_millis(100);
 /// Interval between two writes of figures, and after a failed write.
 const WRITE_EVERY: Duration = Duration::from_secs(1);
 /// Interval between two checks for files that are too old.
@@ -85,18 +85,18 @@ impl History {
         let mut inner = Inner { is_closed: limits.days_max == 0, ..Inner::default() };
         if let Some(folder) = &folder {
             let read = log::segments(folder).map(|segments| inner.segments = segments);
-            let read = read.and_then(|()| figures_file::read(&folder.join(FIGURES)));
+            let read = read.and_then(|()| figures_file::read(&folder.join(METRICS_FOLDER)));
             match read {
                 Ok(figures) => inner.figures = figures,
-                Err(why) => inner.trouble = Some(why.to_string()),
+                Err(error) => inner.trouble = Some(error.to_string()),
             }
         }
         let shared = Arc::new(Shared { folder, limits, inner: Mutex::new(inner), wake: Condvar::new() });
         if let Some(folder) = shared.folder.clone() {
-            let writer = Writer { shared: shared.clone(), folder, pruned: None, figures_written: None };
+            let writer = Writer { shared: shared.clone(), folder, pruned: None, metrics_written_at: None };
             let begun = std::thread::Builder::new().name("history".into()).spawn(move || writer.run());
-            if let Err(why) = begun {
-                shared.lock().trouble = Some(format!("its thread cannot be started: {why}"));
+            if let Err(error) = begun {
+                shared.lock().trouble = Some(format!("its thread cannot be started: {error}"));
             }
         }
         Self { shared, calls: config.calls }
@@ -157,7 +157,7 @@ impl History {
         let fitting = waiting.iter().rev().filter(|entry| query.fits(entry)).take(query.max);
         let mut found: Vec<Entry> = fitting.map(|entry| (**entry).clone()).collect();
         let selected = log::select(&segments, query, &mut found);
-        selected.map(|()| found).map_err(|why| format!("its history cannot be read: {why}"))
+        selected.map(|()| found).map_err(|error| format!("its history cannot be read: {error}"))
     }
 
     /// The points of a graph that ends at `now_ms`, oldest first.
@@ -168,10 +168,10 @@ impl History {
     /// Why entries are not written. They stay in memory as long as there is room.
     pub fn trouble(&self) -> Option<String> {
         let inner = self.shared.lock();
-        let why = inner.trouble.as_ref()?;
+        let reason = inner.trouble.as_ref()?;
         let lost = if inner.lost > 0 { format!(", lost: {}", inner.lost) } else { String::new() };
         Some(format!(
-            "the history cannot be written: {why}; entries that wait in memory: {}{lost}",
+            "the history cannot be written: {reason}; entries that wait in memory: {}{lost}",
             inner.waiting.len()
         ))
     }
@@ -208,7 +208,7 @@ struct Writer {
     shared: Arc<Shared>,
     folder: PathBuf,
     pruned: Option<Instant>,
-    figures_written: Option<Instant>,
+    metrics_written_at: Option<Instant>,
 }
 
 impl Writer {
@@ -224,7 +224,7 @@ impl Writer {
                 return;
             }
             let has_failed = self.shared.lock().trouble.is_some();
-            self.wait(if has_failed { WRITE_EVERY } else { WRITE_PAUSE }, |inner| !inner.is_closed);
+            self.wait(if has_failed { WRITE_EVERY } else { WRITE_DELAY }, |inner| !inner.is_closed);
         }
     }
 
@@ -265,15 +265,16 @@ impl Writer {
                 let done = std::mem::take(&mut inner.being_written);
                 inner.waiting.drain(..done);
             }
-            let are_figures_due = inner.is_closed || self.figures_written.is_none_or(|at| at.elapsed() >= WRITE_EVERY);
+            let are_figures_due =
+                inner.is_closed || self.metrics_written_at.is_none_or(|at| at.elapsed() >= WRITE_EVERY);
             let changed = if are_figures_due { std::mem::take(&mut inner.figures.changed) } else { Default::default() };
             (if changed.is_empty() { Vec::new() } else { inner.figures.slots.clone() }, changed)
         };
         let kept = match changed.is_empty() {
             true => Ok(()),
             false => {
-                self.figures_written = Some(Instant::now());
-                figures_file::write(&self.folder.join(FIGURES), &slots, changed.iter().copied())
+                self.metrics_written_at = Some(Instant::now());
+                figures_file::write(&self.folder.join(METRICS_FOLDER), &slots, changed.iter().copied())
             }
         };
         let mut inner = self.shared.lock();
@@ -283,7 +284,7 @@ impl Writer {
         let had_trouble = inner.trouble.is_some();
         // Without something to write, an earlier problem may still exist.
         if !entries.is_empty() || !slots.is_empty() || !had_trouble {
-            inner.trouble = written.and(kept).err().map(|why| why.to_string());
+            inner.trouble = written.and(kept).err().map(|cause| cause.to_string());
         }
         let (trouble, lost, has_more) = (inner.trouble.clone(), inner.lost, !inner.waiting.is_empty());
         if trouble.is_none() {
@@ -292,8 +293,8 @@ impl Writer {
         drop(inner);
         let is_done = trouble.is_none();
         match trouble {
-            Some(why) if !had_trouble => {
-                tracing::error!(folder = %self.folder.display(), reason = %why, "the history cannot be written: make room, or let the service write there");
+            Some(cause) if !had_trouble => {
+                tracing::error!(folder = %self.folder.display(), reason = %cause, "the history cannot be written: make room, or let the service write there");
             }
             None if had_trouble => tracing::info!(lost, "the history is written again"),
             _ => {}

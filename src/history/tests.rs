@@ -94,7 +94,7 @@ fn a_disk_that_cannot_be_written_is_reported_and_nothing_is_lost_meanwhile() {
         }
         panic!("{:?}", history.trouble());
     };
-    until(&|| history.trouble().is_some_and(|why| why.contains("wait in memory: 1")));
+    until(&|| history.trouble().is_some_and(|reason| reason.contains("wait in memory: 1")));
     assert_eq!(users(&history, &Query::default()), ["alice"]);
     fs::remove_file(&place).unwrap();
     until(&|| history.trouble().is_none());

@@ -14,7 +14,7 @@ use tokio::sync::watch;
 use tokio::task::JoinHandle;
 
 /// Interval and time-out of the health checks.
-const ASK_EVERY_MS: u64 = 50;
+const REQUEST_INTERVAL_MS: u64 = 50;
 const ANSWER_MS: u64 = 250;
 /// How long a connection waits for a healthy node.
 const NO_BACKEND_MS: u64 = 2_000;
@@ -76,7 +76,7 @@ async fn check_health(nodes: Arc<[Backend]>, nth: usize) {
     loop {
         let is_well = serves(nodes[nth].address).await;
         nodes[nth].is_well.send_if_modified(|was| std::mem::replace(was, is_well) != is_well);
-        tokio::time::sleep(Duration::from_millis(ASK_EVERY_MS)).await;
+        tokio::time::sleep(Duration::from_millis(REQUEST_INTERVAL_MS)).await;
     }
 }
 
@@ -114,13 +114,13 @@ async fn ask(address: SocketAddr, user: &str) -> io::Result<bool> {
 
 async fn accept(listener: TcpListener, nodes: Arc<[Backend]>, turn: Arc<Turn>) {
     while let Ok((client, _)) = listener.accept().await {
-        tokio::spawn(carry(client, nodes.clone(), turn.clone()));
+        tokio::spawn(run_connection(client, nodes.clone(), turn.clone()));
     }
 }
 
-async fn carry(mut client: TcpStream, nodes: Arc<[Backend]>, turn: Arc<Turn>) {
-    let began = tokio::time::Instant::now();
-    while began.elapsed() < Duration::from_millis(NO_BACKEND_MS) {
+async fn run_connection(mut client: TcpStream, nodes: Arc<[Backend]>, turn: Arc<Turn>) {
+    let started_at = tokio::time::Instant::now();
+    while started_at.elapsed() < Duration::from_millis(NO_BACKEND_MS) {
         let first = match turn.is_over.load(Ordering::Relaxed) {
             false => turn.next.fetch_add(1, Ordering::Relaxed),
             true => 0,

@@ -221,9 +221,9 @@ impl Pair {
 
     /// Waits until both nodes serve. Restarts parts that end meanwhile.
     pub async fn until_both_serve(&self, within: Duration) -> io::Result<()> {
-        let began = Instant::now();
+        let started_at = Instant::now();
         while self.serving().await != [true, true] {
-            if began.elapsed() > within {
+            if started_at.elapsed() > within {
                 return Err(io::Error::other("the nodes do not serve"));
             }
             self.restart_the_ended()?;

@@ -7,7 +7,7 @@ use std::process::{Child, Command, ExitStatus, Stdio};
 use std::time::{Duration, Instant};
 
 /// Shortest time between two starts of a process that ends by itself.
-const RESTART_PAUSE: Duration = Duration::from_millis(300);
+const RESTART_DELAY: Duration = Duration::from_millis(300);
 
 /// How a process is started, each time.
 #[derive(Clone, Debug, Default)]
@@ -100,7 +100,7 @@ impl Process {
     pub fn restart_if_ended(&mut self) -> io::Result<bool> {
         let is_due = !self.is_held_down
             && self.exit_status().is_some()
-            && self.began.elapsed() >= RESTART_PAUSE
+            && self.began.elapsed() >= RESTART_DELAY
             && self.ended.elapsed() >= self.launch.restart_after;
         if is_due {
             self.start()?;
@@ -141,9 +141,9 @@ mod tests {
     }
 
     fn until(mut is_so: impl FnMut() -> bool) {
-        let began = Instant::now();
+        let started_at = Instant::now();
         while !is_so() {
-            assert!(began.elapsed() < Duration::from_secs(30));
+            assert!(started_at.elapsed() < Duration::from_secs(30));
             std::thread::sleep(Duration::from_millis(5));
         }
     }
@@ -158,7 +158,7 @@ mod tests {
         until(|| process.restart_if_ended().unwrap());
         assert_eq!(process.starts, 2);
         process.kill().unwrap();
-        std::thread::sleep(2 * RESTART_PAUSE);
+        std::thread::sleep(2 * RESTART_DELAY);
         assert!(!process.restart_if_ended().unwrap());
         process.start().unwrap();
         until(|| process.restart_if_ended().unwrap());
@@ -170,7 +170,7 @@ mod tests {
         let mut process = shell(folder.path(), "exit 3");
         process.launch.restart_after = Duration::from_secs(3_600);
         process.start().unwrap();
-        until(|| process.exit_status().is_some() && process.began.elapsed() >= RESTART_PAUSE);
+        until(|| process.exit_status().is_some() && process.began.elapsed() >= RESTART_DELAY);
         assert!(!process.restart_if_ended().unwrap());
         process.launch.restart_after = Duration::ZERO;
         assert!(process.restart_if_ended().unwrap());

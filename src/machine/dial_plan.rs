@@ -102,7 +102,7 @@ impl Rule {
         let pattern = RegexBuilder::new(&format!("^(?:{pattern})$"))
             .backtrack_limit(BACKTRACK_MAX)
             .build()
-            .map_err(|why| BadPattern(why.to_string()))?;
+            .map_err(|error| BadPattern(error.to_string()))?;
         Ok(Self { place, direction: None, link: None, translation: Translation::of(translation, &pattern), pattern })
     }
 

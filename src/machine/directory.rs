@@ -79,8 +79,8 @@ impl Directory {
             hidden.insert(row);
         }
         let is_kept = |entry: &AppearanceRef<'_>| user_hash(entry.sip).is_none_or(|user| !users.contains(&user));
-        let former = (0..self.patch.len() as u32).map(|row| (self.patch.place(row), self.patch.view(row)));
-        let kept = former.filter(|(_, entry)| is_kept(entry)).map(|(place, entry)| (place, entry.into()));
+        let previous = (0..self.patch.len() as u32).map(|row| (self.patch.place(row), self.patch.view(row)));
+        let kept = previous.filter(|(_, entry)| is_kept(entry)).map(|(place, entry)| (place, entry.into()));
         let patch: Vec<(u32, Appearance)> = kept.chain(entries).collect();
         let is_small = hidden.len() + patch.len() <= PATCH_MAX;
         let next = is_small.then(|| Self { base: self.base.clone(), hidden, patch: Arc::new(table_of(patch)) })?;

@@ -155,8 +155,8 @@ impl Handover {
         let received = answering.map(|contact| contact.received.unwrap_or(now)).max();
         match (std::mem::replace(&mut track.received, received), received) {
             (Some(_), None) => {
-                let former = if now.ms_from(track.since) >= FORGOTTEN_MS { 0 } else { track.losses };
-                (track.since, track.losses) = (now, former.saturating_add(1));
+                let previous = if now.ms_from(track.since) >= FORGOTTEN_MS { 0 } else { track.losses };
+                (track.since, track.losses) = (now, previous.saturating_add(1));
             }
             (None, Some(_)) => (track.since, track.was_served) = (now, true),
             (Some(_), Some(_)) | (None, None) => {}
@@ -176,29 +176,29 @@ impl Handover {
     ///
     /// Returns the lost phone systems that have just returned at another node. Their links connect at once, so that a
     /// back-off moves no sessions after an outage of the phone system itself.
-    pub fn set_reports(&mut self, asked_at: Moment, reports: Vec<(String, Report)>) -> Vec<System> {
-        let former = self.others.take().unwrap_or_default();
+    pub fn set_reports(&mut self, requested_at: Moment, reports: Vec<(String, Report)>) -> Vec<System> {
+        let previous = self.others.take().unwrap_or_default();
         let has_returned = |system: &System| {
             reports.iter().any(|(name, report)| {
-                let before = former.get(name).and_then(|(_, before)| before.reach(system));
+                let before = previous.get(name).and_then(|(_, before)| before.reach(system));
                 matches!((before, report.reach(system)), (Some(Reach::Lost { .. }), Some(Reach::Served { .. })))
             })
         };
         let lost = self.own.iter().filter(|(_, track)| track.received.is_none()).map(|(system, _)| system);
         let returned = lost.filter(|system| has_returned(system)).cloned().collect();
-        self.others = Some(reports.into_iter().map(|(name, report)| (name, (asked_at, report))).collect());
+        self.others = Some(reports.into_iter().map(|(name, report)| (name, (requested_at, report))).collect());
         returned
     }
 
     fn others(&self) -> impl Iterator<Item = (&str, Moment, &Report)> {
-        self.others.iter().flatten().map(|(name, (asked_at, report))| (name.as_str(), *asked_at, report))
+        self.others.iter().flatten().map(|(name, (requested_at, report))| (name.as_str(), *requested_at, report))
     }
 
     /// The node that takes this node's sessions of a phone system. `None`: they stay.
     pub fn successor(&self, system: &System) -> Option<&str> {
         let track = self.own.get(system).filter(|_| !mutant(Mutant::LinkLossIgnored))?;
-        let takes = |(_, asked_at, report): &(_, Moment, &Report)| {
-            report.takes_users && report.reach(system).is_some_and(|to| track.reach(*asked_at).yields_to(to))
+        let takes = |(_, requested_at, report): &(_, Moment, &Report)| {
+            report.takes_users && report.reach(system).is_some_and(|to| track.reach(*requested_at).yields_to(to))
         };
         self.others().find(takes).map(|(name, ..)| name)
     }

@@ -15,7 +15,7 @@ const SIGN_INS_MAX: usize = 8;
 /// Dismissed calls in the record. Of more, the oldest are removed.
 const DISMISSED_MAX: usize = 8;
 /// The other node reports a dismissed call as missed within this time. Later, its id may belong to another call.
-const DISMISSED_WITHIN_MS: u64 = 10 * 60_000;
+const DISMISS_TIMEOUT_MS: u64 = 10 * 60_000;
 /// Ids of commands that dial. A copy of a command arrives within seconds.
 const DIALLED_MAX: usize = 8;
 
@@ -113,7 +113,7 @@ pub struct DismissedCall {
 
 impl DismissedCall {
     fn is(&self, missed: &MissedCall) -> bool {
-        self.id == missed.id && self.at_ms.abs_diff(missed.at_ms) <= DISMISSED_WITHIN_MS
+        self.id == missed.id && self.at_ms.abs_diff(missed.at_ms) <= DISMISS_TIMEOUT_MS
     }
 }
 
@@ -331,7 +331,7 @@ mod tests {
             ("it", "1", DAY + 20, true),
             ("it, by a clock that is behind", "1", DAY - 2_000, true),
             ("another call", "2", DAY + 20, false),
-            ("a later call with the same id", "1", DAY + DISMISSED_WITHIN_MS + 1, false),
+            ("a later call with the same id", "1", DAY + DISMISS_TIMEOUT_MS + 1, false),
         ] {
             let call = MissedCall { id: id.to_owned(), number: "tel:5102".into(), at_ms, is_seen: false };
             let mut phone = PersonalPhone::default();

@@ -169,12 +169,12 @@ mod tests {
     fn the_refusal_of_one_dialog_delays_no_other() {
         // RFC 3261 §21.5.4: 503 with Retry-After applies to the whole server.
         let of_the_node = [TryLater::NoQuorum, TryLater::NotCommitted, TryLater::Overloaded, TryLater::NoConnections];
-        for why in TryLater::ALL {
-            let holds_back = matches!(why.status(), (503, Some(_)));
-            assert_eq!(holds_back, of_the_node.contains(&why), "{why:?}");
+        for reason in TryLater::ALL {
+            let holds_back = matches!(reason.status(), (503, Some(_)));
+            assert_eq!(holds_back, of_the_node.contains(&reason), "{reason:?}");
         }
         // RFC 3261 §12.2.1.2: these would end the dialog.
-        assert!(TryLater::ALL.iter().all(|why| !matches!(why.status().0, 408 | 481)));
+        assert!(TryLater::ALL.iter().all(|reason| !matches!(reason.status().0, 408 | 481)));
     }
 
     #[test]

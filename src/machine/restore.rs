@@ -45,8 +45,8 @@ pub(crate) struct Tally {
 }
 
 impl Tally {
-    pub fn skip(&mut self, why: Skip, name: &str) {
-        let (count, names) = self.skipped.entry(why).or_default();
+    pub fn skip(&mut self, reason: Skip, name: &str) {
+        let (count, names) = self.skipped.entry(reason).or_default();
         *count += 1;
         if names.len() < NAMED_MAX {
             names

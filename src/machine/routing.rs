@@ -196,8 +196,8 @@ impl<H: Clone> Router<H> {
             }
             match self.location(view, session) {
                 _ if is_late => {
-                    let why = self.not_routed(view, session);
-                    effects.extend(self.queues.pop(session).map(|first| first.refused(why)));
+                    let reason = self.not_routed(view, session);
+                    effects.extend(self.queues.pop(session).map(|first| first.refused(reason)));
                 }
                 Location::SigningIn | Location::SwitchingOver => return,
                 Location::Starting => return effects.push(Effect::Start { session: session.clone() }),
@@ -262,8 +262,8 @@ impl<H: Clone> Router<H> {
     }
 
     fn push(&mut self, session: &SessionId, queued: Queued, effects: &mut Vec<Effect<H>>) {
-        if let Err((queued, why)) = self.queues.push(session, queued) {
-            effects.push(queued.refused(NotRouted::Later(why)));
+        if let Err((queued, reason)) = self.queues.push(session, queued) {
+            effects.push(queued.refused(NotRouted::Later(reason)));
         }
     }
 
@@ -366,8 +366,8 @@ impl<H: Clone> Router<H> {
 }
 
 impl Queued {
-    fn refused<H>(self, why: NotRouted) -> Effect<H> {
-        Effect::Refuse { flow: self.flow, message: self.message, why }
+    fn refused<H>(self, reason: NotRouted) -> Effect<H> {
+        Effect::Refuse { flow: self.flow, message: self.message, why: reason }
     }
 
     /// The dialog has ended or never existed. A response is dropped, because responses are not answered.

@@ -55,9 +55,9 @@ pub fn sign_in_as_chosen(
         response.headers.push("Server", &cx.rules.product);
         response
     };
-    let bad = |why: &str| {
+    let bad = |reason: &str| {
         let mut response = plain(400);
-        response.headers.push("Warning", warning(cx, why));
+        response.headers.push("Warning", warning(cx, reason));
         response
     };
     let unknown = unknown_extension(invite);

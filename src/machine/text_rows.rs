@@ -36,7 +36,7 @@ impl TextRows {
     /// A row with its separators; empty if there is no such row.
     pub fn text(&self, row: usize) -> &str {
         let Some(&end) = self.ends.get(row) else { return "" };
-        let start = row.checked_sub(1).map_or(0, |former| self.ends[former]);
+        let start = row.checked_sub(1).map_or(0, |previous| self.ends[previous]);
         &self.texts[start as usize..end as usize]
     }
 

@@ -17,7 +17,7 @@ use crate::sip::{Malformed, Message, Via, transaction};
 pub use crate::old_paths::machine::transaction::*;
 
 /// Most other flows kept for one open request.
-const WAYS_MAX: usize = 4;
+const REPLY_PATHS_MAX: usize = 4;
 /// Responses kept for retransmitted requests.
 pub const ANSWERED_MAX: usize = 8;
 
@@ -84,7 +84,7 @@ impl OpenRequest {
         if flow != later.flow && flow != FlowId::GONE {
             self.ways.push(ReplyPath { flow, vias });
         }
-        let many = self.ways.len().saturating_sub(WAYS_MAX);
+        let many = self.ways.len().saturating_sub(REPLY_PATHS_MAX);
         self.ways.drain(..many);
     }
 

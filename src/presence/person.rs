@@ -257,8 +257,8 @@ async fn settled(
     expected: impl FnOnce() -> Expected,
 ) -> Result<u64, CommitRefused> {
     match result {
-        Err(why) if !why.is_definite() => {
-            setup.records.settle::<PersonRecord>(key, &expected(), &setup.may_act).await.ok_or(why)
+        Err(error) if !error.is_definite() => {
+            setup.records.settle::<PersonRecord>(key, &expected(), &setup.may_act).await.ok_or(error)
         }
         result => result,
     }

@@ -38,8 +38,8 @@ pub struct PoolEntry {
 
 impl PoolEntry {
     pub fn new(name: &str, requests: Sender<PoolRequest>) -> Self {
-        let why = Some("not connected yet".to_owned());
-        let state = PoolState { name: name.to_owned(), why, ..PoolState::default() };
+        let reason = Some("not connected yet".to_owned());
+        let state = PoolState { name: name.to_owned(), why: reason, ..PoolState::default() };
         Self { requests, waiting: BTreeMap::new(), people: BTreeMap::new(), state }
     }
 
@@ -87,15 +87,15 @@ impl PoolEntry {
         }
     }
 
-    /// `why`: the reason if the connection is down.
-    pub fn is_up(&mut self, why: Option<String>) {
-        (self.state.is_up, self.state.why) = (why.is_none(), why);
+    /// `reason`: the reason if the connection is down.
+    pub fn is_up(&mut self, reason: Option<String>) {
+        (self.state.is_up, self.state.why) = (reason.is_none(), reason);
     }
 
     /// `None`: the pool has accepted a publication.
-    pub fn refused(&mut self, sip: &Arc<str>, why: Option<String>) {
+    pub fn refused(&mut self, sip: &Arc<str>, reason: Option<String>) {
         if let Some((_, refusal)) = self.people.get_mut(sip) {
-            *refusal = why;
+            *refusal = reason;
         }
     }
 

@@ -52,24 +52,24 @@ pub fn check(config: &Presence) -> Vec<Problem> {
 
 fn load(path: &Path) -> Result<Good, Vec<Problem>> {
     let of_file = |problem: Problem| Problem { file: Some(path.display().to_string()), ..problem };
-    let whole = |rule, why: String, remedy: &str| {
+    let whole = |rule, reason: String, remedy: &str| {
         let problem = Problem::fault(rule, KEY).value(format!("{:?}", path.display().to_string()));
-        vec![problem.allowed(why).remedy(remedy)]
+        vec![problem.allowed(reason).remedy(remedy)]
     };
     let bytes = match fs::metadata(path) {
         Ok(found) if found.len() > RULES_BYTES_MAX as u64 => {
-            let why = format!("the file has more than {RULES_BYTES_MAX} bytes");
-            return Err(whole("too_long", why, "check that it is the right file"));
+            let reason = format!("the file has more than {RULES_BYTES_MAX} bytes");
+            return Err(whole("too_long", reason, "check that it is the right file"));
         }
         _ => fs::read(path),
     };
-    let bytes = bytes.map_err(|why| {
-        whole("unreadable", format!("the file cannot be read: {why}"), "check the path and its permissions")
+    let bytes = bytes.map_err(|reason| {
+        whole("unreadable", format!("the file cannot be read: {reason}"), "check the path and its permissions")
     })?;
-    let text = Text::of_xml(&bytes).map_err(|why| whole("no_text", why.to_string(), SAVE_AS_UTF8))?;
+    let text = Text::of_xml(&bytes).map_err(|reason| whole("no_text", reason.to_string(), SAVE_AS_UTF8))?;
     if let Some(line) = doubtful_line(&text) {
-        let why = "the file's encoding is unknown, so this line may be misread".to_owned();
-        let problems = whole("encoding", why, SAVE_AS_UTF8).into_iter();
+        let reason = "the file's encoding is unknown, so this line may be misread".to_owned();
+        let problems = whole("encoding", reason, SAVE_AS_UTF8).into_iter();
         return Err(problems.map(|problem| of_file(problem.at(Some(line)))).collect());
     }
     let text = text.text;
@@ -152,8 +152,8 @@ impl RulesFile {
                 tracing::info!(file = %path.display(), "the rules of presence are in force");
                 self.rules.store(Arc::new(rules));
                 self.problems.store(Arc::default());
-                if let Some(Err(why)) = self.copies.as_ref().map(|copies| copies.keep(COPY, text.as_bytes())) {
-                    tracing::warn!(reason = %why, "no copy of the presence rules can be kept for a start with a faulty file");
+                if let Some(Err(error)) = self.copies.as_ref().map(|copies| copies.keep(COPY, text.as_bytes())) {
+                    tracing::warn!(reason = %error, "no copy of the presence rules can be kept for a start with a faulty file");
                 }
             }
             Err(problems) => {

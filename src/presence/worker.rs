@@ -45,11 +45,11 @@ const POOL_QUEUE_MAX: usize = 1_024;
 /// Interval of everything that has no event of its own: time-outs, changed rules, a changed list of users.
 const LOOK: Duration = Duration::from_millis(100);
 /// Pause after the store has refused a change.
-const PAUSE: Duration = Duration::from_millis(100);
+const RETRY_DELAY: Duration = Duration::from_millis(100);
 /// Pause after a panic that belongs to no single person.
-const CRASH_PAUSE: Duration = Duration::from_secs(2);
+const CRASH_DELAY: Duration = Duration::from_secs(2);
 /// The last node of a site waits this many times [`LOOK`] for its last publications.
-const STOP_LOOKS: u32 = 10;
+const STOP_POLLS: u32 = 10;
 
 /// Sends a request to the contact centre of this name.
 pub type AskCentre = Box<dyn Fn(&Option<Arc<str>>, CentreAsk)>;
@@ -111,15 +111,15 @@ pub(crate) async fn run_until(setup: Setup, stop: impl Future<Output = ()>) {
                 info!("another node synchronises presence");
                 release(&setup.records).await;
             }
-            End::Refused(why) => {
-                warn!(reason = %why, "presence begins again with what is stored");
-                sleep(PAUSE).await;
+            End::Refused(cause) => {
+                warn!(reason = %cause, "presence begins again with what is stored");
+                sleep(RETRY_DELAY).await;
             }
             End::Crashed => {
                 error!("presence has crashed and begins again with what is stored: report this as a bug");
-                sleep(CRASH_PAUSE).await;
+                sleep(CRASH_DELAY).await;
             }
-            End::Closed => sleep(PAUSE).await,
+            End::Closed => sleep(RETRY_DELAY).await,
         }
     }
 }
@@ -193,7 +193,9 @@ impl<'s> Worker<'s> {
                     let member = Member::new(&address, loaded.value, loaded.version, loaded.owner == own);
                     self.people.insert(address, member);
                 }
-                Err(why) => warn!(key = %why.key, reason = %why, "a person's presence cannot be read and begins again"),
+                Err(error) => {
+                    warn!(key = %error.key, reason = %error, "a person's presence cannot be read and begins again")
+                }
             }
         }
         self.read_directory();
@@ -304,7 +306,7 @@ impl<'s> Worker<'s> {
         let entry = &mut self.pool_entries[at];
         let (sip, input) = match event {
             PoolEvent::Up => return entry.is_up(None),
-            PoolEvent::Down { why } => return entry.is_up(Some(why)),
+            PoolEvent::Down { why: reason } => return entry.is_up(Some(reason)),
             PoolEvent::Crashed { sip } => {
                 entry.remove(&sip);
                 return address_of(&sip).iter().for_each(|address| self.crashed(address));
@@ -324,8 +326,8 @@ impl<'s> Worker<'s> {
                 entry.refused(&sip, None);
                 (sip, Input::Published(presence))
             }
-            PoolEvent::Refused { sip, why } | PoolEvent::Elsewhere { sip, why, .. } => {
-                entry.refused(&sip, Some(why));
+            PoolEvent::Refused { sip, why: reason } | PoolEvent::Elsewhere { sip, why: reason, .. } => {
+                entry.refused(&sip, Some(reason));
                 (sip, Input::NotPublished)
             }
             PoolEvent::Remember { sip, memory } => {
@@ -399,7 +401,7 @@ impl<'s> Worker<'s> {
         for entry in &mut self.pool_entries {
             people.iter().for_each(|sip| entry.publish_states(sip, EndpointStates::default()));
         }
-        for _ in (0..STOP_LOOKS).filter(|_| !people.is_empty()) {
+        for _ in (0..STOP_POLLS).filter(|_| !people.is_empty()) {
             sleep(LOOK).await;
             self.pool_entries.iter_mut().for_each(PoolEntry::send);
         }

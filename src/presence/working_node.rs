@@ -16,9 +16,9 @@ pub async fn until_chosen(records: &Records, may_work: impl Fn() -> bool) {
     loop {
         if may_work() {
             if ROSTER.worker(records).is_none()
-                && let Err(why) = ROSTER.enter(records, "").await
+                && let Err(error) = ROSTER.enter(records, "").await
             {
-                tracing::debug!(reason = %why, "this node cannot synchronise presence yet");
+                tracing::debug!(reason = %error, "this node cannot synchronise presence yet");
             }
             if ROSTER.worker(records).is_some_and(|node| node.incarnation == records.incarnation()) {
                 return;
@@ -45,8 +45,8 @@ async fn changes(notices: &mut crate::store::Watch) {
 
 /// Lets another node work.
 pub async fn release(records: &Records) {
-    if let Err(why) = ROSTER.leave(records, "").await {
-        tracing::warn!(reason = %why, "presence stays at this node until it has stopped");
+    if let Err(error) = ROSTER.leave(records, "").await {
+        tracing::warn!(reason = %error, "presence stays at this node until it has stopped");
     }
 }
 

@@ -236,7 +236,7 @@ impl ClusterNode {
     /// same backup that an interrupted restore has written, and for users and accounts, which stay as they are.
     /// This node becomes the owner. Returns the number of records. It also copies sign-ins: a gateway merges instead.
     pub async fn restore(&self, file: &[u8]) -> io::Result<usize> {
-        let invalid = |why: String| io::Error::new(io::ErrorKind::InvalidInput, why);
+        let invalid = |reason: String| io::Error::new(io::ErrorKind::InvalidInput, reason);
         let snapshot = backup::read(file)?;
         let replica = self.0.node.replica();
         let writer =

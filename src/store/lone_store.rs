@@ -22,7 +22,7 @@ const FILE_BYTES_MAX: u64 = 1024 * 1024 * 1024;
 const SAVED_LATER: &str = "site/presence/people/";
 const SAVE_DELAY: Duration = Duration::from_secs(1);
 /// After a late save, the next one waits this many times as long as it took.
-const SAVE_PAUSE_FACTOR: u32 = 20;
+const SAVE_DELAY_FACTOR: u32 = 20;
 
 /// Users, accounts and presence survive a restart; sessions do not.
 pub struct LoneStore {
@@ -49,12 +49,12 @@ impl LoneStore {
     pub fn open(path: &Path) -> Self {
         let memory = match read(path) {
             Ok(memory) => memory,
-            Err(why) => {
+            Err(error) => {
                 let aside = path.with_extension("damaged");
                 // Err: the file cannot be renamed either. The next change replaces it.
                 let _ = fs::rename(path, &aside);
                 tracing::error!(
-                    file = %path.display(), reason = %why, renamed_to = %aside.display(),
+                    file = %path.display(), reason = %error, renamed_to = %aside.display(),
                     "entered users and accounts cannot be read: put the file back from a backup and restart"
                 );
                 MemoryStore::new()
@@ -75,7 +75,7 @@ impl LoneStore {
 fn read(path: &Path) -> io::Result<MemoryStore> {
     match fs::metadata(path) {
         Ok(found) if found.len() > FILE_BYTES_MAX => return Err(io::ErrorKind::FileTooLarge.into()),
-        Err(why) if why.kind() == io::ErrorKind::NotFound => return Ok(MemoryStore::new()),
+        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(MemoryStore::new()),
         _ => {}
     }
     Ok(MemoryStore::restore(backup::read(&fs::read(path)?)?))
@@ -94,8 +94,8 @@ impl SiteFile {
         let written = tokio::task::spawn_blocking(move || file.write()).await.map_err(io::Error::other);
         match written.flatten() {
             Ok(()) => *saved = latest,
-            Err(why) => tracing::error!(
-                file = %self.path.display(), reason = %why,
+            Err(error) => tracing::error!(
+                file = %self.path.display(), reason = %error,
                 "the last change of users or accounts is lost at a restart: make room, or let the service write there"
             ),
         }
@@ -103,12 +103,12 @@ impl SiteFile {
 
     /// Saves from time to time, until no change is left.
     async fn save_later(self: Arc<Self>) {
-        let mut pause = SAVE_DELAY;
+        let mut delay = SAVE_DELAY;
         loop {
-            sleep(pause).await;
-            let (began, change) = (Instant::now(), self.changes.load(Ordering::SeqCst));
+            sleep(delay).await;
+            let (started_at, change) = (Instant::now(), self.changes.load(Ordering::SeqCst));
             self.clone().save(change).await;
-            pause = SAVE_DELAY.max(began.elapsed() * SAVE_PAUSE_FACTOR);
+            delay = SAVE_DELAY.max(started_at.elapsed() * SAVE_DELAY_FACTOR);
             self.is_save_planned.store(false, Ordering::SeqCst);
             if self.changes.load(Ordering::SeqCst) == change || self.is_save_planned.swap(true, Ordering::SeqCst) {
                 return;

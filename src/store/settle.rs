@@ -9,7 +9,7 @@ use tokio::time::{Instant, sleep};
 use super::{CommitError, Incarnation, Loaded, RecordBody, Records};
 
 /// Interval between two checks for a quorum or the lease.
-const PAUSE: Duration = Duration::from_millis(20);
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
 /// An actor that waits longer counts as hung.
 const TIMEOUT: Duration = Duration::from_secs(5);
 
@@ -74,7 +74,7 @@ impl Records {
                 Err(CommitError::Closed) => return None,
                 Err(_) => {}
             }
-            sleep(PAUSE).await;
+            sleep(POLL_INTERVAL).await;
         }
         None
     }

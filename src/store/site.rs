@@ -65,7 +65,7 @@ impl Records {
     {
         // The plan whose outcome is uncertain.
         let mut uncertain: Option<Vec<Plan<T>>> = None;
-        let mut why = CommitRefused::from(CommitError::NoQuorum);
+        let mut reason = CommitRefused::from(CommitError::NoQuorum);
         for attempt in 0..ATTEMPTS_MAX {
             tokio::time::sleep(self.pause(attempt)).await;
             if let Err(error) = self.store().catch_up().await {
@@ -83,12 +83,12 @@ impl Records {
             }
             match self.carry_out(&mut plans).await {
                 Ok(()) => return Ok(()),
-                Err(error) if !error.is_definite() => (uncertain, why) = (Some(plans), error),
-                Err(error @ CommitRefused::Refused(Refusal::Stale { .. } | Refusal::NotOwner { .. })) => why = error,
+                Err(error) if !error.is_definite() => (uncertain, reason) = (Some(plans), error),
+                Err(error @ CommitRefused::Refused(Refusal::Stale { .. } | Refusal::NotOwner { .. })) => reason = error,
                 Err(error) => return Err(error.into()),
             }
         }
-        Err(why.into())
+        Err(reason.into())
     }
 
     /// Two nodes that change one record wait for different times, so one of them finishes.

@@ -124,14 +124,14 @@ struct Shared<K> {
 struct Heartbeat {
     executor: Executor,
     asked: u64,
-    asked_at: Option<Instant>,
+    requested_at: Option<Instant>,
     answered: Arc<AtomicU64>,
     is_reported: bool,
 }
 
 impl Heartbeat {
     fn new(executor: Executor) -> Self {
-        Self { executor, asked: 0, asked_at: None, answered: Arc::default(), is_reported: false }
+        Self { executor, asked: 0, requested_at: None, answered: Arc::default(), is_reported: false }
     }
 
     fn has_answered(&self) -> bool {
@@ -269,12 +269,12 @@ impl<K: Key> DynamicSupervisor<K> {
             is_awake.push(heartbeat.has_answered());
             if heartbeat.has_answered() {
                 heartbeat.asked += 1;
-                heartbeat.asked_at = Some(now);
+                heartbeat.requested_at = Some(now);
                 heartbeat.is_reported = false;
                 let (answered, asked) = (heartbeat.answered.clone(), heartbeat.asked);
                 arbiter.spawn_fn(move || answered.store(asked, Ordering::Release));
             } else if !heartbeat.is_reported
-                && heartbeat.asked_at.is_some_and(|at| now - at >= Duration::from_millis(self.0.probe_every_ms))
+                && heartbeat.requested_at.is_some_and(|at| now - at >= Duration::from_millis(self.0.probe_every_ms))
             {
                 heartbeat.is_reported = true;
                 hung.push(index);

@@ -101,10 +101,10 @@ impl RunningSupervisor {
             window: Window::default(),
         };
         for index in 0..supervisor.children.len() {
-            if let Err(why) = supervisor.start_child(index).await {
+            if let Err(error) = supervisor.start_child(index).await {
                 // Err: a child hangs, which is logged. The start has failed either way.
                 let _ = supervisor.stop_all().await;
-                return Err(SupervisorNotStarted { child: supervisor.children[index].spec.id, why });
+                return Err(SupervisorNotStarted { child: supervisor.children[index].spec.id, why: error });
             }
         }
         Ok(supervisor)
@@ -218,7 +218,7 @@ impl RunningSupervisor {
                 self.emit(SupervisorEvent::Started { child });
                 return Ok(());
             }
-            Ok(Ok(Err(why))) => why,
+            Ok(Ok(Err(reason))) => reason,
             Ok(Err(_panic)) => StartFailed::Panicked,
             Err(_elapsed) => StartFailed::TimedOut,
         };

@@ -20,7 +20,7 @@ const COPIES_MAX: usize = 1_024;
 /// Limit for one UDP datagram over IPv4 or IPv6.
 const DATAGRAM_BYTES_MAX: usize = 65_000;
 /// If the collector's name has no address, it is looked up again after this time.
-const LOOK_UP_AGAIN: Duration = Duration::from_secs(30);
+const RESOLVE_INTERVAL: Duration = Duration::from_secs(30);
 
 /// Chunk types of vendor 0 (HEP3, draft of 2014, table 1).
 mod chunk {
@@ -86,15 +86,15 @@ fn send(target: &(String, u16), copies: &Receiver<Vec<u8>>, lost: &AtomicU64) {
     let mut is_logged = false;
     for copy in copies {
         if socket.is_none() && next_look.is_none_or(|at| at <= Instant::now()) {
-            next_look = Some(Instant::now() + LOOK_UP_AGAIN);
+            next_look = Some(Instant::now() + RESOLVE_INTERVAL);
             match connect(target) {
                 Ok(found) => {
                     info!(peer = %target.0, "SIP is copied to the HEP collector");
                     socket = Some(found);
                 }
-                Err(why) if !is_logged => {
+                Err(error) if !is_logged => {
                     is_logged = true;
-                    warn!(peer = %target.0, reason = %why, "the HEP collector cannot be reached; see [trace] hep");
+                    warn!(peer = %target.0, reason = %error, "the HEP collector cannot be reached; see [trace] hep");
                 }
                 Err(_) => {}
             }

@@ -106,12 +106,12 @@ impl Connector {
     pub async fn connect_local(&self, socket: &Path) -> io::Result<UnixStream> {
         let connecting = timeout(Duration::from_millis(self.options.timeout_ms), UnixStream::connect(socket));
         connecting.await.unwrap_or_else(|_| Err(timed_out())).map_err(|error| {
-            let why = match error.kind() {
+            let reason = match error.kind() {
                 io::ErrorKind::NotFound | io::ErrorKind::ConnectionRefused => "no program listens at",
                 io::ErrorKind::PermissionDenied => "this process may not use the socket",
                 _ => "cannot use the socket",
             };
-            io::Error::new(error.kind(), format!("{why} {}: {error}", socket.display()))
+            io::Error::new(error.kind(), format!("{reason} {}: {error}", socket.display()))
         })
     }
 

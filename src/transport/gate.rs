@@ -54,8 +54,8 @@ pub(crate) enum Withheld {
 }
 
 impl From<Withheld> for io::Error {
-    fn from(why: Withheld) -> Self {
-        Self::new(io::ErrorKind::ConnectionAborted, why)
+    fn from(reason: Withheld) -> Self {
+        Self::new(io::ErrorKind::ConnectionAborted, reason)
     }
 }
 
@@ -150,8 +150,8 @@ impl Guard {
 
     fn poll_lease(&mut self, context: &mut Context<'_>) -> Poll<Result<(), Withheld>> {
         loop {
-            if let Some(why) = self.failed {
-                return Poll::Ready(Err(why));
+            if let Some(reason) = self.failed {
+                return Poll::Ready(Err(reason));
             }
             match (self.gate.lease)() {
                 LeaseState::Valid => {

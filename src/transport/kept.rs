@@ -59,7 +59,7 @@ impl KeptEngine {
         let kept = Self { files, make, copies, engine: ArcSwapOption::empty(), trouble: ArcSwapOption::empty() };
         match (made, &kept.copies) {
             (Ok(engine), _) => kept.takes(engine),
-            (Err(why), Some(copies)) if copies.last_good.has_started() => {
+            (Err(error), Some(copies)) if copies.last_good.has_started() => {
                 let copied = TlsFiles {
                     certificate: copies.path("certificate"),
                     key: kept.files.key.clone(),
@@ -68,9 +68,9 @@ impl KeptEngine {
                 // Err: there are no copies, or they do not match the key.
                 let engine = (kept.make)(copied).ok();
                 kept.engine.store(engine.map(|engine| Arc::new(InUse { engine, is_of_files: false })));
-                kept.trouble.store(Some(Arc::new(chain(&why))));
+                kept.trouble.store(Some(Arc::new(chain(&error))));
             }
-            (Err(why), _) => return Err(why),
+            (Err(error), _) => return Err(error),
         }
         Ok(kept)
     }
@@ -84,8 +84,8 @@ impl KeptEngine {
         let Some(copies) = &self.copies else { return };
         for (what, path) in [("certificate", &self.files.certificate), ("authorities", &self.files.authorities)] {
             let kept = std::fs::read(path).and_then(|bytes| copies.last_good.keep(&copies.file(what), &bytes));
-            if let Err(why) = kept {
-                tracing::warn!(reason = %why, what, "no copy can be kept for a start with broken files");
+            if let Err(error) = kept {
+                tracing::warn!(reason = %error, what, "no copy can be kept for a start with broken files");
             }
         }
     }
@@ -141,7 +141,7 @@ impl TlsClient for KeptEngine {
 
     fn reload(&self) -> Result<Reloaded, TlsError> {
         let read = self.read_again();
-        self.trouble.store(read.as_ref().err().map(|why| Arc::new(chain(why))));
+        self.trouble.store(read.as_ref().err().map(|reason| Arc::new(chain(reason))));
         read
     }
 }

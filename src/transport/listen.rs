@@ -208,7 +208,7 @@ impl Gate {
             let peer = Peer { address, via, names: Vec::new(), secure: false };
             return Ok(Accepted { stream: Stream::tcp(socket).holding(slot), peer });
         };
-        look_for_header(&socket).await?;
+        detect_header(&socket).await?;
         let Secured { stream, names } = tls.accept(socket).await?;
         Ok(Accepted { stream: stream.holding(slot), peer: Peer { address, via, names, secure: true } })
     }
@@ -229,7 +229,7 @@ impl Gate {
 
 /// Detects a PROXY header before the handshake, which would only report invalid data. The header of a load
 /// balancer has already been read. A second one is as wrong as one from any other peer.
-async fn look_for_header(socket: &TcpStream) -> Result<(), Refused> {
+async fn detect_header(socket: &TcpStream) -> Result<(), Refused> {
     let mut first = [0; proxy::SIGNATURE.len()];
     let seen = match socket.peek(&mut first).await {
         Ok(0) | Err(_) => return Err(Refused::ClosedEarly),

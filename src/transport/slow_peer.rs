@@ -32,11 +32,11 @@ pub(crate) struct Patient {
 }
 
 impl Patient {
-    /// `patience`: the kernel's time-out for a slow peer.
-    pub fn new(stream: Stream, patience: Duration) -> Self {
+    /// `timeout`: the kernel's time-out for a slow peer.
+    pub fn new(stream: Stream, timeout: Duration) -> Self {
         // Err: the socket has closed, and the next read shows it.
         let _ = stream.socket().map(|socket| SockRef::from(socket).set_tcp_notsent_lowat(UNSENT_BYTES_MAX));
-        Self { stream, patience, is_blocked: false, slow_at: None, has_timed_out: false }
+        Self { stream, patience: timeout, is_blocked: false, slow_at: None, has_timed_out: false }
     }
 
     /// Whether the kernel has closed the connection because the peer accepted nothing.

@@ -12,7 +12,7 @@ use tokio::time::timeout;
 
 const PORT: u16 = 53;
 /// Time for each server.
-const ANSWER_WITHIN: Duration = Duration::from_secs(2);
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(2);
 /// As in resolv.conf(5).
 const SYSTEM_SERVERS_MAX: usize = 3;
 /// Without EDNS an answer has at most 512 bytes. Some servers send more.
@@ -50,12 +50,12 @@ pub(crate) async fn lookup_srv(name: &str, servers: &[SocketAddr]) -> Result<Vec
     query.questions.push(Question::new(Name::new(name)?, TYPE::SRV.into(), CLASS::IN.into(), false));
     let (bytes, mut error) = (query.build_bytes_vec()?, SrvError::NoRecord);
     for server in servers {
-        let answer = timeout(ANSWER_WITHIN, ask(server, &query, &bytes)).await;
+        let answer = timeout(RESPONSE_TIMEOUT, ask(server, &query, &bytes)).await;
         error = match answer.unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into())) {
             Ok((RCODE::NoError, records)) if !records.is_empty() => return Ok(in_order(records, random)),
             Ok((RCODE::NoError | RCODE::NameError, _)) => return Err(SrvError::NoRecord),
             Ok((code, _)) => SrvError::Refused(server, code),
-            Err(why) => SrvError::Unanswered(server, why),
+            Err(reason) => SrvError::Unanswered(server, reason),
         };
     }
     Err(error)

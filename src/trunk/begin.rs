@@ -21,7 +21,7 @@ use crate::store::{Claims, CommitRefused};
 /// How long a new call waits for the store. Lync tries its next gateway after 10 s without an answer.
 const COMMIT_TIMEOUT: Duration = Duration::from_secs(3);
 /// Pause between two attempts while there is no leader.
-const COMMIT_PAUSE: Duration = Duration::from_millis(50);
+const COMMIT_RETRY_DELAY: Duration = Duration::from_millis(50);
 /// How often, and at what interval, the record of a refused call is looked for.
 const POLLS_MAX: usize = 120;
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
@@ -110,7 +110,7 @@ impl Trunk {
             if version.is_some() || !matches!(result, Err(CommitRefused::Failed(_))) {
                 return version;
             }
-            sleep(COMMIT_PAUSE).await;
+            sleep(COMMIT_RETRY_DELAY).await;
         }
     }
 

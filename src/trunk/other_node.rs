@@ -131,14 +131,16 @@ impl Trunk {
         self.connections.remember(flow, peer);
         match self.connections.send_remote(flow, response) {
             Ok(None) => {}
-            Ok(Some(queue)) => tasks::spawn("flow of another node", self.clone().carry(node, peer.into(), flow, queue)),
+            Ok(Some(queue)) => {
+                tasks::spawn("flow of another node", self.clone().forward_queue(node, peer.into(), flow, queue))
+            }
             Err(response) => self.respond_here(peer, &response),
         }
     }
 
-    async fn carry(self: Arc<Self>, node: Arc<str>, peer: Arc<str>, flow: FlowId, queue: FlowHandle) {
+    async fn forward_queue(self: Arc<Self>, node: Arc<str>, peer: Arc<str>, flow: FlowId, queue: FlowHandle) {
         let encode = |bytes: &Bytes| Some(PeerMessage::Sent { flow: flow.0 }.with(bytes));
-        let mut refused = relay::carry(&self.node, &node, &queue, encode).await;
+        let mut refused = relay::forward_queue(&self.node, &node, &queue, encode).await;
         self.connections.closed(queue.id);
         while let Some(response) = refused {
             self.respond_here(&peer, &response);

@@ -11,9 +11,9 @@ const ROSTER: Roster<43> = Roster { prefix: "site/trunk/" };
 
 /// Enters this node.
 pub async fn enter(records: Records, name: String) {
-    if let Err(why) = ROSTER.enter(&records, &name).await {
+    if let Err(error) = ROSTER.enter(&records, &name).await {
         // The other nodes may take calls of this one. It then passes their messages on.
-        tracing::warn!(reason = %why, "the other nodes were not informed that this one handles calls");
+        tracing::warn!(reason = %error, "the other nodes were not informed that this one handles calls");
     }
 }
 

@@ -47,8 +47,8 @@ impl TrunkState {
 impl Trunk {
     pub fn state(&self) -> State {
         let peer = |name: &String| {
-            let (why, load) = (self.probes.lock().error(name), self.load());
-            PeerState { name: name.clone(), is_up: load.peers.is_up(name), why, calls: load.calls_of(name) }
+            let (reason, load) = (self.probes.lock().error(name), self.load());
+            PeerState { name: name.clone(), is_up: load.peers.is_up(name), why: reason, calls: load.calls_of(name) }
         };
         let peers = self.options.config.peers.iter().map(|known| peer(&known.name)).collect();
         let is_busy = self.last_message.lock().is_some_and(|at| at.elapsed() < BUSY_FOR);

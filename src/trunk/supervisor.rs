@@ -64,10 +64,10 @@ impl Trunk {
                 !self.node.call_routes.is_served(id)
                     && matches!(self.supervisor.start(id.clone()), Err(NotStarted::Exists))
             });
-            let pause = if requested.is_empty() { Duration::MAX } else { START_PAUSE };
+            let delay = if requested.is_empty() { Duration::MAX } else { START_PAUSE };
             self.to_start.lock().append(&mut requested);
             // Err: the pause is over.
-            let _ = timeout(pause, self.start_requests.notified()).await;
+            let _ = timeout(delay, self.start_requests.notified()).await;
         }
     }
 

@@ -16,7 +16,7 @@ use crate::store::{Notice, Watched};
 
 const TICK: Duration = Duration::from_millis(100);
 /// A node that has just started enters itself within this time. Until then its calls are not taken from it.
-const ENTERS_WITHIN: Duration = Duration::from_secs(5);
+const REGISTER_TIMEOUT: Duration = Duration::from_secs(5);
 /// After this time without the lease the connections are closed, so that the peers turn to the other node. An election
 /// is shorter.
 const LEASELESS_MAX: Duration = Duration::from_secs(3);
@@ -32,7 +32,7 @@ impl Trunk {
         }
         let mut ticks = interval(TICK);
         ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
-        let (mut is_disconnected, mut orphans_at) = (false, Some(Instant::now() + ENTERS_WITHIN));
+        let (mut is_disconnected, mut orphans_at) = (false, Some(Instant::now() + REGISTER_TIMEOUT));
         let mut passwords_at = Instant::now() + passwords::READ_INTERVAL;
         loop {
             tokio::select! {
@@ -43,7 +43,7 @@ impl Trunk {
                         // A node that restarts quickly is not fenced.
                         Some(Watched::Notice(Notice::Fenced { .. } | Notice::Joined { .. })) => {
                             self.flows_closed(false);
-                            orphans_at = Some(Instant::now() + ENTERS_WITHIN);
+                            orphans_at = Some(Instant::now() + REGISTER_TIMEOUT);
                         }
                         Some(_) => {}
                         // The store has stopped, and the node with it.

@@ -40,8 +40,8 @@ impl UserList {
     pub fn head(&self, source: Source) -> Option<Head> {
         match self.records().load::<Head>(&head_key(source)) {
             Ok(head) => head.map(|loaded| loaded.value),
-            Err(why) => {
-                log_unreadable(&why);
+            Err(error) => {
+                log_unreadable(&error);
                 None
             }
         }
@@ -53,8 +53,8 @@ impl UserList {
         own.is_newest() || self.head(Source::File).is_none_or(|head| head.digest == own.digest)
     }
 
-    /// `None`: nothing has changed since `former`.
-    pub(super) fn build(&self, former: &InUse) -> Option<InUse> {
+    /// `None`: nothing has changed since `previous`.
+    pub(super) fn build(&self, previous: &InUse) -> Option<InUse> {
         let own = self.own_file();
         let own_counts = self.counts(&own);
         let store = self.records().store();
@@ -65,7 +65,7 @@ impl UserList {
         }
         let latest = records.iter().map(|record| record.version).max().unwrap_or(0);
         let basis = Basis { records: (records.len(), latest), file: Some((own.digest, own_counts)) };
-        if basis == former.basis {
+        if basis == previous.basis {
             return None;
         }
         let mut index = self.index.lock();
@@ -76,8 +76,8 @@ impl UserList {
             return Some(InUse::new(directory, counts, basis));
         }
         let own = own_counts.then_some(&own);
-        let is_comparable = !index.is_empty() && basis.file == former.basis.file;
-        let updated = is_comparable.then(|| self.updated(former, &records, own, &mut index)).flatten();
+        let is_comparable = !index.is_empty() && basis.file == previous.basis.file;
+        let updated = is_comparable.then(|| self.updated(previous, &records, own, &mut index)).flatten();
         let next = updated.or_else(|| self.merged(&records, own, &mut index))?;
         Some(InUse { basis, ..next })
     }
@@ -110,11 +110,11 @@ impl UserList {
         }
     }
 
-    /// Merges only the users whose entries have changed since `former`. `None`: all must be merged.
-    fn updated(&self, former: &InUse, records: &[Record], own: Option<&OwnFile>, index: &mut Index) -> Option<InUse> {
+    /// Merges only the users whose entries have changed since `previous`. `None`: all must be merged.
+    fn updated(&self, previous: &InUse, records: &[Record], own: Option<&OwnFile>, index: &mut Index) -> Option<InUse> {
         let (changed, gone) = index.changes(records);
         // Of many conflicts, only the first are known.
-        if changed.len() + gone.len() > CHANGES_MAX || former.conflicts.len() < former.conflicts_count {
+        if changed.len() + gone.len() > CHANGES_MAX || previous.conflicts.len() < previous.conflicts_count {
             return None;
         }
         let (mut users, mut known) = (BTreeSet::new(), BTreeMap::new());
@@ -137,8 +137,8 @@ impl UserList {
         let of_records = known.into_values().flatten().filter(|entry| users.contains(&entry.user()));
         let of_file = own.iter().flat_map(|own| source_users_of(&own.users, &users));
         let merged = merge(of_records.chain(of_file.map(|one| self.source_entry(Source::File, one))).collect());
-        let (mut counts, mut sum) = (former.counts.clone(), former.digest);
-        for (place, entry) in users.iter().flat_map(|user| former.directory.entries_of(*user)) {
+        let (mut counts, mut sum) = (previous.counts.clone(), previous.digest);
+        for (place, entry) in users.iter().flat_map(|user| previous.directory.entries_of(*user)) {
             let count = counts.entry(Source::of_place(place)).or_default();
             *count = count.saturating_sub(1);
             sum = sum.wrapping_sub(digest(std::iter::once(entry)));
@@ -149,8 +149,8 @@ impl UserList {
         }
         counts.retain(|_, count| *count > 0);
         let entries = merged.entries.into_iter().map(|entry| (entry.place(), entry.appearance)).collect();
-        let directory = Arc::new(former.directory.patched(&users, entries)?);
-        let kept = former.conflicts.iter().filter(|conflict| !users.contains(&conflict.user)).cloned();
+        let directory = Arc::new(previous.directory.patched(&users, entries)?);
+        let kept = previous.conflicts.iter().filter(|conflict| !users.contains(&conflict.user)).cloned();
         let mut conflicts: Vec<Conflict> = kept.chain(merged.conflicts).collect();
         conflicts.sort_by(|one, other| (one.source, &one.id).cmp(&(other.source, &other.id)));
         let (conflicts_count, basis) = (conflicts.len(), Basis::default());
@@ -210,6 +210,6 @@ fn readable<T>(loaded: impl Iterator<Item = Result<Loaded<T>, Unreadable>>) -> i
     loaded.filter_map(|loaded| loaded.inspect_err(log_unreadable).ok()).map(|loaded| loaded.value)
 }
 
-pub(super) fn log_unreadable(why: &Unreadable) {
-    tracing::error!(key = %why.key, reason = %why, "users of a newer version are left out: install it on this node, too");
+pub(super) fn log_unreadable(cause: &Unreadable) {
+    tracing::error!(key = %cause.key, reason = %cause, "users of a newer version are left out: install it on this node, too");
 }

@@ -19,11 +19,11 @@ pub struct OwnContacts {
 }
 
 impl OwnContacts {
-    /// `people`: each with an id of its own. `modified_ms`: when the file was changed. `former`: what this node read
+    /// `people`: each with an id of its own. `modified_ms`: when the file was changed. `previous`: what this node read
     /// before.
-    pub fn new(people: Vec<(String, Contact)>, modified_ms: u64, former: Option<&Self>) -> Self {
+    pub fn new(people: Vec<(String, Contact)>, modified_ms: u64, previous: Option<&Self>) -> Self {
         let digest = stable_hash(&json(&people));
-        let is_changed = former.is_some_and(|former| former.is_changed || former.digest != digest);
+        let is_changed = previous.is_some_and(|previous| previous.is_changed || previous.digest != digest);
         Self { people, digest, modified_ms, is_changed }
     }
 

@@ -167,8 +167,8 @@ impl UserList {
     }
 
     /// A revision is a time, so that an entry that was removed and added again gets a new one.
-    pub(super) fn entry(&self, user: ListedUser, former: u64) -> EnteredUser {
-        EnteredUser { user, revision: self.now_ms().max(former + 1), node: self.node().to_owned() }
+    pub(super) fn entry(&self, user: ListedUser, previous: u64) -> EnteredUser {
+        EnteredUser { user, revision: self.now_ms().max(previous + 1), node: self.node().to_owned() }
     }
 
     /// The next free id of this user: the same that another administrator would get at this time. `Err`: the user has

@@ -12,7 +12,7 @@ use crate::machine::user_list::{ListedUser, Person, Source};
 use crate::store::site::Edit;
 
 /// Earlier lists that are recognised at a start.
-const FORMER_MAX: usize = 16;
+const PREVIOUS_MAX: usize = 16;
 /// Pause after a failed attempt to write the users of the file.
 const RETRY: Duration = Duration::from_secs(5);
 
@@ -109,8 +109,8 @@ impl UserList {
         }
         loop {
             let written = self.publish_file().await;
-            if let Err(why) = &written {
-                tracing::info!(reason = %why, "the users file is not sent to the other node yet");
+            if let Err(error) = &written {
+                tracing::info!(reason = %error, "the users file is not sent to the other node yet");
             }
             tokio::select! {
                 () = self.file_changed.notified() => {}
@@ -133,15 +133,15 @@ impl UserList {
         let members = self.records().store().members();
         let mark = |head: Option<&Head>| {
             let mut next = head.cloned().unwrap_or_default();
-            let is_newest = own.replaces.is_some_and(|(former, read)| match read {
+            let is_newest = own.replaces.is_some_and(|(previous, read)| match read {
                 // Another change may have been faster.
-                FileRead::WhileRunning => former == head.map(|head| head.digest),
+                FileRead::WhileRunning => previous == head.map(|head| head.digest),
                 FileRead::AtStart { .. } => own.is_newer(head, self.node(), read),
             });
             if is_newest && (head.is_none() || next.digest != own.digest) {
                 next.former.extend(head.map(|head| head.digest));
-                next.former.retain(|former| *former != own.digest);
-                next.former.drain(..next.former.len().saturating_sub(FORMER_MAX));
+                next.former.retain(|previous| *previous != own.digest);
+                next.former.drain(..next.former.len().saturating_sub(PREVIOUS_MAX));
                 (next.digest, next.count, next.is_whole) = (own.digest, own.users.directory.len(), false);
                 (next.node, next.read_at_ms) = (self.node().to_owned(), self.now_ms());
             }

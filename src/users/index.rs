@@ -40,8 +40,8 @@ impl Index {
             one.entries.iter().filter(is_new).map(|(user, _)| *user).collect::<BTreeSet<u64>>()
         };
         let nothing = Seen { version: 0, entries: Box::default() };
-        let former = self.0.get(&record.key).unwrap_or(&nothing);
-        let users = &changed(former, &seen) | &changed(&seen, former);
+        let previous = self.0.get(&record.key).unwrap_or(&nothing);
+        let users = &changed(previous, &seen) | &changed(&seen, previous);
         self.0.insert(record.key.clone(), seen);
         users
     }

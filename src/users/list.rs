@@ -171,14 +171,14 @@ impl UserList {
         match built {
             Ok(Some(mut next)) => {
                 tracing::debug!(read = next.read, users = next.directory.len(), "users merged");
-                let former = self.in_use();
-                let is_first = former.basis == Basis::default();
+                let previous = self.in_use();
+                let is_first = previous.basis == Basis::default();
                 next.changed =
-                    if next.digest == former.digest || is_first { former.changed } else { Some(Instant::now()) };
+                    if next.digest == previous.digest || is_first { previous.changed } else { Some(Instant::now()) };
                 self.in_use.store(Arc::new(next));
             }
             Ok(None) => {}
-            Err(why) => tracing::error!(reason = %why, "the users stay as they were: merging them failed"),
+            Err(error) => tracing::error!(reason = %error, "the users stay as they were: merging them failed"),
         }
         // The contacts may have changed, too.
         self.phone_book_changed();
@@ -205,11 +205,11 @@ impl UserList {
             loop {
                 changed.notified().await;
                 tokio::time::sleep(BURST).await;
-                let began = Instant::now();
+                let started_at = Instant::now();
                 self.rebuild().await;
                 publish();
                 // A large list is merged during a quarter of the time at most.
-                tokio::time::sleep(3 * began.elapsed()).await;
+                tokio::time::sleep(3 * started_at.elapsed()).await;
             }
         };
         tokio::select! {

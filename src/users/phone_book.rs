@@ -13,7 +13,7 @@ use super::{ListedEntry, UserList};
 use crate::machine::phone_book::{Contact, PhoneBook};
 
 /// After it was made, the pause before the next time is this many times as long.
-const PAUSE: u32 = 10;
+const DELAY_FACTOR: u32 = 10;
 /// A directory with more people takes seconds to make. Only the first request waits for that.
 const LARGE: usize = 20_000;
 
@@ -66,11 +66,11 @@ impl UserList {
     /// Makes it after each change, so that callers have names. That takes a tenth of the time at most.
     pub async fn keep_phone_book(self: &Arc<Self>) {
         loop {
-            let (list, began) = (self.clone(), Instant::now());
-            if let Err(why) = tokio::task::spawn_blocking(move || list.make_phone_book()).await {
-                tracing::error!(reason = %why, "the company directory stays as it was: making it failed");
+            let (list, started_at) = (self.clone(), Instant::now());
+            if let Err(error) = tokio::task::spawn_blocking(move || list.make_phone_book()).await {
+                tracing::error!(reason = %error, "the company directory stays as it was: making it failed");
             }
-            tokio::time::sleep(PAUSE * began.elapsed()).await;
+            tokio::time::sleep(DELAY_FACTOR * started_at.elapsed()).await;
             self.book.changed.notified().await;
         }
     }

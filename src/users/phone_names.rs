@@ -54,8 +54,8 @@ impl UserList {
             is_news = std::mem::replace(&mut of_link.phones, all) != of_link.phones;
         } else {
             for (device, phone) in named {
-                let former = of_link.phones.insert(device, phone.clone());
-                is_news |= former.as_ref() != Some(&phone);
+                let previous = of_link.phones.insert(device, phone.clone());
+                is_news |= previous.as_ref() != Some(&phone);
             }
         }
         if is_news {

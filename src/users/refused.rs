@@ -54,8 +54,8 @@ pub struct Difference {
 /// Entries that an error text names. The rest is counted.
 const NAMED_MAX: usize = 5;
 
-fn outcome(why: &CommitRefused) -> &'static str {
-    if why.is_definite() { "nothing was changed" } else { "it is not known whether this was done; look at the list" }
+fn outcome(reason: &CommitRefused) -> &'static str {
+    if reason.is_definite() { "nothing was changed" } else { "it is not known whether this was done; look at the list" }
 }
 
 fn listed(all: &[impl fmt::Display]) -> String {
@@ -105,9 +105,9 @@ impl Difference {
 impl From<EditError<UserRefused>> for UserRefused {
     fn from(error: EditError<Self>) -> Self {
         match error {
-            EditError::Rejected(why) => why,
-            EditError::Unreadable(why) => why.into(),
-            EditError::Store(why) => why.into(),
+            EditError::Rejected(reason) => reason,
+            EditError::Unreadable(reason) => reason.into(),
+            EditError::Store(reason) => reason.into(),
         }
     }
 }

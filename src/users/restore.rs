@@ -34,13 +34,14 @@ impl UserList {
         self.records().store().catch_up().await.map_err(CommitRefused::from)?;
         let mut rights = Vec::new();
         for (key, next) in changes {
-            let former = self.records().load::<EnteredUser>(key)?.map(|stored| right_of(&stored.value.user.appearance));
-            rights.extend(former.filter(|former| next.is_none_or(|next| right_of(&next.appearance) != *former)));
+            let previous =
+                self.records().load::<EnteredUser>(key)?.map(|stored| right_of(&stored.value.user.appearance));
+            rights.extend(previous.filter(|previous| next.is_none_or(|next| right_of(&next.appearance) != *previous)));
         }
-        self.records().note_removed(&rights, self.now_ms()).await.map_err(|why| match why {
+        self.records().note_removed(&rights, self.now_ms()).await.map_err(|reason| match reason {
             EditError::Rejected(never) => match never {},
-            EditError::Unreadable(why) => why.into(),
-            EditError::Store(why) => why.into(),
+            EditError::Unreadable(reason) => reason.into(),
+            EditError::Store(reason) => reason.into(),
         })
     }
 
@@ -127,8 +128,8 @@ impl<F: Fn(&str) -> bool> Merge<F> {
                 self.tally.skip(Skip::Unreadable, record.key.trim_start_matches(ENTERED));
                 continue;
             };
-            if let Some(why) = self.objection(&user.appearance) {
-                self.tally.skip(why, &format!("{} at {}", user.appearance.sip, user.appearance.device));
+            if let Some(reason) = self.objection(&user.appearance) {
+                self.tally.skip(reason, &format!("{} at {}", user.appearance.sip, user.appearance.device));
                 continue;
             }
             let mut n = 0;
@@ -150,6 +151,6 @@ impl<F: Fn(&str) -> bool> Merge<F> {
             (self.given_phones.contains(&phone_of(entry)), Skip::PhoneTaken),
             (self.ids.len() >= USERS_MAX, Skip::Limit),
         ];
-        objections.into_iter().find(|(applies, _)| *applies).map(|(_, why)| why)
+        objections.into_iter().find(|(applies, _)| *applies).map(|(_, reason)| reason)
     }
 }

@@ -79,15 +79,18 @@ async fn a_concurrent_change_is_shown_to_the_administrator() {
     b.save(user("Alice", "5109"), 0).await.expect("a second line at a second phone");
     let mut other = user("alice", "5108");
     other.appearance.line = user("alice", "5101").appearance.line;
-    let why = b.save(other, 0).await.unwrap_err().to_string();
-    assert!(why.contains("entered already at node1") && why.contains("the phone 5101"), "{why}");
+    let reason = b.save(other, 0).await.unwrap_err().to_string();
+    assert!(reason.contains("entered already at node1") && reason.contains("the phone 5101"), "{reason}");
     let id = "alice@contoso.com".to_owned();
     let seen = revision(&a, &id);
     a.save(ListedUser { id: id.clone(), ..user("alice", "5102") }, seen).await.unwrap();
-    let why = b.save(ListedUser { id: id.clone(), ..user("alice", "5103") }, seen).await.unwrap_err().to_string();
-    assert!(why.contains("at node1 meanwhile") && why.contains(r#"its phone is "5102", you sent "5103""#), "{why}");
-    let why = b.remove(&id, seen).await.unwrap_err().to_string();
-    assert!(why.contains("at the phone 5102"), "{why}");
+    let reason = b.save(ListedUser { id: id.clone(), ..user("alice", "5103") }, seen).await.unwrap_err().to_string();
+    assert!(
+        reason.contains("at node1 meanwhile") && reason.contains(r#"its phone is "5102", you sent "5103""#),
+        "{reason}"
+    );
+    let reason = b.remove(&id, seen).await.unwrap_err().to_string();
+    assert!(reason.contains("at the phone 5102"), "{reason}");
     a.remove(&id, revision(&a, &id)).await.unwrap();
     let change = b.save(ListedUser { id: id.clone(), ..user("alice", "5103") }, seen).await;
     assert!(matches!(change, Err(UserRefused::Removed)), "{change:?}");
@@ -313,12 +316,12 @@ async fn one_of_the_nodes_reads_active_directory() {
     assert_eq!([&a, &b].map(|list| list.reads_active_directory()), [false, true]);
 }
 
-fn contacts(names: &[&str], modified_ms: u64, former: Option<&OwnContacts>) -> OwnContacts {
+fn contacts(names: &[&str], modified_ms: u64, previous: Option<&OwnContacts>) -> OwnContacts {
     let person = |name: &&str| {
         let person = Person { name: name.to_string(), ..Person::default() };
         (name.to_string(), Contact { person, numbers: vec!["tel:+49895550101".into()], ..Contact::default() })
     };
-    OwnContacts::new(names.iter().map(person).collect(), modified_ms, former)
+    OwnContacts::new(names.iter().map(person).collect(), modified_ms, previous)
 }
 
 #[tokio::test]

@@ -167,12 +167,12 @@ pub fn is_last_resort(history: &History) -> Checked {
 /// I24: a node that is alone accepts no request in a dialog that began while a node had a quorum.
 pub fn no_dialog_continues(history: &History) -> Checked {
     let periods = periods(history);
-    let mut began: BTreeMap<&str, u64> = BTreeMap::new();
+    let mut started_at: BTreeMap<&str, u64> = BTreeMap::new();
     let (mut observed, mut breaches) = (0, Vec::new());
     for entry in &history.entries {
         let answer = match &entry.what {
             What::SignedIn { call_id, .. } => {
-                began.insert(call_id, entry.at_us);
+                started_at.insert(call_id, entry.at_us);
                 continue;
             }
             What::Message(message) if !message.is_from_client && message.status.is_some() => message,
@@ -182,7 +182,7 @@ pub fn no_dialog_continues(history: &History) -> Checked {
         let is_now =
             |period: &&Period| (period.from_us..period.to_us.saturating_sub(BALANCER_US)).contains(&entry.at_us);
         let Some(period) = periods.iter().find(is_now).filter(|period| period.is_last_resort()) else { continue };
-        let Some(began_us) = began.get(answer.call_id.as_str()) else { continue };
+        let Some(began_us) = started_at.get(answer.call_id.as_str()) else { continue };
         let is_then = |then: &&Period| then.from_us <= *began_us && *began_us < then.to_us;
         let then = periods.iter().find(is_then).filter(|then| then.to_us <= period.from_us);
         if then.is_some_and(|then| then.nodes == [Standing::Paired; 2]) {

@@ -63,8 +63,9 @@ pub fn check(history: &History) -> Checked {
                     .push(Breach::at(at_us, format!("{op} {number} of user {user} was answered ok and never made")));
             }
             (Done::Failed(status, _), 1) if LATER.contains(status) && was_repeated(user, at_us) => {}
-            (Done::Failed(_, why), 1..) => {
-                breaches.push(Breach::at(at_us, format!("{op} {number} of user {user} was refused ({why}) and made")));
+            (Done::Failed(_, reason), 1..) => {
+                breaches
+                    .push(Breach::at(at_us, format!("{op} {number} of user {user} was refused ({reason}) and made")));
             }
             _ => {}
         }

@@ -88,8 +88,8 @@ impl During<'_> {
                         ("INVITE" | "RequestSystemStatus", Done::Ok) => {
                             invited.insert(&operation.user, operation.start_us);
                         }
-                        ("MonitorStart", Done::Failed(0, why)) => {
-                            breach(entry.at_us, format!("user {} cannot sign in: {why}", operation.user));
+                        ("MonitorStart", Done::Failed(0, reason)) => {
+                            breach(entry.at_us, format!("user {} cannot sign in: {reason}", operation.user));
                         }
                         _ => {}
                     }

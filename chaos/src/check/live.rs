@@ -17,8 +17,8 @@ pub fn check(history: &History) -> Checked {
         match &operation.result {
             Done::Ok if took_us <= WITHIN_US => {}
             Done::Ok => breaches.push(Breach::at(at_us, format!("{op} of user {user} took {} ms", took_us / 1000))),
-            Done::Failed(_, why) | Done::Unknown(why) => {
-                breaches.push(Breach::at(at_us, format!("{op} of user {user} with all faults gone: {why}")));
+            Done::Failed(_, reason) | Done::Unknown(reason) => {
+                breaches.push(Breach::at(at_us, format!("{op} of user {user} with all faults gone: {reason}")));
             }
         }
     }

@@ -50,7 +50,7 @@ fn disturbances(history: &History, fault: &FaultSeen) -> Vec<Breach> {
             }
             What::Asked(asked) => {
                 let (Some(user), owner) = (&asked.user, (asked.node, asked.incarnation)) else { continue };
-                if owners.insert(user, owner).is_some_and(|former| former != owner) && has_begun {
+                if owners.insert(user, owner).is_some_and(|previous| previous != owner) && has_begun {
                     moved.entry(user).or_insert(entry.at_us);
                 }
             }

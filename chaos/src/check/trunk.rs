@@ -68,8 +68,8 @@ pub fn no_set_up_is_lost(history: &History) -> Checked {
         let is_excused = faults.iter().filter(|fault| !fault.kind.is_planned()).any(|fault| {
             fault.began_us <= at_us && fault.healed_us.is_none_or(|healed_us| *start_us <= healed_us + NOTICED_US)
         });
-        if let Some(why) = failed.as_ref().filter(|_| !is_excused) {
-            breaches.push(Breach::at(*start_us, format!("the call to {number} was lost: {why}")));
+        if let Some(reason) = failed.as_ref().filter(|_| !is_excused) {
+            breaches.push(Breach::at(*start_us, format!("the call to {number} was lost: {reason}")));
         }
     }
     (observed, breaches)

@@ -60,12 +60,12 @@ impl Done {
     fn of(result: OperationResult) -> Self {
         match result {
             OperationResult::Ok => Self::Ok,
-            OperationResult::Unknown(why) => Self::Unknown(why),
-            OperationResult::Failed(why) => {
-                let status = why.strip_prefix("SIP ").and_then(|rest| rest.split(' ').next()?.parse().ok());
+            OperationResult::Unknown(reason) => Self::Unknown(reason),
+            OperationResult::Failed(reason) => {
+                let status = reason.strip_prefix("SIP ").and_then(|rest| rest.split(' ').next()?.parse().ok());
                 // Neither a SIP status nor a refusal by the PBX: the request was never sent.
-                let status = status.unwrap_or(if why.starts_with(char::is_uppercase) { 0 } else { 1 });
-                Self::Failed(status, why)
+                let status = status.unwrap_or(if reason.starts_with(char::is_uppercase) { 0 } else { 1 });
+                Self::Failed(status, reason)
             }
         }
     }

@@ -142,7 +142,7 @@ impl BranchOffice {
     pub async fn begin(&self) -> Result<(), LiveError> {
         for (kept, caller, callee) in self.pairs() {
             let two = [caller, callee].map(|user| Caller::new(user, PATIENCE));
-            begin(kept, two).await.map_err(|why| LiveError::NoCall { user: device_of(caller.name()), why })?;
+            begin(kept, two).await.map_err(|error| LiveError::NoCall { user: device_of(caller.name()), error })?;
         }
         self.stands.store(true, Ordering::Relaxed);
         Ok(())

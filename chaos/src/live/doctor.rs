@@ -58,8 +58,8 @@ impl Doctor {
         for one in &tried {
             let (label, detail) = match &one.result {
                 Ok(how) => ("works", how.clone()),
-                Err(why) if one.is_required => ("MISSING", format!("{why}; {}", one.remedy)),
-                Err(why) => ("missing", format!("{why}; {}", one.remedy)),
+                Err(reason) if one.is_required => ("MISSING", format!("{reason}; {}", one.remedy)),
+                Err(reason) => ("missing", format!("{reason}; {}", one.remedy)),
             };
             is_healthy &= one.result.is_ok() || !one.is_required;
             println!("{label:<9}{:<46}{detail}", one.what);
@@ -83,7 +83,7 @@ impl Doctor {
         add("cut TCP connections", false, "iproute2, and a kernel with INET_DIAG_DESTROY", reset());
         match std::fs::create_dir_all(folder).map_err(LiveError::from).and_then(|()| disks(self.inside, folder)) {
             Ok(results) => results.into_iter().for_each(|(what, how)| add(what, true, "", Ok(how))),
-            Err(why) => add("disk full, EIO, hang, power cut", true, "root, loop devices, xfsprogs", Err(why)),
+            Err(error) => add("disk full, EIO, hang, power cut", true, "root, loop devices, xfsprogs", Err(error)),
         }
         add("fsync that lies or takes long", false, "a C compiler (cc)", shim(folder));
         let clock = preload::faketime().and_then(|library| clock(&library, folder));
@@ -173,8 +173,8 @@ fn world(inside: bool) -> Result<String, LiveError> {
         return Err(LiveError::Unavailable("a partition: frames went through a rule that drops them"));
     }
     let (rule, _) = with(Action::DelayMs(DELAY_MS, DELAY_MS));
-    let began = Instant::now();
-    let is_late = is_accepted("5") && began.elapsed() >= Duration::from_millis(DELAY_MS);
+    let started_at = Instant::now();
+    let is_late = is_accepted("5") && started_at.elapsed() >= Duration::from_millis(DELAY_MS);
     network.remove(rule);
     if !is_late {
         return Err(LiveError::Unavailable("a delay: frames were not late"));

@@ -168,8 +168,9 @@ impl State {
         while !self.is_held
             && let Some((came, message)) = self.waiting.pop_front()
         {
-            let of_burst =
-                self.burst.map(|(began, sent)| began + Duration::from_micros(sent * 1_000_000 / BURST_EVENTS_PER_S));
+            let of_burst = self
+                .burst
+                .map(|(started_at, sent)| started_at + Duration::from_micros(sent * 1_000_000 / BURST_EVENTS_PER_S));
             if of_burst.is_some_and(|due| due > now) {
                 self.waiting.push_front((came, message));
                 return messages;
@@ -217,14 +218,14 @@ mod tests {
 
     #[test]
     fn a_burst_has_its_rate_and_delays_count_from_its_schedule() {
-        let (began, events) = (Instant::now(), 2 * BURST_EVENTS_PER_S as usize);
-        let waiting = (0..events).map(|phone| (began, ringing(phone).into_bytes())).collect();
-        let mut state = State { waiting, burst: Some((began, 0)), ..State::default() };
-        assert_eq!(state.due(began), ringing(0).into_bytes());
+        let (started_at, events) = (Instant::now(), 2 * BURST_EVENTS_PER_S as usize);
+        let waiting = (0..events).map(|phone| (started_at, ringing(phone).into_bytes())).collect();
+        let mut state = State { waiting, burst: Some((started_at, 0)), ..State::default() };
+        assert_eq!(state.due(started_at), ringing(0).into_bytes());
         // The gateway did not read for two seconds.
         let rest: String = (1..events).map(ringing).collect();
-        assert_eq!(state.due(began + Duration::from_secs(2)), rest.into_bytes());
-        assert_eq!(state.rang[&BURST_EVENTS_PER_S.to_string()].1, began + Duration::from_secs(1));
+        assert_eq!(state.due(started_at + Duration::from_secs(2)), rest.into_bytes());
+        assert_eq!(state.rang[&BURST_EVENTS_PER_S.to_string()].1, started_at + Duration::from_secs(1));
         let relay = EventRelay {
             address: SocketAddr::from((Ipv4Addr::LOCALHOST, 0)),
             shared: Arc::new(Shared { state: Mutex::new(state), changed: Condvar::new() }),

@@ -173,7 +173,7 @@ impl Injection {
                 network(site)?.reject(node, address.port())?;
                 self.undo = Undo::Firewall(node);
                 let refused = TcpStream::connect_timeout(&address, REFUSED_WITHIN).err();
-                let is_refused = refused.is_some_and(|why| why.kind() == io::ErrorKind::ConnectionRefused);
+                let is_refused = refused.is_some_and(|reason| reason.kind() == io::ErrorKind::ConnectionRefused);
                 return Ok(is_refused.then(|| format!("{address} refuses connections, and node {node} runs")));
             }
             Kind::StarveCpu => {

@@ -73,10 +73,10 @@ pub enum LiveError {
     Pbx(#[from] lyncpin::lab::pbx::StartError),
     #[error("the nodes do not serve within {0} s; see the logs in the run's folder")]
     NeverServed(u64),
-    #[error("{user} cannot sign in: {why}")]
-    SignIn { user: String, why: lyncpin::client::SignInError },
-    #[error("user {user} cannot make the call that is to last: {why}")]
-    NoCall { user: String, why: lyncpin::lab::workload::CallFailure },
+    #[error("{user} cannot sign in: {error}")]
+    SignIn { user: String, error: lyncpin::client::SignInError },
+    #[error("user {user} cannot make the call that is to last: {error}")]
+    NoCall { user: String, error: lyncpin::lab::workload::CallFailure },
     #[error("no such scenario: {0}; `chaos live --list` names them")]
     NoScenario(String),
     #[error("certificates: {0}")]

@@ -125,12 +125,12 @@ impl PageUser {
     /// Returns the final status. `None`: there was none in time.
     async fn command(&self, command: &Value) -> Option<u16> {
         let (id, body) = (format!("{}-{}", self.extension, self.recorder.now_us()), command.to_string());
-        let (began, mut times) = (Instant::now(), self.time.subscribe());
+        let (started_at, mut times) = (Instant::now(), self.time.subscribe());
         let sending = async {
             loop {
                 let time = times.wait_for(Option::is_some).await.ok()?.clone()?;
                 let (clock, ms) = time.split_once('.')?;
-                let deadline = ms.parse::<u128>().ok()? + SENT_WITHIN.checked_sub(began.elapsed())?.as_millis();
+                let deadline = ms.parse::<u128>().ok()? + SENT_WITHIN.checked_sub(started_at.elapsed())?.as_millis();
                 let headers = format!(
                     "{}lyncpin-command-id: {id}\r\nlyncpin-deadline: {clock}.{deadline}\r\n",
                     self.authorization

@@ -200,9 +200,9 @@ impl Phones {
         let first = self.numbers().start + callers.len();
         relay.hold();
         exchange.storm(first, others.len())?;
-        let began = Instant::now();
+        let started_at = Instant::now();
         while !exchange.are_in_calls(first..first + others.len())? {
-            if began.elapsed() > PATIENCE {
+            if started_at.elapsed() > PATIENCE {
                 return Err(LiveError::Unavailable("connect this number of calls"));
             }
             tokio::time::sleep(Duration::from_millis(50)).await;
@@ -266,9 +266,9 @@ impl Phones {
         let mut command = Command::new(Site::program(self.program.as_deref())?);
         command.arg("serve").arg("--config").arg(config).stdin(Stdio::null()).stdout(Stdio::null()).stderr(log);
         let gateway = Gateway { child: command.spawn()?, sip };
-        let began = Instant::now();
+        let started_at = Instant::now();
         while TcpStream::connect(sip).is_err() {
-            if began.elapsed() > SERVES_WITHIN {
+            if started_at.elapsed() > SERVES_WITHIN {
                 return Err(LiveError::NeverServed(SERVES_WITHIN.as_secs()));
             }
             tokio::time::sleep(Duration::from_millis(20)).await;
@@ -291,13 +291,13 @@ impl Phones {
             for user in some {
                 let user = user.clone();
                 tasks.spawn(async move {
-                    let began = Instant::now();
+                    let started_at = Instant::now();
                     // The link may not be up yet.
                     loop {
                         match user.sign_in().await {
                             Ok(_) => return Ok(()),
-                            Err(why) if began.elapsed() > SERVES_WITHIN => {
-                                return Err(LiveError::SignIn { user: user.name().to_owned(), why });
+                            Err(error) if started_at.elapsed() > SERVES_WITHIN => {
+                                return Err(LiveError::SignIn { user: user.name().to_owned(), error });
                             }
                             Err(_) => tokio::time::sleep(Duration::from_millis(200)).await,
                         }

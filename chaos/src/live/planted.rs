@@ -77,19 +77,19 @@ pub fn prove(names: &[String], is_json: bool) -> anyhow::Result<()> {
     let wanted: Vec<&Planted> = ALL.iter().filter(|one| names.is_empty() || names.contains(&one.name())).collect();
     ensure!(!wanted.is_empty(), "there is no such bug");
     let (mut rows, mut wrong, mut seeds) = (Vec::new(), Vec::new(), Vec::new());
-    let mut report = |name: &str, one: &Planted, is_caught: bool, result: String, began: Instant| {
+    let mut report = |name: &str, one: &Planted, is_caught: bool, result: String, started_at: Instant| {
         if !is_json {
             println!(
                 "{name:<20}{:<12}{:<5}{result} ({:.0} s)",
                 one.scenario,
                 one.breaks,
-                began.elapsed().as_secs_f64()
+                started_at.elapsed().as_secs_f64()
             );
         }
         rows.push(json!({ "bug": name, "scenario": one.scenario, "invariant": one.breaks, "is_broken": is_caught, "says": result }));
     };
     for one in &wanted {
-        let (began, name) = (Instant::now(), one.name());
+        let (started_at, name) = (Instant::now(), one.name());
         let (mut seed, mut broken) = (0, None);
         while seed < SEEDS && broken.is_none() {
             seed += 1;
@@ -101,7 +101,7 @@ pub fn prove(names: &[String], is_json: bool) -> anyhow::Result<()> {
             one,
             broken.is_some(),
             broken.clone().map_or("SURVIVED".to_owned(), |breach| format!("caught: {breach}")),
-            began,
+            started_at,
         );
         if broken.is_none() {
             wrong.push(format!("{name} survived"));
@@ -110,14 +110,14 @@ pub fn prove(names: &[String], is_json: bool) -> anyhow::Result<()> {
     let mut tried = BTreeSet::new();
     let again = wanted.iter().zip(seeds).filter(|(one, _)| one.bug.is_some());
     for (one, seed) in again.filter(|(one, seed)| tried.insert((one.scenario, one.expected_text, *seed))) {
-        let began = Instant::now();
+        let started_at = Instant::now();
         let broken = run(&dir, one, None, seed).with_context(|| one.scenario)?;
         report(
             "no bug",
             one,
             broken.is_some(),
             broken.clone().map_or("holds".to_owned(), |breach| format!("BROKEN: {breach}")),
-            began,
+            started_at,
         );
         if broken.is_some() {
             wrong.push(format!("{} breaks {} without a bug", one.scenario, one.breaks));

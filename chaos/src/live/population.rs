@@ -146,7 +146,7 @@ async fn sign_in_at_last(user: RccUser, recorder: Arc<Recorder>) -> Result<(), L
 
 /// Signs in, and records the new dialog.
 pub async fn sign_in(user: &RccUser, recorder: &Recorder) -> Result<(), LiveError> {
-    user.sign_in().await.map_err(|why| LiveError::SignIn { user: user.name().to_owned(), why })?;
+    user.sign_in().await.map_err(|error| LiveError::SignIn { user: user.name().to_owned(), error })?;
     recorder.signed_in(user);
     Ok(())
 }

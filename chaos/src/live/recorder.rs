@@ -36,8 +36,8 @@ struct Book {
 impl Recorder {
     pub fn new() -> Arc<Self> {
         let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-        let (began, began_unix_us) = (Instant::now(), since.as_micros() as u64);
-        Arc::new(Self { began, began_unix_us, book: Mutex::default() })
+        let (started_at, began_unix_us) = (Instant::now(), since.as_micros() as u64);
+        Arc::new(Self { began: started_at, began_unix_us, book: Mutex::default() })
     }
 
     pub fn now_us(&self) -> u64 {

@@ -30,13 +30,13 @@ pub fn run(live: &Live) -> ExitCode {
         if names.len() > 1 {
             println!("== {name} ({} of {})", n + 1, names.len());
         }
-        let began = Instant::now();
+        let started_at = Instant::now();
         let (mut code, folder) = live.make(name, seed);
         if live.once_more && Verdict::open(&folder).is_ok_and(|verdict| verdict.is_worth_another_try()) {
             println!("{name}: the machine stalled, so the run is invalid; retrying");
             code = live.make(name, seed).0;
         }
-        codes.push((name, code, began.elapsed()));
+        codes.push((name, code, started_at.elapsed()));
     }
     if names.len() > 1 {
         println!("\n== {} scenarios, seed {seed}", names.len());

@@ -25,9 +25,9 @@ impl Stalls {
         let reported = stops.clone();
         let thread = thread::Builder::new().name("stalls".into()).spawn(move || {
             while !reported.load(Ordering::Relaxed) {
-                let began = Instant::now();
+                let started_at = Instant::now();
                 thread::sleep(SLEEP);
-                let late = began.elapsed().saturating_sub(SLEEP);
+                let late = started_at.elapsed().saturating_sub(SLEEP);
                 if late >= STALL_MIN {
                     recorder.add(What::Stall { us: u64::try_from(late.as_micros()).unwrap_or(u64::MAX) });
                 }

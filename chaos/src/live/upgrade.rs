@@ -119,11 +119,11 @@ impl Replacement {
                 None => {}
                 Some(status) if status.success() => self.step = Step::Drained(Instant::now()),
                 Some(_) => {
-                    let mut why = String::new();
+                    let mut reason = String::new();
                     if let Some(mut stderr) = child.stderr.take() {
-                        std::io::Read::read_to_string(&mut stderr, &mut why)?;
+                        std::io::Read::read_to_string(&mut stderr, &mut reason)?;
                     }
-                    self.refused = Some(why.trim().to_owned());
+                    self.refused = Some(reason.trim().to_owned());
                     self.step = Step::Refused(Instant::now());
                 }
             },
@@ -161,7 +161,7 @@ impl Replacement {
                 None => format!("node {node} has no readable status"),
             })
             .collect();
-        let refused = self.refused.iter().map(|why| format!("the drain was refused: {why}"));
+        let refused = self.refused.iter().map(|reason| format!("the drain was refused: {reason}"));
         refused.chain(reasons).collect::<Vec<_>>().join("; ")
     }
 }

@@ -38,12 +38,12 @@ pub fn page(history: &History, verdict: &Verdict) -> String {
              down what they saw: the users' own programs and the PBX. The promises below were judged from those notes alone.</p></section>";
     page += &tiles(verdict);
     if !verdict.invalid.is_empty() {
-        let why: String = verdict.invalid.iter().map(|why| format!("<li>{}</li>", escaped(why))).collect();
+        let reason: String = verdict.invalid.iter().map(|reason| format!("<li>{}</li>", escaped(reason))).collect();
         let title = match verdict.outcome {
             Outcome::Red => "Why the promises that were kept prove little",
             _ => "Why this run proves nothing",
         };
-        page += &format!("<section class=\"box unsure\"><h2>{title}</h2><ul>{why}</ul></section>");
+        page += &format!("<section class=\"box unsure\"><h2>{title}</h2><ul>{reason}</ul></section>");
     }
     page += &format!(
         "<section><h2>What happened</h2><div class=\"picture\">{}</div>{LEGEND}</section>",
@@ -249,8 +249,8 @@ fn sentence(what: &What) -> (&'static str, String) {
         What::Operation(operation) => {
             let result = match &operation.result {
                 Done::Ok => "ok".to_owned(),
-                Done::Failed(_, why) => format!("refused: {why}"),
-                Done::Unknown(why) => format!("unknown: {why}"),
+                Done::Failed(_, reason) => format!("refused: {reason}"),
+                Done::Unknown(reason) => format!("unknown: {reason}"),
             };
             let number = operation.number.as_deref().unwrap_or_default();
             (

@@ -85,7 +85,7 @@ impl Batch {
     }
 
     fn collect(&self, receiver: mpsc::Receiver<(usize, Outcome)>) -> Vec<(usize, Outcome)> {
-        let (began, mut last) = (Instant::now(), Instant::now());
+        let (started_at, mut last) = (Instant::now(), Instant::now());
         let (mut done, mut found) = (Vec::new(), 0);
         for (at, outcome) in receiver {
             if let Some(Violation { invariant, what }) = outcome.violations.first() {
@@ -97,7 +97,7 @@ impl Batch {
             done.push((at, outcome));
             if self.shows_progress && last.elapsed() >= PROGRESS_EVERY {
                 last = Instant::now();
-                let rate = done.len() as f64 / began.elapsed().as_secs_f64() * 60.0;
+                let rate = done.len() as f64 / started_at.elapsed().as_secs_f64() * 60.0;
                 let (profile, count, all) = (self.profile.name(), done.len(), self.seeds.len());
                 eprintln!("{profile}: {count} of {all} seeds, {rate:.0} a minute, {found} with a violation");
             }

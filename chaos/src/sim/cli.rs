@@ -75,9 +75,9 @@ pub fn sim(args: &SimArgs) -> anyhow::Result<()> {
     }
     let known: Vec<u64> = known.into_iter().map(|one| one.seed).collect();
     ensure!(known.is_empty(), "seeds {known:?} of the corpus break a promise again: chaos story SEED");
-    let began = Instant::now();
+    let started_at = Instant::now();
     let outcomes = batch(args.profile, &seeds).run();
-    let took = began.elapsed().as_secs_f64();
+    let took = started_at.elapsed().as_secs_f64();
     let again = batch(args.profile, &seeds[..args.twice.min(seeds.len())]).run();
     let differ: Vec<u64> =
         outcomes.iter().zip(&again).filter(|(one, two)| one.print != two.print).map(|(one, _)| one.seed).collect();

@@ -255,7 +255,7 @@ impl Machine {
         let running = self.running().filter(|running| running.log.is_written())?;
         let found = match Log::open(Arc::new(self.disk.peek()), None, log::Mode::Inline) {
             Ok(log) => ends(log),
-            Err(why) => return Some(format!("node {} could not read its store: {why}", self.number)),
+            Err(error) => return Some(format!("node {} could not read its store: {error}", self.number)),
         };
         let known = ends(running.log.clone());
         (found != known).then(|| format!("node {} reports a log of {known:?}, its store holds {found:?}", self.number))
@@ -325,7 +325,7 @@ impl Begin {
         let disk = Arc::new(disk);
         let log = match Log::open(disk.clone(), None, mode) {
             Ok(log) => log,
-            Err(why) => return log_line!(run_log, "node {machine} does not start: {why}"),
+            Err(error) => return log_line!(run_log, "node {machine} does not start: {error}"),
         };
         if disk_us > 0 {
             tokio::task::spawn_local(turns(log.clone(), disk, disk_us));
@@ -343,7 +343,7 @@ impl Begin {
         };
         let replica = match Replica::build(parts).await {
             Ok(replica) => replica,
-            Err(why) => return log_line!(run_log, "node {machine} does not start: {why}"),
+            Err(error) => return log_line!(run_log, "node {machine} does not start: {error}"),
         };
         tokio::task::spawn_local(serve::serve(replica.clone(), net.open(id), gateways.clone()));
         replica.run();

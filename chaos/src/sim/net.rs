@@ -346,10 +346,10 @@ impl Network {
     }
 }
 
-fn failed(why: NoAnswer) -> RPCError<Types> {
-    match why {
-        NoAnswer::Gone => RPCError::Unreachable(Unreachable::new(&why)),
-        NoAnswer::TimedOut | NoAnswer::Failed => RPCError::Network(NetworkError::new(&why)),
+fn failed(reason: NoAnswer) -> RPCError<Types> {
+    match reason {
+        NoAnswer::Gone => RPCError::Unreachable(Unreachable::new(&reason)),
+        NoAnswer::TimedOut | NoAnswer::Failed => RPCError::Network(NetworkError::new(&reason)),
     }
 }
 
@@ -365,7 +365,7 @@ impl RaftNetworkV2<Types> for Network {
         match self.ask((self.asks)(request), within).await {
             Ok(Answer::Append(answer)) => Ok(answer),
             Ok(_) => Err(failed(NoAnswer::Failed)),
-            Err(why) => Err(failed(why)),
+            Err(error) => Err(failed(error)),
         }
     }
 
@@ -377,7 +377,7 @@ impl RaftNetworkV2<Types> for Network {
         match self.ask(Question::Vote(request), option.hard_ttl()).await {
             Ok(Answer::Vote(answer)) => Ok(answer),
             Ok(_) => Err(failed(NoAnswer::Failed)),
-            Err(why) => Err(failed(why)),
+            Err(error) => Err(failed(error)),
         }
     }
 
@@ -389,7 +389,7 @@ impl RaftNetworkV2<Types> for Network {
         match self.ask(Question::PreVote(request), option.hard_ttl()).await {
             Ok(Answer::Vote(answer)) => Ok(answer),
             Ok(_) => Err(failed(NoAnswer::Failed)),
-            Err(why) => Err(failed(why)),
+            Err(error) => Err(failed(error)),
         }
     }
 
@@ -401,7 +401,7 @@ impl RaftNetworkV2<Types> for Network {
         _option: RPCOption,
     ) -> Result<SnapshotResponse<Types>, StreamingError<Types>> {
         // The chunks are sent over the network: the other host cannot read this one's disk.
-        let image = snapshot.snapshot.open().map_err(|why| StreamingError::Network(NetworkError::new(&why)))?;
+        let image = snapshot.snapshot.open().map_err(|error| StreamingError::Network(NetworkError::new(&error)))?;
         let snapshot = Snapshot { meta: snapshot.meta, snapshot: SnapshotTransfer::SnapshotImage(image) };
         let sending = self.ask(Question::Snapshot(vote, snapshot), Duration::from_millis(INSTALL_MS));
         tokio::select! {
@@ -409,7 +409,7 @@ impl RaftNetworkV2<Types> for Network {
             sent = sending => match sent {
                 Ok(Answer::Snapshot(answer)) => Ok(answer),
                 Ok(_) => Err(StreamingError::Network(NetworkError::new(&NoAnswer::Failed))),
-                Err(why) => Err(StreamingError::Unreachable(Unreachable::new(&why))),
+                Err(error) => Err(StreamingError::Unreachable(Unreachable::new(&error))),
             },
             closed = cancel => Err(closed.into()),
         }
@@ -423,7 +423,7 @@ impl RaftNetworkV2<Types> for Network {
         match self.ask(Question::TransferLeader(request), option.hard_ttl()).await {
             Ok(Answer::TransferLeader(answer)) => Ok(answer),
             Ok(_) => Err(failed(NoAnswer::Failed)),
-            Err(why) => Err(failed(why)),
+            Err(error) => Err(failed(error)),
         }
     }
 

@@ -255,7 +255,7 @@ impl Person {
     /// Signs in again after the sign-out: at the end every user's view is compared.
     async fn sign_out_and_in(&self) {
         self.notes.add(What::SignedOut { user: device(self.number) });
-        let result = self.client.sign_out().await.map(|_| ()).map_err(|why| why.to_string());
+        let result = self.client.sign_out().await.map(|_| ()).map_err(|error| error.to_string());
         log_line!(self.run_log, "user {} signs out: {result:?}", self.number);
         sleep(Duration::from_millis(random::within(5..200))).await;
         while !self.sign_in().await {}
@@ -283,7 +283,7 @@ impl Person {
         let name = service.name();
         let answer = self.client.invoke(service).await;
         let is_lost = self.may_lose_dialog && matches!(answer, Err(Unanswered::Sip { status: 481, .. }));
-        let result = answer.map(|reply| reply.is_done()).map_err(|why| why.to_string());
+        let result = answer.map(|reply| reply.is_done()).map_err(|error| error.to_string());
         log_line!(self.run_log, "user {} asks {name} {about}: {result:?}", self.number);
         for _ in 0..if is_lost { SIGN_INS_MAX } else { 0 } {
             if self.sign_in().await {

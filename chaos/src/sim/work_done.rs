@@ -61,10 +61,10 @@ impl Did {
 
     /// Why these runs of a profile prove nothing.
     pub fn too_little(&self, profile: Profile, runs: usize) -> Vec<String> {
-        let mut why = Vec::new();
+        let mut reasons = Vec::new();
         let mut few = |what: &str, is: usize, min: usize| {
             if is < min {
-                why.push(format!("{is} {what}, fewer than {min}"));
+                reasons.push(format!("{is} {what}, fewer than {min}"));
             }
         };
         few("requests of users were answered", self.answered, runs * ANSWERED_MIN);
@@ -79,9 +79,9 @@ impl Did {
         }
         let all = self.answered + self.unknown;
         if self.unknown * 100 > all * UNKNOWN_PERCENT_MAX {
-            why.push(format!("{} of {all} results are unknown, more than {UNKNOWN_PERCENT_MAX} %", self.unknown));
+            reasons.push(format!("{} of {all} results are unknown, more than {UNKNOWN_PERCENT_MAX} %", self.unknown));
         }
-        why
+        reasons
     }
 }
 

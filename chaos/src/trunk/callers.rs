@@ -103,10 +103,10 @@ impl TrunkCaller {
     /// A party does something until it has its effect. False: the party gives up.
     async fn does(&self, start_us: u64, (party, act): (Party<'_>, Act), has_effect: impl Fn() -> bool) -> bool {
         while self.since_us(start_us) < GIVES_UP_US {
-            let began = Instant::now();
+            let started_at = Instant::now();
             // Err: no node accepts a connection now.
             let _ = timeout(TRIES_AGAIN, party.acts(act)).await;
-            while !has_effect() && began.elapsed() < TRIES_AGAIN {
+            while !has_effect() && started_at.elapsed() < TRIES_AGAIN {
                 sleep(LOOK).await;
             }
             if has_effect() {
@@ -210,11 +210,11 @@ impl TrunkCaller {
         let mut targets = Vec::new();
         let mut joined = None;
         while joined.is_none() && self.since_us(start_us) < GIVES_UP_US {
-            let (target, began) = (lab.number(), Instant::now());
+            let (target, started_at) = (lab.number(), Instant::now());
             // Err: no node accepts a connection now.
             let _ = timeout(TRIES_AGAIN, lync.transfer(by.id, &target)).await;
             targets.push(target);
-            while joined.is_none() && began.elapsed() < TRIES_AGAIN {
+            while joined.is_none() && started_at.elapsed() < TRIES_AGAIN {
                 sleep(LOOK).await;
                 for call in targets.iter().flat_map(|target| phones.called(target)) {
                     match call.phase {

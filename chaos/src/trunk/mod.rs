@@ -66,8 +66,8 @@ impl TrunkLab {
 
     /// Records what the calls have come to. All people must have ended theirs.
     pub async fn account(&self, recorder: &dyn Observer) {
-        let began = Instant::now();
-        while !self.left().is_empty() && began.elapsed() < QUIET_WITHIN {
+        let started_at = Instant::now();
+        while !self.left().is_empty() && started_at.elapsed() < QUIET_WITHIN {
             sleep(LOOK).await;
         }
         let mut arrived: BTreeMap<String, u64> = BTreeMap::new();

@@ -15,9 +15,9 @@ pub fn encode<T: Serialize>(value: &T) -> io::Result<Vec<u8>> {
 }
 
 pub fn decode<T: DeserializeOwned>(bytes: &[u8]) -> io::Result<T> {
-    let invalid = |why: String| io::Error::new(io::ErrorKind::InvalidData, why);
+    let invalid = |reason: String| io::Error::new(io::ErrorKind::InvalidData, reason);
     match bytes.split_first() {
-        Some((&VERSION, rest)) => rmp_serde::from_slice(rest).map_err(|why| invalid(why.to_string())),
+        Some((&VERSION, rest)) => rmp_serde::from_slice(rest).map_err(|reason| invalid(reason.to_string())),
         Some((version, _)) => Err(invalid(format!("format {version}, this version of Lyncpin reads {VERSION}"))),
         None => Err(invalid("nothing there".to_owned())),
     }

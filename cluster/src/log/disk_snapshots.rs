@@ -80,17 +80,17 @@ impl DiskSnapshots {
 
     async fn write(&self, writes: Vec<Write>) -> io::Result<()> {
         let (reply, receiver) = oneshot::channel();
-        self.queue.push(Job { writes, promises: None, done: Done::Reply(reply) });
+        self.queue.push(Job { writes, acknowledged: None, done: Done::Reply(reply) });
         receiver.await.map_err(|_| gone())?
     }
 
     /// Writes the new chunks under a new number, makes them the current snapshot, then removes the old chunks.
     async fn replace(&self, meta: SnapshotMeta, image: SnapshotImage) -> io::Result<()> {
         let mut held = self.chunks.lock().await;
-        let former = Current::read(&*self.disk)?.map_or(0, |current| current.snapshot);
+        let previous = Current::read(&*self.disk)?.map_or(0, |current| current.snapshot);
         // Chunks of an abandoned save.
-        self.remove_others(&mut held, former).await?;
-        let snapshot = former.wrapping_add(1);
+        self.remove_others(&mut held, previous).await?;
+        let snapshot = previous.wrapping_add(1);
         let mut chunks = 0;
         for chunk in image.chunks() {
             let mut writes = Vec::new();

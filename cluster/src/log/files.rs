@@ -229,11 +229,11 @@ impl State {
         let at = at + frame::HEAD_BYTES as u64;
         for (key, value) in frame::keys(&batch[frame::HEAD_BYTES..]) {
             let place = value.map(|value| Location { file, at: at + value.start as u64, length: value.len() });
-            let former = match place {
+            let previous = match place {
                 Some(place) => self.places.insert(key.to_vec(), place),
                 None => self.places.remove(key),
             };
-            if let Some(file) = former.and_then(|former| self.files.get_mut(&former.file)) {
+            if let Some(file) = previous.and_then(|previous| self.files.get_mut(&previous.file)) {
                 file.needed -= 1;
             }
             if let Some(file) = place.and_then(|place| self.files.get_mut(&place.file)) {

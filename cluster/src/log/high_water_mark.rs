@@ -20,11 +20,11 @@ const VERSION: u8 = 1;
 /// Synced only now and then: if a power cut loses the newest mark, only damage of that moment is not detected.
 const SYNC_EVERY: Duration = Duration::from_millis(100);
 /// On a slow disk the pause is this many times the last sync. Otherwise every batch would wait for two syncs.
-const PAUSE_SYNCS: u32 = 20;
+const DELAY_SYNCS: u32 = 20;
 
 /// The highest state that the store has acknowledged.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Promises {
+pub struct AcknowledgedState {
     /// Term and node of the vote.
     vote: Option<(u64, u64)>,
     /// The last entry: term and node it was proposed under, and index. With the index alone, an older copy of a log
@@ -32,7 +32,7 @@ pub struct Promises {
     last: Option<(u64, u64, u64)>,
 }
 
-impl Promises {
+impl AcknowledgedState {
     pub fn of(vote: Option<Vote>, last: Option<LogId>) -> Self {
         Self {
             vote: vote.map(|vote| (vote.leader_id.term, vote.leader_id.node_id)),
@@ -49,7 +49,7 @@ pub struct HighWaterMark(Mutex<State>);
 struct State {
     file: File,
     turn: u64,
-    now: Promises,
+    now: AcknowledgedState,
     next_sync: Instant,
 }
 
@@ -57,7 +57,10 @@ impl HighWaterMark {
     /// For a new store, which has not acknowledged anything.
     pub fn create(path: &Path) -> io::Result<()> {
         let file = OpenOptions::new().write(true).create(true).truncate(true).open(path)?;
-        file.write_all_at(&[encode(0, Promises::default()), encode(1, Promises::default())].concat(), 0)?;
+        file.write_all_at(
+            &[encode(0, AcknowledgedState::default()), encode(1, AcknowledgedState::default())].concat(),
+            0,
+        )?;
         file.sync_all()
     }
 
@@ -76,7 +79,7 @@ impl HighWaterMark {
 
     /// Whether the store contains everything that it has acknowledged.
     pub fn check(&self, vote: Option<Vote>, last: Option<LogId>) -> Result<(), OpenError> {
-        let (promised, held) = (self.now(), Promises::of(vote, last));
+        let (promised, held) = (self.now(), AcknowledgedState::of(vote, last));
         if held.vote < promised.vote {
             return Err(OpenError::Damaged(format!("it voted {:?} and its store has {:?}", promised.vote, held.vote)));
         }
@@ -90,28 +93,28 @@ impl HighWaterMark {
         Ok(())
     }
 
-    pub fn now(&self) -> Promises {
+    pub fn now(&self) -> AcknowledgedState {
         self.lock().now
     }
 
     /// Whether nothing was ever acknowledged.
     pub fn is_blank(&self) -> bool {
-        self.now() == Promises::default()
+        self.now() == AcknowledgedState::default()
     }
 
     /// Call before a batch: the mark must not list entries that the batch removes.
-    pub fn lower_to(&self, next: Promises) -> io::Result<()> {
+    pub fn lower_to(&self, next: AcknowledgedState) -> io::Result<()> {
         let mut state = self.lock();
         if next.last >= state.now.last {
             return Ok(());
         }
-        let lowered = Promises { last: next.last, ..state.now };
+        let lowered = AcknowledgedState { last: next.last, ..state.now };
         state.write(lowered)?;
         state.sync()
     }
 
     /// Call after a batch.
-    pub fn raise_to(&self, next: Promises) -> io::Result<()> {
+    pub fn raise_to(&self, next: AcknowledgedState) -> io::Result<()> {
         let mut state = self.lock();
         if next != state.now {
             state.write(next)?;
@@ -129,7 +132,7 @@ impl HighWaterMark {
 }
 
 impl State {
-    fn write(&mut self, next: Promises) -> io::Result<()> {
+    fn write(&mut self, next: AcknowledgedState) -> io::Result<()> {
         self.turn += 1;
         self.now = next;
         let at = (self.turn % 2) * SLOT_BYTES as u64;
@@ -137,9 +140,9 @@ impl State {
     }
 
     fn sync(&mut self) -> io::Result<()> {
-        let began = Instant::now();
+        let started_at = Instant::now();
         self.file.sync_data()?;
-        self.next_sync = began + SYNC_EVERY.max(began.elapsed() * PAUSE_SYNCS);
+        self.next_sync = started_at + SYNC_EVERY.max(started_at.elapsed() * DELAY_SYNCS);
         Ok(())
     }
 }
@@ -148,13 +151,13 @@ fn text(last: Option<(u64, u64, u64)>) -> String {
     last.map_or_else(|| "none".to_owned(), |(term, _, index)| format!("{index} of term {term}"))
 }
 
-fn encode(turn: u64, promises: Promises) -> [u8; SLOT_BYTES] {
+fn encode(turn: u64, acknowledged: AcknowledgedState) -> [u8; SLOT_BYTES] {
     let mut slot = [0; SLOT_BYTES];
-    let (term, node) = promises.vote.unwrap_or_default();
+    let (term, node) = acknowledged.vote.unwrap_or_default();
     slot[0] = VERSION;
-    slot[1] = u8::from(promises.vote.is_some());
-    slot[2] = u8::from(promises.last.is_some());
-    let (last_term, last_node, index) = promises.last.unwrap_or_default();
+    slot[1] = u8::from(acknowledged.vote.is_some());
+    slot[2] = u8::from(acknowledged.last.is_some());
+    let (last_term, last_node, index) = acknowledged.last.unwrap_or_default();
     for (at, value) in [turn, term, node, last_term, last_node, index].into_iter().enumerate() {
         slot[8 + at * 8..16 + at * 8].copy_from_slice(&value.to_be_bytes());
     }
@@ -163,7 +166,7 @@ fn encode(turn: u64, promises: Promises) -> [u8; SLOT_BYTES] {
     slot
 }
 
-fn decode(slot: &[u8]) -> Option<(u64, Promises)> {
+fn decode(slot: &[u8]) -> Option<(u64, AcknowledgedState)> {
     let (body, sum) = slot.split_at_checked(SLOT_BYTES - 4)?;
     if body[0] != VERSION || crc32fast::hash(body).to_be_bytes() != sum {
         return None;
@@ -171,5 +174,5 @@ fn decode(slot: &[u8]) -> Option<(u64, Promises)> {
     let number = |at: usize| body[8 + at * 8..16 + at * 8].iter().fold(0, |all, byte| all << 8 | u64::from(*byte));
     let vote = (body[1] == 1).then(|| (number(1), number(2)));
     let last = (body[2] == 1).then(|| (number(3), number(4), number(5)));
-    Some((number(0), Promises { vote, last }))
+    Some((number(0), AcknowledgedState { vote, last }))
 }

@@ -52,7 +52,7 @@ impl Identity {
         match fs::read(folder.join(IDENTITY)) {
             Ok(bytes) => {
                 let kept: IdentityFile = serde_json::from_slice(&bytes)
-                    .map_err(|why| OpenError::Damaged(format!("{IDENTITY} cannot be read: {why}")))?;
+                    .map_err(|reason| OpenError::Damaged(format!("{IDENTITY} cannot be read: {reason}")))?;
                 if kept.checksum != kept.identity.checksum() {
                     return Err(OpenError::Damaged(format!("{IDENTITY} does not match its checksum")));
                 }

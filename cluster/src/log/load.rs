@@ -20,7 +20,7 @@ pub(super) fn load(disk: &dyn Disk) -> Result<(Tail, Vec<(Name, u16)>), OpenErro
         purged: one(disk, Name::Purged, "the purge index")?,
         ..Tail::default()
     };
-    let held = disk_snapshots::verify(disk).map_err(|why| damaged("the snapshot", &why))?;
+    let held = disk_snapshots::verify(disk).map_err(|error| damaged("the snapshot", &error))?;
     if held.last < tail.purged {
         return Err(OpenError::Damaged("there is no snapshot of what the log no longer holds".to_owned()));
     }
@@ -45,7 +45,7 @@ pub(super) fn load(disk: &dyn Disk) -> Result<(Tail, Vec<(Name, u16)>), OpenErro
         }
         Ok(())
     })
-    .map_err(|why| damaged("the log", &why))?;
+    .map_err(|error| damaged("the log", &error))?;
     // Removes the rest of interrupted purges and saves, before the same keys are written again.
     removals(&stale).iter().try_for_each(|writes| disk.commit(writes))?;
     Ok((tail, held.chunks))
@@ -53,9 +53,9 @@ pub(super) fn load(disk: &dyn Disk) -> Result<(Tail, Vec<(Name, u16)>), OpenErro
 
 fn one<T: DeserializeOwned>(disk: &dyn Disk, name: Name, what: &str) -> Result<Option<T>, OpenError> {
     let read = read_one(disk, name).and_then(|found| found.map(|bytes| codec::decode(&bytes)).transpose());
-    read.map_err(|why| damaged(what, &why))
+    read.map_err(|error| damaged(what, &error))
 }
 
-fn damaged(what: &str, why: &io::Error) -> OpenError {
-    OpenError::Damaged(format!("{what}: {why}"))
+fn damaged(what: &str, error: &io::Error) -> OpenError {
+    OpenError::Damaged(format!("{what}: {error}"))
 }

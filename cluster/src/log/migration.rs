@@ -68,6 +68,6 @@ pub fn clean(sled: &SledDisk) -> Result<(), OpenError> {
     Ok(())
 }
 
-fn unreadable(why: io::Error) -> OpenError {
-    OpenError::Damaged(format!("the place of its log: {why}"))
+fn unreadable(error: io::Error) -> OpenError {
+    OpenError::Damaged(format!("the place of its log: {error}"))
 }

@@ -72,7 +72,7 @@ impl Segments {
 
 /// The entries of a segment.
 pub fn decode(segment: &[u8]) -> io::Result<Vec<&[u8]>> {
-    let invalid = |why: &str| io::Error::new(io::ErrorKind::InvalidData, why.to_owned());
+    let invalid = |reason: &str| io::Error::new(io::ErrorKind::InvalidData, reason.to_owned());
     let (version, mut rest) = segment.split_first().ok_or_else(|| invalid("an empty segment"))?;
     if *version != VERSION {
         return Err(invalid(&format!("segments of format {version}, this version of Lyncpin reads {VERSION}")));

@@ -83,7 +83,7 @@ fn open_log(folder: &Path, identity: &Identity, sled: SledDisk, feature_level: u
 }
 
 fn check(disk: &dyn Disk, identity: &Identity) -> Result<(), OpenError> {
-    let damaged = |why: io::Error| OpenError::Damaged(format!("its identity: {why}"));
+    let damaged = |error: io::Error| OpenError::Damaged(format!("its identity: {error}"));
     let found = read_one(disk, Name::Identity).map_err(damaged)?;
     let Some(bytes) = found else {
         return if mutant(Mutant::DamageIgnored) {

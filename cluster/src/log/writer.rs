@@ -10,7 +10,7 @@ use parking_lot::{Condvar, Mutex, MutexGuard};
 use tokio::sync::{Notify, oneshot, watch};
 
 use super::disk::{Disk, Write};
-use super::high_water_mark::{HighWaterMark, Promises};
+use super::high_water_mark::{AcknowledgedState, HighWaterMark};
 use crate::mutant::{Mutant, mutant};
 use crate::raft::Types;
 
@@ -30,7 +30,7 @@ pub enum Mode {
 pub struct Job {
     pub writes: Vec<Write>,
     /// Acknowledged once this job is durable.
-    pub promises: Option<Promises>,
+    pub acknowledged: Option<AcknowledgedState>,
     pub done: Done,
 }
 
@@ -184,7 +184,7 @@ impl Queue {
     }
 
     /// The batch that is being written, as a number that no other batch gets.
-    pub fn under_way(&self) -> Option<u64> {
+    pub fn in_flight(&self) -> Option<u64> {
         Some(self.steps.load(Ordering::Relaxed)).filter(|steps| steps % 2 == 1)
     }
 
@@ -238,15 +238,15 @@ impl Writer {
             && let Err(error) = self.commit(&mut batch)
             && !mutant(Mutant::DiskErrorIgnored)
         {
-            let why = error.to_string();
+            let reason = error.to_string();
             tracing::error!(%error, "the record store cannot be written; this node stops, so that it acknowledges nothing more");
-            self.failure_sender.send_replace(Some(why.clone()));
-            self.failed = Some(why);
+            self.failure_sender.send_replace(Some(reason.clone()));
+            self.failed = Some(reason);
         }
         for job in batch {
             job.done.complete(match &self.failed {
                 None => Ok(()),
-                Some(why) => Err(io::Error::other(why.clone())),
+                Some(reason) => Err(io::Error::other(reason.clone())),
             });
         }
     }
@@ -258,16 +258,16 @@ impl Writer {
     }
 
     fn commit(&self, batch: &mut [Job]) -> io::Result<()> {
-        let promises = batch.iter().rev().find_map(|job| job.promises);
-        if let (Some(mark), Some(promises)) = (&self.mark, promises) {
-            mark.lower_to(promises)?;
+        let acknowledged = batch.iter().rev().find_map(|job| job.acknowledged);
+        if let (Some(mark), Some(acknowledged)) = (&self.mark, acknowledged) {
+            mark.lower_to(acknowledged)?;
         }
         let writes: Vec<Write> = batch.iter_mut().flat_map(|job| std::mem::take(&mut job.writes)).collect();
         if !writes.is_empty() {
             self.disk.commit(&writes)?;
         }
-        match (&self.mark, promises) {
-            (Some(mark), Some(promises)) => mark.raise_to(promises),
+        match (&self.mark, acknowledged) {
+            (Some(mark), Some(acknowledged)) => mark.raise_to(acknowledged),
             _ => Ok(()),
         }
     }
@@ -282,7 +282,7 @@ mod tests {
     use super::*;
 
     fn job(writes: usize) -> Job {
-        Job { writes: vec![Write::Delete(Vec::new()); writes], promises: None, done: Done::Nothing }
+        Job { writes: vec![Write::Delete(Vec::new()); writes], acknowledged: None, done: Done::Nothing }
     }
 
     #[test]

@@ -85,11 +85,11 @@ async fn disk_hangs(node: &Node) {
 pub(super) async fn end_when_it_must(node: Node) {
     let (mut failed, mut epochs) = (node.0.log.failed(), node.0.links.epochs());
     let own = node.identity().epoch;
-    let why = tokio::select! {
+    let reason = tokio::select! {
         biased;
-        Ok(why) = failed.wait_for(Option::is_some) => why.clone(),
+        Ok(reason) = failed.wait_for(Option::is_some) => reason.clone(),
         () = disk_hangs(&node) => Some("the disk of the record store hangs".to_owned()),
-        why = node.0.local.replica().ended() => Some(why),
+        reason = node.0.local.replica().ended() => Some(reason),
         Ok(epoch) = epochs.wait_for(|epoch| *epoch > own) => {
             let epoch = *epoch;
             // Err: this node learns of it again at the next start.
@@ -98,5 +98,5 @@ pub(super) async fn end_when_it_must(node: Node) {
         }
         else => return,
     };
-    node.0.exit_reason.send_replace(why);
+    node.0.exit_reason.send_replace(reason);
 }

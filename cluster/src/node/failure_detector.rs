@@ -28,7 +28,7 @@ const FENCE_MARGIN: u32 = 6;
 /// An incarnation without records may still be starting: it is fenced only after this time.
 const LOADING_MS: u64 = 10_000;
 /// Pause between two pre-votes. The others' leases expire a heartbeat later than this node's.
-const CAMPAIGN_PAUSE_MS: u64 = 25;
+const CAMPAIGN_INTERVAL_MS: u64 = 25;
 /// Delay per data node before it, so that two do not campaign at the same moment.
 const CAMPAIGN_TURN_MS: u64 = 20;
 
@@ -132,9 +132,9 @@ impl FailureDetector {
         let others = voters.iter().filter(|(id, voter)| Some(**id) != leader && voter.role == Role::Data);
         let before_us = others.take_while(|(id, _)| **id != self.local.replica().id()).count();
         let turn = Duration::from_millis(CAMPAIGN_TURN_MS) * u32::try_from(before_us).unwrap_or(u32::MAX);
-        let pause = Duration::from_millis(CAMPAIGN_PAUSE_MS);
+        let delay = Duration::from_millis(CAMPAIGN_INTERVAL_MS);
         if silence > self.local.replica().timers().lease() + turn
-            && self.campaigned.is_none_or(|last| now.duration_since(last) >= pause)
+            && self.campaigned.is_none_or(|last| now.duration_since(last) >= delay)
         {
             self.campaigned = Some(now);
             // Err: the voter has stopped.
@@ -196,7 +196,7 @@ impl FailureDetector {
             if id.is_none() || has_left || is_silent || is_hurried {
                 self.local.set_lost(incarnation, Instant::now().checked_sub(silence).unwrap_or_else(Instant::now));
                 let command = Command::Fence { incarnation, successor };
-                let why = match (id, has_left) {
+                let reason = match (id, has_left) {
                     (None, _) => "it is no longer a voter",
                     (_, true) => "its process has ended",
                     _ => "it does not answer",
@@ -204,10 +204,13 @@ impl FailureDetector {
                 // With a time limit: one slow fence must not block the detector.
                 match timeout(Duration::from_millis(PROPOSAL_MS), replica.propose_here(command)).await {
                     Ok(Proposed::Reply { reply: Reply::Fenced { moved }, .. }) => {
-                        tracing::warn!(%node, %incarnation, moved, why, "a node was fenced: its sessions were taken over");
+                        tracing::warn!(
+                            %node, %incarnation, moved, why = reason,
+                            "a node was fenced: its sessions were taken over"
+                        );
                     }
                     other if self.unfenced.insert(incarnation) => {
-                        tracing::warn!(%node, %incarnation, why, ?other, "a node could not be fenced; retrying");
+                        tracing::warn!(%node, %incarnation, why = reason, ?other, "a node could not be fenced; retrying");
                     }
                     _ => {}
                 }

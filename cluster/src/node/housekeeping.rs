@@ -10,7 +10,7 @@ use crate::log::store_folder;
 
 /// The log is cut when it is larger than this and larger than the records. Until then every voter keeps it in memory.
 const LOG_BYTES_MIN: u64 = 6 * 1024 * 1024;
-const LOOK_MS: u64 = 500;
+const POLL_INTERVAL_MS: u64 = 500;
 /// Entries kept for voters that lag a little, so that they need no snapshot.
 const ENTRIES_SPARED: u64 = 1_000;
 
@@ -19,14 +19,14 @@ pub(super) async fn keep(node: Node) {
     let mut cut = Cut::default();
     let mut kept = store_folder::feature_level(&node.0.folder);
     loop {
-        sleep(Duration::from_millis(LOOK_MS)).await;
+        sleep(Duration::from_millis(POLL_INTERVAL_MS)).await;
         let level = node.replica().records().machine().feature_level();
         if level > kept {
             kept = level;
             // Err: the disk fails, and the log store reports it.
             let _ = store_folder::keep_feature_level(&node.0.folder, level);
-            if let Err(why) = refuse_if_too_old(level) {
-                node.0.exit_reason.send_replace(Some(why.to_string()));
+            if let Err(error) = refuse_if_too_old(level) {
+                node.0.exit_reason.send_replace(Some(error.to_string()));
             }
         }
         let log = &node.0.log;

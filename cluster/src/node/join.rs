@@ -10,10 +10,10 @@ use crate::membership::Change;
 use crate::raft::Voter;
 use crate::wire::{self, Kind};
 
-const LOOK_MS: u64 = 50;
-const ASK_AGAIN_MS: u64 = 200;
-/// Checks in a row, one each [`ASK_AGAIN_MS`], before an unfinished change is completed.
-const HALF_WAY_LOOKS: u32 = 5;
+const POLL_INTERVAL_MS: u64 = 50;
+const RETRY_INTERVAL_MS: u64 = 200;
+/// Checks in a row, one each [`RETRY_INTERVAL_MS`], before an unfinished change is completed.
+const UNFINISHED_POLLS: u32 = 5;
 /// Catching up may include the transfer of a whole snapshot.
 const TAKEN_IN_MS: u64 = 120_000;
 
@@ -29,7 +29,7 @@ pub async fn watch(node: Node) {
             node.links().keep_only(|id| named.contains_key(&id));
             known = named;
         }
-        sleep(Duration::from_millis(LOOK_MS)).await;
+        sleep(Duration::from_millis(POLL_INTERVAL_MS)).await;
     }
 }
 
@@ -37,19 +37,19 @@ pub async fn watch(node: Node) {
 pub(super) async fn finish_changes(node: Node) {
     let mut looks = 0;
     loop {
-        sleep(Duration::from_millis(ASK_AGAIN_MS)).await;
+        sleep(Duration::from_millis(RETRY_INTERVAL_MS)).await;
         let is_half_way = node.replica().is_leader() && !crate::membership::is_finished(node.replica());
         looks = if is_half_way { looks + 1 } else { 0 };
-        if looks >= HALF_WAY_LOOKS
-            && let Err(why) = crate::membership::finish(node.replica()).await
+        if looks >= UNFINISHED_POLLS
+            && let Err(error) = crate::membership::finish(node.replica()).await
         {
-            tracing::debug!(%why, "a membership change is incomplete; retrying");
+            tracing::debug!(why = %error, "a membership change is incomplete; retrying");
         }
     }
 }
 
 /// Asks the other voters until the membership lists this node as a voter.
-pub(super) async fn ask_to_be_added(node: Node, discovery: Discovery, own: Voter) {
+pub(super) async fn request_membership(node: Node, discovery: Discovery, own: Voter) {
     let question = wire::encode(&Change::Admit { id: node.id(), voter: own });
     let mut last_logged = String::new();
     loop {
@@ -58,23 +58,23 @@ pub(super) async fn ask_to_be_added(node: Node, discovery: Discovery, own: Voter
                 tracing::info!(id = node.id(), "this node has joined and votes");
                 return;
             }
-            if let Err(why) = link.ask(Kind::Membership, &question, Duration::from_millis(TAKEN_IN_MS)).await {
-                let why = why.to_string();
-                if why != last_logged {
-                    tracing::info!(node = link.to(), why, "not joined yet");
-                    last_logged = why;
+            if let Err(reason) = link.ask(Kind::Membership, &question, Duration::from_millis(TAKEN_IN_MS)).await {
+                let reason = reason.to_string();
+                if reason != last_logged {
+                    tracing::info!(node = link.to(), why = reason, "not joined yet");
+                    last_logged = reason;
                 }
             }
         }
-        sleep(Duration::from_millis(ASK_AGAIN_MS)).await;
+        sleep(Duration::from_millis(RETRY_INTERVAL_MS)).await;
     }
 }
 
 /// Continues an interrupted join after a restart: the voter that had added this node may be gone. A removed node is
 /// not listed, and does not ask.
-pub(super) async fn ask_to_vote(node: Node) {
+pub(super) async fn request_promotion(node: Node) {
     while !crate::membership::voters_of(node.replica()).contains(&node.id()) {
-        sleep(Duration::from_millis(ASK_AGAIN_MS)).await;
+        sleep(Duration::from_millis(RETRY_INTERVAL_MS)).await;
         if let Some(own) = node.voters().remove(&node.id()) {
             // Err: retried after a pause.
             let _ = node.add(node.id(), own).await;

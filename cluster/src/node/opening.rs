@@ -24,7 +24,7 @@ use crate::wire::Hello;
 
 /// Turns of 10 ms each.
 const IN_USE_TURNS: u32 = 200;
-const PATIENCE_TURNS: u32 = 200;
+const ROUNDS_MAX: u32 = 200;
 
 /// A store in a folder, opened or just made.
 pub(super) struct Opened {
@@ -74,8 +74,8 @@ fn open_now(folder: &Path, cluster_id: &str, own_number: u64) -> Result<(Log, Id
         OpenError::InUse => Failed::Other(StartError::InUse { folder: folder.to_owned() }),
         OpenError::Io(error) => Failed::Other(error.into()),
     };
-    if let Some(why) = store_folder::given_up(folder) {
-        return Err(Failed::Damaged(why));
+    if let Some(cause) = store_folder::given_up(folder) {
+        return Err(Failed::Damaged(cause));
     }
     match Identity::read(folder).map_err(failed)? {
         Some(found) if found.cluster_id != cluster_id || node_number(found.node_id) != own_number => {
@@ -158,7 +158,7 @@ impl Discovery {
                     peer_hello.iter().flatten().map(|hello| hello.understands).min().unwrap_or(FEATURE_LEVEL);
                 return Discovered::AllBlank { boot_nonces, understand };
             }
-            if turn == PATIENCE_TURNS {
+            if turn == ROUNDS_MAX {
                 match must_live {
                     true => tracing::warn!("waiting for a voter that has the records"),
                     false => {

@@ -21,7 +21,7 @@ const HAND_OVER_TICK_MS: u64 = 2;
 /// Attempts to lead after a data node was rejected because its log is older. The old leader's
 /// lease may still be valid.
 const CALLED_TRIES: u32 = 20;
-const CALLED_PAUSE_MS: u64 = 20;
+const CALLED_DELAY_MS: u64 = 20;
 /// The witness logs a warning if it leads for longer: no node takes over from one that fails meanwhile.
 const LEADS_LONG_MS: u64 = 1_000;
 
@@ -31,14 +31,14 @@ pub async fn watch(local: Arc<LocalNode>) {
         return;
     }
     let raft = local.replica().raft().clone();
-    let began = Instant::now();
+    let started_at = Instant::now();
     let mut campaigns = false;
     let mut reign: Option<Leadership> = None;
     loop {
-        let pause = if local.replica().is_leader() { HAND_OVER_TICK_MS } else { TICK_MS };
+        let delay = if local.replica().is_leader() { HAND_OVER_TICK_MS } else { TICK_MS };
         tokio::select! {
             biased;
-            () = tokio::time::sleep(Duration::from_millis(pause)) => {}
+            () = tokio::time::sleep(Duration::from_millis(delay)) => {}
             () = local.replica().lease().older_log() => be_elected(&local).await,
         }
         if local.replica().is_leader() {
@@ -57,7 +57,7 @@ pub async fn watch(local: Arc<LocalNode>) {
             local.replica().lease().end_leadership();
             tracing::info!(led_ms = reign.since.elapsed().as_millis(), "the witness is no longer the leader");
         }
-        let silence = local.replica().lease().silence().unwrap_or_else(|| began.elapsed());
+        let silence = local.replica().lease().silence().unwrap_or_else(|| started_at.elapsed());
         let is_silent =
             silence > local.replica().timers().lease() * SILENCE_LEASES && !local.replica().supports_a_candidate();
         if is_silent != campaigns {
@@ -112,7 +112,7 @@ async fn be_elected(local: &LocalNode) {
             // Err: the voter has stopped.
             let _ = raft.trigger().elect(true).await;
         }
-        tokio::time::sleep(Duration::from_millis(CALLED_PAUSE_MS)).await;
+        tokio::time::sleep(Duration::from_millis(CALLED_DELAY_MS)).await;
     }
 }
 

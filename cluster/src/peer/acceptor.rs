@@ -131,9 +131,9 @@ impl Shared {
         wire::write(&mut stream, &wire::frame(Kind::Hello, 0, &wire::encode(&answer))).await?;
         match refusal {
             None => Ok((stream, hello)),
-            Some(why) => {
-                tracing::warn!(%peer, node = hello.from, %why, "a voter was rejected");
-                Err(io::Error::new(io::ErrorKind::PermissionDenied, why))
+            Some(reason) => {
+                tracing::warn!(%peer, node = hello.from, why = %reason, "a voter was rejected");
+                Err(io::Error::new(io::ErrorKind::PermissionDenied, reason))
             }
         }
     }

@@ -48,7 +48,7 @@ impl Channel {
 
     /// The response as received. `to`: only for errors.
     pub async fn ask(&self, to: u64, kind: Kind, body: &[u8], deadline: Instant) -> Result<Frame, AskError> {
-        let not_sent = |why: &str| AskError::NotSent { to, why: why.to_owned() };
+        let not_sent = |reason: &str| AskError::NotSent { to, why: reason.to_owned() };
         let id = self.asked.next_id.fetch_add(1, Ordering::Relaxed);
         let (reply, receiver) = oneshot::channel();
         match &mut *self.asked.by_id() {

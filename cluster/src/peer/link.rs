@@ -144,7 +144,7 @@ impl Link {
 
     pub async fn ask(&self, kind: Kind, body: &[u8], within: Duration) -> Result<Vec<u8>, AskError> {
         let to = self.to();
-        let not_sent = |why: String| AskError::NotSent { to, why };
+        let not_sent = |reason: String| AskError::NotSent { to, why: reason };
         if body.len() > wire::FRAME_BYTES_MAX - 64 {
             return Err(not_sent(format!("{} bytes are too many", body.len())));
         }
@@ -238,7 +238,7 @@ impl Shared {
         let answer = wire::read(&mut stream, HELLO_BYTES_MAX).await?.ok_or(io::ErrorKind::UnexpectedEof)?;
         let peer_hello: Hello = wire::decode(&answer.body)?;
         let refusal = peer_hello.refusal.clone().or_else(|| peer_hello.refused_by(&self.options.hello));
-        if let Some(why) = refusal {
+        if let Some(reason) = refusal {
             let own = &self.options.hello;
             if let Some(epochs) = self.options.epochs.as_ref().filter(|_| peer_hello.cluster_id == own.cluster_id) {
                 epochs.send_if_modified(|newest| {
@@ -248,22 +248,22 @@ impl Shared {
                     }
                 });
             }
-            tracing::warn!(node = self.options.to, %why, "the other voter does not match this node");
-            return Err(io::Error::new(io::ErrorKind::PermissionDenied, why));
+            tracing::warn!(node = self.options.to, why = %reason, "the other voter does not match this node");
+            return Err(io::Error::new(io::ErrorKind::PermissionDenied, reason));
         }
         *self.peer_hello.lock() = Some(peer_hello);
         let (outbox, waiting) = mpsc::channel(OUTBOX_MAX);
         let (to, inbound) = (self.options.to, self.options.inbound.clone());
         let weak = outbox.downgrade();
         let channel = Channel::new(outbox);
-        tokio::spawn(carry(to, stream, waiting, weak, channel.asked().clone(), inbound));
+        tokio::spawn(run_connection(to, stream, waiting, weak, channel.asked().clone(), inbound));
         Ok(channel)
     }
 }
 
 /// Sends requests and receives responses until the connection ends; pending requests then fail. Also answers the
 /// peer's requests. Boxed, because an answer may need to open a connection.
-fn carry(
+fn run_connection(
     to: u64,
     stream: Box<dyn Stream>,
     waiting: mpsc::Receiver<Vec<u8>>,

@@ -44,7 +44,7 @@ struct Shared {
     stop_notices: mpsc::Sender<(u64, StopNotice)>,
     inbound: Inbound,
     epochs: watch::Sender<u64>,
-    open: Mutex<BTreeMap<(u64, Purpose), Link>>,
+    open: Mutex<BTreeMap<(u64, RequestKind), Link>>,
     addresses: Mutex<BTreeMap<u64, String>>,
     /// Addresses by node number, from this node's configuration. They take precedence over those in the membership.
     configured: BTreeMap<u64, String>,
@@ -53,7 +53,7 @@ struct Shared {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-enum Purpose {
+enum RequestKind {
     Requests,
     Heartbeat,
     Snapshot,
@@ -100,7 +100,7 @@ impl Links {
     pub fn add_peer(&self, id: u64, address: &str) {
         let address = self.configured(id).unwrap_or(address).to_owned();
         self.addresses().insert(id, address);
-        self.link(id, Purpose::Requests).keep_up();
+        self.link(id, RequestKind::Requests).keep_up();
     }
 
     /// The newest epoch that any other voter of this cluster has reported.
@@ -134,7 +134,7 @@ impl Links {
     /// The link for requests to this voter, if its address is known.
     pub fn to(&self, id: u64) -> Option<Link> {
         let is_known = self.addresses().contains_key(&id);
-        is_known.then(|| self.link(id, Purpose::Requests))
+        is_known.then(|| self.link(id, RequestKind::Requests))
     }
 
     /// Closes all links.
@@ -142,14 +142,18 @@ impl Links {
         std::mem::take(&mut *self.open()).into_values().for_each(|link| link.close());
     }
 
-    fn link(&self, to: u64, purpose: Purpose) -> Link {
+    fn link(&self, to: u64, purpose: RequestKind) -> Link {
         let address = self.addresses().get(&to).cloned().unwrap_or_default();
         let new = || {
             Link::new(LinkOptions {
                 to,
                 address,
                 security: self.0.security.clone(),
-                hello: Hello { to, answers: self.0.is_voter && purpose == Purpose::Requests, ..self.0.hello.clone() },
+                hello: Hello {
+                    to,
+                    answers: self.0.is_voter && purpose == RequestKind::Requests,
+                    ..self.0.hello.clone()
+                },
                 inbound: self.0.inbound.clone(),
                 epochs: Some(self.0.epochs.clone()),
             })
@@ -181,7 +185,7 @@ impl Links {
         self.0.configured.get(&node_number(id)).map(String::as_str)
     }
 
-    fn open(&self) -> MutexGuard<'_, BTreeMap<(u64, Purpose), Link>> {
+    fn open(&self) -> MutexGuard<'_, BTreeMap<(u64, RequestKind), Link>> {
         self.0.open.lock()
     }
 
@@ -189,7 +193,7 @@ impl Links {
         self.0.addresses.lock()
     }
 
-    fn network(&self, target: u64, node: &Voter, purpose: Purpose) -> Network {
+    fn network(&self, target: u64, node: &Voter, purpose: RequestKind) -> Network {
         let address = || self.configured(target).unwrap_or(&node.address).to_owned();
         self.addresses().entry(target).or_insert_with(address);
         Network { link: self.link(target, purpose) }
@@ -226,15 +230,15 @@ impl RaftNetworkFactory<Types> for Links {
     type Network = Network;
 
     async fn new_client(&mut self, target: u64, node: &Voter) -> Network {
-        self.network(target, node, Purpose::Requests)
+        self.network(target, node, RequestKind::Requests)
     }
 
     async fn new_heartbeat_client(&mut self, target: u64, node: &Voter) -> Network {
-        self.network(target, node, Purpose::Heartbeat)
+        self.network(target, node, RequestKind::Heartbeat)
     }
 
     async fn new_snapshot_client(&mut self, target: u64, node: &Voter) -> Network {
-        self.network(target, node, Purpose::Snapshot)
+        self.network(target, node, RequestKind::Snapshot)
     }
 }
 

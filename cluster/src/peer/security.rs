@@ -62,20 +62,20 @@ impl Mutual {
 
 impl Material {
     fn load(certificate: &Path, key: &Path, authority: &Path, read: ReadPem) -> io::Result<Self> {
-        let read = |path: &Path| read(path).map_err(|why| unreadable(path, &why.to_string()));
+        let read = |path: &Path| read(path).map_err(|error| unreadable(path, &error.to_string()));
         let chain = |path: &Path| -> io::Result<Vec<CertificateDer<'static>>> {
             let chain: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(&read(path)?).collect();
-            let chain = chain.map_err(|why| unreadable(path, &why.to_string()))?;
+            let chain = chain.map_err(|error| unreadable(path, &error.to_string()))?;
             if chain.is_empty() { Err(unreadable(path, "there is no certificate in it")) } else { Ok(chain) }
         };
         let mut roots = RootCertStore::empty();
         for root in chain(authority)? {
-            roots.add(root).map_err(|why| unreadable(authority, &why.to_string()))?;
+            roots.add(root).map_err(|error| unreadable(authority, &error.to_string()))?;
         }
         let roots = Arc::new(roots);
         let own = chain(certificate)?;
         let names = own.first().and_then(names_of).unwrap_or_default();
-        let key = PrivateKeyDer::from_pem_slice(&read(key)?).map_err(|why| unreadable(key, &why.to_string()))?;
+        let key = PrivateKeyDer::from_pem_slice(&read(key)?).map_err(|error| unreadable(key, &error.to_string()))?;
         let provider = Arc::new(rustls::crypto::ring::default_provider());
         let verifier = WebPkiClientVerifier::builder_with_provider(roots.clone(), provider.clone());
         let verifier = verifier.build().map_err(io::Error::other)?;
@@ -188,6 +188,6 @@ fn names_of(certificate: &CertificateDer<'_>) -> Option<Vec<String>> {
     Some(names.value.general_names.iter().filter_map(name).collect())
 }
 
-fn unreadable(path: &Path, why: &str) -> io::Error {
-    io::Error::new(io::ErrorKind::InvalidInput, format!("{}: {why}", path.display()))
+fn unreadable(path: &Path, reason: &str) -> io::Error {
+    io::Error::new(io::ErrorKind::InvalidInput, format!("{}: {reason}", path.display()))
 }

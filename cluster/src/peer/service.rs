@@ -104,7 +104,7 @@ struct Arriving {
 
 /// Handles the chunks of a snapshot in order; other requests run concurrently.
 async fn snapshot(service: &Service, frame: &Frame, arriving: &mut Option<Arriving>) -> Option<Vec<u8>> {
-    let failed = |why: String| wire::frame(Kind::Failed, frame.id, why.as_bytes());
+    let failed = |reason: String| wire::frame(Kind::Failed, frame.id, reason.as_bytes());
     let done = || wire::frame(Kind::Answer, frame.id, &[]);
     match Kind::of(frame.kind)? {
         Kind::SnapshotBegin => Some(match wire::decode(&frame.body) {
@@ -112,20 +112,20 @@ async fn snapshot(service: &Service, frame: &Frame, arriving: &mut Option<Arrivi
                 *arriving = Some(Arriving { vote, meta, assembly: SnapshotDecoder::default() });
                 done()
             }
-            Err(why) => failed(why.to_string()),
+            Err(reason) => failed(reason.to_string()),
         }),
         Kind::SnapshotChunk => Some(match arriving.as_mut().map(|arriving| arriving.assembly.push(&frame.body)) {
             Some(Ok(())) => done(),
-            Some(Err(why)) => {
+            Some(Err(reason)) => {
                 *arriving = None;
-                failed(why.to_string())
+                failed(reason.to_string())
             }
             None => failed("no snapshot has begun".to_owned()),
         }),
         Kind::SnapshotEnd => Some(match arriving.take() {
             Some(Arriving { vote, meta, assembly }) => match assembly.finish() {
                 Ok(image) => install(service, frame.id, vote, meta, image).await,
-                Err(why) => failed(why.to_string()),
+                Err(reason) => failed(reason.to_string()),
             },
             None => failed("no snapshot has begun".to_owned()),
         }),
@@ -137,12 +137,12 @@ async fn install(service: &Service, id: u64, vote: Vote, meta: SnapshotMeta, ima
     let snapshot = openraft::storage::Snapshot { meta, snapshot: SnapshotTransfer::SnapshotImage(image) };
     match service.replica.raft().install_full_snapshot(vote, snapshot).await {
         Ok(response) => wire::frame(Kind::Answer, id, &wire::encode(&response)),
-        Err(why) => wire::frame(Kind::Failed, id, why.to_string().as_bytes()),
+        Err(error) => wire::frame(Kind::Failed, id, error.to_string().as_bytes()),
     }
 }
 
 fn encoded(response: Result<impl Serialize, impl ToString>) -> Result<Vec<u8>, String> {
-    response.map(|response| wire::encode(&response)).map_err(|why| why.to_string())
+    response.map(|response| wire::encode(&response)).map_err(|error| error.to_string())
 }
 
 async fn answer(service: &Service, from: u64, frame: Frame) -> Vec<u8> {
@@ -151,23 +151,23 @@ async fn answer(service: &Service, from: u64, frame: Frame) -> Vec<u8> {
     let worked: Result<Vec<u8>, String> = match Kind::of(frame.kind) {
         Some(Kind::Append) => match wire::decode(body) {
             Ok(request) => encoded(service.replica.answer_append(request).await),
-            Err(why) => Err(why.to_string()),
+            Err(error) => Err(error.to_string()),
         },
         Some(Kind::Vote) => match wire::decode(body) {
             Ok(request) => encoded(service.replica.answer_vote(request).await),
-            Err(why) => Err(why.to_string()),
+            Err(error) => Err(error.to_string()),
         },
         Some(Kind::PreVote) => match wire::decode(body) {
             Ok(request) => encoded(service.replica.answer_pre_vote(request).await),
-            Err(why) => Err(why.to_string()),
+            Err(error) => Err(error.to_string()),
         },
         Some(Kind::TransferLeader) => match wire::decode(body) {
             Ok(request) => encoded(raft.handle_transfer_leader(request).await),
-            Err(why) => Err(why.to_string()),
+            Err(error) => Err(error.to_string()),
         },
         Some(Kind::Propose) => match wire::decode(body) {
             Ok(command) => Ok(wire::encode(&service.replica.propose_here(command).await)),
-            Err(why) => Err(why.to_string()),
+            Err(error) => Err(error.to_string()),
         },
         Some(Kind::ReadIndex) => Ok(wire::encode(&service.replica.read_index_here().await)),
         Some(Kind::Relay) => service.relay.handle(from, frame.body).await,
@@ -180,14 +180,14 @@ async fn answer(service: &Service, from: u64, frame: Frame) -> Vec<u8> {
             }
             Ok(change @ Change::Admit { .. }) => {
                 let changed = membership::change(&service.replica, &service.links, change).await;
-                changed.map(|()| Vec::new()).map_err(|why| why.to_string())
+                changed.map(|()| Vec::new()).map_err(|error| error.to_string())
             }
             Ok(change) if membership::voters_of(&service.replica).contains(&from) => {
                 let changed = membership::lead(&service.replica, &service.links, change).await;
-                changed.map(|()| Vec::new()).map_err(|why| why.to_string())
+                changed.map(|()| Vec::new()).map_err(|error| error.to_string())
             }
             Ok(_) => Err(format!("node {from} does not vote")),
-            Err(why) => Err(why.to_string()),
+            Err(error) => Err(error.to_string()),
         },
         Some(Kind::Status) => Ok(service.relay.status().await),
         Some(Kind::StopNotice) => match wire::decode(body) {
@@ -195,12 +195,12 @@ async fn answer(service: &Service, from: u64, frame: Frame) -> Vec<u8> {
                 service.links.left(from, stop_notice);
                 Ok(Vec::new())
             }
-            Err(why) => Err(why.to_string()),
+            Err(error) => Err(error.to_string()),
         },
         _ => return wire::frame(Kind::NotKnown, frame.id, &[]),
     };
     match worked {
         Ok(body) => wire::frame(Kind::Answer, frame.id, &body),
-        Err(why) => wire::frame(Kind::Failed, frame.id, why.as_bytes()),
+        Err(error) => wire::frame(Kind::Failed, frame.id, error.as_bytes()),
     }
 }

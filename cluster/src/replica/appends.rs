@@ -20,7 +20,7 @@ use openraft::type_config::TypeConfigExt;
 use openraft::type_config::alias::InstantOf;
 use tokio::time::{Instant, sleep};
 
-use super::{NO_LEADER_PAUSE_MS, Proposed, Replica};
+use super::{NO_LEADER_DELAY_MS, Proposed, Replica};
 use crate::machine::Command;
 use crate::raft::{APPEND_ENTRIES_MAX, LogId, Types, Vote};
 use crate::runtime;
@@ -94,7 +94,7 @@ impl Replica {
                     if error == CommitError::Closed {
                         return;
                     }
-                    sleep(Duration::from_millis(NO_LEADER_PAUSE_MS)).await;
+                    sleep(Duration::from_millis(NO_LEADER_DELAY_MS)).await;
                 }
                 replica.0.lease.close_gap(gap);
             }

@@ -107,11 +107,11 @@ impl Replica {
         counted_until: Instant,
         support: &mut Option<Support>,
     ) -> Result<VoteResponse<Types>, RaftError<Types>> {
-        let began = Instant::now();
+        let started_at = Instant::now();
         let response = self.0.raft.vote(request.clone()).await?;
         self.notice_older_log(&request, &response);
         if response.vote_granted {
-            let (candidate, took) = (request.vote.leader_id.node_id, began.elapsed());
+            let (candidate, took) = (request.vote.leader_id.node_id, started_at.elapsed());
             let mut until = support.map_or(counted_until, |support| support.until.max(counted_until));
             if took > self.0.timers.heartbeat() {
                 self.0.votes.note_slow_disk();

@@ -22,9 +22,9 @@ const AT_ONCE: usize = 256;
 /// Rounds in which the store refuses a change, because another node was faster. Then the rest is given up.
 const REFUSED_ROUNDS_MAX: u32 = 16;
 /// Pause after a round without a quorum.
-const PAUSE: Duration = Duration::from_millis(50);
+const RETRY_DELAY: Duration = Duration::from_millis(50);
 /// After this time a session counts as unable to start.
-const SERVED_WITHIN: Duration = Duration::from_secs(30);
+const START_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// The sessions that began while the node was alone.
 pub(super) struct Merge {
@@ -58,12 +58,12 @@ impl Merge {
         let running = async {
             for session in &self.sessions {
                 while is_waiting(&session.id) {
-                    sleep(PAUSE).await;
+                    sleep(RETRY_DELAY).await;
                 }
             }
         };
         // Err: the log has the reason why a session does not start.
-        let _ = tokio::time::timeout(SERVED_WITHIN, running).await;
+        let _ = tokio::time::timeout(START_TIMEOUT, running).await;
         self.settle(&node.records, Vec::new()).await;
     }
 
@@ -75,7 +75,7 @@ impl Merge {
             match self.round(records, &mut local).await {
                 Ok(0) | Err(CommitRefused::Failed(CommitError::Closed)) => return,
                 Ok(_) => {}
-                Err(CommitRefused::Failed(_)) => sleep(PAUSE).await,
+                Err(CommitRefused::Failed(_)) => sleep(RETRY_DELAY).await,
                 Err(_) => refused_rounds += 1,
             }
         }

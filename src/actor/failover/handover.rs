@@ -18,7 +18,7 @@ use crate::machine::handover::{Handover, System};
 /// Interval between two checks of the links, and between two requests for reports.
 const CHECK_INTERVAL: Duration = Duration::from_millis(200);
 /// Pause after the successor has refused sessions.
-const RETRY_PAUSE: Duration = Duration::from_secs(1);
+const RETRY_DELAY: Duration = Duration::from_secs(1);
 
 /// Runs until it is dropped, and can be restarted at any time. From this call on, the node is not ready without its
 /// links.
@@ -29,7 +29,7 @@ pub fn run(node: Arc<Node>) -> impl Future<Output = Infallible> {
         // Side by side: a long switchover must notice that its successor has lost the phone system, too.
         tokio::select! {
             biased;
-            never = ask_always(&node, &reported) => never,
+            never = poll_reports(&node, &reported) => never,
             never = hand_over_always(&node, &reported) => never,
         }
     }
@@ -39,12 +39,12 @@ fn decide<T>(node: &Node, decide: impl FnOnce(&mut Handover) -> T) -> Option<T> 
     node.links.handover(node.clock.now(), decide)
 }
 
-async fn ask_always(node: &Node, reported: &Notify) -> Infallible {
+async fn poll_reports(node: &Node, reported: &Notify) -> Infallible {
     loop {
-        let asked_at = node.clock.now();
-        let is_needed = decide(node, |handover| handover.needs_reports(asked_at)) == Some(true);
+        let requested_at = node.clock.now();
+        let is_needed = decide(node, |handover| handover.needs_reports(requested_at)) == Some(true);
         let reports = if is_needed { reports::of_others(node).await } else { Vec::new() };
-        for system in decide(node, |handover| handover.set_reports(asked_at, reports)).unwrap_or_default() {
+        for system in decide(node, |handover| handover.set_reports(requested_at, reports)).unwrap_or_default() {
             node.links.of_system(&system).for_each(|link| link.check_soon(LinkCheck::Retry));
         }
         if is_needed {
@@ -85,7 +85,7 @@ async fn hand_over(node: &Arc<Node>, system: &System) {
         all.record(node, peers.own_name(), &successor);
     }
     if all.stayed > 0 {
-        sleep(RETRY_PAUSE).await;
+        sleep(RETRY_DELAY).await;
     }
 }
 

@@ -15,7 +15,7 @@ use crate::machine::handover::{Reach, Report};
 /// Begins every request. A node of an older version answers it with an error.
 pub(crate) const BEGIN: &[u8] = b"{\"reach\":";
 /// A node that does not answer within this time takes no sessions.
-const ANSWER_WITHIN: Duration = Duration::from_secs(1);
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(1);
 
 #[derive(Serialize, Deserialize)]
 struct Request {
@@ -54,7 +54,7 @@ pub(super) async fn of_others(node: &Node) -> Vec<(String, Report)> {
     let asked = peers.other_data_nodes().into_iter().map(|name| {
         let sent = peers.send(&name, request.clone());
         async move {
-            let report = match timeout(ANSWER_WITHIN, sent).await.ok()? {
+            let report = match timeout(RESPONSE_TIMEOUT, sent).await.ok()? {
                 Ok(answer) => serde_json::from_slice(&answer).ok()?,
                 Err(_) => of_older_version(node, &name).await?,
             };

@@ -20,7 +20,7 @@ use crate::machine::session::Session;
 use crate::store::part_of;
 
 /// The switchover waits this long for a slow phone system. Monitors that it grants later are still used.
-const PREPARED_WITHIN: Duration = Duration::from_millis(500);
+const PREPARE_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// The part of a session's record that names the monitor it needs.
 #[derive(Deserialize)]
@@ -52,7 +52,7 @@ pub async fn prepare(node: &Node, sessions: Vec<SessionId>) -> Taking {
         }
     }
     drop(pending);
-    let _ = tokio::time::timeout(PREPARED_WITHIN, answered.recv()).await;
+    let _ = tokio::time::timeout(PREPARE_TIMEOUT, answered.recv()).await;
     Taking::Taken
 }
 

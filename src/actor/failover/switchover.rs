@@ -29,13 +29,13 @@ use crate::id::SessionId;
 
 /// Sessions that move at the same time. With more, each waits longer for the others to start; with fewer, the switchover
 /// takes longer.
-const ON_THE_WAY_MAX: usize = 32;
+const IN_FLIGHT_MAX: usize = 32;
 /// Attempts to stop a session that waits for its PBX. After that it moves anyway: its record contains the
 /// pending services.
-const ASKS: u32 = 100;
-const ASK_PAUSE: Duration = Duration::from_millis(20);
+const STOP_ATTEMPTS: u32 = 100;
+const RETRY_DELAY: Duration = Duration::from_millis(20);
 /// Time-out until this node's own copy of the records shows the new owner.
-const KNOWN_WITHIN: Duration = Duration::from_secs(2);
+const NEW_OWNER_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Marks a session as switching over until this is dropped.
 struct SwitchingOver<'a> {
@@ -101,11 +101,11 @@ pub(crate) async fn hand_over_some(
     is_wanted: impl Fn() -> bool,
 ) -> HandedOver {
     let _only_one = node.routes.switchover.lock().await;
-    let (began, mut sessions) = (Instant::now(), select());
+    let (started_at, mut sessions) = (Instant::now(), select());
     // So that the simulator can repeat a run.
     sessions.sort_unstable();
     let family = sessions.first().map_or(Family::Sessions, Family::of);
-    let (offers, offered) = mpsc::channel(ON_THE_WAY_MAX);
+    let (offers, offered) = mpsc::channel(IN_FLIGHT_MAX);
     let (all, ()) = tokio::join!(
         switch_over_all(node, successor, family, sessions, offers, &is_wanted),
         offer_in_groups(node, successor, family, offered)
@@ -117,7 +117,7 @@ pub(crate) async fn hand_over_some(
             moved,
             stayed,
             pause_max_ms = ms,
-            took_ms = began.elapsed().as_millis(),
+            took_ms = started_at.elapsed().as_millis(),
             "sessions handed over"
         );
     }
@@ -131,7 +131,7 @@ type Offered = (Offer, oneshot::Sender<Result<Taking, String>>);
 async fn offer_in_groups(node: &Arc<Node>, successor: &str, family: Family, mut offered: mpsc::Receiver<Offered>) {
     // Calls are offered singly, as every version with a trunk expects them.
     let (mut group, mut has_groups) = (Vec::new(), family == Family::Sessions);
-    while offered.recv_many(&mut group, ON_THE_WAY_MAX).await > 0 {
+    while offered.recv_many(&mut group, IN_FLIGHT_MAX).await > 0 {
         let (offers, callers): (Vec<Offer>, Vec<_>) = group.drain(..).unzip();
         let mut answers = Vec::new();
         if has_groups {
@@ -168,21 +168,21 @@ async fn switch_over_all(
         }
         stream::iter(sessions)
     };
-    let prepared = stream::iter(sessions).chunks(ON_THE_WAY_MAX).map(prepare).buffered(2).flatten();
+    let prepared = stream::iter(sessions).chunks(IN_FLIGHT_MAX).map(prepare).buffered(2).flatten();
     let offers = &offers;
     let giving =
         |id| async move { if is_wanted() { switch_over_one(node, &id, offers, is_wanted).await } else { None } };
-    let mut giving = pin!(prepared.map(giving).buffer_unordered(ON_THE_WAY_MAX));
+    let mut giving = pin!(prepared.map(giving).buffer_unordered(IN_FLIGHT_MAX));
     let mut all = HandedOver::default();
     while let Some(given) = giving.next().await {
         match given {
-            Some(Ok(pause)) => {
+            Some(Ok(delay)) => {
                 all.moved += 1;
-                all.pause_max = all.pause_max.max(pause);
+                all.pause_max = all.pause_max.max(delay);
             }
-            Some(Err(why)) => {
+            Some(Err(error)) => {
                 all.stayed += 1;
-                warn!(reason = %why, "the other node did not accept a session or call; it stays here");
+                warn!(reason = %error, "the other node did not accept a session or call; it stays here");
             }
             // It has ended meanwhile, or the switchover was cancelled.
             None => {}
@@ -205,14 +205,14 @@ async fn switch_over_one(
         asks += 1;
         // Begins before the session stops: messages that arrive from then on must be queued.
         let switching_over = SwitchingOver::begin(node, id);
-        match entry.stop_for_switchover(asks > ASKS).await {
+        match entry.stop_for_switchover(asks > STOP_ATTEMPTS).await {
             StopOutcome::At { version } => break (switching_over, version, Instant::now()),
             StopOutcome::Busy => {
                 switching_over.ends();
                 if !is_wanted() {
                     return None;
                 }
-                tokio::time::sleep(ASK_PAUSE).await;
+                tokio::time::sleep(RETRY_DELAY).await;
             }
             StopOutcome::Gone => {
                 switching_over.ends();
@@ -223,9 +223,9 @@ async fn switch_over_one(
     let (caller, answer) = oneshot::channel();
     // Err: the switchover was dropped, and `answer` reports that.
     let _ = offers.send((Offer { session: id.clone(), version }, caller)).await;
-    let taken = answer.await.unwrap_or_else(|why| Err(why.to_string()));
-    let pause = stopped.elapsed();
-    let is_gone = taken == Ok(Taking::Taken) && is_known_elsewhere(node, id).await;
+    let taken = answer.await.unwrap_or_else(|error| Err(error.to_string()));
+    let delay = stopped.elapsed();
+    let is_gone = taken == Ok(Taking::Taken) && is_owned_elsewhere(node, id).await;
     if !is_gone {
         // The other node may have taken the session although its answer was lost.
         let _ = node.records.store().catch_up().await;
@@ -234,17 +234,17 @@ async fn switch_over_one(
     let counters = Family::of(id).switchover_counters();
     if is_gone || node.records.owner_of(&record::key(id)) != Some(node.records.incarnation()) {
         node.counters.count(counters, "given");
-        return Some(Ok(pause));
+        return Some(Ok(delay));
     }
     node.counters.count(counters, "kept");
     router::start(node, id);
     Some(Err(match taken {
         Ok(taking) => format!("it answered {taking:?}"),
-        Err(why) => why,
+        Err(error) => error,
     }))
 }
 
-async fn is_known_elsewhere(node: &Node, id: &SessionId) -> bool {
+async fn is_owned_elsewhere(node: &Node, id: &SessionId) -> bool {
     let (key, own) = (record::key(id), node.records.incarnation());
-    node.routes.until(KNOWN_WITHIN, || node.records.owner_of(&key) != Some(own)).await
+    node.routes.until(NEW_OWNER_TIMEOUT, || node.records.owner_of(&key) != Some(own)).await
 }

@@ -31,9 +31,9 @@ use crate::store::{Incarnation, Notice, Records, Watch, Watched};
 const AT_ONCE: usize = 16;
 /// Time-out for one group of [`AT_ONCE`] sessions. A session that cannot be served, or a busy machine, must not
 /// delay the next group.
-const NEXT_WITHIN: Duration = Duration::from_millis(50);
+const GROUP_TIMEOUT: Duration = Duration::from_millis(50);
 /// After this time a session counts as unable to start. The log already contains the reason.
-const SERVED_WITHIN: Duration = Duration::from_secs(30);
+const START_TIMEOUT: Duration = Duration::from_secs(30);
 /// Interval between two checks of the lease.
 const LEASE_CHECK_MS: u64 = 20;
 
@@ -81,7 +81,7 @@ async fn take_over_always(node: &Arc<Node>, peers: &dyn Peers) -> Infallible {
 
 /// Returns the sessions that it has started.
 async fn take_over(node: &Arc<Node>) -> Vec<SessionId> {
-    let began = Instant::now();
+    let started_at = Instant::now();
     // On another thread, because this one also serves requests of users.
     let looking = node.clone();
     // A node without a trunk leaves the calls to the other one.
@@ -93,9 +93,9 @@ async fn take_over(node: &Arc<Node>) -> Vec<SessionId> {
         looked.expect("a panic there is one here, too").into_iter().map(|(_, id)| id).collect();
     for some in unserved.chunks(AT_ONCE) {
         some.iter().for_each(|id| router::start(node, id));
-        until_served(node, some, NEXT_WITHIN).await;
+        until_served(node, some, GROUP_TIMEOUT).await;
     }
-    let took = began.elapsed();
+    let took = started_at.elapsed();
     let sessions = unserved.iter().filter(|id| id.call().is_none()).count();
     if sessions > 0 {
         info!(sessions, took_ms = took.as_millis(), "sessions taken over");
@@ -109,7 +109,7 @@ async fn take_over(node: &Arc<Node>) -> Vec<SessionId> {
 
 /// Records how long the users of a failed node were without service.
 async fn record_when_served(node: &Node, peers: &dyn Peers, lost: Lost, unserved: Arc<[SessionId]>) {
-    until_served(node, &unserved, SERVED_WITHIN).await;
+    until_served(node, &unserved, START_TIMEOUT).await;
     node.record_takeover(Takeover {
         at: node.clock.now(),
         is_planned: false,
@@ -151,10 +151,10 @@ fn unserved(records: &Records, is_served: impl Fn(&SessionId) -> bool) -> Vec<(b
 
 /// Waits until each of these sessions runs here, or belongs to another node.
 async fn until_served(node: &Node, ids: &[SessionId], within: Duration) {
-    let (own, began) = (node.records.incarnation(), Instant::now());
+    let (own, started_at) = (node.records.incarnation(), Instant::now());
     for id in ids {
         let is_so = || node.routes_of(id).session(id).is_some() || node.records.owner_of(&record::key(id)) != Some(own);
-        if !node.routes.until(within.saturating_sub(began.elapsed()), is_so).await {
+        if !node.routes.until(within.saturating_sub(started_at.elapsed()), is_so).await {
             return;
         }
     }

@@ -16,15 +16,15 @@ use crate::machine::input::FlowId;
 use crate::transport::{Patient, Stream};
 
 /// The kernel's time-out for a slow peer. The flow's own one comes first.
-const KERNEL_PATIENCE: Duration = Duration::from_millis(WRITE_TIMEOUT_MS + 5_000);
+const KERNEL_TIMEOUT: Duration = Duration::from_millis(WRITE_TIMEOUT_MS + 5_000);
 
 /// Runs an accepted connection on this thread until it closes.
 pub async fn accept(node: Arc<Node>, stream: Stream, peer: SocketAddr, secure: bool) {
     let handle = node.flows.open(stream.local_address(), peer, secure);
-    carry(node, stream, handle).await;
+    run_connection(node, stream, handle).await;
 }
 
-pub(super) async fn carry(node: Arc<Node>, stream: Stream, handle: FlowHandle) {
+pub(super) async fn run_connection(node: Arc<Node>, stream: Stream, handle: FlowHandle) {
     /// Notifies the sessions that this flow has closed, even after a panic.
     struct CloseGuard<'a>(&'a Arc<Node>, FlowId);
     impl Drop for CloseGuard<'_> {
@@ -34,7 +34,7 @@ pub(super) async fn carry(node: Arc<Node>, stream: Stream, handle: FlowHandle) {
     }
     debug!(peer = %handle.peer, flow = handle.id.0, "flow opened");
     let carried = CloseGuard(&node, handle.id);
-    let mut stream = Patient::new(stream.behind(node.sip_gate()), KERNEL_PATIENCE);
+    let mut stream = Patient::new(stream.behind(node.sip_gate()), KERNEL_TIMEOUT);
     let end = flow::run(&mut stream, &handle, node.flow_options, &node.tap, |message| {
         let counter = if message.method().is_some() { &node.counters.requests } else { &node.counters.responses };
         counter.fetch_add(1, Ordering::Relaxed);

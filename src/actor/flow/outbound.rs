@@ -83,7 +83,7 @@ async fn open(node: Arc<Node>, hop: NextHop, has_next: bool) {
                 inbox.do_send(DeliveryStatus::Sent { cseq, message, flow: handle.id });
             }
             leads(&node, hop, handle.id);
-            connection::carry(node, stream, handle).await;
+            connection::run_connection(node, stream, handle).await;
         }
         Err(error) => {
             node.counters.count("connect", "failed");
@@ -106,7 +106,7 @@ pub async fn open_ahead(node: &Arc<Node>, hop: NextHop) -> std::io::Result<()> {
     let stream = (node.connect)(hop.clone()).await?;
     let handle = node.flows.open(None, SocketAddr::new(IpAddr::V4(Ipv4Addr::UNSPECIFIED), hop.port), hop.secure);
     leads(node, hop, handle.id);
-    connection::carry(node.clone(), stream, handle).await;
+    connection::run_connection(node.clone(), stream, handle).await;
     Ok(())
 }
 

@@ -49,7 +49,7 @@ impl Connection {
     /// Must be called on the link's own arbiter or local set.
     pub(super) fn open(generation: u64, connecting: Connecting, link: WeakAddr<LinkActor>) -> Self {
         let (writes, sentences) = mpsc::channel(WRITES_MAX);
-        let task = tokio::task::spawn_local(carry(generation, connecting, sentences, link));
+        let task = tokio::task::spawn_local(run_connection(generation, connecting, sentences, link));
         Self { generation, writes, task }
     }
 
@@ -65,7 +65,12 @@ impl Drop for Connection {
     }
 }
 
-async fn carry(generation: u64, connecting: Connecting, sentences: mpsc::Receiver<Vec<u8>>, link: WeakAddr<LinkActor>) {
+async fn run_connection(
+    generation: u64,
+    connecting: Connecting,
+    sentences: mpsc::Receiver<Vec<u8>>,
+    link: WeakAddr<LinkActor>,
+) {
     let trouble = match connecting.await {
         Err(error) => Trouble::ConnectFailed(error.to_string().into()),
         Ok(stream) => {

@@ -43,7 +43,7 @@ impl LinkActor {
         match outputs {
             Ok(outputs) => {
                 for output in outputs {
-                    if let Some(input) = self.carry_out_output(output) {
+                    if let Some(input) = self.handle_output(output) {
                         self.decide(input, ctx);
                     }
                 }
@@ -57,7 +57,7 @@ impl LinkActor {
     }
 
     /// Writes bytes at once. Returns the input for the machine, if there is one.
-    pub(super) fn carry_out_output(&mut self, output: Output) -> Option<Input> {
+    pub(super) fn handle_output(&mut self, output: Output) -> Option<Input> {
         let generation = self.machine.generation();
         let is_written = match output {
             Output::Received(received) => {
@@ -115,11 +115,11 @@ impl LinkActor {
     }
 
     /// Counts everything that cannot be decoded, and logs each kind once.
-    fn not_understood(&mut self, why: &str) {
+    fn not_understood(&mut self, reason: &str) {
         (self.on_unreadable)();
-        if self.unreadable.len() < UNREADABLE_KINDS_MAX && self.unreadable.insert(why.into()) {
-            tracing::warn!(link = %self.config.name, why, "the PBX sent something that cannot be read; logged once");
+        if self.unreadable.len() < UNREADABLE_KINDS_MAX && self.unreadable.insert(reason.into()) {
+            tracing::warn!(link = %self.config.name, why = reason, "the PBX sent something that cannot be read; logged once");
         }
-        self.last_unreadable = Some(why.into());
+        self.last_unreadable = Some(reason.into());
     }
 }

@@ -16,7 +16,7 @@ use crate::id::SessionId;
 /// Time-out for the whole answer.
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(3);
 /// A phone system reports an unregistered phone this long after the monitor has started.
-const REPORT_WITHIN: Duration = Duration::from_millis(300);
+const REPORT_TIMEOUT: Duration = Duration::from_millis(300);
 
 /// Whether each phone is registered. A phone that is missing here is not known to be either.
 pub type Registered = BTreeMap<String, bool>;
@@ -84,14 +84,16 @@ impl Handler<FromLink> for PhoneProbe {
                         self.monitors.insert(xref, device.clone());
                         self.registered.entry(device).or_insert(true);
                     }
-                    Ok(Outcome::Failed(why)) if why.value().is_some_and(|why| why.contains("OutOfService")) => {
+                    Ok(Outcome::Failed(reason))
+                        if reason.value().is_some_and(|reason| reason.contains("OutOfService")) =>
+                    {
                         self.registered.insert(device, false);
                     }
                     _ => {}
                 }
                 self.answered += 1;
                 if self.answered == self.devices.len() {
-                    ctx.run_later(REPORT_WITHIN, Self::finish);
+                    ctx.run_later(REPORT_TIMEOUT, Self::finish);
                 }
             }
             FromLink::Event(event) => {

@@ -15,7 +15,7 @@ use crate::machine::link::LinkState;
 /// Monitors that wait for their session. Further sessions start their own.
 const PREPARED_MAX: usize = 512;
 /// A monitor whose session has not come within this time is stopped.
-pub(super) const KEPT_MS: u64 = 10_000;
+pub(super) const RETENTION_MS: u64 = 10_000;
 
 /// In the order of their deadlines.
 #[derive(Debug, Default)]
@@ -72,7 +72,7 @@ impl Handler<Prepare> for LinkActor {
         if is_known || is_exclusive || self.machine.state() != LinkState::Up || self.prepared.0.len() >= PREPARED_MAX {
             return;
         }
-        let until = self.clock.now().after_ms(KEPT_MS);
+        let until = self.clock.now().after_ms(RETENTION_MS);
         self.prepared.0.push_back(Monitor { session: session.clone(), device: device.clone(), xref: None, until });
         let start = Service::MonitorStart { object: MonitorObject::Device(device), line: None };
         self.ask(Owner::Prepared { session, _pending: pending }, start, self.config.request_timeout_ms, ctx);

@@ -17,7 +17,7 @@ use crate::actor::tasks::has_panicked;
 use crate::cti::centre::CentreAsk;
 use crate::machine::link::LinkState;
 
-const REASON_WITHIN: Duration = Duration::from_millis(200);
+const REASON_TIMEOUT: Duration = Duration::from_millis(200);
 
 impl LinkActor {
     /// Runs this link as `entry` of a node. `start` starts the actor. The sessions of a former actor bind to this one.
@@ -74,8 +74,8 @@ async fn follow(node: &Node, entry: &LinkEntry, mut state: watch::Receiver<LinkS
             entry.set_up(is_up);
             node.counters.count("link", if is_up { "up" } else { "down" });
             given_up_at = leave_at();
-            let why = if is_up { None } else { reason(entry).await };
-            node.record_link(&entry.name, is_up, why);
+            let cause = if is_up { None } else { reason(entry).await };
+            node.record_link(&entry.name, is_up, cause);
         }
         let is_down_too_long = async {
             match given_up_at.filter(|_| !is_up) {
@@ -98,5 +98,5 @@ async fn follow(node: &Node, entry: &LinkEntry, mut state: watch::Receiver<LinkS
 /// Why the link is down. `None`: the cause is unknown.
 async fn reason(entry: &LinkEntry) -> Option<String> {
     let mail = entry.mail()?;
-    timeout(REASON_WITHIN, mail.status.send(AskStatus)).await.ok()?.ok()?.last_error
+    timeout(REASON_TIMEOUT, mail.status.send(AskStatus)).await.ok()?.ok()?.last_error
 }

@@ -104,7 +104,7 @@ impl LinkActor {
                     (self.on_sent)(ticket, session);
                     trace::sent(&self.tap, &self.config.name, session, service);
                 }
-                outputs.into_iter().filter_map(|output| self.carry_out_output(output)).collect()
+                outputs.into_iter().filter_map(|output| self.handle_output(output)).collect()
             }
             Err(error) => {
                 tracing::warn!(link = %self.config.name, unsayable = %error, "service not sent");

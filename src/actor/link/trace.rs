@@ -13,7 +13,7 @@ pub(super) fn sent(tap: &Tap, link: &str, session: &SessionId, service: Service)
 pub(super) fn received(tap: &Tap, link: &str, session: &SessionId, result: &Result<Outcome, LinkFailed>) {
     tap.cti(Way::In, link, session, || match result {
         Ok(outcome) => written(Payload::Outcome(outcome.clone())),
-        Err(why) => (format!("no answer: {why}"), Vec::new()),
+        Err(error) => (format!("no answer: {error}"), Vec::new()),
     });
 }
 

@@ -44,7 +44,7 @@ impl Node {
         let (node, to) = (self.clone(), to.to_owned());
         Box::pin(async move {
             let peers = node.peers.as_ref().ok_or("this node is alone")?;
-            node.gate().pass_within(PEER_HOLD_MAX).await.map_err(|why| why.to_string())?;
+            node.gate().pass_within(PEER_HOLD_MAX).await.map_err(|error| error.to_string())?;
             peers.send(&to, message).await
         })
     }

@@ -62,8 +62,8 @@ impl Routes {
     /// resumed sessions have the same endpoint, the one that began later stays.
     pub fn enter(&self, session: &Session, mail: SessionMail, is_new: bool) -> Entered {
         let mut table = self.write();
-        let former = table.former(&session.id);
-        let last_flows = former.as_ref().map(|handle| handle.last_flows.clone()).unwrap_or_default();
+        let previous = table.former(&session.id);
+        let last_flows = previous.as_ref().map(|handle| handle.last_flows.clone()).unwrap_or_default();
         let handle = SessionHandle::new(Arc::new(mail), last_flows.clone());
         if let Some(flow) = table.router.started(&session.id, dialog(session), handle.clone()) {
             last_flows.set(flow);
@@ -180,9 +180,9 @@ impl Routes {
     }
 
     /// The session controls another phone. A later sign-in at its endpoint must still replace it.
-    pub fn phone_changed(&self, session: &Session, former: &Appearance) {
+    pub fn phone_changed(&self, session: &Session, previous: &Appearance) {
         self.write().set_system(session);
-        let endpoints = [&former.device, &session.appearance.device].map(|device| endpoint_of(session, device));
+        let endpoints = [&previous.device, &session.appearance.device].map(|device| endpoint_of(session, device));
         let [Some(before), Some(now)] = endpoints else { return };
         let mut table = self.write();
         if table.endpoints.get(before.as_str()).is_some_and(|held| held.session == session.id)
@@ -215,9 +215,9 @@ impl Routes {
     }
 
     /// The session at this endpoint that `by` replaces. It began at the same time or earlier.
-    pub fn older_at_endpoint(&self, endpoint: &str, by: &SessionId, began: Moment) -> Option<SessionHandle> {
+    pub fn older_at_endpoint(&self, endpoint: &str, by: &SessionId, started_at: Moment) -> Option<SessionHandle> {
         let table = self.read();
-        let held = table.endpoints.get(endpoint).filter(|held| held.session != *by && held.began <= began)?;
+        let held = table.endpoints.get(endpoint).filter(|held| held.session != *by && held.began <= started_at)?;
         table.router.running().get(&held.session).cloned()
     }
 
@@ -239,13 +239,13 @@ impl Routes {
     /// Waits until `is_so` returns true, and checks it whenever a session has moved. False: not `within` this
     /// time.
     pub async fn until(&self, within: Duration, is_so: impl Fn() -> bool) -> bool {
-        let began = Instant::now();
+        let started_at = Instant::now();
         loop {
             let moved = self.moved.notified();
             if is_so() {
                 return true;
             }
-            if tokio::time::timeout(within.saturating_sub(began.elapsed()), moved).await.is_err() {
+            if tokio::time::timeout(within.saturating_sub(started_at.elapsed()), moved).await.is_err() {
                 return is_so();
             }
         }
@@ -279,7 +279,7 @@ impl Table {
         let endpoint = endpoint_key(session)?;
         let other = self.endpoints.get(endpoint.as_str()).filter(|held| held.session != session.id);
         let other = other.and_then(|held| Some((held.began, self.router.running().get(&held.session)?.clone())));
-        if !is_new && other.as_ref().is_some_and(|(began, _)| *began > session.began) {
+        if !is_new && other.as_ref().is_some_and(|(started_at, _)| *started_at > session.began) {
             return Some(handle);
         }
         self.endpoints.insert(endpoint.into(), Endpoint { session: session.id.clone(), began: session.began });

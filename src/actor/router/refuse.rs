@@ -8,16 +8,16 @@ use crate::machine::transaction::OpenRequest;
 use crate::sip::{Message, reason_of};
 
 /// If the session may run again, the client's dialog must survive. If the session has ended, the answer is 481.
-pub fn refuse(node: &Node, flow: FlowId, request: &Message, why: NotRouted) {
-    match why {
+pub fn refuse(node: &Node, flow: FlowId, request: &Message, reason: NotRouted) {
+    match reason {
         NotRouted::Later(TryLater::NoQuorum) => node.counters.count("sip", "no_quorum"),
         NotRouted::Later(TryLater::QueueFull) => node.counters.count("session", "mailbox_full"),
         _ => {}
     }
     answer(node, flow, request, |open| {
         let rules = node.rules.load();
-        match why {
-            NotRouted::Later(why) => why.response(&rules, open),
+        match reason {
+            NotRouted::Later(reason) => reason.response(&rules, open),
             NotRouted::NoDialog { has_ended } => open.response_after_end(&rules, has_ended),
         }
     });

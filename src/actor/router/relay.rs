@@ -60,7 +60,7 @@ impl PeerMessage {
     /// Decodes the JSON line and returns the rest as the SIP message, which may be empty.
     pub fn read(bytes: &[u8]) -> Result<(Self, Bytes), String> {
         let end = memchr::memchr(b'\n', bytes).ok_or("a peer message without its JSON line")?;
-        let peer_message = serde_json::from_slice(&bytes[..end]).map_err(|why| why.to_string())?;
+        let peer_message = serde_json::from_slice(&bytes[..end]).map_err(|error| error.to_string())?;
         Ok((peer_message, Bytes::copy_from_slice(&bytes[end + 1..])))
     }
 }
@@ -117,7 +117,7 @@ pub(super) async fn to_call(node: &Arc<Node>, owner: &str, call: &SessionId, flo
 
 /// Sends the messages that are queued at `handle` to the node that has its connection, in order, until the queue is
 /// closed. Returns the first message that this node has not taken.
-pub(crate) async fn carry(
+pub(crate) async fn forward_queue(
     node: &Arc<Node>,
     to: &str,
     handle: &FlowHandle,
@@ -178,9 +178,9 @@ pub async fn ask_successor(node: &Arc<Node>, successor: &str, peer_message: Peer
 }
 
 /// Notifies every other data node of a sign-in. This may end an older session of the same endpoint there.
-pub fn supersede_elsewhere(node: &Arc<Node>, endpoint: String, by: SessionId, began: Moment) {
+pub fn supersede_elsewhere(node: &Arc<Node>, endpoint: String, by: SessionId, started_at: Moment) {
     let Some(peers) = node.peers.clone() else { return };
-    let Some(bytes) = (PeerMessage::Supersede { endpoint, by, began }).with(&[]) else { return };
+    let Some(bytes) = (PeerMessage::Supersede { endpoint, by, began: started_at }).with(&[]) else { return };
     let node = node.clone();
     tasks::spawn("sign-in sent to the other nodes", async move {
         for name in peers.other_data_nodes() {
@@ -192,5 +192,5 @@ pub fn supersede_elsewhere(node: &Arc<Node>, endpoint: String, by: SessionId, be
 
 async fn send(node: &Arc<Node>, to: &str, peer_message: Vec<u8>) -> Result<PeerReply, String> {
     let answer = node.send_to_peer(to, peer_message).await?;
-    serde_json::from_slice(&answer).map_err(|why| why.to_string())
+    serde_json::from_slice(&answer).map_err(|error| error.to_string())
 }

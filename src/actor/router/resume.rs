@@ -12,7 +12,7 @@ use crate::sip::Message;
 use crate::store::CommitError;
 
 /// Interval between two checks for a quorum.
-const RESUME_PAUSE_MS: u64 = 50;
+const QUORUM_POLL_MS: u64 = 50;
 
 /// Waits until the state of the record is known, then starts the session if this node still owns it. The request that
 /// it was handling is routed again to the current owner. If the record already contains the request, it counts as a
@@ -28,7 +28,7 @@ pub(crate) fn resume(node: Arc<Node>, id: SessionId, at_work: Option<(FlowId, Bo
 async fn resume_when_known(node: &Arc<Node>, id: &SessionId, at_work: Option<(FlowId, Box<Message>)>) {
     // Meanwhile the router answers 503.
     while let Err(error @ (CommitError::NoQuorum | CommitError::Closed)) = node.records.store().catch_up().await {
-        tokio::time::sleep(Duration::from_millis(RESUME_PAUSE_MS)).await;
+        tokio::time::sleep(Duration::from_millis(QUORUM_POLL_MS)).await;
         // A closed store fails every commit at once. The pause keeps the session from restarting in a busy loop.
         if error == CommitError::Closed {
             break;

@@ -70,7 +70,7 @@ fn sign_in(node: &Arc<Node>, flow: &FlowHandle, invite: Box<Message>, open: Open
                     tasks::spawn("sign-in", async move {
                         let signing_in = async {
                             let mut done = commit.await;
-                            if done.as_ref().is_err_and(|why| !why.is_definite()) {
+                            if done.as_ref().is_err_and(|error| !error.is_definite()) {
                                 let expected = Expected::written(&session);
                                 if let Some(version) = resolve::is_committed(node.clone(), id.clone(), expected).await {
                                     done = Ok(version);

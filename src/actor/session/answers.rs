@@ -30,7 +30,7 @@ pub(super) struct Answers {
     /// The last one, with its time and its flow.
     recent: Option<(Moment, FlowId, Bytes)>,
     /// Answers for which a connection is being opened.
-    on_their_way: VecDeque<Rerouted>,
+    in_flight: VecDeque<Rerouted>,
     /// Answers that no connection accepted. They are sent over the dialog's next connection.
     undelivered: VecDeque<(Moment, Bytes)>,
     /// Our requests that must not overtake an answer.
@@ -79,7 +79,7 @@ impl SessionActor {
     /// would arrive much later, and hold back the session's events until then.
     fn drop_copies_of(&mut self, answer: &Message, ctx: &mut Context<Self>) {
         self.answers.undelivered.retain(|(_, other)| !is_copy(other, answer));
-        self.answers.on_their_way.retain(|rerouted| !is_copy(&rerouted.answer, answer));
+        self.answers.in_flight.retain(|rerouted| !is_copy(&rerouted.answer, answer));
         self.send_behind(ctx);
     }
 
@@ -98,12 +98,12 @@ impl SessionActor {
         }
         let hops =
             Message::parse(&answer).map(|message| self.session.hops_of_answer(&self.node.rules.load(), &message));
-        self.answers.on_their_way.push_back(Rerouted { answer, hops: hops.unwrap_or_default().into() });
-        self.try_next_hop(self.answers.on_their_way.len() - 1, ctx);
+        self.answers.in_flight.push_back(Rerouted { answer, hops: hops.unwrap_or_default().into() });
+        self.try_next_hop(self.answers.in_flight.len() - 1, ctx);
     }
 
     fn try_next_hop(&mut self, at: usize, ctx: &mut Context<Self>) {
-        let Some(rerouted) = self.answers.on_their_way.get_mut(at) else { return };
+        let Some(rerouted) = self.answers.in_flight.get_mut(at) else { return };
         let answer = rerouted.answer.clone();
         if let Some(hop) = rerouted.hops.pop_front() {
             let wanted = Wanted {
@@ -118,7 +118,7 @@ impl SessionActor {
             }
             return;
         }
-        self.answers.on_their_way.remove(at);
+        self.answers.in_flight.remove(at);
         if self.answers.undelivered.len() >= UNDELIVERED_MAX {
             self.answers.undelivered.pop_front();
         }
@@ -128,7 +128,7 @@ impl SessionActor {
     }
 
     fn answer_sent(&mut self, answer: &Bytes, flow: FlowId, ctx: &mut Context<Self>) {
-        self.answers.on_their_way.retain(|rerouted| rerouted.answer != answer);
+        self.answers.in_flight.retain(|rerouted| rerouted.answer != answer);
         self.answered_over(flow, answer.clone());
         self.send_behind(ctx);
     }
@@ -162,7 +162,7 @@ impl SessionActor {
 
     /// Sends a request of ours, after the last message to the client.
     pub(super) fn send(&mut self, message: Message, next_hop: NextHop, ctx: &mut Context<Self>) {
-        if !self.answers.on_their_way.is_empty() {
+        if !self.answers.in_flight.is_empty() {
             return self.answers.behind.push_back((message, next_hop));
         }
         self.node.counters.count("sip_sent", "requests");
@@ -185,7 +185,7 @@ impl SessionActor {
     }
 
     fn send_behind(&mut self, ctx: &mut Context<Self>) {
-        if self.answers.on_their_way.is_empty() {
+        if self.answers.in_flight.is_empty() {
             for (message, next_hop) in std::mem::take(&mut self.answers.behind) {
                 self.send(message, next_hop, ctx);
             }
@@ -199,7 +199,7 @@ impl SessionActor {
             DeliveryStatus::Undelivered { cseq: Some(cseq), .. } => self.take(Input::Undeliverable { cseq }, ctx),
             DeliveryStatus::Sent { cseq: None, message, flow } => self.answer_sent(&message, flow, ctx),
             DeliveryStatus::Undelivered { cseq: None, message } => {
-                let at = self.answers.on_their_way.iter().position(|rerouted| rerouted.answer == message);
+                let at = self.answers.in_flight.iter().position(|rerouted| rerouted.answer == message);
                 if let Some(at) = at {
                     self.try_next_hop(at, ctx);
                 }
@@ -231,7 +231,7 @@ impl SessionActor {
 
     /// Runs before a deadline is checked. If the client does not answer an event and now uses another
     /// connection, the event's connection counts as lost.
-    pub(super) fn look_at_flows(&mut self, ctx: &mut Context<Self>) {
+    pub(super) fn check_flows(&mut self, ctx: &mut Context<Self>) {
         let now = self.now();
         self.answers.recent.take_if(|(since, ..)| since.after_ms(RECENT_MS) <= now);
         let received_on = self.last_flows.received();

@@ -28,12 +28,12 @@ struct Live {
 }
 
 impl Live {
-    fn new(id: &str, call: &Call, own: [&str; 2], began: Moment) -> Self {
+    fn new(id: &str, call: &Call, own: [&str; 2], started_at: Moment) -> Self {
         let is_outgoing = match call.calling.as_device() {
             Some(caller) => own.contains(&caller),
             None => call.local != LocalState::Alerting,
         };
-        Self { id: id.to_owned(), began, answered: None, with: String::new(), is_outgoing }
+        Self { id: id.to_owned(), began: started_at, answered: None, with: String::new(), is_outgoing }
     }
 
     fn update(&mut self, call: &Call, now: Moment) {
@@ -97,11 +97,17 @@ impl CallLog {
     }
 
     /// Returns the calls that have ended. `own`: the names of the user's phone.
-    fn update(&mut self, calls: &Calls, began: &BTreeMap<String, Moment>, own: [&str; 2], now: Moment) -> Vec<Live> {
+    fn update(
+        &mut self,
+        calls: &Calls,
+        started_at: &BTreeMap<String, Moment>,
+        own: [&str; 2],
+        now: Moment,
+    ) -> Vec<Live> {
         for (id, call) in &calls.0 {
             let known = self.0.iter().position(|live| live.id == *id);
             let at = known.unwrap_or_else(|| {
-                self.0.push(Live::new(id, call, own, began.get(id).copied().unwrap_or(now)));
+                self.0.push(Live::new(id, call, own, started_at.get(id).copied().unwrap_or(now)));
                 self.0.len() - 1
             });
             self.0[at].update(call, now);

@@ -37,7 +37,7 @@ impl SessionActor {
         Some((appearance, link))
     }
 
-    pub(super) fn phone_changed(&mut self, former: &Appearance, former_link: &str, ctx: &mut Context<Self>) {
+    pub(super) fn phone_changed(&mut self, previous: &Appearance, former_link: &str, ctx: &mut Context<Self>) {
         let Appearance { sip, device, .. } = &self.session.appearance;
         info!(
             session = %self.session.id, user = %sip, device = %masked(device), link = %self.session.link,
@@ -45,7 +45,7 @@ impl SessionActor {
         );
         self.node.counters.count("session", "phone_chosen");
         self.node.tap.meets(&self.session.id, sip, device);
-        self.node.routes.phone_changed(&self.session, former);
+        self.node.routes.phone_changed(&self.session, previous);
         if self.session.link != former_link {
             if let Some(link) = &self.link {
                 // Ignores the mailbox's bound: sent once per choice.

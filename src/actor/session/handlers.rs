@@ -17,7 +17,7 @@ impl Handler<SessionNotice> for SessionActor {
 
     fn handle(&mut self, notice: SessionNotice, ctx: &mut Self::Context) {
         match notice {
-            SessionNotice::End(why) => self.take(Input::Retire { why }, ctx),
+            SessionNotice::End(reason) => self.take(Input::Retire { why: reason }, ctx),
             SessionNotice::BindAgain { link } if *link == *self.session.link => self.bind(ctx),
             SessionNotice::LeaveLink { link } if *link == *self.session.link => self.leave_link(ctx),
             SessionNotice::BindAgain { .. } | SessionNotice::LeaveLink { .. } => {}

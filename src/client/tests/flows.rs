@@ -134,8 +134,8 @@ async fn connections_kept_up_come_back_by_themselves() {
 async fn without_any_connection_nothing_was_sent() {
     let front_end = FrontEnd::new(FrontEndOptions::direct());
     let alice = front_end.user(alice());
-    let why = alice.hold("4720").await.expect_err("no connection");
-    assert_eq!((why.clone(), why.is_definite()), (Unanswered::NotSent, true));
+    let reason = alice.hold("4720").await.expect_err("no connection");
+    assert_eq!((reason.clone(), reason.is_definite()), (Unanswered::NotSent, true));
 }
 
 #[tokio::test]

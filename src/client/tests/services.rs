@@ -90,8 +90,8 @@ async fn a_service_without_an_answer_is_unknown_after_32_seconds() {
     let rig = Rig::signed_in().await;
     rig.gateway.set_silent(true);
     let started = tokio::time::Instant::now();
-    let why = rig.user.make_call("tel:+14255550202").await.expect_err("no answer");
-    assert_eq!((why.clone(), why.is_definite()), (crate::client::Unanswered::TimedOut, false));
+    let reason = rig.user.make_call("tel:+14255550202").await.expect_err("no answer");
+    assert_eq!((reason.clone(), reason.is_definite()), (crate::client::Unanswered::TimedOut, false));
     assert_eq!(started.elapsed().as_secs(), 32);
     let entries = rig.history.entries();
     let Some(What::Operation(op)) = entries.last().map(|e| &e.what) else { panic!("no operation") };

@@ -146,13 +146,13 @@ async fn a_refused_invite_is_acknowledged_on_its_own_hop() {
         retry_after_s: Some(17),
         is_repeat,
     };
-    let why = refused(false);
-    assert!(why.is_definite() && !refused(true).is_definite());
+    let reason = refused(false);
+    assert!(reason.is_definite() && !refused(true).is_definite());
     let sip =
         |status, retry_after_s| Unanswered::Sip { status, reason: String::new(), retry_after_s, is_repeat: false };
     assert!(sip(500, Some(1)).is_for_now() && sip(500, Some(1)).is_definite(), "later, so nothing was done");
     assert!(!sip(500, None).is_for_now() && !sip(500, None).is_definite(), "the outcome is unknown");
-    assert_eq!(rig.user.sign_in().await, Err(SignInError::Invite(why)));
+    assert_eq!(rig.user.sign_in().await, Err(SignInError::Invite(reason)));
     rig.gateway.until(|all| (all.len() == 2).then_some(())).await;
     let received = rig.gateway.received();
     assert_eq!(brief(&received[1].1), "ACK");

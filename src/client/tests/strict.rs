@@ -56,16 +56,16 @@ async fn an_older_event_that_comes_again_is_refused_500_and_known_as_a_repetitio
 async fn events_swapped_before_they_were_numbered_are_noticed_by_the_call() {
     let rig = Rig::signed_in().await;
     rig.events(&["D04", "D07", "D06"]).await;
-    let surprise = Surprise::OutOfOrder { call: "4720".into(), event: "DeliveredEvent", after: "EstablishedEvent" };
-    assert_eq!(rig.user.violations(), [Violation::Call(surprise)]);
+    let unexpected = Surprise::OutOfOrder { call: "4720".into(), event: "DeliveredEvent", after: "EstablishedEvent" };
+    assert_eq!(rig.user.violations(), [Violation::Call(unexpected)]);
 }
 
 #[tokio::test]
 async fn the_end_of_a_call_may_be_its_first_event_if_an_answer_has_named_the_call() {
     let rig = Rig::signed_in().await;
     rig.events(&["D10"]).await;
-    let surprise = Surprise::UnknownCall { call: "4720".into(), event: "ConnectionClearedEvent" };
-    assert_eq!(rig.user.violations(), [Violation::Call(surprise)]);
+    let unexpected = Surprise::UnknownCall { call: "4720".into(), event: "ConnectionClearedEvent" };
+    assert_eq!(rig.user.violations(), [Violation::Call(unexpected)]);
 
     let rig = Rig::signed_in().await;
     rig.user.make_call("tel:+14255550202").await.expect("answered");
@@ -91,8 +91,8 @@ async fn a_repeated_number_is_answered_and_not_applied_again() {
 async fn the_same_event_under_two_numbers_is_noticed() {
     let rig = Rig::signed_in().await;
     rig.events(&["C01", "C01"]).await;
-    let surprise = Surprise::Repeated { call: "4711".into(), event: "DeliveredEvent" };
-    assert_eq!(rig.user.violations(), [Violation::Call(surprise)]);
+    let unexpected = Surprise::Repeated { call: "4711".into(), event: "DeliveredEvent" };
+    assert_eq!(rig.user.violations(), [Violation::Call(unexpected)]);
 }
 
 #[tokio::test]
@@ -111,8 +111,8 @@ async fn an_event_with_another_cross_reference_is_dropped() {
 async fn an_event_for_a_call_that_ended_is_noticed() {
     let rig = Rig::signed_in().await;
     rig.events(&["C01", "C05", "C09", "C07"]).await;
-    let surprise = Surprise::AfterEnd { call: "4711".into(), event: "ConnectionClearedEvent" };
-    assert_eq!(rig.user.violations(), [Violation::Call(surprise)]);
+    let unexpected = Surprise::AfterEnd { call: "4711".into(), event: "ConnectionClearedEvent" };
+    assert_eq!(rig.user.violations(), [Violation::Call(unexpected)]);
 }
 
 #[tokio::test]
@@ -242,8 +242,8 @@ async fn the_outcome_of_another_service_is_no_outcome() {
 async fn a_denied_dialog_is_noticed() {
     let rig = Rig::signed_in().await;
     rig.gateway.tamper(|m| m.start = Message::response(481, "Call Leg/Transaction Does Not Exist").start);
-    let why = rig.user.hold("4720").await.expect_err("denied");
-    assert!(matches!(why, Unanswered::Sip { status: 481, .. }) && why.is_definite());
+    let reason = rig.user.hold("4720").await.expect_err("denied");
+    assert!(matches!(reason, Unanswered::Sip { status: 481, .. }) && reason.is_definite());
     assert_eq!(rig.user.violations(), [Violation::DialogDenied { method: "INFO".into(), status: 481 }]);
 }
 

@@ -280,8 +280,8 @@ fn a_stopped_monitor_clears_the_view() {
 #[test]
 fn events_of_an_unknown_call_are_unexpected() {
     let unknown = |sample: &str, call: &str, event| {
-        let surprise = Surprise::UnknownCall { call: call.to_owned(), event };
-        assert_eq!(view().apply(&sample_event(sample)), [surprise]);
+        let unexpected = Surprise::UnknownCall { call: call.to_owned(), event };
+        assert_eq!(view().apply(&sample_event(sample)), [unexpected]);
     };
     unknown("E03", "4730", "HeldEvent");
     unknown("E06", "4730", "RetrievedEvent");
@@ -307,8 +307,8 @@ fn a_call_forwarded_at_once_passes_by_and_one_diverted_later_must_have_rung() {
     let mut view = view();
     assert_eq!(view.apply(&diverted("callForwardImmediate")), []);
     assert!(view.calls().is_empty() && view.has_ended("1"));
-    let surprise = Surprise::UnknownCall { call: "1".to_owned(), event: "DivertedEvent" };
-    assert_eq!(CallView::new(LINE).apply(&diverted("callForwardNoAnswer")), [surprise]);
+    let unexpected = Surprise::UnknownCall { call: "1".to_owned(), event: "DivertedEvent" };
+    assert_eq!(CallView::new(LINE).apply(&diverted("callForwardNoAnswer")), [unexpected]);
 }
 
 #[test]

@@ -23,7 +23,7 @@ pub const LISTED: &str = "listed";
 pub const MODULES_CHECKED: &str = "modules";
 
 /// Time-out of `FullyBooted`. An Asterisk that has started sends it at once, but only to users who may read `system`.
-const BOOTED_WITHIN_MS: u64 = 4_000;
+const BOOT_TIMEOUT_MS: u64 = 4_000;
 
 /// One action for each write permission. Its parameters are missing, so it does nothing. The refusal shows
 /// whether the user has the permission.
@@ -57,7 +57,7 @@ impl Login {
     pub fn send_own(&mut self, request: LinkRequest, user: &str, secret: &str, now: Moment) -> Option<Output> {
         let (action, id) = match request {
             LinkRequest::Login => {
-                self.boots_until = (!self.reports_boot).then(|| now.after_ms(BOOTED_WITHIN_MS));
+                self.boots_until = (!self.reports_boot).then(|| now.after_ms(BOOT_TIMEOUT_MS));
                 let login = Action::new("Login").with("Username", user).with("Secret", secret);
                 (login.with("Events", "system,call"), LOGIN)
             }

@@ -133,7 +133,7 @@ impl AsteriskDriver {
         let Some(change) = self.channels.apply(event, block, now) else { return };
         self.follow_up(event, block, &change, now, outputs);
         match event {
-            "Newchannel" => self.channel_began(block, outputs),
+            "Newchannel" => self.on_new_channel(block, outputs),
             "BlindTransfer" if block.get("Result") == "Success" => {
                 let id = block.get("TransfererUniqueid");
                 let call = self.channels.get(id).map_or(original(id), |own| &own.call);
@@ -155,7 +155,7 @@ impl AsteriskDriver {
     }
 
     /// A phone's own call shows its name, and whether it has remote control.
-    fn channel_began(&mut self, block: &Block, outputs: &mut Vec<Output>) {
+    fn on_new_channel(&mut self, block: &Block, outputs: &mut Vec<Output>) {
         let Some(channel) = self.channels.get(block.get("Uniqueid")) else { return };
         if let Some(Purpose::Call(_)) = channel.purpose() {
             return self.monitors.initiated(channel, outputs);

@@ -16,8 +16,8 @@ pub const SURVEY: &str = "survey";
 const FIRST_AFTER_MS: u64 = 5_000;
 const AGAIN_AFTER_MS: u64 = 3_600_000;
 /// Pause after each answer. Calls have priority.
-const PAUSE_MS: u64 = 20;
-const ANSWERS_WITHIN_MS: u64 = 30_000;
+const DELAY_MS: u64 = 20;
+const RESPONSE_TIMEOUT_MS: u64 = 30_000;
 /// Phones in one round.
 const PHONES_MAX: usize = 20_000;
 
@@ -26,7 +26,7 @@ pub struct Survey {
     /// When the next round may begin.
     due: Option<Moment>,
     /// A question is open until `until`, or else the next one follows then.
-    is_asking: bool,
+    is_pending: bool,
     until: Option<Moment>,
     waiting: Vec<Arc<str>>,
     /// The phone of the open question.
@@ -49,7 +49,7 @@ impl Survey {
     }
 
     fn ask(&mut self, action: Action, now: Moment) -> Output {
-        (self.is_asking, self.until) = (true, Some(now.after_ms(ANSWERS_WITHIN_MS)));
+        (self.is_pending, self.until) = (true, Some(now.after_ms(RESPONSE_TIMEOUT_MS)));
         Output::Write(action.written(SURVEY))
     }
 
@@ -64,9 +64,9 @@ impl Survey {
 
     /// A question is answered or refused. Returns the phones of this round if it has ended.
     pub fn answered(&mut self, now: Moment) -> Option<BTreeSet<Arc<str>>> {
-        let is_over = self.waiting.is_empty() && self.is_asking;
-        self.is_asking = false;
-        self.until = (!self.waiting.is_empty()).then(|| now.after_ms(PAUSE_MS));
+        let is_over = self.waiting.is_empty() && self.is_pending;
+        self.is_pending = false;
+        self.until = (!self.waiting.is_empty()).then(|| now.after_ms(DELAY_MS));
         is_over.then(|| {
             self.due = Some(now.after_ms(AGAIN_AFTER_MS));
             std::mem::take(&mut self.listed)
@@ -79,11 +79,11 @@ impl Survey {
 
     pub fn tick(&mut self, now: Moment) -> Option<Output> {
         self.until.take_if(|until| *until <= now)?;
-        if self.is_asking {
+        if self.is_pending {
             // Asterisk has too much to do.
             self.waiting.clear();
             self.listed.clear();
-            (self.is_asking, self.due) = (false, Some(now.after_ms(AGAIN_AFTER_MS)));
+            (self.is_pending, self.due) = (false, Some(now.after_ms(AGAIN_AFTER_MS)));
         }
         let phone = self.waiting.pop()?;
         self.asked = Some(phone.clone());

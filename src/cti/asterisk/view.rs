@@ -13,9 +13,9 @@ use crate::id::Moment;
 use crate::machine::call::{CALLS_MAX, Call, PARTIES_MAX};
 
 /// A channel that has lost its neighbour usually ends or gets a new one within this time.
-const MOVES_WITHIN_MS: u64 = 300;
+const MOVE_TIMEOUT_MS: u64 = 300;
 /// Longest wait for an event or an answer that is certain to come.
-const FOLLOWS_WITHIN_MS: u64 = 2_000;
+const EVENT_TIMEOUT_MS: u64 = 2_000;
 /// Stands for a party without a number where CSTA needs a device id.
 pub const ANONYMOUS: &str = "anonymous";
 
@@ -78,7 +78,7 @@ impl<'a> Viewer<'a> {
 
     fn wait_for(&mut self, presentation: Presentation) {
         if let Presentation::Asked(at) = presentation {
-            self.wait(Some(at), FOLLOWS_WITHIN_MS);
+            self.wait(Some(at), EVENT_TIMEOUT_MS);
         }
     }
 
@@ -87,7 +87,7 @@ impl<'a> Viewer<'a> {
         match own.purpose() {
             Some(Purpose::Replaces(replaced)) if !own.is_attached() && !own.was_bridged => {
                 let is_alone = own.stage == Stage::Up && self.channels.get(replaced).is_none();
-                self.wait(own.moved_at.filter(|_| is_alone), FOLLOWS_WITHIN_MS);
+                self.wait(own.moved_at.filter(|_| is_alone), EVENT_TIMEOUT_MS);
                 is_alone
             }
             _ => own.dialled.is_some() || own.stage == Stage::Up || (own.dial.is_some() && own.has_rung),
@@ -106,7 +106,7 @@ impl<'a> Viewer<'a> {
             return leg;
         }
         if own.dial_is(DialState::Cancelled) {
-            self.wait(own.moved_at, MOVES_WITHIN_MS);
+            self.wait(own.moved_at, MOVE_TIMEOUT_MS);
         }
         let parties = self.parties(own, &mut leg.far);
         let device = DeviceRef::device(self.device);
@@ -116,7 +116,7 @@ impl<'a> Viewer<'a> {
             (None, _) => (DeviceRef::NotKnown, device),
         };
         if own.dialled.as_deref() == Some("") && matches!(own.purpose(), Some(Purpose::Call(_))) {
-            self.wait(own.moved_at, FOLLOWS_WITHIN_MS);
+            self.wait(own.moved_at, EVENT_TIMEOUT_MS);
         }
         let key = |(name, state): (DeviceRef, _)| (name.as_device().unwrap_or(ANONYMOUS).to_owned(), state);
         leg.call.parties = parties.into_iter().take(PARTIES_MAX).map(key).collect();
@@ -135,7 +135,7 @@ impl<'a> Viewer<'a> {
                 // Two calls of this device are being joined. One of its channels is about to end.
                 End::Party(other) if other.device() == own.device() && !is_alone => {
                     let joins = self.channels.bridged_with(own).filter_map(|member| member.moved_at).max();
-                    self.wait(joins, FOLLOWS_WITHIN_MS);
+                    self.wait(joins, EVENT_TIMEOUT_MS);
                     None
                 }
                 End::Party(other) => {
@@ -171,7 +171,7 @@ impl<'a> Viewer<'a> {
     fn in_dial_plan(&mut self, own: &Channel, channel: &Channel) -> Option<(DeviceRef, LocalState)> {
         let progress = channel.route.as_ref().map(|route| route.progress);
         if matches!(progress, None | Some(Progress::Answered)) {
-            self.wait(channel.moved_at, MOVES_WITHIN_MS);
+            self.wait(channel.moved_at, MOVE_TIMEOUT_MS);
         }
         let state = match progress {
             // Another program has originated the call.

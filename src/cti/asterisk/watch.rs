@@ -68,7 +68,7 @@ impl AsteriskDriver {
     ) {
         for id in &change.channels {
             if matches!(event, "DialBegin" | "DialEnd" | "BridgeEnter") {
-                self.ask_presentation(id, now, out);
+                self.request_presentation(id, now, out);
             }
             self.check_later(id, now);
         }
@@ -111,7 +111,7 @@ impl AsteriskDriver {
         }
     }
 
-    fn ask_presentation(&mut self, id: &str, now: Moment, outputs: &mut Vec<Output>) {
+    fn request_presentation(&mut self, id: &str, now: Moment, outputs: &mut Vec<Output>) {
         let is_shown = |channel: &&mut Channel| {
             let is_prompt = matches!(channel.purpose(), Some(Purpose::Call(_))) && channel.stage < Stage::Up;
             channel.is_party() && !channel.is_called_line() && !is_prompt

@@ -10,7 +10,7 @@ pub(super) mod wire;
 use self::app_session::AppSession;
 use self::parameters::Parameters;
 pub use self::system::SYSTEM;
-use self::wire::{Content, Decoded, Purpose, Wire};
+use self::wire::{Connection, Content, Decoded, RequestKind};
 use super::{Driver, EncodeError, LinkBroken, Output};
 use crate::config::{ApplicationSession, Cti};
 use crate::csta::{ED3, ED4, ED5, Failure, Outcome, Service};
@@ -21,7 +21,7 @@ const APPLICATION_ID: &str = "lyncpin";
 
 #[derive(Debug)]
 pub struct CstaDriver {
-    wire: Wire,
+    wire: Connection,
     parameters: Parameters,
     session_id: Option<String>,
     duration_s: u32,
@@ -31,7 +31,7 @@ pub struct CstaDriver {
 impl CstaDriver {
     pub fn new(link: &Cti) -> Self {
         Self {
-            wire: Wire::default(),
+            wire: Connection::default(),
             parameters: Parameters::default(),
             session_id: None,
             duration_s: link.session_duration_s,
@@ -40,15 +40,15 @@ impl CstaDriver {
     }
 
     fn interpret(&mut self, decoded: Decoded, now: Moment) -> Result<Vec<Output>, LinkBroken> {
-        if let Decoded::Answer { purpose: Purpose::Service(ticket), content: Content::Outcome(outcome) } = &decoded
+        if let Decoded::Answer { purpose: RequestKind::Service(ticket), content: Content::Outcome(outcome) } = &decoded
             && let Some(service) = self.parameters.again(*ticket, outcome)
         {
-            let bytes = self.wire.ask(Purpose::Service(*ticket), service, now)?;
+            let bytes = self.wire.ask(RequestKind::Service(*ticket), service, now)?;
             // `Noise`: the refusal also proves that the phone system responds.
             return Ok(vec![Output::WriteFor { ticket: *ticket, bytes }, Output::Received(Received::Noise)]);
         }
         Ok(vec![match decoded {
-            Decoded::Answer { purpose: Purpose::Login, content } => Output::Received(self.logged_in(content)),
+            Decoded::Answer { purpose: RequestKind::Login, content } => Output::Received(self.logged_in(content)),
             other => interpret(&self.wire, other)?,
         }])
     }
@@ -82,7 +82,7 @@ pub(super) fn refusal(content: Content) -> LoginRefusal {
 
 impl Driver for CstaDriver {
     fn connected(&mut self) {
-        self.wire = Wire::default();
+        self.wire = Connection::default();
         self.parameters = Parameters::default();
         self.session_id = None;
     }
@@ -110,7 +110,7 @@ impl Driver for CstaDriver {
                 protocol_versions: [ED3, ED4, ED5].map(String::from).into(),
                 duration_s: self.duration_s,
             };
-            let login = self.wire.request(Purpose::Login, &app_session::write(&start), now)?;
+            let login = self.wire.request(RequestKind::Login, &app_session::write(&start), now)?;
             return Ok(vec![Output::Write(login)]);
         }
         let bytes = encode_own(&mut self.wire, request, self.session_id.as_deref(), self.duration_s, now)?;
@@ -119,13 +119,13 @@ impl Driver for CstaDriver {
 
     fn send(&mut self, ticket: Ticket, service: &Service, now: Moment) -> Result<Vec<Output>, EncodeError> {
         let service = self.parameters.first(ticket, for_the_switch(service));
-        let bytes = self.wire.ask(Purpose::Service(ticket), service, now)?;
+        let bytes = self.wire.ask(RequestKind::Service(ticket), service, now)?;
         Ok(vec![Output::WriteFor { ticket, bytes }])
     }
 
     fn abandon(&mut self, ticket: Ticket, now: Moment) {
         self.parameters.abandon(ticket);
-        self.wire.invokes.abandon(now, |purpose| *purpose == Purpose::Service(ticket));
+        self.wire.invokes.abandon(now, |purpose| *purpose == RequestKind::Service(ticket));
     }
 }
 
@@ -143,7 +143,7 @@ pub(super) fn for_the_switch(service: &Service) -> Service {
 
 /// Encodes the link's own requests except the log-in, which each driver encodes itself.
 pub(super) fn encode_own(
-    wire: &mut Wire,
+    wire: &mut Connection,
     request: LinkRequest,
     session_id: Option<&str>,
     duration_s: u32,
@@ -154,23 +154,23 @@ pub(super) fn encode_own(
         LinkRequest::Login => Err(EncodeError::NoSession),
         LinkRequest::ResetTimer => {
             let reset = AppSession::ResetTimer { session_id: session_id()?, duration_s };
-            wire.invokes.abandon(now, |purpose| *purpose == Purpose::ResetTimer);
-            wire.request(Purpose::ResetTimer, &app_session::write(&reset), now)
+            wire.invokes.abandon(now, |purpose| *purpose == RequestKind::ResetTimer);
+            wire.request(RequestKind::ResetTimer, &app_session::write(&reset), now)
         }
         LinkRequest::AskStatus => {
-            wire.invokes.abandon(now, |purpose| *purpose == Purpose::Status);
-            wire.ask(Purpose::Status, Service::RequestSystemStatus { line: None }, now)
+            wire.invokes.abandon(now, |purpose| *purpose == RequestKind::Status);
+            wire.ask(RequestKind::Status, Service::RequestSystemStatus { line: None }, now)
         }
         LinkRequest::AnswerStatus { invoke } => wire.answer(invoke, Outcome::SystemStatus),
         LinkRequest::Logout => {
             let stop = AppSession::Stop { session_id: session_id()? };
-            wire.request(Purpose::Logout, &app_session::write(&stop), now)
+            wire.request(RequestKind::Logout, &app_session::write(&stop), now)
         }
     }
 }
 
 /// Interprets the documents that all CSTA drivers share. Answers to a driver's own requests are `Noise` here.
-pub(super) fn interpret(wire: &Wire, decoded: Decoded) -> Result<Output, LinkBroken> {
+pub(super) fn interpret(wire: &Connection, decoded: Decoded) -> Result<Output, LinkBroken> {
     let received = match decoded {
         Decoded::Answer { purpose, content } => answered(purpose, content),
         Decoded::Service { invoke, service: Service::SystemStatus { system_status } } => {
@@ -190,18 +190,20 @@ pub(super) fn interpret(wire: &Wire, decoded: Decoded) -> Result<Output, LinkBro
     Ok(Output::Received(received))
 }
 
-fn odd(why: &str) -> Unreadable {
-    Unreadable { why: why.into(), is_well_formed: true }
+fn odd(reason: &str) -> Unreadable {
+    Unreadable { why: reason.into(), is_well_formed: true }
 }
 
-fn answered(purpose: Purpose, content: Content) -> Received {
+fn answered(purpose: RequestKind, content: Content) -> Received {
     match (purpose, content) {
-        (Purpose::Service(ticket), Content::Outcome(outcome)) => Received::Answer { ticket, outcome },
-        (Purpose::Service(ticket), Content::Unreadable(what)) => Received::Unreadable { ticket: Some(ticket), what },
-        (Purpose::Service(ticket), Content::Session(_) | Content::Other(_)) => {
+        (RequestKind::Service(ticket), Content::Outcome(outcome)) => Received::Answer { ticket, outcome },
+        (RequestKind::Service(ticket), Content::Unreadable(what)) => {
+            Received::Unreadable { ticket: Some(ticket), what }
+        }
+        (RequestKind::Service(ticket), Content::Session(_) | Content::Other(_)) => {
             Received::Unreadable { ticket: Some(ticket), what: odd("the answer belongs to another service") }
         }
-        (Purpose::Status, Content::Outcome(Outcome::RequestSystemStatus { system_status })) => {
+        (RequestKind::Status, Content::Outcome(Outcome::RequestSystemStatus { system_status })) => {
             match SystemStatus::named(&system_status) {
                 Some(status) => Received::Status(status),
                 None => {
@@ -211,15 +213,17 @@ fn answered(purpose: Purpose, content: Content) -> Received {
             }
         }
         // An answer without a status still proves that the system responds.
-        (Purpose::Status, Content::Unreadable(what)) if what.is_well_formed => Received::Status(SystemStatus::Usable),
+        (RequestKind::Status, Content::Unreadable(what)) if what.is_well_formed => {
+            Received::Status(SystemStatus::Usable)
+        }
         (_, Content::Unreadable(what)) => Received::Unreadable { ticket: None, what },
         // A switch that refuses this request still responds, and has no other way to report that it serves.
-        (Purpose::Status, Content::Outcome(Outcome::Failed(_))) => Received::Status(SystemStatus::Usable),
-        (Purpose::ResetTimer, Content::Session(AppSession::TimerReset { duration_s })) => {
+        (RequestKind::Status, Content::Outcome(Outcome::Failed(_))) => Received::Status(SystemStatus::Usable),
+        (RequestKind::ResetTimer, Content::Session(AppSession::TimerReset { duration_s })) => {
             Received::TimerReset { duration_ms: u64::from(duration_s) * 1000 }
         }
-        (Purpose::ResetTimer, Content::Session(AppSession::ResetRefused { .. })) => Received::TimerRefused,
-        (Purpose::Logout, _) => Received::LoggedOut,
+        (RequestKind::ResetTimer, Content::Session(AppSession::ResetRefused { .. })) => Received::TimerRefused,
+        (RequestKind::Logout, _) => Received::LoggedOut,
         _ => Received::Noise,
     }
 }
@@ -316,8 +320,8 @@ mod tests {
             invoke,
             "<SnapshotDeviceResponse><serviceCrossRefID>0</serviceCrossRefID></SnapshotDeviceResponse>",
         );
-        let why = "SnapshotDeviceResponse lacks its mandatory crossRefIDorSnapshotData".into();
-        let what = Unreadable { why, is_well_formed: true };
+        let reason = "SnapshotDeviceResponse lacks its mandatory crossRefIDorSnapshotData".into();
+        let what = Unreadable { why: reason, is_well_formed: true };
         assert_eq!(received, [Output::Received(Received::Unreadable { ticket: Some(Ticket(4)), what })]);
     }
 

@@ -11,7 +11,7 @@ use crate::machine::link::{Ticket, Unreadable};
 
 /// The purpose of one of our open requests.
 #[derive(Clone, Debug, PartialEq)]
-pub(in crate::cti) enum Purpose {
+pub(in crate::cti) enum RequestKind {
     Login,
     ResetTimer,
     Logout,
@@ -30,7 +30,7 @@ pub(in crate::cti) enum Purpose {
 /// One classified document.
 #[derive(Debug, PartialEq)]
 pub(in crate::cti) enum Decoded {
-    Answer { purpose: Purpose, content: Content },
+    Answer { purpose: RequestKind, content: Content },
     Service { invoke: u16, service: Service },
     Event(Event),
     EventUnreadable { xref: Option<String>, what: Unreadable },
@@ -49,14 +49,14 @@ pub(in crate::cti) enum Content {
 
 /// State of one connection.
 #[derive(Debug)]
-pub(in crate::cti) struct Wire {
+pub(in crate::cti) struct Connection {
     frames: FrameReader,
-    pub(in crate::cti) invokes: InvokeTable<Purpose>,
+    pub(in crate::cti) invokes: InvokeTable<RequestKind>,
     unreadable_in_a_row: u32,
     namespace: Namespace,
 }
 
-impl Default for Wire {
+impl Default for Connection {
     fn default() -> Self {
         Self {
             frames: FrameReader::default(),
@@ -67,7 +67,7 @@ impl Default for Wire {
     }
 }
 
-impl Wire {
+impl Connection {
     /// Uses the granted protocol version as the namespace of CSTA if it is a URL. Some servers grant `3.0`,
     /// others nothing.
     pub(in crate::cti) fn granted(&mut self, protocol_version: &str) {
@@ -82,7 +82,7 @@ impl Wire {
 
     pub(in crate::cti) fn request(
         &mut self,
-        purpose: Purpose,
+        purpose: RequestKind,
         body: &[u8],
         now: Moment,
     ) -> Result<Vec<u8>, EncodeError> {
@@ -95,7 +95,7 @@ impl Wire {
 
     pub(in crate::cti) fn ask(
         &mut self,
-        purpose: Purpose,
+        purpose: RequestKind,
         service: Service,
         now: Moment,
     ) -> Result<Vec<u8>, EncodeError> {
@@ -112,7 +112,7 @@ impl Wire {
         frames.into_iter().map(|frame| self.sort(frame)).collect()
     }
 
-    /// Returns the frames for [`Wire::sort`]. A driver that sends requests in between sorts one frame at a
+    /// Returns the frames for [`Connection::sort`]. A driver that sends requests in between sorts one frame at a
     /// time. Then it makes no difference whether frames arrived together.
     pub(in crate::cti) fn frames(&mut self, bytes: &[u8]) -> Result<Vec<Frame>, LinkBroken> {
         Ok(self.frames.received(bytes)?)
@@ -193,8 +193,8 @@ mod tests {
 
     #[test]
     fn a_request_of_the_pbx_with_the_number_of_ours_is_not_our_answer() {
-        let mut wire = Wire::default();
-        wire.ask(Purpose::Status, Service::RequestSystemStatus { line: None }, Moment(0)).unwrap();
+        let mut wire = Connection::default();
+        wire.ask(RequestKind::Status, Service::RequestSystemStatus { line: None }, Moment(0)).unwrap();
         let bytes = framed(1, "<SystemStatus><systemStatus>normal</systemStatus></SystemStatus>");
         let service = Service::SystemStatus { system_status: "normal".into() };
         assert_eq!(wire.read(&bytes).unwrap(), [Decoded::Service { invoke: 1, service }]);
@@ -206,21 +206,21 @@ mod tests {
         let body = "<MonitorStop><monitorCrossRefID>0</monitorCrossRefID></MonitorStop>";
         let event = Event { xref: "0".into(), body: EventBody::MonitorStopped };
         for invoke in [9999, 3] {
-            assert_eq!(Wire::default().read(&framed(invoke, body)).unwrap(), [Decoded::Event(event.clone())]);
+            assert_eq!(Connection::default().read(&framed(invoke, body)).unwrap(), [Decoded::Event(event.clone())]);
         }
     }
 
     #[test]
     fn an_unreadable_event_names_its_monitor_and_an_unreadable_answer_its_request() {
-        let mut wire = Wire::default();
+        let mut wire = Connection::default();
         let torn = "<DeliveredEvent><monitorCrossRefID>17</monitorCrossRefID><connection>";
         let [Decoded::EventUnreadable { xref: Some(xref), what }] = &wire.read(&framed(9999, torn)).unwrap()[..] else {
             panic!("not an event")
         };
         assert_eq!((xref.as_str(), what.is_well_formed), ("17", false));
-        wire.ask(Purpose::Service(Ticket(5)), Service::SystemRegister, Moment(0)).unwrap();
+        wire.ask(RequestKind::Service(Ticket(5)), Service::SystemRegister, Moment(0)).unwrap();
         let read = wire.read(&framed(1, "<MakeCallResponse>")).unwrap();
-        let [Decoded::Answer { purpose: Purpose::Service(Ticket(5)), content: Content::Unreadable(_) }] = &read[..]
+        let [Decoded::Answer { purpose: RequestKind::Service(Ticket(5)), content: Content::Unreadable(_) }] = &read[..]
         else {
             panic!("{read:?}")
         };
@@ -228,8 +228,8 @@ mod tests {
 
     #[test]
     fn a_request_of_the_pbx_that_lacks_an_element_is_not_our_answer() {
-        let mut wire = Wire::default();
-        wire.ask(Purpose::Service(Ticket(5)), Service::SystemRegister, Moment(0)).unwrap();
+        let mut wire = Connection::default();
+        wire.ask(RequestKind::Service(Ticket(5)), Service::SystemRegister, Moment(0)).unwrap();
         let service = Service::SystemStatus { system_status: String::new() };
         assert_eq!(wire.read(&framed(1, "<SystemStatus/>")).unwrap(), [Decoded::Service { invoke: 1, service }]);
         assert_eq!(wire.invokes.open_count(), 1);
@@ -237,7 +237,7 @@ mod tests {
 
     #[test]
     fn a_peer_that_sends_only_invalid_documents_is_dropped() {
-        let mut wire = Wire::default();
+        let mut wire = Connection::default();
         for _ in 1..UNREADABLE_IN_A_ROW_MAX {
             assert!(matches!(
                 wire.read(&framed(4, "hello")).unwrap()[..],
@@ -249,7 +249,7 @@ mod tests {
 
     #[test]
     fn the_granted_protocol_is_the_namespace_if_it_is_one() {
-        let mut wire = Wire::default();
+        let mut wire = Connection::default();
         wire.granted("3.0");
         assert_eq!(&**wire.namespace(), ED3);
         wire.granted("http://example/ed3/priv5");

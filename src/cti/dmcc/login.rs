@@ -4,7 +4,7 @@ use super::in_use::InUse;
 use super::{DmccDriver, LoginStep, messages};
 use crate::cti::csta::app_session::{self, AppSession, LoginInfo};
 use crate::cti::csta::refusal;
-use crate::cti::csta::wire::{Content, Purpose};
+use crate::cti::csta::wire::{Content, RequestKind};
 use crate::cti::{EncodeError, LinkBroken, Output};
 use crate::id::Moment;
 use crate::machine::link::{LoginRefusal, Received, is_about_password};
@@ -47,7 +47,7 @@ impl DmccDriver {
             protocol_versions: PROTOCOL_VERSIONS.map(|version| format!("{PROTOCOL_BASE}{version}")).into(),
             duration_s: self.link.session_duration_s,
         };
-        self.wire.request(Purpose::Login, &app_session::write(&start), now)
+        self.wire.request(RequestKind::Login, &app_session::write(&start), now)
     }
 
     pub(super) fn logged_in(&mut self, content: Content, now: Moment) -> Result<Vec<Output>, LinkBroken> {
@@ -62,11 +62,15 @@ impl DmccDriver {
                 if resumed {
                     return Ok(vec![self.granted(true, now)]);
                 }
-                let mut outputs = vec![Output::Write(self.wire.request(Purpose::Aside, &monitor, now)?)];
+                let mut outputs = vec![Output::Write(self.wire.request(RequestKind::Aside, &monitor, now)?)];
                 match self.old_session.clone() {
                     Some(old) => {
                         let transfer = messages::transfer_monitor_objects(&old, &session_id);
-                        outputs.push(Output::Write(self.wire.request(Purpose::TransferMonitors, &transfer, now)?));
+                        outputs.push(Output::Write(self.wire.request(
+                            RequestKind::TransferMonitors,
+                            &transfer,
+                            now,
+                        )?));
                     }
                     None => outputs.push(self.granted(false, now)),
                 }

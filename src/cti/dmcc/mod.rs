@@ -17,7 +17,7 @@ pub use self::system::SYSTEM;
 use super::csta::app_session::AppSession;
 use super::csta::frame::Frame;
 use super::csta::parameters::Parameters;
-use super::csta::wire::{Content, Decoded, Purpose, Wire};
+use super::csta::wire::{Connection, Content, Decoded, RequestKind};
 use super::csta::{encode_own, for_the_switch, interpret};
 use super::{Driver, EncodeError, LinkBroken, Output};
 use crate::config::{Cti, Secret};
@@ -48,7 +48,7 @@ const RELEASES_MAX: usize = 200;
 pub struct DmccDriver {
     link: Cti,
     password: Secret,
-    wire: Wire,
+    wire: Connection,
     session_id: Option<String>,
     /// The session of the previous connection, while it can be resumed or its monitors can be moved.
     old_session: Option<String>,
@@ -93,7 +93,7 @@ impl DmccDriver {
         Self {
             link: link.clone(),
             password: password.clone(),
-            wire: Wire::default(),
+            wire: Connection::default(),
             session_id: None,
             old_session: None,
             resumptions: 0,
@@ -145,33 +145,33 @@ impl DmccDriver {
         self.warnings.push(format!("the AES reports {text}"));
         let Some(purpose) = self.wire.invokes.answered(invoke) else { return Decoded::Noise };
         let content = match purpose {
-            Purpose::Login => Content::Session(AppSession::StartRefused(LoginRefusal::Application(text.into()))),
-            Purpose::ResetTimer => Content::Session(AppSession::ResetRefused { reason: text }),
+            RequestKind::Login => Content::Session(AppSession::StartRefused(LoginRefusal::Application(text.into()))),
+            RequestKind::ResetTimer => Content::Session(AppSession::ResetRefused { reason: text }),
             _ => Content::Outcome(Outcome::Failed(failure)),
         };
         Decoded::Answer { purpose, content }
     }
 
     fn interpret(&mut self, decoded: Decoded, now: Moment) -> Result<Vec<Output>, LinkBroken> {
-        if let Decoded::Answer { purpose: Purpose::Service(ticket), content: Content::Outcome(outcome) } = &decoded
+        if let Decoded::Answer { purpose: RequestKind::Service(ticket), content: Content::Outcome(outcome) } = &decoded
             && let Some(service) = self.parameters.again(*ticket, outcome)
         {
             return Ok(vec![self.send_service(*ticket, service, now)?, Output::Received(Received::Noise)]);
         }
         match decoded {
-            Decoded::Answer { purpose: Purpose::Login, content } => self.logged_in(content, now),
-            Decoded::Answer { purpose: Purpose::TransferMonitors, content } => {
+            Decoded::Answer { purpose: RequestKind::Login, content } => self.logged_in(content, now),
+            Decoded::Answer { purpose: RequestKind::TransferMonitors, content } => {
                 let moved = matches!(&content, Content::Other(body) if is_root(body, "TransferMonitorObjectsResponse"));
                 Ok(vec![self.granted(moved, now)])
             }
-            Decoded::Answer { purpose: Purpose::DeviceId { device }, content } => {
+            Decoded::Answer { purpose: RequestKind::DeviceId { device }, content } => {
                 self.device_named(&device, &content, now)
             }
-            Decoded::Answer { purpose: Purpose::Register, content } => {
+            Decoded::Answer { purpose: RequestKind::Register, content } => {
                 if let Content::Outcome(Outcome::SystemRegister { register_id }) = content {
                     self.register = Register::Granted(register_id);
                 }
-                Ok(vec![Output::Write(self.ask_status(now)?), Output::Received(Received::Noise)])
+                Ok(vec![Output::Write(self.request_status(now)?), Output::Received(Received::Noise)])
             }
             Decoded::Terminated => {
                 self.session_id = None;
@@ -207,18 +207,18 @@ impl DmccDriver {
 
     /// Registers for reports of the switch's state; after that, requests the state. It does so even if the
     /// AES refused the registration.
-    fn ask_status(&mut self, now: Moment) -> Result<Vec<u8>, EncodeError> {
+    fn request_status(&mut self, now: Moment) -> Result<Vec<u8>, EncodeError> {
         let (purpose, message) = match &self.register {
             Register::NotAsked => {
-                (Purpose::Register, messages::system_register(self.wire.namespace(), self.switch_name()))
+                (RequestKind::Register, messages::system_register(self.wire.namespace(), self.switch_name()))
             }
             asked => {
                 let register = if let Register::Granted(id) = asked { Some(id.as_str()) } else { None };
                 let message = messages::switch_question(self.wire.namespace(), register, self.switch_name());
-                (Purpose::Status, message)
+                (RequestKind::Status, message)
             }
         };
-        if purpose == Purpose::Register {
+        if purpose == RequestKind::Register {
             self.register = Register::Asked;
         }
         self.wire.invokes.abandon(now, |open| *open == purpose);
@@ -253,7 +253,7 @@ impl DmccDriver {
 
     fn device_question(&mut self, device: &str, now: Moment) -> Result<Vec<u8>, EncodeError> {
         let question = messages::device_question(self.switch_name(), device);
-        self.wire.request(Purpose::DeviceId { device: device.to_owned() }, &question, now)
+        self.wire.request(RequestKind::DeviceId { device: device.to_owned() }, &question, now)
     }
 
     /// Drops questions that no service waits for any more. The AES may never answer for an unknown device.
@@ -262,7 +262,7 @@ impl DmccDriver {
             let is_waited_for = |waiting: &Waiting| self.devices.unnamed(&waiting.service).contains(device);
             if !self.waiting.iter().any(is_waited_for) {
                 self.devices.forget_question(device);
-                let purpose = Purpose::DeviceId { device: device.clone() };
+                let purpose = RequestKind::DeviceId { device: device.clone() };
                 self.wire.invokes.abandon(now, |open| *open == purpose);
             }
         }
@@ -299,14 +299,14 @@ impl DmccDriver {
         service.for_each_connection_mut(|connection| self.devices.hide(&mut connection.device));
         let payload = Payload::Service(service);
         let body = devices::with_attributes(&csta::encode(&payload, self.wire.namespace()));
-        let bytes = self.wire.request(Purpose::Service(ticket), &body, now)?;
+        let bytes = self.wire.request(RequestKind::Service(ticket), &body, now)?;
         Ok(Output::WriteFor { ticket, bytes })
     }
 }
 
 impl Driver for DmccDriver {
     fn connected(&mut self) {
-        self.wire = Wire::default();
+        self.wire = Connection::default();
         self.waiting.clear();
         self.in_use.forget_services();
         self.parameters = Parameters::default();
@@ -341,7 +341,7 @@ impl Driver for DmccDriver {
     fn send_own(&mut self, request: LinkRequest, now: Moment) -> Result<Vec<Output>, EncodeError> {
         let bytes = match request {
             LinkRequest::Login => self.begin_login(now),
-            LinkRequest::AskStatus => self.ask_status(now),
+            LinkRequest::AskStatus => self.request_status(now),
             request => {
                 encode_own(&mut self.wire, request, self.session_id.as_deref(), self.link.session_duration_s, now)
             }
@@ -381,7 +381,7 @@ impl Driver for DmccDriver {
     fn abandon(&mut self, ticket: Ticket, now: Moment) {
         self.parameters.abandon(ticket);
         self.in_use.ended(ticket, None, now);
-        self.wire.invokes.abandon(now, |purpose| *purpose == Purpose::Service(ticket));
+        self.wire.invokes.abandon(now, |purpose| *purpose == RequestKind::Service(ticket));
         if let Some(at) = self.waiting.iter().position(|waiting| waiting.ticket == ticket) {
             let waiting = self.waiting.remove(at);
             let unnamed = self.devices.unnamed(&waiting.service);
@@ -405,10 +405,10 @@ impl Driver for DmccDriver {
             self.in_use.release_later(now);
         }
         // Unanswered releases must not use up the invoke ids.
-        self.wire.invokes.abandon(now, |purpose| *purpose == Purpose::Aside);
+        self.wire.invokes.abandon(now, |purpose| *purpose == RequestKind::Aside);
         let mut bytes = Vec::new();
         for id in &ids {
-            bytes.extend(self.wire.request(Purpose::Aside, &messages::release_device_id(id), now)?);
+            bytes.extend(self.wire.request(RequestKind::Aside, &messages::release_device_id(id), now)?);
         }
         Ok(if bytes.is_empty() { Vec::new() } else { vec![Output::Write(bytes)] })
     }

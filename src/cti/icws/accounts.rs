@@ -210,8 +210,8 @@ mod tests {
         assert_eq!(kinds, [("a", UserType::Rcc), ("c", UserType::EnterpriseVoice), ("d", UserType::ImOnly)]);
         std::fs::write(&path, "device,user,password\n5102,bob\n").unwrap();
         assert_eq!(accounts.people().unwrap(), people, "the last good file stays in use");
-        let why = accounts.check().unwrap_err().to_string();
-        assert!(why.contains("line 2") && !why.contains("bob"), "{why}");
+        let reason = accounts.check().unwrap_err().to_string();
+        assert!(reason.contains("line 2") && !reason.contains("bob"), "{reason}");
         // Excel in Germany, "CSV": semicolons, and a code page that the file does not name.
         std::fs::write(&path, b"Device;User;Password;Station\r\n5101;ann;x;\r\n5102;bob;Gr\xfc\xdfe;\r\n").unwrap();
         assert!(matches!(accounts.check().unwrap_err(), AccountsError::Encoding(3)));

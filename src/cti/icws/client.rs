@@ -208,7 +208,7 @@ impl Client {
             (What::LogIn { host }, _) => self.log_in(id, &name, host).await,
             (What::Accounts, _) => match self.accounts.people() {
                 Ok(accounts) => Arrival::Accounts { accounts },
-                Err(why) => Arrival::Failed { why: why.to_string() },
+                Err(error) => Arrival::Failed { why: error.to_string() },
             },
             (_, None) => Arrival::Answer { status: StatusCode::UNAUTHORIZED.as_u16(), body: Value::Null },
             (What::Resource { method, path, body }, Some(session)) => {
@@ -227,7 +227,7 @@ impl Client {
         let call = session.call(Method::Get, "/messaging/messages", &Value::Null, "text/event-stream");
         let (response, _connection) = match self.http.stream(&session.host, call).await {
             Ok(streaming) => streaming,
-            Err(why) => return Arrival::Failed { why: why.to_string() },
+            Err(reason) => return Arrival::Failed { why: reason.to_string() },
         };
         let kind = response.headers().get(CONTENT_TYPE).and_then(|kind| kind.to_str().ok()).unwrap_or_default();
         let is_stream = response.status() == StatusCode::OK && kind.starts_with("text/event-stream");
@@ -238,15 +238,15 @@ impl Client {
         let arrival = Arrival::Answer { status: StatusCode::OK.as_u16(), body: Value::Null };
         let mut is_read = replies.send(Reply { id, arrival }).await.is_ok();
         let (mut body, mut events) = (response.into_body(), EventReader::default());
-        let why = loop {
+        let reason = loop {
             let bytes = match body.frame().await {
                 Some(Ok(frame)) => frame.into_data().unwrap_or_default(),
-                Some(Err(why)) => break why.to_string(),
+                Some(Err(reason)) => break reason.to_string(),
                 None => break "the stream of messages has ended".to_owned(),
             };
             let events = match events.received(&bytes) {
                 Ok(events) => events,
-                Err(why) => break why.to_string(),
+                Err(reason) => break reason.to_string(),
             };
             for event in events {
                 let arrival = match event {
@@ -262,7 +262,7 @@ impl Client {
                 break "the link has gone".to_owned();
             }
         };
-        Arrival::Failed { why }
+        Arrival::Failed { why: reason }
     }
 }
 
@@ -311,6 +311,6 @@ fn json_of(answer: &Answer) -> Value {
 fn answered(answer: Result<Answer, NoAnswer>) -> Arrival {
     match answer {
         Ok(answer) => Arrival::Answer { status: answer.status.as_u16(), body: json_of(&answer) },
-        Err(why) => Arrival::Failed { why: why.to_string() },
+        Err(error) => Arrival::Failed { why: error.to_string() },
     }
 }

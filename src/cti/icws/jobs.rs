@@ -9,7 +9,7 @@ use super::phone::{Consultation, Phone, Stage};
 use super::plan::{Finish, Plan, Planner, Step};
 use super::status::Setting;
 use super::wire::{Arrival, Method};
-use super::{IcwsDriver, Output, Purpose, Received};
+use super::{IcwsDriver, Output, Received, RequestKind};
 use crate::csta::{ConnectionId, Failure, Outcome, Service};
 use crate::machine::link::Ticket;
 
@@ -63,7 +63,7 @@ impl IcwsDriver {
         if let Some(step) = job.steps.pop_front() {
             job.otherwise = step.otherwise;
             let device = job.device.clone();
-            let bytes = self.resource(&device, Purpose::Job(ticket), step.method, &step.path, step.body);
+            let bytes = self.resource(&device, RequestKind::Job(ticket), step.method, &step.path, step.body);
             return outputs.push(Output::WriteFor { ticket, bytes });
         }
         let Some(job) = self.jobs.remove(&ticket) else { return };

@@ -6,7 +6,7 @@ use serde_json::Value;
 
 use super::refusal::{is_about_account, message_of, words};
 use super::wire::{Arrival, Method, What};
-use super::{IcwsDriver, Output, Purpose, Received};
+use super::{IcwsDriver, Output, Received, RequestKind};
 use crate::id::Moment;
 use crate::machine::link::LoginRefusal;
 
@@ -72,7 +72,7 @@ impl Login {
 impl IcwsDriver {
     pub(super) fn attempt(&mut self, now: Moment) -> Output {
         let host = self.servers.current().to_owned();
-        let line = self.request("", Purpose::LogIn, What::LogIn { host: host.clone() });
+        let line = self.request("", RequestKind::LogIn, What::LogIn { host: host.clone() });
         self.login.attempts.insert(self.last_request, host);
         self.login.next_attempt = Some(now.after_ms(NEXT_SERVER_MS));
         Output::Write(line)
@@ -80,7 +80,7 @@ impl IcwsDriver {
 
     pub(super) fn logged_in(&mut self, request: u64, arrival: Arrival, now: Moment, outputs: &mut Vec<Output>) {
         let Some(host) = self.login.attempts.remove(&request) else { return };
-        let why = match arrival {
+        let reason = match arrival {
             Arrival::LoggedIn { body, .. } => {
                 self.login.end_attempts();
                 self.servers.choose(&host);
@@ -99,14 +99,14 @@ impl IcwsDriver {
                 }
                 message_of(status, &body)
             }
-            Arrival::Failed { why } => why,
+            Arrival::Failed { why: reason } => reason,
             Arrival::NoAccount
             | Arrival::Message { .. }
             | Arrival::Alive
             | Arrival::Accounts { .. }
             | Arrival::Names { .. } => return,
         };
-        self.servers.refused(&host, &why);
+        self.servers.refused(&host, &reason);
         if self.servers.turn() {
             outputs.push(self.attempt(now));
         } else if self.login.attempts.is_empty() {
@@ -134,7 +134,7 @@ impl IcwsDriver {
     }
 
     fn listen(&mut self, now: Moment) -> Output {
-        let line = self.request("", Purpose::Listen, What::Listen);
+        let line = self.request("", RequestKind::Listen, What::Listen);
         self.login.stream = Some(Stream { request: self.last_request, since: now });
         Output::Write(line)
     }
@@ -159,7 +159,7 @@ impl IcwsDriver {
             Arrival::Alive => outputs.push(Output::Received(Received::Noise)),
             Arrival::Answer { status: 200, .. } => {
                 // The request stays open for the messages.
-                self.open.insert(request, Purpose::Listen);
+                self.open.insert(request, RequestKind::Listen);
                 self.login.has_messages = true;
                 outputs.extend(self.login.granted());
             }
@@ -202,7 +202,7 @@ impl IcwsDriver {
             self.login.poll_at = None;
             outputs.push(Output::Write(self.resource(
                 "",
-                Purpose::Poll,
+                RequestKind::Poll,
                 Method::Get,
                 "/messaging/messages",
                 Value::Null,

@@ -67,7 +67,7 @@ use crate::machine::link::{LinkRequest, Received, SystemStatus, Ticket, Unreadab
 pub struct IcwsDriver {
     lines: LineReader,
     last_request: u64,
-    open: BTreeMap<u64, Purpose>,
+    open: BTreeMap<u64, RequestKind>,
     servers: Servers,
     login: Login,
     statuses: Statuses,
@@ -92,7 +92,7 @@ pub struct IcwsDriver {
 
 /// The purpose of an open request.
 #[derive(Clone, Debug, PartialEq)]
-enum Purpose {
+enum RequestKind {
     LogIn,
     StatusList,
     WatchStatusList,
@@ -142,13 +142,13 @@ impl IcwsDriver {
     }
 
     /// Writes a request; `session` is a phone, or empty for the gateway's own session.
-    fn request(&mut self, session: &str, purpose: Purpose, what: What) -> Vec<u8> {
+    fn request(&mut self, session: &str, purpose: RequestKind, what: What) -> Vec<u8> {
         self.last_request += 1;
         self.open.insert(self.last_request, purpose);
         wire::written(&Request { id: self.last_request, session: session.to_owned(), what })
     }
 
-    fn resource(&mut self, session: &str, purpose: Purpose, method: Method, path: &str, body: Value) -> Vec<u8> {
+    fn resource(&mut self, session: &str, purpose: RequestKind, method: Method, path: &str, body: Value) -> Vec<u8> {
         self.request(session, purpose, What::Resource { method, path: path.to_owned(), body })
     }
 
@@ -172,22 +172,22 @@ impl IcwsDriver {
             _ => self.open.remove(&reply.id),
         };
         match purpose {
-            Some(Purpose::LogIn) => self.logged_in(reply.id, reply.arrival, now, outputs),
-            Some(Purpose::StatusList) => self.status_list_read(&reply.arrival, now, outputs),
-            Some(Purpose::WatchStatusList) => self.status_list_watched(&reply.arrival, now),
-            Some(Purpose::Listen) => self.listened(reply.id, reply.arrival, now, outputs),
-            Some(Purpose::Poll) => self.polled(reply.arrival, now, outputs),
-            Some(Purpose::Check) => outputs.extend(checked(&reply.arrival)),
-            Some(Purpose::LogOut) => outputs.push(Output::Received(Received::LoggedOut)),
-            Some(Purpose::SignIn(device, stage)) => self.signed_in(&device, stage, reply.arrival, now, outputs),
-            Some(Purpose::KeepAlive(device)) => self.kept_alive(&device, &reply.arrival, now, outputs),
-            Some(Purpose::WatchQueue(device)) => self.queue_watched(&device, &reply.arrival, now, outputs),
-            Some(Purpose::WatchUsers) => outputs.extend(self.users_watched(&reply.arrival, now)),
-            Some(Purpose::Job(ticket)) => self.job_answered(ticket, reply.arrival, outputs),
-            Some(Purpose::Accounts) => self.accounts_read(reply.arrival, outputs),
-            Some(Purpose::Names) => outputs.extend(names_read(reply.arrival)),
-            Some(Purpose::SetStatus(device, status)) => self.status_answered(device, status, &reply, now, outputs),
-            Some(Purpose::Aside) | None => {}
+            Some(RequestKind::LogIn) => self.logged_in(reply.id, reply.arrival, now, outputs),
+            Some(RequestKind::StatusList) => self.status_list_read(&reply.arrival, now, outputs),
+            Some(RequestKind::WatchStatusList) => self.status_list_watched(&reply.arrival, now),
+            Some(RequestKind::Listen) => self.listened(reply.id, reply.arrival, now, outputs),
+            Some(RequestKind::Poll) => self.polled(reply.arrival, now, outputs),
+            Some(RequestKind::Check) => outputs.extend(checked(&reply.arrival)),
+            Some(RequestKind::LogOut) => outputs.push(Output::Received(Received::LoggedOut)),
+            Some(RequestKind::SignIn(device, stage)) => self.signed_in(&device, stage, reply.arrival, now, outputs),
+            Some(RequestKind::KeepAlive(device)) => self.on_keep_alive(&device, &reply.arrival, now, outputs),
+            Some(RequestKind::WatchQueue(device)) => self.queue_watched(&device, &reply.arrival, now, outputs),
+            Some(RequestKind::WatchUsers) => outputs.extend(self.users_watched(&reply.arrival, now)),
+            Some(RequestKind::Job(ticket)) => self.job_answered(ticket, reply.arrival, outputs),
+            Some(RequestKind::Accounts) => self.accounts_read(reply.arrival, outputs),
+            Some(RequestKind::Names) => outputs.extend(names_read(reply.arrival)),
+            Some(RequestKind::SetStatus(device, status)) => self.status_answered(device, status, &reply, now, outputs),
+            Some(RequestKind::Aside) | None => {}
         }
     }
 
@@ -279,8 +279,8 @@ fn checked(arrival: &Arrival) -> Option<Output> {
         503 => Received::Status(SystemStatus::Unusable),
         // The page of a proxy proves nothing about the contact centre.
         200 | 502 | 504 => {
-            let why = format!("the answer to the heartbeat is not JSON, and its status is {status}").into();
-            Received::Unreadable { ticket: None, what: Unreadable { why, is_well_formed: false } }
+            let reason = format!("the answer to the heartbeat is not JSON, and its status is {status}").into();
+            Received::Unreadable { ticket: None, what: Unreadable { why: reason, is_well_formed: false } }
         }
         _ => Received::Noise,
     }))
@@ -320,14 +320,14 @@ impl Driver for IcwsDriver {
                 vec![self.attempt(now)]
             }
             LinkRequest::AskStatus => {
-                vec![Output::Write(self.resource("", Purpose::Check, Method::Get, "/connection", Value::Null))]
+                vec![Output::Write(self.resource("", RequestKind::Check, Method::Get, "/connection", Value::Null))]
             }
             LinkRequest::Logout => {
                 let phones: Vec<Arc<str>> = self.phones.keys().cloned().collect();
                 let mut outputs: Vec<Output> = phones.iter().map(|device| self.log_out(device)).collect();
                 outputs.push(Output::Write(self.resource(
                     "",
-                    Purpose::LogOut,
+                    RequestKind::LogOut,
                     Method::Delete,
                     "/connection",
                     Value::Null,
@@ -376,7 +376,7 @@ impl Driver for IcwsDriver {
     }
 
     fn ask_centre(&mut self, ask: CentreAsk, now: Moment) -> Vec<Output> {
-        self.centre_asked(ask, now)
+        self.on_centre_request(ask, now)
     }
 
     fn take_warnings(&mut self) -> Vec<String> {

@@ -1,7 +1,7 @@
 //! The names of all users, for the company directory: it also has people without Lync.
 
 use super::wire::{Arrival, What};
-use super::{IcwsDriver, Output, Purpose};
+use super::{IcwsDriver, Output, RequestKind};
 use crate::id::Moment;
 
 /// After the log-in, the users' monitors start first.
@@ -27,7 +27,7 @@ impl Names {
 impl IcwsDriver {
     pub(super) fn read_names(&mut self, now: Moment) -> Output {
         self.names.read_at = Some(now.after_ms(AGAIN_AFTER_MS));
-        Output::Write(self.request("", Purpose::Names, What::Names))
+        Output::Write(self.request("", RequestKind::Names, What::Names))
     }
 }
 

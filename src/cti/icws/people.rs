@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use super::refusal::words;
 use super::status::Statuses;
 use super::wire::{Arrival, Method, Reply, What, segment};
-use super::{IcwsDriver, Output, Purpose};
+use super::{IcwsDriver, Output, RequestKind};
 use crate::cti::centre::{CentreAccount, CentreAsk, CentreFault, CentreReport};
 use crate::id::Moment;
 use crate::machine::presence::CentreStatus;
@@ -90,7 +90,7 @@ impl People {
 }
 
 impl IcwsDriver {
-    pub(super) fn centre_asked(&mut self, ask: CentreAsk, now: Moment) -> Vec<Output> {
+    pub(super) fn on_centre_request(&mut self, ask: CentreAsk, now: Moment) -> Vec<Output> {
         match ask {
             CentreAsk::Follow => {
                 self.people.is_followed = true;
@@ -113,12 +113,12 @@ impl IcwsDriver {
 
     fn set_status(&mut self, device: Arc<str>, status: String, now: Moment) -> Output {
         let Some(account) = self.people.accounts.get(&device) else {
-            let why = "the person has no row in accounts_file".to_owned();
-            return Output::Centre(CentreReport::NotSet { device, status, why });
+            let reason = "the person has no row in accounts_file".to_owned();
+            return Output::Centre(CentreReport::NotSet { device, status, why: reason });
         };
         let path = format!("/status/user-statuses/{}", segment(&account.user));
         let body = json!({"statusId": status});
-        let bytes = self.resource("", Purpose::SetStatus(device.clone(), status), Method::Put, &path, body);
+        let bytes = self.resource("", RequestKind::SetStatus(device.clone(), status), Method::Put, &path, body);
         let until = now.after_ms(self.request_timeout_ms);
         self.people.being_set.insert(device, BeingSet { request: self.last_request, until, next: None });
         Output::WriteToAct(bytes)
@@ -130,18 +130,18 @@ impl IcwsDriver {
             return None;
         }
         self.people.read_at = Some(now.after_ms(ACCOUNTS_EVERY_MS));
-        Some(Output::Write(self.request("", Purpose::Accounts, What::Accounts)))
+        Some(Output::Write(self.request("", RequestKind::Accounts, What::Accounts)))
     }
 
     /// The file has changed, or is checked for the first time on this connection.
     pub(super) fn accounts_file_checked(&mut self, arrival: Arrival, now: Moment, outputs: &mut Vec<Output>) {
         let name = "accounts_file";
-        let Arrival::Failed { why } = arrival else {
+        let Arrival::Failed { why: reason } = arrival else {
             outputs.extend(self.read_accounts(now));
             return self.set_fault(name, None);
         };
         let remedy = "correct that file; until then the last good one stays in use, if this process has read one";
-        self.set_fault(name, Some(CentreFault { name, text: why, remedy }));
+        self.set_fault(name, Some(CentreFault { name, text: reason, remedy }));
     }
 
     /// `None`: the file cannot be read now, and the former accounts stay in use.
@@ -219,8 +219,8 @@ impl IcwsDriver {
         // The same status again would replace what the person has chosen since.
         let next = open.and_then(|open| open.next).filter(|next| !is_accepted || *next != status);
         if let Arrival::Answer { status: code @ (400 | 403 | 404), body } = &reply.arrival {
-            let why = words(&body["message"]).unwrap_or_else(|| format!("it answers {code}"));
-            outputs.push(Output::Centre(CentreReport::NotSet { device: device.clone(), status, why }));
+            let reason = words(&body["message"]).unwrap_or_else(|| format!("it answers {code}"));
+            outputs.push(Output::Centre(CentreReport::NotSet { device: device.clone(), status, why: reason }));
         }
         outputs.extend(next.map(|next| self.set_status(device, next, now)));
     }

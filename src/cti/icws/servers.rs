@@ -73,8 +73,8 @@ impl Servers {
         self.at = self.hosts.iter().position(|known| known == host).unwrap_or(self.at);
     }
 
-    pub fn refused(&mut self, host: &str, why: &str) {
-        self.refusals.push(format!("{host}: {why}"));
+    pub fn refused(&mut self, host: &str, reason: &str) {
+        self.refusals.push(format!("{host}: {reason}"));
     }
 
     /// What each server has answered.

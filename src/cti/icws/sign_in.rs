@@ -9,7 +9,7 @@ use super::refusal::{CLIENT_LICENCE, Refusal, is_about_account, words};
 use super::station::Station;
 use super::watch::subscription;
 use super::wire::{Arrival, Method, What};
-use super::{IcwsDriver, Output, Purpose, Received, is_down, kind};
+use super::{IcwsDriver, Output, Received, RequestKind, is_down, kind};
 use crate::csta::{Failure, Outcome};
 use crate::id::Moment;
 use crate::machine::link::Ticket;
@@ -85,7 +85,7 @@ impl IcwsDriver {
         }
         self.schedule(device, now.after_ms(KEEP_ALIVE_MS));
         let host = self.servers.current().to_owned();
-        self.request(device, Purpose::SignIn(device.clone(), Stage::LoggingIn), What::LogIn { host })
+        self.request(device, RequestKind::SignIn(device.clone(), Stage::LoggingIn), What::LogIn { host })
     }
 
     /// The next step of a log-in. It belongs to the service that waits for it, if there is one.
@@ -102,7 +102,7 @@ impl IcwsDriver {
         let ticket = phone.waiting.first().copied();
         // The gateway's own session watches the queue.
         let session = if matches!(stage, Stage::Subscribing { .. }) { "" } else { device };
-        let bytes = self.resource(session, Purpose::SignIn(device.clone(), stage), method, path, body);
+        let bytes = self.resource(session, RequestKind::SignIn(device.clone(), stage), method, path, body);
         Some(match ticket {
             Some(ticket) => Output::WriteFor { ticket, bytes },
             None => Output::Write(bytes),
@@ -138,8 +138,8 @@ impl IcwsDriver {
             }
             (Stage::LoggingIn, Arrival::Answer { status, body }) => {
                 let is_account = is_about_account(status, &body);
-                if let Some(why) = words(&body["message"]).filter(|why| is_account || phone.is_news(why)) {
-                    self.warnings.push(format!("the user of phone {device} cannot log in: {why}"));
+                if let Some(reason) = words(&body["message"]).filter(|reason| is_account || phone.is_news(reason)) {
+                    self.warnings.push(format!("the user of phone {device} cannot log in: {reason}"));
                 }
                 self.refused(device, is_account.then_some(Refusal::LogInRefused), now, outputs);
             }
@@ -204,12 +204,18 @@ impl IcwsDriver {
 
     /// Requests the messages of the user's session.
     pub(super) fn keep_alive(&mut self, device: &Arc<str>) -> Output {
-        let purpose = Purpose::KeepAlive(device.clone());
+        let purpose = RequestKind::KeepAlive(device.clone());
         Output::Write(self.resource(device, purpose, Method::Get, "/messaging/messages", Value::Null))
     }
 
     /// A session that has ended is opened again, unless the contact centre does not want that.
-    pub(super) fn kept_alive(&mut self, device: &Arc<str>, arrival: &Arrival, now: Moment, outputs: &mut Vec<Output>) {
+    pub(super) fn on_keep_alive(
+        &mut self,
+        device: &Arc<str>,
+        arrival: &Arrival,
+        now: Moment,
+        outputs: &mut Vec<Output>,
+    ) {
         let Some(phone) = self.phones.get_mut(device).filter(|phone| phone.stage != Stage::Out) else { return };
         let Arrival::Answer { status, body } = arrival else { return };
         let is_end = |one: &&Value| kind(one) == "connectionStateChangeMessage" && is_down(&one["newConnectionState"]);
@@ -249,14 +255,14 @@ impl IcwsDriver {
     }
 
     fn end_session(&mut self, device: &str) -> Output {
-        Output::Write(self.resource(device, Purpose::Aside, Method::Delete, "/connection", Value::Null))
+        Output::Write(self.resource(device, RequestKind::Aside, Method::Delete, "/connection", Value::Null))
     }
 
     /// Ends the user's session and the subscription to their queue.
     pub(super) fn log_out(&mut self, device: &str) -> Output {
         let (path, _) = subscription(device, "");
-        let mut bytes = self.resource("", Purpose::Aside, Method::Delete, &path, Value::Null);
-        bytes.extend(self.resource(device, Purpose::Aside, Method::Delete, "/connection", Value::Null));
+        let mut bytes = self.resource("", RequestKind::Aside, Method::Delete, &path, Value::Null);
+        bytes.extend(self.resource(device, RequestKind::Aside, Method::Delete, "/connection", Value::Null));
         Output::Write(bytes)
     }
 }

@@ -127,8 +127,8 @@ impl Statuses {
     /// of a queue.
     pub fn free(&self, user: &UserStatus) -> Option<Value> {
         let is_free = |status: &Status| !status.is_do_not_disturb && !status.is_forward;
-        let former = self.of(|status| is_free(status) && status.id.eq_ignore_ascii_case(&user.before));
-        former.or_else(|| self.of(is_free)).map(|id| json!({"statusId": id}))
+        let previous = self.of(|status| is_free(status) && status.id.eq_ignore_ascii_case(&user.before));
+        previous.or_else(|| self.of(is_free)).map(|id| json!({"statusId": id}))
     }
 
     pub fn is_on(&self, setting: Setting, user: &UserStatus) -> bool {

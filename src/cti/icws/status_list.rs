@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 use super::wire::{Arrival, Method};
-use super::{IcwsDriver, Output, Purpose};
+use super::{IcwsDriver, Output, RequestKind};
 use crate::backoff::Backoff;
 use crate::cti::centre::CentreFault;
 use crate::id::Moment;
@@ -44,7 +44,7 @@ impl IcwsDriver {
         (list.is_awaited, list.is_outdated, list.read_at) = (true, list.is_open, None);
         let was_open = std::mem::replace(&mut list.is_open, true);
         let path = "/status/status-messages";
-        (!was_open).then(|| Output::Write(self.resource("", Purpose::StatusList, Method::Get, path, Value::Null)))
+        (!was_open).then(|| Output::Write(self.resource("", RequestKind::StatusList, Method::Get, path, Value::Null)))
     }
 
     pub(super) fn status_list_read(&mut self, answer: &Arrival, now: Moment, outputs: &mut Vec<Output>) {
@@ -57,7 +57,7 @@ impl IcwsDriver {
                 self.set_fault(FAULT, None);
                 if !std::mem::replace(&mut self.status_list.is_subscribed, true) {
                     let path = "/messaging/subscriptions/status/status-messages";
-                    let request = self.resource("", Purpose::WatchStatusList, Method::Put, path, Value::Null);
+                    let request = self.resource("", RequestKind::WatchStatusList, Method::Put, path, Value::Null);
                     outputs.push(Output::Write(request));
                 }
                 if self.status_list.is_outdated {

@@ -9,7 +9,7 @@ use serde_json::json;
 
 use super::refusal::message_of;
 use super::wire::{Arrival, Method};
-use super::{IcwsDriver, Output, Purpose};
+use super::{IcwsDriver, Output, RequestKind};
 use crate::backoff::Backoff;
 use crate::cti::centre::CentreFault;
 use crate::id::Moment;
@@ -48,14 +48,14 @@ impl UserWatch {
     }
 
     fn refused_names(&self) -> Option<CentreFault> {
-        let (_, why) = self.refused.first_key_value()?;
+        let (_, reason) = self.refused.first_key_value()?;
         let mut names = self.refused.keys().take(NAMED_MAX).cloned().collect::<Vec<_>>().join(", ");
         if self.refused.len() > NAMED_MAX {
             names += &format!(" and {} more", self.refused.len() - NAMED_MAX);
         }
         Some(CentreFault {
             name: FAULT,
-            text: format!("the contact centre does not report the status of {names}: {why}"),
+            text: format!("the contact centre does not report the status of {names}: {reason}"),
             remedy: "correct or remove these users in accounts_file, or let the gateway's user view their status",
         })
     }
@@ -89,7 +89,7 @@ impl IcwsDriver {
         let body = json!({"userIds": watch.accepted.iter().chain(&on_trial).collect::<BTreeSet<_>>()});
         watch.on_trial = Some(on_trial);
         let path = "/messaging/subscriptions/status/user-statuses";
-        Some(Output::Write(self.resource("", Purpose::WatchUsers, Method::Put, path, body)))
+        Some(Output::Write(self.resource("", RequestKind::WatchUsers, Method::Put, path, body)))
     }
 
     /// Also forgets the users who are no longer watched.

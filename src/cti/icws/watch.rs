@@ -9,7 +9,7 @@ use super::queue::ATTRIBUTES;
 use super::refusal::words;
 use super::sign_in::KEEP_ALIVE_MS;
 use super::wire::{Arrival, Method, segment};
-use super::{IcwsDriver, Output, Purpose, is_value};
+use super::{IcwsDriver, Output, RequestKind, is_value};
 use crate::csta::Failure;
 use crate::id::Moment;
 
@@ -45,8 +45,8 @@ impl IcwsDriver {
         let fault =
             [(2, "suspended"), (3, "faulted")].into_iter().find(|(number, name)| is_value(state, *number, name));
         if let Some((_, name)) = fault {
-            let why = words(&message["error"]["message"]).unwrap_or_else(|| "no reason given".to_owned());
-            self.queue_lost(&device, &format!("the subscription is {name}: {why}"), now, outputs);
+            let reason = words(&message["error"]["message"]).unwrap_or_else(|| "no reason given".to_owned());
+            self.queue_lost(&device, &format!("the subscription is {name}: {reason}"), now, outputs);
         } else if is_value(state, 1, "normal") && phone.stage == Stage::Unwatched {
             // Only a new subscription lists what has happened meanwhile.
             outputs.extend(self.watch_queue(&device));
@@ -54,12 +54,12 @@ impl IcwsDriver {
     }
 
     /// A phone that was in service keeps its user's session: a log-off would change where their calls go.
-    fn queue_lost(&mut self, device: &Arc<str>, why: &str, now: Moment, outputs: &mut Vec<Output>) {
+    fn queue_lost(&mut self, device: &Arc<str>, reason: &str, now: Moment, outputs: &mut Vec<Output>) {
         let Some(phone) = self.phones.get_mut(device).filter(|phone| phone.stage.is_logged_on()) else { return };
         phone.queue.is_current = false;
         let (was_in, is_monitored) = (phone.stage == Stage::In, !phone.xrefs.is_empty());
-        if phone.is_news(why) {
-            self.warnings.push(format!("the calls of phone {device} cannot be watched: {why}"));
+        if phone.is_news(reason) {
+            self.warnings.push(format!("the calls of phone {device} cannot be watched: {reason}"));
             outputs.push(Output::Advise(NOT_WATCHED));
         }
         if !is_monitored {
@@ -78,7 +78,7 @@ impl IcwsDriver {
             .map(|(device, phone)| (device.clone(), subscription(device, &phone.user)))
             .collect();
         for (device, (path, queue)) in watched {
-            outputs.push(Output::Write(self.resource("", Purpose::WatchQueue(device), Method::Put, &path, queue)));
+            outputs.push(Output::Write(self.resource("", RequestKind::WatchQueue(device), Method::Put, &path, queue)));
         }
         outputs.extend(self.watch_users());
         outputs.extend(self.read_status_list());

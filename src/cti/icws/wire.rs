@@ -83,7 +83,7 @@ impl Arrival {
     pub(super) fn reason(&self) -> String {
         match self {
             Self::Answer { status, body } => message_of(*status, body),
-            Self::Failed { why } => why.clone(),
+            Self::Failed { why: cause } => cause.clone(),
             _ => "the answer does not fit the request".to_owned(),
         }
     }

@@ -207,7 +207,7 @@ impl Mapping {
 
     fn user(&self, entry: &Entry, id: String) -> Result<ListedUser, LeftOut> {
         let sip = if self.has_lync { entry.text(SIP).unwrap_or_default().to_owned() } else { log_on_address(entry) };
-        let left_out = |why| LeftOut { user: sip.clone(), why };
+        let left_out = |reason| LeftOut { user: sip.clone(), why: reason };
         let is_contact = entry.texts("objectClass").any(|class| class.eq_ignore_ascii_case("contact"));
         match entry.number(CONTROL) {
             _ if is_linked(entry) => {}

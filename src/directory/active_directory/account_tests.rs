@@ -52,7 +52,7 @@ fn an_attribute_names_the_phone_unless_the_line_does() {
 
 #[test]
 fn accounts_that_cannot_control_a_phone_are_left_out_with_their_reason() {
-    for (changes, why) in [
+    for (changes, reason) in [
         ([(CONTROL, "514")], "the account is disabled"),
         ([(CONTROL, "")], "userAccountControl cannot be read, so the account may be disabled"),
         ([(ENABLED, "FALSE")], "the user is disabled in Lync"),
@@ -66,7 +66,7 @@ fn accounts_that_cannot_control_a_phone_are_left_out_with_their_reason() {
         ([(SIP, "alice")], "the SIP address is invalid"),
     ] {
         let left_out = mapping("").user(&alice(&changes), String::new()).unwrap_err();
-        assert_eq!(left_out.why.to_string(), why);
+        assert_eq!(left_out.why.to_string(), reason);
         assert!(!left_out.why.remedy().is_empty());
     }
 }

@@ -135,9 +135,11 @@ fn read(path: &Path) -> Result<(Vec<u8>, Attributes), Vec<Problem>> {
             ));
         }
         Ok((_, bytes)) => bytes,
-        Err(why) => return Err(whole(format!("the file cannot be read: {why}"), "check the path and its permissions")),
+        Err(error) => {
+            return Err(whole(format!("the file cannot be read: {error}"), "check the path and its permissions"));
+        }
     };
-    let text = Text::of(&bytes).map_err(|why| whole(why.to_string(), SAVE_AS_UTF8))?;
+    let text = Text::of(&bytes).map_err(|error| whole(error.to_string(), SAVE_AS_UTF8))?;
     let in_file = |problem: Problem| Problem { file: Some(name.clone()), ..problem };
     match Attributes::parse(&text) {
         Ok(attributes) => Ok((bytes, attributes)),
@@ -188,8 +190,8 @@ impl AttributeFile {
         self.seen = now;
         match read(path) {
             Ok((bytes, attributes)) => {
-                if let Some(Err(why)) = self.copies.as_ref().map(|copies| copies.keep(COPY, &bytes)) {
-                    tracing::warn!(reason = %why, "no copy of the attribute file can be kept for a start with a broken one");
+                if let Some(Err(error)) = self.copies.as_ref().map(|copies| copies.keep(COPY, &bytes)) {
+                    tracing::warn!(reason = %error, "no copy of the attribute file can be kept for a start with a broken one");
                 }
                 std::mem::replace(&mut self.attributes, attributes) != self.attributes
             }

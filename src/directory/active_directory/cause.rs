@@ -129,7 +129,7 @@ impl Cause {
                 "check that the domain controller has a certificate: ACTIVE_DIRECTORY.md, \"TLS\""
             }
             Self::TlsRequired => "remove password_without_tls, or write ldaps:// in servers",
-            Self::LogOn(why) => why.remedy(),
+            Self::LogOn(reason) => reason.remedy(),
             Self::NoRights => "check user in [active_directory], and that the account may read the domain",
             Self::NoAccountVisible => {
                 "check base; else let the account read the people there: ACTIVE_DIRECTORY.md, \"Hardened domains\""
@@ -228,7 +228,7 @@ mod tests {
         let text = |data: &str| {
             format!("80090308: LdapErr: DSID-0C0903A9, comment: AcceptSecurityContext error, data {data}, v1db1")
         };
-        for (data, why) in [
+        for (data, reason) in [
             ("52e", LogOn::Wrong),
             ("525", LogOn::Wrong),
             ("532", LogOn::PasswordExpired),
@@ -237,7 +237,7 @@ mod tests {
             ("773", LogOn::PasswordMustChange),
             ("775", LogOn::Locked),
         ] {
-            assert_eq!(Cause::of_result(49, &text(data)), Cause::LogOn(why), "{data}");
+            assert_eq!(Cause::of_result(49, &text(data)), Cause::LogOn(reason), "{data}");
         }
         assert_eq!(Cause::of_result(49, "Simple Bind Failed: NT_STATUS_LOGON_FAILURE"), Cause::LogOn(LogOn::Wrong));
     }

@@ -55,7 +55,7 @@ impl Connection {
         let source =
             self.settings.password().ok_or_else(|| Cause::Password { why: "none is configured".to_owned() })?;
         // An empty password would be an anonymous log-on. It is refused here.
-        source.load().map_err(|why| Cause::Password { why: why.to_string() })
+        source.load().map_err(|error| Cause::Password { why: error.to_string() })
     }
 
     async fn log_on(&mut self, server: &LdapAddress) -> Result<Open, Cause> {
@@ -257,14 +257,14 @@ fn deleted_objects(domain: &str) -> String {
 
 /// Connects without a log-on. `is_encrypted`: with ldap://, by StartTLS.
 async fn connect(server: &LdapAddress, tls: &LoadTls, is_encrypted: bool) -> Result<Ldap, Cause> {
-    let tls = tls().map_err(|why| Cause::Authorities { why })?;
+    let tls = tls().map_err(|reason| Cause::Authorities { why: reason })?;
     let has_start_tls = !server.secure && is_encrypted;
     let settings =
         LdapConnSettings::new().set_conn_timeout(CONNECT_TIMEOUT).set_config(tls).set_starttls(has_start_tls);
     let connecting = LdapConnAsync::with_settings(settings, &server.to_string()).await;
-    let (connection, ldap) = connecting.map_err(|why| match why {
+    let (connection, ldap) = connecting.map_err(|reason| match reason {
         LdapError::LdapResult { result } => Cause::NoStartTls { code: result.rc },
-        why => of_error(why),
+        reason => of_error(reason),
     })?;
     // Err: the connection is lost, which the next operation reports.
     tokio::spawn(connection.drive());

@@ -37,10 +37,10 @@ pub fn by_reason<'a>(left_out: impl IntoIterator<Item = &'a LeftOut>) -> Vec<Lef
         let remedy = "`lyncpin check-directory --all` shows the reason of each account";
         reasons.push((("there are other faults".to_owned(), remedy.to_owned()), others));
     }
-    let listed = |((why, remedy), mut users): ((String, String), Vec<&str>)| {
+    let listed = |((reason, remedy), mut users): ((String, String), Vec<&str>)| {
         users.sort_unstable();
         let named = users.iter().take(NAMED_MAX).map(|user| (*user).to_owned()).collect();
-        LeftOutAccounts { why, remedy, accounts: users.len(), named }
+        LeftOutAccounts { why: reason, remedy, accounts: users.len(), named }
     };
     reasons.into_iter().map(listed).collect()
 }
@@ -50,8 +50,8 @@ mod tests {
     use super::super::WhyLeftOut;
     use super::*;
 
-    fn account(user: usize, why: WhyLeftOut) -> LeftOut {
-        LeftOut { user: format!("sip:user{user:03}@contoso.com"), why }
+    fn account(user: usize, reason: WhyLeftOut) -> LeftOut {
+        LeftOut { user: format!("sip:user{user:03}@contoso.com"), why: reason }
     }
 
     #[test]

@@ -40,14 +40,14 @@ const CONTROLLED: &str = "(msRTCSIP-PrimaryUserAddress=*)(msRTCSIP-OptionFlags:1
 /// All accounts are read at least this often.
 const FULL_READ_MAX: Duration = Duration::from_secs(3600);
 /// After a full read, the pause before the next one is this many times as long.
-const FULL_READ_PAUSE: u32 = 20;
+const FULL_READ_DELAY_FACTOR: u32 = 20;
 /// An account gets the rights of a new group with its next log-on. So while there is a gap, the gateway logs on again
 /// this long after a full read is allowed.
-const GAP_PAUSE: Duration = Duration::from_secs(20);
+const GAP_DELAY: Duration = Duration::from_secs(20);
 
 /// Active Directory locks an account after some wrong passwords within minutes. Its default is 30 minutes.
-pub(super) const WRONG_PASSWORD_PAUSE: Duration = Duration::from_secs(30 * 60);
-const REFUSED_PAUSE: Duration = Duration::from_secs(2 * 60);
+pub(super) const WRONG_PASSWORD_DELAY: Duration = Duration::from_secs(30 * 60);
+const REFUSED_DELAY: Duration = Duration::from_secs(2 * 60);
 
 /// The state of a domain controller. Each one counts changes on its own.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -229,7 +229,7 @@ impl<C: Controller> Reader<C> {
         }
         let has_gaps = !self.gaps().is_empty();
         if let Some(known) = self.known.as_mut().filter(|_| has_gaps) {
-            known.full_due = known.full_due.min(known.next_full + GAP_PAUSE);
+            known.full_due = known.full_due.min(known.next_full + GAP_DELAY);
         }
         // Connecting again from time to time returns to the preferred server.
         let is_due = self.known.as_ref().is_some_and(|known| known.full_due <= Instant::now());
@@ -255,14 +255,14 @@ impl<C: Controller> Reader<C> {
             };
             self.server = None;
             let is_final = !cause.is_of_one_server();
-            let pause = match &cause {
-                Cause::LogOn(LogOn::Wrong) => Some(WRONG_PASSWORD_PAUSE),
-                Cause::LogOn(_) => Some(REFUSED_PAUSE),
+            let delay = match &cause {
+                Cause::LogOn(LogOn::Wrong) => Some(WRONG_PASSWORD_DELAY),
+                Cause::LogOn(_) => Some(REFUSED_DELAY),
                 _ => None,
             };
             tried.push((server.to_string(), cause));
-            if let Some(pause) = pause {
-                self.refused = Some(Refused { until: Instant::now() + pause, not_read: NotRead(tried.clone()) });
+            if let Some(delay) = delay {
+                self.refused = Some(Refused { until: Instant::now() + delay, not_read: NotRead(tried.clone()) });
             }
             if is_final {
                 break;
@@ -339,12 +339,12 @@ impl<C: Controller> Reader<C> {
     }
 
     async fn read_all(&mut self, state: State) -> Result<bool, Cause> {
-        let began = Instant::now();
+        let started_at = Instant::now();
         self.mapping.has_lync = self.settings.lync && self.has_lync_schema().await?;
         let group = self.licensed_group(&state).await?;
         let (accounts, without_id) = self.read_below(&self.base(&state), &group).await?;
         let gap = match without_id {
-            0 if accounts.is_empty() => self.why_empty(&state).await?,
+            0 if accounts.is_empty() => self.reason_if_empty(&state).await?,
             0 => None,
             accounts => Some(Gap::Hidden { attribute: "objectGUID", accounts }),
         };
@@ -359,7 +359,7 @@ impl<C: Controller> Reader<C> {
             checked_usn: state.usn,
             next_check: now,
             state,
-            next_full: now + ((now - began) * FULL_READ_PAUSE).min(FULL_READ_MAX),
+            next_full: now + ((now - started_at) * FULL_READ_DELAY_FACTOR).min(FULL_READ_MAX),
             full_due: now + FULL_READ_MAX,
         };
         let before = self.known.as_ref().map_or(self.expected, Known::users);
@@ -393,7 +393,7 @@ impl<C: Controller> Reader<C> {
     }
 
     /// Why no account is wanted. `None`: an empty list is right.
-    async fn why_empty(&mut self, state: &State) -> Result<Option<Gap>, Cause> {
+    async fn reason_if_empty(&mut self, state: &State) -> Result<Option<Gap>, Cause> {
         let base = self.base(state);
         let no_value = |attribute: &str| Gap::NoValue { attribute: attribute.to_owned() };
         // The first condition that a person fits decides.

@@ -6,7 +6,7 @@ use std::rc::Rc;
 use tokio::time::{advance, sleep};
 
 use super::super::connection::Connection;
-use super::contacts::PAUSE_MIN as CONTACTS_PAUSE_MIN;
+use super::contacts::DELAY_MIN as CONTACTS_DELAY_MIN;
 use super::*;
 
 /// A domain with two controllers. It understands the reader's filters by their parts.
@@ -318,9 +318,9 @@ async fn all_people_with_a_number_are_read_if_configured() {
     rig.domain().put(4, "new", true);
     rig.reader.read().await.unwrap();
     assert_eq!(rig.reader.read_contacts().await, None, "it is not due");
-    advance(CONTACTS_PAUSE_MIN).await;
+    advance(CONTACTS_DELAY_MIN).await;
     assert!(rig.reader.read_contacts().await.is_some());
-    advance(CONTACTS_PAUSE_MIN).await;
+    advance(CONTACTS_DELAY_MIN).await;
     assert_eq!(rig.reader.read_contacts().await, None, "nothing has changed");
 }
 
@@ -377,11 +377,11 @@ async fn half_of_the_users_disappear_only_after_a_second_read() {
 #[tokio::test(start_paused = true)]
 async fn an_account_that_sees_no_users_is_a_fault_and_no_empty_list() {
     // The first time only the ids are read.
-    for pause in [Duration::ZERO, FULL_READ_MAX] {
+    for delay in [Duration::ZERO, FULL_READ_MAX] {
         let mut rig = Rig::new(3, "");
         rig.reader.read().await.unwrap();
         rig.domain().remove(1..=3);
-        advance(pause).await;
+        advance(delay).await;
         let not_read = NotRead(vec![("ldaps://dc1".to_owned(), Cause::NoAccountVisible)]);
         assert_eq!((rig.reader.read().await, rig.users()), (Err(not_read), 3));
         rig.domain().put(1, "without remote call control", false);
@@ -400,7 +400,7 @@ async fn a_wrong_password_is_not_repeated_until_the_account_is_safe() {
         advance(Duration::from_secs(60)).await;
     }
     assert_eq!(rig.domain().log(), ["connect ldaps://dc1"], "the other controller would count it as well");
-    advance(WRONG_PASSWORD_PAUSE).await;
+    advance(WRONG_PASSWORD_DELAY).await;
     assert_eq!(rig.reader.read().await, not_read);
     rig.domain().is_password_new = true;
     rig.domain().faults.clear();

@@ -15,7 +15,7 @@ use tokio::sync::Mutex;
 use self::name::TypedName;
 pub(crate) use self::person::{Person, Standing};
 pub(crate) use self::server::Answer;
-use self::server::{LAST_ANSWERS_WITHIN, Servers, guarded};
+use self::server::{LAST_RESPONSE_TIMEOUT, Servers, guarded};
 use super::cause::{Cause, LogOn, NotRead};
 use super::connection::{LoadTls, check_password};
 use super::entry::Guid;
@@ -69,8 +69,8 @@ pub(crate) enum Refusal {
 }
 
 impl From<NotRead> for Refusal {
-    fn from(why: NotRead) -> Self {
-        NotSignedIn::Down(why).into()
+    fn from(reason: NotRead) -> Self {
+        NotSignedIn::Down(reason).into()
     }
 }
 
@@ -99,7 +99,7 @@ impl DomainAccounts {
     ) -> Result<DomainAccount, NotSignedIn> {
         let signed_in = self.sign_in_if(name, password, groups, |person| Ok(person.account.clone())).await;
         signed_in.map_err(|refusal| match refusal {
-            Refusal::NotSignedIn(why) => why,
+            Refusal::NotSignedIn(reason) => reason,
             Refusal::NearLockOut { account } => NotSignedIn::LogOn { account, why: LogOn::Locked },
             Refusal::OwnAccount { .. } | Refusal::NoPhone { .. } | Refusal::Hidden { .. } => NotSignedIn::Unknown,
         })
@@ -124,7 +124,7 @@ impl DomainAccounts {
         if name::may_mean(&self.own_name, &person) {
             return Err(Refusal::OwnAccount { account });
         }
-        let refused = |why| Err(NotSignedIn::LogOn { account: account.clone(), why }.into());
+        let refused = |reason| Err(NotSignedIn::LogOn { account: account.clone(), why: reason }.into());
         match person.standing {
             Standing::Enabled | Standing::PartlyKnown => {}
             Standing::Disabled => return refused(LogOn::Disabled),
@@ -145,8 +145,8 @@ impl DomainAccounts {
     async fn try_password(&self, server: &LdapAddress, person: &Person, password: &Secret) -> Result<(), NotSignedIn> {
         // There is no second attempt: the domain may have counted the first one.
         let checking = check_password(server, &self.tls, &person.distinguished_name, password);
-        guarded(LAST_ANSWERS_WITHIN, checking).await.map_err(|cause| match cause {
-            Cause::LogOn(why) => NotSignedIn::LogOn { account: person.account.name.clone(), why },
+        guarded(LAST_RESPONSE_TIMEOUT, checking).await.map_err(|cause| match cause {
+            Cause::LogOn(reason) => NotSignedIn::LogOn { account: person.account.name.clone(), why: reason },
             cause => NotSignedIn::Down(NotRead(vec![(server.to_string(), cause)])),
         })
     }

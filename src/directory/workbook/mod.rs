@@ -140,13 +140,13 @@ impl<'w> Choice<'w> {
         let others: Vec<&Summary> = others.map(|(_, sheet)| sheet).collect();
         let is_rival = |sheet: &&Summary| sheet.content == Content::Users && !sheet.is_hidden;
         let not_read = others.iter().map(|sheet| {
-            let why = match (sheet.is_hidden, sheet.content) {
+            let reason = match (sheet.is_hidden, sheet.content) {
                 (true, _) => "it is hidden",
                 (false, Content::Users) => "it has users too; import them with --sheet",
                 (false, Content::SomeColumns) => "it has no rows below the columns `sip` and `line`",
                 (false, _) => "it does not have the columns of users",
             };
-            format!("The sheet {:?} is not read: {why}.", sheet.name)
+            format!("The sheet {:?} is not read: {reason}.", sheet.name)
         });
         let notes = [format!("The sheet {:?} is read.", sheets[at].name)].into_iter().chain(of_cells).chain(not_read);
         let is_ambiguous = wanted.is_none() && others.iter().any(is_rival);

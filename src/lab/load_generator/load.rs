@@ -14,7 +14,7 @@ use crate::lab::pbx_control::PbxControl;
 use crate::lab::workload::{Asked, Caller, Results, Shift, ask};
 
 /// Pause after a request without an answer.
-const UNANSWERED_PAUSE_MS: u64 = 5;
+const UNANSWERED_DELAY_MS: u64 = 5;
 /// Time-out until the user sees a ringing call.
 const RINGS_WITHIN: Duration = Duration::from_secs(5);
 
@@ -36,7 +36,7 @@ impl Load {
         let working = tokio::spawn(join_all(working.collect::<Vec<_>>()));
         let asking = asking.into_iter().map(|user| {
             let service = Service::GetCstaFeatures { line: Some(user.line()) };
-            ask(user, service, [mix.pause_ms, UNANSWERED_PAUSE_MS], shift.clone())
+            ask(user, service, [mix.pause_ms, UNANSWERED_DELAY_MS], shift.clone())
         });
         let asking = tokio::spawn(join_all(asking.collect::<Vec<_>>()));
         Self { shift, asking, working }
@@ -106,7 +106,7 @@ impl Results for Commands {
         let results = match answer {
             Ok(reply) if reply.is_done() => CommandResult::Done,
             Ok(reply) => CommandResult::Refused(format!("{:?}", reply.refusal())),
-            Err(why) if why.is_definite() => CommandResult::Refused(why.to_string()),
+            Err(error) if error.is_definite() => CommandResult::Refused(error.to_string()),
             Err(_) => CommandResult::Unknown,
         };
         self.0.lock().push((name(command, about), results));

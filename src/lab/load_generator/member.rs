@@ -10,10 +10,10 @@ use crate::lab::workload::talk;
 
 /// Time-out for sign-ins that are refused temporarily and repeated. On a busy machine the quorum or a CTI
 /// link may be missing for a moment.
-const SIGNED_IN_WITHIN: Duration = Duration::from_secs(30);
-const REFUSED_PAUSE: Duration = Duration::from_millis(50);
+const SIGN_IN_TIMEOUT: Duration = Duration::from_secs(30);
+const REFUSED_DELAY: Duration = Duration::from_millis(50);
 /// The longest wait for an event of a placed call.
-const CALL_WITHIN: Duration = Duration::from_secs(60);
+const CALL_TIMEOUT: Duration = Duration::from_secs(60);
 
 pub struct Member {
     pub user: RccUser,
@@ -25,9 +25,9 @@ pub struct Member {
 /// Gateway's tag and cross-reference id, which identify a user's dialog and monitor.
 type Dialog = (Option<String>, Option<String>);
 
-fn is_for_now(why: &SignInError) -> bool {
-    match why {
-        SignInError::Invite(why) | SignInError::Service { why, .. } => why.is_for_now(),
+fn is_for_now(reason: &SignInError) -> bool {
+    match reason {
+        SignInError::Invite(reason) | SignInError::Service { why: reason, .. } => reason.is_for_now(),
         SignInError::Refused { failure, .. } => matches!(failure, Failure::SystemResource(_)),
         SignInError::NotNormal { .. } => true,
     }
@@ -43,10 +43,10 @@ impl Member {
     }
 
     pub async fn sign_in(&self) -> Result<(), SignInError> {
-        let began = Instant::now();
+        let started_at = Instant::now();
         let mut result = self.user.sign_in().await;
-        while result.as_ref().is_err_and(is_for_now) && began.elapsed() < SIGNED_IN_WITHIN {
-            tokio::time::sleep(REFUSED_PAUSE).await;
+        while result.as_ref().is_err_and(is_for_now) && started_at.elapsed() < SIGN_IN_TIMEOUT {
+            tokio::time::sleep(REFUSED_DELAY).await;
             result = self.user.sign_in().await;
         }
         *self.dialog.lock() = self.dialog();
@@ -55,7 +55,7 @@ impl Member {
 
     /// Calls another user, who answers.
     pub async fn call(&self, other: &Self) -> Result<(), String> {
-        talk(&self.user, &other.user, CALL_WITHIN).await.map(drop).map_err(|why| format!("a demo call: {why}"))
+        talk(&self.user, &other.user, CALL_TIMEOUT).await.map(drop).map_err(|error| format!("a demo call: {error}"))
     }
 
     pub fn is_to_refresh(&self) -> bool {
@@ -79,12 +79,12 @@ impl Member {
         let is_same = self.dialog() == dialog;
         let grave: Vec<Violation> =
             self.user.violations().into_iter().filter(|violation| !violation.is_explained_by_takeover()).collect();
-        let why = match self.refresh().await {
-            Err(why) => format!("its refresh failed: {why}"),
+        let reason = match self.refresh().await {
+            Err(reason) => format!("its refresh failed: {reason}"),
             Ok(()) if !grave.is_empty() => format!("{grave:?}"),
             Ok(()) if !is_same => "it has another dialog or monitor".to_owned(),
             Ok(()) => return Ok(()),
         };
-        Err(format!("{}: {why}", self.user.name()))
+        Err(format!("{}: {reason}", self.user.name()))
     }
 }

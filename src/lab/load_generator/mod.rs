@@ -33,7 +33,7 @@ use crate::client::{FrontEnd, FrontEndOptions};
 /// Limit of concurrent sign-ins, refreshes and calls.
 const OPEN_MAX: usize = 512;
 /// Limit of concurrent requests when all users send one. With more, some would wait longer than a client does.
-const ASKED_MAX: usize = 10_000;
+const IN_FLIGHT_MAX: usize = 10_000;
 /// Interval of the check whether the nodes serve.
 const LOOK: Duration = Duration::from_millis(20);
 /// Interval of the check for due refreshes.
@@ -108,7 +108,7 @@ async fn answer(generator: LoadGenerator, line: Option<Vec<u8>>) -> Vec<u8> {
         Ok(Request::WrongViews { within_ms }) => {
             written(&generator.wrong_views(Duration::from_millis(within_ms)).await)
         }
-        Err(why) => written(&Answer::<()>::Err(why.to_string())),
+        Err(error) => written(&Answer::<()>::Err(error.to_string())),
     }
 }
 
@@ -143,7 +143,7 @@ impl LoadGenerator {
         let signed_in = all.try_for_each_concurrent(OPEN_MAX, Member::sign_in).await;
         let opened = match signed_in {
             Ok(()) => self.place_calls(calls).await,
-            Err(why) => Err(format!("a demo user cannot sign in: {why}")),
+            Err(error) => Err(format!("a demo user cannot sign in: {error}")),
         };
         // Cannot fail: it is set only here.
         let _ = self.opened.set(opened);
@@ -203,35 +203,35 @@ impl LoadGenerator {
 
     async fn rest(&self) -> Answer<LoadResults> {
         match self.load.lock().await.take() {
-            Some(load) => load.end().await.map_err(|why| why.to_string()),
+            Some(load) => load.end().await.map_err(|error| error.to_string()),
             None => Err("no workload is running".to_owned()),
         }
     }
 
     async fn roll_call(&self) -> RollCall {
-        let began = Instant::now();
+        let started_at = Instant::now();
         // The refreshes below report each failure.
         let users: Vec<_> = self.members.iter().map(|member| member.user.clone()).collect();
         let asked = stream::iter(users).map(|user| async move { user.options().await });
-        asked.buffer_unordered(ASKED_MAX).for_each(|_| async {}).await;
-        let answered_ms = began.elapsed().as_millis() as u64;
+        asked.buffer_unordered(IN_FLIGHT_MAX).for_each(|_| async {}).await;
+        let answered_ms = started_at.elapsed().as_millis() as u64;
         let present = stream::iter(self.members.iter()).map(Member::is_kept).buffer_unordered(OPEN_MAX);
         let lost = present.filter_map(|kept| async { kept.err() }).collect().await;
         RollCall { answered_ms, lost }
     }
 
     async fn calls_at_pbx(&self) -> Answer<BTreeMap<String, PhoneCalls>> {
-        Ok(by_phone(self.pbx.calls().await.map_err(|why| why.to_string())?))
+        Ok(by_phone(self.pbx.calls().await.map_err(|error| error.to_string())?))
     }
 
     /// Repeats the check until `within` has passed, because events may still be on their way.
     async fn wrong_views(&self, within: Duration) -> Answer<BTreeSet<String>> {
-        let began = Instant::now();
+        let started_at = Instant::now();
         loop {
             let calls_at_pbx = self.calls_at_pbx().await?;
             let differs = |member: &Member| difference(&member.user, calls_at_pbx.get(&member.device));
             let wrong: BTreeSet<String> = self.members.iter().filter_map(differs).collect();
-            if wrong.is_empty() || began.elapsed() > within {
+            if wrong.is_empty() || started_at.elapsed() > within {
                 return Ok(wrong);
             }
             tokio::time::sleep(Duration::from_millis(50)).await;

@@ -47,7 +47,7 @@ impl Board {
     pub fn arrived(&mut self, flow: u64, invoke: u16, arrived: Arrived) {
         match arrived {
             Arrived::Service(service, namespace) => self.service(flow, invoke, *service, namespace),
-            Arrived::Session(asked) => self.session_asked(flow, invoke, asked),
+            Arrived::Session(asked) => self.on_session_request(flow, invoke, asked),
             Arrived::Ignored => {}
             Arrived::Wrong(namespace, value) => self.refuse(flow, invoke, namespace, value),
             Arrived::Malformed => self.malformed(flow),

@@ -61,7 +61,7 @@ impl Board {
         self.report_status_to(flow);
     }
 
-    pub(super) fn session_asked(&mut self, flow: u64, invoke: u16, asked: Asked) {
+    pub(super) fn on_session_request(&mut self, flow: u64, invoke: u16, asked: Asked) {
         if self.options.sessions == Sessions::None {
             return;
         }

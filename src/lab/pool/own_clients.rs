@@ -104,7 +104,7 @@ fn publish(published: &mut Published, mut values: Vec<Value>) -> Changed {
     };
     let all: String = values.iter().map(publication).collect();
     let body = format!("<publish><publications>{all}</publications></publish>");
-    let all = Publish::read(body.as_bytes()).unwrap_or_else(|why| unreachable!("{why}: {body}")).all;
+    let all = Publish::read(body.as_bytes()).unwrap_or_else(|error| unreachable!("{error}: {body}")).all;
     published.publish(OWN_CLIENT, &all, body.as_bytes()).unwrap_or_default()
 }
 

@@ -159,7 +159,7 @@ impl Inside {
             return (self.answer(request, 200), Vec::new());
         }
         let answered = match event.as_str() {
-            ROAMING_SELF => self.own_data(caller, request),
+            ROAMING_SELF => self.local_data(caller, request),
             ROAMING_CONTACTS => Ok((Topic::Contacts, CONTACTS_TYPE, self.contact_list())),
             PRESENCE => return self.subscribe_to_people(caller, &call_id, request),
             _ => Err((489, "the event is not supported")),
@@ -202,7 +202,7 @@ impl Inside {
         answer
     }
 
-    fn own_data(
+    fn local_data(
         &self,
         caller: &Caller,
         request: &Message,

@@ -34,7 +34,7 @@ pub(super) async fn serve(pool: Shared, server: usize, mut listener: Listener, m
             accepted = listener.accept() => {
                 let Some(Accepted { stream, .. }) = accepted else { return };
                 if !*is_down.borrow() {
-                    connections.spawn(carry(pool.clone(), server, stream));
+                    connections.spawn(run_connection(pool.clone(), server, stream));
                 }
             }
         }
@@ -50,7 +50,7 @@ pub(super) async fn expire(pool: Shared) {
     }
 }
 
-async fn carry(pool: Shared, server: usize, stream: Stream) {
+async fn run_connection(pool: Shared, server: usize, stream: Stream) {
     pool.inside().front_ends.all[server].connections += 1;
     let (queue, mut waiting) = mpsc::channel::<Bytes>(WAITING_MAX);
     let flow = pool.open(queue);

@@ -21,7 +21,7 @@ use crate::transport::read_with;
 const WAITING_MAX: usize = 4_096;
 /// A frozen node's kernel accepts connections. Others refuse at once.
 const CONNECTS_WITHIN: Duration = Duration::from_secs(1);
-const PAUSE: Duration = Duration::from_millis(20);
+const RETRY_DELAY: Duration = Duration::from_millis(20);
 
 /// Opens a connection in memory to a gateway. `None`: it is refused.
 pub type Dial = Box<dyn Fn(SocketAddr) -> BoxFuture<'static, Option<DuplexStream>> + Send + Sync>;
@@ -106,7 +106,7 @@ impl Shared {
                     return flow;
                 }
             }
-            tokio::time::sleep(PAUSE).await;
+            tokio::time::sleep(RETRY_DELAY).await;
         }
     }
 
@@ -125,7 +125,7 @@ impl Shared {
         });
         let shared = self.clone();
         runtime::spawn(Box::pin(async move {
-            shared.carry(flow, stream, waiting).await;
+            shared.run_connection(flow, stream, waiting).await;
             shared.0.wire.with(|flows| flows.open.remove(&flow));
             shared.ask_again(flow).await;
         }));
@@ -146,7 +146,7 @@ impl Shared {
         }
     }
 
-    async fn carry(&self, flow: u64, stream: impl AsyncRead + AsyncWrite, mut waiting: mpsc::Receiver<Bytes>) {
+    async fn run_connection(&self, flow: u64, stream: impl AsyncRead + AsyncWrite, mut waiting: mpsc::Receiver<Bytes>) {
         let (mut reader, mut writer) = split(stream);
         let mut framer = Framer::new(Limits::default());
         let reading = async {

@@ -98,26 +98,26 @@ pub(super) async fn run(
                 tally.sign_in.record(signed_in.took);
                 add(&tally.signed_in);
             }
-            Err(why) => tally.failed(format!("sign-in: {why}")),
+            Err(error) => tally.failed(format!("sign-in: {error}")),
         }
     }
     tally.unconnected(&front_ends);
     if read(&tally.signed_in) == 2 {
         let talk = Duration::from_millis(options.talk_ms);
         let plan = Plan { is_answered: true, is_held: true, is_transferred: false, talk };
-        let patience = Duration::from_millis(options.patience_ms);
-        let player = |who, user| Caller { user, who, patience, results: &tally };
+        let timeout = Duration::from_millis(options.patience_ms);
+        let player = |who, user| Caller { user, who, patience: timeout, results: &tally };
         add(&tally.calls);
         let players = Players { caller: player("caller", alice), callee: Some(player("callee", bob)), third: None };
         match players.play(&bob.line(), &plan).await {
             Ok(()) => add(&tally.calls_ok),
-            Err(why) => tally.failed(why.to_string()),
+            Err(error) => tally.failed(error.to_string()),
         }
         sleep(Duration::from_millis(50)).await;
     }
     for user in users.iter().filter(|u| u.is_signed_in()) {
-        if let Err(why) = user.sign_out().await {
-            tally.failed(format!("sign-out: {why}"));
+        if let Err(error) = user.sign_out().await {
+            tally.failed(format!("sign-out: {error}"));
         }
     }
     Ok(Report::of(&tally, &users, &front_ends))

@@ -69,9 +69,9 @@ impl Engine {
                 vec![front_end]
             }
         };
-        let patience = Duration::from_millis(options.patience_ms);
+        let timeout = Duration::from_millis(options.patience_ms);
         let users = population.into_iter().enumerate().map(|(at, mut user)| {
-            user.answer_timeout = patience;
+            user.answer_timeout = timeout;
             front_ends[at % front_ends.len()].user(user)
         });
         Arc::new(Self {
@@ -132,7 +132,7 @@ impl Engine {
                         add(&engine.tally.signed_in);
                         engine.release(at);
                     }
-                    Err(why) => engine.tally.failed(format!("sign-in: {why}")),
+                    Err(error) => engine.tally.failed(format!("sign-in: {error}")),
                 }
             });
         }
@@ -199,8 +199,8 @@ impl Engine {
             None => self.options.dial_outside.clone(),
         };
         let number = fill(&number, "op", &op.to_string());
-        let patience = Duration::from_millis(self.options.patience_ms);
-        let player = |who, at: usize| Caller { user: &self.users[at], who, patience, results: &self.tally };
+        let timeout = Duration::from_millis(self.options.patience_ms);
+        let player = |who, at: usize| Caller { user: &self.users[at], who, patience: timeout, results: &self.tally };
         let players = Players {
             caller: player("caller", cast.caller),
             callee: cast.callee.map(|at| player("callee", at)),
@@ -209,7 +209,7 @@ impl Engine {
         add(&self.tally.calls);
         match players.play(&number, &cast.plan).await {
             Ok(()) => add(&self.tally.calls_ok),
-            Err(why) => self.tally.failed(why.to_string()),
+            Err(error) => self.tally.failed(error.to_string()),
         }
         [Some(cast.caller), cast.callee, cast.third].into_iter().flatten().for_each(|at| self.release(at));
     }
@@ -235,7 +235,7 @@ impl Engine {
                     tasks.spawn(async move {
                         match engine.users[at].refresh().await {
                             Ok(refreshed) => engine.tally.refresh.record(refreshed.took),
-                            Err(why) => engine.tally.failed(format!("refresh: {why}")),
+                            Err(error) => engine.tally.failed(format!("refresh: {error}")),
                         }
                     });
                 }
@@ -251,8 +251,8 @@ impl Engine {
             let (engine, user) = (self.clone(), user.clone());
             tasks.spawn(async move {
                 let _permit = permit;
-                if let Err(why) = user.sign_out().await {
-                    engine.tally.failed(format!("sign-out: {why}"));
+                if let Err(error) = user.sign_out().await {
+                    engine.tally.failed(format!("sign-out: {error}"));
                 }
             });
         }

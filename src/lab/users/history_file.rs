@@ -27,7 +27,7 @@ pub(super) struct HistoryFile {
 
 impl HistoryFile {
     pub async fn create(path: &Path) -> Result<Self, HistoryFileError> {
-        let failed = |why| HistoryFileError { file: path.to_owned(), why };
+        let failed = |reason| HistoryFileError { file: path.to_owned(), why: reason };
         let mut file = BufWriter::new(File::create(path).await.map_err(failed)?);
         let (history, mut entries) = StreamedHistory::new(ENTRIES_MAX);
         let writer = tokio::spawn(async move {
@@ -47,7 +47,7 @@ impl HistoryFile {
     /// Waits until the last line is written. All users and front ends that use the history must be dropped
     /// before. Returns the number of lost entries.
     pub async fn finish(self) -> Result<u64, HistoryFileError> {
-        let failed = |why| HistoryFileError { file: self.path.clone(), why };
+        let failed = |reason| HistoryFileError { file: self.path.clone(), why: reason };
         let lost = self.history.lost();
         drop(self.history);
         self.writer.await.map_err(|gone| failed(std::io::Error::other(gone)))?.map_err(failed)?;

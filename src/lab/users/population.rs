@@ -54,8 +54,8 @@ fn from_pattern(n: usize, options: &UsersOptions) -> UserOptions {
 }
 
 fn from_file(file: &Path, options: &UsersOptions) -> Result<Vec<UserOptions>, PopulationError> {
-    let failed = |why| PopulationError::File { file: file.to_owned(), why: Box::new(why) };
-    let unread = |why| PopulationError::Read { file: file.to_owned(), why };
+    let failed = |reason| PopulationError::File { file: file.to_owned(), why: Box::new(reason) };
+    let unread = |reason| PopulationError::Read { file: file.to_owned(), why: reason };
     let text = std::fs::read(file).and_then(|bytes| Text::of(&bytes).map_err(io::Error::other)).map_err(unread)?;
     let mut table = Table::open(&text.text, &COLUMNS).map_err(|mut faults| failed(faults.swap_remove(0)))?;
     let mut users = Vec::new();

@@ -37,7 +37,7 @@ impl Results for Tally {
     fn answered(&self, _command: &'static str, _about: &str, answer: &Result<Reply, Unanswered>) {
         match answer {
             Ok(reply) => self.service.record(reply.took),
-            Err(why) if !why.is_definite() => add(&self.unknown),
+            Err(error) if !error.is_definite() => add(&self.unknown),
             Err(_) => {}
         }
     }
@@ -69,9 +69,9 @@ impl Tally {
     /// own failure.
     pub fn unconnected(&self, front_ends: &[FrontEnd]) {
         if read(&self.signed_in) == 0
-            && let Some(why) = front_ends.iter().find_map(FrontEnd::trouble)
+            && let Some(reason) = front_ends.iter().find_map(FrontEnd::trouble)
         {
-            self.failed(format!("connection: {why}"));
+            self.failed(format!("connection: {reason}"));
         }
     }
 

@@ -9,7 +9,7 @@ use crate::client::RccUser;
 use crate::csta::Service;
 
 /// Time between a user's last answer and the end of the load that does not count as a pause.
-const END_WITHIN: Duration = Duration::from_millis(500);
+const END_TOLERANCE: Duration = Duration::from_millis(500);
 
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub struct Asked {
@@ -36,6 +36,6 @@ pub async fn ask(user: RccUser, service: Service, pauses_ms: [u64; 2], shift: Sh
             }
         }
     }
-    let longest = longest.max(last.elapsed().saturating_sub(END_WITHIN));
+    let longest = longest.max(last.elapsed().saturating_sub(END_TOLERANCE));
     Asked { answered, unanswered, longest_pause_ms: longest.as_millis() as u64 }
 }

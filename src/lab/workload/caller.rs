@@ -31,16 +31,16 @@ pub struct Caller<'a> {
 }
 
 /// One user calls, the other one answers. Returns the call's id on either side when both see that they talk.
-pub async fn talk(caller: &RccUser, callee: &RccUser, patience: Duration) -> Result<(String, String), CallFailure> {
-    let (caller, callee) = (Caller::new(caller, patience), Caller { who: "callee", ..Caller::new(callee, patience) });
+pub async fn talk(caller: &RccUser, callee: &RccUser, timeout: Duration) -> Result<(String, String), CallFailure> {
+    let (caller, callee) = (Caller::new(caller, timeout), Caller { who: "callee", ..Caller::new(callee, timeout) });
     let (call, theirs) = caller.ring(callee, &callee.user.line()).await?;
     caller.connect(&call, callee, &theirs).await?;
     Ok((call, theirs))
 }
 
 impl<'a> Caller<'a> {
-    pub fn new(user: &'a RccUser, patience: Duration) -> Self {
-        Self { user, who: "caller", patience, results: &() }
+    pub fn new(user: &'a RccUser, timeout: Duration) -> Self {
+        Self { user, who: "caller", patience: timeout, results: &() }
     }
 
     fn done(
@@ -50,7 +50,7 @@ impl<'a> Caller<'a> {
         answer: Result<Reply, Unanswered>,
     ) -> Result<Reply, CallFailure> {
         self.results.answered(command, about, &answer);
-        let reply = answer.map_err(|why| CallFailure::Unanswered { service: command, why })?;
+        let reply = answer.map_err(|error| CallFailure::Unanswered { service: command, why: error })?;
         match reply.refusal() {
             Some(failure) => Err(CallFailure::Refused { service: command, why: format!("{failure:?}") }),
             None => Ok(reply),

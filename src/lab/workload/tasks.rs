@@ -20,8 +20,8 @@ use crate::lab::random::Rng;
 /// The longest wait for an event.
 pub const PATIENCE: Duration = Duration::from_secs(10);
 /// Pause between two requests of a user who does nothing else.
-const ASK_EVERY_MS: u64 = 15;
-const SIGN_IN_PAUSE: Duration = Duration::from_millis(200);
+const REQUEST_INTERVAL_MS: u64 = 15;
+const SIGN_IN_DELAY: Duration = Duration::from_millis(200);
 
 /// How many users have each task. The others only keep their sessions.
 #[derive(Clone, Copy, Debug)]
@@ -91,7 +91,7 @@ impl Workload {
             };
             let shift = self.shift.clone();
             tasks.spawn(async move {
-                ask(user, service, [ASK_EVERY_MS; 2], shift).await;
+                ask(user, service, [REQUEST_INTERVAL_MS; 2], shift).await;
             });
         }
         for (n, user) in callers.into_iter().enumerate() {
@@ -145,7 +145,7 @@ impl Workload {
                 if !self.shift.goes_on() {
                     return;
                 }
-                sleep(SIGN_IN_PAUSE).await;
+                sleep(SIGN_IN_DELAY).await;
             }
             self.results.signed_in(&user);
         }

@@ -78,9 +78,9 @@ fn each_record_is_treated_as_its_kind() {
 
 #[test]
 fn of_two_rivals_the_later_sign_in_stays() {
-    let session = |id: &str, began, user: &str, computer: &str| Contender {
+    let session = |id: &str, started_at, user: &str, computer: &str| Contender {
         id: SessionId::new(id),
-        began: Moment(began),
+        began: Moment(started_at),
         claims: vec![("station/5101".into(), user.into()), (format!("endpoint/{user}/{computer}"), id.into())],
     };
     let local = [session("local", 20, "alice", "desk")];

@@ -9,7 +9,7 @@ use crate::machine::tel::Tel;
 /// Rows of different devices under one key. Two are enough to show that the number is ambiguous.
 const DEVICES_MAX: usize = 2;
 
-/// The key of a lookup. [`Within`] limits it to a phone system and perhaps a partition.
+/// The key of a lookup. [`Bounds`] limits it to a phone system and perhaps a partition.
 #[derive(Clone, Copy, Hash)]
 enum Key<'a> {
     /// Any line of the number.
@@ -22,14 +22,14 @@ enum Key<'a> {
 
 /// Limits of a lookup.
 #[derive(Clone, Copy, Default)]
-struct Within<'a> {
+struct Bounds<'a> {
     system: Option<&'a str>,
     /// `None`: all partitions.
     partition: Option<&'a str>,
 }
 
 impl Key<'_> {
-    fn hash(self, within: Within<'_>) -> u64 {
+    fn hash(self, within: Bounds<'_>) -> u64 {
         let partition = within.partition.map(str::to_ascii_lowercase);
         match within.system {
             Some(system) => hash_of((self, partition, system)),
@@ -57,9 +57,9 @@ impl Directory {
         {
             return Some(self.view(row).device);
         }
-        let mut rows = self.rows_asked(Key::Extension(&tel.number, tel.ext.as_deref()), tel, system);
+        let mut rows = self.matching_rows(Key::Extension(&tel.number, tel.ext.as_deref()), tel, system);
         if rows.is_empty() && tel.ext.is_none() {
-            rows = self.rows_asked(Key::Number(&tel.number), tel, system);
+            rows = self.matching_rows(Key::Number(&tel.number), tel, system);
         }
         let mut devices = rows.iter().map(|&row| self.view(row).device);
         let first = devices.next()?;
@@ -69,12 +69,12 @@ impl Directory {
     /// Whether any user has this line.
     pub(super) fn has_line(&self, tel: &Tel) -> bool {
         let line = Key::Line(&tel.number, tel.ext.as_deref(), tel.phone_context.as_deref());
-        !self.rows_kept(line, Within::default()).is_empty()
+        !self.rows_kept(line, Bounds::default()).is_empty()
     }
 
     /// Matching rows, in order. If `tel` names a device, all of its rows; else only as many as show whether
     /// there are several devices.
-    fn rows_asked(&self, key: Key<'_>, tel: &Tel, system: Option<&str>) -> Vec<u32> {
+    fn matching_rows(&self, key: Key<'_>, tel: &Tel, system: Option<&str>) -> Vec<u32> {
         match &tel.device {
             Some(device) => self.rows(
                 |table| &table.by_device,
@@ -85,11 +85,11 @@ impl Directory {
                         && Tel::parse(entry.line).is_ok_and(|line| key.fits(&line))
                 },
             ),
-            None => self.rows_kept(key, Within { system, partition: tel.partition.as_deref() }),
+            None => self.rows_kept(key, Bounds { system, partition: tel.partition.as_deref() }),
         }
     }
 
-    fn rows_kept(&self, key: Key<'_>, within: Within<'_>) -> Vec<u32> {
+    fn rows_kept(&self, key: Key<'_>, within: Bounds<'_>) -> Vec<u32> {
         self.rows(|table| &table.by_number, key.hash(within), |entry| fits(entry, key, within))
     }
 }
@@ -99,7 +99,7 @@ impl Table {
     pub(super) fn index_number(&mut self, row: u32) {
         let entry = self.view(row);
         let Ok(line) = Tel::parse(entry.line) else { return };
-        let is_news = |key: Key<'_>, within: Within<'_>| {
+        let is_news = |key: Key<'_>, within: Bounds<'_>| {
             let rows = self.by_number.iter_hash(key.hash(within));
             let kept: Vec<&str> =
                 rows.map(|row| self.view(*row)).filter(|one| fits(one, key, within)).map(|one| one.device).collect();
@@ -107,7 +107,7 @@ impl Table {
         };
         let (news, crowded): (Vec<_>, Vec<_>) =
             keys(&entry, &line).into_iter().partition(|(key, within)| is_news(*key, *within));
-        let hashes = |keys: Vec<(Key<'_>, Within<'_>)>| {
+        let hashes = |keys: Vec<(Key<'_>, Bounds<'_>)>| {
             let mut hashes: Vec<u64> = keys.into_iter().map(|(key, within)| key.hash(within)).collect();
             hashes.sort_unstable();
             hashes.dedup();
@@ -132,12 +132,12 @@ impl Table {
 }
 
 /// Every key that matches an entry, with its limits.
-fn keys<'a>(entry: &AppearanceRef<'a>, line: &'a Tel) -> Vec<(Key<'a>, Within<'a>)> {
+fn keys<'a>(entry: &AppearanceRef<'a>, line: &'a Tel) -> Vec<(Key<'a>, Bounds<'a>)> {
     let (number, ext) = (line.number.as_str(), line.ext.as_deref());
-    let mut keys = vec![(Key::Line(number, ext, line.phone_context.as_deref()), Within::default())];
+    let mut keys = vec![(Key::Line(number, ext, line.phone_context.as_deref()), Bounds::default())];
     let partitions = [entry.partition, line.partition.as_deref()].into_iter().flatten().map(Some);
     for partition in std::iter::once(None).chain(partitions) {
-        let within = Within { system: entry.system, partition };
+        let within = Bounds { system: entry.system, partition };
         keys.extend([Key::Number(number), Key::Extension(number, ext)].map(|key| (key, within)));
     }
     keys
@@ -148,7 +148,7 @@ pub(super) fn keys_max(entry: &AppearanceRef<'_>) -> usize {
     Tel::parse(entry.line).map_or(0, |line| keys(entry, &line).len())
 }
 
-fn fits(entry: &AppearanceRef<'_>, key: Key<'_>, within: Within<'_>) -> bool {
+fn fits(entry: &AppearanceRef<'_>, key: Key<'_>, within: Bounds<'_>) -> bool {
     let is_there = matches!(key, Key::Line(..)) || entry.system == within.system;
     is_there
         && Tel::parse(entry.line).is_ok_and(|line| {
@@ -192,7 +192,7 @@ mod tests {
         let read = |text: &str| {
             let tel = Tel::parse(text).expect("a number");
             let keys = [Key::Extension(&tel.number, tel.ext.as_deref()), Key::Number(&tel.number)];
-            keys.map(|key| directory.rows_asked(key, &tel, None).len())
+            keys.map(|key| directory.matching_rows(key, &tel, None).len())
         };
         assert_eq!(read("tel:+14255550100;ext=12345"), [1, DEVICES_MAX]);
         assert_eq!(read("tel:+14255550100"), [0, DEVICES_MAX]);
@@ -204,7 +204,7 @@ mod tests {
             |n: usize| Appearance::new(format!("sip:user{n}@contoso.com"), "tel:+14255550100", format!("SEP{n}"));
         let directory = Directory::new((0..USERS).map(same)).expect("good entries");
         let tel = Tel::parse("tel:+14255550100").expect("a number");
-        assert_eq!(directory.rows_asked(Key::Extension(&tel.number, None), &tel, None).len(), DEVICES_MAX);
+        assert_eq!(directory.matching_rows(Key::Extension(&tel.number, None), &tel, None).len(), DEVICES_MAX);
     }
 
     /// Number, extension, device, the line's `device=`, the partition's column, the line's partition, and the system.

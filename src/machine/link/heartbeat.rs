@@ -11,7 +11,7 @@ pub struct Heartbeat {
     misses_max: u32,
     due: Moment,
     asked: u32,
-    asked_at: Option<Moment>,
+    requested_at: Option<Moment>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -27,7 +27,13 @@ pub enum Beat {
 impl Heartbeat {
     pub fn new(interval_ms: u64, misses_max: u32, now: Moment) -> Self {
         let interval_ms = interval_ms.max(1);
-        Self { interval_ms, misses_max: misses_max.max(1), due: now.after_ms(interval_ms), asked: 0, asked_at: None }
+        Self {
+            interval_ms,
+            misses_max: misses_max.max(1),
+            due: now.after_ms(interval_ms),
+            asked: 0,
+            requested_at: None,
+        }
     }
 
     pub fn received(&mut self, now: Moment) {
@@ -37,12 +43,12 @@ impl Heartbeat {
 
     /// A heartbeat was answered. Returns the round-trip time in ms, if one was open.
     pub fn answered(&mut self, now: Moment) -> Option<u64> {
-        self.asked_at.take().map(|asked_at| now.ms_from(asked_at))
+        self.requested_at.take().map(|requested_at| now.ms_from(requested_at))
     }
 
     /// A request was sent for another reason than silence. Its round-trip time is measured too.
     pub fn asked(&mut self, now: Moment) {
-        self.asked_at = Some(now);
+        self.requested_at = Some(now);
     }
 
     pub fn beat(&mut self, now: Moment) -> Beat {
@@ -53,7 +59,7 @@ impl Heartbeat {
             return Beat::Dead;
         }
         self.asked += 1;
-        self.asked_at = Some(now);
+        self.requested_at = Some(now);
         self.due = now.after_ms(self.interval_ms);
         Beat::Ask
     }

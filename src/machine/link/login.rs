@@ -42,14 +42,14 @@ impl Link {
             effects.extend(self.come_up(keep_alive, resumed, now));
         } else {
             let next_question = now.after_ms(self.timing.heartbeat_ms.max(1));
-            let until = Some(now.after_ms(self.status_within_ms()));
+            let until = Some(now.after_ms(self.status_timeout_ms()));
             self.state = State::Syncing { keep_alive, next_question, until, is_out_of_service: false, resumed };
         }
         effects
     }
 
     /// Time to wait for a status. It ends before missed heartbeats can end the connection.
-    fn status_within_ms(&self) -> u64 {
+    fn status_timeout_ms(&self) -> u64 {
         let heartbeats_ms = self.timing.heartbeat_ms.saturating_mul(self.timing.heartbeat_misses_max.into());
         self.timing.request_timeout_ms.min(heartbeats_ms).max(1)
     }

@@ -131,12 +131,12 @@ impl PersonalPhone {
         let signed_in = || saved.sign_ins.iter().find_map(|sign_in| sign_in.account.domain());
         let local = &saved.holders.local;
         match (saved.domain_holder().or_else(signed_in), self.domain_holder()) {
-            (Some(former), Some(present)) if former != present => {
+            (Some(previous), Some(present)) if previous != present => {
                 let (chosen, missed) = (saved.chosen.clone(), saved.missed.clone());
-                self.put_aside(Belongings { id: former.to_owned(), chosen, missed });
+                self.put_aside(Belongings { id: previous.to_owned(), chosen, missed });
                 return false;
             }
-            (Some(former), _) => self.holders.domain = Some(former.to_owned()),
+            (Some(previous), _) => self.holders.domain = Some(previous.to_owned()),
             (None, _) if local.is_empty() || self.holders.is_empty() => {}
             (None, _) => return self.local_holders().any(|name| local.contains_key(name)),
         }

@@ -27,7 +27,7 @@ use crate::id::Moment;
 use crate::mutant::{Mutant, mutant};
 
 /// After this time without the new status, it is set again.
-const CONFIRMED_WITHIN_MS: u64 = 2_000;
+const CONFIRM_TIMEOUT_MS: u64 = 2_000;
 /// Attempts to set one status.
 const ATTEMPTS_MAX: u32 = 5;
 /// Statuses that are being set at the same time. Of more, the oldest is forgotten.
@@ -169,7 +169,7 @@ impl Sync {
 
     /// When [`Input::Tick`] is due.
     pub fn deadline(&self) -> Option<Moment> {
-        self.being_set.last().map(|last| last.sent_at.after_ms(CONFIRMED_WITHIN_MS))
+        self.being_set.last().map(|last| last.sent_at.after_ms(CONFIRM_TIMEOUT_MS))
     }
 
     pub fn step(&mut self, input: Input, context: &Context<'_>) -> Vec<Effect> {

@@ -102,8 +102,8 @@ fn relay(cseq: u32, node: u64) -> Effect<&'static str> {
     Effect::Relay { session: session(), sequence, node, flow: FLOW, text }
 }
 
-fn refuse(cseq: u32, why: NotRouted) -> Effect<&'static str> {
-    Effect::Refuse { flow: FLOW, message: info(cseq), why }
+fn refuse(cseq: u32, reason: NotRouted) -> Effect<&'static str> {
+    Effect::Refuse { flow: FLOW, message: info(cseq), why: reason }
 }
 
 fn taken(cseq: u32, node: u64, is_taken: bool) -> Input {
@@ -185,7 +185,7 @@ fn without_a_quorum_messages_wait_for_one() {
 #[test]
 fn a_message_is_refused_after_two_seconds_with_the_reason() {
     let away = |owner| Known::owned_by(owner);
-    for (known, why) in [
+    for (known, reason) in [
         (away(Owner::ThisNode), NotRouted::Later(TryLater::SessionAway)),
         (Known { fenced: Some(OWNER), ..away(Owner::Node(OWNER)) }, NotRouted::Later(TryLater::OwnerAway)),
         (Known { may_act: false, ..away(Owner::ThisNode) }, NotRouted::Later(TryLater::NoQuorum)),
@@ -193,9 +193,9 @@ fn a_message_is_refused_after_two_seconds_with_the_reason() {
         let (mut router, mut known) = (Router::default(), known);
         receive(&mut router, &known, 1);
         known.passes(QUEUED_MAX_MS - 1);
-        assert!(!router.tick(&known).contains(&refuse(1, why)));
+        assert!(!router.tick(&known).contains(&refuse(1, reason)));
         known.passes(1);
-        assert_eq!(router.tick(&known), [refuse(1, why)]);
+        assert_eq!(router.tick(&known), [refuse(1, reason)]);
         assert!(router.is_idle());
     }
 }

@@ -318,7 +318,7 @@ impl Session {
             return;
         }
         self.tick_unconfirmed(cx, effects);
-        self.tick_asked(cx, effects);
+        self.tick_pending(cx, effects);
         self.tick_waiting(cx, effects);
         self.tick_pbx(cx, effects);
         self.tick_outbox(cx, effects);
@@ -328,11 +328,11 @@ impl Session {
     }
 
     /// Ends the dialog from our side (RFC 3261 §15.1.1), best effort.
-    fn bye(&mut self, cx: Context<'_>, why: EndReason, effects: &mut Vec<Effect>) {
+    fn bye(&mut self, cx: Context<'_>, reason: EndReason, effects: &mut Vec<Effect>) {
         self.give_up_number();
         let (message, next_hop) = self.dialog.request("BYE", cx.rules, None, true);
         effects.push(Effect::Send { message, next_hop });
-        effects.push(Effect::End(why));
+        effects.push(Effect::End(reason));
     }
 
     /// Id of a client's service. A call that the service begins carries this id as correlator data. The next id is in

@@ -37,7 +37,7 @@ pub const SILENCE_RETRY_MS: u64 = 2_000;
 
 /// When a link has come up again, its sessions recover a few at a time. A session that still waits this long
 /// after the loss reports it to its client.
-const TURN_WITHIN_MS: u64 = 20_000;
+const TURN_TIMEOUT_MS: u64 = 20_000;
 
 /// See the diagram above.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -63,7 +63,7 @@ pub struct Pbx {
     is_first_look: bool,
     /// A service has timed out on this link, and no snapshot was answered completely since.
     pub(super) is_silent: bool,
-    last_ask: u64,
+    last_service_id: u64,
 }
 
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -101,14 +101,14 @@ pub(super) struct Snapshot {
 }
 
 /// The lowest id of the services that are sent without a record. Commands of the client have lower ids.
-const OWN_ASKS: u64 = 1 << 63;
+const UNRECORDED_IDS_START: u64 = 1 << 63;
 
 impl Pbx {
     /// Id of a service that does not change the record, so that it needs no write: one of the session's own, or a
     /// question of the client. The id contains the time: a late answer from before a restart does not match.
     pub(super) fn next_ask(&mut self, now: Moment) -> ServiceId {
-        self.last_ask = (self.last_ask + 1).max(OWN_ASKS | (now.0 << 8));
-        ServiceId(self.last_ask)
+        self.last_service_id = (self.last_service_id + 1).max(UNRECORDED_IDS_START | (now.0 << 8));
+        ServiceId(self.last_service_id)
     }
 
     pub(super) fn is_down(&self) -> bool {
@@ -147,14 +147,14 @@ impl Pbx {
     }
 
     /// Requests the next snapshot at this time at the latest.
-    pub(super) fn look_again_at(&mut self, at: Moment) {
+    pub(super) fn request_snapshot_by(&mut self, at: Moment) {
         self.retry_at = Some(self.retry_at.map_or(at, |set| set.min(at)));
     }
 }
 
 impl Pbx {
     /// An answer has begun a call. The pending snapshot may be older than that call.
-    pub(super) fn call_began(&mut self, call: &str) {
+    pub(super) fn on_call_begin(&mut self, call: &str) {
         let is_looking = matches!(self.view, View::Syncing(Sync::Snapshot(_) | Sync::Calls { .. }));
         if is_looking && self.begun.len() < CALLS_MAX {
             self.begun.push(call.to_owned());
@@ -173,7 +173,7 @@ impl Session {
     /// that is over: reports to thousands of clients would delay the other sessions.
     pub fn awaits_its_turn(&mut self, cx: Context<'_>) {
         if let View::Down { since } = self.pbx.view
-            && since.after_ms(TURN_WITHIN_MS) > cx.now
+            && since.after_ms(TURN_TIMEOUT_MS) > cx.now
             && self.pbx.retry_at.is_some()
         {
             self.pbx.retry_at = Some(cx.now.after_ms(cx.rules.out_of_service_after_ms));
@@ -188,7 +188,7 @@ impl Session {
         self.pbx.again = false;
         self.pbx.is_silent = false;
         self.pbx.view = View::Up;
-        self.lose_asked(cx, effects);
+        self.fail_pending(cx, effects);
         if self.monitors.is_empty() && !self.waiting.iter().any(|w| matches!(w.service, Service::MonitorStart { .. })) {
             self.pbx.retry_at = None;
             self.settle_without_snapshot(cx, effects);
@@ -208,7 +208,7 @@ impl Session {
         }
         self.pbx.xref = None;
         self.pbx.forget_events();
-        self.lose_asked(cx, effects);
+        self.fail_pending(cx, effects);
         self.pbx.retry_at = (!self.is_out_of_service).then(|| cx.now.after_ms(cx.rules.out_of_service_after_ms));
         self.serve_waiting(cx, effects);
         self.pump(cx, effects);
@@ -217,7 +217,7 @@ impl Session {
     /// Events were lost, or a command has no answer: requests a snapshot.
     pub(super) fn on_missed(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
         match &self.pbx.view {
-            View::Up if self.pbx.is_monitored() => self.ask_snapshot(cx, effects),
+            View::Up if self.pbx.is_monitored() => self.request_snapshot(cx, effects),
             View::Up => {
                 // The link may be silent, and the command never sent. The next attempt or the next node settles it.
                 let is_retry_soon = self.pbx.retry_at.is_some_and(|at| at <= cx.now.after_ms(SILENCE_RETRY_MS));
@@ -247,7 +247,7 @@ impl Session {
         self.pbx.view = View::Syncing(Sync::Monitor(ask));
     }
 
-    fn ask_snapshot(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
+    fn request_snapshot(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
         let ask = self.invoke(cx, Service::SnapshotDevice { device: cx.rules.device_id(&self.appearance) }, effects);
         self.pbx.view = View::Syncing(Sync::Snapshot(ask));
         self.pbx.begun.clear();
@@ -294,7 +294,7 @@ impl Session {
             (View::Syncing(Sync::Monitor(_)), Ok(Outcome::MonitorStart { xref, .. })) => {
                 self.pbx.xref = Some(xref);
                 self.grant_waiting_monitors(cx, effects);
-                self.ask_snapshot(cx, effects);
+                self.request_snapshot(cx, effects);
                 if self.monitors.is_empty() {
                     // The client's request has timed out, or the client has stopped its monitor in the meantime.
                     self.stop_pbx_monitor(cx, effects);
@@ -319,7 +319,7 @@ impl Session {
                 self.sync_done(cx, effects);
             }
             (View::Syncing(Sync::Snapshot(_)), Ok(Outcome::SnapshotDevice { calls, service_xref: None })) => {
-                self.ask_calls(cx, calls, effects);
+                self.request_calls(cx, calls, effects);
             }
             (View::Syncing(Sync::Snapshot(_)), failed) => {
                 effects.push(Effect::Note(Note::SnapshotFailed));
@@ -331,9 +331,9 @@ impl Session {
                         self.settle_in_silence(cx, effects);
                     }
                     // A repetition does not help if the PBX lacks the service or would answer in parts.
-                    Ok(Outcome::SnapshotDevice { .. }) => return self.ask_known_calls(cx, effects),
+                    Ok(Outcome::SnapshotDevice { .. }) => return self.request_known_calls(cx, effects),
                     Ok(Outcome::Failed(failure)) if failure == Failure::service_not_supported() => {
-                        return self.ask_known_calls(cx, effects);
+                        return self.request_known_calls(cx, effects);
                     }
                     Ok(_) => {
                         self.pbx.retry_at = Some(cx.now.after_ms(SNAPSHOT_RETRY_MS));
@@ -351,7 +351,7 @@ impl Session {
                     self.take_snapshot(cx, &call, result.ok(), &mut snapshot);
                 }
                 if open.is_empty() {
-                    self.snapshot_known(cx, snapshot, effects);
+                    self.on_snapshot_complete(cx, snapshot, effects);
                 } else {
                     self.pbx.view = View::Syncing(Sync::Calls { open, snapshot });
                 }
@@ -435,7 +435,7 @@ impl Session {
         self.pbx.retry_at = None;
         match self.pbx.view {
             View::Down { .. } => self.out_of_service(cx, effects),
-            View::Up if self.pbx.is_monitored() => self.ask_snapshot(cx, effects),
+            View::Up if self.pbx.is_monitored() => self.request_snapshot(cx, effects),
             View::Up if !self.monitors.is_empty() => self.start_sync(cx, effects),
             _ => {}
         }

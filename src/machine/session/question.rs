@@ -100,7 +100,7 @@ impl Session {
         let learned = |session: &Self| (session.is_do_not_disturb, session.calls.len(), session.pbx_call_ids.clone());
         let before = learned(self);
         let outcome = result.unwrap_or_else(|_| Outcome::Failed(Failure::resource_out_of_service()));
-        self.answer_asked(cx, asked, outcome, effects);
+        self.answer_pending(cx, asked, outcome, effects);
         self.is_to_be_recorded = learned(self) != before;
     }
 

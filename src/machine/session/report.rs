@@ -104,7 +104,7 @@ impl Session {
         if connection.call.is_empty() || self.calls.0.len() >= CALLS_MAX {
             return;
         }
-        self.pbx.call_began(&connection.call);
+        self.pbx.on_call_begin(&connection.call);
         for view in [&mut self.calls, &mut self.reported_calls] {
             view.0.entry(connection.call.clone()).or_insert_with(|| Call::new(LocalState::Initiated));
         }

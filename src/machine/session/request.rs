@@ -354,9 +354,9 @@ impl Session {
         response
     }
 
-    fn bad_body(&self, cx: Context<'_>, open: &OpenRequest, why: &str) -> Message {
+    fn bad_body(&self, cx: Context<'_>, open: &OpenRequest, reason: &str) -> Message {
         let mut response = self.dialog.answer(open, 400, reason_of(400), cx.rules, None);
-        response.headers.push("Warning", warning(cx, why));
+        response.headers.push("Warning", warning(cx, reason));
         response
     }
 

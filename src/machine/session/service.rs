@@ -302,7 +302,7 @@ impl Session {
             // A late answer counts too: for an unsettled command, it is the most reliable information.
             Ok(outcome) => {
                 let asked = self.asked.remove(at);
-                self.answer_asked(cx, &asked, outcome, effects);
+                self.answer_pending(cx, &asked, outcome, effects);
             }
             Err(_) if self.asked[at].is_unsettled => {}
             Err(LinkFailed::NotSent) => {
@@ -330,7 +330,13 @@ impl Session {
 
     /// Sends the client a translated outcome. A new call is added to the session's calls first, so that its
     /// events and commands are accepted.
-    pub(super) fn answer_asked(&mut self, cx: Context<'_>, asked: &Asked, outcome: Outcome, effects: &mut Vec<Effect>) {
+    pub(super) fn answer_pending(
+        &mut self,
+        cx: Context<'_>,
+        asked: &Asked,
+        outcome: Outcome,
+        effects: &mut Vec<Effect>,
+    ) {
         let outcome = match outcome {
             // The PBX sends the list later or never, and not to this client.
             Outcome::SnapshotDevice { service_xref: Some(_), .. } => Outcome::Failed(Failure::service_not_supported()),

@@ -12,7 +12,7 @@ use crate::mutant::{Mutant, mutant};
 use crate::sip::reason_of;
 
 /// How long a command may still be on its way to the PBX, or unread in its socket, after the link was lost.
-const ON_ITS_WAY_MS: u64 = 1_000;
+const IN_FLIGHT_MS: u64 = 1_000;
 
 /// The result of a command, as the PBX's state shows it.
 #[derive(Clone, Debug, PartialEq)]
@@ -122,7 +122,7 @@ impl Session {
                 _ => Outcome::MakeCall { calling: begun },
             };
             effects.push(Effect::Note(Note::Settled { service: asked.service.name(), verdict: "done" }));
-            self.answer_asked(cx, &asked, outcome, effects);
+            self.answer_pending(cx, &asked, outcome, effects);
         }
     }
 
@@ -146,14 +146,14 @@ impl Session {
                 continue;
             }
             let verdict = self.verdict(&asked, snapshot);
-            if verdict == Verdict::NotDone && self.may_be_on_its_way(cx, &mut asked) {
+            if verdict == Verdict::NotDone && self.may_be_in_flight(cx, &mut asked) {
                 self.asked.push(asked);
                 continue;
             }
             let (service, label) = (asked.service.name(), verdict.label());
             effects.push(Effect::Note(Note::Settled { service, verdict: label }));
             match verdict {
-                Verdict::Done(outcome) => self.answer_asked(cx, &asked, outcome, effects),
+                Verdict::Done(outcome) => self.answer_pending(cx, &asked, outcome, effects),
                 Verdict::NotDone => {
                     let failure = Outcome::Failed(Failure::resource_out_of_service());
                     self.answer_service(cx, &asked.open, &asked.namespace, failure, effects);
@@ -207,19 +207,19 @@ impl Session {
 
     /// A PBX carries out the commands it has received, even if their sender has failed. If the first snapshot
     /// does not show the result, another one is requested.
-    fn may_be_on_its_way(&mut self, cx: Context<'_>, asked: &mut Asked) -> bool {
+    fn may_be_in_flight(&mut self, cx: Context<'_>, asked: &mut Asked) -> bool {
         let missed_at = *asked.missed_at.get_or_insert(cx.now);
-        let again_at = missed_at.after_ms(ON_ITS_WAY_MS);
+        let again_at = missed_at.after_ms(IN_FLIGHT_MS);
         let is_soon = asked.service.changes_world() && cx.now < again_at;
         if is_soon {
-            self.pbx.look_again_at(again_at);
+            self.pbx.request_snapshot_by(again_at);
         }
         is_soon
     }
 
     /// The link was lost or replaced, so open services get no answer. Commands wait for a snapshot. Questions
     /// that concern no call are sent to the new link; all others fail.
-    pub(super) fn lose_asked(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
+    pub(super) fn fail_pending(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
         self.asked.iter_mut().for_each(|asked| asked.is_unsettled = true);
         let questions: Vec<Asked> = self.asked.extract_if(.., |asked| !asked.service.changes_world()).collect();
         for mut asked in questions {
@@ -276,7 +276,7 @@ impl Session {
         self.respond(&asked.open, response, effects);
     }
 
-    pub(super) fn tick_asked(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
+    pub(super) fn tick_pending(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
         let due: Vec<Asked> = self.asked.extract_if(.., |asked| cx.now >= asked.answer_by).collect();
         for asked in &due {
             match self.pbx.is_ready() && (self.pbx.is_silent || !asked.is_unsettled) {

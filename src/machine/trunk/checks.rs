@@ -16,7 +16,7 @@ use serde::{Deserialize, Serialize};
 
 use super::attempt::Stage;
 use super::leg::{Leg, State};
-use super::sent::{Sent, Why};
+use super::sent::{RequestKind, Sent};
 use super::setup::Origin;
 use super::step::Step;
 use super::{Effect, Reason};
@@ -36,7 +36,7 @@ const CONFIRMED_AFTER_MS: u64 = 1_000;
 /// Denials in a row after which a dialog counts as gone.
 const DENIALS_MAX: usize = 2;
 /// A peer repeats its last response to a repeated INVITE at once (RFC 3261 §17.2.1).
-const RESPONSE_WITHIN_MS: u64 = 4_000;
+const RESPONSE_TIMEOUT_MS: u64 = 4_000;
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(super) struct Checks {
@@ -60,7 +60,7 @@ impl Checks {
 
 impl Sent {
     fn is_check(&self) -> bool {
-        self.why == Why::Unwanted && matches!(self.message.method(), Some("OPTIONS" | "UPDATE"))
+        self.kind == RequestKind::Unwanted && matches!(self.message.method(), Some("OPTIONS" | "UPDATE"))
     }
 }
 
@@ -116,7 +116,11 @@ impl Step<'_> {
     fn may_check(&self, no: u32) -> bool {
         let is_open = |leg: &Leg| matches!(leg.state, State::Early | State::Up) && leg.owes_ack.is_none();
         self.call.legs.iter().any(|leg| leg.no == no && is_open(leg) && !self.is_gone(leg))
-            && !self.call.sent.iter().any(|sent| sent.leg == no && (sent.is_check() || sent.why == Why::Refresh))
+            && !self
+                .call
+                .sent
+                .iter()
+                .any(|sent| sent.leg == no && (sent.is_check() || sent.kind == RequestKind::Refresh))
     }
 
     fn is_gone(&self, leg: &Leg) -> bool {
@@ -137,7 +141,7 @@ impl Step<'_> {
         // UPDATE is sent in confirmed dialogs only. There 481 is final (RFC 3261 §12.2.1.2), and 200 sets the timer.
         let is_ordinary = sent.message.method() == Some("UPDATE") && matches!(status, 200..=299 | 481);
         let is_consumed = sent.is_check() && !is_ordinary;
-        let is_denied = is_denial(response) && (sent.is_check() || sent.why == Why::Refresh);
+        let is_denied = is_denial(response) && (sent.is_check() || sent.kind == RequestKind::Refresh);
         if is_consumed {
             self.call.sent.remove(at);
         }
@@ -176,7 +180,7 @@ impl Step<'_> {
     }
 
     fn repeat_invite(&mut self) {
-        let (due, settings) = (self.now().after_ms(RESPONSE_WITHIN_MS), self.at.settings);
+        let (due, settings) = (self.now().after_ms(RESPONSE_TIMEOUT_MS), self.at.settings);
         let attempt = self.call.attempts.iter_mut().find(|attempt| attempt.is_live());
         let checks = self.call.checks.as_mut().filter(|checks| checks.response_due.is_none());
         let Some((attempt, checks)) = attempt.zip(checks) else { return };

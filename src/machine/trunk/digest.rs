@@ -13,7 +13,7 @@ use rsip::services::DigestGenerator;
 
 use super::address::Own;
 use super::attempt::companion;
-use super::sent::Why;
+use super::sent::RequestKind;
 use super::step::Step;
 use super::stored_message::StoredMessage;
 use super::{Context, Note};
@@ -164,7 +164,7 @@ impl Step<'_> {
     /// Sends a request in a dialog again with credentials (RFC 3261 §22.2). False: the response is the request's result.
     pub fn answers_challenge(&mut self, at: usize, response: &Message) -> bool {
         let (context, sent) = (self.at, &self.call.sent[at]);
-        let is_wanted = !(sent.is_invite() && (sent.is_cancelled || sent.why == Why::Unwanted));
+        let is_wanted = !(sent.is_invite() && (sent.is_cancelled || sent.kind == RequestKind::Unwanted));
         let leg = self.call.legs.iter_mut().find(|leg| leg.no == sent.leg);
         let Some(leg) = leg.filter(|_| is_wanted && is_challenge(response)) else { return false };
         let (peer, name) = (leg.peer.clone(), self.call.names.name());

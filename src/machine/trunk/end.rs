@@ -1,7 +1,7 @@
 //! The end of a call on each side (RFC 3261 §15).
 
 use super::leg::{Leg, State};
-use super::sent::Why;
+use super::sent::RequestKind;
 use super::served::Served;
 use super::step::Step;
 use super::{Reason, code};
@@ -92,7 +92,7 @@ impl Step<'_> {
         }
         code::explain(&mut bye, if reason == Reason::Lost { 503 } else { 200 });
         self.settle(no);
-        self.ask(no, bye, Why::Bye);
+        self.ask(no, bye, RequestKind::Bye);
     }
 
     /// Removes dialogs without another message to the peer.
@@ -110,20 +110,20 @@ impl Step<'_> {
         let until = timeout_at(self.now());
         let mut open = Vec::new();
         for sent in &mut self.call.sent {
-            let is_its = match &sent.why {
-                Why::Relay { from, .. } => *from == no || sent.leg == no,
-                Why::Join { .. } => sent.leg == no,
+            let is_its = match &sent.kind {
+                RequestKind::Relay { from, .. } => *from == no || sent.leg == no,
+                RequestKind::Join { .. } => sent.leg == no,
                 _ => false,
             };
             if is_its {
                 (sent.until, sent.retry_at) = (sent.until.min(until), None);
-                open.push(std::mem::replace(&mut sent.why, Why::Unwanted));
+                open.push(std::mem::replace(&mut sent.kind, RequestKind::Unwanted));
             }
         }
-        for why in open {
-            match why {
-                Why::Relay { from, served } => self.answer(from, &served, 487, None),
-                Why::Join { by, .. } => self.transfer_failed(by, 487),
+        for kind in open {
+            match kind {
+                RequestKind::Relay { from, served } => self.answer(from, &served, 487, None),
+                RequestKind::Join { by, .. } => self.transfer_failed(by, 487),
                 _ => {}
             }
         }

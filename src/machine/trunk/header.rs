@@ -81,7 +81,7 @@ const LYNC_PREFIXES: [&str; 2] = ["ms-", "x-ms-"];
 /// Methods that the gateway handles without the other side.
 pub(super) const METHODS: &str = "INVITE, ACK, CANCEL, BYE, OPTIONS, REFER, SUBSCRIBE";
 /// Methods that need the other side.
-const FAR_METHODS: [&str; 3] = ["PRACK", "UPDATE", "INFO"];
+const RELAYED_METHODS: [&str; 3] = ["PRACK", "UPDATE", "INFO"];
 /// Extensions that the gateway understands in Require.
 pub(super) const UNDERSTOOD: [&str; 3] = ["100rel", "timer", "replaces"];
 /// Extensions that need only headers that pass: RFC 6442, RFC 7044, RFC 5373, RFC 7433, RFC 4412.
@@ -269,7 +269,7 @@ pub(super) fn abilities(message: &mut Message, far_allows: &str, far_supports: &
 }
 
 fn allow(far_allows: &str) -> String {
-    let far = FAR_METHODS.iter().filter(|method| has(far_allows, method));
+    let far = RELAYED_METHODS.iter().filter(|method| has(far_allows, method));
     far.fold(METHODS.to_owned(), |list, method| format!("{list}, {method}"))
 }
 

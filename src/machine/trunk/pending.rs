@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::Effect;
-use super::sent::Why;
+use super::sent::RequestKind;
 use super::step::Step;
 use super::stored_message::StoredMessage;
 use crate::id::Moment;
@@ -118,7 +118,7 @@ impl Step<'_> {
     /// The called side no longer waits for a PRACK that was right when we passed it on. True: its sender has got 200.
     pub fn absorbs_refused_prack(&mut self, at: usize, response: &Message) -> bool {
         let sent = &self.call.sent[at];
-        let Why::Relay { from, served } = &sent.why else { return false };
+        let RequestKind::Relay { from, served } = &sent.kind else { return false };
         if response.status() != Some(481) || served.has_offer || sent.message.method() != Some("PRACK") {
             return false;
         }

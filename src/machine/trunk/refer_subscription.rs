@@ -3,7 +3,7 @@
 use super::address::Own;
 use super::attempt::Stage;
 use super::leg::State;
-use super::sent::Why;
+use super::sent::RequestKind;
 use super::served::Served;
 use super::setup::Origin;
 use super::step::Step;
@@ -50,7 +50,8 @@ impl Step<'_> {
     fn progress(&self, no: u32) -> Option<u16> {
         let origin = self.call.setup.as_ref().map(|setup| &setup.origin);
         let is_calling = matches!(origin, Some(Origin::Refer { by, .. }) if *by == no);
-        let is_joining = self.call.sent.iter().any(|sent| matches!(sent.why, Why::Join { by, .. } if by == no));
+        let is_joining =
+            self.call.sent.iter().any(|sent| matches!(sent.kind, RequestKind::Join { by, .. } if by == no));
         let is_ringing = self.call.attempts.iter().any(|attempt| attempt.stage == Stage::Ringing);
         (is_calling || is_joining).then_some(if is_ringing { 180 } else { 100 })
     }
@@ -92,6 +93,6 @@ impl Step<'_> {
         notify.headers.push("Subscription-State", state);
         notify.headers.push("Content-Type", "message/sipfrag;version=2.0");
         notify.body = format!("SIP/2.0 {status} {}\r\n", reason_of(status)).into();
-        self.ask(by, notify, Why::Notify);
+        self.ask(by, notify, RequestKind::Notify);
     }
 }

@@ -2,7 +2,7 @@
 
 use super::header;
 use super::leg::{Leg, Offer, State, Timer};
-use super::sent::Why;
+use super::sent::RequestKind;
 use super::step::Step;
 use crate::machine::rules::TIMER_F_MS;
 use crate::sip::Message;
@@ -41,7 +41,7 @@ impl Step<'_> {
             // The response sets the next time.
             leg.timer.at = now.after_ms(2 * TIMER_F_MS);
         }
-        self.ask_with(no, method, Why::Refresh);
+        self.send_refresh(no, method, RequestKind::Refresh);
     }
 
     /// Asks a peer whether it still has the dialog. Nothing follows if there is no response.
@@ -49,7 +49,7 @@ impl Step<'_> {
         // Not every peer accepts UPDATE before the dialog is confirmed.
         let is_confirmed = self.is_confirmed(no);
         let has_update = is_confirmed && self.leg(no).is_some_and(|leg| leg.has_update());
-        self.ask_with(no, if has_update { "UPDATE" } else { "OPTIONS" }, Why::Unwanted);
+        self.send_refresh(no, if has_update { "UPDATE" } else { "OPTIONS" }, RequestKind::Unwanted);
     }
 
     /// Whether the dialog is up, and no 2xx in it waits for an ACK.
@@ -62,10 +62,14 @@ impl Step<'_> {
     fn has_open_offer(&self) -> bool {
         let mut up = self.call.legs.iter().filter(|leg| leg.state == State::Up);
         up.any(|leg| !self.is_confirmed(leg.no))
-            || self.call.sent.iter().any(|sent| sent.is_invite() || sent.why != Why::Notify && has_offer(&sent.message))
+            || self
+                .call
+                .sent
+                .iter()
+                .any(|sent| sent.is_invite() || sent.kind != RequestKind::Notify && has_offer(&sent.message))
     }
 
-    fn ask_with(&mut self, no: u32, method: &str, why: Why) {
+    fn send_refresh(&mut self, no: u32, method: &str, kind: RequestKind) {
         let settings = self.at.settings;
         let mate = self.leg(no).and_then(|leg| leg.mate);
         let (allows, supports) = self.abilities_of(mate);
@@ -85,7 +89,7 @@ impl Step<'_> {
             // RFC 4028 §7.4: an offer that changes nothing.
             leg.described.repeat(&mut message);
         }
-        self.ask(no, message, why);
+        self.ask(no, message, kind);
     }
 
     /// The final response to a refresh, after it has set the timer.

@@ -5,7 +5,7 @@ use super::attempt::companion;
 use super::leg::{Offer, State, Timer};
 use super::pending::Pending;
 use super::sdp::Description;
-use super::sent::{Sent, Why};
+use super::sent::{RequestKind, Sent};
 use super::served::Served;
 use super::step::Step;
 use super::stored_message::StoredMessage;
@@ -106,22 +106,22 @@ impl Step<'_> {
         let leg = self.call.legs.iter().find(|leg| leg.no == no)?;
         let is_invite = message.method() == Some("INVITE");
         let (sent, pending) = (&self.call.sent, &self.call.pending);
-        let is_theirs =
-            |why: &Why| matches!(why, Why::Relay { from, served } if *from == no && served.method() == "INVITE");
+        let is_theirs = |kind: &RequestKind| matches!(kind, RequestKind::Relay { from, served } if *from == no && served.method() == "INVITE");
         if is_invite && (sent.iter().any(|sent| sent.leg == no && sent.is_invite()) || leg.owes_ack.is_some()) {
             return Some(491);
         }
-        let is_open = sent.iter().any(|sent| is_theirs(&sent.why))
+        let is_open = sent.iter().any(|sent| is_theirs(&sent.kind))
             || pending.iter().any(|pending| pending.leg == Some(no) && pending.is_final())
             || leg.state == State::Early;
         if is_invite && is_open {
             return Some(500);
         }
         // A transfer connects the parties.
-        let is_joining = sent.iter().any(|sent| matches!(sent.why, Why::Join { .. }));
+        let is_joining = sent.iter().any(|sent| matches!(sent.kind, RequestKind::Join { .. }));
         // RFC 3261 §14.1: the other dialog has a re-INVITE of the gateway's own.
-        let is_own =
-            |sent: &Sent| Some(sent.leg) == leg.mate && sent.is_invite() && !matches!(sent.why, Why::Relay { .. });
+        let is_own = |sent: &Sent| {
+            Some(sent.leg) == leg.mate && sent.is_invite() && !matches!(sent.kind, RequestKind::Relay { .. })
+        };
         if (is_joining || sent.iter().any(is_own)) && (is_invite || !message.body.is_empty()) {
             return Some(491);
         }
@@ -178,7 +178,7 @@ impl Step<'_> {
         if method == "INVITE" {
             self.effects.push(served.respond(served.response(100, None, settings)));
         }
-        self.ask(to, forward, Why::Relay { from: no, served: Box::new(served) });
+        self.ask(to, forward, RequestKind::Relay { from: no, served: Box::new(served) });
     }
 
     /// A request of a party that waits for the target of a transfer, after the other party has hung up. The wait may
@@ -223,9 +223,8 @@ impl Step<'_> {
         let Some(leg) = self.leg(no) else { return };
         let (peer, side) = (leg.peer.clone(), leg.side);
         let cancel = Served::new((&peer, side), flow, message);
-        let is_its =
-            |why: &Why| matches!(why, Why::Relay { from, served } if *from == no && served.is_named_by(message));
-        let Some(sent) = self.call.sent.iter_mut().find(|sent| sent.is_invite() && is_its(&sent.why)) else {
+        let is_its = |kind: &RequestKind| matches!(kind, RequestKind::Relay { from, served } if *from == no && served.is_named_by(message));
+        let Some(sent) = self.call.sent.iter_mut().find(|sent| sent.is_invite() && is_its(&sent.kind)) else {
             // It crossed our final response, and has no effect.
             let status = if self.call.answered_as(message).is_some() { 200 } else { 481 };
             return self.answer(no, &cancel, status, None);

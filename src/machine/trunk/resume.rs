@@ -2,7 +2,7 @@
 
 use super::checks::Checks;
 use super::leg::{Leg, State};
-use super::sent::Why;
+use super::sent::RequestKind;
 use super::step::Step;
 use super::{Call, Effect};
 use crate::id::Moment;
@@ -87,14 +87,14 @@ impl Step<'_> {
     fn answers_due(&mut self, now: Moment) {
         while let Some(at) = self.call.sent.iter().position(|sent| sent.until <= now) {
             let sent = self.call.sent.remove(at);
-            match sent.why {
-                Why::Bye | Why::Notify | Why::Unwanted => {}
-                Why::Refresh => self.timed_out(sent.leg),
-                Why::Join { by, .. } => {
+            match sent.kind {
+                RequestKind::Bye | RequestKind::Notify | RequestKind::Unwanted => {}
+                RequestKind::Refresh => self.timed_out(sent.leg),
+                RequestKind::Join { by, .. } => {
                     self.transfer_failed(by, 408);
                     self.lose(sent.leg);
                 }
-                Why::Relay { from, served } => {
+                RequestKind::Relay { from, served } => {
                     // RFC 4320 §4.1: only an INVITE is answered 408.
                     if sent.message.method() == Some("INVITE") {
                         self.answer(from, &served, 408, None);

@@ -28,13 +28,14 @@ pub(super) struct Sent {
     pub retry_at: Option<Moment>,
     /// It crossed a request of the peer. It is not open any more, and will be made again with the next CSeq.
     pub is_refused: bool,
-    pub why: Why,
+    #[serde(rename = "why")]
+    pub kind: RequestKind,
     pub has_response: bool,
     pub is_cancelled: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub(super) enum Why {
+pub(super) enum RequestKind {
     /// The request of leg `from`, passed on.
     Relay {
         from: u32,
@@ -55,9 +56,9 @@ pub(super) enum Why {
 }
 
 impl Sent {
-    pub fn new(leg: u32, message: StoredMessage, until: Moment, why: Why) -> Self {
+    pub fn new(leg: u32, message: StoredMessage, until: Moment, kind: RequestKind) -> Self {
         let (is_refused, has_response, is_cancelled) = (false, false, false);
-        Self { leg, message, until, retry_at: None, is_refused, why, has_response, is_cancelled }
+        Self { leg, message, until, retry_at: None, is_refused, kind, has_response, is_cancelled }
     }
 
     pub fn is_invite(&self) -> bool {
@@ -66,7 +67,7 @@ impl Sent {
 
     /// Whether the dialog must be kept for the response, even if it has ended.
     pub fn is_owed(&self) -> bool {
-        !self.is_refused && (self.is_invite() || self.why == Why::Bye)
+        !self.is_refused && (self.is_invite() || self.kind == RequestKind::Bye)
     }
 }
 
@@ -97,14 +98,14 @@ impl Step<'_> {
         self.update_from(&sent, message);
         // RFC 3261 §12.2.1.2: the peer no longer has the call. A PRACK may only have come too late.
         let is_gone = matches!(status, 408 | 481) && !matches!(sent.message.method(), Some("PRACK" | "NOTIFY"));
-        let (no, why) = (sent.leg, sent.why.clone());
-        match why {
-            Why::Bye => return,
-            Why::Relay { from, served } => self.pass_back(from, &served, message, (no, cseq)),
-            Why::Join { tries, .. } if status == 491 && tries < JOINS_MAX => self.joins_again(sent),
-            Why::Join { by, target, .. } => self.joined(by, target, no, message),
-            Why::Unwanted if is_invite && is_success => self.acknowledge(no, cseq, None),
-            Why::Refresh | Why::Notify | Why::Unwanted => {}
+        let (no, kind) = (sent.leg, sent.kind.clone());
+        match kind {
+            RequestKind::Bye => return,
+            RequestKind::Relay { from, served } => self.pass_back(from, &served, message, (no, cseq)),
+            RequestKind::Join { tries, .. } if status == 491 && tries < JOINS_MAX => self.joins_again(sent),
+            RequestKind::Join { by, target, .. } => self.joined(by, target, no, message),
+            RequestKind::Unwanted if is_invite && is_success => self.acknowledge(no, cseq, None),
+            RequestKind::Refresh | RequestKind::Notify | RequestKind::Unwanted => {}
         }
         match status {
             408 if is_gone => self.timed_out(no),
@@ -119,7 +120,7 @@ impl Step<'_> {
         let seed = self.call.names.name();
         let is_ours = self.call.legs.iter().any(|leg| leg.no == sent.leg && leg.is_ours(&self.call.names));
         let retry_at = now.after_ms(pause_ms(is_ours, &seed));
-        if let Why::Join { tries, .. } = &mut sent.why {
+        if let RequestKind::Join { tries, .. } = &mut sent.kind {
             *tries += 1;
         }
         (sent.is_refused, sent.has_response) = (true, false);
@@ -154,7 +155,7 @@ impl Step<'_> {
         if is_success && matches!(sent.message.method(), Some("INVITE" | "UPDATE")) {
             leg.learn(message);
             leg.timer = Timer::of_response(message, settings, now);
-        } else if sent.why == Why::Refresh && leg.timer.is_ours {
+        } else if sent.kind == RequestKind::Refresh && leg.timer.is_ours {
             leg.timer = Timer::new(leg.timer.agreed(), settings, now);
             if !is_success && !matches!(status, 405 | 501) {
                 leg.timer.at = now.after_ms(REFRESH_AGAIN_MS);
@@ -167,7 +168,7 @@ impl Step<'_> {
         let settings = self.at.settings;
         let until = self.now().after_ms(u64::from(settings.trunk.ring_timeout_s) * 1000);
         let sent = &mut self.call.sent[at];
-        if !sent.is_invite() || sent.why == Why::Unwanted {
+        if !sent.is_invite() || sent.kind == RequestKind::Unwanted {
             return;
         }
         let is_cancel_due = sent.is_cancelled && !sent.has_response;
@@ -176,7 +177,7 @@ impl Step<'_> {
         if is_cancel_due && let Some((peer, side)) = self.place_of(sent.leg) {
             self.send(&peer, companion(&sent.message, "CANCEL", None, side, settings));
         }
-        if let Why::Relay { from, served } = sent.why
+        if let RequestKind::Relay { from, served } = sent.kind
             && message.status() != Some(100)
         {
             let cseq = sent.message.headers.cseq().map_or(0, |cseq| cseq.number);

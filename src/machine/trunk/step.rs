@@ -3,7 +3,7 @@
 use super::address::hop_over;
 use super::leg::{Leg, State};
 use super::pending::Pending;
-use super::sent::{Sent, Why};
+use super::sent::{RequestKind, Sent};
 use super::served::{Served, answer_to};
 use super::setup::Origin;
 use super::stored_message::StoredMessage;
@@ -71,7 +71,7 @@ impl Step<'_> {
     fn comes_again(&mut self, no: u32, flow: FlowId, message: &Message) {
         let is_its = |response: &Message| transaction::is_repeated(message, response);
         for sent in &mut self.call.sent {
-            if let Why::Relay { from, served } = &mut sent.why
+            if let RequestKind::Relay { from, served } = &mut sent.kind
                 && *from == no
                 && served.is_same(message)
             {
@@ -170,7 +170,7 @@ impl Step<'_> {
             return;
         }
         let sent = &self.call.sent[at];
-        let (no, refresh) = (sent.leg, (sent.why == Why::Refresh).then(|| sent.message.clone()));
+        let (no, refresh) = (sent.leg, (sent.kind == RequestKind::Refresh).then(|| sent.message.clone()));
         if sent.is_invite() && message.status() < Some(300) {
             self.note_offer(no, !sent.message.body.is_empty(), message);
         }
@@ -200,11 +200,11 @@ impl Step<'_> {
     }
 
     /// Sends a request in a dialog, and keeps it until its final response.
-    pub fn ask(&mut self, no: u32, message: Message, why: Why) {
+    pub fn ask(&mut self, no: u32, message: Message, kind: RequestKind) {
         let Some(leg) = self.leg(no) else { return };
         let peer = leg.peer.clone();
         let until = timeout_at(self.now());
-        self.call.sent.push(Sent::new(no, StoredMessage::new(message.clone()), until, why));
+        self.call.sent.push(Sent::new(no, StoredMessage::new(message.clone()), until, kind));
         self.send(&peer, message);
     }
 

@@ -18,7 +18,7 @@ use super::address::{ANONYMOUS, called, subscriber, with_configured_host};
 use super::key::Replaces;
 use super::leg::{Leg, Offer, State};
 use super::sdp::Description;
-use super::sent::{Sent, Why};
+use super::sent::{RequestKind, Sent};
 use super::served::Served;
 use super::setup::{Exact, Origin, Setup};
 use super::step::Step;
@@ -49,7 +49,7 @@ impl Step<'_> {
     pub fn transfer(&mut self, by: u32, served: &Served, message: &Message) {
         let target = message.headers.get("Refer-To").and_then(|value| NameAddr::parse(value).ok());
         let Some(target) = target else { return self.answer(by, served, 400, None) };
-        if self.is_calling() || self.call.sent.iter().any(|sent| matches!(sent.why, Why::Join { .. })) {
+        if self.is_calling() || self.call.sent.iter().any(|sent| matches!(sent.kind, RequestKind::Join { .. })) {
             return self.answer(by, served, 491, None);
         }
         let Some(setup) = self.transfer_setup(by, message, &target) else {
@@ -142,18 +142,18 @@ impl Step<'_> {
         }
         let mut offer = Message::request("INVITE", "sip:waiting.invalid");
         crossing.pass_sender_and_body(message, &mut offer);
-        let (until, why) = (timeout_at(self.now()), Why::Join { by, target, tries: 0 });
+        let (until, kind) = (timeout_at(self.now()), RequestKind::Join { by, target, tries: 0 });
         // It is not open yet: see `Self::send_waiting_join`.
-        self.call.sent.push(Sent { is_refused: true, ..Sent::new(with, StoredMessage::new(offer), until, why) });
+        self.call.sent.push(Sent { is_refused: true, ..Sent::new(with, StoredMessage::new(offer), until, kind) });
     }
 
     /// Sends the offer of the new party, as soon as the party that stays has no other one open (RFC 3261 §14.1).
     fn send_waiting_join(&mut self) {
         let settings = self.at.settings;
         let is_waiting =
-            |sent: &Sent| matches!(sent.why, Why::Join { .. }) && sent.is_refused && sent.retry_at.is_none();
+            |sent: &Sent| matches!(sent.kind, RequestKind::Join { .. }) && sent.is_refused && sent.retry_at.is_none();
         let Some(at) = self.call.sent.iter().position(is_waiting) else { return };
-        let Sent { leg: with, why: Why::Join { target, .. }, .. } = self.call.sent[at] else { return };
+        let Sent { leg: with, kind: RequestKind::Join { target, .. }, .. } = self.call.sent[at] else { return };
         if self.is_changing(with) {
             return;
         }
@@ -166,13 +166,13 @@ impl Step<'_> {
         header::repeat(&waiting.message, &mut invite);
         stays.described.send(&mut invite);
         stays.offer = Offer::Ours;
-        self.ask(with, invite, waiting.why);
+        self.ask(with, invite, waiting.kind);
     }
 
     /// Whether a re-INVITE or an offer is open in a dialog, in either direction.
     fn is_changing(&self, no: u32) -> bool {
         let changes = |sent: &Sent| {
-            let is_its = sent.leg == no || matches!(sent.why, Why::Relay { from, .. } if from == no);
+            let is_its = sent.leg == no || matches!(sent.kind, RequestKind::Relay { from, .. } if from == no);
             let is_offer = sent.message.method() == Some("UPDATE") && !sent.message.body.is_empty();
             is_its && !sent.is_refused && (sent.is_invite() || is_offer)
         };
@@ -231,7 +231,7 @@ impl Step<'_> {
         header::repeat(&offer, &mut invite);
         leg.described.send(&mut invite);
         leg.described.accepted();
-        self.ask(target, invite, Why::Unwanted);
+        self.ask(target, invite, RequestKind::Unwanted);
     }
 
     /// The parties stay connected as they were, if the one that asked is still there.
@@ -270,7 +270,7 @@ impl Step<'_> {
     /// Whether a transfer is connecting this leg, which therefore needs no mate.
     pub fn is_awaited(&self, no: u32) -> bool {
         let is_joined = |sent: &Sent| {
-            matches!(sent.why, Why::Join { target, .. } if sent.leg == no || target == no)
+            matches!(sent.kind, RequestKind::Join { target, .. } if sent.leg == no || target == no)
                 && self.up(sent.leg).is_some()
         };
         let is_transferred = |setup: &Setup| matches!(setup.origin, Origin::Refer { with, .. } if with == no);

@@ -96,7 +96,7 @@ pub fn merge(entries: Vec<SourceEntry>) -> Merged {
         }
         match unused(&used[first..], &entry) {
             Some(Unused::Repeated) if entry.source != used[first].source => {}
-            Some(why) => conflicts.push(conflict(&entry, why)),
+            Some(reason) => conflicts.push(conflict(&entry, reason)),
             None => used.push(entry),
         }
     }
@@ -133,8 +133,8 @@ fn unused(own: &[SourceEntry], entry: &SourceEntry) -> Option<Unused> {
     Some(if is_known { Unused::Repeated } else { Unused::Overruled { by: first.source } })
 }
 
-fn conflict(entry: &SourceEntry, why: Unused) -> Conflict {
-    Conflict { source: entry.source, id: entry.id.clone(), user: entry.user(), why }
+fn conflict(entry: &SourceEntry, reason: Unused) -> Conflict {
+    Conflict { source: entry.source, id: entry.id.clone(), user: entry.user(), why: reason }
 }
 
 /// Sources may write one user's address in different upper and lower case.
@@ -271,8 +271,8 @@ mod tests {
         repeated.id = "second".into();
         let merged = merge(vec![repeated, faulty, entry(Source::File, "alice", "5101")]);
         assert_eq!(used(&merged), [(Source::File, "alice 5101")]);
-        let why: Vec<&Unused> = merged.conflicts.iter().map(|conflict| &conflict.why).collect();
-        assert_eq!(why, [&Unused::Faulty(Fault::LineScheme), &Unused::Repeated]);
+        let reason: Vec<&Unused> = merged.conflicts.iter().map(|conflict| &conflict.why).collect();
+        assert_eq!(reason, [&Unused::Faulty(Fault::LineScheme), &Unused::Repeated]);
     }
 
     #[test]

@@ -60,7 +60,7 @@ impl Discovery {
             self.memory().tried.push(server.clone());
             match connector.connect_in_turn(&server.host, server.port, true, turn).await {
                 Ok(stream) => return Ok(stream),
-                Err(why) => errors.push(NotFound::Unreachable(server, why).to_string()),
+                Err(error) => errors.push(NotFound::Unreachable(server, error).to_string()),
             }
         }
         // The same fault has the same text at each attempt, and is logged once.
@@ -72,10 +72,10 @@ impl Discovery {
     async fn servers(&self) -> Result<Vec<Server>, NotFound> {
         let records = match lookup_srv(&self.name, &self.dns_servers).await {
             Ok(records) => records,
-            Err(why) => {
+            Err(error) => {
                 let last = Some(self.memory().found.clone());
-                let last = last.filter(|last| !last.is_empty() && !matches!(why, SrvError::NoRecord));
-                return last.ok_or_else(|| NotFound::Lookup(self.name.clone(), why));
+                let last = last.filter(|last| !last.is_empty() && !matches!(error, SrvError::NoRecord));
+                return last.ok_or_else(|| NotFound::Lookup(self.name.clone(), error));
             }
         };
         let servers = records.into_iter().map(|record| Server { host: record.host, port: record.port });

@@ -133,7 +133,7 @@ enum Line {
 impl Line {
     /// The connection's next input for the machine. It can be dropped at any await without loss.
     async fn next(&mut self) -> Input {
-        let lost = |why: String| Input::Lost { why };
+        let lost = |reason: String| Input::Lost { why: reason };
         let (next, input) = match self {
             Self::Closed => pending().await,
             Self::Connecting(connecting) => match connecting.await {
@@ -142,7 +142,7 @@ impl Line {
                     let input = Input::Connected { local: connection.local(), token: token() };
                     (Self::Open(Box::new(connection)), input)
                 }
-                Err(why) => (Self::Closed, lost(format!("cannot connect: {why}"))),
+                Err(reason) => (Self::Closed, lost(format!("cannot connect: {reason}"))),
             },
             Self::Open(connection) => match connection.next().await {
                 Ok(message) => return Input::Received(message),
@@ -235,10 +235,10 @@ impl<'a> Link<'a> {
 
     fn report_delayed(&mut self) {
         let (pool, delayed) = (&self.pool.name, self.machine.delayed());
-        if let Some(Delayed { count, sip, why }) = &delayed
+        if let Some(Delayed { count, sip, why: cause }) = &delayed
             && self.warned_at.is_none_or(|at| at.elapsed() >= WARN_EVERY)
         {
-            warn!(%pool, %sip, count, reason = %why, "the presence of some people is delayed");
+            warn!(%pool, %sip, count, reason = %cause, "the presence of some people is delayed");
             self.warned_at = Some(Instant::now());
         }
         self.control.update(pool, |progress| progress.delayed = delayed);
@@ -248,8 +248,10 @@ impl<'a> Link<'a> {
         let pool = &self.pool.name;
         match event {
             PoolEvent::Up => info!(%pool, "the Lync pool is connected"),
-            PoolEvent::Down { why } => warn!(%pool, reason = %why, "the Lync pool is not connected"),
-            PoolEvent::Refused { sip, why } => error!(%pool, %sip, reason = %why, "no presence for this person"),
+            PoolEvent::Down { why: cause } => warn!(%pool, reason = %cause, "the Lync pool is not connected"),
+            PoolEvent::Refused { sip, why: cause } => {
+                error!(%pool, %sip, reason = %cause, "no presence for this person")
+            }
             PoolEvent::Presence { .. }
             | PoolEvent::Crashed { .. }
             | PoolEvent::Origin { .. }

@@ -35,8 +35,8 @@ impl Worker<'_> {
         match news {
             CentreReport::Shown { account, status, .. } => member.centre = Some((phone, account, status)),
             CentreReport::Gone { .. } => return member.dismiss(),
-            CentreReport::NotSet { status, why, .. } => {
-                warn!(user = %address, status, reason = %why, "the contact centre does not accept the status");
+            CentreReport::NotSet { status, why: cause, .. } => {
+                warn!(user = %address, status, reason = %cause, "the contact centre does not accept the status");
                 member.take(Input::NotSet { status });
             }
         }

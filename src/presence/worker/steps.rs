@@ -71,11 +71,11 @@ impl Worker<'_> {
     ) -> Result<(), CommitRefused> {
         match (result, self.people.get_mut(address)) {
             (Ok(version), _) => self.stored(address, version),
-            (Err(CommitRefused::Failed(why)), Some(member)) if member.failed_commits < FAILED_COMMITS_MAX => {
-                warn!(user = %address, reason = %why, "this person's change was not stored and is repeated");
+            (Err(CommitRefused::Failed(cause)), Some(member)) if member.failed_commits < FAILED_COMMITS_MAX => {
+                warn!(user = %address, reason = %cause, "this person's change was not stored and is repeated");
                 member.undo_step();
             }
-            (Err(why), _) => return Err(why),
+            (Err(cause), _) => return Err(cause),
         }
         Ok(())
     }

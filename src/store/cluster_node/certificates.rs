@@ -37,22 +37,22 @@ pub(super) fn at_start(
     copies: &LastGood,
 ) -> Result<(Security, Option<String>), ClusterNodeError> {
     let loaded = load(files);
-    let why = match &loaded {
+    let cause = match &loaded {
         Ok(security) if security.is_for(id) => {
             keep(files, copies);
             return Ok((loaded?, None));
         }
         Ok(_) => format!("the certificate is not for {}", node_name(id)),
-        Err(ClusterNodeError::Certificates(why)) => why.to_string(),
-        Err(why) => why.to_string(),
+        Err(ClusterNodeError::Certificates(cause)) => cause.to_string(),
+        Err(cause) => cause.to_string(),
     };
     if let Some([certificate, key, authority]) = files
         && copies.has_started()
         && let [own, trusted] = COPIES.map(|name| copies.path(name))
         && let Ok(security) = Security::load_copies([certificate, key, authority], [&own, &trusted], READ)
     {
-        tracing::error!(reason = %why, "the certificate files of [cluster.tls] cannot be used; starting with the last good ones");
-        return Ok((security, Some(why)));
+        tracing::error!(reason = %cause, "the certificate files of [cluster.tls] cannot be used; starting with the last good ones");
+        return Ok((security, Some(cause)));
     }
     Ok((loaded?, None))
 }
@@ -61,8 +61,8 @@ pub(super) fn at_start(
 pub(super) fn keep(files: &Files, copies: &LastGood) {
     let Some([certificate, _, authority]) = files else { return };
     for (name, path) in COPIES.into_iter().zip([certificate, authority]) {
-        if let Err(why) = std::fs::read(path).and_then(|bytes| copies.keep(name, &bytes)) {
-            tracing::warn!(reason = %why, name, "no copy can be kept for a start with broken files");
+        if let Err(error) = std::fs::read(path).and_then(|bytes| copies.keep(name, &bytes)) {
+            tracing::warn!(reason = %error, name, "no copy can be kept for a start with broken files");
         }
     }
 }

@@ -41,7 +41,7 @@ const WRITE_BYTES_MAX: usize = 64 * 1024;
 const MESSAGES_IN_A_ROW_MAX: usize = 16;
 /// Pause after [`MESSAGES_IN_A_ROW_MAX`] requests in a row that belong to no session. This limits the peer to
 /// 800 requests a second, so that a flood leaves CPU time for users.
-const STRANGER_PAUSE_MS: u64 = 20;
+const STRANGER_DELAY_MS: u64 = 20;
 /// A peer that accepts none of our bytes for this long counts as gone.
 pub(crate) const WRITE_TIMEOUT_MS: u64 = 20_000;
 
@@ -206,8 +206,8 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Flow<S> {
 
     /// Reads until no more data is available. Ready: the flow must end.
     fn poll_read(&mut self, cx: &mut Context<'_>, on_event: &mut impl FnMut(Event<'_>)) -> Poll<Closed> {
-        if let Some(pause) = &mut self.pause {
-            ready!(pause.as_mut().poll(cx));
+        if let Some(delay) = &mut self.pause {
+            ready!(delay.as_mut().poll(cx));
             self.pause = None;
         }
         let mut left = MESSAGES_IN_A_ROW_MAX;
@@ -219,7 +219,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Flow<S> {
             }
             if left == 0 {
                 if self.strange >= MESSAGES_IN_A_ROW_MAX {
-                    self.pause = Some(Box::pin(sleep(Duration::from_millis(STRANGER_PAUSE_MS))));
+                    self.pause = Some(Box::pin(sleep(Duration::from_millis(STRANGER_DELAY_MS))));
                 }
                 // Unlike a wake-up, this lets tasks run that other threads have woken: sessions after a commit.
                 let _ = std::pin::pin!(tokio::task::yield_now()).poll(cx);

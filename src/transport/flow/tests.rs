@@ -69,12 +69,12 @@ async fn read_answers(mut from: impl AsyncRead + Unpin, count: usize, pause_ms: 
 #[tokio::test(start_paused = true)]
 async fn a_flood_of_requests_without_a_session_is_rate_limited() {
     let takes = async |method: &str, tag: &str| {
-        let (began, mut received) = (Instant::now(), 0);
+        let (started_at, mut received) = (Instant::now(), 0);
         let peer =
             async |mut far: DuplexStream| far.write_all(request(method, tag).repeat(160).as_bytes()).await.unwrap();
         Rig::new().run(peer, || received += 1).await;
         assert_eq!(received, 160);
-        began.elapsed()
+        started_at.elapsed()
     };
     let options = takes("OPTIONS", "").await;
     assert!((160..=220).contains(&options.as_millis()), "{options:?}");
@@ -108,10 +108,10 @@ async fn a_peer_that_reads_only_after_it_has_written_is_served() {
 
 #[tokio::test(start_paused = true)]
 async fn a_peer_that_reads_nothing_fills_only_the_reserve_and_is_closed_after_the_time_out() {
-    let (rig, began) = (Rig::new(), Instant::now());
+    let (rig, started_at) = (Rig::new(), Instant::now());
     let peer = async |mut far: DuplexStream| assert!(far.write_all(&infos(20_000)).await.is_err());
     assert!(matches!(rig.run(peer, || rig.answer()).await, Closed::WriteTimeout));
-    assert_eq!(began.elapsed(), Duration::from_millis(WRITE_TIMEOUT_MS));
+    assert_eq!(started_at.elapsed(), Duration::from_millis(WRITE_TIMEOUT_MS));
     assert!(rig.peak_bytes.get() <= RESERVE_BYTES_MAX + TURN_BYTES, "{:?}", rig.peak_bytes);
 }
 
@@ -139,7 +139,7 @@ async fn answers_that_are_still_to_come_slow_the_peer_down_too() {
 
 #[tokio::test(start_paused = true)]
 async fn requests_that_get_no_answer_do_not_stop_the_flow() {
-    let (count, began, mut received) = (UNANSWERED_MAX as usize + 1_000, Instant::now(), 0);
+    let (count, started_at, mut received) = (UNANSWERED_MAX as usize + 1_000, Instant::now(), 0);
     Rig::new().run(async |mut far| far.write_all(&infos(count)).await.unwrap(), || received += 1).await;
-    assert_eq!((received, began.elapsed()), (count, STALL));
+    assert_eq!((received, started_at.elapsed()), (count, STALL));
 }

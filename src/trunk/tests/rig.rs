@@ -30,9 +30,9 @@ pub fn test<F: Future>(test: F) -> F::Output {
 }
 
 pub async fn until(what: &str, mut is_so: impl FnMut() -> bool) {
-    let began = Instant::now();
+    let started_at = Instant::now();
     while !is_so() {
-        assert!(began.elapsed() < PATIENCE, "{what}");
+        assert!(started_at.elapsed() < PATIENCE, "{what}");
         tokio::time::sleep(Duration::from_millis(5)).await;
     }
 }
@@ -180,8 +180,9 @@ impl Site {
                     let node = node.ok_or("it does not answer")?;
                     node.send(Request::PeerMessage { peer_message, text, answer })
                         .await
-                        .map_err(|why| why.to_string())?;
-                    serde_json::to_vec(&output.await.map_err(|why| why.to_string())?).map_err(|why| why.to_string())
+                        .map_err(|error| error.to_string())?;
+                    serde_json::to_vec(&output.await.map_err(|error| error.to_string())?)
+                        .map_err(|error| error.to_string())
                 })
             }),
             count: Box::new({

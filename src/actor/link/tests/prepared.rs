@@ -7,7 +7,7 @@ use tokio::time::Instant;
 
 use super::rig::{self, PbxEnd, Rig, fast, in_stopped_time, monitor};
 use super::{back_in_service, monitoring, settled};
-use crate::actor::link::prepared::KEPT_MS;
+use crate::actor::link::prepared::RETENTION_MS;
 use crate::actor::messages::{FromLink, Prepare};
 use crate::config::Cti;
 use crate::csta::{Outcome, Service};
@@ -46,7 +46,7 @@ fn a_session_continues_with_the_monitor_that_was_prepared_for_it() {
         rig.invoke("alice", 1, monitor("5101"));
         assert_eq!(alice.next().await, settled(1, monitoring("7")), "without asking the PBX again");
         rig.recovered("alice");
-        tokio::time::sleep(Duration::from_millis(2 * KEPT_MS)).await;
+        tokio::time::sleep(Duration::from_millis(2 * RETENTION_MS)).await;
         pbx.event(rig::back_in_service("7")).await;
         assert_eq!(alice.next().await, back_in_service("7"));
     });
@@ -55,10 +55,10 @@ fn a_session_continues_with_the_monitor_that_was_prepared_for_it() {
 #[test]
 fn a_monitor_whose_session_does_not_come_is_stopped() {
     in_stopped_time(async {
-        let began = Instant::now();
+        let started_at = Instant::now();
         let (mut rig, mut pbx) = prepared().await;
         is_stopped(&mut pbx).await;
-        assert!(Instant::now() >= began + Duration::from_millis(KEPT_MS), "in stopped time");
+        assert!(Instant::now() >= started_at + Duration::from_millis(RETENTION_MS), "in stopped time");
         starts_her_own(&mut rig, &mut pbx).await;
     });
 }
@@ -67,10 +67,10 @@ fn a_monitor_whose_session_does_not_come_is_stopped() {
 fn a_monitor_that_has_reported_the_state_of_its_phone_is_not_passed_on() {
     in_stopped_time(async {
         let (mut rig, mut pbx) = prepared().await;
-        let began = Instant::now();
+        let started_at = Instant::now();
         pbx.event(rig::back_in_service("7")).await;
         is_stopped(&mut pbx).await;
-        assert!(Instant::now() < began + Duration::from_millis(KEPT_MS / 2), "in stopped time");
+        assert!(Instant::now() < started_at + Duration::from_millis(RETENTION_MS / 2), "in stopped time");
         starts_her_own(&mut rig, &mut pbx).await;
     });
 }

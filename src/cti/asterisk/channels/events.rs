@@ -32,7 +32,7 @@ impl Channels {
             "Newchannel" => |channels, _, block, _| channels.begin(block),
             "Hangup" => return Some(self.end(id, block.get("Cause").parse().unwrap_or(0))),
             "Newstate" | "NewCallerid" | "NewConnectedLine" => Self::describe,
-            "DialBegin" => Self::dial_began,
+            "DialBegin" => Self::on_dial_begin,
             "DialState" => Self::dial_progressed,
             "DialEnd" => Self::dial_ended,
             "BridgeEnter" => Self::entered,
@@ -142,7 +142,7 @@ impl Channels {
         }
     }
 
-    fn dial_began(&mut self, id: &str, block: &Block, now: Moment) {
+    fn on_dial_begin(&mut self, id: &str, block: &Block, now: Moment) {
         self.describe(id, block, now);
         let (called_id, shown) = (block.get("DestUniqueid"), given(block.get("DestConnectedLineNum")));
         let Some(called) = self.all.get_mut(called_id) else { return };

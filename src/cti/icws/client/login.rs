@@ -165,7 +165,7 @@ impl Client {
         let account = match self.account(name) {
             Ok(Some(account)) => account,
             Ok(None) => return Arrival::NoAccount,
-            Err(why) => return Arrival::Failed { why: why.to_string() },
+            Err(error) => return Arrival::Failed { why: error.to_string() },
         };
         if self.logins.refusals.rests(name, &account) {
             return Arrival::Answer { status: StatusCode::UNAUTHORIZED.as_u16(), body: Value::Null };

@@ -13,8 +13,8 @@ fn waiting_for_ic2() -> (Talk, u64) {
     (talk, slow)
 }
 
-fn failed(why: &str) -> Arrival {
-    Arrival::Failed { why: why.into() }
+fn failed(reason: &str) -> Arrival {
+    Arrival::Failed { why: reason.into() }
 }
 
 fn refused(refusal: LoginRefusal) -> [Output; 1] {

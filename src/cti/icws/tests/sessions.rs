@@ -94,8 +94,8 @@ fn a_faulted_subscription_is_requested_until_it_lists_the_calls() {
     let (mut talk, stream) = in_service();
     let outputs = talk.message(stream, state(3));
     assert!(matches!(&outputs[..], [Output::Advise(_), out] if *out == service(false)), "{outputs:?}");
-    let why = "the calls of phone 5101 cannot be watched: the subscription is faulted: Access denied";
-    assert_eq!(talk.driver.take_warnings(), [why]);
+    let reason = "the calls of phone 5101 cannot be watched: the subscription is faulted: Access denied";
+    assert_eq!(talk.driver.take_warnings(), [reason]);
     for is_faulted in [true, true, false] {
         talk.tick();
         assert_eq!(talk.answer("5101", POLL, 200, json!([])), []);

@@ -23,7 +23,7 @@ use crate::machine::directory::USERS_MAX;
 /// If the ids are read in this time, that is done with each poll, so that a deletion is noticed within a minute.
 const SHORT_CHECK: Duration = Duration::from_secs(20);
 /// After a longer one, the pause before the next is this many times as long.
-const CHECK_PAUSE: u32 = 3;
+const CHECK_DELAY_FACTOR: u32 = 3;
 /// Accounts in one question.
 const ACCOUNTS_MAX: usize = 100;
 
@@ -112,7 +112,7 @@ impl<C: Controller> Reader<C> {
         wanted: &str,
         changes: &mut Changes,
     ) -> Result<(), Cause> {
-        let (since, began) = (since(known.checked_usn), Instant::now());
+        let (since, started_at) = (since(known.checked_usn), Instant::now());
         // Each domain of a global catalogue has its own container of deleted objects, with its own rights.
         if !state.is_global_catalog() && self.controller.sees_deleted(&state.domain).await? {
             let deleted = self.controller.deleted(&state.domain, &since).await?;
@@ -123,11 +123,11 @@ impl<C: Controller> Reader<C> {
                 return Ok(());
             }
         }
-        if known.next_check > began {
+        if known.next_check > started_at {
             return Ok(());
         }
         self.compare_ids(known, state, wanted, changes).await?;
-        let took = began.elapsed();
+        let took = started_at.elapsed();
         let is_short = took <= SHORT_CHECK;
         if !is_short && !std::mem::replace(&mut self.is_slow, true) {
             tracing::warn!(
@@ -136,7 +136,7 @@ impl<C: Controller> Reader<C> {
                  accounts (ACTIVE_DIRECTORY.md, \"Deleted accounts\")"
             );
         }
-        changes.next_check = Some(Instant::now() + if is_short { Duration::ZERO } else { took * CHECK_PAUSE });
+        changes.next_check = Some(Instant::now() + if is_short { Duration::ZERO } else { took * CHECK_DELAY_FACTOR });
         Ok(())
     }
 
@@ -172,7 +172,7 @@ impl<C: Controller> Reader<C> {
         }
         if ids.is_empty() {
             // Fails if no account is visible. Otherwise the next full read reports what is hidden.
-            self.why_empty(state).await?;
+            self.reason_if_empty(state).await?;
         }
         changes.present.retain(|guid, _| ids.contains(guid));
         changes.gone = known.accounts.keys().filter(|guid| !ids.contains(*guid)).copied().collect();

@@ -12,8 +12,8 @@ use crate::machine::directory::USERS_MAX;
 use crate::machine::phone_book::Contact;
 
 /// After a read, the pause before the next one is this many times as long. Changes here are not urgent.
-const PAUSE: u32 = 50;
-pub(super) const PAUSE_MIN: Duration = Duration::from_secs(5 * 60);
+const DELAY_FACTOR: u32 = 50;
+pub(super) const DELAY_MIN: Duration = Duration::from_secs(5 * 60);
 
 /// The last read.
 #[derive(Default)]
@@ -47,12 +47,12 @@ impl<C: Controller> Reader<C> {
             }
         };
         let read = self.controller.search(&base, &filter, &mapping.contact_attributes(), &mut take).await;
-        let pause = ((Instant::now() - now) * PAUSE).max(PAUSE_MIN);
-        self.contacts.read = Some((state.usn, Instant::now() + pause));
+        let delay = ((Instant::now() - now) * DELAY_FACTOR).max(DELAY_MIN);
+        self.contacts.read = Some((state.usn, Instant::now() + delay));
         if let Err(cause) = read {
             tracing::warn!(reason = %cause, "the company directory stays as it was: Active Directory cannot be read");
             // Any number differs, so that it is read again when it is due.
-            self.contacts.read = Some((u64::MAX, Instant::now() + pause));
+            self.contacts.read = Some((u64::MAX, Instant::now() + delay));
             return None;
         }
         let has_shrunk = Loss::of(self.contacts.count, found.len()).is_some();

@@ -13,7 +13,7 @@ use super::super::cause::{Cause, NotRead};
 use super::super::connection::{Connection, LoadTls};
 use super::super::forest::Domain;
 use super::super::groups::Group;
-use super::super::reader::{Controller, PEOPLE, WRONG_PASSWORD_PAUSE};
+use super::super::reader::{Controller, PEOPLE, WRONG_PASSWORD_DELAY};
 use super::lock_out::LockOutPolicy;
 use super::person::{Person, SIP, ticks_of};
 use crate::clock::since_epoch;
@@ -22,9 +22,9 @@ use crate::config::{ActiveDirectory, LdapAddress};
 /// Time-out for a domain controller if another attempt follows: a person waits for the answer.
 const ANSWERS_WITHIN: Duration = Duration::from_secs(5);
 /// Time-out for the last attempt. A slow answer is better than a refusal.
-pub(super) const LAST_ANSWERS_WITHIN: Duration = Duration::from_secs(15);
+pub(super) const LAST_RESPONSE_TIMEOUT: Duration = Duration::from_secs(15);
 /// After a failure the domain is not asked again for this long, so that people do not wait one after the other.
-const DOWN_PAUSE: Duration = Duration::from_secs(3);
+const DOWN_DELAY: Duration = Duration::from_secs(3);
 
 pub(super) struct Servers {
     addresses: Vec<LdapAddress>,
@@ -66,11 +66,11 @@ impl Servers {
     pub async fn ask(&self, condition: &str, groups: &[String]) -> Result<(LdapAddress, Answer), NotRead> {
         let mut asking = self.asking.lock().await;
         let Asking { connection, server: known, refused } = &mut *asking;
-        if let Some((until, why)) = refused
+        if let Some((until, reason)) = refused
             && *until > Instant::now()
             && !connection.has_new_password()
         {
-            return Err(why.clone());
+            return Err(reason.clone());
         }
         *refused = None;
         // The domain controller may have closed a connection that was not used for long.
@@ -83,7 +83,7 @@ impl Servers {
         let mut tried = Vec::new();
         for server in &self.addresses {
             let is_last = tried.len() + 1 == self.addresses.len();
-            let asked = guarded(if is_last { LAST_ANSWERS_WITHIN } else { ANSWERS_WITHIN }, async {
+            let asked = guarded(if is_last { LAST_RESPONSE_TIMEOUT } else { ANSWERS_WITHIN }, async {
                 connection.connect(server).await?;
                 let forest = Arc::new(forest(connection).await?);
                 answer(connection, server, forest, condition, groups).await
@@ -103,8 +103,8 @@ impl Servers {
         }
         let is_wrong = matches!(tried.last(), Some((_, Cause::LogOn(_))));
         let not_read = NotRead(tried);
-        let pause = if is_wrong { WRONG_PASSWORD_PAUSE } else { DOWN_PAUSE };
-        *refused = Some((Instant::now() + pause, not_read.clone()));
+        let delay = if is_wrong { WRONG_PASSWORD_DELAY } else { DOWN_DELAY };
+        *refused = Some((Instant::now() + delay, not_read.clone()));
         Err(not_read)
     }
 }

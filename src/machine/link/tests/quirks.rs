@@ -44,14 +44,14 @@ impl Rig {
 fn a_granted_session_is_enough_to_serve() {
     let mut rig = Rig::connected();
     assert_eq!(rig.received(granted(60_000)), [Effect::LinkRequest(LinkRequest::AskStatus)]);
-    let began = rig.now;
+    let started_at = rig.now;
     let served = loop {
         let (_, effects) = rig.next();
         if effects != [Effect::LinkRequest(LinkRequest::AskStatus)] {
             break effects;
         }
     };
-    assert_eq!((served, rig.now.ms_from(began)), (vec![up(1)], 3 * TIMING.heartbeat_ms));
+    assert_eq!((served, rig.now.ms_from(started_at)), (vec![up(1)], 3 * TIMING.heartbeat_ms));
     // From now on, the session's timer is the heartbeat.
     assert_eq!(rig.next().1, [Effect::LinkRequest(LinkRequest::ResetTimer)]);
     assert_eq!(rig.received(Received::TimerReset { duration_ms: 60_000 }), []);
@@ -65,9 +65,9 @@ fn a_granted_session_is_enough_to_serve() {
 fn a_status_that_cannot_be_read_is_neither_a_heartbeat_nor_waited_for_permanently() {
     let mut rig = Rig::connected();
     rig.received(granted(0));
-    let began = rig.now;
+    let started_at = rig.now;
     while rig.link.state() == LinkState::Syncing {
-        assert!(rig.now.ms_from(began) <= TIMING.request_timeout_ms);
+        assert!(rig.now.ms_from(started_at) <= TIMING.request_timeout_ms);
         rig.next();
         rig.received(unreadable(None, false));
     }

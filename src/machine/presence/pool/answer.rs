@@ -11,27 +11,27 @@ pub(super) enum Verdict {
     Conflict,
     /// The registration, the dialog or its route is gone: sign in again.
     Lost {
-        why: String,
+        reason: String,
     },
     /// The server cannot serve now. `after_ms`: it has named the time.
     Later {
-        why: String,
+        reason: String,
         after_ms: Option<u64>,
     },
     /// An extension is not supported.
     Simpler,
     /// The pool treats us as an unknown client. This concerns the whole connection.
     NotTrusted {
-        why: String,
+        reason: String,
     },
     /// The person is at home at the front end or pool with this host name.
     Elsewhere {
         host: String,
-        why: String,
+        reason: String,
     },
     /// An administrator must act.
     Refused {
-        why: String,
+        reason: String,
     },
 }
 
@@ -42,32 +42,32 @@ impl Verdict {
     /// `pool`: its host name, for the texts.
     pub fn of(answer: &Message, pool: &str) -> Self {
         let status = answer.status().unwrap_or(500);
-        let why = || match diagnosis(answer) {
+        let cause = || match diagnosis(answer) {
             Some(reason) => format!("the pool answers {status}: {reason}"),
             None => format!("the pool answers {status} {}", crate::sip::reason_of(status)),
         };
         match status {
             200..=299 if dialog::has_too_many_routes(answer) => {
-                Self::Refused { why: format!("the pool's answer has more than {} routes", dialog::ROUTES_MAX) }
+                Self::Refused { reason: format!("the pool's answer has more than {} routes", dialog::ROUTES_MAX) }
             }
             200..=299 => Self::Done,
             301 | 302 => moved(answer, pool),
             401 | 407 => Self::NotTrusted {
-                why: format!(
+                reason: format!(
                     "{pool} asks for a password ({status}), so this gateway is not its trusted application. \
                      Compare the name in the gateway's certificate with Get-CsTrustedApplicationPool, and run \
                      Enable-CsTopology"
                 ),
             },
             404 | 604 => {
-                Self::Refused { why: format!("{}. The address is not enabled for Lync: see Get-CsUser", why()) }
+                Self::Refused { reason: format!("{}. The address is not enabled for Lync: see Get-CsUser", cause()) }
             }
             409 => Self::Conflict,
             // MS-PRES: 488 is the answer to an endpoint that is not registered.
-            408 | 480 | 481 | 488 | 504 => Self::Lost { why: why() },
+            408 | 480 | 481 | 488 | 504 => Self::Lost { reason: cause() },
             420 => Self::Simpler,
-            500 | 502 | 503 | 580 => Self::Later { why: why(), after_ms: retry_after_ms(answer) },
-            _ => Self::Refused { why: why() },
+            500 | 502 | 503 | 580 => Self::Later { reason: cause(), after_ms: retry_after_ms(answer) },
+            _ => Self::Refused { reason: cause() },
         }
     }
 }
@@ -89,11 +89,11 @@ fn moved(answer: &Message, pool: &str) -> Verdict {
     let contact = answer.headers.get("Contact").and_then(|contact| NameAddr::parse(contact).ok());
     match contact.map(|contact| contact.uri.host) {
         Some(host) => {
-            let why = format!("the person is homed in the pool {host}, not in {pool}. Configure that pool, too");
-            Verdict::Elsewhere { host, why }
+            let reason = format!("the person is homed in the pool {host}, not in {pool}. Configure that pool, too");
+            Verdict::Elsewhere { host, reason }
         }
         None => Verdict::Refused {
-            why: format!("the person is homed in another pool than {pool}. See RegistrarPool in Get-CsUser"),
+            reason: format!("the person is homed in another pool than {pool}. See RegistrarPool in Get-CsUser"),
         },
     }
 }
@@ -113,9 +113,9 @@ mod tests {
 
     #[test]
     fn every_answer_has_its_consequence() {
-        let refused = |why: &str| Verdict::Refused { why: why.to_owned() };
-        let lost = |why: &str| Verdict::Lost { why: why.to_owned() };
-        let later = |why: &str, after_ms| Verdict::Later { why: why.to_owned(), after_ms };
+        let refused = |reason: &str| Verdict::Refused { reason: reason.to_owned() };
+        let lost = |reason: &str| Verdict::Lost { reason: reason.to_owned() };
+        let later = |reason: &str, after_ms| Verdict::Later { reason: reason.to_owned(), after_ms };
         for (status, header, expected) in [
             (200, None, Verdict::Done),
             (202, None, Verdict::Done),
@@ -153,7 +153,9 @@ mod tests {
             (302, None, "RegistrarPool"),
         ] {
             let text = match Verdict::of(&answer(status, header), "pool01") {
-                Verdict::NotTrusted { why } | Verdict::Refused { why } | Verdict::Elsewhere { why, .. } => why,
+                Verdict::NotTrusted { reason } | Verdict::Refused { reason } | Verdict::Elsewhere { reason, .. } => {
+                    reason
+                }
                 other => panic!("{status}: {other:?}"),
             };
             assert!(text.contains(hint) && text.contains("pool"), "{status}: {text}");

@@ -94,8 +94,8 @@ impl FrontEnds {
     pub fn delayed(&self) -> Option<Delayed> {
         let people = self.connections.values().flat_map(|pool| pool.people.values());
         let mut failures = people.filter_map(|person| person.lasting_failure());
-        let (sip, why) = failures.next()?;
-        Some(Delayed { count: 1 + failures.count(), sip: Arc::clone(sip), why: why.to_owned() })
+        let (sip, reason) = failures.next()?;
+        Some(Delayed { count: 1 + failures.count(), sip: Arc::clone(sip), why: reason.to_owned() })
     }
 
     pub fn request(&mut self, request: PoolRequest, now: Moment) -> Effects {
@@ -172,20 +172,22 @@ impl FrontEnds {
                     self.set_down(at, None);
                 }
                 Effect::Report(PoolEvent::Up) => self.set_down(at, None),
-                Effect::Report(PoolEvent::Down { why }) => self.set_down(at, Some(why)),
+                Effect::Report(PoolEvent::Down { why: reason }) => self.set_down(at, Some(reason)),
                 effect => self.effects.push((at.clone(), effect)),
             }
         }
         Some(result)
     }
 
-    fn set_down(&mut self, at: &FrontEnd, why: Option<String>) {
-        match (at, why) {
+    fn set_down(&mut self, at: &FrontEnd, reason: Option<String>) {
+        match (at, reason) {
             (_, None) => self.down.remove(at),
-            (FrontEnd::First, Some(why)) => self.down.insert(at.clone(), why),
-            (FrontEnd::Home(server), Some(why)) => self.down.insert(at.clone(), format!("front end {server}: {why}")),
+            (FrontEnd::First, Some(reason)) => self.down.insert(at.clone(), reason),
+            (FrontEnd::Home(server), Some(reason)) => {
+                self.down.insert(at.clone(), format!("front end {server}: {reason}"))
+            }
         };
-        let state = self.down.values().next().map_or(PoolEvent::Up, |why| PoolEvent::Down { why: why.clone() });
+        let state = self.down.values().next().map_or(PoolEvent::Up, |reason| PoolEvent::Down { why: reason.clone() });
         if self.reported.as_ref() != Some(&state) {
             self.reported = Some(state.clone());
             self.effects.push((at.clone(), Effect::Report(state)));
@@ -225,7 +227,7 @@ impl FrontEnds {
         let unfollowed = || Verdict::of(answer, &self.settings.host);
         let contact = answer.headers.contact().ok().flatten().ok_or_else(unfollowed)?;
         let server = server_of(&contact.uri, self.settings.is_secure);
-        let refused = |reason: &str| Verdict::Refused { why: format!("the pool redirects to {server}, {reason}") };
+        let refused = |reason: &str| Verdict::Refused { reason: format!("the pool redirects to {server}, {reason}") };
         let is_own_host = address.as_ref().is_some_and(|address| address.host == server.host);
         // Each pool has a watcher of its own, wherever that one is at home.
         let is_watcher = self.settings.watcher.as_deref().is_some_and(|watcher| watcher.eq_ignore_ascii_case(key));
@@ -240,8 +242,8 @@ impl FrontEnds {
         }
         let to = if address.as_ref() == Some(&server) { FrontEnd::First } else { FrontEnd::Home(server.clone()) };
         if !self.connections.contains_key(&to) && self.connections.len() >= FRONT_ENDS_MAX {
-            let why = format!("the pool redirects to more than {FRONT_ENDS_MAX} front ends");
-            return Err(Verdict::Later { why, after_ms: None });
+            let cause = format!("the pool redirects to more than {FRONT_ENDS_MAX} front ends");
+            return Err(Verdict::Later { reason: cause, after_ms: None });
         }
         Ok((to, server))
     }

@@ -31,7 +31,7 @@ use self::people::People;
 use self::person::Person;
 use self::silence::Silence;
 use self::watch::Watch;
-use self::wire::{Owner, Purpose, Timer, Wire};
+use self::wire::{Owner, RequestKind, Timer, Wire};
 use crate::backoff::Backoff;
 use crate::id::Moment;
 use crate::sip::{Message, reason_of};
@@ -122,7 +122,7 @@ impl Pool {
         match input {
             Input::Request(request) => self.request(request),
             Input::Connected { local, token } => self.connected(local, token),
-            Input::Lost { why } => self.lost(why, RECONNECT),
+            Input::Lost { why: reason } => self.lost(reason, RECONNECT),
             Input::Received(message) => self.received(&message),
             Input::Tick => {
                 if self.silence.expire(now) {
@@ -192,13 +192,13 @@ impl Pool {
 
     fn watch(&mut self, sip: &Arc<str>) {
         let Some(watcher) = self.wire.settings.watcher.clone() else {
-            let why = "no address of the application is configured, which would subscribe to this person".to_owned();
-            return self.wire.report(PoolEvent::Refused { sip: Arc::clone(sip), why });
+            let reason = "no address of the application is configured, which would subscribe to this person".to_owned();
+            return self.wire.report(PoolEvent::Refused { sip: Arc::clone(sip), why: reason });
         };
         let watcher: Arc<str> = watcher.into();
         if !self.watch.add(sip, key_of(sip), &watcher) {
-            let why = "more people are watched than one subscription can hold".to_owned();
-            return self.wire.report(PoolEvent::Refused { sip: Arc::clone(sip), why });
+            let reason = "more people are watched than one subscription can hold".to_owned();
+            return self.wire.report(PoolEvent::Refused { sip: Arc::clone(sip), why: reason });
         }
         let key = key_of(&watcher);
         if !self.people.contains_key(&key) {
@@ -227,7 +227,7 @@ impl Pool {
     }
 
     /// The connection is gone.
-    fn lost(&mut self, why: String, backoff: Backoff) {
+    fn lost(&mut self, reason: String, backoff: Backoff) {
         if self.wire.is_up() {
             (self.tries, self.last_trouble) = (0, None);
         }
@@ -242,15 +242,15 @@ impl Pool {
         self.tries = self.tries.saturating_add(1);
         self.connect_at(self.wire.now.after_ms(backoff.delay_ms(self.tries)));
         // The same trouble is reported once, not at every attempt.
-        if self.last_trouble.as_ref() != Some(&why) {
-            self.last_trouble = Some(why.clone());
-            self.wire.report(PoolEvent::Down { why });
+        if self.last_trouble.as_ref() != Some(&reason) {
+            self.last_trouble = Some(reason.clone());
+            self.wire.report(PoolEvent::Down { why: reason });
         }
     }
 
-    fn leave_server(&mut self, why: String, backoff: Backoff) {
+    fn leave_server(&mut self, reason: String, backoff: Backoff) {
         self.wire.effects.push(Effect::Disconnect);
-        self.lost(why, backoff);
+        self.lost(reason, backoff);
     }
 
     fn due(&mut self, timer: Timer) {
@@ -294,17 +294,17 @@ impl Pool {
         }
     }
 
-    fn answered(&mut self, owner: &Owner, purpose: Purpose, answer: &Message) {
+    fn answered(&mut self, owner: &Owner, purpose: RequestKind, answer: &Message) {
         self.silence.answered();
         let verdict = Verdict::of(answer, &self.wire.settings.host);
-        let is_redirect = purpose == Purpose::Register && matches!(verdict, Verdict::Elsewhere { .. });
+        let is_redirect = purpose == RequestKind::Register && matches!(verdict, Verdict::Elsewhere { .. });
         match verdict {
-            Verdict::NotTrusted { why } => return self.leave_server(why, NOT_TRUSTED),
-            Verdict::Later { why, .. } | Verdict::Lost { why } if !self.wire.is_up() => {
+            Verdict::NotTrusted { reason } => return self.leave_server(reason, NOT_TRUSTED),
+            Verdict::Later { reason, .. } | Verdict::Lost { reason } if !self.wire.is_up() => {
                 self.unserved += 1;
                 // Others who wait may have more luck.
                 if self.unserved >= UNSERVED_MAX.min(u32::try_from(self.people.len()).unwrap_or(u32::MAX)) {
-                    return self.leave_server(why, RECONNECT);
+                    return self.leave_server(reason, RECONNECT);
                 }
             }
             _ => self.wire.served(),

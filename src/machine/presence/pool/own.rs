@@ -80,7 +80,7 @@ pub(super) enum Next {
 pub(super) enum Repair {
     Continue(Next),
     ReadTable,
-    Refused { why: String },
+    Refused { reason: String },
 }
 
 impl OwnPresence {
@@ -215,7 +215,7 @@ impl OwnPresence {
         let Some(open) = self.open.take() else { return Repair::Continue(Next::Nothing) };
         if fault.code != WRONG_VERSION || fault.versions.is_empty() {
             self.refused(&open);
-            return Repair::Refused { why: format!("the pool does not accept the publication: {}", fault.code) };
+            return Repair::Refused { reason: format!("the pool does not accept the publication: {}", fault.code) };
         }
         for wrong in &fault.versions {
             let at = (wrong.index as usize).checked_sub(1);

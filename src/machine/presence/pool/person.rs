@@ -10,7 +10,7 @@ use super::endpoint::Endpoint;
 use super::io::{PoolEvent, PoolMemory};
 use super::own::{Next, OwnPresence, Repair};
 use super::series::{Series, add_notification_extensions, expires_s};
-use super::wire::{Owner, Purpose, Timer, Wire};
+use super::wire::{Owner, RequestKind, Timer, Wire};
 use crate::id::Moment;
 use crate::machine::presence::document::{
     Fault, PUBLISH_TYPE, Publish, ROAMING_SELF, ROAMING_SELF_TYPE, RoamingData, roaming_list,
@@ -163,7 +163,7 @@ impl Person {
     pub fn sign_in(&mut self, wire: &mut Wire) {
         if self.phase == Phase::Queued {
             self.enter(Phase::Registering, wire);
-            self.register(REGISTRATION_S, Purpose::Register, wire);
+            self.register(REGISTRATION_S, RequestKind::Register, wire);
         }
     }
 
@@ -191,7 +191,7 @@ impl Person {
         self.is_leaving = false;
     }
 
-    fn register(&mut self, seconds: u64, purpose: Purpose, wire: &mut Wire) {
+    fn register(&mut self, seconds: u64, purpose: RequestKind, wire: &mut Wire) {
         let contact = format!(
             "<{}>;methods=\"{METHODS}\";proxy=replace;+sip.instance=\"<urn:uuid:{}>\"",
             wire.contact(&self.endpoint.id),
@@ -230,30 +230,30 @@ impl Person {
         request.headers.push("Content-Type", ROAMING_SELF_TYPE);
         request.body = roaming_list(&["categories"]).into();
         self.subscribe_at = None;
-        wire.send(request, self.owner.clone(), Purpose::Subscribe);
+        wire.send(request, self.owner.clone(), RequestKind::Subscribe);
         self.enter(Phase::Reading { until: wire.now.after_ms(TABLE_MS_MAX) }, wire);
     }
 
-    pub fn answered(&mut self, purpose: Purpose, answer: &Message, wire: &mut Wire) {
+    pub fn answered(&mut self, purpose: RequestKind, answer: &Message, wire: &mut Wire) {
         let verdict = match Verdict::of(answer, &wire.settings.host) {
             // The answer to a REGISTER shows where the person is at home.
-            Verdict::Elsewhere { why, .. } if purpose != Purpose::Register => Verdict::Lost { why },
+            Verdict::Elsewhere { reason, .. } if purpose != RequestKind::Register => Verdict::Lost { reason },
             verdict => verdict,
         };
         match (purpose, verdict) {
-            (Purpose::Register, Verdict::Done) => self.registered(answer, wire),
-            (Purpose::Subscribe, Verdict::Done) => self.subscribed(answer, wire),
-            (Purpose::Subscribe, Verdict::Simpler) if !self.is_plain => {
+            (RequestKind::Register, Verdict::Done) => self.registered(answer, wire),
+            (RequestKind::Subscribe, Verdict::Done) => self.subscribed(answer, wire),
+            (RequestKind::Subscribe, Verdict::Simpler) if !self.is_plain => {
                 self.is_plain = true;
                 self.read_table(wire);
             }
-            (Purpose::Subscribe, Verdict::Lost { why }) if self.is_subscribed => {
-                self.subscription_lost(why, answer, wire);
+            (RequestKind::Subscribe, Verdict::Lost { reason }) if self.is_subscribed => {
+                self.subscription_lost(reason, answer, wire);
             }
-            (Purpose::Unsubscribe, _) => {}
-            (Purpose::Publish, verdict) => self.publish_answered(verdict, answer, wire),
-            (Purpose::Clear, _) => self.register(0, Purpose::Unregister, wire),
-            (Purpose::Unregister, _) => self.left(wire),
+            (RequestKind::Unsubscribe, _) => {}
+            (RequestKind::Publish, verdict) => self.publish_answered(verdict, answer, wire),
+            (RequestKind::Clear, _) => self.register(0, RequestKind::Unregister, wire),
+            (RequestKind::Unregister, _) => self.left(wire),
             (_, verdict) => self.trouble(verdict, wire),
         }
         self.set_timer(wire);
@@ -302,7 +302,7 @@ impl Person {
         if state.trim().to_ascii_lowercase().starts_with("terminated") {
             self.drop_subscription(wire);
             if matches!(self.phase, Phase::Reading { .. } | Phase::Ready) {
-                self.trouble(Verdict::Lost { why: "the pool has ended the subscription".to_owned() }, wire);
+                self.trouble(Verdict::Lost { reason: "the pool has ended the subscription".to_owned() }, wire);
             }
         } else if !self.is_refreshing && matches!(self.phase, Phase::Reading { .. } | Phase::Ready) {
             self.take_table(notification, wire);
@@ -312,8 +312,8 @@ impl Person {
     fn take_table(&mut self, message: &Message, wire: &mut Wire) {
         let Ok(data) = RoamingData::read(&message.body) else {
             // The versions in it are needed. Reading them again also finds out whether that helps.
-            let why = "the pool's list of publications cannot be read".to_owned();
-            return self.trouble(Verdict::Later { why, after_ms: None }, wire);
+            let reason = "the pool's list of publications cannot be read".to_owned();
+            return self.trouble(Verdict::Later { reason, after_ms: None }, wire);
         };
         let is_first = matches!(self.phase, Phase::Reading { .. });
         self.own.notified(&data.categories, is_first);
@@ -332,8 +332,8 @@ impl Person {
         if self.is_leaving {
             self.enter(Phase::Leaving, wire);
             match self.own.withdrawal(&self.sip) {
-                Some(publish) => self.send(&publish, Purpose::Clear, wire),
-                None => self.register(0, Purpose::Unregister, wire),
+                Some(publish) => self.send(&publish, RequestKind::Clear, wire),
+                None => self.register(0, RequestKind::Unregister, wire),
             }
             return;
         }
@@ -349,7 +349,7 @@ impl Person {
     fn act(&mut self, next: Next, wire: &mut Wire) {
         match next {
             Next::Nothing => {}
-            Next::Send(publish) => self.send(&publish, Purpose::Publish, wire),
+            Next::Send(publish) => self.send(&publish, RequestKind::Publish, wire),
             Next::Published(presence) => self.report_published(presence, wire),
         }
     }
@@ -366,7 +366,7 @@ impl Person {
         wire.report(PoolEvent::Published { sip: Arc::clone(&self.sip), presence });
     }
 
-    fn send(&self, publish: &Publish, purpose: Purpose, wire: &mut Wire) {
+    fn send(&self, publish: &Publish, purpose: RequestKind, wire: &mut Wire) {
         let mut request = wire.single().request("SERVICE", &self.sip, (&self.sip, &self.endpoint.id), &self.sip);
         request.headers.push("Contact", format!("<{}>", self.identity(wire).2));
         request.headers.push("Content-Type", PUBLISH_TYPE);
@@ -383,15 +383,15 @@ impl Person {
                     self.report_published(presence, wire);
                 }
             }
-            Verdict::Conflict if self.pause_if_contested(wire) => {}
+            Verdict::Conflict if self.back_off_if_contested(wire) => {}
             Verdict::Conflict => match self.own.conflict(&Fault::read(&answer.body).unwrap_or_default(), &self.sip) {
                 Repair::Continue(next) => return self.act(next, wire),
                 Repair::ReadTable => return self.read_table(wire),
-                Repair::Refused { why } => self.report_refused(why, wire),
+                Repair::Refused { reason } => self.report_refused(reason, wire),
             },
-            Verdict::Refused { why } => {
+            Verdict::Refused { reason } => {
                 self.own.failed(true);
-                self.report_refused(why, wire);
+                self.report_refused(reason, wire);
             }
             verdict => {
                 self.failures.not_published();
@@ -401,8 +401,8 @@ impl Person {
         self.proceed(wire);
     }
 
-    fn report_refused(&self, why: String, wire: &mut Wire) {
-        wire.report(PoolEvent::Refused { sip: Arc::clone(&self.sip), why });
+    fn report_refused(&self, reason: String, wire: &mut Wire) {
+        wire.report(PoolEvent::Refused { sip: Arc::clone(&self.sip), why: reason });
     }
 
     fn left(&mut self, wire: &mut Wire) {
@@ -422,14 +422,14 @@ impl Person {
         match self.phase {
             Phase::Waiting { .. } => return self.enter(Phase::Queued, wire),
             Phase::Reading { until } if until <= now => {
-                let why = "the pool does not send the list of publications".to_owned();
+                let reason = "the pool does not send the list of publications".to_owned();
                 self.end_subscription(wire);
-                return self.trouble(Verdict::Lost { why }, wire);
+                return self.trouble(Verdict::Lost { reason }, wire);
             }
             _ => {}
         }
         if is_due(self.register_at) {
-            self.register(REGISTRATION_S, Purpose::Register, wire);
+            self.register(REGISTRATION_S, RequestKind::Register, wire);
         }
         if is_due(self.subscribe_at) {
             self.read_table(wire);

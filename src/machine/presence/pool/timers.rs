@@ -17,15 +17,15 @@ impl<S: Ord + Clone> Timers<S> {
 
     /// Replaces the subject's deadline. `None` removes it.
     pub fn set(&mut self, subject: S, at: Option<Moment>) {
-        let former = match at {
+        let previous = match at {
             Some(at) => self.by_subject.insert(subject.clone(), at),
             None => self.by_subject.remove(&subject),
         };
-        if former == at {
+        if previous == at {
             return;
         }
-        if let Some(former) = former {
-            self.by_time.remove(&(former, subject.clone()));
+        if let Some(previous) = previous {
+            self.by_time.remove(&(previous, subject.clone()));
         }
         if let Some(at) = at {
             self.by_time.insert((at, subject));

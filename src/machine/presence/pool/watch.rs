@@ -8,7 +8,7 @@ use super::answer::Verdict;
 use super::io::PoolEvent;
 use super::person::Person;
 use super::series::{Series, add_notification_extensions, expires_s};
-use super::wire::{Owner, Purpose, Timer, Wire};
+use super::wire::{Owner, RequestKind, Timer, Wire};
 use crate::id::Moment;
 use crate::machine::presence::LyncPresence;
 use crate::machine::presence::document::{
@@ -179,7 +179,7 @@ impl Watch {
             request.body = Batch { watcher: from.to_owned(), actions }.write().into();
         }
         (subscription.is_open, subscription.refresh_at) = (true, None);
-        wire.send(request, owner, Purpose::Subscribe);
+        wire.send(request, owner, RequestKind::Subscribe);
     }
 
     pub fn answered(&mut self, at: &Arc<str>, answer: &Message, wire: &mut Wire) {
@@ -198,8 +198,8 @@ impl Watch {
                 self.set_timer(at, wire);
                 return self.notified(answer, wire);
             }
-            Verdict::Refused { why } | Verdict::Elsewhere { why, .. } => {
-                wire.report(PoolEvent::Refused { sip: Arc::clone(at), why });
+            Verdict::Refused { reason } | Verdict::Elsewhere { reason, .. } => {
+                wire.report(PoolEvent::Refused { sip: Arc::clone(at), why: reason });
                 REFUSED_MS
             }
             Verdict::Later { after_ms, .. } => after_ms.unwrap_or(RETRY_MS),

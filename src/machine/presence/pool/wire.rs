@@ -35,7 +35,7 @@ pub(super) enum Timer {
 
 /// The purpose of a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Purpose {
+pub(super) enum RequestKind {
     Register,
     Subscribe,
     Unsubscribe,
@@ -55,7 +55,7 @@ pub(super) struct Wire {
     pub signing_in: BTreeSet<Arc<str>>,
     pub effects: Vec<Effect>,
     line: Option<Line>,
-    requests: BTreeMap<u64, (Owner, Purpose)>,
+    requests: BTreeMap<u64, (Owner, RequestKind)>,
     calls: BTreeMap<String, Owner>,
 }
 
@@ -169,7 +169,7 @@ impl Wire {
     }
 
     /// Sends a request. Its answer, or a 408 of our own, goes to the owner.
-    pub fn send(&mut self, mut request: Message, owner: Owner, purpose: Purpose) {
+    pub fn send(&mut self, mut request: Message, owner: Owner, purpose: RequestKind) {
         let Some(line) = &mut self.line else { return };
         line.last += 1;
         let transport = if self.settings.is_secure { "TLS" } else { "TCP" };
@@ -184,7 +184,7 @@ impl Wire {
     }
 
     /// The request of an answer. `None`: we have not sent it, or its time is over.
-    pub fn request_of(&mut self, answer: &Message) -> Option<(Owner, Purpose)> {
+    pub fn request_of(&mut self, answer: &Message) -> Option<(Owner, RequestKind)> {
         let token = &self.line.as_ref()?.token;
         let number = transaction::own_id(answer)?.strip_prefix(token.as_str())?.strip_prefix('.')?.parse().ok()?;
         self.timers.set(Timer::Request(number), None);
@@ -192,7 +192,7 @@ impl Wire {
     }
 
     /// A request whose time is over.
-    pub fn overdue(&mut self, number: u64) -> Option<(Owner, Purpose)> {
+    pub fn overdue(&mut self, number: u64) -> Option<(Owner, RequestKind)> {
         self.requests.remove(&number)
     }
 

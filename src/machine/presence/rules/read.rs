@@ -59,9 +59,9 @@ pub fn read(text: &str) -> Result<(Rules, Vec<Problem>), Vec<Problem>> {
     let mut reader = Reader::new(text);
     let tree = match Tree::parse_within(body.as_bytes(), RULES_BYTES_MAX) {
         Ok(tree) => tree,
-        Err(why) => {
-            let at = why.at().map(|at| text.len() - body.len() + at);
-            let reported = why.to_string();
+        Err(error) => {
+            let at = error.at().map(|at| text.len() - body.len() + at);
+            let reported = error.to_string();
             let reported = reported.split(" at byte").next().unwrap_or_default().trim_end_matches(',');
             let problem = Problem::fault("syntax", "").at(at.map(|at| reader.line_at(at)));
             return Err(vec![problem.allowed(format!("this is not valid XML: {reported}")).remedy("correct the line")]);

@@ -35,10 +35,10 @@ impl Session {
             let ask = self.invoke(cx, Service::MonitorStop { xref }, effects);
             self.pbx.stopping = Some(ask);
         }
-        let former = Box::new(std::mem::replace(&mut self.appearance, appearance));
+        let previous = Box::new(std::mem::replace(&mut self.appearance, appearance));
         let former_link = std::mem::replace(&mut self.link, link);
         let is_same_link = former_link == self.link;
-        effects.push(Effect::PhoneChanged { former, former_link });
+        effects.push(Effect::PhoneChanged { former: previous, former_link });
         if !is_same_link {
             // The new link reports whether it is up.
             self.pbx.view = View::Unknown;

@@ -8,16 +8,16 @@ use crate::machine::effect::{Effect, Note};
 use crate::machine::reconcile::reconcile;
 
 impl Session {
-    pub(super) fn ask_calls(&mut self, cx: Context<'_>, calls: Vec<CallInSnapshot>, effects: &mut Vec<Effect>) {
+    pub(super) fn request_calls(&mut self, cx: Context<'_>, calls: Vec<CallInSnapshot>, effects: &mut Vec<Effect>) {
         let has_strangers = calls.len() > CALLS_MAX;
-        self.ask_each(cx, calls, Snapshot { has_strangers, ..Snapshot::default() }, effects);
+        self.request_each_call(cx, calls, Snapshot { has_strangers, ..Snapshot::default() }, effects);
     }
 
     /// For a PBX that does not list the calls of a device, or would list them in parts. Requests each known call, so
     /// that ended ones are cleared. An unknown call stays unknown until its next event, so this never settles a
     /// MakeCall whose answer was lost. Without SnapshotCall, nothing can be verified: the client keeps its view,
     /// perhaps with a ghost call, until the next event. Events received in the meantime are reported afterwards.
-    pub(super) fn ask_known_calls(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
+    pub(super) fn request_known_calls(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
         let device = cx.rules.device_id(&self.appearance);
         let known = self.calls.0.iter().map(|(id, call)| CallInSnapshot {
             connection: ConnectionId::new(self.native_call(id), device.clone()),
@@ -25,10 +25,16 @@ impl Session {
         });
         let known = known.collect();
         let snapshot = Snapshot { has_strangers: true, is_from_memory: true, ..Snapshot::default() };
-        self.ask_each(cx, known, snapshot, effects);
+        self.request_each_call(cx, known, snapshot, effects);
     }
 
-    fn ask_each(&mut self, cx: Context<'_>, calls: Vec<CallInSnapshot>, snapshot: Snapshot, effects: &mut Vec<Effect>) {
+    fn request_each_call(
+        &mut self,
+        cx: Context<'_>,
+        calls: Vec<CallInSnapshot>,
+        snapshot: Snapshot,
+        effects: &mut Vec<Effect>,
+    ) {
         let mut open = Vec::new();
         for call in calls.into_iter().take(CALLS_MAX) {
             if call.states.first() == Some(&LocalState::Null) {
@@ -38,7 +44,7 @@ impl Session {
             open.push((ask, call));
         }
         if open.is_empty() {
-            self.snapshot_known(cx, snapshot, effects);
+            self.on_snapshot_complete(cx, snapshot, effects);
         } else {
             self.pbx.view = View::Syncing(Sync::Calls { open, snapshot });
         }
@@ -115,7 +121,7 @@ impl Session {
 
     /// The snapshot is complete: settles open commands, reports the differences to the client, and continues
     /// with everything that waited.
-    pub(super) fn snapshot_known(&mut self, cx: Context<'_>, mut snapshot: Snapshot, effects: &mut Vec<Effect>) {
+    pub(super) fn on_snapshot_complete(&mut self, cx: Context<'_>, mut snapshot: Snapshot, effects: &mut Vec<Effect>) {
         self.pbx.is_silent = snapshot.is_silent;
         self.settle(cx, &mut snapshot, effects);
         let mut snapshot = snapshot.calls;
@@ -146,7 +152,7 @@ impl Session {
         self.pbx.view = View::Up;
         self.replay_synced(cx, effects);
         if std::mem::take(&mut self.pbx.again) {
-            return self.ask_snapshot(cx, effects);
+            return self.request_snapshot(cx, effects);
         }
         self.sync_done(cx, effects);
     }

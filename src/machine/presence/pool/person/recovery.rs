@@ -6,7 +6,7 @@ use super::{Person, Phase};
 use crate::backoff::Backoff;
 use crate::machine::presence::pool::answer::Verdict;
 use crate::machine::presence::pool::io::{PoolEvent, PoolMemory};
-use crate::machine::presence::pool::wire::{Purpose, Wire};
+use crate::machine::presence::pool::wire::{RequestKind, Wire};
 use crate::sip::Message;
 
 /// A server that needs longer pauses names them in `Retry-After`.
@@ -27,7 +27,7 @@ pub(super) struct Failures {
     publications: u32,
     redirects: u32,
     /// The reason of the last one. `None`: it was reported as a refusal.
-    why: Option<String>,
+    reason: Option<String>,
     /// Nothing is published until the table has been read again.
     pub is_paused: bool,
 }
@@ -55,7 +55,7 @@ impl Person {
     pub fn lasting_failure(&self) -> Option<(&Arc<str>, &str)> {
         let waits = self.phase != Phase::Ready || self.failures.is_paused;
         let is_lasting = waits && self.failures.in_a_row() > FAILURES_UNREPORTED_MAX;
-        Some((&self.sip, self.failures.why.as_deref().filter(|_| is_lasting)?))
+        Some((&self.sip, self.failures.reason.as_deref().filter(|_| is_lasting)?))
     }
 
     /// Signs in again after a while. The subscription is refreshed then, because an endpoint may have only one.
@@ -68,24 +68,24 @@ impl Person {
         self.failures.sign_ins = self.failures.sign_ins.saturating_add(1);
         self.failures.redirects = 0;
         let growing_ms = RETRY.delay_ms(self.failures.in_a_row());
-        let (wait_ms, why) = match verdict {
-            Verdict::Elsewhere { host, why } if !self.is_watcher => {
+        let (wait_ms, reason) = match verdict {
+            Verdict::Elsewhere { host, reason } if !self.is_watcher => {
                 self.own.memory = PoolMemory::default();
-                wire.report(PoolEvent::Elsewhere { sip: Arc::clone(&self.sip), host, why });
+                wire.report(PoolEvent::Elsewhere { sip: Arc::clone(&self.sip), host, why: reason });
                 (REFUSED_MS, None)
             }
-            Verdict::Refused { why } | Verdict::Elsewhere { why, .. } => {
+            Verdict::Refused { reason } | Verdict::Elsewhere { reason, .. } => {
                 self.end_subscription(wire);
-                self.report_refused(why, wire);
+                self.report_refused(reason, wire);
                 (REFUSED_MS, None)
             }
-            Verdict::Later { why, after_ms } => (after_ms.unwrap_or(growing_ms).max(RETRY.first_ms), Some(why)),
-            Verdict::Lost { why } | Verdict::NotTrusted { why } => (growing_ms, Some(why)),
+            Verdict::Later { reason, after_ms } => (after_ms.unwrap_or(growing_ms).max(RETRY.first_ms), Some(reason)),
+            Verdict::Lost { reason } | Verdict::NotTrusted { reason } => (growing_ms, Some(reason)),
             Verdict::Done | Verdict::Conflict | Verdict::Simpler => {
                 (growing_ms, Some("the pool's answer does not fit the request".to_owned()))
             }
         };
-        self.failures.why = why;
+        self.failures.reason = reason;
         self.enter(Phase::Waiting { until: wire.now.after_ms(wait_ms) }, wire);
     }
 
@@ -96,22 +96,22 @@ impl Person {
         }
         self.drop_subscription(wire);
         let is_rejected = memchr::memmem::find(&notification.body, b"event=rejected").is_some();
-        let why = "the pool has ended the registration".to_owned();
+        let reason = "the pool has ended the registration".to_owned();
         let verdict = match is_rejected {
-            true => Verdict::Refused { why: format!("{why}: the account is disabled for Lync. See Get-CsUser") },
-            false => Verdict::Lost { why },
+            true => Verdict::Refused { reason: format!("{reason}: the account is disabled for Lync. See Get-CsUser") },
+            false => Verdict::Lost { reason },
         };
         self.trouble(verdict, wire);
     }
 
     /// The refresh of the subscription has failed, because its dialog or its route is gone.
-    pub(super) fn subscription_lost(&mut self, why: String, answer: &Message, wire: &mut Wire) {
+    pub(super) fn subscription_lost(&mut self, reason: String, answer: &Message, wire: &mut Wire) {
         if answer.status() == Some(481) && matches!(self.phase, Phase::Reading { .. }) {
             self.drop_subscription(wire);
             return self.read_table(wire);
         }
         self.end_subscription(wire);
-        self.trouble(Verdict::Lost { why }, wire);
+        self.trouble(Verdict::Lost { reason }, wire);
     }
 
     /// Ends a subscription that the pool may still have (RFC 6665 §4.1.2.3).
@@ -119,7 +119,7 @@ impl Person {
         if self.is_subscribed {
             let mut request = self.subscribe_request(wire);
             request.headers.push("Expires", "0");
-            wire.send(request, self.owner.clone(), Purpose::Unsubscribe);
+            wire.send(request, self.owner.clone(), RequestKind::Unsubscribe);
         }
         self.drop_subscription(wire);
     }
@@ -133,12 +133,12 @@ impl Person {
     }
 
     /// Handles a conflict. True: there were too many, so the table is read again after a pause.
-    pub(super) fn pause_if_contested(&mut self, wire: &Wire) -> bool {
+    pub(super) fn back_off_if_contested(&mut self, wire: &Wire) -> bool {
         self.failures.not_published();
         let Some(excess) = self.failures.publications.checked_sub(CONFLICTS_MAX) else { return false };
         self.own.failed(false);
         self.failures.is_paused = true;
-        self.failures.why = Some("the pool answers each publication with 409 and another version".to_owned());
+        self.failures.reason = Some("the pool answers each publication with 409 and another version".to_owned());
         self.subscribe_at = Some(wire.now.after_ms(RETRY.delay_ms(excess + 1)));
         true
     }
@@ -149,7 +149,7 @@ impl Person {
         let may_follow = self.failures.redirects <= REDIRECTS_MAX;
         if !may_follow {
             self.failures.sign_ins = self.failures.sign_ins.max(FAILURES_UNREPORTED_MAX);
-            self.trouble(Verdict::Lost { why: format!("the front ends redirect in a circle, last to {to}") }, wire);
+            self.trouble(Verdict::Lost { reason: format!("the front ends redirect in a circle, last to {to}") }, wire);
         }
         may_follow
     }

@@ -7,7 +7,7 @@ use crate::machine::presence::pool::Pool;
 const NOTHING: [&str; 0] = [];
 
 fn failure(rig: &Rig) -> Option<&str> {
-    rig.pool.people[ALICE].lasting_failure().map(|(_, why)| why)
+    rig.pool.people[ALICE].lasting_failure().map(|(_, reason)| reason)
 }
 
 fn method(rig: &Rig) -> Option<&str> {

@@ -112,12 +112,12 @@ pub fn line(effect: &Effect) -> Option<String> {
         }
         Effect::Report(event) => match event {
             PoolEvent::Up => "up".to_owned(),
-            PoolEvent::Down { why } => format!("down: {why}"),
+            PoolEvent::Down { why: reason } => format!("down: {reason}"),
             PoolEvent::Presence { sip, presence, is_own } => {
                 format!("presence {} {}{}", name(sip), describe(presence), if *is_own { ", ours" } else { "" })
             }
             PoolEvent::Published { sip, presence } => format!("published {} {}", name(sip), describe(presence)),
-            PoolEvent::Refused { sip, why } => format!("refused {}: {why}", name(sip)),
+            PoolEvent::Refused { sip, why: reason } => format!("refused {}: {reason}", name(sip)),
             PoolEvent::Elsewhere { sip, host, .. } => format!("{} is at home in {host}", name(sip)),
             PoolEvent::Crashed { sip } => format!("{} has crashed", name(sip)),
             PoolEvent::Remember { .. } | PoolEvent::Origin { .. } => return None,
@@ -253,12 +253,12 @@ impl Rig {
 
     /// Passes time until something happens. Returns how long it was.
     pub fn until_next(&mut self) -> (u64, Vec<String>) {
-        let began = self.now;
+        let started_at = self.now;
         loop {
             self.now = self.pool.deadline().expect("a deadline").max(self.now);
             let output = self.step(Input::Tick);
             if !output.is_empty() {
-                return (self.now.ms_from(began), output);
+                return (self.now.ms_from(started_at), output);
             }
         }
     }
