@@ -80,7 +80,7 @@ impl Process {
     pub fn signal(&self, name: &str) -> io::Result<()> {
         let Some(pid) = self.pid() else { return Ok(()) };
         // The shell's own `kill`: a small system has no such program.
-        match Command::new("sh").args(["-c", &format!("kill -{name} {pid}")]).status()?.success() {
+        match Command::new("sh").args(["-c", r#"kill "-$0" "$1""#, name, &pid.to_string()]).status()?.success() {
             true => Ok(()),
             false => Err(io::Error::other(format!("SIG{name} was not sent to process {pid}"))),
         }
