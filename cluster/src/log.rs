@@ -57,7 +57,7 @@ pub use crate::old_paths::log::*;
 
 /// A disk that works on one batch for this long hangs. Shorter pauses are normal on a busy disk.
 const HUNG: Duration = Duration::from_secs(3);
-const LOOK: Duration = Duration::from_millis(100);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// Clones are the same log.
 #[derive(Clone)]
@@ -112,8 +112,8 @@ impl Log {
             return std::future::pending().await;
         }
         let (mut seen, mut looks) = (None, 0);
-        while LOOK * looks < time {
-            tokio::time::sleep(LOOK).await;
+        while POLL_INTERVAL * looks < time {
+            tokio::time::sleep(POLL_INTERVAL).await;
             let now = self.0.queue.in_flight();
             looks = if now.is_some() && now == seen { looks + 1 } else { 0 };
             seen = now;

@@ -27,7 +27,7 @@ use crate::store::voter::LocalVoter;
 use crate::store::{CommitRefused, FencedStore, PROPOSAL_MS, Records};
 
 /// Interval between two checks of the quorum.
-const LOOK: Duration = Duration::from_millis(50);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// A join that was given up is still proposed for this long. If it followed the next one, it would fence this node.
 const JOIN_LINGERS: Duration = Duration::from_millis(PROPOSAL_MS + 200);
 
@@ -110,7 +110,7 @@ impl<V: LocalVoter> Modes<V> {
             if mutant(Mutant::MergesOldCopy) {
                 *copy = copy.as_ref().map(|copy| Arc::new(copy.outdated()));
                 // As if joining took this long.
-                sleep(10 * LOOK).await;
+                sleep(10 * POLL_INTERVAL).await;
             }
             tokio::select! {
                 biased;
@@ -126,6 +126,6 @@ async fn until(mode: Mode, timer: &mut QuorumTimer, voter: &impl LocalVoter, clo
     // A new or emptied store has no users and no accounts yet. Such a node waits for the other voters.
     let is_empty = || voter.replica().members().is_empty();
     while timer.step(voter.replica().may_act() || is_empty(), clock.now()) != mode {
-        sleep(LOOK).await;
+        sleep(POLL_INTERVAL).await;
     }
 }

@@ -186,13 +186,13 @@ impl LinkActor {
             let now = self.clock.now();
             let jitter = self.jitter();
             for effect in self.machine.step(input, now, jitter) {
-                todo.extend(self.carry_out(effect, now, ctx));
+                todo.extend(self.execute(effect, now, ctx));
             }
         }
     }
 
     /// Executes an effect. Returns the inputs that result for the machine.
-    fn carry_out(&mut self, effect: Effect, now: Moment, ctx: &mut Context<Self>) -> Vec<Input> {
+    fn execute(&mut self, effect: Effect, now: Moment, ctx: &mut Context<Self>) -> Vec<Input> {
         match effect {
             Effect::Connect { generation } => {
                 tracing::debug!(link = %self.config.name, generation, "connecting");

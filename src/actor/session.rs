@@ -210,7 +210,7 @@ impl SessionActor {
     fn commit(&mut self, mut effects: Vec<Effect>, ctx: &mut Context<Self>) -> bool {
         let commit = record::write(&self.node.records, &self.session, self.version, &effects);
         if mutant(Mutant::AnswerBeforeCommit) {
-            effects.drain(..).for_each(|effect| self.carry_out(effect, ctx));
+            effects.drain(..).for_each(|effect| self.execute(effect, ctx));
         }
         match commit.now() {
             Ok(done) => self.committed(done, effects, ctx),
@@ -273,7 +273,7 @@ impl SessionActor {
             self.node.history.count(Figure::Call, begun);
         }
         for effect in effects {
-            self.carry_out(effect, ctx);
+            self.execute(effect, ctx);
         }
     }
 
@@ -288,7 +288,7 @@ impl SessionActor {
         ctx.stop();
     }
 
-    fn carry_out(&mut self, effect: Effect, ctx: &mut Context<Self>) {
+    fn execute(&mut self, effect: Effect, ctx: &mut Context<Self>) {
         match effect {
             Effect::Respond { flow, message, others } => self.respond(flow, &message, &others, ctx),
             Effect::Send { message, next_hop } => self.send(message, next_hop, ctx),
@@ -402,7 +402,7 @@ impl Actor for SessionActor {
         let _ = self.count_calls();
         self.bind(ctx);
         for effect in std::mem::take(&mut self.first) {
-            self.carry_out(effect, ctx);
+            self.execute(effect, ctx);
         }
         self.work(ctx);
         router::moved(&self.node, &self.session.id);

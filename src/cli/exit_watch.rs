@@ -19,7 +19,7 @@ use crate::store::cluster_node::ClusterNode;
 use crate::store::cluster_node::exit_watch::ExitNotice;
 
 /// Interval of the check that the watching process runs and has the present voters.
-const LOOK: Duration = Duration::from_secs(1);
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// How often to check whether the process has ended, after its files were closed.
 const GONE_TRIES: u32 = 10_000;
 const GONE_PAUSE: Duration = Duration::from_millis(1);
@@ -66,13 +66,13 @@ pub fn start(pair: ClusterNode) {
                 match Watch::start(&notice) {
                     Ok(mut watch) => {
                         while watch.runs() && pair.exit_notice().as_ref() == Some(&notice) {
-                            thread::sleep(LOOK);
+                            thread::sleep(POLL_INTERVAL);
                         }
                     }
                     Err(error) => debug!(%error, "this process is not watched"),
                 }
             }
-            thread::sleep(LOOK);
+            thread::sleep(POLL_INTERVAL);
         }
     };
     if let Err(error) = thread::Builder::new().name("exit-watch".into()).spawn(watching) {

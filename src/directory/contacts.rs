@@ -204,11 +204,11 @@ impl ContactsFile {
     /// Reads the file if it has changed since the last call; `is_ordered`: in any case. `None`: nothing new. Blocks
     /// while it reads.
     pub fn look(&mut self, is_ordered: bool) -> Option<Result<NewContacts, Vec<Problem>>> {
-        self.look_replacing(is_ordered, 0)
+        self.poll_replacing(is_ordered, 0)
     }
 
     /// As [`Self::look`], at a node that holds this many people of a former file.
-    pub(crate) fn look_replacing(
+    pub(crate) fn poll_replacing(
         &mut self,
         is_ordered: bool,
         people: usize,

@@ -136,7 +136,7 @@ pub(super) fn reload_child(
         async move {
             starter.local_task(move |mut stop, _| async move {
                 loop {
-                    let pause = async {
+                    let delay = async {
                         match period.is_zero() {
                             true => std::future::pending().await,
                             false => tokio::time::sleep(period).await,
@@ -144,7 +144,7 @@ pub(super) fn reload_child(
                     };
                     tokio::select! {
                         () = stop.stopped() => return Exit::Normal,
-                        () = pause => {}
+                        () = delay => {}
                     }
                     let (polled, shared) = (users_file.clone(), list.users_of_newer_file());
                     let look = move || {

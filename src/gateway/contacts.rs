@@ -52,7 +52,7 @@ impl Contacts {
     /// of a new file.
     pub async fn look(&self, is_ordered: bool) -> Result<usize, Vec<Problem>> {
         let (file, in_use) = (self.file.clone(), self.list.people_of_contacts_file());
-        let reading = tokio::task::spawn_blocking(move || file.lock().look_replacing(is_ordered, in_use));
+        let reading = tokio::task::spawn_blocking(move || file.lock().poll_replacing(is_ordered, in_use));
         // Err: it has panicked. The people of before stay.
         let read = reading.await.unwrap_or_default();
         let mut own = self.own.lock().await;

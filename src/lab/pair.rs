@@ -19,7 +19,7 @@ pub const WITNESS: u32 = 3;
 /// The setting of glibc's allocator in the units and in the container.
 pub const ALLOCATOR: (&str, &str) = ("MALLOC_ARENA_MAX", "2");
 /// Interval at which ended voters are restarted and their health is checked.
-const LOOK: Duration = Duration::from_millis(10);
+const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
 /// The addresses at which the voters listen.
 #[derive(Clone, Copy, Debug)]
@@ -207,7 +207,7 @@ impl Pair {
             while let Some(parts) = parts.upgrade() {
                 restart_the_ended(&parts)?;
                 drop(parts);
-                tokio::time::sleep(LOOK).await;
+                tokio::time::sleep(POLL_INTERVAL).await;
             }
             Ok(())
         }
@@ -227,7 +227,7 @@ impl Pair {
                 return Err(io::Error::other("the nodes do not serve"));
             }
             self.restart_the_ended()?;
-            tokio::time::sleep(LOOK).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
         Ok(())
     }

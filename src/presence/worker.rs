@@ -43,12 +43,12 @@ use crate::store::{CommitRefused, Records, Watch};
 /// Requests and reports that wait for a pool's connection.
 const POOL_QUEUE_MAX: usize = 1_024;
 /// Interval of everything that has no event of its own: time-outs, changed rules, a changed list of users.
-const LOOK: Duration = Duration::from_millis(100);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// Pause after the store has refused a change.
 const RETRY_DELAY: Duration = Duration::from_millis(100);
 /// Pause after a panic that belongs to no single person.
 const CRASH_DELAY: Duration = Duration::from_secs(2);
-/// The last node of a site waits this many times [`LOOK`] for its last publications.
+/// The last node of a site waits this many times [`POLL_INTERVAL`] for its last publications.
 const STOP_POLLS: u32 = 10;
 
 /// Sends a request to the contact centre of this name.
@@ -205,7 +205,7 @@ impl<'s> Worker<'s> {
     }
 
     async fn run(mut self, mut stop: Pin<&mut impl Future<Output = ()>>) -> End {
-        let mut ticks = interval(LOOK);
+        let mut ticks = interval(POLL_INTERVAL);
         ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
         loop {
             tokio::select! {
@@ -402,7 +402,7 @@ impl<'s> Worker<'s> {
             people.iter().for_each(|sip| entry.publish_states(sip, EndpointStates::default()));
         }
         for _ in (0..STOP_POLLS).filter(|_| !people.is_empty()) {
-            sleep(LOOK).await;
+            sleep(POLL_INTERVAL).await;
             self.pool_entries.iter_mut().for_each(PoolEntry::send);
         }
     }

@@ -8,7 +8,7 @@ use crate::store::{Notice, Records, Watched};
 /// It has one seat, without a name.
 const ROSTER: Roster<41> = Roster { prefix: "site/presence/node" };
 /// A node that was not chosen looks again after this time, beside every change in the cluster.
-const LOOK: Duration = Duration::from_secs(1);
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Resolves when this node is chosen. `may_work`: whether it wants to be.
 pub async fn until_chosen(records: &Records, may_work: impl Fn() -> bool) {
@@ -26,7 +26,7 @@ pub async fn until_chosen(records: &Records, may_work: impl Fn() -> bool) {
         }
         tokio::select! {
             () = changes(&mut notices) => {}
-            () = tokio::time::sleep(LOOK) => {}
+            () = tokio::time::sleep(POLL_INTERVAL) => {}
         }
     }
 }
@@ -64,10 +64,11 @@ mod tests {
         let store = Arc::new(MemoryStore::new());
         let one = Records::join(store.clone(), "one").await.unwrap();
         let two = Records::join(store.clone(), "two").await.unwrap();
-        let is_chosen = async |records: &Records| timeout(5 * LOOK, until_chosen(records, || true)).await.is_ok();
+        let is_chosen =
+            async |records: &Records| timeout(5 * POLL_INTERVAL, until_chosen(records, || true)).await.is_ok();
         assert!(is_chosen(&one).await);
         assert!(!is_chosen(&two).await);
-        assert!(timeout(LOOK, until_chosen(&one, || false)).await.is_err(), "it does not want to");
+        assert!(timeout(POLL_INTERVAL, until_chosen(&one, || false)).await.is_err(), "it does not want to");
         two.fence(one.incarnation()).await.unwrap();
         assert!(is_chosen(&two).await);
         let again = Records::join(store, "one").await.unwrap();

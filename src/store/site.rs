@@ -81,7 +81,7 @@ impl Records {
             if plans.is_empty() {
                 return Ok(());
             }
-            match self.carry_out(&mut plans).await {
+            match self.execute(&mut plans).await {
                 Ok(()) => return Ok(()),
                 Err(error) if !error.is_definite() => (uncertain, reason) = (Some(plans), error),
                 Err(error @ CommitRefused::Refused(Refusal::Stale { .. } | Refusal::NotOwner { .. })) => reason = error,
@@ -128,7 +128,7 @@ impl Records {
         Ok(true)
     }
 
-    async fn carry_out<T: RecordBody>(&self, plans: &mut [Plan<T>]) -> Result<(), CommitRefused> {
+    async fn execute<T: RecordBody>(&self, plans: &mut [Plan<T>]) -> Result<(), CommitRefused> {
         let writer = self.incarnation();
         let foreign = || plans.iter().filter(|plan| !plan.is_own);
         let take = |plan: &Plan<T>| Change::Take { writer, key: plan.key.clone(), expected: plan.version };

@@ -15,7 +15,7 @@ use crate::machine::trunk::probe;
 use crate::sip::Message;
 
 /// Time-out of one request.
-const ANSWERS_WITHIN: Duration = Duration::from_secs(4);
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(4);
 /// A peer that has not answered is asked again after this time.
 const RETRY_AFTER: Duration = Duration::from_secs(2);
 
@@ -65,7 +65,7 @@ impl Trunk {
                 *sent += 1;
                 let call_id = format!("{:x}-{sent:x}", self.node.records.incarnation().0);
                 requests.extend(probe(name, &call_id, &self.settings()));
-                (peer.open, peer.next) = (Some((call_id, now + ANSWERS_WITHIN.min(*interval))), now + *interval);
+                (peer.open, peer.next) = (Some((call_id, now + RESPONSE_TIMEOUT.min(*interval))), now + *interval);
             }
         }
         drop(probes);

@@ -20,7 +20,7 @@ use crate::supervision::child::{Starter, StopSignal};
 use crate::supervision::dynamic::{DynamicEvent, DynamicSupervisor, NotStarted, Plan};
 use crate::supervision::supervisor::Ended;
 
-const START_PAUSE: Duration = Duration::from_millis(20);
+const START_DELAY: Duration = Duration::from_millis(20);
 
 /// The actors run on the thread of their connections: waking another thread for each message costs more than the step.
 pub(super) fn new(trunk: &Weak<Trunk>) -> DynamicSupervisor<SessionId> {
@@ -64,7 +64,7 @@ impl Trunk {
                 !self.node.call_routes.is_served(id)
                     && matches!(self.supervisor.start(id.clone()), Err(NotStarted::Exists))
             });
-            let delay = if requested.is_empty() { Duration::MAX } else { START_PAUSE };
+            let delay = if requested.is_empty() { Duration::MAX } else { START_DELAY };
             self.to_start.lock().append(&mut requested);
             // Err: the pause is over.
             let _ = timeout(delay, self.start_requests.notified()).await;

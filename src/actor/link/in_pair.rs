@@ -21,7 +21,7 @@ impl LinkActor {
     fn probe(&mut self, ctx: &mut Context<Self>) {
         let now = self.clock.now();
         let Some(heartbeat) = self.machine.probe(now) else { return };
-        for input in self.carry_out(heartbeat, now, ctx) {
+        for input in self.execute(heartbeat, now, ctx) {
             self.decide(input, ctx);
         }
     }

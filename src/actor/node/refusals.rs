@@ -8,7 +8,7 @@ use crate::csta::{Payload, Service, decode};
 use crate::id::Moment;
 use crate::sip::Message;
 
-const KEPT_MAX: usize = 256;
+const RETAINED_MAX: usize = 256;
 /// Limit for a text that a client has sent.
 const TEXT_BYTES_MAX: usize = 256;
 
@@ -32,7 +32,7 @@ impl Refusals {
     pub fn add(&self, at: Moment, user: &str, reason: &'static str, invite: &Message) {
         let cut = |text: &str| text.chars().take(TEXT_BYTES_MAX / 4).collect();
         let mut kept = self.0.lock();
-        if kept.len() >= KEPT_MAX {
+        if kept.len() >= RETAINED_MAX {
             kept.pop_back();
         }
         let agent = cut(invite.headers.get("User-Agent").unwrap_or_default());
@@ -69,7 +69,7 @@ mod tests {
             refusals.add(Moment(n), &"x".repeat(10_000), "line_unknown", &invite);
         }
         let latest = refusals.latest();
-        assert_eq!((latest.len(), latest[0].at), (KEPT_MAX, Moment(999)));
+        assert_eq!((latest.len(), latest[0].at), (RETAINED_MAX, Moment(999)));
         assert!(latest[0].user.len() <= TEXT_BYTES_MAX);
         assert_eq!(latest[0].line, "tel:+14255550199;ext=199");
     }

@@ -60,7 +60,7 @@ pub async fn run(site: &mut Site, kills: u32, out: &mut Screen<'_>) -> io::Resul
         }
         totals.took_s = started_at.elapsed().as_secs();
         if out.is_terminal || totals.kills % PROGRESS_EVERY == 0 {
-            out.show(totals.so_far(kills))?;
+            out.show(totals.counts(kills))?;
         }
     }
     totals.sign_ins = site.users.status().await?.wire.sign_ins - sign_ins_before;
@@ -74,7 +74,7 @@ pub async fn run(site: &mut Site, kills: u32, out: &mut Screen<'_>) -> io::Resul
 
 impl Totals {
     /// The totals in one line that fits a terminal.
-    fn so_far(&self, kills: u32) -> String {
+    fn counts(&self, kills: u32) -> String {
         let Commands { given, doubled, lost, done_though_refused, .. } = self.commands;
         let wrong = doubled + lost + done_though_refused;
         let Self { kills: done, took_s, ghosts, .. } = self;

@@ -111,7 +111,7 @@ impl<'a> Planner<'a> {
     }
 
     /// Asterisk's answers, which are asked for together.
-    fn ask_all(&self, questions: Vec<Action>) -> Planned<Vec<&'a str>> {
+    fn request_all(&self, questions: Vec<Action>) -> Planned<Vec<&'a str>> {
         let answers = questions.iter().map(|question| self.answers.get(question).map(String::as_str));
         answers.collect::<Option<_>>().ok_or_else(|| {
             Stop::Ask(questions.into_iter().filter(|question| !self.answers.contains_key(question)).collect())
@@ -119,7 +119,7 @@ impl<'a> Planner<'a> {
     }
 
     fn ask<const N: usize>(&self, questions: [Action; N]) -> Planned<[&'a str; N]> {
-        let answers = self.ask_all(questions.into())?;
+        let answers = self.request_all(questions.into())?;
         Ok(std::array::from_fn(|at| answers[at]))
     }
 

@@ -58,10 +58,15 @@ impl HttpConnector {
 impl Connector for HttpConnector {
     /// Always succeeds: the driver chooses the server, and learns whether it can be reached.
     fn connect(&self, address: &CtiAddress) -> Connecting {
-        let answer_within = Duration::from_millis(self.link.connect_timeout_ms.max(self.link.request_timeout_ms));
+        let response_timeout = Duration::from_millis(self.link.connect_timeout_ms.max(self.link.request_timeout_ms));
         let client = Arc::new(Client {
-            http: Http::new(self.network.clone(), address.clone(), answer_within),
-            logins: Arc::new(Logins::new(self.network.clone(), address.clone(), answer_within, self.refusals.clone())),
+            http: Http::new(self.network.clone(), address.clone(), response_timeout),
+            logins: Arc::new(Logins::new(
+                self.network.clone(),
+                address.clone(),
+                response_timeout,
+                self.refusals.clone(),
+            )),
             link: self.link.clone(),
             accounts: self.accounts.clone(),
             sessions: Mutex::default(),
@@ -144,7 +149,7 @@ async fn serve(stream: DuplexStream, client: Arc<Client>) {
                     // The session is chosen now: a later request may replace it.
                     let session = client.session_for(&request);
                     let (client, replies) = (client.clone(), replies.clone());
-                    requests.spawn(async move { client.carry_out(request, session, &replies).await });
+                    requests.spawn(async move { client.execute(request, session, &replies).await });
                 }
                 Some(_) = requests.join_next() => {}
             }
@@ -202,7 +207,7 @@ impl Client {
         }
     }
 
-    async fn carry_out(&self, request: Request, session: Option<Arc<Session>>, replies: &mpsc::Sender<Reply>) {
+    async fn execute(&self, request: Request, session: Option<Arc<Session>>, replies: &mpsc::Sender<Reply>) {
         let Request { id, session: name, what } = request;
         let arrival = match (what, session) {
             (What::LogIn { host }, _) => self.log_in(id, &name, host).await,

@@ -50,7 +50,7 @@ pub struct Http {
     network: Arc<dyn Connector>,
     /// The configured address. Other servers have the same port and the same TLS settings.
     address: CtiAddress,
-    answer_within: Duration,
+    response_timeout: Duration,
     room: Semaphore,
     /// Connections without a request, by server.
     idle: Mutex<HashMap<String, Vec<SendRequest<Full<Bytes>>>>>,
@@ -59,11 +59,11 @@ pub struct Http {
 }
 
 impl Http {
-    pub fn new(network: Arc<dyn Connector>, address: CtiAddress, answer_within: Duration) -> Self {
+    pub fn new(network: Arc<dyn Connector>, address: CtiAddress, response_timeout: Duration) -> Self {
         Self {
             network,
             address,
-            answer_within,
+            response_timeout,
             room: Semaphore::new(REQUESTS_MAX),
             idle: Mutex::default(),
             tasks: Mutex::default(),
@@ -95,7 +95,7 @@ impl Http {
     /// Sends a request once, and returns the whole answer.
     pub async fn call(&self, host: &str, call: Call) -> Result<Answer, NoAnswer> {
         let Ok(_room) = self.room.acquire().await else { return Err(NoAnswer::TimedOut) };
-        timeout(self.answer_within, self.exchange(host, call)).await.unwrap_or(Err(NoAnswer::TimedOut))
+        timeout(self.response_timeout, self.exchange(host, call)).await.unwrap_or(Err(NoAnswer::TimedOut))
     }
 
     async fn exchange(&self, host: &str, mut call: Call) -> Result<Answer, NoAnswer> {
@@ -139,6 +139,6 @@ impl Http {
             let response = sender.send_request(call).await?;
             Ok((response, sender))
         };
-        timeout(self.answer_within, answer).await.unwrap_or(Err(NoAnswer::TimedOut))
+        timeout(self.response_timeout, answer).await.unwrap_or(Err(NoAnswer::TimedOut))
     }
 }

@@ -85,13 +85,13 @@ impl Phones {
         let carrying_out = async || match action {
             PhoneAction::Choose(choice) => Ok(self.choose(user.to_owned(), choice).await?),
             PhoneAction::Command(command) => {
-                self.carry_out(&client, &command, id.as_deref(), deadline).await.map(|()| Done::new("done"))
+                self.execute(&client, &command, id.as_deref(), deadline).await.map(|()| Done::new("done"))
             }
         };
         client.result_of(id.as_deref()).get_or_init(carrying_out).await.clone()
     }
 
-    async fn carry_out(
+    async fn execute(
         &self,
         client: &PhoneClient,
         command: &PhoneCommand,

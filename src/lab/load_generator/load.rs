@@ -16,7 +16,7 @@ use crate::lab::workload::{Asked, Caller, Results, Shift, ask};
 /// Pause after a request without an answer.
 const UNANSWERED_DELAY_MS: u64 = 5;
 /// Time-out until the user sees a ringing call.
-const RINGS_WITHIN: Duration = Duration::from_secs(5);
+const RING_TIMEOUT: Duration = Duration::from_secs(5);
 
 pub struct Load {
     shift: Shift,
@@ -63,7 +63,7 @@ impl Worker {
     /// the commands with their results.
     async fn work(self, shift: Shift) -> Vec<(String, CommandResult)> {
         let commands = Commands::default();
-        let caller = Caller { results: &commands, ..Caller::new(&self.user, RINGS_WITHIN) };
+        let caller = Caller { results: &commands, ..Caller::new(&self.user, RING_TIMEOUT) };
         for turn in 0.. {
             if !shift.goes_on() {
                 break;

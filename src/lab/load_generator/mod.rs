@@ -35,7 +35,7 @@ const OPEN_MAX: usize = 512;
 /// Limit of concurrent requests when all users send one. With more, some would wait longer than a client does.
 const IN_FLIGHT_MAX: usize = 10_000;
 /// Interval of the check whether the nodes serve.
-const LOOK: Duration = Duration::from_millis(20);
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
 /// Interval of the check for due refreshes.
 const KEEP_EVERY: Duration = Duration::from_secs(1);
 
@@ -81,7 +81,7 @@ struct LoadGenerator {
 /// Runs until the process ends.
 pub async fn run(options: LoadGeneratorOptions) -> io::Result<()> {
     while !join_all(options.nodes.iter().map(|node| balancer::serves(*node))).await.iter().all(|serves| *serves) {
-        tokio::time::sleep(LOOK).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
     let generator = LoadGenerator::new(&options).await?;
     let control = TcpListener::bind(options.control).await?;
@@ -180,7 +180,7 @@ impl LoadGenerator {
             signed_in: self.members.iter().filter(|member| member.user.is_signed_in()).count(),
             is_open: matches!(opened, Some(Ok(()))),
             failed: opened.and_then(|opened| opened.clone().err()),
-            wire: self.wire.so_far(),
+            wire: self.wire.counts(),
         }
     }
 

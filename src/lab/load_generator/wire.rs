@@ -25,7 +25,7 @@ pub struct Counted {
 }
 
 impl Wire {
-    pub fn so_far(&self) -> Counted {
+    pub fn counts(&self) -> Counted {
         let read = |count: &AtomicUsize| count.load(Ordering::Relaxed);
         Counted { sign_ins: read(&self.sign_ins), re_invites: read(&self.re_invites), denials: read(&self.denials) }
     }
@@ -65,6 +65,6 @@ mod tests {
         ] {
             wire.saw(Direction::Out, FlowId(1), &message);
         }
-        assert_eq!(wire.so_far(), Counted { sign_ins: 1, re_invites: 1, denials: 1 });
+        assert_eq!(wire.counts(), Counted { sign_ins: 1, re_invites: 1, denials: 1 });
     }
 }

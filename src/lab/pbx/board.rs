@@ -219,7 +219,7 @@ impl Board {
     }
 
     /// Sends events to the monitors and sets timers. The answer must have been queued before.
-    pub(super) fn carry_out(&mut self, applied: Applied) {
+    pub(super) fn execute(&mut self, applied: Applied) {
         for later in applied.later {
             self.set_timer(Duration::from_millis(later.after_ms), Task::Model(later.what));
         }
@@ -297,7 +297,7 @@ impl Board {
                 Task::Model(due) if self.model.is_still_due(&due) => {
                     self.record(Occurrence::Timer { what: format!("{due:?}") });
                     let applied = self.model.due(&due);
-                    self.carry_out(applied);
+                    self.execute(applied);
                 }
                 Task::Model(_) => {}
                 Task::Expire(session) => self.expire(session, now),

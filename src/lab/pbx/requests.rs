@@ -82,7 +82,7 @@ impl Board {
             Outcome::MakeCall { calling } => Reply::Call { call: calling.call.clone() },
             _ => Reply::Done,
         };
-        self.carry_out(applied);
+        self.execute(applied);
         reply
     }
 

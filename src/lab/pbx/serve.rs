@@ -97,7 +97,7 @@ impl Board {
         let link = self.links[link].name.clone();
         let application = application.unwrap_or_default();
         self.record(Occurrence::Service { link, peer, application, invoke, service, correlator, did, is_answered });
-        self.carry_out(applied);
+        self.execute(applied);
     }
 
     fn rename_outcome(&self, session: Option<u64>, outcome: &mut Outcome) {

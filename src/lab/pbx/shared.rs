@@ -65,7 +65,7 @@ impl Board {
             did,
             is_answered: true,
         });
-        self.carry_out(applied);
+        self.execute(applied);
         outcome
     }
 }

@@ -20,7 +20,7 @@ use crate::transport::read_with;
 
 const WAITING_MAX: usize = 4_096;
 /// A frozen node's kernel accepts connections. Others refuse at once.
-const CONNECTS_WITHIN: Duration = Duration::from_secs(1);
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(1);
 const RETRY_DELAY: Duration = Duration::from_millis(20);
 
 /// Opens a connection in memory to a gateway. `None`: it is refused.
@@ -113,7 +113,7 @@ impl Shared {
     async fn connect(&self, gateway: SocketAddr) -> Option<TcpStream> {
         let socket = TcpSocket::new_v4().ok()?;
         socket.bind(SocketAddr::new(self.0.address.ip(), 0)).ok()?;
-        timeout(CONNECTS_WITHIN, socket.connect(gateway)).await.ok()?.ok()
+        timeout(CONNECT_TIMEOUT, socket.connect(gateway)).await.ok()?.ok()
     }
 
     fn run(&self, stream: impl AsyncRead + AsyncWrite + Send + 'static, peer: SocketAddr) -> u64 {

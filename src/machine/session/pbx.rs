@@ -60,7 +60,7 @@ pub struct Pbx {
     again: bool,
     retry_at: Option<Moment>,
     /// The present synchronisation has granted the client's first monitor.
-    is_first_look: bool,
+    is_first_sync: bool,
     /// A service has timed out on this link, and no snapshot was answered completely since.
     pub(super) is_silent: bool,
     last_service_id: u64,
@@ -372,7 +372,7 @@ impl Session {
     }
 
     fn grant_waiting_monitors(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
-        self.pbx.is_first_look = self.monitors.is_empty();
+        self.pbx.is_first_sync = self.monitors.is_empty();
         for waiting in self.take_waiting_monitors() {
             if self.monitors.len() < MONITORS_MAX {
                 self.grant_monitor(cx, &waiting.open, waiting.namespace, effects);

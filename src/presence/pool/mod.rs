@@ -88,7 +88,7 @@ pub(crate) async fn connect_among(
                 continue;
             }
         };
-        link.carry_out(effects);
+        link.execute(effects);
     }
 }
 
@@ -190,7 +190,7 @@ impl<'a> Link<'a> {
         Duration::from_millis(at.ms_from(self.clock.now()))
     }
 
-    fn carry_out(&mut self, effects: Effects) {
+    fn execute(&mut self, effects: Effects) {
         for (at, effect) in effects {
             match effect {
                 Effect::Connect { turn } => {

@@ -30,10 +30,10 @@ impl<'a> Planner<'a> {
     pub fn contacts(&self, device: &str) -> Planned<Vec<Contact<'a>>> {
         let list = |text: &'a str| text.split(',').map(str::trim).filter(|name| !name.is_empty());
         let [aors] = self.ask([setting(device, "aors")])?;
-        let ids = self.ask_all(list(aors).map(|aor| read(&format!("PJSIP_AOR({aor},contact)"))).collect())?;
+        let ids = self.request_all(list(aors).map(|aor| read(&format!("PJSIP_AOR({aor},contact)"))).collect())?;
         let fields =
             |id: &str| ["uri", "user_agent", "status"].map(|field| read(&format!("PJSIP_CONTACT({id},{field})")));
-        let answers = self.ask_all(ids.into_iter().flat_map(list).take(CONTACTS_MAX).flat_map(fields).collect())?;
+        let answers = self.request_all(ids.into_iter().flat_map(list).take(CONTACTS_MAX).flat_map(fields).collect())?;
         let reachable =
             answers.as_chunks().0.iter().filter(|[uri, _, status]| !uri.is_empty() && *status != "Unreachable");
         let mut contacts: Vec<_> = reachable

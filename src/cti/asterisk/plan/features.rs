@@ -61,7 +61,7 @@ impl<'a> Planner<'a> {
         }
         let state = read(&format!("DEVICE_STATE(PJSIP/{device})"));
         let settings = ["context", "callerid", "mailboxes", "aors"].map(|name| setting(device, name));
-        let state = self.ask_all([state].into_iter().chain(settings).collect())?[0];
+        let state = self.request_all([state].into_iter().chain(settings).collect())?[0];
         self.own_context(device)?;
         let (extension, mailboxes) = (self.extension(device)?.map(str::to_owned), self.mailboxes(device)?);
         Ok(Endpoint { extension, mailboxes, is_unavailable: Endpoint::is_unavailable(state) })
@@ -92,7 +92,7 @@ impl<'a> Planner<'a> {
     fn mailboxes(&self, device: &str) -> Planned<Vec<String>> {
         let [own, aors] = self.ask(["mailboxes", "aors"].map(|name| setting(device, name)))?;
         let of_aor = |aor: &str| read(&format!("PJSIP_AOR({},mailboxes)", aor.trim()));
-        let lists = if own.is_empty() { self.ask_all(aors.split(',').map(of_aor).collect())? } else { vec![own] };
+        let lists = if own.is_empty() { self.request_all(aors.split(',').map(of_aor).collect())? } else { vec![own] };
         let mut names: Vec<&str> = lists.iter().flat_map(|list| list.split(',')).map(str::trim).collect();
         names.retain(|name| !name.is_empty());
         if names.is_empty() {
@@ -106,7 +106,7 @@ impl<'a> Planner<'a> {
 
     pub(super) fn messages(&self, device: &str) -> Plan {
         let count = |mailbox: &String| Action::new("MailboxCount").with("Mailbox", mailbox);
-        let counts = self.ask_all(self.mailboxes(device)?.iter().map(count).collect())?;
+        let counts = self.request_all(self.mailboxes(device)?.iter().map(count).collect())?;
         let on = Some(counts.iter().any(|count| !matches!(*count, "" | "0")));
         Ok((Vec::new(), Finish::Is(Outcome::GetMessageWaitingIndicator { on })))
     }
@@ -149,7 +149,8 @@ impl<'a> Planner<'a> {
             return Err(Failure::service_not_supported().into());
         }
         let extension = self.user(device)?;
-        let numbers = self.ask_all(kinds.iter().map(|(_, family, _)| read_database(family, &extension)).collect())?;
+        let numbers =
+            self.request_all(kinds.iter().map(|(_, family, _)| read_database(family, &extension)).collect())?;
         let item = |((kind, ..), number): (&(&str, _, _), &str)| ForwardItem {
             forwarding_type: (*kind).to_owned(),
             on: !number.is_empty(),

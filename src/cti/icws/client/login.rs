@@ -63,7 +63,7 @@ impl Refusals {
 pub(super) struct Logins {
     http: Http,
     room: Arc<Semaphore>,
-    answer_within: Duration,
+    response_timeout: Duration,
     refusals: Arc<Refusals>,
 }
 
@@ -74,11 +74,11 @@ impl Logins {
     pub(super) fn new(
         network: Arc<dyn Connector>,
         address: CtiAddress,
-        answer_within: Duration,
+        response_timeout: Duration,
         refusals: Arc<Refusals>,
     ) -> Self {
-        let http = Http::new(network, address, answer_within + LATE_ANSWER);
-        Self { http, room: Arc::new(Semaphore::new(REQUESTS_MAX)), answer_within, refusals }
+        let http = Http::new(network, address, response_timeout + LATE_ANSWER);
+        Self { http, room: Arc::new(Semaphore::new(REQUESTS_MAX)), response_timeout, refusals }
     }
 
     /// If the caller no longer waits when the session opens, the session is deleted. It has no station by then, so
@@ -86,14 +86,14 @@ impl Logins {
     async fn open(self: Arc<Self>, name: String, host: String, account: Account) -> Opened {
         let timed_out = || Err(answered(Err(NoAnswer::TimedOut)));
         let Ok(room) = self.room.clone().acquire_owned().await else { return timed_out() };
-        let (answer_within, (caller, opened)) = (self.answer_within, oneshot::channel());
+        let (response_timeout, (caller, opened)) = (self.response_timeout, oneshot::channel());
         tokio::spawn(async move {
             if let Err(Ok((unused, _))) = caller.send(self.exchange(&name, host, &account).await) {
                 unused.delete(&self.http).await;
             }
             drop(room);
         });
-        timeout(answer_within, opened).await.ok().and_then(Result::ok).unwrap_or_else(timed_out)
+        timeout(response_timeout, opened).await.ok().and_then(Result::ok).unwrap_or_else(timed_out)
     }
 
     async fn exchange(&self, name: &str, host: String, account: &Account) -> Opened {

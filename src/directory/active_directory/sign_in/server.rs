@@ -20,7 +20,7 @@ use crate::clock::since_epoch;
 use crate::config::{ActiveDirectory, LdapAddress};
 
 /// Time-out for a domain controller if another attempt follows: a person waits for the answer.
-const ANSWERS_WITHIN: Duration = Duration::from_secs(5);
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(5);
 /// Time-out for the last attempt. A slow answer is better than a refusal.
 pub(super) const LAST_RESPONSE_TIMEOUT: Duration = Duration::from_secs(15);
 /// After a failure the domain is not asked again for this long, so that people do not wait one after the other.
@@ -75,7 +75,7 @@ impl Servers {
         *refused = None;
         // The domain controller may have closed a connection that was not used for long.
         if let Some((server, forest)) = known.take()
-            && let Ok(answer) = guarded(ANSWERS_WITHIN, answer(connection, &server, forest, condition, groups)).await
+            && let Ok(answer) = guarded(RESPONSE_TIMEOUT, answer(connection, &server, forest, condition, groups)).await
         {
             *known = Some((server.clone(), answer.forest.clone()));
             return Ok((server, answer));
@@ -83,7 +83,7 @@ impl Servers {
         let mut tried = Vec::new();
         for server in &self.addresses {
             let is_last = tried.len() + 1 == self.addresses.len();
-            let asked = guarded(if is_last { LAST_RESPONSE_TIMEOUT } else { ANSWERS_WITHIN }, async {
+            let asked = guarded(if is_last { LAST_RESPONSE_TIMEOUT } else { RESPONSE_TIMEOUT }, async {
                 connection.connect(server).await?;
                 let forest = Arc::new(forest(connection).await?);
                 answer(connection, server, forest, condition, groups).await

@@ -33,15 +33,15 @@ impl Line {
 
     async fn send_own(&mut self, request: LinkRequest) {
         let outputs = self.driver.send_own(request, NOW).unwrap();
-        self.carry_out(outputs).await;
+        self.execute(outputs).await;
     }
 
     async fn send(&mut self, ticket: u64, service: Service) {
         let outputs = self.driver.send(Ticket(ticket), &service, NOW).unwrap();
-        self.carry_out(outputs).await;
+        self.execute(outputs).await;
     }
 
-    async fn carry_out(&mut self, outputs: Vec<Output>) {
+    async fn execute(&mut self, outputs: Vec<Output>) {
         for output in outputs {
             match output {
                 Output::Received(received) => self.received.push_back(received),
@@ -68,7 +68,7 @@ impl Line {
             let count = read.unwrap();
             assert!(count > 0, "the connection stands");
             let outputs = self.driver.received(&bytes[..count], NOW).unwrap();
-            self.carry_out(outputs).await;
+            self.execute(outputs).await;
         }
     }
 

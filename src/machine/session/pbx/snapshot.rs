@@ -135,7 +135,7 @@ impl Session {
             snapshot.apply(&self.line, &since.event);
         }
         self.hide_unanswered(&mut snapshot);
-        if std::mem::take(&mut self.pbx.is_first_look) && !cx.rules.switches(&self.dialog.user_agent).catch_up_events {
+        if std::mem::take(&mut self.pbx.is_first_sync) && !cx.rules.switches(&self.dialog.user_agent).catch_up_events {
             self.calls = snapshot.clone();
             self.reported_calls = snapshot;
         } else {
