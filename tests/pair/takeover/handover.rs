@@ -177,7 +177,7 @@ fn a_restarted_node_is_ready_when_it_can_serve_or_no_other_node_can() {
         until_async("the plant is down for both", async || site.is_ready(2).await == [true; 2]).await;
         assert_eq!(site.is_ready(1).await, [true; 2]);
         site.heal(1).await;
-        until("node 1 serves again", || waits()).await;
+        until("node 1 serves again", waits).await;
         site.heal(2).await;
         until_async("its link is up", async || site.is_ready(2).await == [true; 2]).await;
     });
