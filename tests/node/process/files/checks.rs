@@ -15,10 +15,10 @@ fn exports_of_outlook_are_read_and_rows_without_a_number_are_counted() {
         fs::write(node.path("contacts.csv"), bytes).unwrap();
         node.ctl(&["reload"])
     };
-    assert_reply(reload(&WINDOWS_1252.encode(german).0), true, &["1 contacts"]);
+    assert_reply(reload(&WINDOWS_1252.encode(german).0), true, &["1 contact and"]);
     let english =
         "First Name,Last Name,Business Phone,Home Phone\r\nEva,Lang,,+49 89 5550101\r\nTom,Kurz,,\r\nIda,Roth,,\r\n";
-    assert_reply(reload(english.as_bytes()), true, &["1 contacts"]);
+    assert_reply(reload(english.as_bytes()), true, &["1 contact and"]);
     assert_reply(node.run(&["check-config", "node.toml"]), true, &["line 3", "2 rows are left out", "Home Phone"]);
     let finnish = "Etunimi,Sukunimi,Työpuhelin\r\nEva,Lang,+358 9 5550101\r\n";
     assert_reply(reload(finnish.as_bytes()), false, &["Etunimi, Sukunimi", "rename the columns"]);

@@ -60,7 +60,7 @@ fn users_and_contacts_files_beyond_the_memory_limit_are_refused_and_the_last_goo
     let files = [("users.csv", table(30)), ("contacts.csv", "name,phone\nCity Taxi,+49895550100\n".to_owned())];
     let settings = "[users]\nfile = \"users.csv\"\ncontacts_file = \"contacts.csv\"\nreload_s = 1\n";
     let mut node = start(settings, &files.each_ref().map(|(name, text)| (*name, text.as_bytes())));
-    assert_reply(node.ctl(&["reload"]), true, &["30 users, 1 contacts"]);
+    assert_reply(node.ctl(&["reload"]), true, &["30 users, 1 contact and"]);
     node.limit_memory(150);
     let are_both_refused = |node: &Node| troubles(node).matches("left below its memory limit").count() == 2;
 
