@@ -31,7 +31,19 @@ impl Call {
             Input::Resume => step.resume(),
             Input::End => step.end(Reason::Closed),
         }
-        step.finish()
+        let effects = step.finish();
+        self.shrink_if_idle();
+        effects
+    }
+
+    /// A call is idle for most of its time. Each vector would keep room for four elements.
+    fn shrink_if_idle(&mut self) {
+        if self.setup.is_none() && self.sent.is_empty() && self.pending.is_empty() {
+            self.attempts.shrink_to_fit();
+            self.legs.shrink_to_fit();
+            self.sent.shrink_to_fit();
+            self.pending.shrink_to_fit();
+        }
     }
 }
 
