@@ -141,11 +141,12 @@ mod tests {
     }
 
     fn until(mut is_so: impl FnMut() -> bool) {
-        let started_at = Instant::now();
-        while !is_so() {
-            assert!(started_at.elapsed() < Duration::from_secs(30));
+        const POLLS_MAX: usize = 6_000;
+        let poll = |_| {
             std::thread::sleep(Duration::from_millis(5));
-        }
+            is_so()
+        };
+        assert!((0..POLLS_MAX).any(poll), "it does not happen");
     }
 
     #[test]

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::rc::Rc;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use tokio::sync::{mpsc, oneshot};
 use tokio::task::{AbortHandle, LocalSet};
@@ -30,11 +30,12 @@ pub fn test<F: Future>(test: F) -> F::Output {
 }
 
 pub async fn until(what: &str, mut is_so: impl FnMut() -> bool) {
-    let started_at = Instant::now();
-    while !is_so() {
-        assert!(started_at.elapsed() < PATIENCE, "{what}");
-        tokio::time::sleep(Duration::from_millis(5)).await;
-    }
+    let polling = async {
+        while !is_so() {
+            tokio::time::sleep(Duration::from_millis(5)).await;
+        }
+    };
+    tokio::time::timeout(PATIENCE, polling).await.expect(what);
 }
 
 type Requests = Rc<RefCell<BTreeMap<String, mpsc::Sender<Request>>>>;
