@@ -5,6 +5,7 @@
 
 mod accounts;
 mod active_directory;
+mod alerts;
 mod backend;
 mod certificates;
 mod children;
@@ -25,7 +26,6 @@ mod stopping;
 #[cfg(test)]
 mod tests;
 mod tls;
-mod troubles;
 mod trunk;
 mod user_list;
 mod worker_threads;
@@ -42,6 +42,7 @@ use tracing::error;
 pub use self::accounts::SiteAccounts;
 pub use self::active_directory::active_directory;
 use self::active_directory::active_directory_child;
+use self::alerts::{ADDRESS_BOOK_RULES, Alerts, VOTER_CERTIFICATE, of_address_book_rules, of_voter_certificate};
 pub use self::backend::NodeBackend;
 use self::backend::backup::{NightlyBackups, backup_child};
 use self::backend::cluster_status::NodeStatusSource;
@@ -69,7 +70,6 @@ use self::settings::{collector, flow_options};
 pub use self::start_error::StartError;
 use self::tls::Engines;
 pub use self::tls::check_certificates;
-use self::troubles::{ADDRESS_BOOK_RULES, Troubles, VOTER_CERTIFICATE, of_address_book_rules, of_voter_certificate};
 use self::trunk::Trunk;
 pub use self::trunk::check_trunk_certificates;
 use self::user_list::user_list_child;
@@ -189,22 +189,22 @@ impl Gateway {
         let plan =
             Supervisor::new(Strategy::OneForOne).intensity(Intensity { restarts_max: 10, ..Intensity::default() });
         let certificates = Certificates::of(&config, engines.first());
-        let troubles = Arc::new(Troubles::of(engines.first()));
-        troubles.set_file(ADDRESS_BOOK_RULES, of_address_book_rules(&unused_rules));
-        troubles.set_file(VOTER_CERTIFICATE, node.pair.as_ref().and_then(of_voter_certificate));
-        let (mut plan, mut in_use) = add_links(plan, &config, options.cti_connector, &node, &troubles, &users);
+        let alerts = Arc::new(Alerts::of(engines.first()));
+        alerts.set_file(ADDRESS_BOOK_RULES, of_address_book_rules(&unused_rules));
+        alerts.set_file(VOTER_CERTIFICATE, node.pair.as_ref().and_then(of_voter_certificate));
+        let (mut plan, mut in_use) = add_links(plan, &config, options.cti_connector, &node, &alerts, &users);
         plan = plan.child(reload_child(&config, users_file.clone(), node.clone(), users.clone()));
         plan = plan.child(user_list_child(node.clone(), users.clone()));
         plan = plan.child(history_child(node.clone()));
         let backups = NightlyBackups::of(&config, users_file.copies().is_some());
         plan = plan.child(backup_child(node.records.clone(), backups.clone()));
-        let contacts = Contacts::new(&config, dial_plan.clone(), users.clone(), troubles.clone());
+        let contacts = Contacts::new(&config, dial_plan.clone(), users.clone(), alerts.clone());
         plan = plan.child(contacts_child(&config, contacts.clone()));
         let accounts = Arc::new(SiteAccounts::new(node.records.clone()).sign_ins_only(serves_alone));
         let domain = DomainGroups::of(&config, accounts.clone());
         plan = plan.child(domain_groups_child(&config, domain.clone(), users.clone(), accounts.clone()));
         let copies = users_file.copies().cloned();
-        plan = plan.child(active_directory_child(&config, users.clone(), copies, troubles.clone(), dial_plan));
+        plan = plan.child(active_directory_child(&config, users.clone(), copies, alerts.clone(), dial_plan));
         let sign_ins = domain.as_ref().map(|domain| domain.sign_ins.clone());
         let phone_page = Phones::of(&config, &node, &threads, &users, inner.clone(), accounts.clone(), sign_ins);
         plan = plan.child(phones_child(&config, node.clone(), inner, phone_page.clone()));
@@ -228,7 +228,7 @@ impl Gateway {
             users,
             contacts,
             engines: in_use,
-            troubles,
+            alerts,
             certificates,
             name,
             users_config: config.users.clone(),

@@ -49,9 +49,9 @@ pub struct BadFilter;
 
 /// Starts logging until the process exits. `LYNCPIN_LOG` overrides the configured level.
 pub fn start(log: &Log) {
-    let asked = std::env::var("LYNCPIN_LOG").ok();
-    let is_wrong = asked.as_ref().is_some_and(|filter| parsed(filter).is_err());
-    let configured = asked.filter(|_| !is_wrong).unwrap_or_else(|| log.level.keyword().to_owned());
+    let requested = std::env::var("LYNCPIN_LOG").ok();
+    let is_wrong = requested.as_ref().is_some_and(|filter| parsed(filter).is_err());
+    let configured = requested.filter(|_| !is_wrong).unwrap_or_else(|| log.level.keyword().to_owned());
     let Ok(filter) = parsed(&configured) else { return };
     let (filter, handle) = reload::Layer::new(filter);
     let is_terminal = io::stderr().is_terminal();

@@ -216,11 +216,11 @@ impl LinkActor {
             Effect::Report(event) => self.report(event),
             Effect::Up { generation, resumed } => self.come_up(generation, resumed, now),
             Effect::EventsLost => self.recover_all(now),
-            Effect::Waiting { trouble } => {
-                tracing::warn!(link = %self.config.name, %trouble, "logged in, but the link cannot serve yet");
+            Effect::Waiting { trouble: error } => {
+                tracing::warn!(link = %self.config.name, trouble = %error, "logged in, but the link cannot serve yet");
             }
-            Effect::Down { trouble } => {
-                self.go_down(&trouble);
+            Effect::Down { trouble: error } => {
+                self.go_down(&error);
                 self.begin_rest(ctx);
             }
         }
@@ -288,19 +288,19 @@ impl LinkActor {
         while let Some(session) = self.recovery.admit(now) {
             let generation = self.machine.generation();
             let Some(bound) = self.sessions.of_mut(&session) else { continue };
-            let mail = if bound.is_notified_up { FromLink::Missed } else { FromLink::Up { generation } };
+            let message = if bound.is_notified_up { FromLink::Missed } else { FromLink::Up { generation } };
             bound.is_notified_up = true;
-            self.deliver(&session, mail);
+            self.deliver(&session, message);
         }
     }
 
-    fn go_down(&mut self, trouble: &Trouble) {
-        match trouble {
+    fn go_down(&mut self, failure: &Trouble) {
+        match failure {
             Trouble::Drained => tracing::info!(link = %self.config.name, "link drained"),
             Trouble::LoginRefused(refusal) => {
-                tracing::error!(link = %self.config.name, %trouble, "link down: {}", refusal.remedy());
+                tracing::error!(link = %self.config.name, trouble = %failure, "link down: {}", refusal.remedy());
             }
-            _ => tracing::warn!(link = %self.config.name, %trouble, "link down"),
+            _ => tracing::warn!(link = %self.config.name, trouble = %failure, "link down"),
         }
         self.recovery.clear();
         let notified: Vec<_> = self
@@ -313,10 +313,10 @@ impl LinkActor {
         }
     }
 
-    fn deliver(&mut self, session: &SessionId, mail: FromLink) {
+    fn deliver(&mut self, session: &SessionId, message: FromLink) {
         let Some(bound) = self.sessions.of_mut(session) else { return };
-        let is_event = matches!(mail, FromLink::Event(_));
-        match bound.inbox.deliver(mail) {
+        let is_event = matches!(message, FromLink::Event(_));
+        match bound.inbox.deliver(message) {
             Delivery::Done => {}
             Delivery::Stuck => {
                 self.missed_events += u64::from(is_event);

@@ -69,7 +69,7 @@ impl PeerHandler for PeerReceiver {
                 }
                 PeerMessage::SignIn { .. } if node.takes_no_more_users() || !node.may_act() => PeerReply::NotNow,
                 PeerMessage::SignIn { flow, peer, secure } => match remote_flow(&node, from, flow, peer, secure) {
-                    Some(own) => sign_in::take_sign_in(&node, &own, &text),
+                    Some(local_flow) => sign_in::take_sign_in(&node, &local_flow, &text),
                     None => PeerReply::NotNow,
                 },
                 PeerMessage::Closed { flow, is_broken } => {
@@ -98,8 +98,8 @@ fn take(node: &Arc<Node>, from: String, flow: u64, peer: SocketAddr, secure: boo
     let Ok(mut message) = Message::parse(text) else { return PeerReply::NotMine };
     deadline::from_other_node(&mut message, node.clock.now());
     if is_out_of_dialog(&message) && message.method() == Some("CANCEL") {
-        let own = remote_flow(node, from, flow, peer, secure);
-        return match own.is_some_and(|own| sign_in::cancel_here(node, &own, message)) {
+        let local_flow = remote_flow(node, from, flow, peer, secure);
+        return match local_flow.is_some_and(|local_flow| sign_in::cancel_here(node, &local_flow, message)) {
             true => PeerReply::Taken,
             false => PeerReply::NotMine,
         };
@@ -109,9 +109,9 @@ fn take(node: &Arc<Node>, from: String, flow: u64, peer: SocketAddr, secure: boo
         return PeerReply::NotMine;
     }
     node.counters.count("relay", "taken");
-    let Some(own) = remote_flow(node, from, flow, peer, secure) else { return PeerReply::NotMine };
-    node.tap.received(|| own.ends(), &message);
-    router::receive(node, own.id, Box::new(message));
+    let Some(local_flow) = remote_flow(node, from, flow, peer, secure) else { return PeerReply::NotMine };
+    node.tap.received(|| local_flow.ends(), &message);
+    router::receive(node, local_flow.id, Box::new(message));
     PeerReply::Taken
 }
 

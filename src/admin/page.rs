@@ -121,7 +121,7 @@ pub(super) async fn index() -> Response {
 )]
 pub(super) async fn part(Path(name): Path<String>) -> Response {
     let name = ALIASES.iter().find(|(previous, _)| *previous == name).map_or(name.as_str(), |(_, present)| present);
-    match PARTS.iter().find(|(known, _, _)| *known == name) {
+    match PARTS.iter().find(|(candidate, _, _)| *candidate == name) {
         Some((_, kind, text)) => served(kind, text),
         None => (StatusCode::NOT_FOUND, "the page has no such part\n").into_response(),
     }

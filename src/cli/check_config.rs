@@ -66,11 +66,11 @@ impl Report {
     /// Like `of_file`, with the faults that do not prevent a start. A node without a name must still start after an
     /// upgrade, and one whose users file is held back starts with its copy.
     fn strict(path: &Path) -> Self {
-        let (Self { file, links, users, mut problems, .. }, config, directory) = Self::read(path);
+        let (Self { file, links, users, mut problems, .. }, config, users_file) = Self::read(path);
         for problem in problems.iter_mut().filter(|problem| problem.rule == NO_NAME) {
             problem.severity = Severity::Fault;
         }
-        problems.extend(directory.and_then(|directory| directory.loss_fault(&LastGood::of(&config))));
+        problems.extend(users_file.and_then(|users_file| users_file.loss_fault(&LastGood::of(&config))));
         let report = Self::new(file, problems);
         if report.is_good() { Self { links, users, ..report } } else { report }
     }
@@ -80,7 +80,7 @@ impl Report {
     pub fn read(path: &Path) -> (Self, Config, Option<DirectoryWatch>) {
         let checked = load(path);
         let mut problems = checked.problems;
-        let mut directory = None;
+        let mut users_file = None;
         if problems.iter().all(|problem| !matches!(problem.rule, "unreadable" | "syntax" | "too_long")) {
             problems.extend(named_files::check(&checked.config));
             // Do not report a fault of a `[[user]]` table a second time as a fault of the users.
@@ -89,7 +89,7 @@ impl Report {
             };
             let more = match DirectoryWatch::open(&checked.config, &checked.lines) {
                 Ok((read, warnings)) => {
-                    directory = Some(read);
+                    users_file = Some(read);
                     warnings
                 }
                 Err(faults) => faults,
@@ -110,7 +110,7 @@ impl Report {
             problems.extend(filter_fault(&checked.config));
             problems.extend(attribute_faults(&checked.config));
             problems.extend(presence::check(&checked.config.presence));
-            let (users, pools) = (directory.as_ref().map(|users| users.current()), &checked.config.presence.pools);
+            let (users, pools) = (users_file.as_ref().map(|users| users.current()), &checked.config.presence.pools);
             problems.extend(users.and_then(|users| presence::domains_without_pool(&users, pools)));
             for problem in problems.iter_mut().filter(|problem| problem.file.is_none()) {
                 problem.line = problem.line.or_else(|| checked.lines.of(&problem.key));
@@ -119,9 +119,9 @@ impl Report {
         let mut report = Self::new(path.display().to_string(), problems);
         if report.is_good() {
             report.links = Some(checked.config.cti.len());
-            report.users = directory.as_ref().map(|directory| directory.current().len());
+            report.users = users_file.as_ref().map(|users_file| users_file.current().len());
         }
-        (report, checked.config, directory)
+        (report, checked.config, users_file)
     }
 
     pub fn new(file: impl Into<String>, mut problems: Vec<Problem>) -> Self {

@@ -92,19 +92,19 @@ impl CheckDirectory {
             Ok(_) => directory.survey().await,
             Err(error) => Err(error),
         };
-        let mut troubles = Vec::new();
+        let mut problems = Vec::new();
         let survey = surveyed
-            .map_err(|error| troubles.push(Trouble::new(error.to_string(), error.remedy())))
+            .map_err(|error| problems.push(Trouble::new(error.to_string(), error.remedy())))
             .unwrap_or_default();
-        troubles.extend(directory.gaps().iter().map(|gap| Trouble::new(gap.to_string(), gap.remedy())));
+        problems.extend(directory.gaps().iter().map(|gap| Trouble::new(gap.to_string(), gap.remedy())));
         // A missing group for licenses is among the gaps.
         for group in survey.groups.iter().filter(|group| group.key != "licensed_group") {
             let no_role = |error: &Cause| Trouble::new(format!("{} gives no role: {error}", group.key), error.remedy());
-            troubles.extend(group.fault.as_ref().map(no_role));
+            problems.extend(group.fault.as_ref().map(no_role));
         }
         let people = directory.read_contacts().await.map(|people| people.len());
         let findings =
             Findings { has_lync: directory.has_lync(), reads_users: directory.reads_users(), people, survey };
-        Report::new(server, findings, troubles, directory.users(), directory.left_out(), self.numbers)
+        Report::new(server, findings, problems, directory.users(), directory.left_out(), self.numbers)
     }
 }

@@ -43,8 +43,8 @@ Exit status: 0 when every link logs in and users can see, make, answer and end c
 
 impl CheckPhones {
     pub fn run(&self, out: &mut impl Write, err: &mut impl Write) -> io::Result<ExitCode> {
-        let (checked, config, directory) = check_config::Report::read(&self.file);
-        let Some(directory) = directory.filter(|_| checked.is_good()) else {
+        let (checked, config, users_file) = check_config::Report::read(&self.file);
+        let Some(users_file) = users_file.filter(|_| checked.is_good()) else {
             err.write_all(checked.to_string().as_bytes())?;
             return Ok(ExitCode::FAILURE);
         };
@@ -56,7 +56,7 @@ impl CheckPhones {
             )?;
             return Ok(ExitCode::FAILURE);
         }
-        let report = gateway::block_on(self.check_links(&config, &directory));
+        let report = gateway::block_on(self.check_links(&config, &users_file));
         match self.json {
             true => writeln!(out, "{}", serde_json::to_string_pretty(&report)?)?,
             false => write!(out, "{report}")?,
@@ -65,28 +65,28 @@ impl CheckPhones {
     }
 
     /// Checks one link after the other. With two links at once, a phone would ring twice.
-    async fn check_links(&self, config: &Config, directory: &DirectoryWatch) -> Report {
+    async fn check_links(&self, config: &Config, users_file: &DirectoryWatch) -> Report {
         let mut links: Vec<LinkTestView> = Vec::new();
         for link in &config.cti {
             let system = config.system_of(link);
             let is_called = !links.iter().any(|earlier| earlier.system == system && earlier.trouble.is_none());
             let ring_from = self.ring_from.as_deref().filter(|_| is_called);
-            let phones = self.phones.iter().filter(|phone| self.is_of(phone, system.as_deref(), config, directory));
+            let phones = self.phones.iter().filter(|phone| self.is_of(phone, system.as_deref(), config, users_file));
             links.push(check_link(link, system.clone(), phones, ring_from).await);
         }
         Report::new(self.file.display().to_string(), links, &self.phones)
     }
 
     /// Whether a phone belongs to this system: by `--system`, else by its users, else every system counts.
-    fn is_of(&self, phone: &str, system: Option<&str>, config: &Config, directory: &DirectoryWatch) -> bool {
+    fn is_of(&self, phone: &str, system: Option<&str>, config: &Config, user_list: &DirectoryWatch) -> bool {
         if self.system.is_some() {
             return config.system_named(self.system.as_deref()).as_deref() == system;
         }
-        let directory = directory.current();
-        let known: Vec<_> = directory
+        let user_list = user_list.current();
+        let known: Vec<_> = user_list
             .systems()
             .into_iter()
-            .filter(|system| directory.line_of_device(phone, *system).is_some())
+            .filter(|system| user_list.line_of_device(phone, *system).is_some())
             .collect();
         known.is_empty() || known.contains(&system)
     }

@@ -50,8 +50,8 @@ impl Test {
             writeln!(err, "there is no lyncpin.toml here or in /etc/lyncpin -> name the configuration with --config")?;
             return Ok(ExitCode::FAILURE);
         };
-        let (report, config, directory) = Report::read(&file);
-        let (Some(directory), Ok(plan)) = (directory, dial_plan(&config)) else {
+        let (report, config, user_list) = Report::read(&file);
+        let (Some(user_list), Ok(plan)) = (user_list, dial_plan(&config)) else {
             err.write_all(report.to_string().as_bytes())?;
             return Ok(ExitCode::FAILURE);
         };
@@ -63,11 +63,11 @@ impl Test {
         for warning in report.problems.iter().filter(|problem| problem.rule == crate::directory::UNKNOWN_GROUP) {
             writeln!(err, "{warning}\n")?;
         }
-        let directory = directory.current();
+        let user_list = user_list.current();
         let mut status = ExitCode::SUCCESS;
         for number in &self.numbers {
             match Tel::parse(number) {
-                Ok(tel) => out.write_all(explain(&tel, &directory, &plan, &config, &link).as_bytes())?,
+                Ok(tel) => out.write_all(explain(&tel, &user_list, &plan, &config, &link).as_bytes())?,
                 Err(error) => {
                     writeln!(err, "{number:?} {error}")?;
                     status = ExitCode::FAILURE;
@@ -80,22 +80,22 @@ impl Test {
     /// `None`: the requested link does not exist.
     fn link(&self, config: &Config) -> Option<String> {
         match &self.link {
-            Some(asked) => config.cti.iter().any(|link| link.name == *asked).then(|| asked.clone()),
+            Some(requested) => config.cti.iter().any(|link| link.name == *requested).then(|| requested.clone()),
             None => Some(config.cti.first().map(|link| link.name.clone()).unwrap_or_default()),
         }
     }
 }
 
-fn explain(tel: &Tel, directory: &Directory, plan: &DialPlan, config: &Config, link: &str) -> String {
+fn explain(tel: &Tel, user_list: &Directory, plan: &DialPlan, config: &Config, link: &str) -> String {
     let system = config.system_of_link(link);
     let system = system.as_deref();
-    let numbers = Numbers { directory, plan, phone_context: &config.sip.phone_context, link, system };
+    let numbers = Numbers { directory: user_list, plan, phone_context: &config.sip.phone_context, link, system };
     let by = |Translated { by, .. }: Translated| by.to_string();
     let known = |is_known: bool, by: String| if is_known { "users: a colleague's phone".to_owned() } else { by };
     let text = tel.shown();
     let dialled = numbers.dialled(&text).unwrap_or_else(|error| format!("refused: it {error}"));
     let dialled_by = known(numbers.station(tel).is_some(), by(plan.dialled(tel, link)));
-    let is_colleague = !tel.is_global() && directory.line_of_device(&tel.number, system).is_some();
+    let is_colleague = !tel.is_global() && user_list.line_of_device(&tel.number, system).is_some();
     let shown_by = known(is_colleague, by(plan.shown(tel, link)));
     let shown = numbers.shown(&tel.number);
     format!(

@@ -75,7 +75,7 @@ impl Serve {
                      are refused; raise LimitNOFILE of the unit (or `ulimit -Hn`), or lower flows_max"
                 );
             }
-            let (mut config, directory) = (prepared.config, prepared.directory);
+            let (mut config, users_file) = (prepared.config, prepared.directory);
             let pbx = match embedded::start(&mut config).await {
                 Ok(pbx) => pbx,
                 Err(error) => {
@@ -84,7 +84,7 @@ impl Serve {
                 }
             };
             let starting = StartingBackend::of(&config);
-            let admin = match open_admin_api(&config, directory.copies().cloned(), starting.clone()).await {
+            let admin = match open_admin_api(&config, users_file.copies().cloned(), starting.clone()).await {
                 Ok(admin) => admin,
                 Err(error) => {
                     writeln!(err, "lyncpin: {}", chain(&error))?;
@@ -95,7 +95,7 @@ impl Serve {
             let mut is_first = true;
             let mut serve_in_one_mode = async || {
                 let options = Options { arbiters: threads, ..Options::default() };
-                let start = Gateway::start_as(&mut membership, config.clone(), directory.clone(), options);
+                let start = Gateway::start_as(&mut membership, config.clone(), users_file.clone(), options);
                 let started = tokio::select! {
                     started = while_starting(&starting, start) => started,
                     // The node has no users yet and may be waiting for other voters, so it exits at once.
@@ -110,7 +110,7 @@ impl Serve {
                 };
                 admin.switch_to(gateway.backend());
                 if std::mem::take(&mut is_first) {
-                    after_first_start(&gateway, &directory);
+                    after_first_start(&gateway, &users_file);
                 }
                 if is_demo {
                     print_addresses(out, &gateway, pbx.as_ref())?;
@@ -140,15 +140,15 @@ impl Serve {
         let Some(path) = &self.config else {
             let config = Config::embedded();
             return match DirectoryWatch::open(&config, &Lines::default()) {
-                Ok((directory, problems)) => Ok(Prepared { config, directory: Arc::new(directory), problems }),
+                Ok((users_file, problems)) => Ok(Prepared { config, directory: Arc::new(users_file), problems }),
                 Err(problems) => Err(Report::new("the built-in configuration", problems)),
             };
         };
         match Report::read(path) {
-            (report, config, Some(directory)) if report.is_good() => {
-                let (directory, more) = directory.keeping(LastGood::of(&config));
+            (report, config, Some(users_file)) if report.is_good() => {
+                let (users_file, more) = users_file.keeping(LastGood::of(&config));
                 let problems = report.problems.into_iter().chain(more).collect();
-                Ok(Prepared { config, directory: Arc::new(directory), problems })
+                Ok(Prepared { config, directory: Arc::new(users_file), problems })
             }
             (report, ..) => work_around(path, report),
         }
@@ -163,13 +163,13 @@ fn work_around(path: &Path, report: Report) -> Result<Prepared, Report> {
     if checked.has_faults() || !copies.has_started() {
         return Err(report);
     }
-    let Ok((directory, reported)) = DirectoryWatch::begin(&checked.config, &checked.lines, copies) else {
+    let Ok((users_file, reported)) = DirectoryWatch::begin(&checked.config, &checked.lines, copies) else {
         return Err(report);
     };
     // The report already contains all other problems.
     let more = reported.into_iter().filter(|problem| problem.rule == NO_COPY);
     let problems = report.problems.into_iter().chain(more).collect();
-    Ok(Prepared { config: checked.config, directory: Arc::new(directory), problems })
+    Ok(Prepared { config: checked.config, directory: Arc::new(users_file), problems })
 }
 
 /// Logs a problem with which the node starts nevertheless.
@@ -202,8 +202,8 @@ fn print_addresses(out: &mut impl Write, gateway: &Gateway, pbx: Option<&PbxLab>
     out.flush()
 }
 
-fn after_first_start(gateway: &Gateway, directory: &DirectoryWatch) {
-    if let Some(Err(error)) = directory.copies().map(LastGood::serves) {
+fn after_first_start(gateway: &Gateway, users_file: &DirectoryWatch) {
+    if let Some(Err(error)) = users_file.copies().map(LastGood::serves) {
         warn!(reason = %error, "the next start cannot work around a broken file: nothing can be kept in [node] data_dir");
     }
     if let Some(pair) = &gateway.node().pair {

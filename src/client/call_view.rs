@@ -145,45 +145,45 @@ impl CallView {
 
     /// Applies one event. The same view and event always give the same view and surprises.
     pub fn apply(&mut self, event: &Event) -> Vec<Surprise> {
-        let mut surprises = Vec::new();
+        let mut unexpected = Vec::new();
         let body = &event.body;
         let name = body.name();
         match body {
             EventBody::Forwarding { forwarding_type, on, to, .. } => {
                 self.forwarding = on.then(|| (forwarding_type.clone(), to.clone()));
-                return surprises;
+                return unexpected;
             }
             EventBody::DoNotDisturb { on, .. } => {
                 self.do_not_disturb = *on;
-                return surprises;
+                return unexpected;
             }
             EventBody::MessageWaiting { on, .. } => {
                 self.message_waiting = *on;
-                return surprises;
+                return unexpected;
             }
             EventBody::BackInService { .. } => {
                 self.is_in_service = true;
-                return surprises;
+                return unexpected;
             }
             EventBody::OutOfService { .. } => {
                 self.is_in_service = false;
-                return surprises;
+                return unexpected;
             }
             EventBody::MonitorStopped => {
                 self.is_monitored = false;
                 self.calls.clear();
-                return surprises;
+                return unexpected;
             }
             _ => {}
         }
-        let (Some(connection), local) = (body.connection(), event.local()) else { return surprises };
+        let (Some(connection), local) = (body.connection(), event.local()) else { return unexpected };
         if connection.call.is_empty() {
             return vec![Surprise::NoCallId { event: name }];
         }
         match body {
             EventBody::Transferred { primary, secondary, connections, .. } => {
                 let items: Vec<&ConnectionListItem> = connections.iter().collect();
-                self.merge(primary, secondary.as_ref(), &items, local, body, &mut surprises);
+                self.merge(primary, secondary.as_ref(), &items, local, body, &mut unexpected);
             }
             EventBody::Conferenced { primary, secondary, connections, .. } => {
                 let items: Vec<&ConnectionListItem> = connections.iter().collect();
@@ -193,12 +193,12 @@ impl CallView {
                     &items,
                     local.or(Some(LocalState::Connected)),
                     body,
-                    &mut surprises,
+                    &mut unexpected,
                 );
             }
-            _ => self.follow(connection, local, body, &mut surprises),
+            _ => self.follow(connection, local, body, &mut unexpected),
         }
-        surprises
+        unexpected
     }
 
     /// Applies an event about one call.
@@ -207,13 +207,13 @@ impl CallView {
         connection: &ConnectionId,
         reported: Option<LocalState>,
         body: &EventBody,
-        surprises: &mut Vec<Surprise>,
+        unexpected: &mut Vec<Surprise>,
     ) {
         let line = self.line.clone();
         let is_own = connection.device == *line || connection.device.is_empty();
-        let Some(at) = self.place(&connection.call, body, surprises) else { return };
+        let Some(at) = self.place(&connection.call, body, unexpected) else { return };
         let call = &mut self.calls[at];
-        call.check(body, is_own, surprises);
+        call.check(body, is_own, unexpected);
         call.note(body);
         let rang = call.phase() == Phase::Alerting && !call.is_outgoing;
         let mut local = reported;
@@ -305,9 +305,9 @@ impl CallView {
         items: &[&ConnectionListItem],
         reported: Option<LocalState>,
         body: &EventBody,
-        surprises: &mut Vec<Surprise>,
+        unexpected: &mut Vec<Surprise>,
     ) {
-        let Some(at) = self.place(&primary.call, body, surprises) else { return };
+        let Some(at) = self.place(&primary.call, body, unexpected) else { return };
         let mut merged = self.calls.remove(at);
         let mut gone = vec![merged.id.clone()];
         if let Some(secondary) = secondary.filter(|s| s.call != primary.call && !s.call.is_empty()) {
@@ -318,7 +318,7 @@ impl CallView {
                     merged.set_party(&party.device, party.state);
                 }
             } else if reported == Some(LocalState::Null) {
-                surprises.push(Surprise::UnknownCall { call: secondary.call.clone(), event: body.name() });
+                unexpected.push(Surprise::UnknownCall { call: secondary.call.clone(), event: body.name() });
             }
         }
         if reported == Some(LocalState::Null) {
@@ -332,9 +332,9 @@ impl CallView {
                 named.or(i.endpoint.as_ref().and_then(DeviceRef::as_device))
             });
             let line = &self.line;
-            let known = std::mem::take(&mut merged.parties);
+            let existing = std::mem::take(&mut merged.parties);
             for device in others.filter(|d| **d != **line) {
-                let state = known.iter().find(|p| p.device == device).map_or(LocalState::Connected, |p| p.state);
+                let state = existing.iter().find(|p| p.device == device).map_or(LocalState::Connected, |p| p.state);
                 merged.set_party(device, state);
             }
         }
@@ -350,13 +350,13 @@ impl CallView {
     }
 
     /// Returns the index of the call. Adds the call if the event may begin one.
-    fn place(&mut self, id: &str, body: &EventBody, surprises: &mut Vec<Surprise>) -> Option<usize> {
+    fn place(&mut self, id: &str, body: &EventBody, unexpected: &mut Vec<Surprise>) -> Option<usize> {
         if let Some(at) = self.calls.iter().position(|c| c.id == id) {
             return Some(at);
         }
         let event = body.name();
         if self.has_ended(id) {
-            surprises.push(Surprise::AfterEnd { call: id.to_owned(), event });
+            unexpected.push(Surprise::AfterEnd { call: id.to_owned(), event });
             return None;
         }
         // A forwarded phone gets only this one event, for a call that never rang there.
@@ -373,7 +373,7 @@ impl CallView {
                 | EventBody::Bridged { .. }
         );
         if !begins && !passes_by {
-            surprises.push(Surprise::UnknownCall { call: id.to_owned(), event });
+            unexpected.push(Surprise::UnknownCall { call: id.to_owned(), event });
             if matches!(body, EventBody::ConnectionCleared { .. } | EventBody::CallCleared { .. }) {
                 return None;
             }
@@ -429,26 +429,26 @@ impl Call {
     }
 
     /// Reports the event if it cannot follow the previous events of this call.
-    fn check(&mut self, body: &EventBody, is_own: bool, surprises: &mut Vec<Surprise>) {
+    fn check(&mut self, body: &EventBody, is_own: bool, unexpected: &mut Vec<Surprise>) {
         let event = body.name();
         let call = || self.id.clone();
         if self.last.as_deref() == Some(body) && !classify::may_repeat(body) {
-            surprises.push(Surprise::Repeated { call: call(), event });
+            unexpected.push(Surprise::Repeated { call: call(), event });
             return;
         }
         let after = self.events.last().copied().unwrap_or("nothing");
         let rank = classify::set_up_rank(body);
         if rank != 0 && rank < self.set_up_rank && !classify::rings_again(body) {
-            surprises.push(Surprise::OutOfOrder { call: call(), event, after });
+            unexpected.push(Surprise::OutOfOrder { call: call(), event, after });
         }
         let was_held = self.local == LocalState::Hold;
         let is_early = matches!(self.local, LocalState::Initiated | LocalState::Alerting) && !self.events.is_empty();
         match body {
             EventBody::Retrieved { .. } if is_own && !was_held && !self.events.is_empty() => {
-                surprises.push(Surprise::OutOfOrder { call: call(), event, after });
+                unexpected.push(Surprise::OutOfOrder { call: call(), event, after });
             }
             EventBody::Held { .. } if is_own && (was_held || is_early) => {
-                surprises.push(Surprise::OutOfOrder { call: call(), event, after });
+                unexpected.push(Surprise::OutOfOrder { call: call(), event, after });
             }
             _ => {}
         }
@@ -464,9 +464,9 @@ impl Call {
     }
 
     fn name(&mut self, calling: &DeviceRef, called: &DeviceRef) {
-        for (known, reported) in [(&mut self.calling, calling), (&mut self.called, called)] {
+        for (current, reported) in [(&mut self.calling, calling), (&mut self.called, called)] {
             if *reported != DeviceRef::NotKnown {
-                *known = reported.clone();
+                *current = reported.clone();
             }
         }
     }

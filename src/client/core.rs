@@ -149,8 +149,8 @@ impl Core {
 
     /// Opens the same request again, unchanged, after its flow was lost.
     pub fn reopen(&mut self, cseq: u32, method: &'static str, service: Option<Service>, message: &Message) -> Ready {
-        let known = self.settled.iter().position(|s| s.cseq == cseq && s.method == method);
-        let branch = known.and_then(|at| self.settled.remove(at)).map(|s| s.branch).unwrap_or_default();
+        let existing = self.settled.iter().position(|s| s.cseq == cseq && s.method == method);
+        let branch = existing.and_then(|at| self.settled.remove(at)).map(|s| s.branch).unwrap_or_default();
         let via = message.headers.fields("Via").map(str::to_owned).collect();
         let (waiter, answer) = oneshot::channel();
         self.open.push(Open { cseq, method, service, via, branch, flow: None, was_repeated: true, waiter });
@@ -365,9 +365,9 @@ impl Core {
             violations.push(Violation::UnreadableBody { cseq: open.cseq });
             return None;
         };
-        let (asked, answered) = (service.name(), outcome.name());
-        if answered.strip_suffix("Response") != Some(asked) && !matches!(outcome, Outcome::Failed(_)) {
-            violations.push(Violation::WrongOutcome { service: asked, outcome: answered });
+        let (requested, answered) = (service.name(), outcome.name());
+        if answered.strip_suffix("Response") != Some(requested) && !matches!(outcome, Outcome::Failed(_)) {
+            violations.push(Violation::WrongOutcome { service: requested, outcome: answered });
             return None;
         }
         match (&outcome, service) {

@@ -149,8 +149,8 @@ impl Dialog {
         let to = message.headers.to().ok();
         let tag = to.as_ref().and_then(|t| t.tag()).unwrap_or_default();
         match &self.remote_tag {
-            Some(known) if known != tag && (is_success || !tag.is_empty()) => {
-                violations.push(Violation::RemoteTagChanged { expected: known.clone(), got: tag.to_owned() });
+            Some(existing) if existing != tag && (is_success || !tag.is_empty()) => {
+                violations.push(Violation::RemoteTagChanged { expected: existing.clone(), got: tag.to_owned() });
             }
             None if is_success => self.remote_tag = Some(tag.to_owned()),
             _ => {}
@@ -168,8 +168,8 @@ impl Dialog {
         // The gateway's tag is unknown before the answer to the INVITE. With several flows an event can
         // overtake that answer.
         match &self.remote_tag {
-            Some(known) if known != remote => {
-                violations.push(Violation::RemoteTagChanged { expected: known.clone(), got: remote.to_owned() });
+            Some(existing) if existing != remote => {
+                violations.push(Violation::RemoteTagChanged { expected: existing.clone(), got: remote.to_owned() });
                 false
             }
             _ => true,
@@ -218,7 +218,7 @@ impl Dialog {
             violations.push(Violation::WrongRequestUri { got: uri.to_owned() });
         }
         let routes: Vec<&str> = headers.values("Route").collect();
-        let is = |wanted: &Arc<[String]>| routes.iter().copied().eq(wanted.iter().map(String::as_str));
+        let is = |expected: &Arc<[String]>| routes.iter().copied().eq(expected.iter().map(String::as_str));
         if !is(&self.record_route) && !self.next_record_route.as_ref().is_some_and(is) {
             violations.push(Violation::WrongRoute { cseq, got: routes.iter().map(|r| (*r).to_owned()).collect() });
         }

@@ -217,13 +217,13 @@ impl FakeGateway {
         self.received().iter().map(|(_, message)| brief(message)).collect()
     }
 
-    /// Waits until `look` returns `Some` for the messages received so far.
-    pub async fn until<T>(&self, mut look: impl FnMut(&[(usize, Message)]) -> Option<T>) -> T {
+    /// Waits until `inspect` returns `Some` for the messages received so far.
+    pub async fn until<T>(&self, mut inspect: impl FnMut(&[(usize, Message)]) -> Option<T>) -> T {
         loop {
             let seen = self.seen.notified();
             tokio::pin!(seen);
             seen.as_mut().enable();
-            if let Some(found) = look(&self.state().received) {
+            if let Some(found) = inspect(&self.state().received) {
                 return found;
             }
             seen.await;

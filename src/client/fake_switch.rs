@@ -54,7 +54,7 @@ fn cleared(connection: ConnectionId, local: LocalState) -> EventBody {
 impl Switch {
     pub fn serve(&mut self, line: &str, service: &Service) -> (Outcome, Events) {
         let refused = || (Outcome::Failed(Failure::Operation("invalidCallID".to_owned())), Vec::new());
-        let own = |call: u32| ConnectionId::new(call.to_string(), line);
+        let local_connection = |call: u32| ConnectionId::new(call.to_string(), line);
         let find = |calls: &BTreeMap<u32, [String; 2]>, id: &str| {
             let call: u32 = id.parse().ok()?;
             calls.get(&call).filter(|p| p.iter().any(|l| l == line)).map(|p| (call, p.clone()))
@@ -65,7 +65,7 @@ impl Switch {
                 let (id, parties) = (self.last, [calling.clone(), called.clone()]);
                 let far = ConnectionId::new(id.to_string(), called.as_str());
                 let originated = EventBody::Originated {
-                    connection: own(id),
+                    connection: local_connection(id),
                     calling: device(calling),
                     called: device(called),
                     local: Some(LocalState::Connected),
@@ -81,18 +81,19 @@ impl Switch {
                     notices.push((calling.clone(), established(far, &parties)));
                 }
                 self.calls.insert(id, parties);
-                (Outcome::MakeCall { calling: own(id) }, notices)
+                (Outcome::MakeCall { calling: local_connection(id) }, notices)
             }
             Service::AnswerCall { call } => {
                 let Some((id, parties)) = find(&self.calls, &call.call) else { return refused() };
-                let notices = parties.iter().map(|to| (to.clone(), established(own(id), &parties))).collect();
+                let notices =
+                    parties.iter().map(|to| (to.clone(), established(local_connection(id), &parties))).collect();
                 (Outcome::AnswerCall, notices)
             }
             Service::HoldCall { call } | Service::RetrieveCall { call } => {
                 let Some((id, parties)) = find(&self.calls, &call.call) else { return refused() };
                 let is_hold = matches!(service, Service::HoldCall { .. });
                 let notices = parties.iter().map(|to| {
-                    let (connection, cause) = (own(id), "normal".to_owned());
+                    let (connection, cause) = (local_connection(id), "normal".to_owned());
                     let local = Some(if is_hold && to == line { LocalState::Hold } else { LocalState::Connected });
                     let body = match is_hold {
                         true => EventBody::Held { connection, holding: device(line), local, cause },
@@ -107,7 +108,7 @@ impl Switch {
                 self.calls.remove(&id);
                 let notices = parties.iter().flat_map(|to| {
                     let theirs = cleared(ConnectionId::new(id.to_string(), to.as_str()), LocalState::Null);
-                    let far = (to != line).then(|| (to.clone(), cleared(own(id), LocalState::Connected)));
+                    let far = (to != line).then(|| (to.clone(), cleared(local_connection(id), LocalState::Connected)));
                     far.into_iter().chain([(to.clone(), theirs)])
                 });
                 (Outcome::ClearConnection, notices.collect())
@@ -124,7 +125,7 @@ impl Switch {
                     endpoint: Some(DeviceRef::device(device)),
                 };
                 let transferred = |local| EventBody::Transferred {
-                    primary: own(id),
+                    primary: local_connection(id),
                     secondary: None,
                     transferring: device(line),
                     transferred_to: device(to),

@@ -66,7 +66,7 @@ pub(super) struct Shared {
     malformed: AtomicU64,
     lost: AtomicU64,
     /// Why the last connection failed or ended.
-    trouble: Mutex<Option<String>>,
+    last_error: Mutex<Option<String>>,
     listening: Mutex<Option<AbortHandle>>,
 }
 
@@ -95,7 +95,7 @@ impl FrontEnd {
             accepts_stray_events: AtomicBool::new(false),
             malformed: AtomicU64::new(0),
             lost: AtomicU64::new(0),
-            trouble: Mutex::default(),
+            last_error: Mutex::default(),
             listening: Mutex::default(),
         };
         Self { shared: Arc::new(shared) }
@@ -229,7 +229,7 @@ impl FrontEnd {
 
     /// Why the last connection failed, or ended without being closed here.
     pub fn trouble(&self) -> Option<String> {
-        self.shared.trouble.lock().clone()
+        self.shared.last_error.lock().clone()
     }
 }
 
@@ -328,22 +328,22 @@ impl Shared {
     }
 
     /// The flow for a user's next message. Waits for one until `deadline`.
-    pub async fn flow_for(&self, wanted: Option<FlowId>, deadline: Instant) -> Option<FlowSender> {
+    pub async fn flow_for(&self, preferred: Option<FlowId>, deadline: Instant) -> Option<FlowSender> {
         loop {
             let changed = self.flows_changed.notified();
             tokio::pin!(changed);
             changed.as_mut().enable();
-            if let Some(flow) = self.pick(wanted) {
+            if let Some(flow) = self.pick(preferred) {
                 return Some(flow);
             }
             tokio::time::timeout_at(deadline, changed).await.ok()?;
         }
     }
 
-    fn pick(&self, wanted: Option<FlowId>) -> Option<FlowSender> {
+    fn pick(&self, preferred: Option<FlowId>) -> Option<FlowSender> {
         let flows = self.flows();
         if self.options.spread == Spread::ByUser
-            && let Some(flow) = flows.iter().find(|f| Some(f.id) == wanted)
+            && let Some(flow) = flows.iter().find(|f| Some(f.id) == preferred)
         {
             return Some(flow.clone());
         }
@@ -412,7 +412,7 @@ impl Shared {
     }
 
     fn set_trouble(&self, reason: String) {
-        *self.trouble.lock() = Some(reason);
+        *self.last_error.lock() = Some(reason);
     }
 
     fn flow_ended(&self, id: FlowId, end: &FlowEnd) {

@@ -137,13 +137,13 @@ impl Core {
         }
         self.events += 1;
         self.check_event(&event.body, violations);
-        let mut surprises = self.view.apply(&event);
+        let mut unexpected = self.view.apply(&event);
         if matches!(event.body, EventBody::ConnectionCleared { .. } | EventBody::CallCleared { .. }) {
             // If both nodes are lost after the answer to MakeCall, the end of the call may be its first event.
             let is_placed = |id: &str| self.placed.iter().any(|placed| placed.call == id);
-            surprises.retain(|one| !matches!(one, Surprise::UnknownCall { call, .. } if is_placed(call)));
+            unexpected.retain(|one| !matches!(one, Surprise::UnknownCall { call, .. } if is_placed(call)));
         }
-        violations.extend(surprises.into_iter().map(Violation::Call));
+        violations.extend(unexpected.into_iter().map(Violation::Call));
         if event.body == EventBody::MonitorStopped {
             self.xref = None;
         }

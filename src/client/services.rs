@@ -7,7 +7,7 @@ use crate::csta::{ConnectionId, Service};
 type Answered = Result<Reply, Unanswered>;
 
 impl RccUser {
-    fn own(&self, call: &str) -> ConnectionId {
+    fn local_connection(&self, call: &str) -> ConnectionId {
         ConnectionId::new(call, self.line())
     }
 
@@ -23,63 +23,74 @@ impl RccUser {
     }
 
     pub async fn answer(&self, call: &str) -> Answered {
-        self.invoke(Service::AnswerCall { call: self.own(call) }).await
+        self.invoke(Service::AnswerCall { call: self.local_connection(call) }).await
     }
 
     /// ClearConnection: this user leaves the call.
     pub async fn hang_up(&self, call: &str) -> Answered {
-        self.invoke(Service::ClearConnection { connection: self.own(call), reason: None }).await
+        self.invoke(Service::ClearConnection { connection: self.local_connection(call), reason: None }).await
     }
 
     /// ClearCall: all parties leave the call.
     pub async fn clear_call(&self, call: &str) -> Answered {
-        self.invoke(Service::ClearCall { call: self.own(call) }).await
+        self.invoke(Service::ClearCall { call: self.local_connection(call) }).await
     }
 
     pub async fn hold(&self, call: &str) -> Answered {
-        self.invoke(Service::HoldCall { call: self.own(call) }).await
+        self.invoke(Service::HoldCall { call: self.local_connection(call) }).await
     }
 
     pub async fn retrieve(&self, call: &str) -> Answered {
-        self.invoke(Service::RetrieveCall { call: self.own(call) }).await
+        self.invoke(Service::RetrieveCall { call: self.local_connection(call) }).await
     }
 
     /// Swaps the two calls.
     pub async fn alternate(&self, held: &str, active: &str) -> Answered {
-        self.invoke(Service::AlternateCall { held: self.own(held), active: self.own(active) }).await
+        self.invoke(Service::AlternateCall { held: self.local_connection(held), active: self.local_connection(active) })
+            .await
     }
 
     /// Ends the active call and goes back to the held one.
     pub async fn reconnect(&self, active: &str, held: &str) -> Answered {
-        self.invoke(Service::ReconnectCall { active: self.own(active), held: self.own(held) }).await
-    }
-
-    pub async fn consult(&self, call: &str, to: &str) -> Answered {
-        self.invoke(Service::ConsultationCall { existing: self.own(call), consulted: to.to_owned(), correlator: None })
+        self.invoke(Service::ReconnectCall { active: self.local_connection(active), held: self.local_connection(held) })
             .await
     }
 
+    pub async fn consult(&self, call: &str, to: &str) -> Answered {
+        self.invoke(Service::ConsultationCall {
+            existing: self.local_connection(call),
+            consulted: to.to_owned(),
+            correlator: None,
+        })
+        .await
+    }
+
     pub async fn transfer(&self, held: &str, active: &str) -> Answered {
-        self.invoke(Service::TransferCall { held: self.own(held), active: self.own(active) }).await
+        self.invoke(Service::TransferCall { held: self.local_connection(held), active: self.local_connection(active) })
+            .await
     }
 
     pub async fn blind_transfer(&self, call: &str, to: &str) -> Answered {
-        self.invoke(Service::SingleStepTransferCall { active: self.own(call), to: to.to_owned() }).await
+        self.invoke(Service::SingleStepTransferCall { active: self.local_connection(call), to: to.to_owned() }).await
     }
 
     /// Sends a ringing call elsewhere.
     pub async fn deflect(&self, call: &str, to: &str) -> Answered {
-        self.invoke(Service::DeflectCall { call: self.own(call), to: to.to_owned() }).await
+        self.invoke(Service::DeflectCall { call: self.local_connection(call), to: to.to_owned() }).await
     }
 
     pub async fn conference(&self, held: &str, active: &str) -> Answered {
-        self.invoke(Service::ConferenceCall { held: self.own(held), active: self.own(active) }).await
+        self.invoke(Service::ConferenceCall {
+            held: self.local_connection(held),
+            active: self.local_connection(active),
+        })
+        .await
     }
 
     /// SingleStepConferenceCall.
     pub async fn join(&self, call: &str, device: &str) -> Answered {
         self.invoke(Service::SingleStepConferenceCall {
-            active: self.own(call),
+            active: self.local_connection(call),
             join: device.to_owned(),
             participation: None,
         })
@@ -87,7 +98,11 @@ impl RccUser {
     }
 
     pub async fn send_digits(&self, call: &str, characters: &str) -> Answered {
-        self.invoke(Service::GenerateDigits { connection: self.own(call), characters: characters.to_owned() }).await
+        self.invoke(Service::GenerateDigits {
+            connection: self.local_connection(call),
+            characters: characters.to_owned(),
+        })
+        .await
     }
 
     /// `forwardImmediate`; `None` switches it off.
@@ -118,7 +133,7 @@ impl RccUser {
     }
 
     pub async fn snapshot_call(&self, call: &str) -> Answered {
-        self.invoke(Service::SnapshotCall { call: self.own(call) }).await
+        self.invoke(Service::SnapshotCall { call: self.local_connection(call) }).await
     }
 
     pub async fn set_message_waiting(&self, on: bool) -> Answered {

@@ -221,8 +221,8 @@ impl RccUser {
         let mut sent: Option<(u32, Message)> = None;
         loop {
             let late = if sent.is_some() { Unanswered::TimedOut } else { Unanswered::NotSent };
-            let wanted = self.state.core().flow;
-            let Some(flow) = shared.flow_for(wanted, deadline).await else { return Err(late) };
+            let preferred = self.state.core().flow;
+            let Some(flow) = shared.flow_for(preferred, deadline).await else { return Err(late) };
             let room = match timeout_at(deadline, flow.queue.reserve()).await {
                 Ok(Ok(room)) => room,
                 Ok(Err(_)) => continue,
@@ -264,14 +264,14 @@ impl RccUser {
         }
     }
 
-    /// Waits until `look` returns `Some` for the view. Returns `None` after `within`.
-    pub async fn until<T>(&self, within: Duration, mut look: impl FnMut(&CallView) -> Option<T>) -> Option<T> {
+    /// Waits until `inspect` returns `Some` for the view. Returns `None` after `within`.
+    pub async fn until<T>(&self, within: Duration, mut inspect: impl FnMut(&CallView) -> Option<T>) -> Option<T> {
         let deadline = Instant::now() + within;
         loop {
             let changed = self.state.changed.notified();
             tokio::pin!(changed);
             changed.as_mut().enable();
-            if let Some(found) = self.with_view(&mut look) {
+            if let Some(found) = self.with_view(&mut inspect) {
                 return Some(found);
             }
             timeout_at(deadline, changed).await.ok()?;
@@ -282,8 +282,8 @@ impl RccUser {
         self.state.core().view.clone()
     }
 
-    pub fn with_view<T>(&self, look: impl FnOnce(&CallView) -> T) -> T {
-        look(&self.state.core().view)
+    pub fn with_view<T>(&self, inspect: impl FnOnce(&CallView) -> T) -> T {
+        inspect(&self.state.core().view)
     }
 
     /// The gateway's faults so far, oldest first, at most [`super::VIOLATIONS_MAX`].

@@ -50,7 +50,7 @@ impl LastGood {
     /// Replaces a copy, unless it is the same already.
     pub fn keep(&self, name: &str, bytes: &[u8]) -> io::Result<()> {
         let path = self.path(name);
-        if fs::read(&path).is_ok_and(|known| known == bytes) {
+        if fs::read(&path).is_ok_and(|stored| stored == bytes) {
             return Ok(());
         }
         DirBuilder::new().recursive(true).mode(0o700).create(&self.folder)?;

@@ -140,10 +140,10 @@ fn certificates(config: &Config, n: usize, found: &mut Vec<Problem>) {
         return;
     }
     let files = [("cert", &pool.cert, &tls.cert), ("key", &pool.key, &tls.key), ("ca", &pool.ca, &tls.ca)];
-    for (name, own, general) in files {
+    for (name, specific, general) in files {
         // A certificate and its key belong together.
         let is_half = name != "ca" && pool.cert.is_some() != pool.key.is_some();
-        if own.is_none() && (general.is_none() || is_half) {
+        if specific.is_none() && (general.is_none() || is_half) {
             found.push(
                 Problem::fault("no_certificate", key(name))
                     .allowed(format!("{} needs certificates of both sides", pool.subject()))

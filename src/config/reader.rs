@@ -178,9 +178,9 @@ impl<'i> Input<'i> {
             );
             return;
         }
-        let distance = |known: &str| strsim::damerau_levenshtein(name, known);
-        let near = siblings.iter().copied().min_by_key(|known| distance(known));
-        let near = near.filter(|known| distance(known) <= 2.max(name.len() / 3));
+        let distance = |candidate: &str| strsim::damerau_levenshtein(name, candidate);
+        let near = siblings.iter().copied().min_by_key(|candidate| distance(candidate));
+        let near = near.filter(|candidate| distance(candidate) <= 2.max(name.len() / 3));
         let elsewhere = self.known.iter().find(|path| path.rsplit('.').next() == Some(name));
         let problem = problem.allowed("there is no such key");
         self.report(match (near, elsewhere) {
@@ -206,12 +206,12 @@ pub(super) struct Reader<'r, 'i, 't> {
     input: &'r Input<'i>,
     table: &'r DeTable<'t>,
     path: String,
-    asked: Vec<&'static str>,
+    requested_keys: Vec<&'static str>,
 }
 
 impl<'r, 'i, 't> Reader<'r, 'i, 't> {
     pub fn new(input: &'r Input<'i>, table: &'r DeTable<'t>, path: &str) -> Self {
-        Self { input, table, path: path.to_owned(), asked: Vec::new() }
+        Self { input, table, path: path.to_owned(), requested_keys: Vec::new() }
     }
 
     fn key(&self, name: &str) -> String {
@@ -219,7 +219,7 @@ impl<'r, 'i, 't> Reader<'r, 'i, 't> {
     }
 
     pub fn optional<T: Setting>(&mut self, name: &'static str, allowed: &str) -> Option<T> {
-        self.asked.push(name);
+        self.requested_keys.push(name);
         let (key, value) = self.table.iter().find(|(key, _)| key.get_ref() == name)?;
         let path = self.key(name);
         match self.input.note(&path, &key.span()) {
@@ -263,8 +263,8 @@ impl<'r, 'i, 't> Reader<'r, 'i, 't> {
     pub fn finish(self) {
         for (key, value) in self.table {
             let name: &str = key.get_ref();
-            if !self.asked.contains(&name) {
-                self.input.unknown(&self.key(name), &key.span(), value, &self.asked);
+            if !self.requested_keys.contains(&name) {
+                self.input.unknown(&self.key(name), &key.span(), value, &self.requested_keys);
             }
         }
     }

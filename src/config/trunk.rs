@@ -119,7 +119,7 @@ impl Trunk {
 
     /// Certificates for listeners and connections: the trunk's own, or those of `[sip.tls]`.
     pub fn tls(&self, general: &Tls) -> Tls {
-        let or = |own: &Option<PathBuf>, general: &Option<PathBuf>| own.clone().or_else(|| general.clone());
+        let or = |specific: &Option<PathBuf>, general: &Option<PathBuf>| specific.clone().or_else(|| general.clone());
         let (cert, key) = match self.cert {
             Some(_) => (self.cert.clone(), self.key.clone()),
             None => (general.cert.clone(), general.key.clone()),
@@ -234,17 +234,17 @@ fn listeners(config: &Config, found: &mut Vec<Problem>) {
 /// Peers send the later messages of a call to the name in our Contact. `localhost` is the peer itself.
 fn own_name(config: &Config, found: &mut Vec<Problem>) {
     let trunk = &config.trunk;
-    let own = trunk.fqdn.as_ref().unwrap_or(&config.sip.fqdn);
+    let trunk_fqdn = trunk.fqdn.as_ref().unwrap_or(&config.sip.fqdn);
     let is_far = |peer: &&TrunkPeer| !peer.address.host.is_empty() && !peer.address.is_loopback();
-    let Some(far) = trunk.peers.iter().find(is_far).filter(|_| is_loopback(own.as_str())) else { return };
+    let Some(far) = trunk.peers.iter().find(is_far).filter(|_| is_loopback(trunk_fqdn.as_str())) else { return };
     let problem = Problem::fault("no_trunk_name", "trunk.fqdn");
     let problem = match &trunk.fqdn {
-        Some(own) => problem.value(format!("{:?}", own.as_str())),
+        Some(trunk_fqdn) => problem.value(format!("{:?}", trunk_fqdn.as_str())),
         None => problem,
     };
     found.push(
         problem
-            .allowed(format!("{:?} could not end calls: it would look for the gateway at {own}", far.name))
+            .allowed(format!("{:?} could not end calls: it would look for the gateway at {trunk_fqdn}", far.name))
             .remedy("write the gateway's name in the Lync topology: fqdn = \"gw.contoso.com\""),
     );
 }
@@ -286,7 +286,9 @@ fn peers(config: &Config, found: &mut Vec<Problem>) {
             );
         }
         credentials(peer, key, found);
-        if let Some(link) = peer.link.as_ref().filter(|link| config.cti.iter().all(|known| known.name != **link)) {
+        if let Some(link) =
+            peer.link.as_ref().filter(|link| config.cti.iter().all(|configured| configured.name != **link))
+        {
             found.push(
                 Problem::fault("peer_link", key("link"))
                     .value(format!("{link:?}"))

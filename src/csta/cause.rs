@@ -121,7 +121,7 @@ pub const CAUSES: &[&str] = &[
 
 /// The value as the schema spells it; `None` when it is no EventCause.
 pub(super) fn known_cause(cause: &str) -> Option<&'static str> {
-    CAUSES.iter().copied().find(|known| known.eq_ignore_ascii_case(cause))
+    CAUSES.iter().copied().find(|candidate| candidate.eq_ignore_ascii_case(cause))
 }
 
 impl EventBody {

@@ -20,5 +20,5 @@ static KNOWN: LazyLock<[Namespace; 6]> = LazyLock::new(|| [ED3, ED5, ED4, ED6, E
 
 /// The namespace as a shared value; the usual ones are never allocated again.
 pub fn namespace(name: &str) -> Namespace {
-    KNOWN.iter().find(|known| &***known == name).cloned().unwrap_or_else(|| Arc::from(name))
+    KNOWN.iter().find(|candidate| &***candidate == name).cloned().unwrap_or_else(|| Arc::from(name))
 }

@@ -31,7 +31,8 @@ macro_rules! register_phone_system {
 
 fn registration(link: &Cti) -> &'static Registration {
     let mut all = inventory::iter::<Registration>();
-    all.find(|known| known.system == link.address.system).expect("a system is registered together with its driver")
+    all.find(|candidate| candidate.system == link.address.system)
+        .expect("a system is registered together with its driver")
 }
 
 pub fn driver(link: &Cti, password: &Secret) -> Box<dyn Driver> {

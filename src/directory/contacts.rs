@@ -10,7 +10,7 @@ use super::contact_columns::{
 use super::load::{PROBLEMS_MAX, content, fault_of_file, no_room, shortened, text_of};
 use super::memory::{FILE_CONTACT, ListSize, Room};
 use super::records::Record;
-use super::seen_file::{Looked, SeenFile};
+use super::seen_file::{PollOutcome, SeenFile};
 use super::spreadsheet::Damage;
 use super::table::{Table, uncertain_name};
 use crate::config::{Config, Problem, Text};
@@ -215,11 +215,11 @@ impl ContactsFile {
     ) -> Option<Result<NewContacts, Vec<Problem>>> {
         let path = self.config.users.contacts_file.as_deref()?;
         let read = || contacts_within(&self.config, &self.plan, Room::now().replacing(people));
-        let looked = match is_ordered {
+        let polled = match is_ordered {
             true => self.seen.read(Some(path), read),
-            false => self.seen.look(Some(path), read),
+            false => self.seen.poll(Some(path), read),
         };
-        let Looked::Read(content) = looked else { return None };
+        let PollOutcome::Read(content) = polled else { return None };
         let modified_ms = self.seen.modified_ms().unwrap_or_default();
         Some(content.map(|loaded| NewContacts { loaded, modified_ms }))
     }

@@ -48,8 +48,8 @@ pub(super) fn read(bytes: &[u8]) -> Option<FileUsers> {
             system: record.get(5).filter(|system| !system.is_empty()).map(str::to_owned),
         });
     }
-    let directory = Directory::new(entries).ok().filter(|directory| digest(directory.iter()).to_string() == head[1])?;
-    Some(FileUsers { directory: directory.into(), people: People::new(&people).into() })
+    let user_list = Directory::new(entries).ok().filter(|user_list| digest(user_list.iter()).to_string() == head[1])?;
+    Some(FileUsers { directory: user_list.into(), people: People::new(&people).into() })
 }
 
 /// The system is the last field and only present if set: version 0.1.0 has no such field.
@@ -96,7 +96,7 @@ mod tests {
         }
     }
 
-    fn directory(entries: &[Appearance]) -> Directory {
+    fn user_list(entries: &[Appearance]) -> Directory {
         Directory::new(entries.to_vec()).unwrap()
     }
 
@@ -107,7 +107,7 @@ mod tests {
         let entries = [entry("sip:a@contoso.com", "5101"), plain, elsewhere];
         let known = |name: &str| Person { name: name.into(), mail: "j@contoso.com".into(), ..Person::default() };
         let people = People::new(&[Person::default(), known("Jürgen, \"J\""), known("Jürgen 2")]);
-        let users = FileUsers { directory: Arc::new(directory(&entries)), people: people.clone().into() };
+        let users = FileUsers { directory: Arc::new(user_list(&entries)), people: people.clone().into() };
         let bytes = write(&users);
         let copy = read(&bytes).unwrap();
         assert_eq!(copy.directory.iter().map(Appearance::from).collect::<Vec<_>>(), entries);
@@ -122,7 +122,7 @@ mod tests {
     #[test]
     fn the_digest_depends_on_the_entries_and_not_their_order() {
         let (a, b) = (entry("sip:a@contoso.com", "5101"), entry("sip:b@contoso.com", "5102"));
-        let of = |entries: &[Appearance]| digest(directory(entries).iter());
+        let of = |entries: &[Appearance]| digest(user_list(entries).iter());
         assert_eq!(of(&[a.clone(), b.clone()]), of(&[b.clone(), a.clone()]));
         let licensed = Appearance { licensed: true, ..b.clone() };
         let swapped = [entry("sip:a@contoso.com", "5102"), entry("sip:b@contoso.com", "5101")];

@@ -24,8 +24,8 @@ impl FileUsers {
 
 impl From<Arc<Directory>> for FileUsers {
     /// Without names.
-    fn from(directory: Arc<Directory>) -> Self {
-        Self { directory, people: Arc::default() }
+    fn from(user_list: Arc<Directory>) -> Self {
+        Self { directory: user_list, people: Arc::default() }
     }
 }
 
@@ -38,13 +38,13 @@ mod tests {
     #[test]
     fn a_new_name_is_another_list_and_no_names_are_no_difference() {
         let appearance = |user: &str| Appearance::new(format!("sip:{user}@contoso.com"), "tel:5101", "5101");
-        let directory = Arc::new(Directory::new([appearance("alice"), appearance("bob")]).unwrap());
+        let user_list = Arc::new(Directory::new([appearance("alice"), appearance("bob")]).unwrap());
         let with = |names: [&str; 2]| {
             let people = names.map(|name| Person { name: name.into(), ..Person::default() });
-            FileUsers { directory: directory.clone(), people: Arc::new(People::new(&people)) }.digest()
+            FileUsers { directory: user_list.clone(), people: Arc::new(People::new(&people)) }.digest()
         };
-        let plain = digest(directory.iter());
-        assert_eq!((FileUsers::from(directory.clone()).digest(), with(["", ""])), (plain, plain));
+        let plain = digest(user_list.iter());
+        assert_eq!((FileUsers::from(user_list.clone()).digest(), with(["", ""])), (plain, plain));
         let digests = [plain, with(["Alice", ""]), with(["", "Alice"]), with(["Alice", "Bob"]), with(["Bob", "Alice"])];
         assert_eq!(digests.iter().collect::<std::collections::BTreeSet<_>>().len(), 5);
     }

@@ -64,12 +64,12 @@ pub(super) fn load_within(config: &Config, lines: &Lines, room: Room) -> Result<
         row.appearance.system = config.system_named(row.appearance.system.as_deref());
     }
     match Directory::new(rows.iter().map(|row| row.appearance.clone())) {
-        Ok(directory) if faults.is_empty() => {
-            warnings.extend(shared_stations(&directory, &rows));
-            warnings.extend(systems(config, &directory, &rows));
+        Ok(user_list) if faults.is_empty() => {
+            warnings.extend(shared_stations(&user_list, &rows));
+            warnings.extend(systems(config, &user_list, &rows));
             warnings.extend(rows.iter().filter_map(Row::damage).take(PROBLEMS_MAX));
             let people = Arc::new(People::new(rows.iter().map(|row| &row.person)));
-            let users = FileUsers { directory: Arc::new(directory), people };
+            let users = FileUsers { directory: Arc::new(user_list), people };
             Ok(Loaded { users, warnings: shortened(warnings) })
         }
         Ok(_) => Err(shortened(faults)),
@@ -88,8 +88,8 @@ pub(super) fn problem_of(entry: &EntryFault, rows: &[Row]) -> Problem {
     rows[entry.row].problem(&entry.fault, first)
 }
 
-fn shared_stations(directory: &Directory, rows: &[Row]) -> Vec<Problem> {
-    let shared = directory.shared_stations().into_iter().take(FAULTS_MAX);
+fn shared_stations(user_list: &Directory, rows: &[Row]) -> Vec<Problem> {
+    let shared = user_list.shared_stations().into_iter().take(FAULTS_MAX);
     let reported = shared.map(|shared| {
         let (first, row) = (&rows[shared.first_row], &rows[shared.row]);
         let problem = Problem::warning("station_shared", "").value(format!("{:?}", row.appearance.device));
@@ -103,9 +103,9 @@ fn shared_stations(directory: &Directory, rows: &[Row]) -> Vec<Problem> {
 
 /// Warns of users whose phone system has no link, and of links whose system has no users. These are warnings,
 /// so that all other users are served.
-fn systems(config: &Config, directory: &Directory, rows: &[Row]) -> Vec<Problem> {
+fn systems(config: &Config, user_list: &Directory, rows: &[Row]) -> Vec<Problem> {
     let linked: BTreeSet<Option<String>> = config.cti.iter().map(|link| config.system_of(link)).collect();
-    let used = directory.systems();
+    let used = user_list.systems();
     let unlinked = rows.iter().filter_map(|row| {
         let problem = unlinked_system(config, row.appearance.system.as_deref())?;
         let allowed = format!("{}, so {} cannot sign in", problem.allowed, row.appearance.sip);
@@ -113,7 +113,7 @@ fn systems(config: &Config, directory: &Directory, rows: &[Row]) -> Vec<Problem>
     });
     let unlinked = unlinked.take(PROBLEMS_MAX);
     let idle = config.cti.iter().enumerate().filter(|(_, link)| !used.contains(&config.system_of(link).as_deref()));
-    let idle = idle.filter(|_| linked.len() > 1 && !directory.is_empty()).map(|(n, link)| {
+    let idle = idle.filter(|_| linked.len() > 1 && !user_list.is_empty()).map(|(n, link)| {
         Problem::warning("system_without_users", format!("cti[{n}].system"))
             .value(format!("{:?}", link.system.as_deref().unwrap_or_default()))
             .allowed(format!("no user belongs to this phone system, so the link {} carries nothing", link.name))

@@ -16,7 +16,7 @@ pub(super) struct SeenFile {
 }
 
 /// Result of one check.
-pub(super) enum Looked<T> {
+pub(super) enum PollOutcome<T> {
     Unchanged,
     /// The file has just changed. It is read when the next check finds it unchanged, so that no half-written file is
     /// used.
@@ -27,17 +27,17 @@ pub(super) enum Looked<T> {
 impl SeenFile {
     /// The file as it is now, which the caller reads next.
     pub fn before_reading(path: Option<&Path>) -> Self {
-        let now = print(path);
+        let now = file_stamp(path);
         Self { read: now, last: now }
     }
 
     /// Calls `read` if the file has changed and is no longer being written.
-    pub fn look<T>(&mut self, path: Option<&Path>, read: impl FnOnce() -> T) -> Looked<T> {
-        let now = print(path);
+    pub fn poll<T>(&mut self, path: Option<&Path>, read: impl FnOnce() -> T) -> PollOutcome<T> {
+        let now = file_stamp(path);
         let is_at_rest = std::mem::replace(&mut self.last, now) == now;
         match now == self.read {
-            true => Looked::Unchanged,
-            false if !is_at_rest => Looked::Settling,
+            true => PollOutcome::Unchanged,
+            false if !is_at_rest => PollOutcome::Settling,
             false => self.read_as(now, path, read),
         }
     }
@@ -48,21 +48,21 @@ impl SeenFile {
     }
 
     /// Calls `read` now, whether the file has changed or not.
-    pub fn read<T>(&mut self, path: Option<&Path>, read: impl FnOnce() -> T) -> Looked<T> {
-        let now = print(path);
+    pub fn read<T>(&mut self, path: Option<&Path>, read: impl FnOnce() -> T) -> PollOutcome<T> {
+        let now = file_stamp(path);
         self.last = now;
         self.read_as(now, path, read)
     }
 
-    fn read_as<T>(&mut self, now: Stamp, path: Option<&Path>, read: impl FnOnce() -> T) -> Looked<T> {
+    fn read_as<T>(&mut self, now: Stamp, path: Option<&Path>, read: impl FnOnce() -> T) -> PollOutcome<T> {
         let content = read();
-        let after = print(path);
+        let after = file_stamp(path);
         if after != now {
             self.last = after;
-            return Looked::Settling;
+            return PollOutcome::Settling;
         }
         self.read = now;
-        Looked::Read(content)
+        PollOutcome::Read(content)
     }
 
     /// When the file that was read last was changed, in milliseconds since 1970.
@@ -72,7 +72,7 @@ impl SeenFile {
     }
 }
 
-fn print(file: Option<&Path>) -> Stamp {
+fn file_stamp(file: Option<&Path>) -> Stamp {
     let data = std::fs::metadata(file?).ok()?;
     Some((data.modified().ok()?, data.len()))
 }

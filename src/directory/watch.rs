@@ -13,7 +13,7 @@ use super::file_users::FileUsers;
 use super::load::{KEY, Loaded, load, load_within};
 use super::loss::Loss;
 use super::memory::Room;
-use super::seen_file::{Looked, SeenFile};
+use super::seen_file::{PollOutcome, SeenFile};
 use crate::config::{Config, LastGood, Lines, Problem};
 use crate::machine::directory::Directory;
 
@@ -223,26 +223,26 @@ impl DirectoryWatch {
             // The loss was accepted at another node.
             seen.file.forget();
         }
-        let looked = seen.file.look(self.config.users.file.as_deref(), || self.load_next());
-        self.take(&mut seen, looked)
+        let polled = seen.file.poll(self.config.users.file.as_deref(), || self.load_next());
+        self.take(&mut seen, polled)
     }
 
     /// Reads the file now, changed or not, because an administrator asked for it. Blocks while it reads.
     pub fn reload(&self) -> Reload {
         let mut seen = self.seen();
-        let looked = seen.file.read(self.config.users.file.as_deref(), || self.load_next());
-        self.take(&mut seen, looked)
+        let polled = seen.file.read(self.config.users.file.as_deref(), || self.load_next());
+        self.take(&mut seen, polled)
     }
 
     fn load_next(&self) -> Result<Loaded, Vec<Problem>> {
         load_within(&self.config, &Lines::default(), Room::now().replacing(self.current().len()))
     }
 
-    fn take(&self, seen: &mut Seen, looked: Looked<Result<Loaded, Vec<Problem>>>) -> Reload {
-        let loaded = match looked {
-            Looked::Unchanged => return Reload::Unchanged,
-            Looked::Settling => return Reload::Settling,
-            Looked::Read(loaded) => loaded,
+    fn take(&self, seen: &mut Seen, polled: PollOutcome<Result<Loaded, Vec<Problem>>>) -> Reload {
+        let loaded = match polled {
+            PollOutcome::Unchanged => return Reload::Unchanged,
+            PollOutcome::Settling => return Reload::Settling,
+            PollOutcome::Read(loaded) => loaded,
         };
         let loss = loaded.as_ref().ok().and_then(|loaded| self.loss(seen, loaded.users.directory.len()));
         (seen.held, seen.is_loss_accepted) = (None, false);

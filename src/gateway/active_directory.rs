@@ -7,7 +7,7 @@ use std::time::Duration;
 use tokio::time::{Instant, sleep};
 use tracing::{error, info, warn};
 
-use super::troubles::{Troubles, of_file};
+use super::alerts::{Alerts, of_file};
 use crate::config::{Config, LastGood};
 use crate::directory::active_directory::{ActiveDirectory, LoadTls, NotRead, attribute_faults, by_reason};
 use crate::machine::dial_plan::DialPlan;
@@ -42,16 +42,16 @@ pub(super) fn active_directory_child(
     config: &Config,
     list: Arc<UserList>,
     copies: Option<LastGood>,
-    troubles: Arc<Troubles>,
+    alerts: Arc<Alerts>,
     plan: Arc<DialPlan>,
 ) -> ChildSpec {
     let config = Arc::new(config.clone());
     ChildSpec::new("active_directory", move |starter| {
         let (config, list, copies, plan) = (config.clone(), list.clone(), copies.clone(), plan.clone());
-        let troubles = troubles.clone();
+        let alerts = alerts.clone();
         async move {
             starter.local_task(move |mut stop, _| async move {
-                let mut poll = Poll { config, list, copies, plan, troubles, reading: None };
+                let mut poll = Poll { config, list, copies, plan, alerts, reading: None };
                 tokio::select! {
                     () = stop.stopped() => Exit::Normal,
                     never = poll.run() => match never {},
@@ -67,7 +67,7 @@ struct Poll {
     list: Arc<UserList>,
     copies: Option<LastGood>,
     plan: Arc<DialPlan>,
-    troubles: Arc<Troubles>,
+    alerts: Arc<Alerts>,
     /// `None`: another node reads.
     reading: Option<Reading>,
 }
@@ -110,7 +110,7 @@ impl Poll {
         // Err: it has panicked. The reader reports it again.
         let faults = checking.await.unwrap_or_default();
         let message = "the attribute file of Active Directory is rejected, the last good attributes stay in use";
-        self.troubles.set_file(ATTRIBUTE_FILE, of_file(ATTRIBUTE_FILE, message, &faults));
+        self.alerts.set_file(ATTRIBUTE_FILE, of_file(ATTRIBUTE_FILE, message, &faults));
     }
 
     async fn read(&mut self) {
@@ -138,9 +138,9 @@ impl Poll {
                 }
             }
             Err(error) => {
-                let trouble = SourceTrouble { problem: error.to_string(), remedy: error.remedy().to_owned() };
-                reading.report(list, trouble.clone()).await;
-                reading.narrow(list, &error, trouble).await;
+                let failure = SourceTrouble { problem: error.to_string(), remedy: error.remedy().to_owned() };
+                reading.report(list, failure.clone()).await;
+                reading.narrow(list, &error, failure).await;
             }
         }
     }
@@ -159,12 +159,12 @@ impl Poll {
             store_contacts(&self.list, &self.plan, Vec::new()).await;
             return;
         }
-        let trouble = SourceTrouble {
+        let failure = SourceTrouble {
             problem: "lyncpin.toml has no [active_directory] any more".to_owned(),
             remedy: "add the section on both nodes, or write servers = [] in it to remove these users".to_owned(),
         };
-        if head.trouble.as_ref() != Some(&trouble)
-            && let Err(error) = self.list.report_trouble(SOURCE, trouble).await
+        if head.trouble.as_ref() != Some(&failure)
+            && let Err(error) = self.list.report_trouble(SOURCE, failure).await
         {
             warn!(reason = %error, "a trouble with Active Directory cannot be stored yet");
         }
@@ -195,10 +195,10 @@ impl Reading {
     }
 
     /// While `base` is missing, removes the users whom the rest of the domain does not confirm.
-    async fn narrow(&mut self, list: &Arc<UserList>, error: &NotRead, trouble: SourceTrouble) {
+    async fn narrow(&mut self, list: &Arc<UserList>, error: &NotRead, problem: SourceTrouble) {
         let Some(users) = self.directory.users_anywhere(error).await.or(self.anywhere.take()) else { return };
         self.stored = None;
-        if let Err(error) = list.narrow(SOURCE, users.clone(), trouble).await {
+        if let Err(error) = list.narrow(SOURCE, users.clone(), problem).await {
             warn!(reason = %error, "the users of Active Directory cannot be stored; this is tried again");
             self.anywhere = Some(users);
         }
@@ -224,13 +224,13 @@ impl Reading {
         }
     }
 
-    async fn report(&mut self, list: &UserList, trouble: SourceTrouble) {
-        if self.trouble.as_ref() == Some(&trouble) {
+    async fn report(&mut self, list: &UserList, failure: SourceTrouble) {
+        if self.trouble.as_ref() == Some(&failure) {
             return;
         }
-        error!(reason = trouble.problem, "Active Directory cannot be read, its users stay in use: {}", trouble.remedy);
-        match list.report_trouble(SOURCE, trouble.clone()).await {
-            Ok(()) => self.trouble = Some(trouble),
+        error!(reason = failure.problem, "Active Directory cannot be read, its users stay in use: {}", failure.remedy);
+        match list.report_trouble(SOURCE, failure.clone()).await {
+            Ok(()) => self.trouble = Some(failure),
             Err(error) => warn!(reason = %error, "a trouble with Active Directory cannot be stored yet"),
         }
     }

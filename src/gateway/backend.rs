@@ -34,13 +34,13 @@ use self::phone_book::PhoneStates;
 use self::refusals::{NearestEntries, remedy_of};
 use self::trace_target::follow;
 use super::accounts::SiteAccounts;
+use super::alerts::{Alerts, users_view};
 use super::certificates::Certificates;
 use super::contacts::Contacts;
 use super::domain_groups::DomainGroups;
 use super::phone_check::LinkTests;
 use super::phones::Phones;
-use super::presence::{Presence, centre_troubles};
-use super::troubles::{Troubles, users_view};
+use super::presence::{Presence, centre_alerts};
 use super::trunk::Trunk;
 use crate::actor::node::Node;
 use crate::actor::node::link_status::{AskStatus, LinkStatus};
@@ -74,7 +74,7 @@ pub struct NodeBackend {
     pub(super) contacts: Arc<Contacts>,
     /// Every TLS engine that loads its certificates from files.
     pub(super) engines: Vec<Arc<dyn TlsClient>>,
-    pub(super) troubles: Arc<Troubles>,
+    pub(super) alerts: Arc<Alerts>,
     pub(super) certificates: Certificates,
     pub(super) name: String,
     pub(super) users_config: Users,
@@ -121,7 +121,7 @@ impl NodeBackend {
             reasons
                 .push("it has no file descriptor left for new connections; raise LimitNOFILE of its unit".to_owned());
         }
-        if self.troubles.has_no_certificate() && node.rules.load().via_transport == "TLS" {
+        if self.alerts.has_no_certificate() && node.rules.load().via_transport == "TLS" {
             reasons.push("it has no certificate that can be used".to_owned());
         }
         reasons
@@ -173,23 +173,23 @@ impl Backend for NodeBackend {
             trunk: self.trunk.as_ref().map(Trunk::view),
             backup: self.backups.as_ref().map(|backups| backups.view()),
         };
-        let mut troubles = self.troubles.all(&self.users_file);
-        troubles.extend(alone::trouble(node));
-        troubles.extend(users::troubles(&self.users));
-        troubles.extend(self.domain.iter().flat_map(|domain| domain.sign_ins.troubles()));
-        troubles.extend(history::trouble(&self.node));
-        troubles.extend(self.backups.as_ref().and_then(|backups| backups.trouble()));
-        troubles.extend(centre_troubles(node));
-        troubles.extend(self.presence.iter().flat_map(Presence::troubles));
-        troubles.extend(self.trunk.iter().flat_map(Trunk::troubles));
+        let mut alerts = self.alerts.all(&self.users_file);
+        alerts.extend(alone::alert(node));
+        alerts.extend(users::alerts(&self.users));
+        alerts.extend(self.domain.iter().flat_map(|domain| domain.sign_ins.alerts()));
+        alerts.extend(history::alert(&self.node));
+        alerts.extend(self.backups.as_ref().and_then(|backups| backups.alert()));
+        alerts.extend(centre_alerts(node));
+        alerts.extend(self.presence.iter().flat_map(Presence::alerts));
+        alerts.extend(self.trunk.iter().flat_map(Trunk::alerts));
         NodeView {
-            troubles,
+            troubles: alerts,
             ..cluster_status::node_view(&self.name, self.started_at, node.pair.as_ref(), Some(service))
         }
     }
 
     fn set_admin_troubles(&self, source: TroubleSource) {
-        self.troubles.set_admin_troubles(source);
+        self.alerts.set_admin_troubles(source);
     }
 
     fn readiness(&self) -> BoxFuture<'_, Result<(), Vec<String>>> {
@@ -286,8 +286,8 @@ impl Backend for NodeBackend {
     fn links(&self) -> BoxFuture<'_, Vec<LinkView>> {
         Box::pin(async move {
             let pending = self.node.links.iter().map(|link| async move {
-                let mail = link.mail()?;
-                timeout(LINK_STATUS_TIMEOUT, mail.status.send(AskStatus)).await.ok()?.ok()
+                let link_handle = link.mail()?;
+                timeout(LINK_STATUS_TIMEOUT, link_handle.status.send(AskStatus)).await.ok()?.ok()
             });
             let answers = join_all(pending).await;
             let view = |(link, answer): (&Arc<LinkEntry>, Option<LinkStatus>)| {
@@ -310,10 +310,9 @@ impl Backend for NodeBackend {
                     None => LinkView {
                         name: link.name.clone(),
                         address: String::new(),
-                        state: if self.troubles.of_link(&link.name).is_some() { "down" } else { "no answer" }
-                            .to_owned(),
+                        state: if self.alerts.of_link(&link.name).is_some() { "down" } else { "no answer" }.to_owned(),
                         generation: 0,
-                        last_error: Some(match self.troubles.of_link(&link.name) {
+                        last_error: Some(match self.alerts.of_link(&link.name) {
                             Some(reason) => format!("its password cannot be read: {reason}"),
                             None => "its actor does not answer".to_owned(),
                         }),
@@ -357,8 +356,8 @@ impl Backend for NodeBackend {
 
     fn history(&self, query: Query) -> BoxFuture<'_, HistoryView> {
         Box::pin(async move {
-            let own = Some((self.name.as_str(), &self.node));
-            let mut found = history::history(self.node.pair.as_ref(), own, query).await;
+            let this_node = Some((self.name.as_str(), &self.node));
+            let mut found = history::history(self.node.pair.as_ref(), this_node, query).await;
             let book = self.users.phone_book_at_hand();
             for entry in &mut found.entries {
                 entry.user_name = book.name_of(&entry.user).unwrap_or_default().to_owned();

@@ -6,8 +6,8 @@ use std::time::Duration;
 use tokio::sync::watch;
 use tracing::{error, info, warn};
 
+use super::alerts::Alerts;
 use super::settings::link_password;
-use super::troubles::Troubles;
 use super::user_list::use_list;
 use crate::actor::failover::takeover::{self, Stopped, take_over_soon};
 use crate::actor::link::LinkActor;
@@ -32,18 +32,18 @@ pub(super) fn link_child(
     link: Cti,
     node: Arc<Node>,
     (connector, queued): (Arc<dyn crate::cti::Connector>, QueuedCommands),
-    troubles: Arc<Troubles>,
+    alerts: Arc<Alerts>,
     users: Arc<UserList>,
 ) -> ChildSpec {
     ChildSpec::new(child, move |starter| {
-        let (config, node, connector, troubles) = (link.clone(), node.clone(), connector.clone(), troubles.clone());
+        let (config, node, connector, alerts) = (link.clone(), node.clone(), connector.clone(), alerts.clone());
         let queued = queued.clone();
         let on_phones = phone_names(&config, node.clone(), users.clone());
         async move {
             let password = match link_password(&config) {
                 Ok(password) => password,
                 Err(error) => {
-                    starter.local_task(move |stop, _| wait_for_password(config, error, troubles, stop));
+                    starter.local_task(move |stop, _| wait_for_password(config, error, alerts, stop));
                     return Ok(());
                 }
             };
@@ -73,16 +73,16 @@ fn phone_names(link: &Cti, node: Arc<Node>, users: Arc<UserList>) -> Arc<dyn Fn(
 
 /// Runs in place of a link whose password cannot be read. When it can, the link starts. The other links work
 /// meanwhile.
-async fn wait_for_password(link: Cti, error: SecretError, troubles: Arc<Troubles>, mut stop: StopSignal) -> Exit {
+async fn wait_for_password(link: Cti, error: SecretError, alerts: Arc<Alerts>, mut stop: StopSignal) -> Exit {
     error!(link = %link.name, reason = %error, "the link stays down until its password can be read");
-    troubles.set_link_error(&link.name, Some(error.to_string()));
+    alerts.set_link_error(&link.name, Some(error.to_string()));
     loop {
         tokio::select! {
             () = stop.stopped() => return Exit::Normal,
             () = tokio::time::sleep(PASSWORD_RETRY_DELAY) => {}
         }
         if link_password(&link).is_ok() {
-            troubles.set_link_error(&link.name, None);
+            alerts.set_link_error(&link.name, None);
             return Exit::Normal;
         }
     }
@@ -147,12 +147,12 @@ pub(super) fn reload_child(
                         () = delay => {}
                     }
                     let (polled, shared) = (users_file.clone(), list.users_of_newer_file());
-                    let look = move || {
+                    let poll = move || {
                         polled.expect(shared);
                         polled.look()
                     };
-                    let Ok(looked) = tokio::task::spawn_blocking(look).await else { continue };
-                    apply_reload(&node, &users_file, &list, looked).await;
+                    let Ok(poll_result) = tokio::task::spawn_blocking(poll).await else { continue };
+                    apply_reload(&node, &users_file, &list, poll_result).await;
                 }
             });
             Ok(())
@@ -160,8 +160,8 @@ pub(super) fn reload_child(
     })
 }
 
-pub(super) async fn apply_reload(node: &Node, users_file: &DirectoryWatch, list: &Arc<UserList>, looked: Reload) {
-    match looked {
+pub(super) async fn apply_reload(node: &Node, users_file: &DirectoryWatch, list: &Arc<UserList>, polled: Reload) {
+    match polled {
         Reload::Unchanged | Reload::Settling => {}
         Reload::Loaded { users, warnings } => {
             warnings.iter().for_each(|warning| warn!("{warning}"));

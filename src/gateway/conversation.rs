@@ -24,14 +24,14 @@ const SETTLE_TIMEOUT: Duration = Duration::from_secs(8);
 /// Interval between two checks of the link's status.
 const POLL_INTERVAL: Duration = Duration::from_millis(5);
 /// Answers and events that can wait to be read. A test of a phone causes only a few.
-const MAIL_MAX: usize = 1_024;
+const INBOX_MAX: usize = 1_024;
 /// Time-out for a clean logout.
 const LOGOUT_TIMEOUT: Duration = Duration::from_secs(1);
 
 pub struct Conversation {
     link: Addr<LinkActor>,
     session: SessionId,
-    mail: mpsc::Receiver<FromLink>,
+    from_link: mpsc::Receiver<FromLink>,
     events: VecDeque<Event>,
     requests_sent: u64,
     request_timeout: Duration,
@@ -55,9 +55,9 @@ impl Actor for Inbox {
 impl Handler<FromLink> for Inbox {
     type Result = ();
 
-    fn handle(&mut self, mail: FromLink, _: &mut Self::Context) {
+    fn handle(&mut self, message: FromLink, _: &mut Self::Context) {
         // Err: the conversation has ended, or its queue is full.
-        let _ = self.0.try_send(mail);
+        let _ = self.0.try_send(message);
     }
 }
 
@@ -99,12 +99,16 @@ impl Conversation {
             }
             sleep(POLL_INTERVAL).await;
         };
-        let (mails, mail) = mpsc::channel(MAIL_MAX);
+        let (inbox_sender, from_link) = mpsc::channel(INBOX_MAX);
         let session = SessionId::new("check-phones");
-        link.do_send(Bind { session: session.clone(), inbox: Inbox(mails).start().recipient(), has_calls: false });
+        link.do_send(Bind {
+            session: session.clone(),
+            inbox: Inbox(inbox_sender).start().recipient(),
+            has_calls: false,
+        });
         link.do_send(Recovered { session: session.clone() });
         let request_timeout = Duration::from_millis(config.request_timeout_ms);
-        Ok(Self { link, session, mail, events: VecDeque::new(), requests_sent: 0, request_timeout, advice })
+        Ok(Self { link, session, from_link, events: VecDeque::new(), requests_sent: 0, request_timeout, advice })
     }
 
     /// The features that the phone system reports. `None`: it reports none.
@@ -132,12 +136,12 @@ impl Conversation {
         // The link answers each in time, but events may have filled the queue.
         let time_max = self.request_timeout + SETTLE_TIMEOUT;
         loop {
-            let mail = match timeout(time_max, self.mail.recv()).await {
-                Ok(Some(mail)) => mail,
+            let message = match timeout(time_max, self.from_link.recv()).await {
+                Ok(Some(message)) => message,
                 Ok(None) => return Err(NotDone::Failed(LinkFailed::Lost)),
                 Err(_) => return Err(NotDone::Failed(LinkFailed::TimedOut)),
             };
-            match mail {
+            match message {
                 FromLink::Settled { ask: settled, result } if settled == ask => {
                     return match result {
                         Ok(Outcome::Failed(failure)) => Err(NotDone::Refused(failure)),
@@ -161,7 +165,7 @@ impl Conversation {
                         return Some(found);
                     }
                 }
-                match self.mail.recv().await? {
+                match self.from_link.recv().await? {
                     FromLink::Event(event) => self.events.push_back(event),
                     FromLink::Down => return None,
                     FromLink::Up { .. } | FromLink::Settled { .. } | FromLink::Missed => {}

@@ -18,7 +18,7 @@ use crate::config::{Config, Secret};
 use crate::directory::active_directory::{Cause, DomainAccounts, NotSignedIn, Person, Refusal, Standing};
 
 /// The name of these troubles in metrics and alerts.
-const TROUBLE: &str = "domain_sign_ins";
+const ALERT: &str = "domain_sign_ins";
 /// Accounts with unreadable attributes that the status remembers.
 const UNREADABLE_MAX: usize = 16;
 
@@ -201,16 +201,16 @@ impl DomainSignIns {
         self.faults().lost_groups.clear();
     }
 
-    pub fn troubles(&self) -> Vec<TroubleView> {
-        let trouble = |says: String, remedy: &str| TroubleView { what: TROUBLE.into(), says, remedy: remedy.into() };
+    pub fn alerts(&self) -> Vec<TroubleView> {
+        let alert = |says: String, remedy: &str| TroubleView { what: ALERT.into(), says, remedy: remedy.into() };
         let faults = self.faults();
-        let lost = |cause: &Cause| trouble(format!("a group gives its members no role: {cause}"), cause.remedy());
+        let lost = |cause: &Cause| alert(format!("a group gives its members no role: {cause}"), cause.remedy());
         let unreadable = faults.unreadable.values().next().map(|(account, standing)| match standing {
-            Standing::Hidden(attribute) => trouble(
+            Standing::Hidden(attribute) => alert(
                 format!("{account} cannot sign in, because the gateway's account may not read its {attribute}"),
                 "let the account in [active_directory] user read the account restrictions of all users",
             ),
-            _ => trouble(
+            _ => alert(
                 format!(
                     "sign-ins such as that of {account} end after sign_in_grace_s: a global catalogue has neither \
                      accountExpires nor pwdLastSet"
@@ -226,7 +226,7 @@ impl DomainSignIns {
                 0 => "they have ended".to_owned(),
                 minutes => format!("they end in {minutes} min"),
             };
-            trouble(
+            alert(
                 format!("sign-ins with domain accounts cannot be checked, because Active Directory does not answer; {effect}"),
                 "check the domain controllers; accounts of the gateway and the token still work",
             )

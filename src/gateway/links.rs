@@ -8,8 +8,8 @@ use futures_util::future::BoxFuture;
 use tokio::net::TcpStream;
 use tracing::error;
 
+use super::alerts::Alerts;
 use super::children::{certificates_child, link_child};
-use super::troubles::Troubles;
 use crate::actor::failover::handover;
 use crate::actor::node::Node;
 use crate::actor::node::gates::QueuedCommands;
@@ -47,7 +47,7 @@ pub(super) fn add_links(
     config: &Config,
     given: Option<Arc<dyn cti::Connector>>,
     node: &Arc<Node>,
-    troubles: &Arc<Troubles>,
+    alerts: &Arc<Alerts>,
     users: &Arc<UserList>,
 ) -> (Supervisor, Vec<Arc<dyn TlsClient>>) {
     let mut in_use = Vec::new();
@@ -59,14 +59,14 @@ pub(super) fn add_links(
             plan = plan.child(certificates_child(LINK_CERTIFICATES[at], config, tls));
         }
         let connector = cti::connector(link, given.clone().unwrap_or_else(|| Arc::new(network)));
-        let (troubles, users) = (troubles.clone(), users.clone());
+        let (alerts, users) = (alerts.clone(), users.clone());
         plan = plan.child(link_child(
             LINK_CHILDREN[at],
             at,
             link.clone(),
             node.clone(),
             (connector, queued),
-            troubles,
+            alerts,
             users,
         ));
     }

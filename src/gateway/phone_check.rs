@@ -35,7 +35,7 @@ pub async fn check_link(
     let started_at = Instant::now();
     let (mut conversation, mut findings) = match Findings::begin(link).await {
         Ok(begun) => begun,
-        Err(trouble) => return LinkTestView { trouble: Some(trouble), ..found },
+        Err(problem) => return LinkTestView { trouble: Some(problem), ..found },
     };
     found.logged_in_ms = Some(started_at.elapsed().as_millis() as u64);
     found.trouble = findings.of_link().await;

@@ -119,13 +119,14 @@ impl Phones {
         if !self.home.is_here() {
             self.mirror.request(key.clone());
         }
-        let (itself, own) = (self.itself.clone(), Arc::downgrade(&client));
+        let (itself, weak_client) = (self.itself.clone(), Arc::downgrade(&client));
         tokio::spawn(async move {
             // Err: it has panicked, or was ended. The next request starts another one.
             let _ = run.await;
             let Some(phones) = itself.upgrade() else { return };
             let mut clients = phones.clients();
-            if clients.get(&key).is_some_and(|running| std::ptr::eq(Arc::as_ptr(&running.client), own.as_ptr())) {
+            if clients.get(&key).is_some_and(|running| std::ptr::eq(Arc::as_ptr(&running.client), weak_client.as_ptr()))
+            {
                 clients.remove(&key);
             }
         });

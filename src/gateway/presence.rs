@@ -66,12 +66,12 @@ impl Presence {
         PresenceView { works_here: state.works_here, people: state.people, pools: pools.collect() }
     }
 
-    pub fn troubles(&self) -> Vec<TroubleView> {
-        let mut troubles = Vec::new();
+    pub fn alerts(&self) -> Vec<TroubleView> {
+        let mut alerts = Vec::new();
         if let Some(first) = self.rules.problems().first() {
             let place = [first.file.clone(), first.line.map(|line| format!("line {line}"))];
             let place: Vec<String> = place.into_iter().flatten().collect();
-            troubles.push(TroubleView {
+            alerts.push(TroubleView {
                 what: "presence_rules".to_owned(),
                 says: format!(
                     "the rules of presence cannot be used, the last good ones stay in force: {}: {}",
@@ -81,14 +81,14 @@ impl Presence {
                 remedy: format!("{}; `lyncpin check-config` lists every fault", first.remedy),
             });
         }
-        troubles.extend(self.state.get().pools.into_iter().flat_map(|pool| self.troubles_of(pool)));
+        alerts.extend(self.state.get().pools.into_iter().flat_map(|pool| self.alerts_of(pool)));
         for (what, says, remedy) in self.state.notices().lines() {
-            troubles.push(TroubleView { what: what.to_owned(), says, remedy: remedy.to_owned() });
+            alerts.push(TroubleView { what: what.to_owned(), says, remedy: remedy.to_owned() });
         }
-        troubles
+        alerts
     }
 
-    fn troubles_of(&self, pool: PoolState) -> Vec<TroubleView> {
+    fn alerts_of(&self, pool: PoolState) -> Vec<TroubleView> {
         let (name, progress) = (&pool.name, self.control.progress(&pool.name));
         let down = pool.why.filter(|_| !pool.is_up).map(|reason| {
             let wait_s = progress.next_attempt.map_or(0, |at| (at - Instant::now()).as_millis().div_ceil(1_000));
@@ -146,7 +146,7 @@ fn people(count: usize) -> String {
 }
 
 /// Faults that the contact centre reports over the CTI links.
-pub(super) fn centre_troubles(node: &Node) -> impl Iterator<Item = TroubleView> {
+pub(super) fn centre_alerts(node: &Node) -> impl Iterator<Item = TroubleView> {
     node.centre.faults().into_iter().map(|(link, fault)| TroubleView {
         what: fault.name.to_owned(),
         says: format!("CTI link {link}: {}", fault.text),
@@ -207,15 +207,15 @@ fn setup(config: &Arc<Config>, node: &Arc<Node>, presence: &Presence, engine: Op
             let is_for_all = ask == CentreAsk::Follow;
             let links = asking.links.iter().filter(|entry| entry.system.as_deref() == system.as_deref());
             let links = links.filter(|entry| is_for_all || entry.is_up());
-            for mail in links.take(if is_for_all { usize::MAX } else { 1 }).filter_map(|entry| entry.mail()) {
+            for link_handle in links.take(if is_for_all { usize::MAX } else { 1 }).filter_map(|entry| entry.mail()) {
                 // Err: the mailbox is full. A status that does not appear is set again.
-                let _ = mail.centre.try_send(AskCentre(ask.clone()));
+                let _ = link_handle.centre.try_send(AskCentre(ask.clone()));
             }
         }),
         connect: connect_pool(config.clone(), engine, node.gate(), presence.control.clone()),
         may_act: Box::new(move || acting.may_act()),
         is_leaving: Box::new(move || leaving.is_draining() && leaving.records.store().members().len() > 1),
-        count: Box::new(move |way| counting.counters.count("presence", way)),
+        count: Box::new(move |direction| counting.counters.count("presence", direction)),
         state: presence.state.clone(),
     }
 }

@@ -49,16 +49,16 @@ impl Listeners {
         if !config.trunk.is_on() {
             return Ok(None);
         }
-        let own = settings(config);
+        let trunk_settings = settings(config);
         // The copies belong to the certificate of [sip.tls].
-        let engines = Engines::new(&own, copies.filter(|_| config.trunk.cert.is_none()))?;
+        let engines = Engines::new(&trunk_settings, copies.filter(|_| config.trunk.cert.is_none()))?;
         let (mut listeners, mut ports) = (Vec::new(), [None, None]);
-        for address in &own.sip.listen {
-            let listener = listen(&own, address, engines.of(address.security)).await?;
+        for address in &trunk_settings.sip.listen {
+            let listener = listen(&trunk_settings, address, engines.of(address.security)).await?;
             ports[usize::from(address.security.is_secure())].get_or_insert(listener.address().port());
             listeners.push(listener);
         }
-        let [tcp, tls] = ports.map(|port| port.map(|port| own.sip.sent_by(port)).unwrap_or_default());
+        let [tcp, tls] = ports.map(|port| port.map(|port| trunk_settings.sip.sent_by(port)).unwrap_or_default());
         Ok(Some(Self { listeners, engines, tcp, tls }))
     }
 
@@ -154,7 +154,7 @@ impl Trunk {
     pub fn view(&self) -> TrunkView {
         let (state, config) = (self.calls.state(), &self.config);
         let peers = state.peers.into_iter().map(|peer| TrunkPeerView {
-            side: config.peer(&peer.name).map(|known| known.side.keyword().to_owned()).unwrap_or_default(),
+            side: config.peer(&peer.name).map(|configured| configured.side.keyword().to_owned()).unwrap_or_default(),
             name: peer.name,
             is_up: peer.is_up,
             why: peer.why,
@@ -163,9 +163,9 @@ impl Trunk {
         TrunkView { calls: state.calls, peers: peers.collect() }
     }
 
-    pub fn troubles(&self) -> Vec<TroubleView> {
+    pub fn alerts(&self) -> Vec<TroubleView> {
         let down = self.calls.state().peers.into_iter().filter(|peer| !peer.is_up);
-        let trouble = |peer: PeerState| TroubleView {
+        let alert = |peer: PeerState| TroubleView {
             what: "trunk_peer".to_owned(),
             says: format!(
                 "{} gets no calls: {}",
@@ -179,7 +179,7 @@ impl Trunk {
             says: format!("{peer} refuses the gateway's calls: {reason}"),
             remedy: "enter the gateway there as a trunk, or set the peer's password here; see TRUNK.md".to_owned(),
         });
-        down.map(trouble).chain(refusing).collect()
+        down.map(alert).chain(refusing).collect()
     }
 }
 

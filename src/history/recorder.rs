@@ -66,7 +66,7 @@ struct Inner {
     sampled_ms: u64,
     repeats: Repeats,
     /// Why the last write failed.
-    trouble: Option<String>,
+    last_error: Option<String>,
     is_closed: bool,
     is_written: bool,
 }
@@ -88,7 +88,7 @@ impl History {
             let read = read.and_then(|()| figures_file::read(&folder.join(METRICS_FOLDER)));
             match read {
                 Ok(figures) => inner.figures = figures,
-                Err(error) => inner.trouble = Some(error.to_string()),
+                Err(error) => inner.last_error = Some(error.to_string()),
             }
         }
         let shared = Arc::new(Shared { folder, limits, inner: Mutex::new(inner), wake: Condvar::new() });
@@ -96,7 +96,7 @@ impl History {
             let writer = Writer { shared: shared.clone(), folder, pruned: None, metrics_written_at: None };
             let begun = std::thread::Builder::new().name("history".into()).spawn(move || writer.run());
             if let Err(error) = begun {
-                shared.lock().trouble = Some(format!("its thread cannot be started: {error}"));
+                shared.lock().last_error = Some(format!("its thread cannot be started: {error}"));
             }
         }
         Self { shared, calls: config.calls }
@@ -168,7 +168,7 @@ impl History {
     /// Why entries are not written. They stay in memory as long as there is room.
     pub fn trouble(&self) -> Option<String> {
         let inner = self.shared.lock();
-        let reason = inner.trouble.as_ref()?;
+        let reason = inner.last_error.as_ref()?;
         let lost = if inner.lost > 0 { format!(", lost: {}", inner.lost) } else { String::new() };
         Some(format!(
             "the history cannot be written: {reason}; entries that wait in memory: {}{lost}",
@@ -223,7 +223,7 @@ impl Writer {
                 self.shared.wake.notify_all();
                 return;
             }
-            let has_failed = self.shared.lock().trouble.is_some();
+            let has_failed = self.shared.lock().last_error.is_some();
             self.wait(if has_failed { WRITE_EVERY } else { WRITE_DELAY }, |inner| !inner.is_closed);
         }
     }
@@ -281,22 +281,22 @@ impl Writer {
         if kept.is_err() {
             inner.figures.changed.extend(changed);
         }
-        let had_trouble = inner.trouble.is_some();
+        let had_error = inner.last_error.is_some();
         // Without something to write, an earlier problem may still exist.
-        if !entries.is_empty() || !slots.is_empty() || !had_trouble {
-            inner.trouble = written.and(kept).err().map(|cause| cause.to_string());
+        if !entries.is_empty() || !slots.is_empty() || !had_error {
+            inner.last_error = written.and(kept).err().map(|cause| cause.to_string());
         }
-        let (trouble, lost, has_more) = (inner.trouble.clone(), inner.lost, !inner.waiting.is_empty());
-        if trouble.is_none() {
+        let (failure, lost, has_more) = (inner.last_error.clone(), inner.lost, !inner.waiting.is_empty());
+        if failure.is_none() {
             inner.lost = 0;
         }
         drop(inner);
-        let is_done = trouble.is_none();
-        match trouble {
-            Some(cause) if !had_trouble => {
+        let is_done = failure.is_none();
+        match failure {
+            Some(cause) if !had_error => {
                 tracing::error!(folder = %self.folder.display(), reason = %cause, "the history cannot be written: make room, or let the service write there");
             }
-            None if had_trouble => tracing::info!(lost, "the history is written again"),
+            None if had_error => tracing::info!(lost, "the history is written again"),
             _ => {}
         }
         is_done && has_more

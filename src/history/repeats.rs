@@ -18,12 +18,13 @@ impl Repeats {
         if entry.kind != Kind::Refusal {
             return false;
         }
-        let is_over = |known: &Entry| entry.at_ms.abs_diff(known.at_ms) >= REPEATED_MS;
+        let is_over = |previous: &Entry| entry.at_ms.abs_diff(previous.at_ms) >= REPEATED_MS;
         while self.0.front().is_some_and(is_over) || self.0.len() >= KNOWN_MAX {
             self.0.pop_front();
         }
-        let is_same =
-            |known: &Entry| (&known.user, &known.reason, &known.number) == (&entry.user, &entry.reason, &entry.number);
+        let is_same = |previous: &Entry| {
+            (&previous.user, &previous.reason, &previous.number) == (&entry.user, &entry.reason, &entry.number)
+        };
         if self.0.iter().any(is_same) {
             return true;
         }

@@ -27,7 +27,7 @@ pub struct Process {
     pub launch: Launch,
     child: Option<Child>,
     exit_status: Option<ExitStatus>,
-    began: Instant,
+    started_at: Instant,
     ended: Instant,
     /// Number of starts so far.
     pub starts: u32,
@@ -46,7 +46,7 @@ impl Process {
     /// Does not start it yet.
     pub fn new(launch: Launch) -> Self {
         let now = Instant::now();
-        Self { launch, child: None, exit_status: None, began: now, ended: now, starts: 0, is_held_down: false }
+        Self { launch, child: None, exit_status: None, started_at: now, ended: now, starts: 0, is_held_down: false }
     }
 
     pub fn start(&mut self) -> io::Result<()> {
@@ -55,7 +55,7 @@ impl Process {
         let mut command = Command::new(program);
         command.args(arguments).envs(environment.iter().map(|(name, value)| (name, value)));
         self.child = Some(command.stdin(Stdio::piped()).stdout(log.try_clone()?).stderr(log).spawn()?);
-        (self.exit_status, self.began, self.is_held_down) = (None, Instant::now(), false);
+        (self.exit_status, self.started_at, self.is_held_down) = (None, Instant::now(), false);
         self.starts += 1;
         Ok(())
     }
@@ -100,7 +100,7 @@ impl Process {
     pub fn restart_if_ended(&mut self) -> io::Result<bool> {
         let is_due = !self.is_held_down
             && self.exit_status().is_some()
-            && self.began.elapsed() >= RESTART_DELAY
+            && self.started_at.elapsed() >= RESTART_DELAY
             && self.ended.elapsed() >= self.launch.restart_after;
         if is_due {
             self.start()?;
@@ -171,7 +171,7 @@ mod tests {
         let mut process = shell(folder.path(), "exit 3");
         process.launch.restart_after = Duration::from_secs(3_600);
         process.start().unwrap();
-        until(|| process.exit_status().is_some() && process.began.elapsed() >= RESTART_DELAY);
+        until(|| process.exit_status().is_some() && process.started_at.elapsed() >= RESTART_DELAY);
         assert!(!process.restart_if_ended().unwrap());
         process.launch.restart_after = Duration::ZERO;
         assert!(process.restart_if_ended().unwrap());

@@ -93,7 +93,7 @@ impl Appearance {
             faults.push(Fault::Sip);
         }
         let scheme = self.line.split_once(':').map_or("", |(scheme, _)| scheme);
-        if !["tel", "sip", "sips"].iter().any(|known| scheme.eq_ignore_ascii_case(known)) {
+        if !["tel", "sip", "sips"].iter().any(|candidate| scheme.eq_ignore_ascii_case(candidate)) {
             faults.push(Fault::LineScheme);
         } else if let Err(error) = Tel::parse(&self.line) {
             faults.push(Fault::Line(error));

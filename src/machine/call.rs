@@ -57,8 +57,8 @@ impl Calls {
         self.0.contains_key(call)
     }
 
-    /// Applies one event. `own` is the monitored device as written in the events.
-    pub fn apply(&mut self, own: &str, event: &EventBody) {
+    /// Applies one event. `local_device` is the monitored device as written in the events.
+    pub fn apply(&mut self, local_device: &str, event: &EventBody) {
         match event {
             EventBody::ServiceInitiated { connection, local, .. } => {
                 self.own_moves(connection, (*local).or(Some(LocalState::Initiated)));
@@ -73,43 +73,45 @@ impl Calls {
                 self.own_moves(connection, *local);
             }
             EventBody::NetworkReached { connection, calling, called, local, .. } => {
-                self.moves(own, connection, LocalState::Alerting, *local, calling, called);
+                self.moves(local_device, connection, LocalState::Alerting, *local, calling, called);
             }
             EventBody::Delivered { connection, calling, called, local, .. }
             | EventBody::Offered { connection, calling, called, local, .. } => {
-                self.moves(own, connection, LocalState::Alerting, *local, calling, called);
-                if let Some(call) = self.0.get_mut(&connection.call).filter(|_| connection.device == own) {
+                self.moves(local_device, connection, LocalState::Alerting, *local, calling, called);
+                if let Some(call) = self.0.get_mut(&connection.call).filter(|_| connection.device == local_device) {
                     let is_offer = matches!(event, EventBody::Offered { .. });
                     call.is_offered = is_offer && call.local == LocalState::Alerting;
                 }
             }
             EventBody::Established { connection, calling, called, local, .. } => {
-                self.moves(own, connection, LocalState::Connected, *local, calling, called);
+                self.moves(local_device, connection, LocalState::Connected, *local, calling, called);
             }
             EventBody::Failed { connection, calling, called, local, .. } => {
-                self.moves(own, connection, LocalState::Fail, *local, calling, called);
+                self.moves(local_device, connection, LocalState::Fail, *local, calling, called);
             }
             EventBody::Queued { connection, calling, called, local, .. } => {
-                self.moves(own, connection, LocalState::Queued, *local, calling, called);
+                self.moves(local_device, connection, LocalState::Queued, *local, calling, called);
             }
-            EventBody::Held { connection, local, .. } => self.party_moves(own, connection, LocalState::Hold, *local),
+            EventBody::Held { connection, local, .. } => {
+                self.party_moves(local_device, connection, LocalState::Hold, *local)
+            }
             EventBody::Retrieved { connection, local, .. } => {
-                self.party_moves(own, connection, LocalState::Connected, *local);
+                self.party_moves(local_device, connection, LocalState::Connected, *local);
             }
             EventBody::ConnectionCleared { connection, local, .. } => {
-                self.party_moves(own, connection, LocalState::Null, *local);
+                self.party_moves(local_device, connection, LocalState::Null, *local);
             }
             EventBody::Diverted { connection, local, .. } => {
-                self.party_moves(own, connection, LocalState::Null, *local);
+                self.party_moves(local_device, connection, LocalState::Null, *local);
             }
             EventBody::CallCleared { call, .. } => {
                 self.0.remove(&call.call);
             }
             EventBody::Transferred { primary, secondary, connections, local, .. } => {
-                self.joined(own, primary, secondary.as_ref(), connections, *local);
+                self.joined(local_device, primary, secondary.as_ref(), connections, *local);
             }
             EventBody::Conferenced { primary, secondary, connections, local, .. } => {
-                self.joined(own, primary, secondary.as_ref(), connections, *local);
+                self.joined(local_device, primary, secondary.as_ref(), connections, *local);
             }
             EventBody::Bridged { .. }
             | EventBody::CallInformation { .. }
@@ -142,14 +144,14 @@ impl Calls {
     /// Applies an event that names the calling and the called device; its connection gets `state`.
     fn moves(
         &mut self,
-        own: &str,
+        local_device: &str,
         connection: &ConnectionId,
         state: LocalState,
         local: Option<LocalState>,
         calling: &DeviceRef,
         called: &DeviceRef,
     ) {
-        let is_own = connection.device == own;
+        let is_own = connection.device == local_device;
         let was_there = self.0.contains_key(&connection.call);
         // Another party's event about an unknown call, without localConnectionInfo: assume that this device is
         // connected.
@@ -163,7 +165,7 @@ impl Calls {
         call.called = called.clone();
         if is_own {
             // The caller is connected.
-            if let Some(caller) = calling.as_device().filter(|caller| *caller != own) {
+            if let Some(caller) = calling.as_device().filter(|caller| *caller != local_device) {
                 insert_party(call, caller, LocalState::Connected, false);
             }
         } else if !connection.device.is_empty() {
@@ -172,9 +174,15 @@ impl Calls {
     }
 
     /// Applies an event about one connection of a known call.
-    fn party_moves(&mut self, own: &str, connection: &ConnectionId, state: LocalState, local: Option<LocalState>) {
+    fn party_moves(
+        &mut self,
+        local_device: &str,
+        connection: &ConnectionId,
+        state: LocalState,
+        local: Option<LocalState>,
+    ) {
         let Some(call) = self.0.get_mut(&connection.call) else { return };
-        if connection.device == own {
+        if connection.device == local_device {
             call.set_local(local.unwrap_or(state));
         } else {
             match state {
@@ -196,7 +204,7 @@ impl Calls {
     /// device has left it (`local` is `Null`; ECMA-269, Transferred and Conferenced).
     fn joined(
         &mut self,
-        own: &str,
+        local_device: &str,
         primary: &ConnectionId,
         secondary: Option<&ConnectionId>,
         connections: &[ConnectionListItem],
@@ -216,7 +224,7 @@ impl Calls {
             .unwrap_or_else(|| primary.call.clone());
         let listed = connections.iter().filter_map(|item| item.new.as_ref()).map(|new| new.device.as_str());
         let parties: BTreeMap<String, LocalState> = listed
-            .filter(|device| *device != own && !device.is_empty())
+            .filter(|device| *device != local_device && !device.is_empty())
             .map(|device| (device.to_owned(), call.parties.get(device).copied().unwrap_or(LocalState::Connected)))
             .take(PARTIES_MAX)
             .collect();
@@ -232,7 +240,7 @@ impl Calls {
 fn insert_party(call: &mut Call, device: &str, state: LocalState, replace: bool) {
     let has_room = call.parties.len() < PARTIES_MAX;
     match call.parties.get_mut(device) {
-        Some(known) if replace => *known = state,
+        Some(existing) if replace => *existing = state,
         Some(_) => {}
         None if has_room => {
             call.parties.insert(device.to_owned(), state);

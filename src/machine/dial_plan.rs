@@ -131,9 +131,9 @@ impl DialPlan {
             None if UNPREFIXED.contains(&country) => ("00", ""),
             None => ("00", "0"),
         };
-        let chosen = |own: &Option<String>, usual: &str| match own.as_deref() {
+        let chosen = |specific: &Option<String>, usual: &str| match specific.as_deref() {
             Some("none") => String::new(),
-            own => own.unwrap_or(usual).to_owned(),
+            specific => specific.unwrap_or(usual).to_owned(),
         };
         Self {
             international_prefix: chosen(&settings.international_prefix, international),

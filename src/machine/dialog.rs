@@ -168,9 +168,9 @@ impl Dialog {
     }
 
     fn agree_expiry(&mut self, request: &Message, rules: &Rules, now: Moment) {
-        let asked = Asked::by(request);
-        self.timer_supported = asked.is_supported;
-        self.expire_as(asked.agree(self.agreed(), rules), rules, now);
+        let requested_timer = Asked::by(request);
+        self.timer_supported = requested_timer.is_supported;
+        self.expire_as(requested_timer.agree(self.agreed(), rules), rules, now);
     }
 
     /// Restarts the expiry with the agreed interval.

@@ -63,9 +63,9 @@ impl Directory {
         if !faults.is_empty() {
             return Err(faults);
         }
-        let directory = Self { base: Arc::new(entries.finish()), ..Self::default() };
-        faults.extend(directory.duplicates());
-        if faults.is_empty() { Ok(directory) } else { Err(faults) }
+        let user_list = Self { base: Arc::new(entries.finish()), ..Self::default() };
+        faults.extend(user_list.duplicates());
+        if faults.is_empty() { Ok(user_list) } else { Err(faults) }
     }
 
     /// The same list after some users have changed. `users`: their [`user_hash`]. `entries`: all that these users have now,
@@ -80,8 +80,8 @@ impl Directory {
         }
         let is_kept = |entry: &AppearanceRef<'_>| user_hash(entry.sip).is_none_or(|user| !users.contains(&user));
         let previous = (0..self.patch.len() as u32).map(|row| (self.patch.place(row), self.patch.view(row)));
-        let kept = previous.filter(|(_, entry)| is_kept(entry)).map(|(place, entry)| (place, entry.into()));
-        let patch: Vec<(u32, Appearance)> = kept.chain(entries).collect();
+        let retained = previous.filter(|(_, entry)| is_kept(entry)).map(|(place, entry)| (place, entry.into()));
+        let patch: Vec<(u32, Appearance)> = retained.chain(entries).collect();
         let is_small = hidden.len() + patch.len() <= PATCH_MAX;
         let next = is_small.then(|| Self { base: self.base.clone(), hidden, patch: Arc::new(table_of(patch)) })?;
         (next.len() <= USERS_MAX).then_some(next)
@@ -144,13 +144,13 @@ impl Directory {
         if !verbatim.is_empty() {
             return sole(verbatim);
         }
-        let asked = Tel::parse(line).map_err(|_| Refusal::LineUnknown)?;
+        let requested = Tel::parse(line).map_err(|_| Refusal::LineUnknown)?;
         let fitting: Vec<_> =
-            mine.into_iter().filter(|entry| is_line(entry, &asked) && is_chosen(entry, &asked)).collect();
+            mine.into_iter().filter(|entry| is_line(entry, &requested) && is_chosen(entry, &requested)).collect();
         if !fitting.is_empty() {
             return sole(fitting);
         }
-        Err(if self.has_line(&asked) { Refusal::LineNotAllowed } else { Refusal::LineUnknown })
+        Err(if self.has_line(&requested) { Refusal::LineNotAllowed } else { Refusal::LineUnknown })
     }
 
     /// As [`Self::appearance`], but the one that the user has chosen comes first. The choice gives no right to a line:
@@ -185,19 +185,20 @@ impl Directory {
 
     /// A user's entries, in order.
     pub fn appearances_of(&self, sip_user: &str) -> impl Iterator<Item = AppearanceRef<'_>> {
-        let asked = address_of_record(sip_user);
-        let rows = asked.map_or_else(Vec::new, |asked| {
+        let requested = address_of_record(sip_user);
+        let rows = requested.map_or_else(Vec::new, |requested| {
             let hash = user_hash(sip_user).unwrap_or_default();
             let rows = self.rows(
                 |table| &table.by_user,
                 hash,
                 |entry| {
                     address_of_record(entry.sip).is_some_and(|(user, host)| {
-                        user.eq_ignore_ascii_case(asked.0) && host.eq_ignore_ascii_case(asked.1)
+                        user.eq_ignore_ascii_case(requested.0) && host.eq_ignore_ascii_case(requested.1)
                     })
                 },
             );
-            let is_exact = |row: &u32| address_of_record(self.view(*row).sip).is_some_and(|(user, _)| user == asked.0);
+            let is_exact =
+                |row: &u32| address_of_record(self.view(*row).sip).is_some_and(|(user, _)| user == requested.0);
             match rows.iter().copied().filter(is_exact).collect::<Vec<_>>() {
                 exact if exact.is_empty() => rows,
                 exact => exact,
@@ -297,8 +298,8 @@ impl Directory {
     /// Compares by number, because a phone system and the users file may write a device differently (`N<5101>`,
     /// `5101;device=SEP…`). If several devices match, one that is written the same is preferred.
     fn rows_of_device(&self, device: &str, system: Option<&str>) -> Vec<u32> {
-        let asked = DeviceId::read(device);
-        let is_it = |entry: &AppearanceRef<'_>| entry.system == system && device_id(entry).is(&asked);
+        let requested = DeviceId::read(device);
+        let is_it = |entry: &AppearanceRef<'_>| entry.system == system && device_id(entry).is(&requested);
         let rows = self.rows(|table| &table.by_device, device_hash(device), is_it);
         let is_alike = |row: &&u32| self.view(**row).device.eq_ignore_ascii_case(device.trim());
         match rows.iter().filter(is_alike).copied().collect::<Vec<_>>() {
@@ -331,22 +332,27 @@ fn sole(fitting: Vec<AppearanceRef<'_>>) -> Result<Appearance, Refusal> {
     }
 }
 
-fn is_line(entry: &AppearanceRef<'_>, asked: &Tel) -> bool {
-    Tel::parse(entry.line).is_ok_and(|line| line.is_same_line(asked))
+fn is_line(entry: &AppearanceRef<'_>, requested: &Tel) -> bool {
+    Tel::parse(entry.line).is_ok_and(|line| line.is_same_line(requested))
 }
 
 /// Whether the requested `device=` and `partition=` match this entry, by its columns or by the parameters of
 /// its line.
-fn is_chosen(entry: &AppearanceRef<'_>, asked: &Tel) -> bool {
+fn is_chosen(entry: &AppearanceRef<'_>, requested: &Tel) -> bool {
     let line = Tel::parse(entry.line).ok();
-    let fits = |asked: Option<&str>, column: Option<&str>, param: Option<&str>| match asked {
+    let fits = |requested: Option<&str>, column: Option<&str>, param: Option<&str>| match requested {
         None => true,
-        Some(asked) => [column, param].into_iter().flatten().any(|known| known.eq_ignore_ascii_case(asked)),
+        Some(requested) => {
+            [column, param].into_iter().flatten().any(|candidate| candidate.eq_ignore_ascii_case(requested))
+        }
     };
     let own = |param: fn(&Tel) -> Option<&str>| line.as_ref().and_then(param);
     let device = device_id(entry);
-    fits(asked.device.as_deref(), device.device.as_deref().or(Some(entry.device)), own(|line| line.device.as_deref()))
-        && fits(asked.partition.as_deref(), device.partition.as_deref(), own(|line| line.partition.as_deref()))
+    fits(
+        requested.device.as_deref(),
+        device.device.as_deref().or(Some(entry.device)),
+        own(|line| line.device.as_deref()),
+    ) && fits(requested.partition.as_deref(), device.partition.as_deref(), own(|line| line.partition.as_deref()))
 }
 
 /// The partition may be part of the device or have its own column.

@@ -83,7 +83,7 @@ pub(crate) struct Report {
 
 impl Report {
     fn reach(&self, system: &System) -> Option<Reach> {
-        self.systems.iter().find(|(known, _)| known == system).map(|(_, reach)| *reach)
+        self.systems.iter().find(|(candidate, _)| candidate == system).map(|(_, reach)| *reach)
     }
 
     fn serves(&self, system: &System) -> bool {
@@ -135,8 +135,8 @@ impl Track {
 /// One node's view of who reaches which phone system.
 #[derive(Debug)]
 pub(crate) struct Handover {
-    began: Moment,
-    own: BTreeMap<System, Track>,
+    started_at: Moment,
+    local_tracks: BTreeMap<System, Track>,
     /// The last answer of each other node, and when it was requested. `None`: no node was asked yet.
     others: Option<BTreeMap<String, (Moment, Report)>>,
 }
@@ -145,12 +145,12 @@ impl Handover {
     /// For a node that has just started: no link is up.
     pub fn new(systems: impl IntoIterator<Item = System>, now: Moment) -> Self {
         let lost = |system| (system, Track { received: None, since: now, losses: 0, was_served: false });
-        Self { began: now, own: systems.into_iter().map(lost).collect(), others: None }
+        Self { started_at: now, local_tracks: systems.into_iter().map(lost).collect(), others: None }
     }
 
     /// `up`: the links to this phone system that are up.
     pub fn observe(&mut self, system: &System, up: impl IntoIterator<Item = Contact>, now: Moment) {
-        let Some(track) = self.own.get_mut(system) else { return };
+        let Some(track) = self.local_tracks.get_mut(system) else { return };
         let answering = up.into_iter().filter(|contact| !is_silent(*contact, now));
         let received = answering.map(|contact| contact.received.unwrap_or(now)).max();
         match (std::mem::replace(&mut track.received, received), received) {
@@ -164,12 +164,15 @@ impl Handover {
     }
 
     pub fn report(&self, takes_users: bool, now: Moment) -> Report {
-        Report { takes_users, systems: self.own.iter().map(|(name, track)| (name.clone(), track.reach(now))).collect() }
+        Report {
+            takes_users,
+            systems: self.local_tracks.iter().map(|(name, track)| (name.clone(), track.reach(now))).collect(),
+        }
     }
 
     /// Whether the other nodes must be asked. A healthy pair exchanges no reports.
     pub fn needs_reports(&self, now: Moment) -> bool {
-        self.own.values().any(|track| !track.reach(now).is_steady())
+        self.local_tracks.values().any(|track| !track.reach(now).is_steady())
     }
 
     /// Replaces the reports of the other nodes. A node without an answer takes nothing.
@@ -184,7 +187,7 @@ impl Handover {
                 matches!((before, report.reach(system)), (Some(Reach::Lost { .. }), Some(Reach::Served { .. })))
             })
         };
-        let lost = self.own.iter().filter(|(_, track)| track.received.is_none()).map(|(system, _)| system);
+        let lost = self.local_tracks.iter().filter(|(_, track)| track.received.is_none()).map(|(system, _)| system);
         let returned = lost.filter(|system| has_returned(system)).cloned().collect();
         self.others = Some(reports.into_iter().map(|(name, report)| (name, (requested_at, report))).collect());
         returned
@@ -196,7 +199,7 @@ impl Handover {
 
     /// The node that takes this node's sessions of a phone system. `None`: they stay.
     pub fn successor(&self, system: &System) -> Option<&str> {
-        let track = self.own.get(system).filter(|_| !mutant(Mutant::LinkLossIgnored))?;
+        let track = self.local_tracks.get(system).filter(|_| !mutant(Mutant::LinkLossIgnored))?;
         let takes = |(_, requested_at, report): &(_, Moment, &Report)| {
             report.takes_users && report.reach(system).is_some_and(|to| track.reach(*requested_at).yields_to(to))
         };
@@ -206,8 +209,9 @@ impl Handover {
     /// The node that signs in a new user of a phone system. `None`: this one.
     pub fn node_for_sign_in(&self, system: &System, now: Moment) -> Option<&str> {
         let rank = |reach: Reach| (reach.is_served(), reach.is_steady());
-        let own = rank(self.own.get(system)?.reach(now));
-        let is_better = |report: &Report| report.takes_users && report.reach(system).is_some_and(|to| rank(to) > own);
+        let local_tracks = rank(self.local_tracks.get(system)?.reach(now));
+        let is_better =
+            |report: &Report| report.takes_users && report.reach(system).is_some_and(|to| rank(to) > local_tracks);
         self.others().find(|(_, _, report)| is_better(report)).map(|(name, ..)| name)
     }
 
@@ -216,17 +220,17 @@ impl Handover {
     /// It waits only for a node that does not wait itself, so one of them is always reachable. A later loss does not
     /// count: the node then relays its requests, and the front ends keep their connections.
     pub fn awaits_links(&self, now: Moment) -> bool {
-        let served = self.own.values().filter(|track| track.was_served).count();
-        let age_ms = now.ms_from(self.began);
+        let served = self.local_tracks.values().filter(|track| track.was_served).count();
+        let age_ms = now.ms_from(self.started_at);
         let mut reports = self.others().map(|(_, _, report)| report);
-        if served == self.own.len() {
+        if served == self.local_tracks.len() {
             false
         } else if self.others.is_none() {
             true
         } else if served == 0 {
-            age_ms < FIRST_LINK_MS || reports.any(|report| self.own.keys().any(|system| report.serves(system)))
+            age_ms < FIRST_LINK_MS || reports.any(|report| self.local_tracks.keys().any(|system| report.serves(system)))
         } else {
-            age_ms < ALL_LINKS_MS && reports.any(|report| self.own.keys().all(|system| report.serves(system)))
+            age_ms < ALL_LINKS_MS && reports.any(|report| self.local_tracks.keys().all(|system| report.serves(system)))
         }
     }
 }

@@ -185,9 +185,9 @@ impl Link {
             Input::Start => self.start(now),
             Input::Drain => self.drain(now, jitter),
             Input::Connected { generation } => self.connected(generation, now),
-            Input::Closed { generation, trouble } => {
+            Input::Closed { generation, trouble: error } => {
                 if generation == self.generation && !matches!(self.state, State::Down { .. }) {
-                    self.lose(trouble, now, jitter)
+                    self.lose(error, now, jitter)
                 } else {
                     Vec::new()
                 }
@@ -252,12 +252,12 @@ impl Link {
     }
 
     /// Takes the link down from any state: settles open services, reports the reason, begins the back-off.
-    fn lose(&mut self, trouble: Trouble, now: Moment, jitter: Jitter) -> Vec<Effect> {
+    fn lose(&mut self, error: Trouble, now: Moment, jitter: Jitter) -> Vec<Effect> {
         let mut effects = vec![Effect::Disconnect { generation: self.generation }];
         for ticket in self.open.take_all() {
             effects.push(Effect::Settle { ticket, result: Err(LinkFailed::Lost) });
         }
-        if matches!((&self.state, &trouble), (State::Syncing { .. }, Trouble::HeartbeatMissed)) {
+        if matches!((&self.state, &error), (State::Syncing { .. }, Trouble::HeartbeatMissed)) {
             // After an update, the system may no longer answer RequestSystemStatus.
             self.quirks.answers_status = None;
         }
@@ -269,13 +269,13 @@ impl Link {
         }
         let wanted = !matches!(self.state, State::Draining { .. });
         let pause_ms =
-            if self.may_lock_account(&trouble) { self.rest.refused() } else { jitter.spread(self.backoff_ms()) };
+            if self.may_lock_account(&error) { self.rest.refused() } else { jitter.spread(self.backoff_ms()) };
         let next_try = wanted.then(|| now.after_ms(pause_ms));
         self.tries = self.tries.saturating_add(1);
         self.state = State::Down { next_try };
-        self.last_trouble = Some(trouble.clone());
+        self.last_trouble = Some(error.clone());
         self.rtt_ms = None;
-        effects.push(Effect::Down { trouble });
+        effects.push(Effect::Down { trouble: error });
         effects
     }
 

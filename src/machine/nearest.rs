@@ -22,13 +22,13 @@ enum Nearness {
 
 /// The row of the nearest entry: one of the same user, else one with the same or a similar line or address. `None`:
 /// nothing is similar. Reads every entry, so call it on a thread that serves no session.
-pub fn nearest(directory: &Directory, user: &str, line: &str) -> Option<usize> {
-    let asked = Asked::new(user, line);
-    let near = directory.iter().enumerate().filter_map(|(row, entry)| Some((asked.nearness(&entry)?, row)));
+pub fn nearest(user_list: &Directory, user: &str, line: &str) -> Option<usize> {
+    let query = Query::new(user, line);
+    let near = user_list.iter().enumerate().filter_map(|(row, entry)| Some((query.nearness(&entry)?, row)));
     near.min().map(|(_, row)| row)
 }
 
-struct Asked {
+struct Query {
     /// User and host in lower case; empty if there is no address.
     user: String,
     host: String,
@@ -39,7 +39,7 @@ fn digits(line: &str) -> String {
     Tel::parse(line).map(|tel| tel.number + &tel.ext.unwrap_or_default()).unwrap_or_default()
 }
 
-impl Asked {
+impl Query {
     fn new(user: &str, line: &str) -> Self {
         let (user, host) = address_of_record(user).unwrap_or_default();
         Self { user: user.to_lowercase(), host: host.to_lowercase(), digits: digits(line) }
@@ -69,13 +69,13 @@ impl Asked {
 }
 
 /// `None`: too many. Short texts may differ less.
-fn differences(asked: &str, known: &str) -> Option<usize> {
-    let allowed = DIFFERENCES_MAX.min(asked.len() / 3);
+fn differences(query: &str, candidate: &str) -> Option<usize> {
+    let allowed = DIFFERENCES_MAX.min(query.len() / 3);
     // Most texts differ too much in length alone.
-    if asked.is_empty() || asked.len().abs_diff(known.len()) > allowed {
+    if query.is_empty() || query.len().abs_diff(candidate.len()) > allowed {
         return None;
     }
-    Some(osa_distance(asked, known)).filter(|differences| *differences <= allowed)
+    Some(osa_distance(query, candidate)).filter(|differences| *differences <= allowed)
 }
 
 #[cfg(test)]
@@ -92,8 +92,8 @@ mod tests {
         ];
         let entry =
             |(user, line, device): (&str, &str, &str)| Appearance::new(format!("sip:{user}@contoso.com"), line, device);
-        let directory = Directory::new(entries.map(entry)).unwrap();
-        let near = |user: &str, line: &str| nearest(&directory, user, line).map(|row| entries[row].0);
+        let user_list = Directory::new(entries.map(entry)).unwrap();
+        let near = |user: &str, line: &str| nearest(&user_list, user, line).map(|row| entries[row].0);
         for (user, line, expected) in [
             ("sip:Anna@contoso.com", "tel:+49 89 1234 5102", Some("anna")),
             ("sip:anna@corp.contoso.com", "tel:+498912345102", Some("bob")),

@@ -82,7 +82,7 @@ mod tests {
     use super::super::directory::Appearance;
     use super::*;
 
-    fn directory() -> Directory {
+    fn user_list() -> Directory {
         Directory::new([
             Appearance::new("sip:alice@contoso.com", "tel:+14255550101;ext=5101", "5101"),
             Appearance::new("sip:bob@contoso.com", "tel:+14255550102", "5102"),
@@ -93,14 +93,14 @@ mod tests {
         .expect("good entries")
     }
 
-    fn numbers<'r>(directory: &'r Directory, plan: &'r DialPlan) -> Numbers<'r> {
-        Numbers { directory, plan, phone_context: "contoso.com", link: "cm1", system: None }
+    fn numbers<'r>(user_list: &'r Directory, plan: &'r DialPlan) -> Numbers<'r> {
+        Numbers { directory: user_list, plan, phone_context: "contoso.com", link: "cm1", system: None }
     }
 
     #[test]
     fn known_numbers_dial_their_device_and_others_themselves() {
-        let (directory, plan) = (directory(), DialPlan::default());
-        let numbers = numbers(&directory, &plan);
+        let (user_list, plan) = (user_list(), DialPlan::default());
+        let numbers = numbers(&user_list, &plan);
         let dial = |text: &str| numbers.dialled(text).unwrap_or_else(|error| panic!("{text}: {error}"));
         assert_eq!(dial("tel:+1-425-555-0102"), "5102");
         assert_eq!(dial("tel:+14255550101"), "5101", "the only line of that number");
@@ -119,7 +119,7 @@ mod tests {
     #[test]
     fn a_colleague_at_another_phone_system_is_called_and_shown_by_number() {
         let at_plant = |entry: Appearance| Appearance { system: Some("plant".to_owned()), ..entry };
-        let directory = Directory::new([
+        let user_list = Directory::new([
             Appearance::new("sip:alice@contoso.com", "tel:+14255550101;ext=5101", "5101"),
             at_plant(Appearance::new("sip:paul@contoso.com", "tel:+15035550101;ext=5101", "5101")),
             at_plant(Appearance::new("sip:pia@contoso.com", "tel:+15035550102;ext=5102", "5102")),
@@ -127,7 +127,7 @@ mod tests {
         .expect("good entries");
         let config = crate::config::examine("[dial_plan]\ncountry_code = \"1\"\noutside_line = \"9\"").config;
         let plan = DialPlan::new(config.dial_plan, Vec::new(), Vec::new());
-        let office = numbers(&directory, &plan);
+        let office = numbers(&user_list, &plan);
         let plant = Numbers { system: Some("plant"), ..office };
         for asked in ["tel:+15035550101;ext=5101", "sip:paul@contoso.com"] {
             assert_eq!(office.dialled(asked).as_deref(), Ok("915035550101"), "{asked}");
@@ -140,8 +140,8 @@ mod tests {
 
     #[test]
     fn vanity_numbers_and_strangers_are_refused() {
-        let (directory, plan) = (directory(), DialPlan::default());
-        let dialled = |text: &str| numbers(&directory, &plan).dialled(text);
+        let (user_list, plan) = (user_list(), DialPlan::default());
+        let dialled = |text: &str| numbers(&user_list, &plan).dialled(text);
         assert_eq!(dialled("tel:+1-800-flowers"), Err(NumberError::Letter { letter: 'f', at: 12 }));
         assert_eq!(dialled("sip:mallory@contoso.com"), Err(NumberError::NotANumber));
         assert_eq!(dialled(""), Err(NumberError::Empty));
@@ -149,8 +149,8 @@ mod tests {
 
     #[test]
     fn clients_are_shown_numbers_they_can_look_up() {
-        let (directory, plan) = (directory(), DialPlan::default());
-        let show = |text: &str| numbers(&directory, &plan).shown(text);
+        let (user_list, plan) = (user_list(), DialPlan::default());
+        let show = |text: &str| numbers(&user_list, &plan).shown(text);
         assert_eq!(show("5101"), "tel:+14255550101;ext=5101");
         assert_eq!(show("5102"), "tel:+14255550102");
         assert_eq!(show("sep001122334455"), "tel:73124;phone-context=dialstring");
@@ -163,8 +163,8 @@ mod tests {
     /// ECMA-269 clause 10.
     #[test]
     fn a_device_is_shown_alike_in_each_form_a_phone_system_writes_it_in() {
-        let (directory, plan) = (directory(), DialPlan::default());
-        let show = |text: &str| numbers(&directory, &plan).shown(text);
+        let (user_list, plan) = (user_list(), DialPlan::default());
+        let show = |text: &str| numbers(&user_list, &plan).shown(text);
         for bob in ["5102", "N<5102>Bob", "N<+14255550100/5102>", "N<5102>;displayNumber=+14255550102;noa=nk"] {
             assert_eq!(show(bob), "tel:+14255550102", "{bob}");
         }
@@ -177,20 +177,20 @@ mod tests {
     fn a_colleague_whose_device_is_chosen_by_name_is_shown_by_line() {
         let frank = Appearance::new("sip:frank@contoso.com", "tel:+14255550106", "5106;device=SEP0006");
         let grace = Appearance::new("sip:grace@contoso.com", "tel:+14255550107", "5106;device=SEP0007");
-        let (directory, plan) = (Directory::new([frank, grace]).expect("good entries"), DialPlan::default());
-        let show = |text: &str| numbers(&directory, &plan).shown(text);
+        let (user_list, plan) = (Directory::new([frank, grace]).expect("good entries"), DialPlan::default());
+        let show = |text: &str| numbers(&user_list, &plan).shown(text);
         assert_eq!(show("5106"), "tel:+14255550106", "the first of two that share the number");
         assert_eq!(show("5106;device=SEP0006"), "tel:+14255550106");
         assert_eq!(show("N<5106>;device=sep0007"), "tel:+14255550107");
-        assert_eq!(numbers(&directory, &plan).dialled("tel:+14255550107").as_deref(), Ok("5106"));
+        assert_eq!(numbers(&user_list, &plan).dialled("tel:+14255550107").as_deref(), Ok("5106"));
     }
 
     #[test]
     fn strangers_are_dialled_and_shown_by_the_dial_plan() {
         let config = crate::config::examine("[dial_plan]\ncountry_code = \"1\"\noutside_line = \"9\"").config;
         let address_book = vec![Rule::of(5, r"(01\d\d)", "+1425555$1").expect("a pattern")];
-        let (directory, plan) = (directory(), DialPlan::new(config.dial_plan, Vec::new(), address_book));
-        let numbers = numbers(&directory, &plan);
+        let (user_list, plan) = (user_list(), DialPlan::new(config.dial_plan, Vec::new(), address_book));
+        let numbers = numbers(&user_list, &plan);
         assert_eq!(numbers.dialled("tel:+14255550102"), Ok("5102".into()), "a colleague");
         assert_eq!(
             numbers.dialled("tel:0102;phone-context=dialstring"),

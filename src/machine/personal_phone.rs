@@ -206,7 +206,7 @@ impl PersonalPhone {
 
     /// Both nodes may report the same call.
     pub fn add_missed(&mut self, call: MissedCall) {
-        let is_known = self.missed.iter().any(|known| known.id == call.id && known.number == call.number);
+        let is_known = self.missed.iter().any(|existing| existing.id == call.id && existing.number == call.number);
         let is_dismissed = self.dismissed.iter().any(|dismissed| dismissed.is(&call));
         if is_known || is_dismissed || self.elsewhere.as_ref().is_some_and(|answered| answered.is(&call)) {
             return;
@@ -231,7 +231,7 @@ impl PersonalPhone {
 
     /// False: a copy of the command with this id has begun to dial already.
     pub(crate) fn begin_dialling(&mut self, id: &str) -> bool {
-        let is_first = self.dialled.iter().all(|known| known != id);
+        let is_first = self.dialled.iter().all(|existing| existing != id);
         if is_first {
             self.dialled.insert(0, id.to_owned());
             self.dialled.truncate(DIALLED_MAX);

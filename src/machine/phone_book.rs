@@ -122,8 +122,8 @@ impl PhoneBook {
     pub fn name_of(&self, number_or_address: &str) -> Option<&str> {
         let key = number_key(number_or_address).or_else(|| address_key(number_or_address))?;
         let hash = hash_of(&key);
-        let from = self.keys.partition_point(|(known, _)| *known < hash);
-        let mut rows = self.keys[from..].iter().take_while(|(known, _)| *known == hash);
+        let from = self.keys.partition_point(|(candidate, _)| *candidate < hash);
+        let mut rows = self.keys[from..].iter().take_while(|(candidate, _)| *candidate == hash);
         let (Some((_, row)), None) = (rows.next(), rows.next()) else { return None };
         self.people.fields(*row as usize).next().filter(|name| !name.is_empty())
     }

@@ -7,20 +7,24 @@ use super::call::{Call, Calls};
 use crate::csta::{ConnectionId, DeviceRef, EventBody, LocalState, RedirectionRef};
 use crate::mutant::{Mutant, mutant};
 
-/// Events that lead from `view` to `actual`, ended calls first. `own` is the monitored device.
-pub fn reconcile(own: &str, view: &Calls, actual: &Calls) -> Vec<EventBody> {
+/// Events that lead from `view` to `actual`, ended calls first. `local_device` is the monitored device.
+pub fn reconcile(local_device: &str, view: &Calls, actual: &Calls) -> Vec<EventBody> {
     if mutant(Mutant::NoReconcile) {
         return Vec::new();
     }
-    let mut events: Vec<EventBody> =
-        view.0.keys().filter(|id| !actual.contains(id)).map(|id| cleared(id, own, own, LocalState::Null)).collect();
+    let mut events: Vec<EventBody> = view
+        .0
+        .keys()
+        .filter(|id| !actual.contains(id))
+        .map(|id| cleared(id, local_device, local_device, LocalState::Null))
+        .collect();
     for (id, target) in &actual.0 {
-        one_call(own, id, view.0.get(id), target, &mut events);
+        one_call(local_device, id, view.0.get(id), target, &mut events);
     }
     events
 }
 
-fn one_call(own: &str, id: &str, before: Option<&Call>, target: &Call, events: &mut Vec<EventBody>) {
+fn one_call(local_device: &str, id: &str, before: Option<&Call>, target: &Call, events: &mut Vec<EventBody>) {
     if before == Some(target) {
         return;
     }
@@ -36,9 +40,9 @@ fn one_call(own: &str, id: &str, before: Option<&Call>, target: &Call, events: &
     };
     let own_side = !before.is_some_and(is_same_side);
     if own_side {
-        let opening = opening(own, id, before, target);
+        let opening = opening(local_device, id, before, target);
         for event in opening {
-            seen.apply(own, &event);
+            seen.apply(local_device, &event);
             events.push(event);
         }
     }
@@ -54,14 +58,14 @@ fn one_call(own: &str, id: &str, before: Option<&Call>, target: &Call, events: &
 
 /// Events for the monitored device's connection, as clients expect them: a ringing call is delivered, an
 /// answered one is established, an outgoing one is originated.
-fn opening(own: &str, id: &str, before: Option<&Call>, target: &Call) -> Vec<EventBody> {
-    let is_outgoing = target.calling.as_device() == Some(own);
+fn opening(local_device: &str, id: &str, before: Option<&Call>, target: &Call) -> Vec<EventBody> {
+    let is_outgoing = target.calling.as_device() == Some(local_device);
     let same_parties = before.is_some_and(|b| b.calling == target.calling && b.called == target.called);
     let was = before.map(|b| b.local);
-    let connection = ConnectionId::new(id, own);
+    let connection = ConnectionId::new(id, local_device);
     let held = |local| EventBody::Held {
-        connection: ConnectionId::new(id, own),
-        holding: DeviceRef::device(own),
+        connection: ConnectionId::new(id, local_device),
+        holding: DeviceRef::device(local_device),
         local: Some(local),
         cause: "normal".into(),
     };
@@ -69,28 +73,28 @@ fn opening(own: &str, id: &str, before: Option<&Call>, target: &Call) -> Vec<Eve
     // called device was only reported late.
     let is_set_up = before.is_some_and(|b| {
         let is_there = matches!(b.local, LocalState::Connected | LocalState::Hold);
-        is_there && (b.calling.as_device() != Some(own) || !b.parties.is_empty())
+        is_there && (b.calling.as_device() != Some(local_device) || !b.parties.is_empty())
     });
     match target.local {
         LocalState::Alerting if target.is_offered => vec![EventBody::Offered {
             connection,
-            offered: DeviceRef::device(own),
+            offered: DeviceRef::device(local_device),
             calling: target.calling.clone(),
             called: target.called.clone(),
             last_redirection: RedirectionRef::NotRequired,
             local: Some(LocalState::Alerting),
             cause: "normal".into(),
         }],
-        LocalState::Alerting => vec![moved(id, own, LocalState::Alerting, target, LocalState::Alerting)],
+        LocalState::Alerting => vec![moved(id, local_device, LocalState::Alerting, target, LocalState::Alerting)],
         LocalState::Hold if same_parties && was == Some(LocalState::Connected) => vec![held(LocalState::Hold)],
         LocalState::Connected if same_parties && was == Some(LocalState::Hold) => vec![EventBody::Retrieved {
             connection,
-            retrieving: DeviceRef::device(own),
+            retrieving: DeviceRef::device(local_device),
             local: Some(LocalState::Connected),
             cause: "normal".into(),
         }],
         LocalState::Connected | LocalState::Hold if !is_outgoing || is_set_up => {
-            let mut events = vec![moved(id, own, LocalState::Connected, target, LocalState::Connected)];
+            let mut events = vec![moved(id, local_device, LocalState::Connected, target, LocalState::Connected)];
             if target.local == LocalState::Hold {
                 events.push(held(LocalState::Hold));
             }
@@ -98,7 +102,7 @@ fn opening(own: &str, id: &str, before: Option<&Call>, target: &Call) -> Vec<Eve
         }
         local => {
             let originated = |local| EventBody::Originated {
-                connection: ConnectionId::new(id, own),
+                connection: ConnectionId::new(id, local_device),
                 calling: target.calling.clone(),
                 called: target.called.clone(),
                 local: Some(local),

@@ -73,7 +73,7 @@ impl Asked {
     /// `standing`: the previous agreement of this dialog. `None`: the session has no timer.
     pub fn agree(&self, standing: Option<Agreed>, rules: &Rules) -> Option<Agreed> {
         let shortest = self.min_s.max(INTERVAL_S_MIN);
-        let asked = match (self.interval_s, self.is_supported) {
+        let requested = match (self.interval_s, self.is_supported) {
             (Some(seconds), true) => seconds,
             // A proxy has set it for the client. It is raised, because the client would not understand a 422
             // (RFC 4028 §8.1, erratum 1687).
@@ -88,7 +88,7 @@ impl Asked {
             (true, None) => standing.map_or(Refresher::Uac, |standing| standing.refresher),
         };
         // A very long interval is lowered, but never below the client's minimum.
-        let interval_s = asked.min(rules.idle_expires_s.max(shortest));
+        let interval_s = requested.min(rules.idle_expires_s.max(shortest));
         (refresher == Refresher::Uac || self.takes_update).then_some(Agreed { interval_s, refresher })
     }
 }

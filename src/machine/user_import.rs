@@ -52,12 +52,12 @@ impl UserImport {
 /// A file without a column for names does not delete them.
 fn completed(person: Person, before: &ListedUser) -> Person {
     let or = |text: String, before: &String| if text.is_empty() { before.clone() } else { text };
-    let known = &before.person;
+    let previous = &before.person;
     Person {
-        name: or(person.name, &known.name),
-        department: or(person.department, &known.department),
-        title: or(person.title, &known.title),
-        mail: or(person.mail, &known.mail),
+        name: or(person.name, &previous.name),
+        department: or(person.department, &previous.department),
+        title: or(person.title, &previous.title),
+        mail: or(person.mail, &previous.mail),
     }
 }
 

@@ -109,7 +109,7 @@ impl Calls {
             if let Some(was) = &was
                 && let Some(keys) = self.people.get_mut(was)
             {
-                keys.retain(|known| known != key);
+                keys.retain(|existing| existing != key);
                 if keys.is_empty() {
                     self.people.remove(was);
                 }

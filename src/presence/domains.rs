@@ -9,10 +9,10 @@ use crate::machine::directory::{Directory, address_of_record};
 const NAMED_MAX: usize = 5;
 
 /// `None`: all users have a pool, or presence is not used.
-pub(crate) fn domains_without_pool(directory: &Directory, pools: &[PresencePool]) -> Option<Problem> {
+pub(crate) fn domains_without_pool(user_list: &Directory, pools: &[PresencePool]) -> Option<Problem> {
     pools.first()?;
     let mut examples: BTreeMap<String, &str> = BTreeMap::new();
-    for entry in directory.iter() {
+    for entry in user_list.iter() {
         if let Some((_, domain)) = address_of_record(entry.sip)
             && !pools.iter().any(|pool| pool.domain.as_str().eq_ignore_ascii_case(domain))
         {

@@ -116,7 +116,7 @@ impl Member {
     /// Only the last of several equal reports counts, so few wait.
     pub fn take(&mut self, input: Input) {
         if self.waits() || self.is_stopped() {
-            self.inputs.retain(|known| discriminant(known) != discriminant(&input));
+            self.inputs.retain(|existing| discriminant(existing) != discriminant(&input));
         }
         let is_replaced =
             |last: &Input| matches!((last, &input), (Input::Centre(_), Input::Centre(_))) || *last == input;
@@ -164,7 +164,7 @@ impl Member {
     }
 
     /// Compares the sources. `is_centre`: whether a phone system is a contact centre, which tracks its calls itself.
-    pub fn look<'s>(
+    pub fn refresh<'s>(
         &mut self,
         sessions: impl Iterator<Item = &'s SignedIn>,
         is_centre: impl Fn(Option<&Arc<str>>) -> bool,

@@ -12,7 +12,7 @@ use crate::machine::presence::{EndpointStates, LyncPresence};
 
 /// How a person is known at the pool.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Known {
+pub enum PoolRole {
     /// Registered, because a presence may be published for them.
     Followed,
     /// Their presence is only read.
@@ -32,7 +32,7 @@ pub struct PoolEntry {
     /// For each person the last request of each kind.
     waiting: BTreeMap<(Arc<str>, Slot), PoolRequest>,
     /// All people at this pool, with the reason if it accepts nothing for them.
-    people: BTreeMap<Arc<str>, (Known, Option<String>)>,
+    people: BTreeMap<Arc<str>, (PoolRole, Option<String>)>,
     pub state: PoolState,
 }
 
@@ -43,13 +43,13 @@ impl PoolEntry {
         Self { requests, waiting: BTreeMap::new(), people: BTreeMap::new(), state }
     }
 
-    pub fn known_as(&self, sip: &Arc<str>) -> Option<Known> {
-        self.people.get(sip).map(|(known, _)| *known)
+    pub fn role_of(&self, sip: &Arc<str>) -> Option<PoolRole> {
+        self.people.get(sip).map(|(role, _)| *role)
     }
 
     /// Registers a person, or watches them.
-    pub fn add(&mut self, sip: &Arc<str>, known: Known, request: PoolRequest) {
-        self.people.insert(sip.clone(), (known, None));
+    pub fn add(&mut self, sip: &Arc<str>, role: PoolRole, request: PoolRequest) {
+        self.people.insert(sip.clone(), (role, None));
         self.waiting.insert((sip.clone(), Slot::Registration), request);
         self.send();
     }
@@ -64,14 +64,14 @@ impl PoolEntry {
     }
 
     pub fn publish(&mut self, sip: &Arc<str>, presence: LyncPresence) {
-        if self.known_as(sip) == Some(Known::Followed) {
+        if self.role_of(sip) == Some(PoolRole::Followed) {
             self.waiting.insert((sip.clone(), Slot::Choice), PoolRequest::Publish { sip: sip.clone(), presence });
             self.send();
         }
     }
 
     pub fn publish_states(&mut self, sip: &Arc<str>, states: EndpointStates) {
-        if self.known_as(sip) == Some(Known::Followed) {
+        if self.role_of(sip) == Some(PoolRole::Followed) {
             self.waiting.insert((sip.clone(), Slot::Endpoint), PoolRequest::Endpoint { sip: sip.clone(), states });
             self.send();
         }
@@ -87,9 +87,12 @@ impl PoolEntry {
         }
     }
 
-    /// `reason`: the reason if the connection is down.
-    pub fn is_up(&mut self, reason: Option<String>) {
-        (self.state.is_up, self.state.why) = (reason.is_none(), reason);
+    pub fn set_up(&mut self) {
+        (self.state.is_up, self.state.why) = (true, None);
+    }
+
+    pub fn set_down(&mut self, reason: String) {
+        (self.state.is_up, self.state.why) = (false, Some(reason));
     }
 
     /// `None`: the pool has accepted a publication.

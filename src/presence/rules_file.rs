@@ -113,7 +113,7 @@ impl RulesFile {
             if let Some((rules, _)) = copy {
                 file.rules.store(Arc::new(rules));
             }
-            let now = file.print();
+            let now = file.file_stamp();
             let mut seen = file.seen.lock();
             seen.last = now;
             file.read(&mut seen, now);
@@ -136,7 +136,7 @@ impl RulesFile {
     /// Reads the file if it has changed and is no longer being written. Blocks while it reads.
     pub fn look(&self) {
         let mut seen = self.seen.lock();
-        let now = self.print();
+        let now = self.file_stamp();
         let is_at_rest = std::mem::replace(&mut seen.last, now) == now;
         if self.path.is_some() && now != seen.read && is_at_rest {
             self.read(&mut seen, now);
@@ -165,7 +165,7 @@ impl RulesFile {
         }
     }
 
-    fn print(&self) -> Stamp {
+    fn file_stamp(&self) -> Stamp {
         let found = fs::metadata(self.path.as_ref()?).ok()?;
         Some((found.modified().ok()?, found.len()))
     }

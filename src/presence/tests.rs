@@ -204,7 +204,7 @@ impl Site {
         self.centre.boards.borrow_mut().push(Arc::clone(&board));
         let line = |n: u32| format!("tel:+1425555010{n};ext=510{n}");
         let users = [Appearance::new(ALICE, line(1), "5101"), Appearance::new(BOB, line(2), "5102")];
-        let directory = Arc::new(Directory::new(users).unwrap());
+        let user_list = Arc::new(Directory::new(users).unwrap());
         let (lync, centre, leaving) = (self.lync.clone(), self.centre.clone(), is_leaving.clone());
         let pool = |name: &str| PresencePool {
             name: name.to_owned(),
@@ -219,7 +219,7 @@ impl Site {
             rules: Arc::new(RulesFile::open(&Presence::default(), None)),
             board,
             centres: has_centre.then_some(None).into_iter().collect(),
-            directory: Box::new(move || directory.clone()),
+            directory: Box::new(move || user_list.clone()),
             ask_centre: Box::new(move |_, ask| centre.asked(ask)),
             connect: Box::new(move |pool, requests, events| Box::pin(lync.clone().connect(pool, requests, events))),
             may_act: Box::new(|| true),

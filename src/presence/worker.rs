@@ -28,7 +28,7 @@ use super::home_pools::HomePools;
 use super::notices::Notices;
 use super::person::{Member, PREFIX, PersonRecord, address_of};
 use super::pool::{PoolEvent, PoolMemory, PoolRequest};
-use super::pool_entry::{Known, PoolEntry};
+use super::pool_entry::{PoolEntry, PoolRole};
 use super::state::{PresenceState, State};
 use super::working_node::{release, until_chosen};
 use crate::clock::Clock;
@@ -185,12 +185,12 @@ impl<'s> Worker<'s> {
 
     /// Continues with what another node, or an earlier worker, has stored.
     fn resume(&mut self) {
-        let own = self.setup.records.incarnation();
+        let this_node = self.setup.records.incarnation();
         for loaded in self.setup.records.load_all::<PersonRecord>(PREFIX) {
             match loaded {
                 Ok(loaded) => {
                     let address: Arc<str> = loaded.key.strip_prefix(PREFIX).unwrap_or(&loaded.key).into();
-                    let member = Member::new(&address, loaded.value, loaded.version, loaded.owner == own);
+                    let member = Member::new(&address, loaded.value, loaded.version, loaded.owner == this_node);
                     self.people.insert(address, member);
                 }
                 Err(error) => {
@@ -198,10 +198,10 @@ impl<'s> Worker<'s> {
                 }
             }
         }
-        self.read_directory();
+        self.read_user_list();
         let mut known: BTreeSet<Arc<str>> = self.people.keys().cloned().collect();
         known.extend(self.calls.read_all(&self.setup.records));
-        known.iter().for_each(|address| self.look(address));
+        known.iter().for_each(|address| self.refresh(address));
     }
 
     async fn run(mut self, mut stop: Pin<&mut impl Future<Output = ()>>) -> End {
@@ -222,7 +222,7 @@ impl<'s> Worker<'s> {
                 noticed = self.changes.next() => {
                     let Some(noticed) = noticed else { return End::Closed };
                     for address in self.calls.noticed(&noticed, &self.setup.records) {
-                        self.look(&address);
+                        self.refresh(&address);
                     }
                 }
                 () = self.setup.board.changed() => {
@@ -254,13 +254,13 @@ impl<'s> Worker<'s> {
     }
 
     /// Compares the sources for one person.
-    fn look(&mut self, address: &Arc<str>) {
+    fn refresh(&mut self, address: &Arc<str>) {
         if !self.people.contains_key(address) {
             let Some(sip) = self.calls.of(address).next().map(|session| session.sip.clone()) else { return };
             self.enter(address, sip);
         }
         let Some(member) = self.people.get_mut(address) else { return };
-        member.look(self.calls.of(address), |system| self.setup.centres.contains(&system.cloned()));
+        member.refresh(self.calls.of(address), |system| self.setup.centres.contains(&system.cloned()));
         self.register(address);
         self.advance(address);
     }
@@ -278,20 +278,20 @@ impl<'s> Worker<'s> {
         let Some(member) = self.people.get_mut(address).filter(|member| member.is_known()) else { return };
         let (entry, sip) = (&mut self.pool_entries[at], &member.record.sip);
         let must_be_followed = self.setup.pools[at].watcher.is_none() || self.rules.may_publish_for(&member.who);
-        let wanted = match self.rules.apply_to(&member.who) && !member.is_stopped() {
+        let desired = match self.rules.apply_to(&member.who) && !member.is_stopped() {
             false => None,
-            true if must_be_followed => Some(Known::Followed),
-            true => Some(Known::Watched),
+            true if must_be_followed => Some(PoolRole::Followed),
+            true => Some(PoolRole::Watched),
         };
-        if entry.known_as(sip) == wanted {
+        if entry.role_of(sip) == desired {
             return;
         }
-        match wanted {
+        match desired {
             None => entry.remove(sip),
-            Some(Known::Watched) => entry.add(sip, Known::Watched, PoolRequest::Watch { sip: sip.clone() }),
-            Some(Known::Followed) => {
+            Some(PoolRole::Watched) => entry.add(sip, PoolRole::Watched, PoolRequest::Watch { sip: sip.clone() }),
+            Some(PoolRole::Followed) => {
                 let memory = member.record.memory.clone();
-                entry.add(sip, Known::Followed, PoolRequest::Follow { sip: sip.clone(), memory });
+                entry.add(sip, PoolRole::Followed, PoolRequest::Follow { sip: sip.clone(), memory });
                 member.resume();
             }
         }
@@ -305,8 +305,8 @@ impl<'s> Worker<'s> {
         }
         let entry = &mut self.pool_entries[at];
         let (sip, input) = match event {
-            PoolEvent::Up => return entry.is_up(None),
-            PoolEvent::Down { why: reason } => return entry.is_up(Some(reason)),
+            PoolEvent::Up => return entry.set_up(),
+            PoolEvent::Down { why: reason } => return entry.set_down(reason),
             PoolEvent::Crashed { sip } => {
                 entry.remove(&sip);
                 return address_of(&sip).iter().for_each(|address| self.crashed(address));
@@ -348,14 +348,14 @@ impl<'s> Worker<'s> {
     }
 
     fn tick(&mut self) {
-        let (rules, directory) = (self.setup.rules.current(), (self.setup.directory)());
+        let (rules, user_list) = (self.setup.rules.current(), (self.setup.directory)());
         let is_new = !Arc::ptr_eq(&rules, &self.rules);
         self.rules = rules;
         if is_new {
             self.check_statuses();
         }
-        if !Arc::ptr_eq(&directory, &self.directory) {
-            self.read_directory();
+        if !Arc::ptr_eq(&user_list, &self.directory) {
+            self.read_user_list();
         }
         let now = self.setup.clock.now();
         let is_due = |member: &Member| member.record.sync.deadline().is_some_and(|at| at <= now);

@@ -206,8 +206,8 @@ impl fmt::Debug for Headers {
 }
 
 /// Whether a received name is this one: without case, either in its compact form.
-pub(super) fn is_named(found: &str, wanted: &str) -> bool {
-    long_form(found).eq_ignore_ascii_case(long_form(wanted))
+pub(super) fn is_named(found: &str, expected: &str) -> bool {
+    long_form(found).eq_ignore_ascii_case(long_form(expected))
 }
 
 /// RFC 3261 §20, RFC 3515, 3841, 3892, 4028, 4474, 6665: the compact forms of IANA's registry.

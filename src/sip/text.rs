@@ -35,9 +35,9 @@ pub(super) fn has_stray_control(line: &[u8]) -> bool {
     false
 }
 
-/// Position of `wanted` outside quoted strings and, if `brackets`, outside `<...>`; `None` also if a quote is
+/// Position of `needle` outside quoted strings and, if `brackets`, outside `<...>`; `None` also if a quote is
 /// not closed.
-pub(super) fn find_outside(text: &str, wanted: u8, brackets: bool) -> Option<usize> {
+pub(super) fn find_outside(text: &str, needle: u8, brackets: bool) -> Option<usize> {
     let bytes = text.as_bytes();
     let (mut quoted, mut inside) = (false, false);
     let mut at = 0;
@@ -46,7 +46,7 @@ pub(super) fn find_outside(text: &str, wanted: u8, brackets: bool) -> Option<usi
             b'\\' if quoted => at += 1,
             b'"' if !inside => quoted = !quoted,
             _ if quoted => {}
-            byte if byte == wanted && !inside => return Some(at),
+            byte if byte == needle && !inside => return Some(at),
             b'<' if brackets => inside = true,
             b'>' if brackets => inside = false,
             _ => {}

@@ -115,12 +115,12 @@ impl ClusterNode {
     /// Starts the voter that this node is in the configuration. The first start waits until all voters are
     /// running.
     pub async fn start(config: &Config) -> Result<Self, ClusterNodeError> {
-        let own =
+        let local_voter =
             config.cluster.voter.iter().find(|voter| voter.id == config.node.id).ok_or(ClusterNodeError::NotAVoter)?;
         let tls = tls_files(&config.cluster);
         let copies = LastGood::of(config);
-        let (security, trouble) = certificates::at_start(&tls, u64::from(own.id), &copies)?;
-        let listen = address(&own.address).await?;
+        let (security, failure) = certificates::at_start(&tls, u64::from(local_voter.id), &copies)?;
+        let listen = address(&local_voter.address).await?;
         let threads = Threads::start().map_err(ClusterNodeError::Threads)?;
         let voters: BTreeMap<u64, Voter> =
             config.cluster.voter.iter().map(|one| (u64::from(one.id), voter(one))).collect();
@@ -128,9 +128,9 @@ impl ClusterNode {
         let names = voters.iter().map(|(id, voter)| (*id, voter.name.clone())).collect();
         let options = NodeOptions {
             cluster_id: config.cluster.name.clone(),
-            id: u64::from(own.id),
-            name: Cluster::voter_name(own.id),
-            role: role(own.role),
+            id: u64::from(local_voter.id),
+            name: Cluster::voter_name(local_voter.id),
+            role: role(local_voter.role),
             listen,
             voters,
             folder: config.node.data_dir.clone(),
@@ -154,7 +154,7 @@ impl ClusterNode {
             security,
             tls,
             copies,
-            trouble: Mutex::new(trouble),
+            trouble: Mutex::new(failure),
             reloads: AtomicUsize::new(0),
             threads,
         })))
@@ -213,14 +213,14 @@ impl ClusterNode {
 
     /// The status of every other voter; `None`: it did not answer.
     pub async fn peer_statuses(&self) -> BTreeMap<u64, Option<Vec<u8>>> {
-        let own = self.0.node.id();
-        let asking = self.0.node.voters().into_keys().filter(|id| *id != own).map(|id| {
+        let local_id = self.0.node.id();
+        let asking = self.0.node.voters().into_keys().filter(|id| *id != local_id).map(|id| {
             let (link, runtime) = (self.0.node.links().to(id), &self.0.threads.handle);
             async move {
                 let Some(link) = link else { return (id, None) };
-                let asked = runtime
+                let task = runtime
                     .spawn(async move { link.ask(Kind::Status, &[], Duration::from_millis(STATUS_TIMEOUT_MS)).await });
-                (id, asked.await.ok().and_then(Result::ok).filter(|status| !status.is_empty()))
+                (id, task.await.ok().and_then(Result::ok).filter(|status| !status.is_empty()))
             }
         });
         futures_util::future::join_all(asking).await.into_iter().collect()
@@ -252,7 +252,9 @@ impl ClusterNode {
             let machine = replica.records().machine();
             of_site.retain(|record| machine.read(&record.key).is_none());
             let is_there = |record: &Record| {
-                machine.read(&record.key).is_some_and(|own| own.claims == record.claims && own.body == record.body)
+                machine
+                    .read(&record.key)
+                    .is_some_and(|stored| stored.claims == record.claims && stored.body == record.body)
             };
             records.retain(|record| !is_there(record));
             machine.scan("").filter(|record| !record.key.starts_with(SITE)).count() - (count - records.len())
@@ -361,8 +363,8 @@ impl ClusterNode {
         let runtime = self.0.threads.handle.clone();
         Box::pin(async move {
             let Some(link) = link else { return Err("it is not known".to_owned()) };
-            let asked = runtime.spawn(async move { link.ask(Kind::Relay, &message, within).await });
-            match asked.await {
+            let task = runtime.spawn(async move { link.ask(Kind::Relay, &message, within).await });
+            match task.await {
                 Ok(answer) => answer.map_err(|error| error.to_string()),
                 Err(error) => Err(error.to_string()),
             }
@@ -387,8 +389,8 @@ impl Peers for ClusterNode {
     }
 
     fn other_data_nodes(&self) -> Vec<String> {
-        let (own, voters) = (self.0.node.id(), self.0.node.voters());
-        let others = voters.into_iter().filter(|(id, voter)| *id != own && voter.role == Role::Data);
+        let (local_id, voters) = (self.0.node.id(), self.0.node.voters());
+        let others = voters.into_iter().filter(|(id, voter)| *id != local_id && voter.role == Role::Data);
         others.map(|(_, voter)| voter.name).collect()
     }
 

@@ -57,17 +57,18 @@ impl<const KIND: u8> Roster<KIND> {
 
     /// Takes a seat, unless a member holds it.
     pub async fn enter(self, records: &Records, seat: &str) -> Result<(), EditError<Infallible>> {
-        let own = Seat::<KIND> { incarnation: records.incarnation().0 };
+        let local_seat = Seat::<KIND> { incarnation: records.incarnation().0 };
         let is_held = |seat: &Seat<KIND>| records.node_of(super::Incarnation(seat.incarnation)).is_some();
-        let take =
-            |seat: Option<&Seat<KIND>>| Ok(if seat.is_some_and(is_held) { Edit::Keep } else { Edit::Put(own.clone()) });
+        let take = |seat: Option<&Seat<KIND>>| {
+            Ok(if seat.is_some_and(is_held) { Edit::Keep } else { Edit::Put(local_seat.clone()) })
+        };
         records.edit(&format!("{}{seat}", self.prefix), take).await
     }
 
     /// Frees a seat, if this node holds it.
     pub async fn leave(self, records: &Records, seat: &str) -> Result<(), EditError<Infallible>> {
-        let own = Seat::<KIND> { incarnation: records.incarnation().0 };
-        let free = |seat: Option<&Seat<KIND>>| Ok(if seat == Some(&own) { Edit::Remove } else { Edit::Keep });
+        let local_seat = Seat::<KIND> { incarnation: records.incarnation().0 };
+        let free = |seat: Option<&Seat<KIND>>| Ok(if seat == Some(&local_seat) { Edit::Remove } else { Edit::Keep });
         records.edit(&format!("{}{seat}", self.prefix), free).await
     }
 }

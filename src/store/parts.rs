@@ -24,10 +24,10 @@ impl<T, P> Default for Parts<T, P> {
 impl<T: RecordBody, P: DeserializeOwned> Parts<T, P> {
     /// Reads what has changed, and returns the number of records that were decoded.
     pub fn refresh(&mut self, records: &Records, prefix: &str) -> usize {
-        let mut known = std::mem::take(&mut self.by_key);
+        let mut cached = std::mem::take(&mut self.by_key);
         let mut decoded = 0;
         for record in records.store().scan(prefix) {
-            let part = match known.remove(&record.key) {
+            let part = match cached.remove(&record.key) {
                 Some((seen, part)) if seen == record.version => part,
                 _ => {
                     decoded += 1;

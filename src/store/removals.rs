@@ -60,7 +60,7 @@ impl Records {
     pub(crate) async fn note_removed(&self, rights: &[String], now_ms: u64) -> Result<(), EditError<Infallible>> {
         let removals = Removals(rights.iter().map(|right| (fingerprint(right.as_bytes()), now_ms)).collect());
         // The clock of another node may be ahead.
-        self.write_removals(&removals, |known, now_ms| now_ms.max(known.saturating_add(1))).await
+        self.write_removals(&removals, |stored, now_ms| now_ms.max(stored.saturating_add(1))).await
     }
 
     /// Adds those of a backup, for the case that an older backup is restored after it.
@@ -77,7 +77,7 @@ impl Records {
         let add = |key: &str, stored: Option<&Bucket>| {
             let mut all: BTreeMap<u64, u64> = stored.iter().flat_map(|stored| stored.removed.iter().copied()).collect();
             for (hash, at_ms) in by_key.get(key).into_iter().flatten() {
-                all.entry(*hash).and_modify(|known| *known = later(*known, *at_ms)).or_insert(*at_ms);
+                all.entry(*hash).and_modify(|stored_ms| *stored_ms = later(*stored_ms, *at_ms)).or_insert(*at_ms);
             }
             let mut removed: Vec<(u64, u64)> = all.into_iter().collect();
             removed.sort_by_key(|(_, at_ms)| *at_ms);

@@ -29,15 +29,15 @@ impl Expected {
         Self::Written(serde_json::to_vec(body).unwrap_or_default())
     }
 
-    /// The version of the record, if it is in this state and belongs to `own`.
-    pub(crate) fn version_of<T: Serialize>(&self, found: Option<&Loaded<T>>, own: Incarnation) -> Option<u64> {
+    /// The version of the record, if it is in this state and belongs to `this_node`.
+    pub(crate) fn version_of<T: Serialize>(&self, found: Option<&Loaded<T>>, this_node: Incarnation) -> Option<u64> {
         match (self, found) {
             (Self::Removed, None) => Some(0),
-            (Self::Written(body), Some(found)) if found.owner == own => {
+            (Self::Written(body), Some(found)) if found.owner == this_node => {
                 let is_equal = serde_json::to_vec(&found.value).is_ok_and(|found| found == *body);
                 is_equal.then_some(found.version)
             }
-            (Self::Unchanged(version), Some(found)) if found.owner == own => {
+            (Self::Unchanged(version), Some(found)) if found.owner == this_node => {
                 (found.version == *version).then_some(found.version)
             }
             _ => None,
@@ -55,14 +55,14 @@ impl Records {
         expected: &Expected,
         may_act: impl Fn() -> bool,
     ) -> Option<u64> {
-        let (own, deadline) = (self.incarnation(), Instant::now() + TIMEOUT);
+        let (this_node, deadline) = (self.incarnation(), Instant::now() + TIMEOUT);
         while Instant::now() < deadline {
             match self.store().catch_up().await {
                 Ok(()) => {
                     // Fenced: another node owns the record or has owned it.
-                    self.node_of(own)?;
+                    self.node_of(this_node)?;
                     let found = self.load::<T>(key).ok()?;
-                    let Some(version) = expected.version_of(found.as_ref(), own) else {
+                    let Some(version) = expected.version_of(found.as_ref(), this_node) else {
                         let found = found.map(|found| (found.owner, found.version));
                         tracing::debug!(key, ?found, "the record differs from the intended commit");
                         return None;

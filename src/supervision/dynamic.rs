@@ -123,7 +123,7 @@ struct Shared<K> {
 /// An executor and its health check: a task sent with each tick, unless the last one is still unanswered.
 struct Heartbeat {
     executor: Executor,
-    asked: u64,
+    probes_sent: u64,
     requested_at: Option<Instant>,
     answered: Arc<AtomicU64>,
     is_reported: bool,
@@ -131,11 +131,11 @@ struct Heartbeat {
 
 impl Heartbeat {
     fn new(executor: Executor) -> Self {
-        Self { executor, asked: 0, requested_at: None, answered: Arc::default(), is_reported: false }
+        Self { executor, probes_sent: 0, requested_at: None, answered: Arc::default(), is_reported: false }
     }
 
     fn has_answered(&self) -> bool {
-        self.answered.load(Ordering::Acquire) == self.asked
+        self.answered.load(Ordering::Acquire) == self.probes_sent
     }
 }
 
@@ -268,11 +268,11 @@ impl<K: Key> DynamicSupervisor<K> {
             // An executor that has answered since the last tick has processed everything sent a period ago.
             is_awake.push(heartbeat.has_answered());
             if heartbeat.has_answered() {
-                heartbeat.asked += 1;
+                heartbeat.probes_sent += 1;
                 heartbeat.requested_at = Some(now);
                 heartbeat.is_reported = false;
-                let (answered, asked) = (heartbeat.answered.clone(), heartbeat.asked);
-                arbiter.spawn_fn(move || answered.store(asked, Ordering::Release));
+                let (answered, probes_sent) = (heartbeat.answered.clone(), heartbeat.probes_sent);
+                arbiter.spawn_fn(move || answered.store(probes_sent, Ordering::Release));
             } else if !heartbeat.is_reported
                 && heartbeat.requested_at.is_some_and(|at| now - at >= Duration::from_millis(self.0.probe_every_ms))
             {

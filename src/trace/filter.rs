@@ -35,7 +35,7 @@ impl Filter {
     /// Whether a session of this user on this device belongs to the trace.
     pub fn has(&self, user: &str, device: &str) -> bool {
         address(user).is_some_and(|user| self.users.contains(&user))
-            || self.devices.iter().any(|known| known.eq_ignore_ascii_case(device))
+            || self.devices.iter().any(|candidate| candidate.eq_ignore_ascii_case(device))
     }
 
     /// Adds a session for which [`Self::has`] returned true.

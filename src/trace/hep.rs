@@ -69,11 +69,11 @@ impl Collector {
         self.lost.load(Ordering::Relaxed)
     }
 
-    pub(super) fn copy(&self, at_us: u64, way: Way, ends: &Ends, message: &Message, bytes: &Bytes) {
+    pub(super) fn copy(&self, at_us: u64, direction: Way, ends: &Ends, message: &Message, bytes: &Bytes) {
         let masked = (!self.shows_numbers).then(|| masked_message(&String::from_utf8_lossy(bytes)));
         let text = masked.as_ref().map_or(&bytes[..], |text| text.as_bytes());
         let call_id = message.headers.call_id().unwrap_or_default();
-        let copy = packet(at_us, way, ends, self.agent, call_id, text);
+        let copy = packet(at_us, direction, ends, self.agent, call_id, text);
         if copy.is_none_or(|copy| self.copies.try_send(copy).is_err()) {
             self.lost.fetch_add(1, Ordering::Relaxed);
         }
@@ -82,11 +82,11 @@ impl Collector {
 
 fn send(target: &(String, u16), copies: &Receiver<Vec<u8>>, lost: &AtomicU64) {
     let mut socket = None;
-    let mut next_look: Option<Instant> = None;
+    let mut next_poll: Option<Instant> = None;
     let mut is_logged = false;
     for copy in copies {
-        if socket.is_none() && next_look.is_none_or(|at| at <= Instant::now()) {
-            next_look = Some(Instant::now() + RESOLVE_INTERVAL);
+        if socket.is_none() && next_poll.is_none_or(|at| at <= Instant::now()) {
+            next_poll = Some(Instant::now() + RESOLVE_INTERVAL);
             match connect(target) {
                 Ok(found) => {
                     info!(peer = %target.0, "SIP is copied to the HEP collector");
@@ -120,10 +120,10 @@ fn connect((host, port): &(String, u16)) -> io::Result<UdpSocket> {
 }
 
 /// One HEP3 packet. `None`: the message is too long for a datagram.
-pub fn packet(at_us: u64, way: Way, ends: &Ends, agent: u32, call_id: &str, text: &[u8]) -> Option<Vec<u8>> {
+pub fn packet(at_us: u64, direction: Way, ends: &Ends, agent: u32, call_id: &str, text: &[u8]) -> Option<Vec<u8>> {
     let mut out = b"HEP3\0\0".to_vec();
     let local = ends.local.unwrap_or_else(|| super::pcap::unknown(ends.peer));
-    let (from, to) = match way {
+    let (from, to) = match direction {
         Way::In => (ends.peer, local),
         Way::Out => (local, ends.peer),
     };

@@ -65,9 +65,9 @@ pub enum What {
 }
 
 impl What {
-    pub(super) fn of_sip(way: Way, ends: &Ends, message: &Message, text: String) -> Self {
+    pub(super) fn of_sip(direction: Way, ends: &Ends, message: &Message, text: String) -> Self {
         let Ends { flow, local, peer, is_secure } = *ends;
-        Self::Sip { way, flow, local, peer, is_secure, summary: summary(message), text }
+        Self::Sip { way: direction, flow, local, peer, is_secure, summary: summary(message), text }
     }
 }
 

@@ -42,7 +42,7 @@ impl<W: Write> Capture<W> {
 
     /// Writes a SIP message. Ignores all other lines.
     pub fn take(&mut self, line: &Line) -> io::Result<()> {
-        let What::Sip { way, flow, local, peer, text, .. } = &line.what else { return Ok(()) };
+        let What::Sip { way: direction, flow, local, peer, text, .. } = &line.what else { return Ok(()) };
         let local = local.unwrap_or_else(|| unknown(*peer));
         if !self.flows.contains_key(flow) {
             if self.flows.len() >= FLOWS_MAX {
@@ -58,7 +58,7 @@ impl<W: Write> Capture<W> {
         for piece in text.as_bytes().chunks(SEGMENT_BYTES_MAX) {
             let (theirs, ours) = self.flows.get(flow).copied().unwrap_or((1, 1));
             let bytes = piece.len() as u32;
-            let next = match way {
+            let next = match direction {
                 Way::In => {
                     self.packet(line.at_us, *peer, local, (theirs, ours), PUSH | ACK, piece)?;
                     (theirs.wrapping_add(bytes), ours)

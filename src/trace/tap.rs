@@ -105,16 +105,16 @@ impl Tap {
         }
     }
 
-    fn sip(&self, way: Way, ends: &Ends, message: &Message, bytes: &Bytes) {
+    fn sip(&self, direction: Way, ends: &Ends, message: &Message, bytes: &Bytes) {
         let at_us = now_us();
         if let Some(collector) = &self.collector {
-            collector.copy(at_us, way, ends, message, bytes);
+            collector.copy(at_us, direction, ends, message, bytes);
         }
         for trace in self.all() {
             if trace.whom.is_in(message) {
                 let text = String::from_utf8_lossy(bytes);
                 let text = if trace.shows_numbers { text.into_owned() } else { masked_message(&text) };
-                self.send_line(&trace, Line { at_us, what: What::of_sip(way, ends, message, text) });
+                self.send_line(&trace, Line { at_us, what: What::of_sip(direction, ends, message, text) });
             }
         }
     }
@@ -131,7 +131,7 @@ impl Tap {
     }
 
     /// A link sends a CSTA message for a session, or has received one. `what`: its name and its XML.
-    pub fn cti(&self, way: Way, link: &str, session: &SessionId, what: impl FnOnce() -> (String, Vec<u8>)) {
+    pub fn cti(&self, direction: Way, link: &str, session: &SessionId, what: impl FnOnce() -> (String, Vec<u8>)) {
         if !self.is_open() {
             return;
         }
@@ -143,7 +143,7 @@ impl Tap {
         for trace in theirs {
             let text = String::from_utf8_lossy(&xml);
             let text = if trace.shows_numbers { text.into_owned() } else { masked_xml(&text) };
-            let what = What::Cti { way, link: link.to_owned(), summary: summary.clone(), text };
+            let what = What::Cti { way: direction, link: link.to_owned(), summary: summary.clone(), text };
             self.send_line(&trace, Line { at_us, what });
         }
     }

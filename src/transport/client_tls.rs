@@ -81,7 +81,7 @@ impl ClientTls {
     }
 
     /// Replaces the error by one that names what to check.
-    fn explain(&self, error: io::Error, wanted: &str) -> io::Error {
+    fn explain(&self, error: io::Error, expected_name: &str) -> io::Error {
         let bad = match error.get_ref().and_then(|inner| inner.downcast_ref::<rustls::Error>()) {
             Some(rustls::Error::InvalidCertificate(bad)) => bad,
             _ => return io::Error::new(error.kind(), format!("TLS: {error}")),
@@ -89,7 +89,7 @@ impl ClientTls {
         let bad = match bad {
             CertificateError::UnknownIssuer => BadServer::UnknownIssuer { file: self.options.authorities.clone() },
             CertificateError::NotValidForNameContext { presented, .. } => {
-                BadServer::OtherName { wanted: wanted.to_owned(), names: presented.join(", ") }
+                BadServer::OtherName { wanted: expected_name.to_owned(), names: presented.join(", ") }
             }
             CertificateError::Expired | CertificateError::ExpiredContext { .. } => BadServer::Expired,
             _ => return io::Error::new(error.kind(), format!("TLS: {error}")),
@@ -107,17 +107,17 @@ impl fmt::Debug for ClientTls {
 impl TlsClient for ClientTls {
     fn connect<'a>(&'a self, host: &'a str, socket: TcpStream) -> Pending<'a, io::Result<Secured>> {
         Box::pin(async move {
-            let wanted = self.options.server_name.as_deref().unwrap_or(host);
+            let expected_name = self.options.server_name.as_deref().unwrap_or(host);
             let loaded = self.current.load_full();
             let config = match &loaded.engine {
                 Engine::Rustls(config) => Arc::clone(config),
                 #[cfg(feature = "legacy-tls")]
-                Engine::Legacy(client) => return client.connect(wanted, socket).await,
+                Engine::Legacy(client) => return client.connect(expected_name, socket).await,
             };
-            let name = ServerName::try_from(wanted.to_owned())
+            let name = ServerName::try_from(expected_name.to_owned())
                 .map_err(|error| io::Error::new(io::ErrorKind::InvalidInput, error))?;
             let tls = TlsConnector::from(config).connect(name, socket).await;
-            let tls = tls.map_err(|error| self.explain(error, wanted))?;
+            let tls = tls.map_err(|error| self.explain(error, expected_name))?;
             let certificate = tls.get_ref().1.peer_certificates().and_then(<[_]>::first);
             let names =
                 certificate.and_then(|der| CertificateFacts::parse(der)).map_or(Vec::new(), |facts| facts.names);

@@ -25,7 +25,7 @@ pub struct KeptEngine {
     make: Make,
     copies: Option<Copies>,
     engine: ArcSwapOption<InUse>,
-    trouble: ArcSwapOption<String>,
+    last_error: ArcSwapOption<String>,
 }
 
 /// The folder of the copies, and the prefix of their names.
@@ -56,7 +56,7 @@ impl KeptEngine {
         make: impl Fn(TlsFiles) -> Result<Arc<dyn TlsEngine>, TlsError> + Send + Sync + 'static,
     ) -> Result<Self, TlsError> {
         let (made, make) = (make(files.clone()), Box::new(make));
-        let kept = Self { files, make, copies, engine: ArcSwapOption::empty(), trouble: ArcSwapOption::empty() };
+        let kept = Self { files, make, copies, engine: ArcSwapOption::empty(), last_error: ArcSwapOption::empty() };
         match (made, &kept.copies) {
             (Ok(engine), _) => kept.takes(engine),
             (Err(error), Some(copies)) if copies.last_good.has_started() => {
@@ -68,7 +68,7 @@ impl KeptEngine {
                 // Err: there are no copies, or they do not match the key.
                 let engine = (kept.make)(copied).ok();
                 kept.engine.store(engine.map(|engine| Arc::new(InUse { engine, is_of_files: false })));
-                kept.trouble.store(Some(Arc::new(chain(&error))));
+                kept.last_error.store(Some(Arc::new(chain(&error))));
             }
             (Err(error), _) => return Err(error),
         }
@@ -92,7 +92,7 @@ impl KeptEngine {
 
     /// Why the current files are not in use. `None`: they are.
     pub fn trouble(&self) -> Option<Arc<String>> {
-        self.trouble.load_full()
+        self.last_error.load_full()
     }
 
     /// `None`: there is no good certificate, and every connection is refused.
@@ -141,7 +141,7 @@ impl TlsClient for KeptEngine {
 
     fn reload(&self) -> Result<Reloaded, TlsError> {
         let read = self.read_again();
-        self.trouble.store(read.as_ref().err().map(|reason| Arc::new(chain(reason))));
+        self.last_error.store(read.as_ref().err().map(|reason| Arc::new(chain(reason))));
         read
     }
 }

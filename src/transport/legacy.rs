@@ -187,9 +187,9 @@ fn into_io(error: ssl::Error) -> io::Error {
 /// The first weakness in the certificates that the peer has sent.
 fn weak(ssl: &SslRef) -> Option<Weak> {
     // The chain of a client does not contain its own certificate.
-    let own = ssl.peer_certificate().and_then(|certificate| certificate.to_der().ok());
+    let peer_leaf = ssl.peer_certificate().and_then(|certificate| certificate.to_der().ok());
     let chain = ssl.peer_cert_chain().into_iter().flatten().filter_map(|certificate| certificate.to_der().ok());
-    let chain: Vec<Vec<u8>> = own.into_iter().chain(chain).collect();
+    let chain: Vec<Vec<u8>> = peer_leaf.into_iter().chain(chain).collect();
     Weak::in_chain(chain.iter().map(Vec::as_slice), std::iter::empty())
 }
 

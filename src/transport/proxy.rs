@@ -96,7 +96,7 @@ pub(super) enum FirstVerdict {
 }
 
 impl FirstBytes {
-    pub(super) fn look(&mut self, fresh: &[u8]) -> FirstVerdict {
+    pub(super) fn inspect(&mut self, fresh: &[u8]) -> FirstVerdict {
         let taken = fresh.len().min(self.seen.len() - self.count);
         self.seen[self.count..self.count + taken].copy_from_slice(&fresh[..taken]);
         self.count += taken;
@@ -212,7 +212,7 @@ mod tests {
         use FirstVerdict::{Harmless, ProxyHeader, Undecided};
         let last = |chunks: &[&[u8]]| {
             let mut first = FirstBytes::default();
-            chunks.iter().map(|chunk| first.look(chunk)).find(|verdict| *verdict != Undecided).unwrap_or(Undecided)
+            chunks.iter().map(|chunk| first.inspect(chunk)).find(|verdict| *verdict != Undecided).unwrap_or(Undecided)
         };
         for size in 1..=SIGNATURE.len() {
             assert_eq!(last(&SIGNATURE.chunks(size).collect::<Vec<_>>()), ProxyHeader, "chunks of {size}");

@@ -185,7 +185,7 @@ impl AsyncRead for Stream {
             Io::Unproven(socket, unproven) => {
                 let before = buffer.filled().len();
                 ready!(Pin::new(socket).poll_read(context, buffer))?;
-                match unproven.first.look(&buffer.filled()[before..]) {
+                match unproven.first.inspect(&buffer.filled()[before..]) {
                     FirstVerdict::Undecided => {}
                     FirstVerdict::Harmless => this.settle(),
                     FirstVerdict::ProxyHeader => {

@@ -24,16 +24,16 @@ pub(super) fn whose<'a>(peers: &'a [TrunkPeer], from: &Peer) -> Option<&'a Trunk
 /// The next hop as far as the peer may choose it: a server in its own networks, as protected as its address is.
 /// Otherwise the configured address.
 pub(super) fn permitted(peer: &TrunkPeer, hop: &NextHop) -> NextHop {
-    let own = own_address(peer);
-    let is_own = hop.host.eq_ignore_ascii_case(&own.host);
+    let local = own_address(peer);
+    let is_own = hop.host.eq_ignore_ascii_case(&local.host);
     let is_near = match hop.host.parse::<IpAddr>() {
         Ok(address) => peer.sources().iter().any(|network| network.contains(address)),
         // A name is looked up before a connection is opened.
         Err(_) => !hop.host.is_empty(),
     };
-    match hop.secure == own.secure && hop.port != 0 && (is_own || is_near) {
+    match hop.secure == local.secure && hop.port != 0 && (is_own || is_near) {
         true => hop.clone(),
-        false => own,
+        false => local,
     }
 }
 
@@ -45,8 +45,8 @@ pub(super) fn own_address(peer: &TrunkPeer) -> NextHop {
 /// Opens a connection to a server of the peer. Of a host name that came in a message, only the addresses in the peer's
 /// networks are tried. If it has none, the configured address is used.
 pub async fn connect(connector: Connector, peer: TrunkPeer, hop: NextHop) -> io::Result<Stream> {
-    let own = own_address(&peer);
-    if hop.host.eq_ignore_ascii_case(&own.host) || hop.host.parse::<IpAddr>().is_ok() {
+    let local = own_address(&peer);
+    if hop.host.eq_ignore_ascii_case(&local.host) || hop.host.parse::<IpAddr>().is_ok() {
         return connector.connect(&hop.host, hop.port, hop.secure).await;
     }
     let mut has_address = false;
@@ -56,7 +56,7 @@ pub async fn connect(connector: Connector, peer: TrunkPeer, hop: NextHop) -> io:
         listed
     };
     match connector.connect_among(&hop.host, hop.port, hop.secure, choose).await {
-        Err(_) if !has_address => connector.connect(&own.host, own.port, own.secure).await,
+        Err(_) if !has_address => connector.connect(&local.host, local.port, local.secure).await,
         result => result,
     }
 }
@@ -120,8 +120,8 @@ mod tests {
     /// `localhost` is a name that came in a message. It leads out of the peer's networks.
     #[tokio::test]
     async fn a_name_that_leads_elsewhere_is_not_used() {
-        let own = tokio::net::TcpListener::bind("127.0.0.9:0").await.unwrap();
-        let address = own.local_addr().unwrap();
+        let local = tokio::net::TcpListener::bind("127.0.0.9:0").await.unwrap();
+        let address = local.local_addr().unwrap();
         let peer = peer("pbx1", &format!("tcp://{address}"), &[]);
         let hop = NextHop { host: "localhost".to_owned(), port: 1, secure: false };
         let stream = connect(Connector::default(), peer, hop).await.unwrap();

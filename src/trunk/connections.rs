@@ -121,7 +121,7 @@ impl Connections {
         self.queues.closed(flow);
         let mut table = self.table.lock();
         table.local.remove(&flow);
-        table.targets.retain(|_, leads| !matches!(leads, Leads::Flow(known) if *known == flow));
+        table.targets.retain(|_, leads| !matches!(leads, Leads::Flow(existing) if *existing == flow));
     }
 
     /// Ends every flow after its queued messages have been written.

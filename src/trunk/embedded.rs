@@ -210,7 +210,8 @@ fn report(trunk: &Trunk, setup: &Setup, counted: &mut Vec<(&'static str, &'stati
     setup.state.set(trunk.state());
     let before = std::mem::replace(counted, trunk.node.counters.snapshot());
     for &(group, name, count) in counted.iter().filter(|(group, ..)| *group == "trunk") {
-        let reported = before.iter().find(|known| (known.0, known.1) == (group, name)).map_or(0, |known| known.2);
+        let reported =
+            before.iter().find(|previous| (previous.0, previous.1) == (group, name)).map_or(0, |previous| previous.2);
         (reported..count).for_each(|_| (setup.count)(name));
     }
 }

@@ -39,7 +39,7 @@ pub(super) struct Probes {
 impl Probes {
     pub fn new(trunk: &config::Trunk) -> Self {
         let peer = || Peer { next: Instant::now(), open: None, error: None, is_unreachable: false };
-        let peers = trunk.peers.iter().map(|known| (known.name.clone(), peer())).collect();
+        let peers = trunk.peers.iter().map(|configured| (configured.name.clone(), peer())).collect();
         let interval = (trunk.options_s > 0).then(|| Duration::from_secs(u64::from(trunk.options_s)));
         Self { interval, peers, sent: 0 }
     }

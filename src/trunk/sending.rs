@@ -33,11 +33,11 @@ pub(super) struct Undeliverable(pub Box<Message>);
 impl Trunk {
     /// Runs a connection that a peer has opened, until it closes.
     pub async fn accept(self: Arc<Self>, Accepted { stream, peer }: Accepted) {
-        let Some(known) = whose(&self.options.config.peers, &peer) else {
+        let Some(configured) = whose(&self.options.config.peers, &peer) else {
             warn!(peer = %peer.address, "connection closed: this peer of the trunk must use TLS, see its address in [[trunk.peers]]");
             return self.count("peer_refused");
         };
-        let handle = self.connections.accepted(&known.name, stream.local_address(), peer.address, peer.secure);
+        let handle = self.connections.accepted(&configured.name, stream.local_address(), peer.address, peer.secure);
         self.run_flow(stream, handle).await;
     }
 

@@ -50,7 +50,7 @@ impl Trunk {
             let (reason, load) = (self.probes.lock().error(name), self.load());
             PeerState { name: name.clone(), is_up: load.peers.is_up(name), why: reason, calls: load.calls_of(name) }
         };
-        let peers = self.options.config.peers.iter().map(|known| peer(&known.name)).collect();
+        let peers = self.options.config.peers.iter().map(|configured| peer(&configured.name)).collect();
         let is_busy = self.last_message.lock().is_some_and(|at| at.elapsed() < BUSY_FOR);
         State { calls: self.load().calls, peers, is_busy }
     }

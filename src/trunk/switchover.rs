@@ -54,8 +54,12 @@ impl Trunk {
 
     /// The calls of this node that have not ended.
     fn own_calls(&self) -> Vec<Loaded<Call>> {
-        let (records, own) = (&self.node.records, self.node.records.incarnation());
-        records.load_all::<Call>(PREFIX).flatten().filter(|call| call.owner == own && !call.value.has_ended()).collect()
+        let (records, this_node) = (&self.node.records, self.node.records.incarnation());
+        records
+            .load_all::<Call>(PREFIX)
+            .flatten()
+            .filter(|call| call.owner == this_node && !call.value.has_ended())
+            .collect()
     }
 
     /// Takes the calls of nodes that handle none.

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use super::file_source::{OwnFile, source_users, source_users_of};
+use super::file_source::{LocalFile, source_users, source_users_of};
 use super::index::Index;
 use super::list::{InUse, UserList};
 use super::records::{
@@ -49,41 +49,41 @@ impl UserList {
 
     /// Whether the users of this node's file are those of the pair. They are read from the file then, as before
     /// there was a list for both nodes.
-    pub(super) fn counts(&self, own: &OwnFile) -> bool {
-        own.is_newest() || self.head(Source::File).is_none_or(|head| head.digest == own.digest)
+    pub(super) fn counts(&self, file: &LocalFile) -> bool {
+        file.is_newest() || self.head(Source::File).is_none_or(|head| head.digest == file.digest)
     }
 
     /// `None`: nothing has changed since `previous`.
     pub(super) fn build(&self, previous: &InUse) -> Option<InUse> {
-        let own = self.own_file();
-        let own_counts = self.counts(&own);
+        let node_file = self.local_file();
+        let local_file_counts = self.counts(&node_file);
         let store = self.records().store();
         let mut records = [store.scan(ENTERED), store.scan(&prefix(Source::ActiveDirectory))].concat();
         let has_others = !records.is_empty();
-        if !own_counts {
+        if !local_file_counts {
             records.extend(store.scan(&prefix(Source::File)));
         }
         let latest = records.iter().map(|record| record.version).max().unwrap_or(0);
-        let basis = Basis { records: (records.len(), latest), file: Some((own.digest, own_counts)) };
+        let basis = Basis { records: (records.len(), latest), file: Some((node_file.digest, local_file_counts)) };
         if basis == previous.basis {
             return None;
         }
         let mut index = self.index.lock();
-        if own_counts && !has_others {
+        if local_file_counts && !has_others {
             index.clear();
-            let directory = own.users.directory;
-            let counts = BTreeMap::from([(Source::File, directory.len())]);
-            return Some(InUse::new(directory, counts, basis));
+            let user_list = node_file.users.directory;
+            let counts = BTreeMap::from([(Source::File, user_list.len())]);
+            return Some(InUse::new(user_list, counts, basis));
         }
-        let own = own_counts.then_some(&own);
+        let node_file = local_file_counts.then_some(&node_file);
         let is_comparable = !index.is_empty() && basis.file == previous.basis.file;
-        let updated = is_comparable.then(|| self.updated(previous, &records, own, &mut index)).flatten();
-        let next = updated.or_else(|| self.merged(&records, own, &mut index))?;
+        let updated = is_comparable.then(|| self.updated(previous, &records, node_file, &mut index)).flatten();
+        let next = updated.or_else(|| self.merged(&records, node_file, &mut index))?;
         Some(InUse { basis, ..next })
     }
 
-    /// Merges all entries. `own`: this node's file, if its users count.
-    fn merged(&self, records: &[Record], own: Option<&OwnFile>, index: &mut Index) -> Option<InUse> {
+    /// Merges all entries. `file`: this node's file, if its users count.
+    fn merged(&self, records: &[Record], file: Option<&LocalFile>, index: &mut Index) -> Option<InUse> {
         index.clear();
         let mut entries = Vec::new();
         for record in records {
@@ -91,15 +91,15 @@ impl UserList {
             index.put(record, &some);
             entries.extend(some);
         }
-        let of_file = own.iter().flat_map(|own| source_users(own.users.clone()));
+        let of_file = file.iter().flat_map(|file| source_users(file.users.clone()));
         entries.extend(of_file.map(|one| self.source_entry(Source::File, one)));
         let (read, merged) = (entries.len(), merge(entries));
         let mut counts = BTreeMap::new();
         merged.entries.iter().for_each(|entry| *counts.entry(entry.source).or_default() += 1);
         match Directory::placed(merged.entries.into_iter().map(|entry| (entry.place(), entry.appearance))) {
-            Ok(directory) => {
+            Ok(user_list) => {
                 let (conflicts, conflicts_count) = (merged.conflicts, merged.conflicts_count);
-                let next = InUse::new(Arc::new(directory), counts, Basis::default());
+                let next = InUse::new(Arc::new(user_list), counts, Basis::default());
                 Some(InUse { conflicts, conflicts_count, read, ..next })
             }
             Err(faults) => {
@@ -111,7 +111,13 @@ impl UserList {
     }
 
     /// Merges only the users whose entries have changed since `previous`. `None`: all must be merged.
-    fn updated(&self, previous: &InUse, records: &[Record], own: Option<&OwnFile>, index: &mut Index) -> Option<InUse> {
+    fn updated(
+        &self,
+        previous: &InUse,
+        records: &[Record],
+        file: Option<&LocalFile>,
+        index: &mut Index,
+    ) -> Option<InUse> {
         let (changed, gone) = index.changes(records);
         // Of many conflicts, only the first are known.
         if changed.len() + gone.len() > CHANGES_MAX || previous.conflicts.len() < previous.conflicts_count {
@@ -135,7 +141,7 @@ impl UserList {
         }
         let read = known.values().map(Vec::len).sum();
         let of_records = known.into_values().flatten().filter(|entry| users.contains(&entry.user()));
-        let of_file = own.iter().flat_map(|own| source_users_of(&own.users, &users));
+        let of_file = file.iter().flat_map(|file| source_users_of(&file.users, &users));
         let merged = merge(of_records.chain(of_file.map(|one| self.source_entry(Source::File, one))).collect());
         let (mut counts, mut sum) = (previous.counts.clone(), previous.digest);
         for (place, entry) in users.iter().flat_map(|user| previous.directory.entries_of(*user)) {
@@ -149,13 +155,22 @@ impl UserList {
         }
         counts.retain(|_, count| *count > 0);
         let entries = merged.entries.into_iter().map(|entry| (entry.place(), entry.appearance)).collect();
-        let directory = Arc::new(previous.directory.patched(&users, entries)?);
-        let kept = previous.conflicts.iter().filter(|conflict| !users.contains(&conflict.user)).cloned();
-        let mut conflicts: Vec<Conflict> = kept.chain(merged.conflicts).collect();
+        let user_list = Arc::new(previous.directory.patched(&users, entries)?);
+        let retained = previous.conflicts.iter().filter(|conflict| !users.contains(&conflict.user)).cloned();
+        let mut conflicts: Vec<Conflict> = retained.chain(merged.conflicts).collect();
         conflicts.sort_by(|one, other| (one.source, &one.id).cmp(&(other.source, &other.id)));
         let (conflicts_count, basis) = (conflicts.len(), Basis::default());
         conflicts.truncate(CONFLICTS_MAX);
-        Some(InUse { directory, digest: sum, counts, conflicts, conflicts_count, basis, changed: None, read })
+        Some(InUse {
+            directory: user_list,
+            digest: sum,
+            counts,
+            conflicts,
+            conflicts_count,
+            basis,
+            changed: None,
+            read,
+        })
     }
 
     /// The entries of a record, as far as a sign-in needs them. An unreadable record costs its own users only.
@@ -187,15 +202,15 @@ impl UserList {
     /// Every entry of every source, also those that are not in use. Reads every record: call it on a thread that
     /// serves no session.
     pub fn entries(&self) -> impl Iterator<Item = ListedEntry> {
-        let own = Some(self.own_file()).filter(|own| self.counts(own));
+        let file = Some(self.local_file()).filter(|file| self.counts(file));
         let of_source = |source| move |one: SourceUser| ListedEntry { source, user: one.user, revision: 0 };
         let entered = readable(self.records().load_all::<EnteredUser>(ENTERED));
         let buckets = |source| {
             let records = self.records().store().scan(&prefix(source)).into_iter();
             readable(records.filter_map(|record| self.records().load::<Bucket>(&record.key).transpose()))
         };
-        let in_store = own.is_none().then(|| buckets(Source::File)).into_iter().flatten();
-        let in_file = own.map(|own| source_users(own.users)).into_iter().flatten();
+        let in_store = file.is_none().then(|| buckets(Source::File)).into_iter().flatten();
+        let in_file = file.map(|file| source_users(file.users)).into_iter().flatten();
         let of_file = in_store.flat_map(|bucket| bucket.users).chain(in_file).map(of_source(Source::File));
         let of_active_directory = buckets(Source::ActiveDirectory).flat_map(|bucket| bucket.users);
         entered

@@ -60,40 +60,41 @@ impl UserList {
     }
 
     /// The loss if this node's contacts file replaced the one in use.
-    pub(crate) fn loss_of_contacts(&self, own: &OwnContacts) -> Option<Loss> {
+    pub(crate) fn loss_of_contacts(&self, local_contacts: &OwnContacts) -> Option<Loss> {
         let head = self.contacts_head()?;
-        Loss::of(head.count, own.len()).filter(|_| own.is_to_write(Some(&head)))
+        Loss::of(head.count, local_contacts.len()).filter(|_| local_contacts.is_to_write(Some(&head)))
     }
 
     /// Sends the people of this node's contacts file to all nodes, if no other node has a newer file. Returns whether
     /// something was written. Call it again from time to time: another node may have been interrupted.
-    pub async fn publish_contacts(&self, own: &mut OwnContacts) -> Result<bool, UserRefused> {
+    pub async fn publish_contacts(&self, local_contacts: &mut OwnContacts) -> Result<bool, UserRefused> {
         let key = contacts_head_key();
         let present = self.records().load::<Head>(&key)?;
-        let mut is_to_write = own.is_to_write(present.map(|loaded| loaded.value).as_ref());
+        let mut is_to_write = local_contacts.is_to_write(present.map(|loaded| loaded.value).as_ref());
         if is_to_write {
             let begin = |head: Option<&Head>| {
-                is_to_write = own.is_to_write(head);
+                is_to_write = local_contacts.is_to_write(head);
                 if !is_to_write {
                     return Ok::<_, UserRefused>(Edit::Keep);
                 }
                 // Higher than before, so that the file which it replaces does not come back.
-                let read_at_ms = own.modified_ms.max(head.map_or(0, |head| head.read_at_ms + 1));
-                let (count, digest, node) = (own.people.len(), own.digest, self.node().to_owned());
+                let read_at_ms = local_contacts.modified_ms.max(head.map_or(0, |head| head.read_at_ms + 1));
+                let (count, digest, node) =
+                    (local_contacts.people.len(), local_contacts.digest, self.node().to_owned());
                 Ok(Edit::Put(Head { count, digest, read_at_ms, node, is_whole: false, ..Head::default() }))
             };
             self.records().edit(&key, begin).await?;
         }
         if is_to_write {
-            self.write_contacts(CONTACTS_FILE, own.people.clone()).await?;
+            self.write_contacts(CONTACTS_FILE, local_contacts.people.clone()).await?;
             let finish = |head: Option<&Head>| {
                 let Some(head) = head else { return Ok::<_, UserRefused>(Edit::Keep) };
                 // If another file has replaced this one meanwhile, its node writes it again, over these people.
-                Ok(Edit::Put(Head { is_whole: head.digest == own.digest, ..head.clone() }))
+                Ok(Edit::Put(Head { is_whole: head.digest == local_contacts.digest, ..head.clone() }))
             };
             self.records().edit(&key, finish).await?;
         }
-        own.is_changed = false;
+        local_contacts.is_changed = false;
         Ok(is_to_write)
     }
 

@@ -180,15 +180,15 @@ impl UserList {
             n += 1;
             let id = nth_id(&new.sip, n);
             let Some(stored) = self.records().load::<EnteredUser>(&entered_key(&id))? else { return Ok(id) };
-            let known = &stored.value.user.appearance;
+            let existing = &stored.value.user.appearance;
             // An entry whose address was changed keeps its id, so another user may have it.
-            if user_of(&known.sip) != user_of(&new.sip) {
+            if user_of(&existing.sip) != user_of(&new.sip) {
                 continue;
             }
             if stored.value.user == (ListedUser { id: id.clone(), ..user.clone() }) {
                 return Ok(id);
             }
-            if known.line == new.line || known.device.eq_ignore_ascii_case(&new.device) {
+            if existing.line == new.line || existing.device.eq_ignore_ascii_case(&new.device) {
                 return Err(exists(&stored.value));
             }
         }
@@ -219,8 +219,8 @@ pub(super) fn nth_id(sip: &str, n: usize) -> String {
 /// Gives each entry an id of its own. An entry keeps its id, unless another user has it in `owners`.
 fn give_ids(users: &mut [ListedUser], mut owners: BTreeMap<String, Option<u64>>) {
     let mut counts: BTreeMap<Option<u64>, usize> = BTreeMap::new();
-    let (known, new): (Vec<usize>, Vec<usize>) = (0..users.len()).partition(|at| !users[*at].id.is_empty());
-    for at in known.into_iter().chain(new) {
+    let (existing, new): (Vec<usize>, Vec<usize>) = (0..users.len()).partition(|at| !users[*at].id.is_empty());
+    for at in existing.into_iter().chain(new) {
         let user = &mut users[at];
         let own = user_hash(&user.appearance.sip);
         let count = counts.entry(own).or_default();

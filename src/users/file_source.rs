@@ -28,7 +28,7 @@ pub enum FileRead {
 
 /// The users of this node's file.
 #[derive(Clone, Debug)]
-pub(super) struct OwnFile {
+pub(super) struct LocalFile {
     pub users: FileUsers,
     /// See [`FileUsers::digest`].
     pub digest: u64,
@@ -38,7 +38,7 @@ pub(super) struct OwnFile {
     replaces: Option<(Option<u64>, FileRead)>,
 }
 
-impl OwnFile {
+impl LocalFile {
     pub fn new(users: FileUsers) -> Self {
         Self { digest: users.digest(), entries_digest: digest(users.directory.iter()), users, replaces: None }
     }
@@ -75,13 +75,13 @@ impl UserList {
     /// This node has read a valid file. If it is the newest, this node uses it at once, and
     /// [`UserList::keep_file_published`] sends it to the others.
     pub async fn take_file(self: &Arc<Self>, users: FileUsers, read: FileRead) {
-        let mut own = OwnFile::new(users);
+        let mut file = LocalFile::new(users);
         if self.is_shared {
             let head = self.head(Source::File);
-            let is_newest = own.is_newer(head.as_ref(), self.node(), read);
-            own.replaces = is_newest.then_some((head.map(|head| head.digest), read));
+            let is_newest = file.is_newer(head.as_ref(), self.node(), read);
+            file.replaces = is_newest.then_some((head.map(|head| head.digest), read));
         }
-        self.with_own_file(|present| *present = own);
+        self.with_own_file(|present| *present = file);
         self.rebuild().await;
         self.file_changed.notify_one();
     }
@@ -97,8 +97,8 @@ impl UserList {
     }
 
     fn head_of_newer_file(&self) -> Option<Head> {
-        let own = self.own_file();
-        self.head(Source::File).filter(|head| !own.is_newest() && head.digest != own.digest)
+        let file = self.local_file();
+        self.head(Source::File).filter(|head| !file.is_newest() && head.digest != file.digest)
     }
 
     /// Writes the users of this node's file into the store whenever they count. Never returns if the file is
@@ -128,42 +128,42 @@ impl UserList {
     }
 
     async fn publish_file(&self) -> Result<(), UserRefused> {
-        let own = self.own_file();
+        let file = self.local_file();
         let mut is_to_write = false;
         let members = self.records().store().members();
         let mark = |head: Option<&Head>| {
             let mut next = head.cloned().unwrap_or_default();
-            let is_newest = own.replaces.is_some_and(|(previous, read)| match read {
+            let is_newest = file.replaces.is_some_and(|(previous, read)| match read {
                 // Another change may have been faster.
                 FileRead::WhileRunning => previous == head.map(|head| head.digest),
-                FileRead::AtStart { .. } => own.is_newer(head, self.node(), read),
+                FileRead::AtStart { .. } => file.is_newer(head, self.node(), read),
             });
-            if is_newest && (head.is_none() || next.digest != own.digest) {
+            if is_newest && (head.is_none() || next.digest != file.digest) {
                 next.former.extend(head.map(|head| head.digest));
-                next.former.retain(|previous| *previous != own.digest);
+                next.former.retain(|previous| *previous != file.digest);
                 next.former.drain(..next.former.len().saturating_sub(PREVIOUS_MAX));
-                (next.digest, next.count, next.is_whole) = (own.digest, own.users.directory.len(), false);
+                (next.digest, next.count, next.is_whole) = (file.digest, file.users.directory.len(), false);
                 (next.node, next.read_at_ms) = (self.node().to_owned(), self.now_ms());
             }
-            next.files.insert(self.node().to_owned(), own.digest);
+            next.files.insert(self.node().to_owned(), file.digest);
             // If the node that writes them is lost, another one with the same file continues.
             let is_ours = next.node == self.node() || members.iter().all(|member| *member.node != *next.node);
-            is_to_write = next.digest == own.digest && !next.is_whole && is_ours;
+            is_to_write = next.digest == file.digest && !next.is_whole && is_ours;
             Ok::<_, UserRefused>(Edit::Put(next))
         };
         self.records().edit(&head_key(Source::File), mark).await?;
         if is_to_write {
-            let users = own.users.clone();
+            let users = file.users.clone();
             self.write_users(Source::File, move || source_users(users).collect()).await?;
             let finish = |head: Option<&Head>| {
                 let Some(head) = head else { return Ok::<_, UserRefused>(Edit::Keep) };
                 // If another list has replaced this one meanwhile, its node writes it again, over these users.
-                Ok(Edit::Put(Head { is_whole: head.digest == own.digest, ..head.clone() }))
+                Ok(Edit::Put(Head { is_whole: head.digest == file.digest, ..head.clone() }))
             };
             self.records().edit(&head_key(Source::File), finish).await?;
         }
         self.with_own_file(|present| {
-            if present.digest == own.digest {
+            if present.digest == file.digest {
                 present.replaces = None;
             }
         });
@@ -218,7 +218,7 @@ mod tests {
         let head = Head { digest: 5, read_at_ms: 100, files, former: vec![3, 4], ..Head::default() };
         let at_start = |modified_ms| FileRead::AtStart { modified_ms: Some(modified_ms) };
         let counts = |digest, read| is_newest(&head, "node2", digest, read);
-        assert!(OwnFile::new(FileUsers::default()).is_newer(None, "node2", at_start(1)), "there is no other");
+        assert!(LocalFile::new(FileUsers::default()).is_newer(None, "node2", at_start(1)), "there is no other");
         assert!(!counts(5, FileRead::WhileRunning), "it has the same users");
         assert!(!counts(4, FileRead::WhileRunning), "the node has had this file before the newer one came");
         assert!(counts(3, FileRead::WhileRunning), "an administrator has put an old file back");

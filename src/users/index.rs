@@ -32,7 +32,7 @@ impl Index {
 
     /// Notes the present entries of a record. Returns the users with other entries than before.
     pub fn put(&mut self, record: &Record, entries: &[SourceEntry]) -> BTreeSet<u64> {
-        let mut present: Vec<(u64, u64)> = entries.iter().map(|entry| (entry.user(), print(entry))).collect();
+        let mut present: Vec<(u64, u64)> = entries.iter().map(|entry| (entry.user(), fingerprint(entry))).collect();
         present.sort_unstable();
         let seen = Seen { version: record.version, entries: present.into() };
         let changed = |one: &Seen, other: &Seen| {
@@ -71,7 +71,7 @@ impl Index {
     }
 }
 
-fn print(entry: &SourceEntry) -> u64 {
+fn fingerprint(entry: &SourceEntry) -> u64 {
     let mut hasher = DefaultHasher::new();
     let appearance = entry.appearance.borrowed();
     let texts = [&entry.id, appearance.sip, appearance.line, appearance.device];

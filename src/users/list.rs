@@ -11,7 +11,7 @@ use tokio::sync::Notify;
 
 use super::UserRefused;
 use super::build::Basis;
-use super::file_source::{FileRead, OwnFile};
+use super::file_source::{FileRead, LocalFile};
 use super::index::Index;
 use super::phone_book::BookSlot;
 use super::phone_names::PhoneNames;
@@ -42,7 +42,7 @@ pub struct UserList {
     clock: Clock,
     /// Whether other nodes use the users file, too.
     pub(super) is_shared: bool,
-    own_file: Mutex<OwnFile>,
+    local_file: Mutex<LocalFile>,
     in_use: ArcSwap<InUse>,
     /// Locked while the list is merged, and while an import is written.
     pub(super) building: tokio::sync::Mutex<()>,
@@ -73,9 +73,18 @@ pub struct InUse {
 }
 
 impl InUse {
-    pub(super) fn new(directory: Arc<Directory>, counts: BTreeMap<Source, usize>, basis: Basis) -> Self {
-        let digest = digest(directory.iter());
-        Self { directory, digest, counts, conflicts: Vec::new(), conflicts_count: 0, basis, changed: None, read: 0 }
+    pub(super) fn new(user_list: Arc<Directory>, counts: BTreeMap<Source, usize>, basis: Basis) -> Self {
+        let digest = digest(user_list.iter());
+        Self {
+            directory: user_list,
+            digest,
+            counts,
+            conflicts: Vec::new(),
+            conflicts_count: 0,
+            basis,
+            changed: None,
+            read: 0,
+        }
     }
 
     /// The source of an entry of the directory.
@@ -107,7 +116,7 @@ impl UserList {
         users: FileUsers,
         read: FileRead,
     ) -> Arc<Self> {
-        let own = OwnFile::new(users.clone());
+        let file = LocalFile::new(users.clone());
         let nothing = InUse::new(users.directory.clone(), BTreeMap::new(), Basis::default());
         let list = Arc::new(Self {
             records,
@@ -115,7 +124,7 @@ impl UserList {
             node,
             clock: Clock::start(),
             is_shared,
-            own_file: Mutex::new(own),
+            local_file: Mutex::new(file),
             in_use: ArcSwap::from_pointee(nothing),
             building: Default::default(),
             index: Default::default(),
@@ -144,17 +153,17 @@ impl UserList {
         self.clock.now().0
     }
 
-    pub(super) fn own_file(&self) -> OwnFile {
-        self.own_file.lock().clone()
+    pub(super) fn local_file(&self) -> LocalFile {
+        self.local_file.lock().clone()
     }
 
     /// Whether the users of this node's file are in use.
     pub fn uses_own_file(&self) -> bool {
-        self.counts(&self.own_file())
+        self.counts(&self.local_file())
     }
 
-    pub(super) fn with_own_file(&self, change: impl FnOnce(&mut OwnFile)) {
-        change(&mut self.own_file.lock());
+    pub(super) fn with_own_file(&self, change: impl FnOnce(&mut LocalFile)) {
+        change(&mut self.local_file.lock());
     }
 
     /// Whether this node reads Active Directory: the one that has run longest. While a node is being replaced,

@@ -10,10 +10,10 @@ use crate::machine::phone_book::{Contact, NamedPhone, NamesOfUsers, find_users};
 
 /// By the name of the link.
 #[derive(Debug, Default)]
-pub(super) struct PhoneNames(Mutex<Known>);
+pub(super) struct PhoneNames(Mutex<Cache>);
 
 #[derive(Debug, Default)]
-struct Known {
+struct Cache {
     links: BTreeMap<String, OfLink>,
     /// How often something has changed.
     changes: u64,
@@ -31,13 +31,13 @@ impl PhoneNames {
         self.0.lock().changes
     }
 
-    pub fn users_and_others(&self, directory: &Directory) -> (NamesOfUsers, Vec<Contact>) {
-        let known = self.0.lock();
-        let phones = known
+    pub fn users_and_others(&self, user_list: &Directory) -> (NamesOfUsers, Vec<Contact>) {
+        let cache = self.0.lock();
+        let phones = cache
             .links
             .values()
             .flat_map(|link| link.phones.values().map(move |phone| (link.system.as_deref(), phone)));
-        find_users(phones, directory)
+        find_users(phones, user_list)
     }
 }
 
@@ -45,8 +45,8 @@ impl UserList {
     /// The phone system behind a link names these phones. `is_all`: it names no others.
     pub fn name_phones(&self, link: &str, system: Option<String>, phones: Vec<NamedPhone>, is_all: bool) {
         let named = phones.into_iter().map(|phone| (phone.device.clone(), phone));
-        let mut known = self.phone_names.0.lock();
-        let of_link = known.links.entry(link.to_owned()).or_default();
+        let mut cache = self.phone_names.0.lock();
+        let of_link = cache.links.entry(link.to_owned()).or_default();
         of_link.system = system;
         let mut is_news = false;
         if is_all {
@@ -59,8 +59,8 @@ impl UserList {
             }
         }
         if is_news {
-            known.changes += 1;
-            drop(known);
+            cache.changes += 1;
+            drop(cache);
             self.phone_book_changed();
         }
     }

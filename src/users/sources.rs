@@ -41,18 +41,18 @@ impl UserList {
         self: &Arc<Self>,
         source: Source,
         mut users: Vec<ListedUser>,
-        trouble: SourceTrouble,
+        problem: SourceTrouble,
     ) -> Result<usize, UserRefused> {
         self.records().store().catch_up().await.map_err(CommitRefused::from)?;
         let list = self.clone();
         let narrowing = tokio::task::spawn_blocking(move || {
-            let own = list.entries().filter(|entry| entry.source == source);
-            let known: BTreeSet<String> = own.map(|entry| entry.user.id).collect();
-            users.retain(|user| known.contains(&user.id));
+            let of_source = list.entries().filter(|entry| entry.source == source);
+            let existing: BTreeSet<String> = of_source.map(|entry| entry.user.id).collect();
+            users.retain(|user| existing.contains(&user.id));
             users
         });
         let users = narrowing.await.map_err(|_| CommitRefused::from(CommitError::Closed))?;
-        self.replace_with(source, users, Head { trouble: Some(trouble), ..self.head(source).unwrap_or_default() }).await
+        self.replace_with(source, users, Head { trouble: Some(problem), ..self.head(source).unwrap_or_default() }).await
     }
 
     /// As [`replace`](Self::replace). `notes`: the accounts that are left out, the gaps and the trouble.
@@ -75,10 +75,10 @@ impl UserList {
     }
 
     /// The source cannot be read now. Its users stay in use.
-    pub async fn report_trouble(&self, source: Source, trouble: SourceTrouble) -> Result<(), UserRefused> {
+    pub async fn report_trouble(&self, source: Source, problem: SourceTrouble) -> Result<(), UserRefused> {
         let with_trouble = |head: Option<&Head>| {
             let head = head.cloned().unwrap_or_default();
-            Ok::<_, UserRefused>(Edit::Put(Head { trouble: Some(trouble.clone()), ..head }))
+            Ok::<_, UserRefused>(Edit::Put(Head { trouble: Some(problem.clone()), ..head }))
         };
         Ok(self.records().edit(&head_key(source), with_trouble).await?)
     }
@@ -129,15 +129,15 @@ pub(super) fn changed<B: RecordBody + PartialEq + Hash>(
     let mut plan = BTreeMap::new();
     let mut compared = compared.lock();
     for record in records.store().scan(prefix) {
-        let wanted = buckets.remove(&record.key);
-        let seen = (record.version, hash_of(&wanted));
-        if wanted.is_some() && compared.get(&record.key) == Some(&seen) {
+        let desired = buckets.remove(&record.key);
+        let seen = (record.version, hash_of(&desired));
+        if desired.is_some() && compared.get(&record.key) == Some(&seen) {
             continue;
         }
         let stored = records.load::<B>(&record.key).ok().flatten().map(|loaded| loaded.value);
-        if wanted.is_none() || wanted != stored {
+        if desired.is_none() || desired != stored {
             compared.remove(&record.key);
-            plan.insert(record.key, wanted);
+            plan.insert(record.key, desired);
         } else {
             compared.insert(record.key, seen);
         }

@@ -25,10 +25,10 @@ fn user(user: &str, device: &str) -> ListedUser {
 async fn node(store: &MemoryStore, name: &str, file: &[&str], modified_ms: u64) -> Arc<UserList> {
     let records = Records::join(Arc::new(store.clone()), name).await.unwrap();
     let read = FileRead::AtStart { modified_ms: Some(modified_ms) };
-    UserList::open(records, &Config::default(), name.to_owned(), true, directory(file), read).await
+    UserList::open(records, &Config::default(), name.to_owned(), true, user_list(file), read).await
 }
 
-fn directory(file: &[&str]) -> FileUsers {
+fn user_list(file: &[&str]) -> FileUsers {
     let entries = file.iter().map(|line| line.split_once(' ').expect("user and device"));
     Arc::new(Directory::new(entries.map(|(user, device)| appearance(user, device))).unwrap()).into()
 }
@@ -172,7 +172,7 @@ async fn a_file_that_changes_at_one_node_serves_at_both_and_an_old_one_does_not_
     publish(&a).await;
     let b = node(&store, "node2", &old, 1).await;
     publish(&b).await;
-    a.take_file(directory(&["alice 5102", "bob 5103"]), FileRead::WhileRunning).await;
+    a.take_file(user_list(&["alice 5102", "bob 5103"]), FileRead::WhileRunning).await;
     assert_eq!(served(&a).await, ["alice 5102", "bob 5103"], "at once, as without another node");
     publish(&a).await;
     assert_eq!(served(&b).await, ["alice 5102", "bob 5103"]);
@@ -184,7 +184,7 @@ async fn a_file_that_changes_at_one_node_serves_at_both_and_an_old_one_does_not_
     publish(&b).await;
     assert_eq!((served(&a).await, served(&b).await.len()), (vec!["alice 5102".into(), "bob 5103".into()], 2));
     // An administrator corrects it at node 2 while it runs.
-    b.take_file(directory(&["carol 5104"]), FileRead::WhileRunning).await;
+    b.take_file(user_list(&["carol 5104"]), FileRead::WhileRunning).await;
     publish(&b).await;
     assert_eq!((served(&a).await, served(&b).await), (vec!["carol 5104".to_owned()], vec!["carol 5104".to_owned()]));
 }
@@ -200,7 +200,7 @@ async fn names_of_the_users_file_are_known_at_both_nodes_and_a_new_one_is_a_chan
     let file = ["alice 5101", "bob 5102"];
     let named = |names: [&str; 2]| {
         let people = names.map(|name| Person { name: name.into(), ..Person::default() });
-        FileUsers { people: Arc::new(People::new(&people)), ..directory(&file) }
+        FileUsers { people: Arc::new(People::new(&people)), ..user_list(&file) }
     };
     let a = node(&store, "node1", &file, 1).await;
     publish(&a).await;
@@ -254,16 +254,16 @@ async fn a_changed_user_of_a_large_source_costs_one_record_and_a_faulty_source_k
 /// Everything by which a list is used, from all of its entries.
 fn uses(list: &UserList) -> Vec<String> {
     let in_use = list.in_use();
-    let directory = &in_use.directory;
+    let user_list = &in_use.directory;
     let found = |entry: AppearanceRef<'_>| {
-        let sign_in = directory.appearance(entry.sip, Some(entry.line)).map(|found| found.device);
+        let sign_in = user_list.appearance(entry.sip, Some(entry.line)).map(|found| found.device);
         let (shown, dialled) =
-            (directory.line_of_device(entry.device, None), directory.device_of_number(entry.line, None));
+            (user_list.line_of_device(entry.device, None), user_list.device_of_number(entry.line, None));
         format!("{entry:?} {sign_in:?} {shown:?} {dialled:?} {:?}", in_use.source_of(&entry))
     };
-    let mut all: Vec<String> = directory.iter().map(found).collect();
+    let mut all: Vec<String> = user_list.iter().map(found).collect();
     all.sort();
-    all.push(format!("{} {} {:?}", directory.len(), in_use.digest, in_use.counts));
+    all.push(format!("{} {} {:?}", user_list.len(), in_use.digest, in_use.counts));
     all.extend(in_use.conflicts.iter().map(|conflict| format!("{conflict:?}")));
     all
 }

@@ -117,9 +117,10 @@ impl Merge {
         }
         let (local, records) = (self.sessions.clone(), records.clone());
         let comparing = runtime::blocking(move || {
-            let own: BTreeSet<&SessionId> = local.iter().map(|session| &session.id).collect();
+            let local_ids: BTreeSet<&SessionId> = local.iter().map(|session| &session.id).collect();
             let all = records.load_partial::<Session, Session>(record::PREFIX).flatten();
-            let others = all.filter(|other| !own.contains(&other.value.id)).map(|other| Contender::of(&other.value));
+            let others =
+                all.filter(|other| !local_ids.contains(&other.value.id)).map(|other| Contender::of(&other.value));
             superseded(&local, &others.collect::<Vec<_>>()).iter().map(record::key).collect()
         });
         comparing.await.expect("a panic there is one here, too")

@@ -92,9 +92,9 @@ async fn hand_over(node: &Arc<Node>, system: &System) {
 /// Why this node must take users: another node would hand the sessions of a phone system over to it.
 pub(crate) async fn needed_for(node: &Node) -> Option<String> {
     let others = reports::of_others(node).await;
-    let own = reports::own(node);
+    let local_report = reports::local_report(node);
     others.iter().find_map(|(other, report)| {
-        let system = report.yielded_to(&own).next()?;
+        let system = report.yielded_to(&local_report).next()?;
         Some(format!("{other} has no CTI link to the phone system \"{}\"", name(system)))
     })
 }

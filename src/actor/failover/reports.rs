@@ -23,7 +23,7 @@ struct Request {
 }
 
 /// Without a handover, the node reports no phone system.
-pub(super) fn own(node: &Node) -> Report {
+pub(super) fn local_report(node: &Node) -> Report {
     let (takes_users, now) = (has_room(node), node.clock.now());
     let report = node.links.handover(now, |handover| handover.report(takes_users, now));
     report.unwrap_or(Report { takes_users, systems: Vec::new() })
@@ -32,8 +32,8 @@ pub(super) fn own(node: &Node) -> Report {
 /// Answers with this node's report, and prepares its links for the sessions that the other node cannot serve.
 pub(crate) fn answer(node: &Node, request: &[u8]) -> serde_json::Result<Vec<u8>> {
     let Request { reach: other } = serde_json::from_slice(request)?;
-    let own = own(node);
-    for (system, needs_heartbeat) in own.missed_by(&other) {
+    let local_report = local_report(node);
+    for (system, needs_heartbeat) in local_report.missed_by(&other) {
         for link in node.links.of_system(system) {
             if !link.is_up() {
                 // The sessions that arrive must not wait for this link.
@@ -43,15 +43,15 @@ pub(crate) fn answer(node: &Node, request: &[u8]) -> serde_json::Result<Vec<u8>>
             }
         }
     }
-    serde_json::to_vec(&own)
+    serde_json::to_vec(&local_report)
 }
 
 /// The reports of the other nodes that answer, with their names.
 pub(super) async fn of_others(node: &Node) -> Vec<(String, Report)> {
     let Some(peers) = &node.peers else { return Vec::new() };
-    let Ok(mut request) = serde_json::to_vec(&Request { reach: own(node) }) else { return Vec::new() };
+    let Ok(mut request) = serde_json::to_vec(&Request { reach: local_report(node) }) else { return Vec::new() };
     request.push(b'\n');
-    let asked = peers.other_data_nodes().into_iter().map(|name| {
+    let requests = peers.other_data_nodes().into_iter().map(|name| {
         let sent = peers.send(&name, request.clone());
         async move {
             let report = match timeout(RESPONSE_TIMEOUT, sent).await.ok()? {
@@ -61,7 +61,7 @@ pub(super) async fn of_others(node: &Node) -> Vec<(String, Report)> {
             Some((name, report))
         }
     });
-    join_all(asked).await.into_iter().flatten().collect()
+    join_all(requests).await.into_iter().flatten().collect()
 }
 
 /// The part of a voter's status that every version sends.

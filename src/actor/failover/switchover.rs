@@ -245,6 +245,6 @@ async fn switch_over_one(
 }
 
 async fn is_owned_elsewhere(node: &Node, id: &SessionId) -> bool {
-    let (key, own) = (record::key(id), node.records.incarnation());
-    node.routes.until(NEW_OWNER_TIMEOUT, || node.records.owner_of(&key) != Some(own)).await
+    let (key, this_node) = (record::key(id), node.records.incarnation());
+    node.routes.until(NEW_OWNER_TIMEOUT, || node.records.owner_of(&key) != Some(this_node)).await
 }

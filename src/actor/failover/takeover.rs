@@ -88,9 +88,9 @@ async fn take_over(node: &Arc<Node>) -> Vec<SessionId> {
     let is_served =
         move |id: &SessionId| looking.routes_of(id).is_served(id) || (id.call().is_some() && looking.trunk().is_none());
     let records = node.records.clone();
-    let looked = runtime::blocking(move || unserved(&records, is_served)).await;
+    let scanned = runtime::blocking(move || unserved(&records, is_served)).await;
     let unserved: Vec<SessionId> =
-        looked.expect("a panic there is one here, too").into_iter().map(|(_, id)| id).collect();
+        scanned.expect("a panic there is one here, too").into_iter().map(|(_, id)| id).collect();
     for some in unserved.chunks(AT_ONCE) {
         some.iter().for_each(|id| router::start(node, id));
         until_served(node, some, GROUP_TIMEOUT).await;
@@ -151,9 +151,10 @@ fn unserved(records: &Records, is_served: impl Fn(&SessionId) -> bool) -> Vec<(b
 
 /// Waits until each of these sessions runs here, or belongs to another node.
 async fn until_served(node: &Node, ids: &[SessionId], within: Duration) {
-    let (own, started_at) = (node.records.incarnation(), Instant::now());
+    let (this_node, started_at) = (node.records.incarnation(), Instant::now());
     for id in ids {
-        let is_so = || node.routes_of(id).session(id).is_some() || node.records.owner_of(&record::key(id)) != Some(own);
+        let is_so =
+            || node.routes_of(id).session(id).is_some() || node.records.owner_of(&record::key(id)) != Some(this_node);
         if !node.routes.until(within.saturating_sub(started_at.elapsed()), is_so).await {
             return;
         }
@@ -162,8 +163,8 @@ async fn until_served(node: &Node, ids: &[SessionId], within: Duration) {
 
 /// Handles the store's notices and the changes of the lease.
 async fn follow_cluster(node: &Arc<Node>, peers: &dyn Peers, mut notices: Watch) -> Stopped {
-    let (own, name, store) = (node.records.incarnation(), peers.own_name(), node.records.store());
-    let is_member = || store.members().iter().any(|member| member.incarnation == own);
+    let (this_node, name, store) = (node.records.incarnation(), peers.own_name(), node.records.store());
+    let is_member = || store.members().iter().any(|member| member.incarnation == this_node);
     if !is_member() {
         return Stopped::Fenced;
     }
@@ -188,10 +189,10 @@ async fn follow_cluster(node: &Arc<Node>, peers: &dyn Peers, mut notices: Watch)
         };
         match watched {
             None => return Stopped::StoreClosed,
-            Some(Watched::Notice(notice)) if notice.ends(own, &name) => return Stopped::Fenced,
+            Some(Watched::Notice(notice)) if notice.ends(this_node, &name) => return Stopped::Fenced,
             Some(Watched::Notice(Notice::Fenced { incarnation, successor, moved })) => {
                 router::moved_all(node);
-                if successor == own {
+                if successor == this_node {
                     let name = names.remove(&incarnation).map(|name| name.to_string());
                     let last_contact = peers.last_contact(incarnation).unwrap_or_else(Instant::now);
                     inherit(node, Lost { name, last_contact, moved: moved as usize });

@@ -71,7 +71,7 @@ async fn run_connection(
     sentences: mpsc::Receiver<Vec<u8>>,
     link: WeakAddr<LinkActor>,
 ) {
-    let trouble = match connecting.await {
+    let failure = match connecting.await {
         Err(error) => Trouble::ConnectFailed(error.to_string().into()),
         Ok(stream) => {
             let Some(address) = link.upgrade() else { return };
@@ -83,14 +83,14 @@ async fn run_connection(
             // Writing comes first: a PBX that floods must not delay it.
             tokio::select! {
                 biased;
-                trouble = write(writing, sentences) => trouble,
-                trouble = read(generation, reading, &link) => trouble,
+                failure = write(writing, sentences) => failure,
+                failure = read(generation, reading, &link) => failure,
             }
         }
     };
     if let Some(address) = link.upgrade() {
         // A link that has ended needs no report.
-        let _ = address.send(Ended { generation, trouble }).await;
+        let _ = address.send(Ended { generation, trouble: failure }).await;
     }
 }
 

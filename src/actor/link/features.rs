@@ -16,13 +16,13 @@ const ANSWER_TIMEOUT_MS: u64 = 2_000;
 /// Binds to its link as a session does, under a name that no session has.
 pub struct FeatureProbe {
     entry: Arc<LinkEntry>,
-    mail: Arc<LinkMail>,
+    link_handle: Arc<LinkMail>,
 }
 
 impl FeatureProbe {
     /// For one run of the link's actor. Ends with it.
-    pub fn new(entry: Arc<LinkEntry>, mail: Arc<LinkMail>) -> Self {
-        Self { entry, mail }
+    pub fn new(entry: Arc<LinkEntry>, link_handle: Arc<LinkMail>) -> Self {
+        Self { entry, link_handle }
     }
 
     fn id(&self) -> SessionId {
@@ -35,7 +35,7 @@ impl Actor for FeatureProbe {
 
     fn started(&mut self, ctx: &mut Self::Context) {
         // Ignores the mailbox's bound: sent once per run of the link.
-        self.mail.bind.do_send(Bind { session: self.id(), inbox: ctx.address().recipient(), has_calls: false });
+        self.link_handle.bind.do_send(Bind { session: self.id(), inbox: ctx.address().recipient(), has_calls: false });
     }
 }
 
@@ -48,8 +48,8 @@ impl Handler<FromLink> for FeatureProbe {
                 let service = Service::GetCstaFeatures { line: None };
                 let ask = Invoke { session: self.id(), ask: ServiceId(1), service, deadline_ms: ANSWER_TIMEOUT_MS };
                 // If the link's mailbox is full, the request is repeated when the link comes up again.
-                let _ = self.mail.invoke.try_send(ask);
-                let _ = self.mail.recovered.try_send(Recovered { session: self.id() });
+                let _ = self.link_handle.invoke.try_send(ask);
+                let _ = self.link_handle.recovered.try_send(Recovered { session: self.id() });
             }
             FromLink::Settled { result: Ok(Outcome::GetCstaFeatures { features }), .. } => {
                 self.entry.set_features(Some(Arc::new(features)));

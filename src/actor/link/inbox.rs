@@ -17,13 +17,13 @@ use crate::actor::messages::FromLink;
 pub(super) struct Inbox {
     recipient: Recipient<FromLink>,
     /// Boxed, because it is nearly always absent.
-    kept: Option<Box<Kept>>,
+    backlog: Option<Box<Backlog>>,
     missed: bool,
 }
 
 #[derive(Debug, Default)]
-struct Kept {
-    mail: VecDeque<FromLink>,
+struct Backlog {
+    messages: VecDeque<FromLink>,
 }
 
 /// The result of a delivery.
@@ -38,7 +38,7 @@ pub(super) enum Delivery {
 
 impl Inbox {
     pub(super) fn new(recipient: Recipient<FromLink>) -> Self {
-        Self { recipient, kept: None, missed: false }
+        Self { recipient, backlog: None, missed: false }
     }
 
     /// The session has a new actor. Kept messages are for the session, so they stay.
@@ -46,39 +46,39 @@ impl Inbox {
         self.recipient = recipient;
     }
 
-    pub(super) fn deliver(&mut self, mail: FromLink) -> Delivery {
+    pub(super) fn deliver(&mut self, message: FromLink) -> Delivery {
         if self.is_stuck() {
-            self.keep(mail);
+            self.keep(message);
             return self.flush();
         }
-        match self.recipient.try_send(mail) {
+        match self.recipient.try_send(message) {
             Ok(()) => Delivery::Done,
-            Err(SendError::Full(mail)) => {
-                self.keep(mail);
+            Err(SendError::Full(message)) => {
+                self.keep(message);
                 Delivery::Stuck
             }
-            Err(SendError::Closed(mail)) => {
-                self.keep_if_owed(mail);
+            Err(SendError::Closed(message)) => {
+                self.keep_if_owed(message);
                 Delivery::Gone
             }
         }
     }
 
     pub(super) fn flush(&mut self) -> Delivery {
-        while let Some(mail) = self.kept.as_mut().and_then(|kept| kept.mail.pop_front()) {
-            match self.recipient.try_send(mail) {
+        while let Some(message) = self.backlog.as_mut().and_then(|backlog| backlog.messages.pop_front()) {
+            match self.recipient.try_send(message) {
                 Ok(()) => {}
-                Err(SendError::Full(mail)) => {
-                    self.kept.get_or_insert_default().mail.push_front(mail);
+                Err(SendError::Full(message)) => {
+                    self.backlog.get_or_insert_default().messages.push_front(message);
                     return Delivery::Stuck;
                 }
-                Err(SendError::Closed(mail)) => {
-                    self.kept.get_or_insert_default().mail.push_front(mail);
+                Err(SendError::Closed(message)) => {
+                    self.backlog.get_or_insert_default().messages.push_front(message);
                     return Delivery::Gone;
                 }
             }
         }
-        self.kept = None;
+        self.backlog = None;
         if self.missed {
             match self.recipient.try_send(FromLink::Missed) {
                 Ok(()) => self.missed = false,
@@ -90,17 +90,17 @@ impl Inbox {
     }
 
     fn is_stuck(&self) -> bool {
-        self.missed || self.kept.is_some()
+        self.missed || self.backlog.is_some()
     }
 
-    fn keep_if_owed(&mut self, mail: FromLink) {
-        if matches!(mail, FromLink::Settled { .. }) {
-            self.keep(mail);
+    fn keep_if_owed(&mut self, message: FromLink) {
+        if matches!(message, FromLink::Settled { .. }) {
+            self.keep(message);
         }
     }
 
-    fn keep(&mut self, mail: FromLink) {
-        match &mail {
+    fn keep(&mut self, message: FromLink) {
+        match &message {
             FromLink::Event(_) | FromLink::Missed => {
                 self.missed = true;
                 return;
@@ -108,20 +108,20 @@ impl Inbox {
             // After either the session takes a snapshot anyway.
             FromLink::Down => {
                 self.missed = false;
-                self.forget(|mail| matches!(mail, FromLink::Up { .. } | FromLink::Down));
+                self.forget(|message| matches!(message, FromLink::Up { .. } | FromLink::Down));
             }
             FromLink::Up { .. } => {
                 self.missed = false;
-                self.forget(|mail| matches!(mail, FromLink::Up { .. }));
+                self.forget(|message| matches!(message, FromLink::Up { .. }));
             }
             FromLink::Settled { .. } => {}
         }
-        self.kept.get_or_insert_default().mail.push_back(mail);
+        self.backlog.get_or_insert_default().messages.push_back(message);
     }
 
     fn forget(&mut self, is_stale: impl Fn(&FromLink) -> bool) {
-        if let Some(kept) = &mut self.kept {
-            kept.mail.retain(|mail| !is_stale(mail));
+        if let Some(backlog) = &mut self.backlog {
+            backlog.messages.retain(|message| !is_stale(message));
         }
     }
 }

@@ -38,8 +38,8 @@ impl LinkActor {
 
     /// Why the link is down. During a rest, also until when.
     pub(super) fn last_error(&self) -> Option<String> {
-        let trouble = self.machine.last_trouble()?;
-        Some(self.rest().map_or_else(|| trouble.to_string(), |rest| format!("{trouble}; {rest}")))
+        let error = self.machine.last_trouble()?;
+        Some(self.rest().map_or_else(|| error.to_string(), |rest| format!("{error}; {rest}")))
     }
 
     /// `None` also for a link that only runs for one check.

@@ -24,7 +24,7 @@ pub type Registered = BTreeMap<String, bool>;
 /// Starts a monitor on each phone, as a session does, and ends.
 pub struct PhoneProbe {
     id: SessionId,
-    mail: Arc<LinkMail>,
+    link_handle: Arc<LinkMail>,
     devices: Vec<String>,
     /// Cross-reference ids of the monitors, with their phones.
     monitors: BTreeMap<String, String>,
@@ -35,9 +35,14 @@ pub struct PhoneProbe {
 
 impl PhoneProbe {
     /// `id`: one that no session and no other probe has.
-    pub fn new(id: SessionId, mail: Arc<LinkMail>, devices: Vec<String>, answer: oneshot::Sender<Registered>) -> Self {
+    pub fn new(
+        id: SessionId,
+        link_handle: Arc<LinkMail>,
+        devices: Vec<String>,
+        answer: oneshot::Sender<Registered>,
+    ) -> Self {
         let (monitors, registered) = Default::default();
-        Self { id, mail, devices, monitors, answered: 0, registered, answer: Some(answer) }
+        Self { id, link_handle, devices, monitors, answered: 0, registered, answer: Some(answer) }
     }
 
     fn finish(&mut self, ctx: &mut Context<Self>) {
@@ -46,7 +51,7 @@ impl PhoneProbe {
             let _ = answer.send(std::mem::take(&mut self.registered));
         }
         // Ignores the mailbox's bound: sent once per probe. The link stops its monitors.
-        self.mail.unbind.do_send(Unbind { session: self.id.clone() });
+        self.link_handle.unbind.do_send(Unbind { session: self.id.clone() });
         ctx.stop();
     }
 }
@@ -57,7 +62,7 @@ impl Actor for PhoneProbe {
     fn started(&mut self, ctx: &mut Self::Context) {
         let inbox = ctx.address().recipient();
         // Ignores the mailbox's bound: sent once per probe.
-        self.mail.bind.do_send(Bind { session: self.id.clone(), inbox, has_calls: false });
+        self.link_handle.bind.do_send(Bind { session: self.id.clone(), inbox, has_calls: false });
         ctx.run_later(ANSWER_TIMEOUT, Self::finish);
     }
 }
@@ -72,10 +77,14 @@ impl Handler<FromLink> for PhoneProbe {
                     let service = Service::MonitorStart { object: MonitorObject::Device(device.clone()), line: None };
                     let (session, deadline_ms) = (self.id.clone(), ANSWER_TIMEOUT.as_millis() as u64);
                     // If the link's mailbox is full, this phone stays unknown.
-                    let _ =
-                        self.mail.invoke.try_send(Invoke { session, ask: ServiceId(at as u64), service, deadline_ms });
+                    let _ = self.link_handle.invoke.try_send(Invoke {
+                        session,
+                        ask: ServiceId(at as u64),
+                        service,
+                        deadline_ms,
+                    });
                 }
-                let _ = self.mail.recovered.try_send(Recovered { session: self.id.clone() });
+                let _ = self.link_handle.recovered.try_send(Recovered { session: self.id.clone() });
             }
             FromLink::Settled { ask, result } => {
                 let Some(device) = self.devices.get(ask.0 as usize).cloned() else { return };

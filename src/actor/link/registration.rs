@@ -35,25 +35,25 @@ impl LinkActor {
             Arc::new(move |news| node.centre.put(system.clone(), news))
         };
         let on_faults = {
-            let (board, name) = (node.centre.clone(), entry.name.clone());
-            Box::new(move |faults| board.set_faults(&name, faults))
+            let (centre_state, name) = (node.centre.clone(), entry.name.clone());
+            Box::new(move |faults| centre_state.set_faults(&name, faults))
         };
         let leave_after = Some(Duration::from_secs(self.config.leave_after_s.into())).filter(|after| !after.is_zero());
         let link = Self { clock: node.clock, in_pair: node.peers.is_some().then(|| entry.clone()), on_faults, ..self };
         let link = link.counting(entry.times_up()).tapped(node.tap.clone());
         let link = link.while_it_may(may_act).on_unreadable(on_unreadable).on_centre(on_centre);
-        let (board, system) = (node.centre.clone(), entry.system.as_deref().map(Arc::from));
-        let link = Self { on_status_ids: Box::new(move |ids| board.put_statuses(system.clone(), ids)), ..link };
+        let (centre_state, system) = (node.centre.clone(), entry.system.as_deref().map(Arc::from));
+        let link = Self { on_status_ids: Box::new(move |ids| centre_state.put_statuses(system.clone(), ids)), ..link };
         let state = link.watch_state();
         let addr = start(link);
-        let mail = Arc::new(Self::mail(&addr));
-        entry.register(mail.clone());
+        let link_handle = Arc::new(Self::mail(&addr));
+        entry.register(link_handle.clone());
         entry.register_checks(addr.recipient());
         if node.centre.is_read {
             // Ignores the mailbox's bound: sent once per run of the link.
-            mail.centre.do_send(AskCentre(CentreAsk::Follow));
+            link_handle.centre.do_send(AskCentre(CentreAsk::Follow));
         }
-        FeatureProbe::new(entry.clone(), mail).start();
+        FeatureProbe::new(entry.clone(), link_handle).start();
         node.routes.bind_again(&entry.name);
         let node = node.clone();
         actix_rt::spawn(async move {
@@ -97,6 +97,6 @@ async fn follow(node: &Node, entry: &LinkEntry, mut state: watch::Receiver<LinkS
 
 /// Why the link is down. `None`: the cause is unknown.
 async fn reason(entry: &LinkEntry) -> Option<String> {
-    let mail = entry.mail()?;
-    timeout(REASON_TIMEOUT, mail.status.send(AskStatus)).await.ok()?.ok()?.last_error
+    let link_handle = entry.mail()?;
+    timeout(REASON_TIMEOUT, link_handle.status.send(AskStatus)).await.ok()?.ok()?.last_error
 }

@@ -80,8 +80,8 @@ impl Monitors {
 
     /// Removes and returns the matching monitors.
     fn extract(&mut self, is_meant: impl Fn(&Monitor) -> bool) -> Vec<Monitor> {
-        let (meant, kept): (Vec<_>, Vec<_>) = self.take().into_iter().partition(is_meant);
-        kept.into_iter().for_each(|monitor| self.put(monitor));
+        let (meant, retained): (Vec<_>, Vec<_>) = self.take().into_iter().partition(is_meant);
+        retained.into_iter().for_each(|monitor| self.put(monitor));
         meant
     }
 }

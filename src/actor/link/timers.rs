@@ -14,7 +14,7 @@ impl LinkActor {
     pub(super) fn after_step(&mut self, ctx: &mut Context<Self>) {
         self.publish_contact(ctx);
         let state = self.machine.state();
-        self.state.send_if_modified(|known| std::mem::replace(known, state) != state);
+        self.state.send_if_modified(|current| std::mem::replace(current, state) != state);
         self.arm_flush(ctx);
         self.arm_wake(ctx);
     }

@@ -13,7 +13,7 @@ pub struct FarFlows {
     /// Flows of other nodes, by node and number. Each is represented by a flow of this node.
     far: Mutex<BTreeMap<(String, u64), FlowHandle>>,
     /// Flows of this node that other nodes have seen.
-    known: Mutex<HashSet<FlowId>>,
+    relayed: Mutex<HashSet<FlowId>>,
 }
 
 impl FarFlows {
@@ -21,8 +21,8 @@ impl FarFlows {
         self.far.lock()
     }
 
-    pub(in crate::actor) fn known(&self) -> MutexGuard<'_, HashSet<FlowId>> {
-        self.known.lock()
+    pub(in crate::actor) fn relayed(&self) -> MutexGuard<'_, HashSet<FlowId>> {
+        self.relayed.lock()
     }
 
     /// Closes all flows of a failed node. Returns those that sessions here have used.

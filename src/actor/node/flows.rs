@@ -115,7 +115,7 @@ impl Flows {
     /// as their node, and this node's own connections to front ends.
     pub fn accepted(&self) -> usize {
         let table = self.lock();
-        let is_own = |id: &FlowId| table.hops.values().any(|own| own == id);
+        let is_own = |id: &FlowId| table.hops.values().any(|hop_flow| hop_flow == id);
         table.flows.values().filter(|handle| handle.local.is_some() && !is_own(&handle.id)).count()
     }
 
@@ -152,9 +152,9 @@ mod tests {
         let (flows, local, peer) =
             (Flows::default(), SocketAddr::from(([10, 0, 0, 1], 5060)), ([10, 0, 0, 9], 9).into());
         flows.open(None, peer, false);
-        let own = flows.open(Some(local), peer, false).id;
+        let hop_flow = flows.open(Some(local), peer, false).id;
         let front_end = flows.open(Some(local), peer, false).id;
-        assert!(flows.leads_to(own, NextHop { host: "fe01".into(), port: 5061, secure: false }));
+        assert!(flows.leads_to(hop_flow, NextHop { host: "fe01".into(), port: 5061, secure: false }));
         assert_eq!((flows.count(), flows.accepted()), (3, 1));
         flows.closed(front_end);
         assert_eq!(flows.accepted(), 0);

@@ -51,8 +51,8 @@ impl LinkEntry {
     }
 
     /// The link's actor has started, for the first time or again.
-    pub fn register(&self, mail: Arc<LinkMail>) {
-        self.mail.store(Some(mail));
+    pub fn register(&self, link_handle: Arc<LinkMail>) {
+        self.mail.store(Some(link_handle));
     }
 
     pub(crate) fn register_checks(&self, checks: Recipient<LinkCheck>) {
@@ -202,7 +202,7 @@ impl Links {
     /// The link for a new session of a user of this phone system: round robin over the links that are up, or
     /// the first one if none is. `None`: no link leads to this phone system.
     pub fn pick(&self, system: Option<&str>) -> Option<&Arc<LinkEntry>> {
-        let system = self.systems.iter().find(|known| known.name.as_deref() == system)?;
+        let system = self.systems.iter().find(|candidate| candidate.name.as_deref() == system)?;
         let up: Vec<bool> = system.entries.iter().map(|entry| entry.is_up()).collect();
         let picked = system.selection.lock().pick(&up);
         system.entries.get(picked.unwrap_or(0))

@@ -60,11 +60,11 @@ impl Routes {
 
     /// Registers a session, or its new address after a restart. `is_new`: the user has just signed in. If two
     /// resumed sessions have the same endpoint, the one that began later stays.
-    pub fn enter(&self, session: &Session, mail: SessionMail, is_new: bool) -> Entered {
+    pub fn enter(&self, session: &Session, recipients: SessionMail, is_new: bool) -> Entered {
         let mut table = self.write();
         let previous = table.former(&session.id);
         let last_flows = previous.as_ref().map(|handle| handle.last_flows.clone()).unwrap_or_default();
-        let handle = SessionHandle::new(Arc::new(mail), last_flows.clone());
+        let handle = SessionHandle::new(Arc::new(recipients), last_flows.clone());
         if let Some(flow) = table.router.started(&session.id, dialog(session), handle.clone()) {
             last_flows.set(flow);
         }
@@ -76,10 +76,10 @@ impl Routes {
     }
 
     /// Registers a call, or its new address after a restart.
-    pub(crate) fn enter_call(&self, call: &SessionId, mail: SessionMail) {
+    pub(crate) fn enter_call(&self, call: &SessionId, recipients: SessionMail) {
         let mut table = self.write();
         let _former = table.former(call);
-        table.router.call_started(call, SessionHandle::new(Arc::new(mail), LastFlows::default()));
+        table.router.call_started(call, SessionHandle::new(Arc::new(recipients), LastFlows::default()));
         drop(table);
     }
 

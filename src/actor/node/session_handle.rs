@@ -19,7 +19,7 @@ pub const MAILBOX_MAX: usize = 64;
 /// a mailbox per sender and accepts one message from every new sender.
 #[derive(Clone)]
 pub struct SessionHandle {
-    mail: Arc<SessionMail>,
+    recipients: Arc<SessionMail>,
     permits: Permits,
     pub last_flows: LastFlows,
 }
@@ -134,8 +134,8 @@ pub enum NotTaken {
 }
 
 impl SessionHandle {
-    pub fn new(mail: Arc<SessionMail>, last_flows: LastFlows) -> Self {
-        Self { mail, permits: Permits::default(), last_flows }
+    pub fn new(recipients: Arc<SessionMail>, last_flows: LastFlows) -> Self {
+        Self { recipients, permits: Permits::default(), last_flows }
     }
 
     /// Puts a message of the dialog into the session's mailbox.
@@ -149,7 +149,7 @@ impl SessionHandle {
     ) -> Result<(), NotTaken> {
         let Some(permit) = self.permits.take() else { return Err(NotTaken::Full(message)) };
         let inbound = Inbound { node: node.clone(), sequence, flow, message: Some(message), permit, route_again };
-        let (mut refused, is_full) = match self.mail.inbound.try_send(inbound) {
+        let (mut refused, is_full) = match self.recipients.inbound.try_send(inbound) {
             Ok(()) => return Ok(()),
             Err(SendError::Full(refused)) => (refused, true),
             Err(SendError::Closed(refused)) => (refused, false),
@@ -160,13 +160,13 @@ impl SessionHandle {
     }
 
     pub fn notify(&self, notice: SessionNotice) {
-        self.mail.notices.do_send(notice);
+        self.recipients.notices.do_send(notice);
     }
 
     /// Asks the session to stop for another node.
     pub async fn stop_for_switchover(&self, at_once: bool) -> StopOutcome {
         // Err: its actor has exited.
-        self.mail.stop_for_switchover.send(StopForSwitchover { at_once }).await.unwrap_or(StopOutcome::Gone)
+        self.recipients.stop_for_switchover.send(StopForSwitchover { at_once }).await.unwrap_or(StopOutcome::Gone)
     }
 }
 

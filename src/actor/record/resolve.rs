@@ -9,9 +9,9 @@ pub use crate::store::settle::Expected;
 use crate::store::{Incarnation, Loaded};
 
 impl Expected {
-    /// The version of a session's record, if it is in this state and belongs to `own`.
-    pub fn met_by(&self, found: Option<&Loaded<Session>>, own: Incarnation) -> Option<u64> {
-        self.version_of(found, own)
+    /// The version of a session's record, if it is in this state and belongs to `this_node`.
+    pub fn met_by(&self, found: Option<&Loaded<Session>>, this_node: Incarnation) -> Option<u64> {
+        self.version_of(found, this_node)
     }
 }
 

@@ -86,7 +86,7 @@ pub fn flow_closed(node: &Arc<Node>, flow: FlowId, is_broken: bool) {
     if node.flows.closed(flow) {
         router::flow_closed(node, flow, is_broken);
     }
-    let Some(peers) = node.peers.clone().filter(|_| node.far_flows.known().remove(&flow)) else { return };
+    let Some(peers) = node.peers.clone().filter(|_| node.far_flows.relayed().remove(&flow)) else { return };
     let Some(peer_message) = (PeerMessage::Closed { flow: flow.0, is_broken }).with(&[]) else { return };
     let node = node.clone();
     tasks::spawn("closed flow sent to the other nodes", async move {
@@ -101,7 +101,7 @@ pub fn flow_closed(node: &Arc<Node>, flow: FlowId, is_broken: bool) {
 /// connection has closed.
 pub async fn relay_to(node: &Arc<Node>, owner: &str, flow: FlowId, text: &[u8]) -> bool {
     let Some((peer, secure)) = node.flows.peer_of(flow) else { return true };
-    node.far_flows.known().insert(flow);
+    node.far_flows.relayed().insert(flow);
     let peer_message = PeerMessage::Message { flow: flow.0, peer, secure };
     let Some(bytes) = peer_message.with(&deadline::for_other_node(text, node.clock.now())) else { return false };
     node.counters.count("relay", "sent");
@@ -144,7 +144,7 @@ pub(crate) async fn is_taken(node: &Arc<Node>, to: &str, peer_message: Vec<u8>) 
 /// Relays a sign-in to another node, because this one cannot serve the user. True: as in [`relay_to`].
 pub async fn bring_sign_in(node: &Arc<Node>, to: &str, flow: FlowId, invite: &Message) -> bool {
     let Some((peer, secure)) = node.flows.peer_of(flow) else { return true };
-    node.far_flows.known().insert(flow);
+    node.far_flows.relayed().insert(flow);
     let Some(bytes) = (PeerMessage::SignIn { flow: flow.0, peer, secure }).with(&invite.to_bytes()) else {
         return false;
     };

@@ -20,7 +20,7 @@ pub struct CallLog(Vec<Live>);
 #[derive(Debug)]
 struct Live {
     id: String,
-    began: Moment,
+    started_at: Moment,
     answered: Option<Moment>,
     /// The other party; of several the first.
     with: String,
@@ -28,12 +28,12 @@ struct Live {
 }
 
 impl Live {
-    fn new(id: &str, call: &Call, own: [&str; 2], started_at: Moment) -> Self {
+    fn new(id: &str, call: &Call, local_devices: [&str; 2], started_at: Moment) -> Self {
         let is_outgoing = match call.calling.as_device() {
-            Some(caller) => own.contains(&caller),
+            Some(caller) => local_devices.contains(&caller),
             None => call.local != LocalState::Alerting,
         };
-        Self { id: id.to_owned(), began: started_at, answered: None, with: String::new(), is_outgoing }
+        Self { id: id.to_owned(), started_at, answered: None, with: String::new(), is_outgoing }
     }
 
     fn update(&mut self, call: &Call, now: Moment) {
@@ -54,8 +54,8 @@ impl Live {
         let says = match (self.is_outgoing, self.answered) {
             (true, Some(at)) => format!("called, talked for {}", length(now.ms_from(at))),
             (false, Some(at)) => format!("was called, talked for {}", length(now.ms_from(at))),
-            (true, None) => format!("called, no answer for {}", length(now.ms_from(self.began))),
-            (false, None) => format!("missed a call, it rang for {}", length(now.ms_from(self.began))),
+            (true, None) => format!("called, no answer for {}", length(now.ms_from(self.started_at))),
+            (false, None) => format!("missed a call, it rang for {}", length(now.ms_from(self.started_at))),
         };
         let (number, name) = match records {
             CallRecords::Full => (self.with.trim_start_matches("tel:").to_owned(), name_of(&self.with)),
@@ -90,24 +90,24 @@ impl CallLog {
         if records == CallRecords::Off {
             return;
         }
-        let (own, now) = ([session.line.as_str(), session.appearance.device.as_str()], node.clock.now());
-        for ended in self.update(calls, &session.calls_began, own, now) {
+        let (local_devices, now) = ([session.line.as_str(), session.appearance.device.as_str()], node.clock.now());
+        for ended in self.update(calls, &session.calls_began, local_devices, now) {
             node.history.record(of_session(session, ended.entry(records, &*node.name_of, now)));
         }
     }
 
-    /// Returns the calls that have ended. `own`: the names of the user's phone.
+    /// Returns the calls that have ended. `local_devices`: the names of the user's phone.
     fn update(
         &mut self,
         calls: &Calls,
         started_at: &BTreeMap<String, Moment>,
-        own: [&str; 2],
+        local_devices: [&str; 2],
         now: Moment,
     ) -> Vec<Live> {
         for (id, call) in &calls.0 {
-            let known = self.0.iter().position(|live| live.id == *id);
-            let at = known.unwrap_or_else(|| {
-                self.0.push(Live::new(id, call, own, started_at.get(id).copied().unwrap_or(now)));
+            let existing = self.0.iter().position(|live| live.id == *id);
+            let at = existing.unwrap_or_else(|| {
+                self.0.push(Live::new(id, call, local_devices, started_at.get(id).copied().unwrap_or(now)));
                 self.0.len() - 1
             });
             self.0[at].update(call, now);

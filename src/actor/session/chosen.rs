@@ -13,8 +13,8 @@ use crate::trace::masked;
 impl SessionActor {
     /// The record with this key has changed; `None`: any of them.
     pub(super) fn phone_chosen(&mut self, key: Option<&str>, ctx: &mut Context<Self>) {
-        let own = personal_phone::key(&self.session.appearance.sip);
-        if self.is_over || key.is_some_and(|key| key != own) {
+        let phone_key = personal_phone::key(&self.session.appearance.sip);
+        if self.is_over || key.is_some_and(|key| key != phone_key) {
             return;
         }
         if let Some((appearance, link)) = self.chosen_phone() {

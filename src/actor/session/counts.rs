@@ -27,8 +27,8 @@ impl SessionActor {
             }
             Input::Settled { ask, result } => {
                 // Only services of the client are counted, not the session's own monitors and snapshots.
-                if let Some(asked) = self.session.asked.iter().find(|asked| asked.ask == *ask) {
-                    self.node.counters.count_service(asked.service.name(), outcome_name(result));
+                if let Some(pending) = self.session.asked.iter().find(|pending| pending.ask == *ask) {
+                    self.node.counters.count_service(pending.service.name(), outcome_name(result));
                 }
             }
             _ => {}

@@ -94,7 +94,7 @@ impl Handler<StopForSwitchover> for SessionActor {
         if self.is_over {
             return StopOutcome::Gone;
         }
-        let owes = |asked: &Asked| !asked.is_unsettled;
+        let owes = |pending: &Asked| !pending.is_unsettled;
         if self.is_committing {
             return StopOutcome::Busy;
         }

@@ -17,7 +17,8 @@ pub(crate) fn local_account(account: &Account) -> PhoneAccount {
 
 /// The account of the gateway with this name, if it names this user.
 fn account_naming<'b>(book: &'b AccountBook, name: &str, user: &str) -> Option<&'b Account> {
-    book.account(name).filter(|account| account.user.as_deref().is_some_and(|own| user_hash(own) == user_hash(user)))
+    book.account(name)
+        .filter(|account| account.user.as_deref().is_some_and(|candidate| user_hash(candidate) == user_hash(user)))
 }
 
 /// False: this account of the gateway was given the phone of a domain account, which no longer has the address.

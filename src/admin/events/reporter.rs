@@ -34,7 +34,7 @@ const SESSIONS: &str = "session/";
 pub struct Reporter {
     slot: Arc<BackendSlot>,
     journal: Arc<Journal>,
-    known: Reported,
+    last_reported: Reported,
     changed: Changed,
 }
 
@@ -114,7 +114,7 @@ async fn next(watch: &mut Option<Watch>) -> Watched {
 
 impl Reporter {
     pub fn new(slot: Arc<BackendSlot>, journal: Arc<Journal>) -> Self {
-        Self { slot, journal, known: Reported::default(), changed: Changed::default() }
+        Self { slot, journal, last_reported: Reported::default(), changed: Changed::default() }
     }
 
     /// Never returns. Drop the future to stop it.
@@ -122,7 +122,7 @@ impl Reporter {
         loop {
             self.journal.until_read().await;
             // Readers get the current state from the API. Only changes are reported.
-            self.known = Reported { is_first_poll: true, ..Reported::default() };
+            self.last_reported = Reported { is_first_poll: true, ..Reported::default() };
             self.changed = Changed::default();
             self.follow().await;
             self.journal.forget();
@@ -155,7 +155,7 @@ impl Reporter {
                         return;
                     }
                     self.poll().await;
-                    self.known.is_first_poll = false;
+                    self.last_reported.is_first_poll = false;
                 }
             }
         }
@@ -164,20 +164,20 @@ impl Reporter {
     fn publish_sessions(&mut self) {
         let Changed { ids, uncounted } = std::mem::take(&mut self.changed);
         if uncounted > 0 {
-            self.known.sessions.clear();
+            self.last_reported.sessions.clear();
             return self.journal.publish(&Event::Sessions { changed: uncounted + ids.len() as u64 });
         }
         for id in ids {
             let Some(session) = self.slot.backend().session(&id) else {
-                self.known.sessions.remove(&id);
+                self.last_reported.sessions.remove(&id);
                 self.journal.publish(&Event::SessionEnded { id });
                 continue;
             };
-            if self.known.sessions.len() >= CACHED_MAX {
-                self.known.sessions.clear();
+            if self.last_reported.sessions.len() >= CACHED_MAX {
+                self.last_reported.sessions.clear();
             }
             let now = Digest::of(&session);
-            match self.known.sessions.insert(id.clone(), now) {
+            match self.last_reported.sessions.insert(id.clone(), now) {
                 Some(was) if was == now => {}
                 Some(was) if was.rest == now.rest => {
                     let SessionView { id, user, calls, .. } = session;
@@ -189,33 +189,33 @@ impl Reporter {
     }
 
     async fn poll(&mut self) {
-        let own = self.slot.backend().node();
+        let local_view = self.slot.backend().node();
         match self.slot.backend().cluster().await {
             Some(cluster) => self.poll_cluster(&cluster),
             None => {
                 let alone = SeenNode {
                     id: 0,
-                    name: own.name.clone(),
+                    name: local_view.name.clone(),
                     role: "data".into(),
                     address: String::new(),
                     lag: None,
-                    says: Some(own.clone()),
+                    says: Some(local_view.clone()),
                 };
                 self.poll_node(&alone);
             }
         }
         for link in self.slot.backend().links().await {
             let plain = plain(&link);
-            let was = self.known.links.insert(link.name.clone(), plain.clone());
+            let was = self.last_reported.links.insert(link.name.clone(), plain.clone());
             if was.as_ref() != Some(&plain) {
-                self.publish(Event::Link { node: own.name.clone(), link });
+                self.publish(Event::Link { node: local_view.name.clone(), link });
             }
         }
         self.poll_refusals();
     }
 
     fn publish(&self, event: Event) {
-        if !self.known.is_first_poll {
+        if !self.last_reported.is_first_poll {
             self.journal.publish(&event);
         }
     }
@@ -228,8 +228,8 @@ impl Reporter {
         let term = says.map(|voter| voter.term).max().unwrap_or_default();
         let name_of = |id: u64| cluster.nodes.iter().find(|node| node.id == id).map(|node| node.name.clone());
         let leader = (cluster.leader.and_then(name_of), term);
-        if self.known.leader.as_ref() != Some(&leader) {
-            self.known.leader = Some(leader.clone());
+        if self.last_reported.leader.as_ref() != Some(&leader) {
+            self.last_reported.leader = Some(leader.clone());
             self.publish(Event::Leader { leader: leader.0, term });
         }
         let pair = Event::Pair {
@@ -237,8 +237,8 @@ impl Reporter {
             ready_for_switchover: cluster.ready_for_switchover.clone(),
             ready_for_upgrade: cluster.ready_for_upgrade.clone(),
         };
-        if self.known.pair.as_ref() != Some(&pair) {
-            self.known.pair = Some(pair.clone());
+        if self.last_reported.pair.as_ref() != Some(&pair) {
+            self.last_reported.pair = Some(pair.clone());
             self.publish(pair);
         }
     }
@@ -255,30 +255,30 @@ impl Reporter {
             not_ready: service.map(|service| service.not_ready.clone()).unwrap_or_default(),
             is_draining: service.is_some_and(|service| service.is_draining),
         };
-        if self.known.nodes.get(&node.id) != Some(&now) {
-            self.known.nodes.insert(node.id, now.clone());
+        if self.last_reported.nodes.get(&node.id) != Some(&now) {
+            self.last_reported.nodes.insert(node.id, now.clone());
             self.publish(Event::Node(now));
         }
         let Some(service) = service else { return };
         let (sessions, calls, flows) = (service.sessions, service.calls, service.flows);
         let load = Event::Load { node: node.name.clone(), sessions, calls, flows };
-        let reported = self.known.loads.get(&node.name);
+        let reported = self.last_reported.loads.get(&node.name);
         if reported.is_none_or(|(reported, at)| *reported != load && at.elapsed() >= LOAD_EVERY) {
-            self.known.loads.insert(node.name.clone(), (load.clone(), Instant::now()));
+            self.last_reported.loads.insert(node.name.clone(), (load.clone(), Instant::now()));
             self.publish(load);
         }
-        let newest = self.known.takeover.as_ref().map(|takeover| takeover.at_ms);
+        let newest = self.last_reported.takeover.as_ref().map(|takeover| takeover.at_ms);
         if let Some(takeover) = &service.last_takeover
             && newest.is_none_or(|at_ms| takeover.at_ms > at_ms)
         {
-            self.known.takeover = Some(takeover.clone());
+            self.last_reported.takeover = Some(takeover.clone());
             self.publish(Event::Takeover { takeover: takeover.clone() });
         }
     }
 
     fn poll_refusals(&mut self) {
         let refusals = self.slot.backend().refusals();
-        let (at_ms, count) = self.known.refused.unwrap_or_default();
+        let (at_ms, count) = self.last_reported.refused.unwrap_or_default();
         let of_then = refusals.iter().filter(|refusal| refusal.at_ms == at_ms).count();
         let later = refusals.iter().filter(|refusal| refusal.at_ms > at_ms).count();
         // Newest first: of the refusals with the same time, the unreported ones come first.
@@ -288,7 +288,7 @@ impl Reporter {
         }
         if let Some(newest) = refusals.first() {
             let same = refusals.iter().filter(|refusal| refusal.at_ms == newest.at_ms).count();
-            self.known.refused = Some((newest.at_ms, same));
+            self.last_reported.refused = Some((newest.at_ms, same));
         }
     }
 }

@@ -59,8 +59,8 @@ async fn readyz(State(state): Shared, uri: Uri) -> Response {
 async fn metrics(State(state): Shared) -> Response {
     let mut figures = state.backend().figures();
     let facts = state.certificate.as_ref().and_then(|engine| engine.facts());
-    let own = facts.map(|facts| ("admin", seconds_until(facts.not_after_unix_s)));
-    figures.certificates.extend(own);
+    let admin_expiry = facts.map(|facts| ("admin", seconds_until(facts.not_after_unix_s)));
+    figures.certificates.extend(admin_expiry);
     figures.files = OpenFiles::now();
     let scrape = Scrape {
         node: state.backend().node(),

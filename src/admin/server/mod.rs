@@ -98,7 +98,7 @@ impl AdminServer {
         let state = Arc::new(AdminState::new(slot.clone(), authenticator, journal.clone(), certificate.clone()));
         let (closing, closed) = watch::channel(false);
         let (publish, receiver) = oneshot::channel();
-        let (config, troubles) = (config.clone(), troubles_of(&state));
+        let (config, troubles) = (config.clone(), alerts_of(&state));
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(StartError::Thread)?;
         let serve = move || {
             runtime.block_on(async move {
@@ -155,7 +155,7 @@ fn invalid_hash(error: TokenError) -> StartError {
     StartError::Hash(error.to_string())
 }
 
-fn troubles_of(state: &Arc<AdminState>) -> TroubleSource {
+fn alerts_of(state: &Arc<AdminState>) -> TroubleSource {
     let state = Arc::downgrade(state);
     Arc::new(move || state.upgrade().map(|state| state.troubles()).unwrap_or_default())
 }

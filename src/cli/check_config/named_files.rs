@@ -100,7 +100,7 @@ impl Certificates<'_> {
     fn unusable(&self, error: &(dyn Error + 'static), files: &TlsFiles) -> Problem {
         let known = tls_error(error);
         let path = known.and_then(TlsError::path);
-        let at = self.paths.iter().position(|own| path.is_some() && own.as_deref() == path);
+        let at = self.paths.iter().position(|candidate| path.is_some() && candidate.as_deref() == path);
         // An error without a file concerns certificate and key together.
         let problem = Problem::fault("certificate_unusable", self.keys[at.unwrap_or(1)]);
         let problem = problem.value(format!("{:?}", path.unwrap_or(&files.key).display().to_string()));

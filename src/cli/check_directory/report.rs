@@ -70,7 +70,7 @@ impl Report {
     pub fn new<'u>(
         server: Server,
         findings: Findings,
-        troubles: Vec<Trouble>,
+        problems: Vec<Trouble>,
         users: impl Iterator<Item = &'u ListedUser>,
         left_out: impl Iterator<Item = &'u active_directory::LeftOut>,
         shows_numbers: bool,
@@ -91,12 +91,20 @@ impl Report {
         });
         let mut left_out: Vec<LeftOut> = left_out.collect();
         left_out.sort_by(|a, b| a.user.cmp(&b.user));
-        let mut troubles = troubles.into_iter();
-        let trouble = troubles.next().or_else(|| {
+        let mut problems = problems.into_iter();
+        let problem = problems.next().or_else(|| {
             let remedy = if findings.has_lync { "enable remote call control in Lync: LYNC.md" } else { "check filter" };
             (users.is_empty() && findings.reads_users).then(|| Trouble::new("no user can control a phone", remedy))
         });
-        Self { works: trouble.is_none(), server, trouble, more_troubles: troubles.collect(), findings, users, left_out }
+        Self {
+            works: problem.is_none(),
+            server,
+            trouble: problem,
+            more_troubles: problems.collect(),
+            findings,
+            users,
+            left_out,
+        }
     }
 
     pub fn write(&self, out: &mut impl Write, shows_all: bool) -> io::Result<()> {
@@ -123,17 +131,17 @@ impl Report {
             let although = if self.findings.has_lync { ", although remote call control is enabled" } else { "" };
             writeln!(out, "\n{} left out{although}", self.left_out.len())?;
         }
-        let mut by_trouble: BTreeMap<String, Vec<String>> = BTreeMap::new();
+        let mut by_problem: BTreeMap<String, Vec<String>> = BTreeMap::new();
         for account in &self.left_out {
-            by_trouble.entry(account.trouble.to_string()).or_default().push(printable(&account.user));
+            by_problem.entry(account.trouble.to_string()).or_default().push(printable(&account.user));
         }
-        for (trouble, users) in &by_trouble {
-            writeln!(out, "  {}: {}", users.len(), printable(trouble))?;
+        for (problem, users) in &by_problem {
+            writeln!(out, "  {}: {}", users.len(), printable(problem))?;
             users.iter().take(shown).try_for_each(|user| writeln!(out, "    {user}"))?;
             more(out, users.len(), shown)?;
         }
-        let mut troubles = self.trouble.iter().chain(&self.more_troubles);
-        troubles.try_for_each(|trouble| writeln!(out, "\nFAILED   {}", printable(&trouble.to_string())))
+        let mut problems = self.trouble.iter().chain(&self.more_troubles);
+        problems.try_for_each(|problem| writeln!(out, "\nFAILED   {}", printable(&problem.to_string())))
     }
 }
 

@@ -35,7 +35,7 @@ impl fmt::Display for Report {
             let system = link.system.as_deref().map(|system| format!(", system {system}")).unwrap_or_default();
             writeln!(f, "{} ({}{system})", link.link, link.address)?;
             match (&link.trouble, link.logged_in_ms) {
-                (Some(trouble), _) => writeln!(f, "  FAILED   log in: {trouble}")?,
+                (Some(problem), _) => writeln!(f, "  FAILED   log in: {problem}")?,
                 (None, took) => writeln!(f, "  works    log in, in {} ms", took.unwrap_or_default())?,
             }
             for advice in link.advice.iter().flat_map(|advice| advice.lines()) {
@@ -53,8 +53,8 @@ impl fmt::Display for Report {
                 }
                 for function in phone.functions.iter().filter(|one| one.works == Works::No) {
                     let label = if function.is_needed { "FAILED" } else { "missing" };
-                    let trouble = function.trouble.as_ref().map(ToString::to_string).unwrap_or_default();
-                    writeln!(f, "    {label:<8} {}: {trouble}", function.name)?;
+                    let problem = function.trouble.as_ref().map(ToString::to_string).unwrap_or_default();
+                    writeln!(f, "    {label:<8} {}: {problem}", function.name)?;
                 }
             }
         }

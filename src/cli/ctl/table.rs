@@ -153,8 +153,7 @@ fn backup(out: &mut impl Write, node: &NodeView) -> io::Result<()> {
 
 /// Lists the problems that an administrator must fix, with their remedies.
 fn troubles(out: &mut impl Write, whose: &str, troubles: &[TroubleView]) -> io::Result<()> {
-    let reported =
-        |trouble: &TroubleView| writeln!(out, "\nTO FIX at {whose}: {}\n  -> {}", trouble.says, trouble.remedy);
+    let reported = |alert: &TroubleView| writeln!(out, "\nTO FIX at {whose}: {}\n  -> {}", alert.says, alert.remedy);
     troubles.iter().try_for_each(reported)
 }
 
@@ -327,7 +326,7 @@ mod tests {
     #[test]
     fn status_names_the_machine_that_may_be_stopped_and_the_faults() {
         let drained = ServiceView { is_draining: true, ..ServiceView::default() };
-        let trouble =
+        let alert =
             |what: &str| TroubleView { what: what.into(), says: format!("{what} broken"), remedy: "fix it".into() };
         let ended = DrainEndedView { at_ms: 0, why: "node1 does not answer".into() };
         let back = ServiceView { is_ready: true, drain_ended: Some(ended), ..ServiceView::default() };
@@ -340,9 +339,9 @@ mod tests {
             says: Some(NodeView { name: format!("node{id}"), service: Some(service), troubles, ..NodeView::default() }),
         };
         let cluster = ClusterView {
-            nodes: vec![seen(1, drained, vec![trouble("users file")]), seen(2, back, Vec::new())],
+            nodes: vec![seen(1, drained, vec![alert("users file")]), seen(2, back, Vec::new())],
             drained: Some(DrainedView { can_be_stopped: "node1".into(), served_by: "node2".into() }),
-            troubles: vec![trouble("pair")],
+            troubles: vec![alert("pair")],
             ..ClusterView::default()
         };
         let mut out = Vec::new();

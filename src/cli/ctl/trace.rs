@@ -104,12 +104,12 @@ impl Trace {
                 writeln!(out, "{:12}  {:WIDE$}  {:WIDE$}", "UTC", "Lync", "Lyncpin")?;
                 writeln!(out, "{:12}  {:WIDE$}  {:WIDE$}  phone system", "", "|", "|")?;
             }
-            What::Sip { way, peer, summary, text, .. } => {
-                writeln!(out, "{at}  {}|  {peer}", arrow(*way, true, summary))?;
+            What::Sip { way: direction, peer, summary, text, .. } => {
+                writeln!(out, "{at}  {}|  {peer}", arrow(*direction, true, summary))?;
                 self.body(text, out)?;
             }
-            What::Cti { way, link, summary, text } => {
-                writeln!(out, "{at}  {:WIDE$}  {}|  {link}", "|", arrow(*way, false, summary))?;
+            What::Cti { way: direction, link, summary, text } => {
+                writeln!(out, "{at}  {:WIDE$}  {}|  {link}", "|", arrow(*direction, false, summary))?;
                 self.body(text, out)?;
             }
             What::Lost { count } => writeln!(out, "{at}  ... {} lost: they arrived too fast", counted(count, "line"))?,
@@ -135,8 +135,8 @@ fn stream_ended(error: &std::io::Error) -> Failed {
 
 /// `|-- INFO MakeCall ------------>`, as wide as a column. Towards the phone system, `Out` points right; towards Lync
 /// it points left.
-fn arrow(way: Way, is_towards_lync: bool, summary: &str) -> String {
-    let is_to_the_right = (way == Way::In) == is_towards_lync;
+fn arrow(direction: Way, is_towards_lync: bool, summary: &str) -> String {
+    let is_to_the_right = (direction == Way::In) == is_towards_lync;
     let room = WIDE - 5;
     let summary = match summary.char_indices().nth(room) {
         None => summary.to_owned(),
@@ -170,12 +170,14 @@ mod tests {
 
     #[test]
     fn arrows_point_where_the_message_goes() {
-        let sip = |way, summary: &str| {
+        let sip = |direction, summary: &str| {
             let peer = "192.0.2.10:49152".parse().unwrap();
             let (summary, text) = (summary.to_owned(), String::new());
-            shown(What::Sip { way, flow: 1, local: None, peer, is_secure: true, summary, text })
+            shown(What::Sip { way: direction, flow: 1, local: None, peer, is_secure: true, summary, text })
         };
-        let cti = |way| shown(What::Cti { way, link: "cm1".into(), summary: "MakeCall".into(), text: String::new() });
+        let cti = |direction| {
+            shown(What::Cti { way: direction, link: "cm1".into(), summary: "MakeCall".into(), text: String::new() })
+        };
         let long = "200 OK to INVITE RequestSystemStatusResponse";
         let towards_lync = [sip(Way::In, "INFO MakeCall"), sip(Way::Out, "200 OK to INFO"), sip(Way::Out, long)];
         let lines = [towards_lync.concat(), cti(Way::Out), cti(Way::In)].concat();

@@ -25,7 +25,7 @@ pub async fn run(site: &mut Site, fault: Fault, out: &mut Screen<'_>) -> io::Res
     // On a busy machine a node may have been fenced and restarted since the users signed in.
     site.until_both_serve().await?;
     let calls_before = calls(site).await?;
-    let wire_before = site.users.status().await?.wire;
+    let traffic_before = site.users.status().await?.wire;
     let history_before = site.pbx_control.history_end().await?;
     let started_at = Instant::now();
     let mix = site.users.work(LOAD).await?;
@@ -93,14 +93,14 @@ pub async fn run(site: &mut Site, fault: Fault, out: &mut Screen<'_>) -> io::Res
     if back.is_none() && site.until_both_serve().await.is_ok() {
         back = Some(restarted.elapsed());
     }
-    let wire = site.users.status().await?.wire;
+    let traffic = site.users.status().await?.wire;
     Ok(Report {
         fault,
         users: site.users_count,
         users_kept: site.users_count - users_lost,
-        sign_ins: wire.sign_ins - wire_before.sign_ins,
-        re_invites: wire.re_invites - wire_before.re_invites,
-        denials: wire.denials - wire_before.denials,
+        sign_ins: traffic.sign_ins - traffic_before.sign_ins,
+        re_invites: traffic.re_invites - traffic_before.re_invites,
+        denials: traffic.denials - traffic_before.denials,
         calls: calls_before.len(),
         calls_kept: calls_before.intersection(&calls_after).count(),
         ghosts,

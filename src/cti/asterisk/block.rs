@@ -87,8 +87,8 @@ impl BlockReader {
         let mut from = 0;
         if !self.has_greeted {
             let Some(end) = self.unfinished.iter().position(|byte| *byte == b'\n') else {
-                let known = self.unfinished.len().min(BANNER.len());
-                let is_banner = self.unfinished[..known] == BANNER.as_bytes()[..known];
+                let checked_bytes = self.unfinished.len().min(BANNER.len());
+                let is_banner = self.unfinished[..checked_bytes] == BANNER.as_bytes()[..checked_bytes];
                 return if is_banner && self.unfinished.len() < 100 { Ok(Vec::new()) } else { Err(BlockError::Banner) };
             };
             if !self.unfinished.starts_with(BANNER.as_bytes()) || end >= 100 {

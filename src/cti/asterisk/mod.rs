@@ -136,7 +136,7 @@ impl AsteriskDriver {
             "Newchannel" => self.on_new_channel(block, outputs),
             "BlindTransfer" if block.get("Result") == "Success" => {
                 let id = block.get("TransfererUniqueid");
-                let call = self.channels.get(id).map_or(original(id), |own| &own.call);
+                let call = self.channels.get(id).map_or(original(id), |channel| &channel.call);
                 if let Kind::Pjsip(device) = Kind::of(block.get("TransfererChannel")) {
                     self.monitors.sends(&device, call, block.get("Extension"));
                 }

@@ -71,7 +71,7 @@ impl Monitors {
     pub fn stop(&mut self, xref: &str) -> bool {
         let Some(device) = self.devices.remove(xref) else { return false };
         let Some(monitor) = self.all.get_mut(&device) else { return false };
-        monitor.xrefs.retain(|own| own != xref);
+        monitor.xrefs.retain(|existing| existing != xref);
         if monitor.xrefs.is_empty() {
             self.all.remove(&device);
         }
@@ -92,16 +92,18 @@ impl Monitors {
 
     /// Reports a call from the client at once. The client gets its id in the response, so it must also get its
     /// end, however short the call is.
-    pub fn initiated(&mut self, own: &Channel, outputs: &mut Vec<Output>) {
-        let Some((device, monitor)) = own.device().and_then(|device| Some((device, self.all.get_mut(device)?))) else {
+    pub fn initiated(&mut self, channel: &Channel, outputs: &mut Vec<Output>) {
+        let Some((device, monitor)) = channel.device().and_then(|device| Some((device, self.all.get_mut(device)?)))
+        else {
             return;
         };
-        if monitor.reported.len() < CALLS_MAX && !monitor.reported.contains_key(&*own.call) {
+        if monitor.reported.len() < CALLS_MAX && !monitor.reported.contains_key(&*channel.call) {
             let call = Call::new(LocalState::Initiated);
-            monitor
-                .reported
-                .insert(own.call.to_string(), Leg { own: own.id.clone(), call, far: Vec::new(), was_answered: false });
-            monitor.report(&initiated(&own.call, device, "makeCall"), outputs);
+            monitor.reported.insert(
+                channel.call.to_string(),
+                Leg { own: channel.id.clone(), call, far: Vec::new(), was_answered: false },
+            );
+            monitor.report(&initiated(&channel.call, device, "makeCall"), outputs);
         }
     }
 

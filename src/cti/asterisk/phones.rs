@@ -99,8 +99,10 @@ impl Phones {
 
     /// Whether the phone with this user agent has remote control: as its last own call said, else by its model.
     pub fn obeys(&self, device: &str, user_agent: &str) -> bool {
-        let learned =
-            self.all.get(device).and_then(|phone| phone.models.iter().find(|(known, _)| **known == *user_agent));
+        let learned = self
+            .all
+            .get(device)
+            .and_then(|phone| phone.models.iter().find(|(candidate, _)| **candidate == *user_agent));
         learned.map_or_else(|| is_among(user_agent, &WITH_REMOTE_CONTROL), |(_, obeys)| *obeys)
     }
 
@@ -110,7 +112,7 @@ impl Phones {
 
     pub fn learn(&mut self, device: &str, user_agent: &str, obeys: bool) {
         if let Some(Phone { models, .. }) = self.phone(device) {
-            models.retain(|(known, _)| **known != *user_agent);
+            models.retain(|(candidate, _)| **candidate != *user_agent);
             models.insert(0, (user_agent.into(), obeys));
             models.truncate(MODELS_MAX);
         }

@@ -126,13 +126,17 @@ impl<'a> Planner<'a> {
     /// A call with the device's own channel.
     fn leg(&self, connection: &ConnectionId) -> Planned<(Leg, &'a Channel)> {
         let leg = view(self.channels, &connection.device, self.now).legs.remove(&connection.call);
-        let own = leg.as_ref().and_then(|leg| self.channels.get(&leg.own));
-        Ok(leg.zip(own).ok_or_else(Failure::invalid_connection_id)?)
+        let channel = leg.as_ref().and_then(|leg| self.channels.get(&leg.own));
+        Ok(leg.zip(channel).ok_or_else(Failure::invalid_connection_id)?)
     }
 
     /// Waits for the bridges of a call that was answered a moment ago.
-    fn settled(&self, own: &Channel) -> Planned<()> {
-        let answered = self.channels.called_by(own).chain([own]).filter(|one| one.dial_is(DialState::Answered));
+    fn settled(&self, device_channel: &Channel) -> Planned<()> {
+        let answered = self
+            .channels
+            .called_by(device_channel)
+            .chain([device_channel])
+            .filter(|one| one.dial_is(DialState::Answered));
         let mut both = answered.filter_map(|called| Some([called, self.channels.caller_of(called)?])).flatten();
         match both.find(|channel| channel.bridge.is_none()) {
             Some(channel) => Err(Stop::Await(Goal::Bridged(channel.id.clone()))),

@@ -258,8 +258,8 @@ impl Report<'_> {
         if !is_up(old) || !is_up(new) || (new.far.is_empty() && *state != LocalState::Alerting) {
             return;
         }
-        let own = self.device;
-        let connections = rows(id, std::iter::once(own).chain(new.call.parties.keys().map(String::as_str)));
+        let local_device = self.device;
+        let connections = rows(id, std::iter::once(local_device).chain(new.call.parties.keys().map(String::as_str)));
         let primary = ConnectionId::new(id, party);
         let (by, added, local) = (device_ref(party), device_ref(first), Some(new.call.local));
         self.report(if new.call.parties.contains_key(party) {
@@ -306,9 +306,9 @@ pub fn rows<'a>(id: &str, parties: impl Iterator<Item = &'a str>) -> Vec<Connect
 /// Adds the cause of a refusal, which `reconcile` does not have.
 fn name_refusal(event: &mut EventBody, channels: &Channels, after: &Legs) {
     let EventBody::Failed { connection, cause: reason, .. } = event else { return };
-    let Some(own) = after.get(&connection.call).and_then(|leg| channels.get(&leg.own)) else { return };
+    let Some(device_channel) = after.get(&connection.call).and_then(|leg| channels.get(&leg.own)) else { return };
     let refusal = |end: &End| if let End::DialPlan(channel) = end { channel.route.as_ref()?.refusal } else { None };
-    *reason = cause(channels.reach(own).ends.iter().find_map(refusal).unwrap_or(USER_BUSY)).into();
+    *reason = cause(channels.reach(device_channel).ends.iter().find_map(refusal).unwrap_or(USER_BUSY)).into();
 }
 
 /// Sets the cause when a phone rings in a call that was answered before.

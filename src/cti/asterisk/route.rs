@@ -105,7 +105,9 @@ impl Route {
             }
             "playback" if data.contains("noanswer") || is_rejection(data) => self.unclear_since = None,
             dial if DIALLING.contains(&dial) => self.unclear_since = None,
-            other if ANSWERING.split_whitespace().any(|known| known == other) => self.reaches(Progress::Answered),
+            other if ANSWERING.split_whitespace().any(|candidate| candidate == other) => {
+                self.reaches(Progress::Answered)
+            }
             _ if self.unclear_since.get_or_insert(now).after_ms(UNCLEAR_MS) <= now => self.reaches(Progress::Answered),
             _ => {}
         }
@@ -131,7 +133,7 @@ pub fn is_rejection(sounds: &str) -> bool {
 }
 
 pub fn is_dialling(application: &str) -> bool {
-    DIALLING.iter().chain(&["queue"]).any(|known| known.eq_ignore_ascii_case(application))
+    DIALLING.iter().chain(&["queue"]).any(|candidate| candidate.eq_ignore_ascii_case(application))
 }
 
 /// Whether a called party or line refused. The other causes end a call that was given up or answered elsewhere.

@@ -25,7 +25,7 @@ impl AsteriskDriver {
         let Some(leg) = self.legs_of(&call.device, now).remove(&call.call) else {
             return Outcome::Failed(Failure::invalid_call_id());
         };
-        let own = std::iter::once((call.device.clone(), leg.call.local));
+        let local_party = std::iter::once((call.device.clone(), leg.call.local));
         let party = |(device, state): (String, _)| PartyInSnapshot {
             connection: ConnectionId::new(call.call.as_str(), device.as_str()),
             device: DeviceRef::Device(device),
@@ -33,7 +33,7 @@ impl AsteriskDriver {
         };
         let intent = if let Some(Purpose::Call(intent)) = Purpose::of(&call.call) { Some(intent) } else { None };
         Outcome::SnapshotCall {
-            parties: own.chain(leg.call.parties).map(party).collect(),
+            parties: local_party.chain(leg.call.parties).map(party).collect(),
             calling: Some(leg.call.calling),
             called: Some(leg.call.called),
             correlator: intent.map(|intent| intent.bytes().map(|byte| format!("{byte:02x}")).collect()),

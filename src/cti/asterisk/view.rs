@@ -83,58 +83,60 @@ impl<'a> Viewer<'a> {
     }
 
     /// Whether the call has reached the phone. A replacement counts from the moment it is connected.
-    fn is_shown(&mut self, own: &Channel) -> bool {
-        match own.purpose() {
-            Some(Purpose::Replaces(replaced)) if !own.is_attached() && !own.was_bridged => {
-                let is_alone = own.stage == Stage::Up && self.channels.get(replaced).is_none();
-                self.wait(own.moved_at.filter(|_| is_alone), EVENT_TIMEOUT_MS);
+    fn is_shown(&mut self, channel: &Channel) -> bool {
+        match channel.purpose() {
+            Some(Purpose::Replaces(replaced)) if !channel.is_attached() && !channel.was_bridged => {
+                let is_alone = channel.stage == Stage::Up && self.channels.get(replaced).is_none();
+                self.wait(channel.moved_at.filter(|_| is_alone), EVENT_TIMEOUT_MS);
                 is_alone
             }
-            _ => own.dialled.is_some() || own.stage == Stage::Up || (own.dial.is_some() && own.has_rung),
+            _ => {
+                channel.dialled.is_some() || channel.stage == Stage::Up || (channel.dial.is_some() && channel.has_rung)
+            }
         }
     }
 
-    fn leg(&mut self, own: &'a Channel) -> Leg {
-        let local = match own.stage {
-            Stage::Down | Stage::Ringing if own.dialled.is_some() => LocalState::Initiated,
+    fn leg(&mut self, channel: &'a Channel) -> Leg {
+        let local = match channel.stage {
+            Stage::Down | Stage::Ringing if channel.dialled.is_some() => LocalState::Initiated,
             Stage::Down | Stage::Ringing => LocalState::Alerting,
-            Stage::Up if self.channels.is_holding(own) => LocalState::Hold,
+            Stage::Up if self.channels.is_holding(channel) => LocalState::Hold,
             Stage::Calling | Stage::Up | Stage::Busy => LocalState::Connected,
         };
-        let mut leg = Leg { own: own.id.clone(), call: Call::new(local), far: Vec::new(), was_answered: false };
+        let mut leg = Leg { own: channel.id.clone(), call: Call::new(local), far: Vec::new(), was_answered: false };
         if local == LocalState::Initiated {
             return leg;
         }
-        if own.dial_is(DialState::Cancelled) {
-            self.wait(own.moved_at, MOVE_TIMEOUT_MS);
+        if channel.dial_is(DialState::Cancelled) {
+            self.wait(channel.moved_at, MOVE_TIMEOUT_MS);
         }
-        let parties = self.parties(own, &mut leg.far);
+        let parties = self.parties(channel, &mut leg.far);
         let device = DeviceRef::device(self.device);
-        (leg.call.calling, leg.call.called) = match (&own.dialled, &parties[..]) {
+        (leg.call.calling, leg.call.called) = match (&channel.dialled, &parties[..]) {
             (Some(dialled), _) => (device, named(dialled)),
             (None, [(caller, _)]) => (caller.clone(), device),
             (None, _) => (DeviceRef::NotKnown, device),
         };
-        if own.dialled.as_deref() == Some("") && matches!(own.purpose(), Some(Purpose::Call(_))) {
-            self.wait(own.moved_at, EVENT_TIMEOUT_MS);
+        if channel.dialled.as_deref() == Some("") && matches!(channel.purpose(), Some(Purpose::Call(_))) {
+            self.wait(channel.moved_at, EVENT_TIMEOUT_MS);
         }
         let key = |(name, state): (DeviceRef, _)| (name.as_device().unwrap_or(ANONYMOUS).to_owned(), state);
         leg.call.parties = parties.into_iter().take(PARTIES_MAX).map(key).collect();
         let talks = |state: &LocalState| matches!(state, LocalState::Connected | LocalState::Hold);
-        leg.was_answered = talks(&local) && (own.dialled.is_none() || leg.call.parties.values().any(talks));
+        leg.was_answered = talks(&local) && (channel.dialled.is_none() || leg.call.parties.values().any(talks));
         leg
     }
 
     /// The other parties of a call. Their channels are added to `far`.
-    fn parties(&mut self, own: &'a Channel, far: &mut Vec<ChannelId>) -> Vec<(DeviceRef, LocalState)> {
-        let ends = self.channels.reach(own).ends;
+    fn parties(&mut self, device_channel: &'a Channel, far: &mut Vec<ChannelId>) -> Vec<(DeviceRef, LocalState)> {
+        let ends = self.channels.reach(device_channel).ends;
         let is_alone = ends.len() == 1;
         let mut parties = Vec::new();
         for end in ends {
             parties.extend(match end {
                 // Two calls of this device are being joined. One of its channels is about to end.
-                End::Party(other) if other.device() == own.device() && !is_alone => {
-                    let joins = self.channels.bridged_with(own).filter_map(|member| member.moved_at).max();
+                End::Party(other) if other.device() == device_channel.device() && !is_alone => {
+                    let joins = self.channels.bridged_with(device_channel).filter_map(|member| member.moved_at).max();
                     self.wait(joins, EVENT_TIMEOUT_MS);
                     None
                 }
@@ -142,20 +144,21 @@ impl<'a> Viewer<'a> {
                     far.push(other.id.clone());
                     self.wait_for(other.presentation);
                     let state = if self.channels.is_holding(other) { LocalState::Hold } else { LocalState::Connected };
-                    Some((name_of(own, other), state))
+                    Some((name_of(device_channel, other), state))
                 }
                 End::DialPlan(channel) => {
                     far.extend(self.channels.ringing_for(channel).iter().map(|ringing| ringing.id.clone()));
-                    self.in_dial_plan(own, channel).filter(|(name, _)| is_alone || name.as_device().is_some())
+                    self.in_dial_plan(device_channel, channel)
+                        .filter(|(name, _)| is_alone || name.as_device().is_some())
                 }
             });
         }
-        if own.stage < Stage::Up
-            && own.dialled.is_none()
-            && let Some(dial) = &own.dial
+        if device_channel.stage < Stage::Up
+            && device_channel.dialled.is_none()
+            && let Some(dial) = &device_channel.dial
         {
             self.wait_for(dial.presentation);
-            if let Some(caller) = sent_to(self.channels, own) {
+            if let Some(caller) = sent_to(self.channels, device_channel) {
                 parties = vec![(caller, LocalState::Connected)];
             }
         }
@@ -168,15 +171,17 @@ impl<'a> Viewer<'a> {
     }
 
     /// The party for a channel that dials, or that an application has answered: the number that was dialled.
-    fn in_dial_plan(&mut self, own: &Channel, channel: &Channel) -> Option<(DeviceRef, LocalState)> {
+    fn in_dial_plan(&mut self, device_channel: &Channel, channel: &Channel) -> Option<(DeviceRef, LocalState)> {
         let progress = channel.route.as_ref().map(|route| route.progress);
         if matches!(progress, None | Some(Progress::Answered)) {
             self.wait(channel.moved_at, MOVE_TIMEOUT_MS);
         }
         let state = match progress {
             // Another program has originated the call.
-            None if own.dialled.is_none() && channel.dial.as_ref().is_some_and(|dial| dial.dialled_as.is_none()) => {
-                return Some((sent_to(self.channels, own).unwrap_or_default(), LocalState::Connected));
+            None if device_channel.dialled.is_none()
+                && channel.dial.as_ref().is_some_and(|dial| dial.dialled_as.is_none()) =>
+            {
+                return Some((sent_to(self.channels, device_channel).unwrap_or_default(), LocalState::Connected));
             }
             None | Some(Progress::Dialling) => return None,
             Some(Progress::Ringing) => LocalState::Alerting,

@@ -75,15 +75,17 @@ impl AsteriskDriver {
         match (event, &change.ended) {
             ("BridgeLeave" | "Hangup", _) => {
                 for device in &change.devices {
-                    let holds = self.channels.of_device(device).filter_map(|own| self.channels.hold_of(own));
+                    let holds = self.channels.of_device(device).filter_map(|channel| self.channels.hold_of(channel));
                     holds.for_each(|hold| self.checks.add(&hold.id, now.after_ms(FIRST_CHECK_MS)));
                 }
             }
             // The phone's own key ends both holds. Ours outlasts its `Hold`, for which a bridge of three plays no music.
             ("Unhold", _) => {
-                let own = self.channels.get(block.get("Uniqueid")).filter(|own| self.is_monitored(own));
+                let channel = self.channels.get(block.get("Uniqueid")).filter(|channel| self.is_monitored(channel));
                 out.extend(
-                    own.and_then(|own| self.channels.hold_of(own)).map(|hold| act(hang_up(&hold.id, NORMAL_CLEARING))),
+                    channel
+                        .and_then(|channel| self.channels.hold_of(channel))
+                        .map(|hold| act(hang_up(&hold.id, NORMAL_CLEARING))),
                 );
             }
             ("DialEnd", _) if block.get("Uniqueid").is_empty() => out.extend(self.stop_forward(block)),
@@ -93,7 +95,7 @@ impl AsteriskDriver {
         out.extend(self.channels.hold_of(ended).map(|hold| act(hang_up(&hold.id, NORMAL_CLEARING))));
         // Only the node that serves the phone does this. A late action of another one could undo the next hold.
         if let Some(Purpose::Holds(held)) = ended.purpose()
-            && self.channels.get(held).is_some_and(|own| self.is_monitored(own))
+            && self.channels.get(held).is_some_and(|channel| self.is_monitored(channel))
         {
             out.push(act(mute(held, false)));
         }
@@ -134,7 +136,7 @@ impl AsteriskDriver {
     /// A phone that forwards its calls has redirected the call from its own client. With `redirect_method = uri_core`,
     /// Asterisk has called the new address already.
     fn stop_forward(&self, block: &Block) -> Option<Output> {
-        let forwarder = self.channels.get(block.get("DestUniqueid")).filter(|own| own.purpose().is_some())?;
+        let forwarder = self.channels.get(block.get("DestUniqueid")).filter(|channel| channel.purpose().is_some())?;
         let is_forwarded =
             |other: &&Channel| other.purpose().is_none() && other.dial_is(DialState::Pending) && !other.is_attached();
         let device = forwarder.device().filter(|_| block.get("Forward").starts_with("PJSIP/"))?;
@@ -159,9 +161,9 @@ impl AsteriskDriver {
     /// Whether a hold has lost one of its parties. Its channel would keep the other one connected.
     fn is_left_over(&self, hold: &Channel) -> bool {
         let Some(Purpose::Holds(held)) = hold.purpose() else { return false };
-        let Some(own) = self.channels.get(held) else { return true };
+        let Some(channel) = self.channels.get(held) else { return true };
         let is_hold = |member: &Channel| matches!(member.purpose(), Some(Purpose::Holds(_)));
-        hold.bridge.is_some() && (own.bridge != hold.bridge || self.channels.bridged_with(own).all(is_hold))
+        hold.bridge.is_some() && (channel.bridge != hold.bridge || self.channels.bridged_with(channel).all(is_hold))
     }
 
     /// Handles an answer to a question about a channel. `None`: it is none, or it changes nothing.

@@ -1,16 +1,16 @@
 //! Driver for standard CSTA: XML over TCP (ECMA-323) in an application session (ECMA-354). Sessions are not resumed.
 
 pub mod app_session;
+pub(super) mod connection;
 pub mod frame;
 pub mod invoke;
 pub(super) mod parameters;
 mod system;
-pub(super) mod wire;
 
 use self::app_session::AppSession;
+use self::connection::{Connection, Content, Decoded, RequestKind};
 use self::parameters::Parameters;
 pub use self::system::SYSTEM;
-use self::wire::{Connection, Content, Decoded, RequestKind};
 use super::{Driver, EncodeError, LinkBroken, Output};
 use crate::config::{ApplicationSession, Cti};
 use crate::csta::{ED3, ED4, ED5, Failure, Outcome, Service};
@@ -21,7 +21,7 @@ const APPLICATION_ID: &str = "lyncpin";
 
 #[derive(Debug)]
 pub struct CstaDriver {
-    wire: Connection,
+    connection: Connection,
     parameters: Parameters,
     session_id: Option<String>,
     duration_s: u32,
@@ -31,7 +31,7 @@ pub struct CstaDriver {
 impl CstaDriver {
     pub fn new(link: &Cti) -> Self {
         Self {
-            wire: Connection::default(),
+            connection: Connection::default(),
             parameters: Parameters::default(),
             session_id: None,
             duration_s: link.session_duration_s,
@@ -43,13 +43,13 @@ impl CstaDriver {
         if let Decoded::Answer { purpose: RequestKind::Service(ticket), content: Content::Outcome(outcome) } = &decoded
             && let Some(service) = self.parameters.again(*ticket, outcome)
         {
-            let bytes = self.wire.ask(RequestKind::Service(*ticket), service, now)?;
+            let bytes = self.connection.ask(RequestKind::Service(*ticket), service, now)?;
             // `Noise`: the refusal also proves that the phone system responds.
             return Ok(vec![Output::WriteFor { ticket: *ticket, bytes }, Output::Received(Received::Noise)]);
         }
         Ok(vec![match decoded {
             Decoded::Answer { purpose: RequestKind::Login, content } => Output::Received(self.logged_in(content)),
-            other => interpret(&self.wire, other)?,
+            other => interpret(&self.connection, other)?,
         }])
     }
 
@@ -57,7 +57,7 @@ impl CstaDriver {
         match content {
             Content::Session(AppSession::Started { session_id, protocol_version, duration_s }) => {
                 self.session_id = Some(session_id);
-                self.wire.granted(&protocol_version);
+                self.connection.granted(&protocol_version);
                 Received::Granted { duration_ms: u64::from(duration_s) * 1000, resumed: false }
             }
             // The system has no application sessions (ECMA-354 is optional) and serves without them.
@@ -82,14 +82,14 @@ pub(super) fn refusal(content: Content) -> LoginRefusal {
 
 impl Driver for CstaDriver {
     fn connected(&mut self) {
-        self.wire = Connection::default();
+        self.connection = Connection::default();
         self.parameters = Parameters::default();
         self.session_id = None;
     }
 
     fn received(&mut self, bytes: &[u8], now: Moment) -> Result<Vec<Output>, LinkBroken> {
         let mut outputs = Vec::new();
-        for decoded in self.wire.read(bytes)? {
+        for decoded in self.connection.read(bytes)? {
             outputs.extend(self.interpret(decoded, now)?);
         }
         Ok(outputs)
@@ -110,22 +110,22 @@ impl Driver for CstaDriver {
                 protocol_versions: [ED3, ED4, ED5].map(String::from).into(),
                 duration_s: self.duration_s,
             };
-            let login = self.wire.request(RequestKind::Login, &app_session::write(&start), now)?;
+            let login = self.connection.request(RequestKind::Login, &app_session::write(&start), now)?;
             return Ok(vec![Output::Write(login)]);
         }
-        let bytes = encode_own(&mut self.wire, request, self.session_id.as_deref(), self.duration_s, now)?;
+        let bytes = encode_own(&mut self.connection, request, self.session_id.as_deref(), self.duration_s, now)?;
         Ok(vec![Output::Write(bytes)])
     }
 
     fn send(&mut self, ticket: Ticket, service: &Service, now: Moment) -> Result<Vec<Output>, EncodeError> {
         let service = self.parameters.first(ticket, for_the_switch(service));
-        let bytes = self.wire.ask(RequestKind::Service(ticket), service, now)?;
+        let bytes = self.connection.ask(RequestKind::Service(ticket), service, now)?;
         Ok(vec![Output::WriteFor { ticket, bytes }])
     }
 
     fn abandon(&mut self, ticket: Ticket, now: Moment) {
         self.parameters.abandon(ticket);
-        self.wire.invokes.abandon(now, |purpose| *purpose == RequestKind::Service(ticket));
+        self.connection.invokes.abandon(now, |purpose| *purpose == RequestKind::Service(ticket));
     }
 }
 
@@ -143,7 +143,7 @@ pub(super) fn for_the_switch(service: &Service) -> Service {
 
 /// Encodes the link's own requests except the log-in, which each driver encodes itself.
 pub(super) fn encode_own(
-    wire: &mut Connection,
+    connection: &mut Connection,
     request: LinkRequest,
     session_id: Option<&str>,
     duration_s: u32,
@@ -154,23 +154,23 @@ pub(super) fn encode_own(
         LinkRequest::Login => Err(EncodeError::NoSession),
         LinkRequest::ResetTimer => {
             let reset = AppSession::ResetTimer { session_id: session_id()?, duration_s };
-            wire.invokes.abandon(now, |purpose| *purpose == RequestKind::ResetTimer);
-            wire.request(RequestKind::ResetTimer, &app_session::write(&reset), now)
+            connection.invokes.abandon(now, |purpose| *purpose == RequestKind::ResetTimer);
+            connection.request(RequestKind::ResetTimer, &app_session::write(&reset), now)
         }
         LinkRequest::AskStatus => {
-            wire.invokes.abandon(now, |purpose| *purpose == RequestKind::Status);
-            wire.ask(RequestKind::Status, Service::RequestSystemStatus { line: None }, now)
+            connection.invokes.abandon(now, |purpose| *purpose == RequestKind::Status);
+            connection.ask(RequestKind::Status, Service::RequestSystemStatus { line: None }, now)
         }
-        LinkRequest::AnswerStatus { invoke } => wire.answer(invoke, Outcome::SystemStatus),
+        LinkRequest::AnswerStatus { invoke } => connection.answer(invoke, Outcome::SystemStatus),
         LinkRequest::Logout => {
             let stop = AppSession::Stop { session_id: session_id()? };
-            wire.request(RequestKind::Logout, &app_session::write(&stop), now)
+            connection.request(RequestKind::Logout, &app_session::write(&stop), now)
         }
     }
 }
 
 /// Interprets the documents that all CSTA drivers share. Answers to a driver's own requests are `Noise` here.
-pub(super) fn interpret(wire: &Connection, decoded: Decoded) -> Result<Output, LinkBroken> {
+pub(super) fn interpret(connection: &Connection, decoded: Decoded) -> Result<Output, LinkBroken> {
     let received = match decoded {
         Decoded::Answer { purpose, content } => answered(purpose, content),
         Decoded::Service { invoke, service: Service::SystemStatus { system_status } } => {
@@ -180,7 +180,7 @@ pub(super) fn interpret(wire: &Connection, decoded: Decoded) -> Result<Output, L
         }
         Decoded::Service { invoke, .. } => {
             let refusal = Outcome::Failed(Failure::Operation("serviceNotSupported".into()));
-            return Ok(Output::Write(wire.answer(invoke, refusal)?));
+            return Ok(Output::Write(connection.answer(invoke, refusal)?));
         }
         Decoded::Event(event) => Received::Event(event),
         Decoded::EventUnreadable { xref, what } => return Ok(Output::EventUnreadable { xref, what }),
@@ -365,7 +365,7 @@ mod tests {
         for _ in 0..10 {
             driver.send_own(LinkRequest::AskStatus, NOW).unwrap();
         }
-        assert_eq!(driver.wire.invokes.open_count(), 1);
+        assert_eq!(driver.connection.invokes.open_count(), 1);
     }
 
     #[test]

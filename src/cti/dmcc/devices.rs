@@ -27,7 +27,7 @@ pub(super) struct Devices {
     opaque: HashMap<String, String>,
     plain: HashMap<String, String>,
     age: VecDeque<String>,
-    asked: HashSet<String>,
+    requested: HashSet<String>,
     /// The devices whose ids the session has requested and not released.
     held: BTreeSet<String>,
 }
@@ -39,21 +39,21 @@ impl Devices {
 
     /// Drops the open questions of a lost connection: they get no answer.
     pub(super) fn forget_questions(&mut self) {
-        self.asked.clear();
+        self.requested.clear();
     }
 
     pub(super) fn forget_question(&mut self, device: &str) {
-        self.asked.remove(device);
+        self.requested.remove(device);
     }
 
     /// Returns whether to send the question; `false` while one is open.
     pub(super) fn ask(&mut self, device: &str) -> bool {
-        self.asked.insert(device.to_owned())
+        self.requested.insert(device.to_owned())
     }
 
     /// The AES has given the session this id.
     pub(super) fn named(&mut self, device: &str, opaque: &str) {
-        self.asked.remove(device);
+        self.requested.remove(device);
         self.held.insert(device.to_owned());
         self.store(device, opaque);
     }
@@ -93,7 +93,7 @@ impl Devices {
     pub(super) fn unnamed(&self, service: &Service) -> Vec<String> {
         let mut unnamed: Vec<String> = Vec::new();
         let mut note = |device: &str, has_id: bool| {
-            if !device.is_empty() && !has_id && !unnamed.iter().any(|known| known == device) {
+            if !device.is_empty() && !has_id && !unnamed.iter().any(|existing| existing == device) {
                 unnamed.push(device.to_owned());
             }
         };

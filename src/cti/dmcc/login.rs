@@ -3,8 +3,8 @@
 use super::in_use::InUse;
 use super::{DmccDriver, LoginStep, messages};
 use crate::cti::csta::app_session::{self, AppSession, LoginInfo};
+use crate::cti::csta::connection::{Content, RequestKind};
 use crate::cti::csta::refusal;
-use crate::cti::csta::wire::{Content, RequestKind};
 use crate::cti::{EncodeError, LinkBroken, Output};
 use crate::id::Moment;
 use crate::machine::link::{LoginRefusal, Received, is_about_password};
@@ -47,26 +47,26 @@ impl DmccDriver {
             protocol_versions: PROTOCOL_VERSIONS.map(|version| format!("{PROTOCOL_BASE}{version}")).into(),
             duration_s: self.link.session_duration_s,
         };
-        self.wire.request(RequestKind::Login, &app_session::write(&start), now)
+        self.connection.request(RequestKind::Login, &app_session::write(&start), now)
     }
 
     pub(super) fn logged_in(&mut self, content: Content, now: Moment) -> Result<Vec<Output>, LinkBroken> {
         match content {
             Content::Session(AppSession::Started { session_id, protocol_version, duration_s }) => {
-                self.wire.granted(&protocol_version);
+                self.connection.granted(&protocol_version);
                 self.granted_ms = u64::from(duration_s) * 1000;
                 self.resumptions = 0;
                 let resumed = self.step == LoginStep::Resuming && self.old_session.as_ref() == Some(&session_id);
-                let monitor = messages::session_monitor(self.wire.namespace());
+                let monitor = messages::session_monitor(self.connection.namespace());
                 self.session_id = Some(session_id.clone());
                 if resumed {
                     return Ok(vec![self.granted(true, now)]);
                 }
-                let mut outputs = vec![Output::Write(self.wire.request(RequestKind::Aside, &monitor, now)?)];
+                let mut outputs = vec![Output::Write(self.connection.request(RequestKind::Aside, &monitor, now)?)];
                 match self.old_session.clone() {
                     Some(old) => {
                         let transfer = messages::transfer_monitor_objects(&old, &session_id);
-                        outputs.push(Output::Write(self.wire.request(
+                        outputs.push(Output::Write(self.connection.request(
                             RequestKind::TransferMonitors,
                             &transfer,
                             now,

@@ -15,9 +15,9 @@ use self::in_use::InUse;
 use self::private::Private;
 pub use self::system::SYSTEM;
 use super::csta::app_session::AppSession;
+use super::csta::connection::{Connection, Content, Decoded, RequestKind};
 use super::csta::frame::Frame;
 use super::csta::parameters::Parameters;
-use super::csta::wire::{Connection, Content, Decoded, RequestKind};
 use super::csta::{encode_own, for_the_switch, interpret};
 use super::{Driver, EncodeError, LinkBroken, Output};
 use crate::config::{Cti, Secret};
@@ -48,7 +48,7 @@ const RELEASES_MAX: usize = 200;
 pub struct DmccDriver {
     link: Cti,
     password: Secret,
-    wire: Connection,
+    connection: Connection,
     session_id: Option<String>,
     /// The session of the previous connection, while it can be resumed or its monitors can be moved.
     old_session: Option<String>,
@@ -93,7 +93,7 @@ impl DmccDriver {
         Self {
             link: link.clone(),
             password: password.clone(),
-            wire: Connection::default(),
+            connection: Connection::default(),
             session_id: None,
             old_session: None,
             resumptions: 0,
@@ -121,9 +121,9 @@ impl DmccDriver {
             }
             switch => switch,
         };
-        let decoded = self.wire.sort(frame)?;
+        let decoded = self.connection.sort(frame)?;
         if let (Some(Private::OtherSwitches), Decoded::Service { invoke, .. }) = (&switch, &decoded) {
-            let answer = self.wire.answer(*invoke, Outcome::SystemStatus)?;
+            let answer = self.connection.answer(*invoke, Outcome::SystemStatus)?;
             return Ok(vec![Output::Write(answer), Output::Received(Received::Noise)]);
         }
         let mut outputs = self.interpret(decoded, now)?;
@@ -143,7 +143,7 @@ impl DmccDriver {
     /// An exception refuses the request with its invoke id.
     fn exception(&mut self, invoke: u16, failure: Failure, text: String) -> Decoded {
         self.warnings.push(format!("the AES reports {text}"));
-        let Some(purpose) = self.wire.invokes.answered(invoke) else { return Decoded::Noise };
+        let Some(purpose) = self.connection.invokes.answered(invoke) else { return Decoded::Noise };
         let content = match purpose {
             RequestKind::Login => Content::Session(AppSession::StartRefused(LoginRefusal::Application(text.into()))),
             RequestKind::ResetTimer => Content::Session(AppSession::ResetRefused { reason: text }),
@@ -178,7 +178,7 @@ impl DmccDriver {
                 Ok(vec![Output::Received(Received::Terminated)])
             }
             other => {
-                let mut what = interpret(&self.wire, other)?;
+                let mut what = interpret(&self.connection, other)?;
                 match &mut what {
                     Output::Received(Received::Answer { outcome, .. }) => self.devices.show_outcome(outcome),
                     Output::Received(Received::Event(event)) => {
@@ -210,19 +210,19 @@ impl DmccDriver {
     fn request_status(&mut self, now: Moment) -> Result<Vec<u8>, EncodeError> {
         let (purpose, message) = match &self.register {
             Register::NotAsked => {
-                (RequestKind::Register, messages::system_register(self.wire.namespace(), self.switch_name()))
+                (RequestKind::Register, messages::system_register(self.connection.namespace(), self.switch_name()))
             }
             asked => {
                 let register = if let Register::Granted(id) = asked { Some(id.as_str()) } else { None };
-                let message = messages::switch_question(self.wire.namespace(), register, self.switch_name());
+                let message = messages::switch_question(self.connection.namespace(), register, self.switch_name());
                 (RequestKind::Status, message)
             }
         };
         if purpose == RequestKind::Register {
             self.register = Register::Asked;
         }
-        self.wire.invokes.abandon(now, |open| *open == purpose);
-        self.wire.request(purpose, &message, now)
+        self.connection.invokes.abandon(now, |open| *open == purpose);
+        self.connection.request(purpose, &message, now)
     }
 
     fn device_named(&mut self, device: &str, content: &Content, now: Moment) -> Result<Vec<Output>, LinkBroken> {
@@ -253,7 +253,7 @@ impl DmccDriver {
 
     fn device_question(&mut self, device: &str, now: Moment) -> Result<Vec<u8>, EncodeError> {
         let question = messages::device_question(self.switch_name(), device);
-        self.wire.request(RequestKind::DeviceId { device: device.to_owned() }, &question, now)
+        self.connection.request(RequestKind::DeviceId { device: device.to_owned() }, &question, now)
     }
 
     /// Drops questions that no service waits for any more. The AES may never answer for an unknown device.
@@ -263,7 +263,7 @@ impl DmccDriver {
             if !self.waiting.iter().any(is_waited_for) {
                 self.devices.forget_question(device);
                 let purpose = RequestKind::DeviceId { device: device.clone() };
-                self.wire.invokes.abandon(now, |open| *open == purpose);
+                self.connection.invokes.abandon(now, |open| *open == purpose);
             }
         }
     }
@@ -298,15 +298,15 @@ impl DmccDriver {
         service.for_each_device_mut(|device| self.devices.hide(device));
         service.for_each_connection_mut(|connection| self.devices.hide(&mut connection.device));
         let payload = Payload::Service(service);
-        let body = devices::with_attributes(&csta::encode(&payload, self.wire.namespace()));
-        let bytes = self.wire.request(RequestKind::Service(ticket), &body, now)?;
+        let body = devices::with_attributes(&csta::encode(&payload, self.connection.namespace()));
+        let bytes = self.connection.request(RequestKind::Service(ticket), &body, now)?;
         Ok(Output::WriteFor { ticket, bytes })
     }
 }
 
 impl Driver for DmccDriver {
     fn connected(&mut self) {
-        self.wire = Connection::default();
+        self.connection = Connection::default();
         self.waiting.clear();
         self.in_use.forget_services();
         self.parameters = Parameters::default();
@@ -321,7 +321,7 @@ impl Driver for DmccDriver {
 
     fn received(&mut self, bytes: &[u8], now: Moment) -> Result<Vec<Output>, LinkBroken> {
         let mut outputs = Vec::new();
-        for frame in self.wire.frames(bytes)? {
+        for frame in self.connection.frames(bytes)? {
             outputs.extend(self.frame(frame, now)?);
         }
         for output in &outputs {
@@ -343,7 +343,7 @@ impl Driver for DmccDriver {
             LinkRequest::Login => self.begin_login(now),
             LinkRequest::AskStatus => self.request_status(now),
             request => {
-                encode_own(&mut self.wire, request, self.session_id.as_deref(), self.link.session_duration_s, now)
+                encode_own(&mut self.connection, request, self.session_id.as_deref(), self.link.session_duration_s, now)
             }
         };
         Ok(vec![Output::Write(bytes?)])
@@ -381,7 +381,7 @@ impl Driver for DmccDriver {
     fn abandon(&mut self, ticket: Ticket, now: Moment) {
         self.parameters.abandon(ticket);
         self.in_use.ended(ticket, None, now);
-        self.wire.invokes.abandon(now, |purpose| *purpose == RequestKind::Service(ticket));
+        self.connection.invokes.abandon(now, |purpose| *purpose == RequestKind::Service(ticket));
         if let Some(at) = self.waiting.iter().position(|waiting| waiting.ticket == ticket) {
             let waiting = self.waiting.remove(at);
             let unnamed = self.devices.unnamed(&waiting.service);
@@ -405,10 +405,10 @@ impl Driver for DmccDriver {
             self.in_use.release_later(now);
         }
         // Unanswered releases must not use up the invoke ids.
-        self.wire.invokes.abandon(now, |purpose| *purpose == RequestKind::Aside);
+        self.connection.invokes.abandon(now, |purpose| *purpose == RequestKind::Aside);
         let mut bytes = Vec::new();
         for id in &ids {
-            bytes.extend(self.wire.request(RequestKind::Aside, &messages::release_device_id(id), now)?);
+            bytes.extend(self.connection.request(RequestKind::Aside, &messages::release_device_id(id), now)?);
         }
         Ok(if bytes.is_empty() { Vec::new() } else { vec![Output::Write(bytes)] })
     }

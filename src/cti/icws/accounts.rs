@@ -137,8 +137,8 @@ impl Accounts {
         let state = std::fs::metadata(&self.path)?;
         let version = (state.modified()?, state.len());
         let mut read = self.read.lock();
-        if let Some(known) = read.as_ref().filter(|(known, _)| *known == version) {
-            return Ok(known.clone());
+        if let Some(cached) = read.as_ref().filter(|(cached, _)| *cached == version) {
+            return Ok(cached.clone());
         }
         if state.len() > FILE_BYTES_MAX {
             return Err(AccountsError::TooLarge);
@@ -177,7 +177,7 @@ fn table(bytes: &[u8]) -> Result<Table, AccountsError> {
             kind: row.presence.map_or(Some(UserType::Rcc), Presence::kind),
         };
         let device = row.device.trim().to_owned();
-        table.entry(device).and_modify(|known| *known = None).or_insert(Some(account));
+        table.entry(device).and_modify(|existing| *existing = None).or_insert(Some(account));
     }
     Ok(table)
 }

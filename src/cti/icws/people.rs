@@ -26,7 +26,7 @@ pub struct People {
     /// The phones of each user, whose name is in lower case.
     phones: BTreeMap<String, Vec<Arc<str>>>,
     /// By the same names.
-    statuses: BTreeMap<String, Known>,
+    statuses: BTreeMap<String, CachedStatus>,
     /// The last report.
     reported: BTreeMap<Arc<str>, CentreStatus>,
     /// Statuses that are being set, by phone.
@@ -49,13 +49,13 @@ struct BeingSet {
 
 /// A user's status, put together from the messages of this connection.
 #[derive(Clone, Debug, Default)]
-struct Known {
+struct CachedStatus {
     id: String,
     is_on_phone: bool,
     is_logged_in: bool,
 }
 
-impl Known {
+impl CachedStatus {
     fn status(&self, statuses: &Statuses) -> CentreStatus {
         let (text, is_acd) = statuses.shown(&self.id);
         CentreStatus {
@@ -169,11 +169,11 @@ impl IcwsDriver {
         if !self.people.phones.contains_key(&user) {
             return;
         }
-        let known = self.people.statuses.entry(user.clone()).or_default();
+        let cached = self.people.statuses.entry(user.clone()).or_default();
         if let Some(id) = status["statusId"].as_str() {
-            id.clone_into(&mut known.id);
+            id.clone_into(&mut cached.id);
         }
-        for (member, value) in [("onPhone", &mut known.is_on_phone), ("loggedIn", &mut known.is_logged_in)] {
+        for (member, value) in [("onPhone", &mut cached.is_on_phone), ("loggedIn", &mut cached.is_logged_in)] {
             *value = status[member].as_bool().unwrap_or(*value);
         }
         self.report_status(&user, outputs);
@@ -190,10 +190,11 @@ impl IcwsDriver {
             return;
         }
         let people = &mut self.people;
-        let Some(known) = people.statuses.get(user).filter(|known| people.is_followed && !known.id.is_empty()) else {
+        let Some(cached) = people.statuses.get(user).filter(|cached| people.is_followed && !cached.id.is_empty())
+        else {
             return;
         };
-        let status = known.status(&self.statuses);
+        let status = cached.status(&self.statuses);
         for device in people.phones.get(user).into_iter().flatten() {
             let Some(account) = people.accounts.get(device) else { continue };
             if people.reported.get(device) != Some(&status) {

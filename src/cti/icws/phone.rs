@@ -120,8 +120,8 @@ impl Phone {
     }
 
     /// Whether to log this trouble. The gateway's own attempts log the same one only once.
-    pub fn is_news(&mut self, trouble: &str) -> bool {
-        std::mem::replace(&mut self.last_trouble, trouble.to_owned()) != trouble || !self.waiting.is_empty()
+    pub fn is_news(&mut self, error: &str) -> bool {
+        std::mem::replace(&mut self.last_trouble, error.to_owned()) != error || !self.waiting.is_empty()
     }
 
     /// Refuses all services that wait, and reports that the phone is out of service.
@@ -164,9 +164,9 @@ impl Phone {
     fn named(&mut self, legs: Legs) -> Legs {
         let mut named = Legs::new();
         for (id, leg) in legs {
-            let known = leg.interactions().filter_map(|one| self.names.get(one));
-            let known = known.filter(|name| !named.contains_key(*name)).min_by_key(|name| (name.len(), *name));
-            named.insert(known.cloned().unwrap_or(id), leg);
+            let existing = leg.interactions().filter_map(|one| self.names.get(one));
+            let existing = existing.filter(|name| !named.contains_key(*name)).min_by_key(|name| (name.len(), *name));
+            named.insert(existing.cloned().unwrap_or(id), leg);
         }
         let of = |(name, leg): (&String, &Leg)| {
             leg.interactions().map(|one| (one.clone(), name.clone())).collect::<Vec<_>>()
@@ -199,7 +199,7 @@ impl Phone {
 
     pub fn consults(&mut self, interaction: &str, consultation: Consultation) {
         let legs = &self.reported;
-        self.consultations.retain(|known, _| legs.contains_key(known));
+        self.consultations.retain(|existing, _| legs.contains_key(existing));
         self.consultations.insert(interaction.to_owned(), consultation);
     }
 
@@ -225,10 +225,10 @@ impl Phone {
             device: DeviceRef::device(device),
             state: Some(*state),
         };
-        let own = std::iter::once((call.device.as_str(), &leg.call.local));
+        let local_party = std::iter::once((call.device.as_str(), &leg.call.local));
         let others = leg.call.parties.iter().map(|(device, state)| (device.as_str(), state));
         Outcome::SnapshotCall {
-            parties: own.chain(others).map(party).collect(),
+            parties: local_party.chain(others).map(party).collect(),
             calling: Some(leg.call.calling.clone()),
             called: Some(leg.call.called.clone()),
             correlator: leg.intent.clone(),

@@ -89,12 +89,12 @@ impl Queue {
                 }
                 let parent =
                     changed["conferenceParentId"].as_str().filter(|parent| !parent.is_empty() && *parent != id);
-                let known = self.all.entry(id).or_default();
+                let cached = self.all.entry(id).or_default();
                 if is_added || parent.is_some() {
-                    known.parent = parent.map(str::to_owned);
+                    cached.parent = parent.map(str::to_owned);
                 }
                 for (name, value) in changed["attributes"].as_object().into_iter().flatten() {
-                    known.attributes.insert(name.to_ascii_lowercase(), value.as_str().unwrap_or_default().to_owned());
+                    cached.attributes.insert(name.to_ascii_lowercase(), value.as_str().unwrap_or_default().to_owned());
                 }
             }
         }
@@ -177,9 +177,9 @@ fn leg(device: &str, members: &[(&String, &Interaction)], children: &[(&String, 
             call.parties.insert(shown, state);
         }
     }
-    let (own, other) = (DeviceRef::device(device), shown(first).map_or(DeviceRef::NotKnown, DeviceRef::Device));
+    let (local_party, other) = (DeviceRef::device(device), shown(first).map_or(DeviceRef::NotKnown, DeviceRef::Device));
     if call.local != LocalState::Initiated {
-        (call.calling, call.called) = if is_outgoing(first) { (own, other) } else { (other, own) };
+        (call.calling, call.called) = if is_outgoing(first) { (local_party, other) } else { (other, local_party) };
     }
     Leg {
         call,

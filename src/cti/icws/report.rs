@@ -48,11 +48,11 @@ pub fn events(device: &str, before: &Legs, after: &mut Legs, endings: &mut Endin
         }
     }
     let Report { reported, mut events, .. } = report;
-    for (id, known) in &reported.0 {
+    for (id, previous) in &reported.0 {
         let Some(leg) = after.get_mut(id) else { continue };
-        for (known, now) in [(&known.calling, &mut leg.call.calling), (&known.called, &mut leg.call.called)] {
-            if *known != DeviceRef::NotKnown {
-                now.clone_from(known);
+        for (previous, now) in [(&previous.calling, &mut leg.call.calling), (&previous.called, &mut leg.call.called)] {
+            if *previous != DeviceRef::NotKnown {
+                now.clone_from(previous);
             }
         }
     }
@@ -88,13 +88,13 @@ impl Report<'_> {
         self.events.push(event);
     }
 
-    fn own(&self, id: &str) -> ConnectionId {
+    fn local_connection(&self, id: &str) -> ConnectionId {
         ConnectionId::new(id, self.device)
     }
 
     fn initiated(&mut self, id: &str, cause: &str) {
         self.report(EventBody::ServiceInitiated {
-            connection: self.own(id),
+            connection: self.local_connection(id),
             device: DeviceRef::device(self.device),
             local: Some(LocalState::Initiated),
             cause: cause.into(),
@@ -108,8 +108,8 @@ impl Report<'_> {
             Ending::Joined { active } => {
                 let Some(other) = before.get(active).filter(|_| self.reported.contains(active)) else { return };
                 EventBody::Transferred {
-                    primary: self.own(id),
-                    secondary: Some(self.own(active)),
+                    primary: self.local_connection(id),
+                    secondary: Some(self.local_connection(active)),
                     transferring,
                     transferred_to: first_party(other),
                     connections: rows(active, parties(leg).chain(parties(other))),
@@ -118,7 +118,7 @@ impl Report<'_> {
                 }
             }
             Ending::SentTo(to) if leg.call.local == LocalState::Alerting => EventBody::Diverted {
-                connection: self.own(id),
+                connection: self.local_connection(id),
                 diverting: transferring,
                 new_destination: DeviceRef::device(to.as_str()),
                 calling: Some(leg.call.calling.clone()),
@@ -128,7 +128,7 @@ impl Report<'_> {
                 cause: "redirected".into(),
             },
             Ending::SentTo(to) => EventBody::Transferred {
-                primary: self.own(id),
+                primary: self.local_connection(id),
                 secondary: None,
                 transferring,
                 transferred_to: DeviceRef::device(to.as_str()),
@@ -143,8 +143,8 @@ impl Report<'_> {
     /// Two calls of the phone have become one.
     fn conferenced(&mut self, id: &str, leg: &Leg, into: &str, now: &Leg) {
         self.report(EventBody::Conferenced {
-            primary: self.own(id),
-            secondary: Some(self.own(into)),
+            primary: self.local_connection(id),
+            secondary: Some(self.local_connection(into)),
             conferencing: DeviceRef::device(self.device),
             added: first_party(leg),
             connections: rows(into, std::iter::once(self.device).chain(parties(now))),

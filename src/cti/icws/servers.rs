@@ -52,7 +52,9 @@ impl Servers {
             self.hosts = if self.at == 0 { vec![configured] } else { vec![configured, current] };
         }
         for host in named {
-            if self.hosts.len() < SERVERS_MAX && !self.hosts.iter().any(|known| known.eq_ignore_ascii_case(host)) {
+            if self.hosts.len() < SERVERS_MAX
+                && !self.hosts.iter().any(|candidate| candidate.eq_ignore_ascii_case(host))
+            {
                 self.hosts.push(host.to_owned());
             }
         }
@@ -70,7 +72,7 @@ impl Servers {
 
     /// This server has accepted the log-in.
     pub fn choose(&mut self, host: &str) {
-        self.at = self.hosts.iter().position(|known| known == host).unwrap_or(self.at);
+        self.at = self.hosts.iter().position(|candidate| candidate == host).unwrap_or(self.at);
     }
 
     pub fn refused(&mut self, host: &str, reason: &str) {

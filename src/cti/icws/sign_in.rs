@@ -49,7 +49,7 @@ impl IcwsDriver {
             return Outcome::Failed(Failure::invalid_monitor_cross_ref_id());
         };
         if let Some(phone) = self.phones.get_mut(&device) {
-            phone.xrefs.retain(|own| own != xref);
+            phone.xrefs.retain(|existing| existing != xref);
             if phone.xrefs.is_empty() {
                 phone.leaves_at = Some(now.after_ms(LEAVE_AFTER_MS));
                 self.schedule(&device, now.after_ms(LEAVE_AFTER_MS));

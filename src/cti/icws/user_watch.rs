@@ -94,11 +94,11 @@ impl IcwsDriver {
 
     /// Also forgets the users who are no longer watched.
     fn untried_users(&mut self) -> Vec<String> {
-        let wanted: BTreeSet<String> = self.watched_users().into_iter().map(str::to_owned).collect();
+        let desired: BTreeSet<String> = self.watched_users().into_iter().map(str::to_owned).collect();
         let UserWatch { accepted, refused, .. } = &mut self.user_watch;
-        accepted.retain(|user| wanted.contains(user));
-        refused.retain(|user, _| wanted.contains(user));
-        wanted.into_iter().filter(|user| !accepted.contains(user) && !refused.contains_key(user)).collect()
+        accepted.retain(|user| desired.contains(user));
+        refused.retain(|user, _| desired.contains(user));
+        desired.into_iter().filter(|user| !accepted.contains(user) && !refused.contains_key(user)).collect()
     }
 
     pub(super) fn users_watched(&mut self, answer: &Arrival, now: Moment) -> Option<Output> {

@@ -112,7 +112,7 @@ pub(super) struct Reader<C> {
     controller: C,
     /// Position in `servers`. `None`: not connected.
     server: Option<usize>,
-    known: Option<Known>,
+    cache: Option<Cache>,
     /// Number of users before this program started.
     expected: usize,
     /// The list has shrunk below half. The next full read decides.
@@ -127,7 +127,7 @@ pub(super) struct Reader<C> {
     has_other_use: bool,
 }
 
-struct Known {
+struct Cache {
     accounts: BTreeMap<Guid, Account>,
     group: LicensedGroup,
     hidden_members: BTreeSet<Guid>,
@@ -159,7 +159,7 @@ impl<C: Controller> Reader<C> {
             mapping: Mapping::of(config),
             controller,
             server: None,
-            known: None,
+            cache: None,
             expected: 0,
             is_in_doubt: false,
             is_slow: false,
@@ -194,14 +194,14 @@ impl<C: Controller> Reader<C> {
     }
 
     fn accounts(&self) -> impl Iterator<Item = &Result<ListedUser, LeftOut>> {
-        self.known.iter().flat_map(|known| known.accounts.values()).map(|account| &account.found)
+        self.cache.iter().flat_map(|cache| cache.accounts.values()).map(|account| &account.found)
     }
 
     /// What the last successful read could not see.
     pub fn gaps(&self) -> Vec<Gap> {
-        let Some(known) = &self.known else { return Vec::new() };
-        let of_read = known.gap.iter().cloned();
-        of_read.chain(Gap::of_accounts(known.accounts.values())).chain(self.license_gaps(known)).collect()
+        let Some(cache) = &self.cache else { return Vec::new() };
+        let of_read = cache.gap.iter().cloned();
+        of_read.chain(Gap::of_accounts(cache.accounts.values())).chain(self.license_gaps(cache)).collect()
     }
 
     pub fn has_lync(&self) -> bool {
@@ -224,15 +224,15 @@ impl<C: Controller> Reader<C> {
         self.refused = None;
         if self.mapping.people.refresh() {
             // Every account is read again, with the new attributes.
-            self.expected = self.known.take().map_or(self.expected, |known| known.users());
+            self.expected = self.cache.take().map_or(self.expected, |cache| cache.users());
             self.contacts.read = None;
         }
         let has_gaps = !self.gaps().is_empty();
-        if let Some(known) = self.known.as_mut().filter(|_| has_gaps) {
-            known.full_due = known.full_due.min(known.next_full + GAP_DELAY);
+        if let Some(cache) = self.cache.as_mut().filter(|_| has_gaps) {
+            cache.full_due = cache.full_due.min(cache.next_full + GAP_DELAY);
         }
         // Connecting again from time to time returns to the preferred server.
-        let is_due = self.known.as_ref().is_some_and(|known| known.full_due <= Instant::now());
+        let is_due = self.cache.as_ref().is_some_and(|cache| cache.full_due <= Instant::now());
         if let Some(server) = self.server().filter(|_| !is_due).map(ToString::to_string) {
             match self.ask().await {
                 Err(cause) if cause.is_of_one_server() => {
@@ -283,10 +283,10 @@ impl<C: Controller> Reader<C> {
         if !state.is_global_catalog() && !domain.is_empty() && domain != domain_of(&state.domain) {
             return Err(Cause::OtherDomain { domain });
         }
-        match self.known.take_if(|known| !known.needs_full_read(&state)) {
-            Some(mut known) => {
-                let changed = self.changes(&mut known, state.clone()).await;
-                self.known = Some(known);
+        match self.cache.take_if(|cache| !cache.needs_full_read(&state)) {
+            Some(mut cache) => {
+                let changed = self.changes(&mut cache, state.clone()).await;
+                self.cache = Some(cache);
                 match changed? {
                     Some(is_new) => Ok(is_new),
                     None => self.read_all(state).await,
@@ -350,7 +350,7 @@ impl<C: Controller> Reader<C> {
         };
         let hidden_members = self.hidden_members(&group, &accounts).await?;
         let now = Instant::now();
-        let known = Known {
+        let cache = Cache {
             hidden_members,
             accounts,
             group,
@@ -362,26 +362,26 @@ impl<C: Controller> Reader<C> {
             next_full: now + ((now - started_at) * FULL_READ_DELAY_FACTOR).min(FULL_READ_MAX),
             full_due: now + FULL_READ_MAX,
         };
-        let before = self.known.as_ref().map_or(self.expected, Known::users);
-        let has_shrunk = Loss::of(before, known.users()).is_some();
+        let before = self.cache.as_ref().map_or(self.expected, Cache::users);
+        let has_shrunk = Loss::of(before, cache.users()).is_some();
         if has_shrunk && !std::mem::replace(&mut self.is_in_doubt, true) {
             tracing::warn!(
                 before,
-                now = known.users(),
+                now = cache.users(),
                 "Active Directory shows less than half of the users; none is removed until the next read confirms it"
             );
             return Ok(false);
         }
         self.is_in_doubt = false;
-        let is_new = self.known.as_ref().is_none_or(|old| old.accounts != known.accounts);
-        self.known = Some(known);
+        let is_new = self.cache.as_ref().is_none_or(|old| old.accounts != cache.accounts);
+        self.cache = Some(cache);
         Ok(is_new)
     }
 
     /// Whether deleted accounts can be seen. Call it after a successful [`read`](Self::read).
     pub async fn sees_deleted(&mut self) -> Result<bool, Cause> {
-        match &self.known {
-            Some(known) if !known.state.is_global_catalog() => self.controller.sees_deleted(&known.state.domain).await,
+        match &self.cache {
+            Some(cache) if !cache.state.is_global_catalog() => self.controller.sees_deleted(&cache.state.domain).await,
             _ => Ok(false),
         }
     }
@@ -417,7 +417,7 @@ impl<C: Controller> Reader<C> {
     }
 }
 
-impl Known {
+impl Cache {
     fn users(&self) -> usize {
         self.accounts.values().filter(|account| account.found.is_ok()).count()
     }

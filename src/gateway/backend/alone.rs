@@ -4,7 +4,7 @@ use crate::actor::node::Node;
 use crate::admin::TroubleView;
 use crate::history::{Entry, Kind};
 
-pub(super) fn trouble(node: &Node) -> Option<TroubleView> {
+pub(super) fn alert(node: &Node) -> Option<TroubleView> {
     node.serves_alone.then(|| TroubleView {
         what: "serves_alone".to_owned(),
         says: "it has no quorum and serves alone: clients sign in again, sessions are not replicated, users and \

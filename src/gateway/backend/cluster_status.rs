@@ -14,7 +14,7 @@ use crate::admin::{
     ServiceView, TakeoverView, TroubleView,
 };
 use crate::directory::MemoryLimit;
-use crate::gateway::troubles::{correct_refusal_advice, users_differ};
+use crate::gateway::alerts::{correct_refusal_advice, users_differ};
 use crate::id::Moment;
 use crate::store::cluster_node::{ClusterNode, FEATURE_LEVEL, StatusSource};
 
@@ -41,7 +41,7 @@ pub(super) fn node_view(
     }
 }
 
-pub(super) async fn cluster_view(pair: &ClusterNode, own: NodeView) -> ClusterView {
+pub(super) async fn cluster_view(pair: &ClusterNode, local_view: NodeView) -> ClusterView {
     let (name, epoch) = pair.cluster();
     let status = pair.status();
     let mut statuses: BTreeMap<u64, Option<NodeView>> = pair
@@ -50,7 +50,7 @@ pub(super) async fn cluster_view(pair: &ClusterNode, own: NodeView) -> ClusterVi
         .into_iter()
         .map(|(id, bytes)| (id, bytes.and_then(|bytes| serde_json::from_slice(&bytes).ok())))
         .collect();
-    statuses.insert(status.id, Some(own));
+    statuses.insert(status.id, Some(local_view));
     let newest = statuses.values().flatten().filter_map(|node| node.voter.as_ref()?.last).max().unwrap_or_default();
     let mut nodes: Vec<SeenNode> = status
         .voters
@@ -71,17 +71,17 @@ pub(super) async fn cluster_view(pair: &ClusterNode, own: NodeView) -> ClusterVi
     // A voter that has lost its disk gets a new id. Sorted by name, it keeps its place.
     nodes.sort_by(|one, other| one.name.cmp(&other.name));
     let spare_failures = spare_failures(&nodes, &status.voting);
-    let troubles: Vec<TroubleView> = users_differ(&nodes).into_iter().collect();
+    let alerts: Vec<TroubleView> = users_differ(&nodes).into_iter().collect();
     ClusterView {
         name,
         epoch,
         feature_level: status.feature_level,
         leader: status.leader,
         ready_for_switchover: Readiness::of(against_switchover(&nodes)),
-        ready_for_upgrade: Readiness::of(against_upgrade(&nodes, &troubles, spare_failures)),
+        ready_for_upgrade: Readiness::of(against_upgrade(&nodes, &alerts, spare_failures)),
         spare_failures,
         drained: drained(&nodes),
-        troubles,
+        troubles: alerts,
         nodes,
     }
 }
@@ -95,14 +95,14 @@ fn drained(nodes: &[SeenNode]) -> Option<DrainedView> {
 }
 
 /// The refused sign-ins of all nodes that answer, newest first.
-pub(super) async fn refusals(pair: &ClusterNode, own: NodeView, refusals: Vec<RefusalView>) -> Vec<RefusalView> {
+pub(super) async fn refusals(pair: &ClusterNode, local_view: NodeView, refusals: Vec<RefusalView>) -> Vec<RefusalView> {
     let statuses: Vec<Vec<u8>> = pair.peer_statuses().await.into_values().flatten().collect();
     let others = statuses.iter().filter_map(|bytes| serde_json::from_slice::<Additions>(bytes).ok());
     let mut all = refusals;
     all.extend(others.flat_map(|other| other.refusals));
     all.sort_by_key(|refusal| Reverse(refusal.at_ms));
     let nodes = statuses.iter().filter_map(|bytes| serde_json::from_slice::<NodeView>(bytes).ok());
-    let mut nodes: Vec<NodeView> = nodes.chain([own]).collect();
+    let mut nodes: Vec<NodeView> = nodes.chain([local_view]).collect();
     nodes.sort_by(|one, other| one.name.cmp(&other.name));
     let services = nodes.iter().filter_map(|node| Some((node.name.as_str(), node.service.as_ref()?)));
     correct_refusal_advice(&mut all, &services.collect::<Vec<_>>());
@@ -143,13 +143,13 @@ fn against_switchover(nodes: &[SeenNode]) -> Vec<String> {
     reasons
 }
 
-fn against_upgrade(nodes: &[SeenNode], troubles: &[TroubleView], spare_failures: usize) -> Vec<String> {
+fn against_upgrade(nodes: &[SeenNode], alerts: &[TroubleView], spare_failures: usize) -> Vec<String> {
     let mut reasons = against_switchover(nodes);
     for node in nodes {
         let own = node.says.iter().flat_map(|says| &says.troubles);
-        reasons.extend(own.map(|trouble| format!("{}: {}", node.name, trouble.says)));
+        reasons.extend(own.map(|alert| format!("{}: {}", node.name, alert.says)));
     }
-    reasons.extend(troubles.iter().map(|trouble| trouble.says.clone()));
+    reasons.extend(alerts.iter().map(|alert| alert.says.clone()));
     for node in nodes.iter().filter(|node| node.role != "data" && node.says.is_none()) {
         reasons.push(format!("{} does not answer", node.name));
     }
@@ -169,13 +169,13 @@ fn links_suffice(cluster: &ClusterView, own: &str, successor: &ServiceView) -> b
 }
 
 /// The node that can take this one's trunk calls. It may be unable to take users.
-pub(super) fn successor_for_calls(cluster: &ClusterView, own: &str) -> Option<String> {
+pub(super) fn successor_for_calls(cluster: &ClusterView, local_name: &str) -> Option<String> {
     let takes_calls = |node: &&SeenNode| {
         let may_act = node.says.as_ref().and_then(|says| says.voter.as_ref()).is_some_and(|voter| voter.may_act);
         let is_leaving = |service: &ServiceView| service.is_draining || service.is_stopping;
         may_act && service(node).is_some_and(|service| service.trunk.is_some() && !is_leaving(service))
     };
-    cluster.nodes.iter().filter(|node| node.name != own).find(takes_calls).map(|node| node.name.clone())
+    cluster.nodes.iter().filter(|node| node.name != local_name).find(takes_calls).map(|node| node.name.clone())
 }
 
 #[derive(Debug, thiserror::Error)]
@@ -188,9 +188,9 @@ pub(super) enum NoSuccessorError {
 }
 
 /// The node that can take this one's users.
-pub(super) fn successor(cluster: &ClusterView, own: &str) -> Result<String, NoSuccessorError> {
-    let has_links = |service: &ServiceView| links_suffice(cluster, own, service);
-    let others = || cluster.nodes.iter().filter(|node| node.role == "data" && node.name != own);
+pub(super) fn successor(cluster: &ClusterView, local_name: &str) -> Result<String, NoSuccessorError> {
+    let has_links = |service: &ServiceView| links_suffice(cluster, local_name, service);
+    let others = || cluster.nodes.iter().filter(|node| node.role == "data" && node.name != local_name);
     let is_ready = |node: &&SeenNode| {
         service(node).is_some_and(|service| service.is_ready && !service.is_stopping && has_links(service))
             && node.lag.is_some_and(|lag| lag <= LAG_MAX)
@@ -217,10 +217,10 @@ pub(super) fn successor(cluster: &ClusterView, own: &str) -> Result<String, NoSu
 
 /// Whether a node that cannot take users now may take them in a moment: it answers, has a link to the PBX or is
 /// starting, and is not drained. A drain there ends by itself when this node stops.
-pub(super) fn may_have_successor_soon(cluster: &ClusterView, own: &str, is_stopping: bool) -> bool {
-    let others = cluster.nodes.iter().filter(|node| node.role == "data" && node.name != own);
+pub(super) fn may_have_successor_soon(cluster: &ClusterView, local_name: &str, is_stopping: bool) -> bool {
+    let others = cluster.nodes.iter().filter(|node| node.role == "data" && node.name != local_name);
     let may_take = |service: &ServiceView| !service.is_stopping && (is_stopping || !service.is_draining);
-    let has_links_soon = |service: &ServiceView| links_suffice(cluster, own, service) || service.is_starting;
+    let has_links_soon = |service: &ServiceView| links_suffice(cluster, local_name, service) || service.is_starting;
     others.filter_map(service).any(|service| may_take(service) && has_links_soon(service))
 }
 
@@ -228,7 +228,7 @@ pub(super) async fn backup(pair: &ClusterNode) -> Result<Vec<u8>, NotDone> {
     pair.backup().await.map_err(|error| NotDone::Failed(error.to_string()))
 }
 
-pub(super) async fn execute(pair: &ClusterNode, own: NodeView, command: AdminCommand) -> Result<Done, NotDone> {
+pub(super) async fn execute(pair: &ClusterNode, local_view: NodeView, command: AdminCommand) -> Result<Done, NotDone> {
     let failed = |error: std::io::Error| NotDone::Failed(error.to_string());
     match command {
         AdminCommand::AddVoter { id, address, is_witness } => {
@@ -240,7 +240,7 @@ pub(super) async fn execute(pair: &ClusterNode, own: NodeView, command: AdminCom
             Ok(Done::new(format!("voter {id} is removed permanently")))
         }
         AdminCommand::RaiseFeatureLevel => {
-            let cluster = cluster_view(pair, own).await;
+            let cluster = cluster_view(pair, local_view).await;
             let silent: Vec<&str> =
                 cluster.nodes.iter().filter(|node| node.says.is_none()).map(|node| node.name.as_str()).collect();
             if !silent.is_empty() {
@@ -424,9 +424,9 @@ mod tests {
     #[test]
     fn troubles_and_differing_user_lists_forbid_an_upgrade() {
         let mut nodes = [node(1, "data", Some(0), &[]), node(2, "data", Some(0), &[])];
-        let trouble = |says: &str| TroubleView { what: String::new(), says: says.into(), remedy: String::new() };
-        nodes[1].says.as_mut().unwrap().troubles = vec![trouble("the users file is rejected")];
-        let reasons = against_upgrade(&nodes, &[trouble("they differ")], 1);
+        let alert = |says: &str| TroubleView { what: String::new(), says: says.into(), remedy: String::new() };
+        nodes[1].says.as_mut().unwrap().troubles = vec![alert("the users file is rejected")];
+        let reasons = against_upgrade(&nodes, &[alert("they differ")], 1);
         assert_eq!(reasons, ["node2: the users file is rejected", "they differ"]);
         assert_eq!(against_switchover(&nodes), [""; 0], "both serve");
     }

@@ -254,8 +254,8 @@ async fn undrain_if_alone(node: Arc<Node>, drain_state: Arc<DrainState>, name: S
             alone_since = None;
             continue;
         }
-        let own = node_view(&name, started_at, Some(&pair), None);
-        let cluster = cluster_view(&pair, own).await;
+        let local_view = node_view(&name, started_at, Some(&pair), None);
+        let cluster = cluster_view(&pair, local_view).await;
         let members = node.records.store().members();
         let is_member = |name: &str| members.iter().any(|member| *member.node == *name);
         let needed = match no_other_node_serves(&cluster, &name, is_member) {
@@ -279,10 +279,10 @@ async fn undrain_if_alone(node: Arc<Node>, drain_state: Arc<DrainState>, name: S
 /// Why no other node serves users, and how long this must last before it counts. `None`: a node serves.
 fn no_other_node_serves(
     cluster: &ClusterView,
-    own: &str,
+    local_name: &str,
     is_member: impl Fn(&str) -> bool,
 ) -> Option<(String, Duration)> {
-    let others = cluster.nodes.iter().filter(|node| node.role == "data" && node.name != own);
+    let others = cluster.nodes.iter().filter(|node| node.role == "data" && node.name != local_name);
     let mut found = Vec::new();
     for SeenNode { name, says, .. } in others {
         let service = says.as_ref().and_then(|says| says.service.as_ref());

@@ -13,7 +13,7 @@ use crate::store::cluster_node::ClusterNode;
 /// Both nodes notice the loss of a third one within this time.
 const DUPLICATE_WINDOW_MS: u64 = 30_000;
 
-pub(super) fn trouble(node: &Node) -> Option<TroubleView> {
+pub(super) fn alert(node: &Node) -> Option<TroubleView> {
     node.history.trouble().map(|says| TroubleView {
         what: "history".to_owned(),
         says,
@@ -30,9 +30,13 @@ fn missing(node: String, error: &RequestError) -> MissingNodeView {
     MissingNodeView { node, why: error.to_string() }
 }
 
-/// The selected entries of every node that answers, without the users' present names. `own`: this node, if it serves
+/// The selected entries of every node that answers, without the users' present names. `this_node`: set if it serves
 /// users.
-pub(super) async fn history(pair: Option<&ClusterNode>, own: Option<(&str, &Arc<Node>)>, query: Query) -> HistoryView {
+pub(super) async fn history(
+    pair: Option<&ClusterNode>,
+    this_node: Option<(&str, &Arc<Node>)>,
+    query: Query,
+) -> HistoryView {
     let max = query.max;
     // One more shows whether there are more.
     let query = Query { max: max.saturating_add(1), ..query };
@@ -43,7 +47,7 @@ pub(super) async fn history(pair: Option<&ClusterNode>, own: Option<(&str, &Arc<
         }
     };
     let here = async {
-        let (name, node) = own?;
+        let (name, node) = this_node?;
         let (node, query) = (node.clone(), query.clone());
         let selected = tokio::task::spawn_blocking(move || node.history.select(&query)).await;
         let selected = selected.unwrap_or_else(|error| Err(error.to_string()));
@@ -108,7 +112,7 @@ fn entry_view(node: &str, entry: Entry) -> HistoryEntryView {
 /// The figures of every node that answers, for a graph that ends now.
 pub(super) async fn figures(
     pair: Option<&ClusterNode>,
-    own: Option<(&str, &Arc<Node>)>,
+    this_node: Option<(&str, &Arc<Node>)>,
     span: Span,
 ) -> HistoryFiguresView {
     let now_ms = now_ms();
@@ -116,7 +120,7 @@ pub(super) async fn figures(
         Some(pair) => request_all(pair, &PeerRequest::Points { span, now_ms }).await,
         None => Vec::new(),
     };
-    parts.extend(own.map(|(name, node)| (name.to_owned(), Ok(node.history.points(span, now_ms)))));
+    parts.extend(this_node.map(|(name, node)| (name.to_owned(), Ok(node.history.points(span, now_ms)))));
     parts.sort_by(|one, other| one.0.cmp(&other.0));
     let mut view = HistoryFiguresView { span, step_s: span.step_s(), nodes: Vec::new(), missing: Vec::new() };
     for (node, part) in parts {

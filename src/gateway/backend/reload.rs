@@ -5,9 +5,9 @@ use super::NodeBackend;
 use crate::actor::node::link_status::LinkCheck;
 use crate::admin::{Done, NotDone};
 use crate::directory::Reload;
+use crate::gateway::alerts::VOTER_CERTIFICATE;
 use crate::gateway::children::apply_reload;
 use crate::gateway::presence::Presence;
-use crate::gateway::troubles::VOTER_CERTIFICATE;
 use crate::plural::counted;
 
 impl NodeBackend {
@@ -43,9 +43,9 @@ impl NodeBackend {
         apply_reload(&self.node, &self.users_file, &self.users, outcome).await;
         if between_voters.is_ok() {
             self.certificates.cluster_reloaded();
-            self.troubles.set_file(VOTER_CERTIFICATE, None);
+            self.alerts.set_file(VOTER_CERTIFICATE, None);
         }
-        let contacts = self.contacts.look(true).await;
+        let contacts = self.contacts.poll(true).await;
         let users = users.map_err(|error| {
             NotDone::Failed(format!("the users file is rejected, the old one stays in use:\n{error}"))
         })?;

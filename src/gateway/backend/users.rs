@@ -2,24 +2,24 @@
 
 use super::NodeBackend;
 use crate::admin::{Done, ListedUserView, NotDone, TroubleView, UserColumn, UserSourceView, is_masked_id};
-use crate::gateway::troubles::of_users;
+use crate::gateway::alerts::of_users;
 use crate::gateway::user_list::use_list;
 use crate::machine::order::Order;
 use crate::machine::phone_book::{Search, sort_key};
 use crate::machine::user_list::{ListedUser, Source};
 use crate::users::{Head, InUse, ListedEntry, SourceTrouble, UserList, UserRefused};
 
-/// Troubles of the sources that all nodes share.
-pub(super) fn troubles(users: &UserList) -> Vec<TroubleView> {
-    let Head { count, trouble, gaps, .. } = users.head(Source::ActiveDirectory).unwrap_or_default();
-    let view = |state: &str, trouble: SourceTrouble| TroubleView {
+/// Alerts about the sources that all nodes share.
+pub(super) fn alerts(users: &UserList) -> Vec<TroubleView> {
+    let Head { count, trouble: failure, gaps, .. } = users.head(Source::ActiveDirectory).unwrap_or_default();
+    let view = |state: &str, failure: SourceTrouble| TroubleView {
         what: "active_directory".to_owned(),
-        says: format!("{state}: {}", trouble.problem),
-        remedy: trouble.remedy,
+        says: format!("{state}: {}", failure.problem),
+        remedy: failure.remedy,
     };
-    match trouble {
-        Some(trouble) => {
-            vec![view(&format!("Active Directory cannot be read, its last {count} users stay in use"), trouble)]
+    match failure {
+        Some(failure) => {
+            vec![view(&format!("Active Directory cannot be read, its last {count} users stay in use"), failure)]
         }
         None => gaps.into_iter().map(|gap| view("Active Directory", gap)).collect(),
     }
@@ -106,20 +106,20 @@ impl NodeBackend {
 
     pub(super) fn sources(&self) -> Vec<UserSourceView> {
         let in_use = self.users.in_use();
-        let view = |source, head: Option<Head>, trouble: Option<(String, String)>| {
-            let (problem, remedy) = trouble.unzip();
+        let view = |source, head: Option<Head>, failure: Option<(String, String)>| {
+            let (problem, remedy) = failure.unzip();
             let Head { read_at_ms, left_out, .. } = head.unwrap_or_default();
             let read_at_ms = Some(read_at_ms).filter(|at| *at > 0);
             let users = in_use.counts.get(&source).copied().unwrap_or_default();
             UserSourceView { source, users, read_at_ms, problem, remedy, left_out }
         };
-        let of_file = of_users(&self.users_file).map(|trouble| (trouble.says, trouble.remedy));
+        let of_file = of_users(&self.users_file).map(|failure| (failure.says, failure.remedy));
         let mut sources =
             vec![view(Source::Entered, None, None), view(Source::File, self.users.head(Source::File), of_file)];
         if let Some(head) = self.users.head(Source::ActiveDirectory) {
-            let trouble =
-                head.trouble.as_ref().or(head.gaps.first()).cloned().map(|trouble| (trouble.problem, trouble.remedy));
-            sources.push(view(Source::ActiveDirectory, Some(head), trouble));
+            let failure =
+                head.trouble.as_ref().or(head.gaps.first()).cloned().map(|failure| (failure.problem, failure.remedy));
+            sources.push(view(Source::ActiveDirectory, Some(head), failure));
         }
         sources
     }

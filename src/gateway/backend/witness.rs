@@ -13,8 +13,8 @@ use crate::admin::{
     NodeView, NotDone, RefusalView, SessionColumn, SessionView, TroubleSource,
 };
 use crate::config::Config;
+use crate::gateway::alerts::{Alerts, VOTER_CERTIFICATE, of_voter_certificate};
 use crate::gateway::certificates::Certificates;
-use crate::gateway::troubles::{Troubles, VOTER_CERTIFICATE, of_voter_certificate};
 use crate::history::{Query, Span};
 use crate::machine::order::Order;
 use crate::store::cluster_node::ClusterNode;
@@ -27,7 +27,7 @@ const STARTING: Duration = Duration::from_secs(2);
 pub struct WitnessBackend {
     pair: ClusterNode,
     certificates: Certificates,
-    troubles: Troubles,
+    alerts: Alerts,
     started_at: Instant,
 }
 
@@ -35,9 +35,9 @@ impl WitnessBackend {
     /// Also reports its status to the other nodes.
     pub fn of(pair: ClusterNode, config: &Config) -> Arc<Self> {
         let certificates = Certificates::of(config, None);
-        let troubles = Troubles::default();
-        troubles.set_file(VOTER_CERTIFICATE, of_voter_certificate(&pair));
-        let backend = Arc::new(Self { pair, certificates, troubles, started_at: Instant::now() });
+        let alerts = Alerts::default();
+        alerts.set_file(VOTER_CERTIFICATE, of_voter_certificate(&pair));
+        let backend = Arc::new(Self { pair, certificates, alerts, started_at: Instant::now() });
         backend.pair.set_status_source(Arc::new(NodeStatusSource(Arc::downgrade(&backend))));
         backend
     }
@@ -52,19 +52,19 @@ impl WitnessBackend {
             NotDone::Failed(format!("the certificates between voters are rejected, the old ones stay in use: {error}"))
         })?;
         self.certificates.cluster_reloaded();
-        self.troubles.set_file(VOTER_CERTIFICATE, None);
+        self.alerts.set_file(VOTER_CERTIFICATE, None);
         Ok(Done::new("the certificates are reloaded. Other changes to the configuration need a restart"))
     }
 }
 
 impl Backend for WitnessBackend {
     fn node(&self) -> NodeView {
-        let troubles = self.troubles.of_witness();
-        NodeView { troubles, ..node_view(&self.pair.name(), self.started_at, Some(&self.pair), None) }
+        let alerts = self.alerts.of_witness();
+        NodeView { troubles: alerts, ..node_view(&self.pair.name(), self.started_at, Some(&self.pair), None) }
     }
 
     fn set_admin_troubles(&self, source: TroubleSource) {
-        self.troubles.set_admin_troubles(source);
+        self.alerts.set_admin_troubles(source);
     }
 
     fn readiness(&self) -> BoxFuture<'_, Result<(), Vec<String>>> {

@@ -52,11 +52,11 @@ impl Findings {
     /// Adds the findings about the phone whose functions were just checked.
     pub fn of_phone(&mut self, functions: &mut [FunctionView]) {
         let Some(found) = &mut self.found else { return };
-        if let [FunctionView { name, trouble: Some(trouble), .. }] = functions
+        if let [FunctionView { name, trouble: Some(problem), .. }] = functions
             && name == SEE
-            && trouble.cause.ends_with("invalidDeviceID")
+            && problem.cause.ends_with("invalidDeviceID")
         {
-            trouble.remedy.push_str(" of PJSIP endpoints. Phones of chan_sip are not supported");
+            problem.remedy.push_str(" of PJSIP endpoints. Phones of chan_sip are not supported");
         }
         while let Ok(finding) = found.try_recv() {
             match (finding, functions.iter_mut().find(|function| function.name == ANSWER)) {
@@ -79,7 +79,7 @@ impl Findings {
 
     /// All advice, one on each line. `of_link`: the last one in the link's status.
     pub fn advice(self, of_link: Option<&str>) -> Option<String> {
-        let of_link = of_link.filter(|advice| !self.advice.iter().any(|known| known == advice));
+        let of_link = of_link.filter(|advice| !self.advice.iter().any(|existing| existing == advice));
         let lines: Vec<&str> = of_link.into_iter().chain(self.advice.iter().map(String::as_str)).collect();
         (!lines.is_empty()).then(|| lines.join("\n"))
     }

@@ -36,9 +36,14 @@ const CALLS: [(&str, &[&str], bool); 12] = [
 /// Checks all functions. Calls are not tried, so the phone does not ring.
 pub async fn functions(link: &mut Conversation, phone: &str, offered: Option<&Features>) -> Vec<FunctionView> {
     let done = |name, is_needed, result: Result<(), NotDone>| {
-        let trouble = result.err().map(|error| error.trouble(phone));
+        let problem = result.err().map(|error| error.trouble(phone));
         let name = str::to_owned(name);
-        FunctionView { name, works: if trouble.is_none() { Works::Yes } else { Works::No }, is_needed, trouble }
+        FunctionView {
+            name,
+            works: if problem.is_none() { Works::Yes } else { Works::No },
+            is_needed,
+            trouble: problem,
+        }
     };
     let xref = match link.monitor(phone).await {
         Ok(xref) => xref,
@@ -50,17 +55,17 @@ pub async fn functions(link: &mut Conversation, phone: &str, offered: Option<&Fe
     if link.event(OUT_OF_SERVICE_TIMEOUT, is_out).await.is_some() {
         let remedy = "connect the phone and check that it is registered. At Cisco CUCM, check that a phone of the \
                       link's user has this number";
-        let trouble = Some(Trouble::new("the phone is out of service", remedy));
-        functions.push(FunctionView { name: "ring".to_owned(), works: Works::No, is_needed: false, trouble });
+        let problem = Some(Trouble::new("the phone is out of service", remedy));
+        functions.push(FunctionView { name: "ring".to_owned(), works: Works::No, is_needed: false, trouble: problem });
     }
     functions.extend(CALLS.iter().map(|(name, services, is_needed)| {
         let is_offered = offered.map(|offered| services.iter().any(|service| offered.offers(service)));
-        let (works, trouble) = match is_offered {
+        let (works, problem) = match is_offered {
             Some(true) => (Works::Offered, None),
             None => (Works::Unknown, None),
             Some(false) => (Works::No, Some(not_offered())),
         };
-        FunctionView { name: (*name).to_owned(), works, is_needed: *is_needed, trouble }
+        FunctionView { name: (*name).to_owned(), works, is_needed: *is_needed, trouble: problem }
     }));
     let device = phone.to_owned();
     for (name, service) in [

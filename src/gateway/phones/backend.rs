@@ -193,7 +193,7 @@ impl Phones {
     }
 
     async fn probe(&self, system: Option<&str>, devices: Vec<String>) -> Option<Registered> {
-        self.ask_link(system, move |id, mail, answer| PhoneProbe::new(id, mail, devices, answer)).await
+        self.ask_link(system, move |id, link_handle, answer| PhoneProbe::new(id, link_handle, devices, answer)).await
     }
 
     /// The phones with the number of this entry. `None`: the phone system does not answer now.
@@ -203,8 +203,13 @@ impl Phones {
             return Some(Listing::default());
         }
         let device = rules.device_id(&entry.at_phone("*"));
-        self.ask_link(entry.system.as_deref(), |id, mail, answer| Lister { id, mail, device, answer: Some(answer) })
-            .await
+        self.ask_link(entry.system.as_deref(), |id, link_handle, answer| Lister {
+            id,
+            link_handle,
+            device,
+            answer: Some(answer),
+        })
+        .await
     }
 
     /// Starts an actor that uses a link of this phone system as a session does, and waits for its answer.
@@ -214,10 +219,10 @@ impl Phones {
         actor: impl FnOnce(SessionId, Arc<LinkMail>, oneshot::Sender<T>) -> A + Send + 'static,
     ) -> Option<T> {
         let link = self.node.links.pick(system).filter(|link| link.is_up())?;
-        let mail = link.mail()?;
+        let link_handle = link.mail()?;
         let id = SessionId::new(format!("phones@{:016x}", getrandom::u64().ok()?));
         let (answer, answered) = oneshot::channel();
-        let start = move || drop(actor(id, mail, answer).start());
+        let start = move || drop(actor(id, link_handle, answer).start());
         self.threads.arbiters.first().filter(|arbiter| arbiter.spawn_fn(start))?;
         answered.await.ok()
     }

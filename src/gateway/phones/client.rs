@@ -237,7 +237,7 @@ impl PhoneClient {
     pub fn result_of(&self, id: Option<&str>) -> SharedResult {
         let Some(id) = id else { return SharedResult::default() };
         self.state(|State { results, .. }| {
-            if let Some((_, result)) = results.iter().find(|(known, _)| known == id) {
+            if let Some((_, result)) = results.iter().find(|(existing, _)| existing == id) {
                 return result.clone();
             }
             let result = SharedResult::default();
@@ -248,7 +248,7 @@ impl PhoneClient {
     }
 
     fn note_missed(&self, before: &CallView, now: &CallView) {
-        let is_new = |call: &&Missed| before.missed().all(|known| known.id != call.id);
+        let is_new = |call: &&Missed| before.missed().all(|existing| existing.id != call.id);
         for call in now.missed().filter(is_new) {
             if self.state(|state| state.dismissed.iter().any(|dismissed| **dismissed == *call.id)) {
                 continue;

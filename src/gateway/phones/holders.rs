@@ -56,8 +56,9 @@ impl Phones {
 
     /// Releases the accounts that no longer have this address.
     async fn follow_accounts(&self, user: &str, phone: &PersonalPhone, review: &Review) -> Result<(), NotDone> {
-        let has_address =
-            |id: &&str| review.person(id).is_some_and(|person| person.addresses().any(|own| key(&own) == key(user)));
+        let has_address = |id: &&str| {
+            review.person(id).is_some_and(|person| person.addresses().any(|candidate| key(&candidate) == key(user)))
+        };
         let (present, gone): (Vec<&str>, Vec<&str>) = holders_of(phone).partition(has_address);
         if gone.is_empty() && (present.is_empty() || phone.domain_holder().is_some()) {
             return Ok(());

@@ -93,7 +93,7 @@ impl Home {
     }
 
     fn set_location(&self, location: Location) {
-        self.location.send_if_modified(|known| std::mem::replace(known, location.clone()) != location);
+        self.location.send_if_modified(|current| std::mem::replace(current, location.clone()) != location);
     }
 
     pub fn answered(&self, node: &str, time: NodeTime, now: Moment) {

@@ -134,25 +134,25 @@ impl Phones {
         };
         *cursor = Some(next);
         self.home.answered(node, time, self.node.clock.now());
-        let wanted: Vec<_> = {
+        let desired: Vec<_> = {
             let (clients, mut stale) = (self.clients(), self.mirror.stale());
             stale.extend(keys.unwrap_or_else(|| clients.keys().cloned().collect()));
             let keys = std::iter::from_fn(|| stale.pop_first());
             keys.filter_map(|key| Some((clients.get(&key)?.client.clone(), key))).take(VIEWS_MAX).collect()
         };
-        if wanted.is_empty() {
+        if desired.is_empty() {
             return Ok(());
         }
-        let users = wanted.iter().map(|(client, _)| client.user.clone()).collect();
+        let users = desired.iter().map(|(client, _)| client.user.clone()).collect();
         match self.ask::<Vec<PhoneView>>(node, Request::Views { users }).await {
             Ok(views) => {
-                for ((client, _), view) in wanted.iter().zip(views) {
+                for ((client, _), view) in desired.iter().zip(views) {
                     client.publish(view);
                 }
                 Ok(())
             }
             Err(error) => {
-                self.mirror.stale().extend(wanted.into_iter().map(|(_, key)| key));
+                self.mirror.stale().extend(desired.into_iter().map(|(_, key)| key));
                 Err(error)
             }
         }

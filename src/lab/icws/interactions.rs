@@ -67,29 +67,30 @@ impl Interactions {
     }
 
     fn of_call(&self, call: &Call, device: &str) -> Vec<Interaction> {
-        let Some(own) = call.find(device) else { return Vec::new() };
+        let Some(local_connection) = call.find(device) else { return Vec::new() };
         let others: Vec<&Connection> = call.others(device).collect();
         let id = self.id(call.id, device);
         let Some(maker) = self.makers.get(&call.id) else {
-            return vec![self.one(call, own, others.first().copied(), id)];
+            return vec![self.one(call, local_connection, others.first().copied(), id)];
         };
         // Each party of a conference sees its own interaction, and those of the others as its children.
         let child = |other: &&Connection| {
             let name = &other.party.name;
             let child = if maker == device { self.id(call.id, name) } else { format!("7{name}") };
-            let one = self.one(call, &Connection { state: other.state, ..own.clone() }, Some(other), child);
+            let one =
+                self.one(call, &Connection { state: other.state, ..local_connection.clone() }, Some(other), child);
             Interaction { far: Some(name.to_string()), parent: Some(id.clone()), ..one }
         };
         let mut all: Vec<Interaction> = others.iter().map(child).collect();
-        all.push(self.one(call, own, None, id));
+        all.push(self.one(call, local_connection, None, id));
         for one in &mut all {
             one.attributes.insert("Eic_ConferenceId".into(), format!("9{}", call.id));
         }
         all
     }
 
-    fn one(&self, call: &Call, own: &Connection, other: Option<&Connection>, id: String) -> Interaction {
-        let state = match (own.state, other.map(|other| other.state)) {
+    fn one(&self, call: &Call, local_connection: &Connection, other: Option<&Connection>, id: String) -> Interaction {
+        let state = match (local_connection.state, other.map(|other| other.state)) {
             (_, Some(LocalState::Fail)) => "E",
             (LocalState::Initiated, _) => "S",
             (LocalState::Alerting, _) => "A",
@@ -98,7 +99,7 @@ impl Interactions {
             (LocalState::Connected, _) => "C",
             _ => "I",
         };
-        let device = own.party.name.to_string();
+        let device = local_connection.party.name.to_string();
         let is_outgoing = call.calling.as_device() == Some(&*device);
         let remote = match other.map(|other| other.party.shown()) {
             Some(DeviceRef::Device(name)) => name,
@@ -113,6 +114,6 @@ impl Interactions {
         ] {
             attributes.insert(name.to_owned(), value.to_owned());
         }
-        Interaction { id, call: call.id, far: None, parent: None, state: own.state, attributes }
+        Interaction { id, call: call.id, far: None, parent: None, state: local_connection.state, attributes }
     }
 }

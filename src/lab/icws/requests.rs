@@ -42,7 +42,7 @@ impl Answer {
 /// `Err`: refused.
 pub type Answered = Result<Answer, Answer>;
 
-pub struct Asked {
+pub struct ApiRequest {
     pub server: usize,
     pub peer: SocketAddr,
     pub method: Method,
@@ -51,7 +51,7 @@ pub struct Asked {
     pub body: Value,
 }
 
-impl Asked {
+impl ApiRequest {
     pub fn header(&self, name: &str) -> &str {
         self.headers.get(name).and_then(|value| value.to_str().ok()).unwrap_or_default()
     }
@@ -84,46 +84,48 @@ pub fn not_found() -> Answer {
 }
 
 impl Centre {
-    pub fn answer(&self, asked: &Asked) -> Answered {
-        self.check_form(asked)?;
-        if asked.uri.path() == "/icws/connection" {
-            return self.log_in(asked);
+    pub fn answer(&self, request: &ApiRequest) -> Answered {
+        self.check_form(request)?;
+        if request.uri.path() == "/icws/connection" {
+            return self.log_in(request);
         }
         let mut state = self.state();
         state.remove_idle();
-        let is_due = |end: &str, left: u32| left > 0 && asked.uri.path().ends_with(end);
+        let is_due = |end: &str, left: u32| left > 0 && request.uri.path().ends_with(end);
         if let Some((_, (status, left))) = state.refusals.iter_mut().find(|(end, (_, left))| is_due(end, *left)) {
             *left -= 1;
             return Err(Answer::refused(*status, "error.server", "The request cannot be served."));
         }
         let gone = || Answer::refused(401, "error.request.sessionNotFound", "the session does not exist any more");
-        let id = asked.session_id().to_owned();
-        let session = state.sessions.get_mut(&id).filter(|session| session.server == asked.server).ok_or_else(gone)?;
-        if asked.header("ININ-ICWS-CSRF-Token") != session.token || asked.header(COOKIE.as_str()) != session.cookie {
+        let id = request.session_id().to_owned();
+        let session =
+            state.sessions.get_mut(&id).filter(|session| session.server == request.server).ok_or_else(gone)?;
+        if request.header("ININ-ICWS-CSRF-Token") != session.token || request.header(COOKIE.as_str()) != session.cookie
+        {
             return Err(Answer::refused(401, "error.request.invalidToken", "token or cookie is missing or wrong"));
         }
         session.last_request = Instant::now();
-        let segments = asked.segments();
+        let segments = request.segments();
         let path: Vec<&str> = segments.iter().map(String::as_str).collect();
         if session.is_ended {
             let last = (path == ["messaging", "messages"]).then(|| state.sessions.remove(&id)).flatten();
             return last.map(|last| Answer::new(200, Vec::from(last.messages).into())).ok_or_else(gone);
         }
-        let answered = match (asked.method.as_str(), &path[..]) {
+        let answered = match (request.method.as_str(), &path[..]) {
             ("GET", ["connection"]) => Ok(Answer::new(200, json!({"connectionState": 1}))),
             ("DELETE", ["connection"]) => {
                 state.sessions.remove(&id);
                 done()
             }
-            ("PUT", ["connection", "station"]) => self.log_on(&mut state, &id, asked),
-            ("POST", ["licenses"]) => licences(&mut state, &id, asked),
+            ("PUT", ["connection", "station"]) => self.log_on(&mut state, &id, request),
+            ("POST", ["licenses"]) => licences(&mut state, &id, request),
             ("GET", ["messaging", "messages"]) => {
                 let messages: Vec<Value> = session.messages.drain(..).collect();
                 Ok(Answer::new(200, messages.into()))
             }
-            (method, ["messaging", "subscriptions", "queues", name]) => subscribe(session, method, name, asked),
+            (method, ["messaging", "subscriptions", "queues", name]) => subscribe(session, method, name, request),
             ("PUT", ["messaging", "subscriptions", "status", "user-statuses"]) => {
-                let users = asked.body["userIds"].as_array().into_iter().flatten().filter_map(Value::as_str);
+                let users = request.body["userIds"].as_array().into_iter().flatten().filter_map(Value::as_str);
                 // The documents leave the answer to an unknown name open. This is the worst case.
                 if users.clone().any(|user| self.0.pbx.device(user.trim_end_matches(WITHOUT_LICENCE)).is_none()) {
                     return Err(Answer::refused(400, "error.request.invalidRepresentation", "A user does not exist."));
@@ -135,11 +137,11 @@ impl Centre {
                 session.follows_status_list = true;
                 done()
             }
-            ("GET", ["configuration", "users"]) => users::page(&self.0.pbx, asked),
+            ("GET", ["configuration", "users"]) => users::page(&self.0.pbx, request),
             ("GET", ["status", "status-messages"]) => Ok(Answer::new(200, statuses::list(&state.status_texts))),
-            (method, ["status", "user-statuses", user]) => self.status(&mut state, &id, method, user, asked),
+            (method, ["status", "user-statuses", user]) => self.status(&mut state, &id, method, user, request),
             ("POST", ["interactions", rest @ ..]) | ("PUT", ["interactions", rest @ ..]) => {
-                self.interaction(&mut state, &id, rest, asked)
+                self.interaction(&mut state, &id, rest, request)
             }
             _ => {
                 state.complaints.insert("a resource that does not exist");
@@ -147,33 +149,33 @@ impl Centre {
             }
         };
         drop(state);
-        if asked.method != Method::GET {
+        if request.method != Method::GET {
             self.refresh();
         }
         answered
     }
 
     /// The rules of HTTP that a proxy such as IIS applies, and members that the SDK does not have.
-    fn check_form(&self, asked: &Asked) -> Result<(), Answer> {
+    fn check_form(&self, request: &ApiRequest) -> Result<(), Answer> {
         let complaints = &mut self.state().complaints;
-        if asked.header(HOST.as_str()).rsplit(':').next().is_none_or(|port| port.parse::<u16>().is_err()) {
+        if request.header(HOST.as_str()).rsplit(':').next().is_none_or(|port| port.parse::<u16>().is_err()) {
             complaints.insert("Host without the port");
         }
-        if asked.body.get("rightsFilter").is_some() {
+        if request.body.get("rightsFilter").is_some() {
             complaints.insert("a member that does not exist");
         }
-        if [Method::POST, Method::PUT].contains(&asked.method) && !asked.headers.contains_key(CONTENT_LENGTH) {
+        if [Method::POST, Method::PUT].contains(&request.method) && !request.headers.contains_key(CONTENT_LENGTH) {
             complaints.insert("no Content-Length");
             return Err(Answer::new(411, Value::Null));
         }
         Ok(())
     }
 
-    fn log_in(&self, asked: &Asked) -> Answered {
-        let others = self.0.servers.iter().enumerate().filter(|(at, _)| *at != asked.server);
+    fn log_in(&self, request: &ApiRequest) -> Answered {
+        let others = self.0.servers.iter().enumerate().filter(|(at, _)| *at != request.server);
         let others: Vec<&str> = others.map(|(_, server)| server.host.as_str()).collect();
         let mut state = self.state();
-        if state.active != asked.server {
+        if state.active != request.server {
             return Err(Answer::new(
                 503,
                 json!({
@@ -182,14 +184,14 @@ impl Centre {
                 }),
             ));
         }
-        if asked.header(ACCEPT_LANGUAGE.as_str()).is_empty() {
+        if request.header(ACCEPT_LANGUAGE.as_str()).is_empty() {
             return Err(Answer::refused(400, "error.request.missingHeader", "Accept-Language"));
         }
-        if asked.text("__type")? != "urn:inin.com:connection:icAuthConnectionRequestSettings" {
+        if request.text("__type")? != "urn:inin.com:connection:icAuthConnectionRequestSettings" {
             return Err(Answer::refused(400, "error.request.invalidRepresentation", "__type"));
         }
-        asked.text("applicationName")?;
-        let (user, password) = (asked.text("userID")?, asked.text("password")?);
+        request.text("applicationName")?;
+        let (user, password) = (request.text("userID")?, request.text("password")?);
         let is_agent = self.0.pbx.device(user.trim_end_matches(WITHOUT_LICENCE)).is_some();
         let is_known = match &self.0.credentials {
             Some((known, secret)) => secret == password && (is_agent || known == user),
@@ -207,22 +209,22 @@ impl Centre {
         *failures = 0;
         state.last_id += 1;
         let id = state.last_id;
-        let session = Session::new(asked.server, user, id);
+        let session = Session::new(request.server, user, id);
         let (token, cookie) = (session.token.clone(), session.cookie.clone());
         state.sessions.insert(id.to_string(), session);
         let body = json!({
             "csrfToken": token, "sessionId": id.to_string(), "userID": user, "userDisplayName": user,
-            "icServer": self.0.servers[asked.server].name, "alternateHostList": others,
+            "icServer": self.0.servers[request.server].name, "alternateHostList": others,
             "features": [{"featureId": "messaging", "version": 2}, {"featureId": "interactions", "version": 13}],
         });
         Ok(Answer { cookie: Some(cookie), ..Answer::new(201, body) })
     }
 
-    fn log_on(&self, state: &mut State, id: &str, asked: &Asked) -> Answered {
-        let kind = asked.text("__type")?.rsplit(':').next().unwrap_or_default();
+    fn log_on(&self, state: &mut State, id: &str, request: &ApiRequest) -> Answered {
+        let kind = request.text("__type")?.rsplit(':').next().unwrap_or_default();
         let station = match kind {
-            "workstationSettings" => asked.text("workstation")?.to_owned(),
-            "remoteNumberSettings" => asked.text("remoteNumber")?.to_owned(),
+            "workstationSettings" => request.text("workstation")?.to_owned(),
+            "remoteNumberSettings" => request.text("remoteNumber")?.to_owned(),
             _ => return Err(Answer::refused(400, "error.request.invalidRepresentation", "__type")),
         };
         if kind == "workstationSettings" && self.0.pbx.device(&station).is_none() {
@@ -240,7 +242,7 @@ impl Centre {
         Ok(Answer::new(200, json!({"id": station, "extension": user, "stationSetting": 1})))
     }
 
-    fn status(&self, state: &mut State, id: &str, method: &str, user: &str, asked: &Asked) -> Answered {
+    fn status(&self, state: &mut State, id: &str, method: &str, user: &str, request: &ApiRequest) -> Answered {
         if method == "GET" {
             let mut status = statuses::of(&self.0.pbx, user, state.statuses.get(user));
             status.station = state.stations().remove(user);
@@ -251,13 +253,13 @@ impl Centre {
         if state.sessions.get(id).is_none_or(|session| session.user != user && !is_application(session)) {
             return Err(Answer::refused(403, "error.request.forbidden", "the status of another user"));
         }
-        let wanted = asked.text("statusId")?;
-        let forwards = statuses::effect(wanted).is_some_and(|(_, forwards)| forwards);
-        let to = if forwards { Some(asked.text("forwardNumber")?.to_owned()) } else { None };
+        let requested = request.text("statusId")?;
+        let forwards = statuses::effect(requested).is_some_and(|(_, forwards)| forwards);
+        let to = if forwards { Some(request.text("forwardNumber")?.to_owned()) } else { None };
         if state.sessions.get(id).is_some_and(is_application) {
             *state.sets.entry(user.to_owned()).or_default() += 1;
         }
-        self.set_status(state, asked.server, asked.peer, user, wanted, to).ok_or_else(not_found)?;
+        self.set_status(state, request.server, request.peer, user, requested, to).ok_or_else(not_found)?;
         Ok(Answer::new(202, json!({"requestId": "1"})))
     }
 
@@ -268,16 +270,16 @@ impl Centre {
         server: usize,
         peer: SocketAddr,
         user: &str,
-        wanted: &str,
+        requested: &str,
         to: Option<String>,
     ) -> Option<()> {
-        let (on, forwards) = statuses::effect(wanted)?;
+        let (on, forwards) = statuses::effect(requested)?;
         let (device, forwarding_type) = (user.to_owned(), "forwardImmediate".to_owned());
         let forwarding = Service::SetForwarding { device, forwarding_type, activate: forwards, to: to.clone() };
         for service in [Service::SetDoNotDisturb { device: user.to_owned(), on }, forwarding] {
             self.0.pbx.serve(&self.0.servers[server].name, peer, user, service);
         }
-        let (id, forward_number) = (wanted.to_owned(), to.unwrap_or_default());
+        let (id, forward_number) = (requested.to_owned(), to.unwrap_or_default());
         let status =
             statuses::UserStatus { id, forward_number, ..statuses::of(&self.0.pbx, user, state.statuses.get(user)) };
         state.statuses.insert(user.to_owned(), status);
@@ -285,7 +287,7 @@ impl Centre {
     }
 }
 
-fn licences(state: &mut State, id: &str, asked: &Asked) -> Answered {
+fn licences(state: &mut State, id: &str, request: &ApiRequest) -> Answered {
     let Some(session) = state.sessions.get_mut(id) else { return Err(not_found()) };
     let status = match () {
         () if session.user.ends_with(WITHOUT_LICENCE) => LICENCE_NOT_ASSIGNED,
@@ -294,23 +296,23 @@ fn licences(state: &mut State, id: &str, asked: &Asked) -> Answered {
     };
     let is_available = status == LICENCE_AVAILABLE;
     session.has_licence |= is_available;
-    let asked = asked.body["licenseList"].as_array().into_iter().flatten();
-    let results: Vec<Value> = asked
+    let request = request.body["licenseList"].as_array().into_iter().flatten();
+    let results: Vec<Value> = request
         .map(|name| json!({"licenseName": name, "isAvailable": is_available, "licenseStatus": status, "errorDetails": ""}))
         .collect();
     Ok(Answer::new(200, json!({"licenseOperationResultList": results})))
 }
 
-fn subscribe(session: &mut Session, method: &str, name: &str, asked: &Asked) -> Answered {
+fn subscribe(session: &mut Session, method: &str, name: &str, request: &ApiRequest) -> Answered {
     if method == "DELETE" {
         session.queues.remove(name);
         return Ok(Answer::new(204, Value::Null));
     }
-    let queue = &asked.body["queueIds"][0];
+    let queue = &request.body["queueIds"][0];
     let (Some(1), Some(user)) = (queue["queueType"].as_u64(), queue["queueName"].as_str()) else {
         return Err(Answer::refused(400, "error.request.invalidRepresentation", "queueIds"));
     };
-    let names = asked.body["attributeNames"].as_array().into_iter().flatten();
+    let names = request.body["attributeNames"].as_array().into_iter().flatten();
     let names = names.filter_map(Value::as_str).map(str::to_owned).collect();
     session.queues.insert(name.to_owned(), Queue { user: user.to_owned(), names, sent: None, fault: None });
     done()

@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use super::interactions::Interaction;
-use super::requests::{Answer, Answered, Asked, done, not_found};
+use super::requests::{Answer, Answered, ApiRequest, done, not_found};
 use super::{Centre, State};
 use crate::csta::{ConnectionId, Failure, Outcome, Service};
 
@@ -17,19 +17,19 @@ fn refusal(failure: &Failure) -> Answer {
 
 impl Centre {
     /// Lets the PBX execute a service of a user.
-    pub(super) fn serve(&self, asked: &Asked, user: &str, service: Service) -> Outcome {
-        self.0.pbx.serve(&self.0.servers[asked.server].name, asked.peer, user, service)
+    pub(super) fn serve(&self, request: &ApiRequest, user: &str, service: Service) -> Outcome {
+        self.0.pbx.serve(&self.0.servers[request.server].name, request.peer, user, service)
     }
 
-    fn done(&self, asked: &Asked, user: &str, service: Service) -> Result<Outcome, Answer> {
-        match self.serve(asked, user, service) {
+    fn done(&self, request: &ApiRequest, user: &str, service: Service) -> Result<Outcome, Answer> {
+        match self.serve(request, user, service) {
             Outcome::Failed(failure) => Err(refusal(&failure)),
             outcome => Ok(outcome),
         }
     }
 
     /// `path` begins after `interactions`.
-    pub(super) fn interaction(&self, state: &mut State, id: &str, path: &[&str], asked: &Asked) -> Answered {
+    pub(super) fn interaction(&self, state: &mut State, id: &str, path: &[&str], request: &ApiRequest) -> Answered {
         let Some(session) = state.sessions.get(id) else { return Err(not_found()) };
         if session.station.is_none() || !session.has_licence {
             return Err(Answer::refused(403, "error.request.forbidden", "the session has no station or no licence"));
@@ -38,23 +38,23 @@ impl Centre {
         let own = state.interactions.of(&self.0.pbx, &user);
         let of = |id: &str| own.iter().find(|one| one.id == id).ok_or_else(not_found);
         match path {
-            [] => self.create(state, &user, asked),
+            [] => self.create(state, &user, request),
             ["conferences"] => {
-                let wanted = asked.body["interactions"].as_array().into_iter().flatten().filter_map(Value::as_str);
-                let wanted: Vec<&Interaction> = wanted.map(of).collect::<Result<_, _>>()?;
-                self.conference(state, &user, &wanted, asked)
+                let requested = request.body["interactions"].as_array().into_iter().flatten().filter_map(Value::as_str);
+                let requested: Vec<&Interaction> = requested.map(of).collect::<Result<_, _>>()?;
+                self.conference(state, &user, &requested, request)
             }
             ["conferences", conference] => {
                 let is_member = |one: &&Interaction| {
                     one.parent.is_none() && one.attributes.get("Eic_ConferenceId").is_some_and(|id| id == conference)
                 };
                 let member = own.iter().find(is_member).ok_or_else(not_found)?;
-                let added = asked.body["interactions"][0].as_str().ok_or_else(not_found)?;
-                self.conference(state, &user, &[member, of(added)?], asked)
+                let added = request.body["interactions"][0].as_str().ok_or_else(not_found)?;
+                self.conference(state, &user, &[member, of(added)?], request)
             }
             [interaction, "consult"] => {
                 let existing = ConnectionId::new(of(interaction)?.call.to_string(), &*user);
-                self.consult(state, &user, interaction, existing, asked)
+                self.consult(state, &user, interaction, existing, request)
             }
             [interaction, "consult", consult, "conclude"] => {
                 let (held, active) = (of(interaction)?, of(consult)?);
@@ -64,10 +64,10 @@ impl Centre {
                     return Err(not_found());
                 }
                 let outcome =
-                    match self.done(asked, &user, Service::TransferCall { held: at(held), active: at(active) }) {
+                    match self.done(request, &user, Service::TransferCall { held: at(held), active: at(active) }) {
                         // The user may have gone back to the first party.
                         Err(_) => {
-                            self.done(asked, &user, Service::TransferCall { held: at(active), active: at(held) })?
+                            self.done(request, &user, Service::TransferCall { held: at(active), active: at(held) })?
                         }
                         Ok(outcome) => outcome,
                     };
@@ -78,38 +78,45 @@ impl Centre {
             }
             [interaction, action] => {
                 let interaction = of(interaction)?.clone();
-                self.act(state, &user, &interaction, action, asked)
+                self.act(state, &user, &interaction, action, request)
             }
             _ => Err(not_found()),
         }
     }
 
-    fn create(&self, state: &mut State, user: &str, asked: &Asked) -> Answered {
-        if asked.text("__type")? != "urn:inin.com:interactions:createCallParameters" {
+    fn create(&self, state: &mut State, user: &str, request: &ApiRequest) -> Answered {
+        if request.text("__type")? != "urn:inin.com:interactions:createCallParameters" {
             return Err(Answer::refused(400, "error.request.invalidRepresentation", "__type"));
         }
-        let attributes = &asked.body["additionalAttributes"];
+        let attributes = &request.body["additionalAttributes"];
         let service = Service::MakeCall {
             calling: user.to_owned(),
-            called: asked.text("target")?.to_owned(),
+            called: request.text("target")?.to_owned(),
             auto_originate: None,
             correlator: attributes[INTENT].as_str().map(str::to_owned),
         };
-        let Outcome::MakeCall { calling } = self.done(asked, user, service)? else { return Err(not_found()) };
+        let Outcome::MakeCall { calling } = self.done(request, user, service)? else { return Err(not_found()) };
         state.interactions.set(calling.call.parse().unwrap_or(0), user, attributes);
         Ok(Answer::new(201, json!({"interactionId": calling.call})))
     }
 
-    fn consult(&self, state: &mut State, user: &str, of: &str, existing: ConnectionId, asked: &Asked) -> Answered {
-        let attributes = &asked.body["additionalAttributes"];
+    fn consult(
+        &self,
+        state: &mut State,
+        user: &str,
+        of: &str,
+        existing: ConnectionId,
+        request: &ApiRequest,
+    ) -> Answered {
+        let attributes = &request.body["additionalAttributes"];
         let (consulted, correlator) =
-            (asked.text("target")?.to_owned(), attributes[INTENT].as_str().map(str::to_owned));
+            (request.text("target")?.to_owned(), attributes[INTENT].as_str().map(str::to_owned));
         // The PBX consults from an active call only.
-        let is_held = self.done(asked, user, Service::RetrieveCall { call: existing.clone() }).is_ok();
+        let is_held = self.done(request, user, Service::RetrieveCall { call: existing.clone() }).is_ok();
         let service = Service::ConsultationCall { existing: existing.clone(), consulted, correlator };
-        let outcome = self.done(asked, user, service);
+        let outcome = self.done(request, user, service);
         if outcome.is_err() && is_held {
-            self.serve(asked, user, Service::HoldCall { call: existing });
+            self.serve(request, user, Service::HoldCall { call: existing });
         }
         let Outcome::ConsultationCall { initiated } = outcome? else { return Err(not_found()) };
         let call = initiated.call.parse().unwrap_or(0);
@@ -118,7 +125,7 @@ impl Centre {
         Ok(Answer::new(201, json!({"consultId": initiated.call, "consultInteractionId": initiated.call})))
     }
 
-    fn conference(&self, state: &mut State, user: &str, members: &[&Interaction], asked: &Asked) -> Answered {
+    fn conference(&self, state: &mut State, user: &str, members: &[&Interaction], request: &ApiRequest) -> Answered {
         let [one, other] = members else {
             return Err(Answer::refused(400, "error.request.invalidRepresentation", "interactions"));
         };
@@ -126,7 +133,7 @@ impl Centre {
         let is_held = |one: &Interaction| one.state == crate::csta::LocalState::Hold;
         let (held, active) = if is_held(one) { (one, other) } else { (other, one) };
         let service = Service::ConferenceCall { held: at(held), active: at(active) };
-        let Outcome::ConferenceCall { conference, connections } = self.done(asked, user, service)? else {
+        let Outcome::ConferenceCall { conference, connections } = self.done(request, user, service)? else {
             return Err(not_found());
         };
         state.interactions.moved(&connections);
@@ -135,28 +142,30 @@ impl Centre {
         Ok(Answer::new(201, json!({"conferenceId": format!("9{}", conference.call)})))
     }
 
-    fn act(&self, state: &mut State, user: &str, one: &Interaction, action: &str, asked: &Asked) -> Answered {
+    fn act(&self, state: &mut State, user: &str, one: &Interaction, action: &str, request: &ApiRequest) -> Answered {
         let call = ConnectionId::new(one.call.to_string(), user);
         // Another party of a conference, or the user. Every user has the right to hold or disconnect the others.
         let party = ConnectionId::new(one.call.to_string(), one.far.as_deref().unwrap_or(user));
         let is_alerting = one.state == crate::csta::LocalState::Alerting;
         let service = match action {
             "pickup" => Service::AnswerCall { call },
-            "hold" if asked.body["on"] == Value::Bool(true) => Service::HoldCall { call: party },
-            "hold" if asked.body["on"] == Value::Bool(false) => Service::RetrieveCall { call: party },
+            "hold" if request.body["on"] == Value::Bool(true) => Service::HoldCall { call: party },
+            "hold" if request.body["on"] == Value::Bool(false) => Service::RetrieveCall { call: party },
             "disconnect" => Service::ClearConnection { connection: party, reason: None },
             "send-to-voicemail" if is_alerting => Service::ClearConnection { connection: call, reason: None },
             "send-digits" => {
-                Service::GenerateDigits { connection: call, characters: asked.text("dtmfDigits")?.to_owned() }
+                Service::GenerateDigits { connection: call, characters: request.text("dtmfDigits")?.to_owned() }
             }
-            "blind-transfer" if is_alerting => Service::DeflectCall { call, to: asked.text("target")?.to_owned() },
-            "blind-transfer" => Service::SingleStepTransferCall { active: call, to: asked.text("target")?.to_owned() },
+            "blind-transfer" if is_alerting => Service::DeflectCall { call, to: request.text("target")?.to_owned() },
+            "blind-transfer" => {
+                Service::SingleStepTransferCall { active: call, to: request.text("target")?.to_owned() }
+            }
             "hold" | "send-to-voicemail" => {
                 return Err(Answer::refused(400, "error.telephony.commandFailed", "not in this state"));
             }
             _ => return Err(not_found()),
         };
-        if let Outcome::SingleStepTransferCall { connections, .. } = self.done(asked, user, service)? {
+        if let Outcome::SingleStepTransferCall { connections, .. } = self.done(request, user, service)? {
             state.interactions.moved(&connections);
         }
         done()

@@ -20,7 +20,7 @@ use tokio::task::JoinSet;
 use tokio::time::timeout;
 
 use super::Centre;
-use super::requests::{Answer, Asked};
+use super::requests::{Answer, ApiRequest};
 
 const BODY_BYTES_MAX: usize = 1024 * 1024;
 /// Interval of comments in a stream without messages.
@@ -63,11 +63,12 @@ impl Centre {
             return response(Answer::refused(400, "error.request.tooLarge", "the body is too large"));
         };
         let body = serde_json::from_slice(&body.to_bytes()).unwrap_or(Value::Null);
-        let asked = Asked { server: at, peer, method: head.method, uri: head.uri, headers: head.headers, body };
-        let streams = asked.headers.get(ACCEPT).is_some_and(|accept| accept == "text/event-stream");
-        match self.answer(&asked) {
-            Ok(answer) if streams && asked.uri.path().ends_with("/messaging/messages") => {
-                self.stream(asked.session_id(), answer)
+        let api_request =
+            ApiRequest { server: at, peer, method: head.method, uri: head.uri, headers: head.headers, body };
+        let streams = api_request.headers.get(ACCEPT).is_some_and(|accept| accept == "text/event-stream");
+        match self.answer(&api_request) {
+            Ok(answer) if streams && api_request.uri.path().ends_with("/messaging/messages") => {
+                self.stream(api_request.session_id(), answer)
             }
             Ok(answer) if answer.cookie.is_some() => {
                 let delay = self.state().login_delay;

@@ -146,7 +146,7 @@ impl Queue {
     }
 
     fn news(&mut self, id: &str, pbx: &SharedPbx, interactions: &Interactions) -> Option<Value> {
-        let is_asked = |name: &String| self.names.iter().any(|asked| asked.eq_ignore_ascii_case(name));
+        let is_asked = |name: &String| self.names.iter().any(|requested| requested.eq_ignore_ascii_case(name));
         let now: BTreeMap<String, Listed> = interactions
             .of(pbx, &self.user)
             .into_iter()

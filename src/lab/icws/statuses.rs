@@ -47,7 +47,7 @@ pub fn list(texts: &BTreeMap<String, String>) -> Value {
 
 /// Do not disturb and forwarding of a status. `None`: there is none of this name that a user may choose.
 pub fn effect(id: &str) -> Option<(bool, bool)> {
-    let found = ALL.iter().find(|(known, _, _, selectable)| *known == id && *selectable)?;
+    let found = ALL.iter().find(|(candidate, _, _, selectable)| *candidate == id && *selectable)?;
     Some((found.1, found.2))
 }
 
@@ -64,8 +64,9 @@ pub fn of(pbx: &SharedPbx, user: &str, chosen: Option<&UserStatus>) -> UserStatu
         (None, (false, false)) => AVAILABLE,
     };
     let is_call = |call: &Call| {
-        let own = call.connections.iter().find(|connection| *connection.party.name == *user);
-        own.is_some_and(|own| matches!(own.state, LocalState::Connected | LocalState::Hold))
+        let local_connection = call.connections.iter().find(|connection| *connection.party.name == *user);
+        local_connection
+            .is_some_and(|local_connection| matches!(local_connection.state, LocalState::Connected | LocalState::Hold))
     };
     let is_on_phone = pbx.calls_of(user).is_some_and(|calls| calls.iter().any(is_call));
     let is_logged_in = chosen.is_none_or(|chosen| chosen.is_logged_in);

@@ -5,19 +5,19 @@ use std::sync::Arc;
 use hyper::header::RANGE;
 use serde_json::{Value, json};
 
-use super::requests::{Answer, Answered, Asked};
+use super::requests::{Answer, Answered, ApiRequest};
 use crate::lab::pbx::SharedPbx;
 
 /// Users in one answer, as in a real contact centre.
 const PAGE_MAX: usize = 200;
 
-pub fn page(pbx: &SharedPbx, asked: &Asked) -> Answered {
+pub fn page(pbx: &SharedPbx, request: &ApiRequest) -> Answered {
     let wrong = |member: &str| Answer::refused(400, "error.request.invalidParameter", member);
-    let query = asked.uri.query().unwrap_or_default();
+    let query = request.uri.query().unwrap_or_default();
     if !query.split('&').any(|parameter| parameter == "select=extension") {
         return Err(wrong("select"));
     }
-    let range = asked.header(RANGE.as_str());
+    let range = request.header(RANGE.as_str());
     let (first, last): (usize, usize) = match range.strip_prefix("items=").and_then(|range| range.split_once('-')) {
         Some((first, last)) => (first.parse().map_err(|_| wrong("Range"))?, last.parse().map_err(|_| wrong("Range"))?),
         None if range.is_empty() => (0, PAGE_MAX - 1),

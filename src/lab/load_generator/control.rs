@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::wire::Counted;
+use super::traffic::Counted;
 use crate::lab::workload::Asked;
 
 #[derive(Clone, Debug, Serialize, Deserialize)]

@@ -3,7 +3,7 @@
 mod control;
 mod load;
 mod member;
-mod wire;
+mod traffic;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
@@ -22,8 +22,8 @@ pub use self::control::{Answer, CommandResult, LoadGeneratorStatus, LoadMix, Loa
 use self::load::Load;
 pub use self::load::name_of;
 use self::member::Member;
-pub use self::wire::Counted;
-use self::wire::Wire;
+pub use self::traffic::Counted;
+use self::traffic::TrafficCounter;
 use super::accounts::account;
 use super::pbx_control::PbxControl;
 use super::views::{PhoneCalls, by_phone, difference};
@@ -73,7 +73,7 @@ pub struct LoadGeneratorOptions {
 struct LoadGenerator {
     members: Arc<[Member]>,
     pbx: PbxControl,
-    wire: Arc<Wire>,
+    traffic: Arc<TrafficCounter>,
     opened: Arc<OnceLock<Result<(), String>>>,
     load: Arc<Mutex<Option<Load>>>,
 }
@@ -114,7 +114,7 @@ async fn answer(generator: LoadGenerator, line: Option<Vec<u8>>) -> Vec<u8> {
 
 impl LoadGenerator {
     async fn new(options: &LoadGeneratorOptions) -> io::Result<Self> {
-        let wire = Arc::<Wire>::default();
+        let traffic = Arc::<TrafficCounter>::default();
         let mut front_ends = Vec::new();
         for n in 0..options.front_ends {
             // Nodes connect to this address if the front end's own connection is lost.
@@ -122,7 +122,7 @@ impl LoadGenerator {
             let dress = FrontEndOptions {
                 repeats_on_flow_loss: true,
                 via: Some(format!("127.0.1.{}:58201", n % 250 + 1)),
-                tap: Some(wire.clone()),
+                tap: Some(traffic.clone()),
                 ..FrontEndOptions::listening(listener.local_addr()?)
             };
             let front_end = FrontEnd::new(dress);
@@ -135,7 +135,7 @@ impl LoadGenerator {
             Member::new(front_ends[n % front_ends.len()].user(account(extension)), extension.to_string())
         };
         let members = (0..options.users).map(member).collect();
-        Ok(Self { members, pbx: PbxControl::at(options.pbx), wire, opened: Arc::default(), load: Arc::default() })
+        Ok(Self { members, pbx: PbxControl::at(options.pbx), traffic, opened: Arc::default(), load: Arc::default() })
     }
 
     async fn open(self, calls: usize) {
@@ -180,7 +180,7 @@ impl LoadGenerator {
             signed_in: self.members.iter().filter(|member| member.user.is_signed_in()).count(),
             is_open: matches!(opened, Some(Ok(()))),
             failed: opened.and_then(|opened| opened.clone().err()),
-            wire: self.wire.counts(),
+            wire: self.traffic.counts(),
         }
     }
 
@@ -212,8 +212,8 @@ impl LoadGenerator {
         let started_at = Instant::now();
         // The refreshes below report each failure.
         let users: Vec<_> = self.members.iter().map(|member| member.user.clone()).collect();
-        let asked = stream::iter(users).map(|user| async move { user.options().await });
-        asked.buffer_unordered(IN_FLIGHT_MAX).for_each(|_| async {}).await;
+        let requests = stream::iter(users).map(|user| async move { user.options().await });
+        requests.buffer_unordered(IN_FLIGHT_MAX).for_each(|_| async {}).await;
         let answered_ms = started_at.elapsed().as_millis() as u64;
         let present = stream::iter(self.members.iter()).map(Member::is_kept).buffer_unordered(OPEN_MAX);
         let lost = present.filter_map(|kept| async { kept.err() }).collect().await;

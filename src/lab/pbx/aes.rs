@@ -1,12 +1,12 @@
 //! Where an Avaya AES (DMCC) differs from the standard: its device ids, its refusals and its status.
 
-use super::board::Board;
 use super::documents::DMCC_NAMESPACE;
 use super::session::{Dialect, Session};
+use super::switch::Switch;
 use crate::csta::writer::Writer;
 use crate::csta::{DeviceRef, ED3, Failure, Outcome, Payload, Service, encode};
 
-impl Board {
+impl Switch {
     /// Replaces a device by its id. A party without a number gets the dynamic id of its trunk.
     pub(super) fn rename_device(&self, device: &mut DeviceRef, switch: &str) {
         match device {

@@ -171,11 +171,11 @@ impl Model {
     pub(super) fn originated(&mut self, at: &At, to: Arc<str>, emitted: &mut Emitted) {
         self.set_state(at, LocalState::Connected);
         let call = self.call(at.call);
-        emitted.emit(call, |own| EventBody::Originated {
+        emitted.emit(call, |observer| EventBody::Originated {
             connection: call.connection_id(&at.name),
             calling: call.calling.clone(),
             called: call.called.clone(),
-            local: Some(own.state),
+            local: Some(observer.state),
             cause: call.cause.to_owned(),
         });
         let (route, cause) = (self.route(to), call.cause);

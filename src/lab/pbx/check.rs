@@ -55,9 +55,10 @@ impl Model {
         for device in self.devices.values() {
             let mut active = 0;
             for id in &device.calls {
-                let own = self.calls.get(id).and_then(|call| call.find(&device.name));
-                let own = own.ok_or_else(|| Inconsistent::Unattached(*id, device.name.clone()))?;
-                active += usize::from(matches!(own.state, LocalState::Connected | LocalState::Initiated));
+                let local_connection = self.calls.get(id).and_then(|call| call.find(&device.name));
+                let local_connection =
+                    local_connection.ok_or_else(|| Inconsistent::Unattached(*id, device.name.clone()))?;
+                active += usize::from(matches!(local_connection.state, LocalState::Connected | LocalState::Initiated));
             }
             if active > 1 {
                 return Err(Inconsistent::TwoActive(device.name.clone()));

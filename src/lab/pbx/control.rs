@@ -2,9 +2,9 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::board::Stats;
 use super::fault::Faults;
 use super::history::HistoryPage;
+use super::switch::Stats;
 use crate::csta::{Failure, LocalState};
 use crate::lab::lines::LINE_BYTES_MAX;
 

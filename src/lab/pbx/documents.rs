@@ -10,7 +10,7 @@ pub const DMCC_NAMESPACE: &str = "http://www.avaya.com/csta";
 
 /// A client's request that is not a CSTA service.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Asked {
+pub enum SessionRequest {
     Start(Start),
     ResetTimer {
         session: String,
@@ -53,7 +53,7 @@ pub struct Login {
 }
 
 /// Reads a document whose root is not a CSTA service; `None` if it is none of these either.
-pub fn read(body: &[u8]) -> Option<Asked> {
+pub fn read(body: &[u8]) -> Option<SessionRequest> {
     let tree = Tree::parse(body).ok()?;
     let root = tree.root();
     let text = |element: Element<'_, '_>, name: &str| {
@@ -61,7 +61,7 @@ pub fn read(body: &[u8]) -> Option<Asked> {
     };
     let seconds = |name: &str| text(root, name).parse().unwrap_or(0);
     Some(match root.name() {
-        "StartApplicationSession" => Asked::Start(Start {
+        "StartApplicationSession" => SessionRequest::Start(Start {
             application: text(root, "applicationID"),
             protocol_version: root.descendant("protocolVersion").map(|version| version.token().into_owned()),
             duration_s: seconds("requestedSessionDuration"),
@@ -72,16 +72,17 @@ pub fn read(body: &[u8]) -> Option<Asked> {
                 session: text(login, "sessionID"),
             }),
         }),
-        "ResetApplicationSessionTimer" => {
-            Asked::ResetTimer { session: text(root, "sessionID"), duration_s: seconds("requestedSessionDuration") }
-        }
-        "StopApplicationSession" => Asked::Stop { session: text(root, "sessionID") },
+        "ResetApplicationSessionTimer" => SessionRequest::ResetTimer {
+            session: text(root, "sessionID"),
+            duration_s: seconds("requestedSessionDuration"),
+        },
+        "StopApplicationSession" => SessionRequest::Stop { session: text(root, "sessionID") },
         "GetThirdPartyDeviceId" => {
-            Asked::DeviceId { extension: text(root, "extension"), switch: text(root, "switchName") }
+            SessionRequest::DeviceId { extension: text(root, "extension"), switch: text(root, "switchName") }
         }
-        "ReleaseDeviceId" => Asked::ReleaseDeviceId { device: text(root, "device") },
+        "ReleaseDeviceId" => SessionRequest::ReleaseDeviceId { device: text(root, "device") },
         "TransferMonitorObjects" => {
-            Asked::TransferMonitors { from: text(root, "fromSessionID"), to: text(root, "toSessionID") }
+            SessionRequest::TransferMonitors { from: text(root, "fromSessionID"), to: text(root, "toSessionID") }
         }
         _ => return None,
     })
@@ -152,7 +153,7 @@ mod tests {
             duration_s: 180,
             login: Some(login),
         };
-        assert_eq!(read(body), Some(Asked::Start(start)));
+        assert_eq!(read(body), Some(SessionRequest::Start(start)));
         assert_eq!(read(b"<Nonsense/>"), None);
         assert_eq!(read(b"<"), None);
     }

@@ -11,8 +11,8 @@ use tokio::net::tcp::{OwnedReadHalf, OwnedWriteHalf};
 use tokio::sync::{mpsc, watch};
 use tokio::time::{Instant, sleep_until};
 
-use super::board::{Board, FlowState, Outgoing};
 use super::serve;
+use super::switch::{FlowState, Outgoing, Switch};
 use crate::cti::csta::frame::FrameReader;
 
 const READ_BYTES: usize = 16 * 1024;
@@ -20,24 +20,24 @@ const READ_BYTES: usize = 16 * 1024;
 const BATCH_FRAMES: usize = 256;
 
 /// The board. Its lock must not be held while waiting.
-pub type Shared = Arc<Mutex<Board>>;
+pub type Shared = Arc<Mutex<Switch>>;
 
-pub fn lock(board: &Shared) -> MutexGuard<'_, Board> {
+pub fn lock(switch: &Shared) -> MutexGuard<'_, Switch> {
     // If another task panicked under the lock, its test has failed already. The rest of the laboratory continues.
-    board.lock()
+    switch.lock()
 }
 
 /// Serves the connection until either side ends it.
-pub async fn serve(board: Shared, link: usize, stream: TcpStream, peer: SocketAddr, is_frozen: watch::Receiver<bool>) {
+pub async fn serve(switch: Shared, link: usize, stream: TcpStream, peer: SocketAddr, is_frozen: watch::Receiver<bool>) {
     let _ = stream.set_nodelay(true);
-    let outbox_frames_max = lock(&board).options.outbox_frames_max.max(1);
+    let outbox_frames_max = lock(&switch).options.outbox_frames_max.max(1);
     let (outbox, frames) = mpsc::channel(outbox_frames_max);
     let (state_sender, flow_state) = watch::channel(FlowState::Open);
-    let Some(flow) = lock(&board).connected(link, peer, outbox, state_sender) else { return };
+    let Some(flow) = lock(&switch).connected(link, peer, outbox, state_sender) else { return };
     let (read, write) = stream.into_split();
     let reading = async {
-        let end = read_all(&board, flow, read, flow_state.clone(), is_frozen.clone()).await;
-        lock(&board).close(flow, FlowState::Closing);
+        let end = read_all(&switch, flow, read, flow_state.clone(), is_frozen.clone()).await;
+        lock(&switch).close(flow, FlowState::Closing);
         end
     };
     // The read half is kept until the writer has finished, too. On a frozen link the writer closes nothing.
@@ -61,7 +61,7 @@ async fn thawed(is_frozen: &mut watch::Receiver<bool>, flow_state: &mut watch::R
 }
 
 async fn read_all(
-    board: &Shared,
+    switch: &Shared,
     flow: u64,
     mut read: OwnedReadHalf,
     mut flow_state: watch::Receiver<FlowState>,
@@ -81,14 +81,14 @@ async fn read_all(
         };
         let Some(Ok(count @ 1..)) = count else { return read };
         let Ok(received) = frames.received(&bytes[..count]) else {
-            lock(board).malformed(flow);
+            lock(switch).malformed(flow);
             return read;
         };
         let arrived: Vec<_> = received.iter().map(|frame| (frame.invoke, serve::understand(frame))).collect();
         {
-            let mut board = lock(board);
+            let mut switch = lock(switch);
             for (invoke, arrived) in arrived {
-                board.arrived(flow, invoke, arrived);
+                switch.arrived(flow, invoke, arrived);
             }
         }
         // A busy connection must not keep the others of a single-threaded runtime waiting.

@@ -59,8 +59,9 @@ impl Model {
             };
         let second = call.connection_id(&active.name);
         emitted.events.push((active.name.clone(), event(mine.clone(), Some(second.clone()), LocalState::Null)));
-        emitted
-            .emit(call, |own| event(if moved.contains(own) { mine.clone() } else { second.clone() }, None, own.state));
+        emitted.emit(call, |observer| {
+            event(if moved.contains(observer) { mine.clone() } else { second.clone() }, None, observer.state)
+        });
         let transferred = call.connection_id(transferred_to.as_device().unwrap_or_default());
         self.detach(&active.name, active.call);
         self.leave_outside(active.call, emitted);
@@ -76,16 +77,16 @@ impl Model {
         let call = self.call(active.call);
         let rows = call.rows(|c| Some(if moved.contains(c) { held.call } else { active.call }));
         let (first, second) = (from.connection_id(&held.name), call.connection_id(&active.name));
-        emitted.emit(call, |own| {
-            let is_mine = own.party.name == active.name;
-            let primary = if is_mine || moved.contains(own) { first.clone() } else { second.clone() };
+        emitted.emit(call, |observer| {
+            let is_mine = observer.party.name == active.name;
+            let primary = if is_mine || moved.contains(observer) { first.clone() } else { second.clone() };
             EventBody::Conferenced {
                 primary,
                 secondary: is_mine.then(|| second.clone()),
                 conferencing: DeviceRef::device(&*active.name),
                 added: added.clone(),
                 connections: rows.clone(),
-                local: Some(own.state),
+                local: Some(observer.state),
                 cause: "conference".to_owned(),
             }
         });
@@ -169,7 +170,7 @@ impl Model {
             cause: "singleStepTransfer".to_owned(),
         };
         emitted.events.push((at.name.clone(), event(LocalState::Null)));
-        emitted.emit(self.call(id), |own| event(own.state));
+        emitted.emit(self.call(id), |observer| event(observer.state));
         self.place(id, route, "transfer", emitted);
         self.leave_outside(id, emitted);
         Ok(Outcome::SingleStepTransferCall { transferred, connections: rows })
@@ -196,8 +197,8 @@ impl Model {
             cause: "redirected".to_owned(),
         };
         emitted.events.push((at.name.clone(), event(LocalState::Null)));
-        for own in call.devices().filter(|own| own.party.name != at.name) {
-            emitted.events.push((own.party.name.clone(), event(own.state)));
+        for observer in call.devices().filter(|observer| observer.party.name != at.name) {
+            emitted.events.push((observer.party.name.clone(), event(observer.state)));
         }
         call.connections.retain(|c| c.party.name != at.name);
         call.last_redirection = RedirectionRef::NumberDialed(at.name.to_string());
@@ -241,7 +242,7 @@ impl Model {
             local: Some(local),
             cause: cause.to_owned(),
         };
-        emitted.emit(call, |own| event(own.state));
+        emitted.emit(call, |observer| event(observer.state));
         if matches!(route.target, Target::Device(_)) {
             emitted.events.push((joined.name.clone(), event(LocalState::Alerting)));
         }

@@ -1,11 +1,10 @@
 //! The simulated PBX: a call model, served as CSTA XML over TCP, with faults on demand and a history of all requests.
 //!
 //! `model` (with `calling`, `routing`, `talking`, `joining`, `settings`) decides what happens to calls.
-//! `board` keeps it with sessions, monitors and faults under one lock. `server` and `flow` transport the
+//! `switch` keeps it with sessions, monitors and faults under one lock. `server` and `flow` transport the
 //! bytes.
 
 mod aes;
-mod board;
 mod call;
 mod calling;
 mod check;
@@ -26,6 +25,7 @@ mod server;
 mod session;
 mod settings;
 mod shared;
+mod switch;
 mod talking;
 mod view;
 
@@ -34,7 +34,6 @@ mod tests;
 #[cfg(test)]
 mod walk;
 
-pub use board::Stats;
 pub use call::{Call, Connection, Party, PartyKind};
 pub use check::Inconsistent;
 pub use control::{CallSeen, LinkSeen, PAGE_MAX, PartySeen, Reply, Request, RequestError, StatusSeen};
@@ -47,6 +46,7 @@ pub use options::{DeviceRange, LinkOptions, PbxOptions, Sessions, Snapshots, Unk
 pub use server::{PbxLab, StartError};
 pub use settings::features;
 pub use shared::SharedPbx;
+pub use switch::Stats;
 pub use view::{CallView, DeviceView};
 
 #[doc(hidden)]

@@ -101,7 +101,7 @@ impl Emitted {
 
     /// Adds one event for each device in the call. `event` gets that device's own connection.
     pub fn emit(&mut self, call: &Call, event: impl Fn(&Connection) -> EventBody) {
-        self.events.extend(call.devices().map(|own| (own.party.name.clone(), event(own))));
+        self.events.extend(call.devices().map(|observer| (observer.party.name.clone(), event(observer))));
     }
 
     pub fn applied(self, outcome: Outcome) -> Applied {
@@ -347,8 +347,8 @@ impl Model {
         }
     }
 
-    pub(super) fn require(&self, at: &At, wanted: LocalState, otherwise: &str) -> Result<(), Failure> {
-        if self.state(at) == wanted { Ok(()) } else { Err(state(otherwise)) }
+    pub(super) fn require(&self, at: &At, expected: LocalState, otherwise: &str) -> Result<(), Failure> {
+        if self.state(at) == expected { Ok(()) } else { Err(state(otherwise)) }
     }
 
     /// Parties outside can ring, answer, hold and leave, but not rearrange calls.

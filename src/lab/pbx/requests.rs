@@ -1,10 +1,10 @@
 //! Executes requests of the control port: phone actions, faults, queries.
 
-use super::board::{Board, FlowState};
 use super::control::{CallSeen, LinkSeen, PAGE_MAX, PartySeen, Reply, Request, RequestError};
 use super::fault::Faults;
 use super::history::{Did, Occurrence};
 use super::model::Applied;
+use super::switch::{FlowState, Switch};
 use super::{call::PartyKind, documents};
 use crate::csta::{ConnectionId, LocalState, Outcome, Service};
 use crate::cti::csta::frame;
@@ -21,7 +21,7 @@ const SYSTEM_STATUS: [&str; 9] = [
     "overloadRelieved",
 ];
 
-impl Board {
+impl Switch {
     pub fn request(&mut self, request: &Request) -> Reply {
         self.ask(request).unwrap_or_else(|error| Reply::Error { error })
     }
@@ -137,7 +137,7 @@ impl Board {
     }
 
     fn links_seen(&self) -> Reply {
-        let seen = |(index, link): (usize, &super::board::Link)| LinkSeen {
+        let seen = |(index, link): (usize, &super::switch::Link)| LinkSeen {
             link: link.name.clone(),
             faults: link.faults.clone(),
             flows: self.flows.values().filter(|end| end.link == index).count(),

@@ -120,13 +120,13 @@ impl Model {
 
     fn reach_network(&self, id: u64, party: &Party, output: &mut Emitted) {
         let call = self.call(id);
-        output.emit(call, |own| EventBody::NetworkReached {
+        output.emit(call, |observer| EventBody::NetworkReached {
             connection: call.connection_id(&party.name),
             interface: DeviceRef::NotKnown,
             calling: call.calling.clone(),
             called: call.called.clone(),
             last_redirection: call.last_redirection.clone(),
-            local: Some(own.state),
+            local: Some(observer.state),
             cause: "normal".to_owned(),
         });
     }
@@ -138,13 +138,13 @@ impl Model {
         let (name, alerting) = (party.name.clone(), party.shown());
         let call = self.call_mut(id);
         call.connections.push(Connection { party, state: LocalState::Alerting, alert });
-        output.emit(call, |own| EventBody::Delivered {
+        output.emit(call, |observer| EventBody::Delivered {
             connection: call.connection_id(&name),
             alerting: alerting.clone(),
             calling: call.calling.clone(),
             called: call.called.clone(),
             last_redirection: call.last_redirection.clone(),
-            local: Some(own.state),
+            local: Some(observer.state),
             cause: cause.to_owned(),
         });
         if let Some(after_ms) = timeout_ms {
@@ -160,13 +160,13 @@ impl Model {
         if call.find(&name).is_none() {
             call.connections.push(Connection { party, state: LocalState::Fail, alert: 0 });
         }
-        output.emit(call, |own| EventBody::Failed {
+        output.emit(call, |observer| EventBody::Failed {
             connection: call.connection_id(&name),
             failing: failing.clone(),
             calling: call.calling.clone(),
             called: call.called.clone(),
             last_redirection: call.last_redirection.clone(),
-            local: Some(own.state),
+            local: Some(observer.state),
             cause: cause.to_owned(),
         });
     }

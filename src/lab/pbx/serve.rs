@@ -1,10 +1,10 @@
 //! Handles the documents that arrive over a link.
 
-use super::board::Board;
 use super::history::{Did, Occurrence};
 use super::model::Applied;
 use super::options::{Snapshots, Unknown};
 use super::session::Dialect;
+use super::switch::Switch;
 use super::{aes, documents};
 use crate::csta::writer::Writer;
 use crate::csta::{Failure, MonitorObject, Namespace, Outcome, Payload, Service, XmlError, decode, encode, namespace};
@@ -13,7 +13,7 @@ use crate::cti::csta::frame::Frame;
 /// A received document, interpreted as far as possible without the board.
 pub enum Arrived {
     Service(Box<Service>, Namespace),
-    Session(documents::Asked),
+    Session(documents::SessionRequest),
     /// An answer to one of our own requests, or an event, which a PBX ignores.
     Ignored,
     /// Well-formed, but unknown or wrong, with the failure for the answer.
@@ -27,12 +27,12 @@ pub fn understand(frame: &Frame) -> Arrived {
             Payload::Service(Service::MonitorStart { object: MonitorObject::Device(device), .. })
                 if device.is_empty() =>
             {
-                Arrived::Session(documents::Asked::MonitorSession)
+                Arrived::Session(documents::SessionRequest::MonitorSession)
             }
             Payload::Service(service) => Arrived::Service(Box::new(service), document.namespace),
             Payload::Outcome(_) | Payload::Event(_) => Arrived::Ignored,
             Payload::Unknown { .. } => match documents::read(&frame.body) {
-                Some(asked) => Arrived::Session(asked),
+                Some(request) => Arrived::Session(request),
                 None => Arrived::Wrong(document.namespace, "serviceNotSupported"),
             },
         },
@@ -43,11 +43,11 @@ pub fn understand(frame: &Frame) -> Arrived {
     }
 }
 
-impl Board {
+impl Switch {
     pub fn arrived(&mut self, flow: u64, invoke: u16, arrived: Arrived) {
         match arrived {
             Arrived::Service(service, namespace) => self.service(flow, invoke, *service, namespace),
-            Arrived::Session(asked) => self.on_session_request(flow, invoke, asked),
+            Arrived::Session(request) => self.on_session_request(flow, invoke, request),
             Arrived::Ignored => {}
             Arrived::Wrong(namespace, value) => self.refuse(flow, invoke, namespace, value),
             Arrived::Malformed => self.malformed(flow),

@@ -11,13 +11,13 @@ use tokio::sync::{Notify, watch};
 use tokio::task::{JoinHandle, JoinSet};
 use tokio::time::{sleep, sleep_until};
 
-use super::board::{Board, Link};
 use super::control::{self, Reply, Request, RequestError};
 use super::fault::Faults;
 use super::flow::{self, Shared, lock};
 use super::model::{AddDevicesError, Model};
 use super::options::PbxOptions;
 use super::shared::SharedPbx;
+use super::switch::{Link, Switch};
 use crate::lab::icws::Centre;
 use crate::lab::lines;
 
@@ -50,14 +50,14 @@ pub struct PbxLab {
 /// Executes the requests of the control port and of [`PbxLab::control`].
 #[derive(Clone)]
 struct ControlPort {
-    board: Shared,
+    switch: Shared,
     is_listening: Vec<watch::Receiver<bool>>,
     centre: Centre,
 }
 
 /// One link's listener, and the values that it watches.
 struct Listening {
-    board: Shared,
+    switch: Shared,
     link: usize,
     address: SocketAddr,
     refuses: watch::Receiver<bool>,
@@ -101,7 +101,7 @@ impl PbxLab {
         let watched: Vec<_> = links.iter().map(|link| (link.refuses.subscribe(), link.is_frozen.subscribe())).collect();
         let wake = Arc::new(Notify::new());
         let (servers, credentials) = (options.icws.clone(), options.credentials.clone());
-        let board = Arc::new(Mutex::new(Board::new(options, model, links, wake.clone())));
+        let switch = Arc::new(Mutex::new(Switch::new(options, model, links, wake.clone())));
         let is_stopping = quiet();
         let (mut tasks, mut addresses, mut is_listening) = (Vec::new(), Vec::new(), Vec::new());
         for (link, ((listener, address), (refuses, is_frozen))) in listeners.into_iter().zip(watched).enumerate() {
@@ -109,7 +109,7 @@ impl PbxLab {
             addresses.push(address);
             is_listening.push(listening);
             let listening = Listening {
-                board: board.clone(),
+                switch: switch.clone(),
                 link,
                 address,
                 refuses,
@@ -119,8 +119,8 @@ impl PbxLab {
             };
             tasks.push(tokio::spawn(listening.run(listener)));
         }
-        tasks.push(tokio::spawn(run_timers(board.clone(), wake, is_stopping.subscribe())));
-        let centre = Centre::new(SharedPbx(board.clone()), &servers, credentials);
+        tasks.push(tokio::spawn(run_timers(switch.clone(), wake, is_stopping.subscribe())));
+        let centre = Centre::new(SharedPbx(switch.clone()), &servers, credentials);
         let icws_addresses = centre_listeners.iter().map(|(_, address)| *address).collect();
         for (at, (listener, _)) in centre_listeners.into_iter().enumerate() {
             tasks.push(tokio::spawn(centre.clone().listen(at, listener, is_stopping.subscribe())));
@@ -128,7 +128,7 @@ impl PbxLab {
         if !servers.is_empty() {
             tasks.push(tokio::spawn(centre.clone().report_changes(is_stopping.subscribe())));
         }
-        let control_port = ControlPort { board, is_listening, centre };
+        let control_port = ControlPort { switch, is_listening, centre };
         let control_address = control.map(|(listener, address)| {
             tasks.push(tokio::spawn(serve_control(control_port.clone(), listener, is_stopping.subscribe())));
             address
@@ -153,7 +153,7 @@ impl PbxLab {
 
     /// The device ids that DMCC sessions have requested and not released.
     pub fn device_ids(&self) -> Vec<String> {
-        lock(&self.control_port.board).sessions.values().flat_map(|session| session.device_ids.clone()).collect()
+        lock(&self.control_port.switch).sessions.values().flat_map(|session| session.device_ids.clone()).collect()
     }
 
     pub fn control_address(&self) -> Option<SocketAddr> {
@@ -166,8 +166,8 @@ impl PbxLab {
     }
 
     #[cfg(test)]
-    pub(super) fn board(&self) -> Shared {
-        self.control_port.board.clone()
+    pub(super) fn switch(&self) -> Shared {
+        self.control_port.switch.clone()
     }
 
     /// Closes every connection and listener, and waits for the end of all tasks.
@@ -200,12 +200,12 @@ impl ControlPort {
         if let Some(reply) = self.centre.fault(request) {
             return reply;
         }
-        let reply = lock(&self.board).request(request);
+        let reply = lock(&self.switch).request(request);
         if matches!(request, Request::Refuse { .. } | Request::Heal { .. }) && reply.is_ok() {
-            let wanted: Vec<bool> = lock(&self.board).links.iter().map(|link| !link.faults.refuses).collect();
-            for (is_listening, wanted) in self.is_listening.iter().zip(wanted) {
+            let desired: Vec<bool> = lock(&self.switch).links.iter().map(|link| !link.faults.refuses).collect();
+            for (is_listening, desired) in self.is_listening.iter().zip(desired) {
                 // An error means that the PBX is stopping.
-                let _ = is_listening.clone().wait_for(|is_listening| *is_listening == wanted).await;
+                let _ = is_listening.clone().wait_for(|is_listening| *is_listening == desired).await;
             }
         }
         reply
@@ -236,7 +236,7 @@ impl Listening {
                 accepted = accept(listener.as_ref()), if !is_frozen => {
                     if let Some((stream, peer)) = accepted {
                         let is_frozen = self.is_frozen.clone();
-                        flows.spawn(flow::serve(self.board.clone(), self.link, stream, peer, is_frozen));
+                        flows.spawn(flow::serve(self.switch.clone(), self.link, stream, peer, is_frozen));
                     }
                 }
             }
@@ -258,9 +258,9 @@ async fn accept(listener: Option<&TcpListener>) -> Option<(TcpStream, SocketAddr
     }
 }
 
-async fn run_timers(board: Shared, wake: Arc<Notify>, mut is_stopping: watch::Receiver<bool>) {
+async fn run_timers(switch: Shared, wake: Arc<Notify>, mut is_stopping: watch::Receiver<bool>) {
     loop {
-        let next = lock(&board).run_timers();
+        let next = lock(&switch).run_timers();
         let due = async {
             match next {
                 Some(at) => sleep_until(at).await,

@@ -7,10 +7,10 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
-use super::board::{Board, FlowState, Monitor, Task};
-use super::documents::{self, Asked, DMCC_NAMESPACE, SESSION_NAMESPACE, Start};
+use super::documents::{self, DMCC_NAMESPACE, SESSION_NAMESPACE, SessionRequest, Start};
 use super::history::{Occurrence, SessionTurn};
 use super::options::Sessions;
+use super::switch::{FlowState, Monitor, Switch, Task};
 use crate::csta::Namespace;
 
 /// Interval at which an overdue session of a frozen link is checked again.
@@ -47,7 +47,7 @@ pub enum Dialect {
 /// The switch name of device ids until GetThirdPartyDeviceId gives one.
 const SWITCH: &str = "LAB";
 
-impl Board {
+impl Switch {
     /// Starts a session without a log-in. It begins with the system's status, and ends with its connection.
     pub(super) fn serve_without_login(&mut self, flow: u64, link: usize) {
         let anonymous = Start { application: String::new(), protocol_version: None, duration_s: 0, login: None };
@@ -61,14 +61,14 @@ impl Board {
         self.report_status_to(flow);
     }
 
-    pub(super) fn on_session_request(&mut self, flow: u64, invoke: u16, asked: Asked) {
+    pub(super) fn on_session_request(&mut self, flow: u64, invoke: u16, request: SessionRequest) {
         if self.options.sessions == Sessions::None {
             return;
         }
-        let body = match asked {
-            Asked::Start(start) => self.start_session(flow, start),
-            Asked::ResetTimer { session, duration_s } => self.reset_timer(flow, &session, duration_s),
-            Asked::Stop { session } => match self.session_of(flow, &session) {
+        let body = match request {
+            SessionRequest::Start(start) => self.start_session(flow, start),
+            SessionRequest::ResetTimer { session, duration_s } => self.reset_timer(flow, &session, duration_s),
+            SessionRequest::Stop { session } => match self.session_of(flow, &session) {
                 Some(id) => {
                     let peer = self.flows.get(&flow).map(|end| end.peer);
                     self.record_turn(id, peer, SessionTurn::Stopped);
@@ -77,7 +77,7 @@ impl Board {
                 }
                 None => documents::refused("StopApplicationSessionNegResponse", "invalidSessionID"),
             },
-            Asked::DeviceId { extension, switch } => {
+            SessionRequest::DeviceId { extension, switch } => {
                 // Any number gets an id, as on a real server, because services also refer to outside numbers by id.
                 let Some(number) = self.model.number(&extension) else {
                     return self.refuse(flow, invoke, crate::csta::namespace(DMCC_NAMESPACE), "invalidDeviceID");
@@ -95,20 +95,20 @@ impl Board {
                 device_ids.insert(name.clone());
                 documents::device_id(&name)
             }
-            Asked::MonitorSession => {
+            SessionRequest::MonitorSession => {
                 let session = self.flows.get(&flow).and_then(|end| end.session).and_then(|id| self.sessions.get(&id));
                 match session {
                     Some(Session { dialect: Dialect::Dmcc { .. }, name, .. }) => documents::session_monitored(name),
                     _ => return self.refuse(flow, invoke, crate::csta::namespace(crate::csta::ED3), "invalidDeviceID"),
                 }
             }
-            Asked::ReleaseDeviceId { device } => {
+            SessionRequest::ReleaseDeviceId { device } => {
                 if !self.release_device_id(flow, &device) {
                     return self.refuse(flow, invoke, crate::csta::namespace(DMCC_NAMESPACE), "invalidDeviceID");
                 }
                 documents::done("ReleaseDeviceIdResponse", DMCC_NAMESPACE)
             }
-            Asked::TransferMonitors { from, to } => {
+            SessionRequest::TransferMonitors { from, to } => {
                 if !self.transfer_monitors(flow, &from, &to) {
                     return self.refuse(flow, invoke, crate::csta::namespace(DMCC_NAMESPACE), "objectNotKnown");
                 }
@@ -127,14 +127,14 @@ impl Board {
         const REFUSED: &str = "StartApplicationSessionNegResponse";
         let Some(end) = self.flows.get(&flow) else { return Vec::new() };
         let (link, peer, before) = (end.link, end.peer, end.session);
-        let wanted = start.login.as_ref().map_or("", |login| login.session.as_str());
-        let resumed = self.resumable(link, wanted);
+        let requested = start.login.as_ref().map_or("", |login| login.session.as_str());
+        let resumed = self.resumable(link, requested);
         let is_known = match (&self.options.credentials, &start.login) {
             (Some((user, password)), Some(login)) => *user == login.user && *password == login.password,
             _ => true,
         };
         let error = match () {
-            () if !is_known || (!wanted.is_empty() && resumed.is_none()) => Some("invalidApplicationInfo"),
+            () if !is_known || (!requested.is_empty() && resumed.is_none()) => Some("invalidApplicationInfo"),
             () if resumed.is_none() && self.sessions.len() >= self.options.sessions_max => Some("maxNumberSessions"),
             () => None,
         };
@@ -143,7 +143,7 @@ impl Board {
                 link: self.links[link].name.clone(),
                 peer: Some(peer),
                 application: start.application,
-                session: wanted.to_owned(),
+                session: requested.to_owned(),
                 turn: SessionTurn::Refused,
             };
             self.record(what);

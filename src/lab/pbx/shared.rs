@@ -5,11 +5,11 @@ use std::sync::Arc;
 
 use tokio::sync::watch;
 
-use super::board::Board;
 use super::call::Call;
 use super::device::Device;
 use super::flow::{Shared, lock};
 use super::history::{Did, Occurrence};
+use super::switch::Switch;
 use crate::csta::{Outcome, Service};
 
 /// Clones share one PBX.
@@ -24,9 +24,9 @@ impl SharedPbx {
 
     /// The calls of a device, oldest first. `None`: there is no such device.
     pub fn calls_of(&self, device: &str) -> Option<Vec<Call>> {
-        let board = lock(&self.0);
-        let device = board.model.device_named(device)?;
-        Some(device.calls.iter().filter_map(|call| board.model.call_with(*call)).cloned().collect())
+        let switch = lock(&self.0);
+        let device = switch.model.device_named(device)?;
+        Some(device.calls.iter().filter_map(|call| switch.model.call_with(*call)).cloned().collect())
     }
 
     pub fn device(&self, name: &str) -> Option<Device> {
@@ -35,8 +35,8 @@ impl SharedPbx {
 
     /// `count` extensions from the one with the index `first` on, and the number of all.
     pub fn extensions(&self, first: usize, count: usize) -> (Vec<Arc<str>>, usize) {
-        let board = lock(&self.0);
-        (board.model.extensions().skip(first).take(count).cloned().collect(), board.model.devices_count())
+        let switch = lock(&self.0);
+        (switch.model.extensions().skip(first).take(count).cloned().collect(), switch.model.devices_count())
     }
 
     /// Changes whenever a call or a setting of a device has changed.
@@ -45,7 +45,7 @@ impl SharedPbx {
     }
 }
 
-impl Board {
+impl Switch {
     fn serve_other(&mut self, link: &str, peer: SocketAddr, application: &str, service: Service) -> Outcome {
         self.stats.services += 1;
         let applied = self.model.apply(&service, None);

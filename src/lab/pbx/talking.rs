@@ -37,10 +37,10 @@ impl Model {
     pub(super) fn hold(&mut self, at: &At, cause: &str, output: &mut Emitted) {
         self.set_state(at, LocalState::Hold);
         let call = self.call(at.call);
-        output.emit(call, |own| EventBody::Held {
+        output.emit(call, |observer| EventBody::Held {
             connection: call.connection_id(&at.name),
             holding: DeviceRef::device(&*at.name),
-            local: Some(own.state),
+            local: Some(observer.state),
             cause: cause.to_owned(),
         });
     }
@@ -48,10 +48,10 @@ impl Model {
     pub(super) fn retrieve(&mut self, at: &At, cause: &str, output: &mut Emitted) {
         self.set_state(at, LocalState::Connected);
         let call = self.call(at.call);
-        output.emit(call, |own| EventBody::Retrieved {
+        output.emit(call, |observer| EventBody::Retrieved {
             connection: call.connection_id(&at.name),
             retrieving: DeviceRef::device(&*at.name),
-            local: Some(own.state),
+            local: Some(observer.state),
             cause: cause.to_owned(),
         });
     }
@@ -75,12 +75,12 @@ impl Model {
         if gone.is_at_device() {
             output.events.push((gone.party.name.clone(), cleared(&gone.party, LocalState::Null, cause)));
         }
-        for own in call.devices() {
-            let gave_up = is_over && own.state == LocalState::Alerting && cause == "normalClearing";
+        for observer in call.devices() {
+            let gave_up = is_over && observer.state == LocalState::Alerting && cause == "normalClearing";
             let cause = if gave_up { "callCancelled" } else { cause };
-            output.events.push((own.party.name.clone(), cleared(&gone.party, own.state, cause)));
+            output.events.push((observer.party.name.clone(), cleared(&gone.party, observer.state, cause)));
             if is_over {
-                output.events.push((own.party.name.clone(), cleared(&own.party, LocalState::Null, cause)));
+                output.events.push((observer.party.name.clone(), cleared(&observer.party, LocalState::Null, cause)));
             }
         }
         self.detach(&gone.party.name, at.call);
@@ -164,9 +164,9 @@ impl Model {
             return self.clear(at, "callNotAnswered", output);
         }
         let connection = call.connection_id(&at.name);
-        let Some(own) = call.find_mut(&at.name) else { return };
-        let party = own.party.clone();
-        if own.is_at_device() {
+        let Some(local_connection) = call.find_mut(&at.name) else { return };
+        let party = local_connection.party.clone();
+        if local_connection.is_at_device() {
             let event = EventBody::ConnectionCleared {
                 connection,
                 releasing: party.shown(),
@@ -175,7 +175,7 @@ impl Model {
             };
             output.events.push((party.name.clone(), event));
         }
-        own.state = LocalState::Fail;
+        local_connection.state = LocalState::Fail;
         self.detach(&at.name, at.call);
         self.fail(at.call, party, "callNotAnswered", output);
     }

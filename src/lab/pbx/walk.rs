@@ -37,8 +37,8 @@ fn connection(model: &Model, pick: u16) -> ConnectionId {
 }
 
 /// A connection in the state wanted, if there is one: random picks alone would hardly ever transfer anything.
-fn in_state(model: &Model, wanted: LocalState, device: Option<&str>, pick: u16) -> ConnectionId {
-    let fits = |c: &&super::call::Connection| c.state == wanted && device.is_none_or(|d| d == &*c.party.name);
+fn in_state(model: &Model, expected: LocalState, device: Option<&str>, pick: u16) -> ConnectionId {
+    let fits = |c: &&super::call::Connection| c.state == expected && device.is_none_or(|d| d == &*c.party.name);
     let all: Vec<ConnectionId> = model
         .calls()
         .flat_map(|call| call.connections.iter().filter(fits).map(|c| call.connection_id(&c.party.name)))

@@ -86,7 +86,7 @@ impl Inside {
         let (mut answer, then) = match self.refusals.pop() {
             Some(status) => (self.answer(message, status), Vec::new()),
             None if self.is_strange => (self.challenge(message), Vec::new()),
-            None => self.asked(server, flow, method, message),
+            None => self.on_request(server, flow, method, message),
         };
         answer.headers.push("Server", "RTC/5.0");
         *self.answers.entry(format!("{method} {}", answer.status().unwrap_or(0))).or_default() += 1;
@@ -119,7 +119,7 @@ impl Inside {
         answer
     }
 
-    fn asked(&mut self, server: usize, flow: u64, method: &str, request: &Message) -> (Message, Outgoing) {
+    fn on_request(&mut self, server: usize, flow: u64, method: &str, request: &Message) -> (Message, Outgoing) {
         let Ok(from) = request.headers.from() else { return self.refuse(request, 400, "no From") };
         let caller = Caller {
             person: from.uri.text.to_ascii_lowercase(),

@@ -22,7 +22,7 @@ pub enum Phase {
 
 /// A request of ours without a final answer.
 #[derive(Clone, Debug)]
-pub struct Asked {
+pub struct PendingRequest {
     pub cseq: u32,
     pub method: String,
     pub branch: String,
@@ -52,7 +52,7 @@ pub struct Call {
     /// Port and direction that the other side has sent last.
     pub remote_media: Option<(u16, &'static str)>,
     pub exchange: Exchange,
-    pub asked: Vec<Asked>,
+    pub pending: Vec<PendingRequest>,
     /// Branches of requests that were sent again with another one. Responses to them do not count.
     pub given_up: Vec<String>,
     /// The gateway's INVITE that we have not answered finally.
@@ -91,13 +91,13 @@ impl Call {
     }
 
     pub fn remember(&mut self, response: &Message) {
-        self.served.retain(|known| !is_of(known, response));
+        self.served.retain(|existing| !is_of(existing, response));
         self.served.push(response.clone());
     }
 
     /// The response to a request that has come before (RFC 3261 §17.2.3).
     pub fn repeated(&self, request: &Message) -> Option<Message> {
-        self.served.iter().find(|known| is_of(known, request)).cloned()
+        self.served.iter().find(|existing| is_of(existing, request)).cloned()
     }
 
     /// A request in this dialog with a new transaction. `CANCEL` and `ACK` name the INVITE's.
@@ -147,7 +147,7 @@ impl Call {
     pub fn expects(&mut self, request: &Message) {
         let method = request.method().unwrap_or_default().to_owned();
         let (branch, request) = (branch_of(request), request.clone());
-        self.asked.push(Asked { cseq: self.cseq, method, branch, request, flow: self.flow });
+        self.pending.push(PendingRequest { cseq: self.cseq, method, branch, request, flow: self.flow });
     }
 
     /// RFC 4028 §7.2: the refresher is named by its role in our request, so `uac` is this peer.
@@ -168,18 +168,18 @@ impl Call {
 
     /// Whether this connection has an open request of the dialog.
     pub fn waits_on(&self, flow: u64) -> bool {
-        self.remote_tag.is_some() && self.asked.iter().any(|asked| asked.flow == flow)
+        self.remote_tag.is_some() && self.pending.iter().any(|pending| pending.flow == flow)
     }
 
     /// The open requests of a connection that is lost, as new transactions for another one (RFC 3263 §4.3).
     pub fn ask_again(&mut self, lost: u64, flow: u64) -> Vec<Message> {
         let mut again = Vec::new();
-        for asked in self.asked.iter_mut().filter(|asked| asked.flow == lost) {
-            let old = std::mem::replace(&mut asked.branch, branch());
-            let via = asked.request.headers.get("Via").unwrap_or_default().replace(&old, &asked.branch);
-            asked.request.headers.set("VIA", via);
-            asked.flow = flow;
-            again.push(asked.request.clone());
+        for pending in self.pending.iter_mut().filter(|pending| pending.flow == lost) {
+            let old = std::mem::replace(&mut pending.branch, branch());
+            let via = pending.request.headers.get("Via").unwrap_or_default().replace(&old, &pending.branch);
+            pending.request.headers.set("VIA", via);
+            pending.flow = flow;
+            again.push(pending.request.clone());
             self.given_up.push(old);
         }
         again
@@ -256,14 +256,14 @@ impl Call {
         if self.given_up.contains(&branch_of(response)) {
             return None;
         }
-        let at = self.asked.iter().position(|asked| asked.cseq == cseq.number && asked.method == cseq.method);
+        let at = self.pending.iter().position(|pending| pending.cseq == cseq.number && pending.method == cseq.method);
         if status < 200 {
             if cseq.method == "INVITE" && self.phase == Phase::Calling && status > 100 {
                 self.phase = Phase::Ringing;
             }
             return None;
         }
-        let Some(asked) = at.map(|at| self.asked.remove(at)) else {
+        let Some(pending) = at.map(|at| self.pending.remove(at)) else {
             // A repeated 2xx, because its ACK was lost.
             let is_again = cseq.method == "INVITE" && status < 300 && self.remote_tag.is_some();
             if !is_again {
@@ -291,7 +291,7 @@ impl Call {
                 self.has_ended(status);
             }
             // This ACK belongs to the INVITE's transaction (RFC 3261 §17.1.1.3).
-            let mut ack = self.message("ACK", cseq.number, &asked.branch);
+            let mut ack = self.message("ACK", cseq.number, &pending.branch);
             if let Some(to) = response.headers.get("To") {
                 ack.headers.set("TO", to);
             }

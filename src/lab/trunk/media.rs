@@ -33,7 +33,8 @@ impl Media {
             if let Some(audio) = line.strip_prefix("m=audio ") {
                 port = audio.split(' ').next()?.parse().ok();
             }
-            let named = line.strip_prefix("a=").and_then(|named| DIRECTIONS.into_iter().find(|known| *known == named));
+            let named =
+                line.strip_prefix("a=").and_then(|named| DIRECTIONS.into_iter().find(|candidate| *candidate == named));
             direction = named.unwrap_or(direction);
         }
         text.starts_with("v=0").then_some((port?, direction))

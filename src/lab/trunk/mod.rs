@@ -7,7 +7,7 @@ mod call;
 mod media;
 mod received;
 mod sides;
-mod wire;
+mod transport;
 
 use std::collections::BTreeMap;
 use std::io;
@@ -20,11 +20,11 @@ use futures_util::future::{AbortHandle, abortable};
 use parking_lot::{Mutex, MutexGuard};
 
 pub use self::call::Phase;
-use self::call::{Asked, Call, token};
+use self::call::{Call, PendingRequest, token};
 use self::media::{Exchange, Media};
 pub use self::sides::Sides;
-pub use self::wire::Dial;
-use self::wire::Wire;
+pub use self::transport::Dial;
+use self::transport::Transport;
 use crate::runtime;
 use crate::sip::Message;
 
@@ -97,7 +97,7 @@ struct State {
     /// Where it listens.
     address: SocketAddr,
     inside: Mutex<Inside>,
-    wire: Wire,
+    transport: Transport,
     /// `None`: connections are opened over TCP.
     dial: Option<Dial>,
 }
@@ -122,7 +122,7 @@ impl TrunkPeer {
     pub async fn start(options: PeerOptions) -> io::Result<Self> {
         let listener = tokio::net::TcpListener::bind(options.listen).await?;
         let mut peer = Self::without_listener(PeerOptions { listen: listener.local_addr()?, ..options }, None);
-        peer.spawn(wire::accept(peer.shared.clone(), listener));
+        peer.spawn(transport::accept(peer.shared.clone(), listener));
         Ok(peer)
     }
 
@@ -139,9 +139,9 @@ impl TrunkPeer {
             probes: 0,
             is_mute: false,
         };
-        let (address, inside, wire) = (options.listen, Mutex::new(inside), Wire::default());
+        let (address, inside, transport) = (options.listen, Mutex::new(inside), Transport::default());
         let mut peer =
-            Self { shared: Shared(Arc::new(State { options, address, inside, wire, dial })), tasks: Vec::new() };
+            Self { shared: Shared(Arc::new(State { options, address, inside, transport, dial })), tasks: Vec::new() };
         peer.spawn(repeat(peer.shared.clone()));
         peer
     }
@@ -201,7 +201,7 @@ impl TrunkPeer {
     pub async fn call_again(&self, id: usize) {
         let flow = self.shared.flow(None, 0).await;
         let again = self.shared.with(id, |call| {
-            let lost = call.asked.iter().find(|asked| asked.method == "INVITE")?.flow;
+            let lost = call.pending.iter().find(|pending| pending.method == "INVITE")?.flow;
             call.flow = flow;
             Some(call.ask_again(lost, flow))
         });
@@ -234,9 +234,9 @@ impl TrunkPeer {
         let flow = self.shared.flow(None, flow).await;
         let cancel = self.shared.with(id, |call| {
             call.flow = flow;
-            let invite = call.asked.iter().find(|asked| asked.method == "INVITE")?.clone();
+            let invite = call.pending.iter().find(|pending| pending.method == "INVITE")?.clone();
             let cancel = call.message("CANCEL", invite.cseq, &invite.branch);
-            call.asked.push(Asked { method: "CANCEL".to_owned(), ..invite });
+            call.pending.push(PendingRequest { method: "CANCEL".to_owned(), ..invite });
             Some(cancel)
         });
         cancel.iter().for_each(|cancel| self.shared.send(flow, cancel));
@@ -298,7 +298,7 @@ impl TrunkPeer {
             if call.exchange != Exchange::Settled && !call.is_over() {
                 faults.push(format!("call {id}: an offer has no answer"));
             }
-            faults.extend(call.asked.iter().map(|asked| format!("call {id}: no answer to {}", asked.method)));
+            faults.extend(call.pending.iter().map(|pending| format!("call {id}: no answer to {}", pending.method)));
         }
         faults
     }
@@ -347,7 +347,7 @@ impl Shared {
             media: Media { address: address.ip(), port, direction: "sendrecv", version: 1 },
             remote_media: None,
             exchange: Exchange::Settled,
-            asked: Vec::new(),
+            pending: Vec::new(),
             given_up: Vec::new(),
             invite: None,
             unacknowledged: None,

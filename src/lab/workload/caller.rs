@@ -88,18 +88,18 @@ impl<'a> Caller<'a> {
     pub async fn sees<T>(
         &self,
         event: &'static str,
-        look: impl FnMut(&CallView) -> Option<T>,
+        inspect: impl FnMut(&CallView) -> Option<T>,
     ) -> Result<T, CallFailure> {
-        self.user.until(self.patience, look).await.ok_or(CallFailure::Missing { event, who: self.who })
+        self.user.until(self.patience, inspect).await.ok_or(CallFailure::Missing { event, who: self.who })
     }
 
     /// Waits until a call is in this phase. `Err`: also if it has ended.
     pub async fn is_in(&self, phase: Phase, call: &str, event: &'static str) -> Result<(), CallFailure> {
-        let look = |view: &CallView| match view.phase(call) {
+        let inspect = |view: &CallView| match view.phase(call) {
             Some(now) if now == phase => Some(true),
             _ => view.has_ended(call).then_some(false),
         };
-        match self.sees(event, look).await? {
+        match self.sees(event, inspect).await? {
             true => Ok(()),
             false => Err(CallFailure::Missing { event, who: self.who }),
         }

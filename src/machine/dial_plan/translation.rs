@@ -55,7 +55,7 @@ fn substitution(text: &str, groups: &[(usize, Option<&str>)]) -> Option<(Piece, 
         '+' => Some((Piece::Group(groups.last()?.0), 1)),
         '{' => {
             let name = text[1..].split(|c: char| !c.is_alphanumeric() && c != '_').next()?;
-            let named = groups.iter().find(|(_, own)| *own == Some(name)).map(|(at, _)| Piece::Group(*at));
+            let named = groups.iter().find(|(_, candidate)| *candidate == Some(name)).map(|(at, _)| Piece::Group(*at));
             let piece = named.or_else(|| numbered(name)).filter(|_| text[1 + name.len()..].starts_with('}'))?;
             Some((piece, name.len() + 2))
         }

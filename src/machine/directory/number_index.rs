@@ -154,7 +154,9 @@ fn fits(entry: &AppearanceRef<'_>, key: Key<'_>, within: Bounds<'_>) -> bool {
         && Tel::parse(entry.line).is_ok_and(|line| {
             let own = [entry.partition, line.partition.as_deref()].into_iter().flatten();
             key.fits(&line)
-                && within.partition.is_none_or(|asked| own.into_iter().any(|own| own.eq_ignore_ascii_case(asked)))
+                && within
+                    .partition
+                    .is_none_or(|requested| own.into_iter().any(|own| own.eq_ignore_ascii_case(requested)))
         })
 }
 
@@ -164,8 +166,8 @@ mod tests {
     use super::*;
 
     /// The expected result, from a search of all entries.
-    fn by_looking_at_all<'a>(directory: &'a Directory, tel: &Tel, system: Option<&str>) -> Option<&'a str> {
-        let there = || directory.iter().filter(|entry| entry.system == system);
+    fn by_looking_at_all<'a>(user_list: &'a Directory, tel: &Tel, system: Option<&str>) -> Option<&'a str> {
+        let there = || user_list.iter().filter(|entry| entry.system == system);
         if tel.ext.is_none()
             && let Some(entry) = there().find(|entry| entry.device.eq_ignore_ascii_case(&tel.number))
         {
@@ -188,23 +190,23 @@ mod tests {
             let (sip, line) = (format!("sip:user{n}@contoso.com"), format!("tel:+14255550100;ext={n}"));
             Appearance::new(sip, line, n.to_string())
         };
-        let directory = Directory::new((10_000..10_000 + USERS).map(entry)).expect("good entries");
+        let user_list = Directory::new((10_000..10_000 + USERS).map(entry)).expect("good entries");
         let read = |text: &str| {
             let tel = Tel::parse(text).expect("a number");
             let keys = [Key::Extension(&tel.number, tel.ext.as_deref()), Key::Number(&tel.number)];
-            keys.map(|key| directory.matching_rows(key, &tel, None).len())
+            keys.map(|key| user_list.matching_rows(key, &tel, None).len())
         };
         assert_eq!(read("tel:+14255550100;ext=12345"), [1, DEVICES_MAX]);
         assert_eq!(read("tel:+14255550100"), [0, DEVICES_MAX]);
-        let device = |text: &str| directory.device_of(&Tel::parse(text).expect("a number"), None);
+        let device = |text: &str| user_list.device_of(&Tel::parse(text).expect("a number"), None);
         assert_eq!(device("tel:+14255550100;ext=12345"), Some("12345"));
         assert_eq!(device("tel:+14255550100"), None, "the PBX decides");
         // The same without extensions: all users have the same number.
         let same =
             |n: usize| Appearance::new(format!("sip:user{n}@contoso.com"), "tel:+14255550100", format!("SEP{n}"));
-        let directory = Directory::new((0..USERS).map(same)).expect("good entries");
+        let user_list = Directory::new((0..USERS).map(same)).expect("good entries");
         let tel = Tel::parse("tel:+14255550100").expect("a number");
-        assert_eq!(directory.matching_rows(Key::Extension(&tel.number, None), &tel, None).len(), DEVICES_MAX);
+        assert_eq!(user_list.matching_rows(Key::Extension(&tel.number, None), &tel, None).len(), DEVICES_MAX);
     }
 
     /// Number, extension, device, the line's `device=`, the partition's column, the line's partition, and the system.
@@ -214,7 +216,7 @@ mod tests {
         #[test]
         fn the_index_answers_as_a_look_at_every_entry_does(
             entries in proptest::collection::vec((0..3_usize, 0..3_usize, 0..4_usize, 0..3_usize, 0..3_usize, 0..3_usize, 0..2_usize), 0..12),
-            asked in (0..3_usize, 0..3_usize, 0..4_usize, 0..3_usize),
+            requested in (0..3_usize, 0..3_usize, 0..4_usize, 0..3_usize),
             system in 0..2_usize,
         ) {
             let numbers = ["+1425555010", "5100", "5101"];
@@ -231,13 +233,13 @@ mod tests {
                 entry.system = [None, Some("plant")][*system].map(str::to_owned);
                 entry
             };
-            let directory = Directory::new(entries.iter().enumerate().map(appearance)).expect("good entries");
+            let user_list = Directory::new(entries.iter().enumerate().map(appearance)).expect("good entries");
             let system = [None, Some("plant")][system];
-            let text = format!("tel:{}{}", numbers[asked.0], params(asked.1, asked.2, asked.3));
+            let text = format!("tel:{}{}", numbers[requested.0], params(requested.1, requested.2, requested.3));
             let tel = Tel::parse(&text).expect("a number");
-            proptest::prop_assert_eq!(directory.device_of(&tel, system), by_looking_at_all(&directory, &tel, system));
-            let exists = directory.iter().any(|entry| super::super::is_line(&entry, &tel));
-            proptest::prop_assert_eq!(directory.has_line(&tel), exists);
+            proptest::prop_assert_eq!(user_list.device_of(&tel, system), by_looking_at_all(&user_list, &tel, system));
+            let exists = user_list.iter().any(|entry| super::super::is_line(&entry, &tel));
+            proptest::prop_assert_eq!(user_list.has_line(&tel), exists);
         }
     }
 }

@@ -37,9 +37,8 @@ impl Link {
     /// Whether the link is in a back-off after a fault of the network. An early attempt then locks no account.
     pub(crate) fn may_retry_early(&self) -> bool {
         use Trouble::{Broken, ClosedByPbx, ConnectFailed, ConnectTimedOut, HeartbeatMissed};
-        let is_network = |trouble| {
-            matches!(trouble, &(ConnectFailed(_) | ConnectTimedOut | ClosedByPbx | Broken(_) | HeartbeatMissed))
-        };
+        let is_network =
+            |error| matches!(error, &(ConnectFailed(_) | ConnectTimedOut | ClosedByPbx | Broken(_) | HeartbeatMissed));
         self.next_try().is_some() && self.last_trouble().is_some_and(is_network)
     }
 }

@@ -58,7 +58,7 @@ impl Link {
     /// that it is out of service, or has answered such requests before. Then the link waits, and reports this once.
     pub(super) fn status_overdue(&mut self, now: Moment) -> Vec<Effect> {
         let State::Syncing { until, is_out_of_service, .. } = &mut self.state else { return Vec::new() };
-        let trouble = match (*is_out_of_service, self.quirks.answers_status) {
+        let error = match (*is_out_of_service, self.quirks.answers_status) {
             (true, _) => self.last_trouble.clone().unwrap_or(Trouble::SystemNotInService),
             (false, Some(true)) => Trouble::StatusUnanswered,
             (false, _) => {
@@ -67,8 +67,8 @@ impl Link {
             }
         };
         *until = None;
-        self.last_trouble = Some(trouble.clone());
-        vec![Effect::Waiting { trouble }]
+        self.last_trouble = Some(error.clone());
+        vec![Effect::Waiting { trouble: error }]
     }
 
     pub(super) fn status(&mut self, status: SystemStatus, now: Moment, jitter: Jitter) -> Vec<Effect> {

@@ -58,12 +58,12 @@ impl Link {
     /// The end of the rest after a refused password. [`Input::Start`](super::Input::Start) ends it early.
     pub(crate) fn rests_until(&self) -> Option<Moment> {
         let State::Down { next_try } = self.state else { return None };
-        next_try.filter(|_| self.last_trouble.as_ref().is_some_and(|trouble| self.may_lock_account(trouble)))
+        next_try.filter(|_| self.last_trouble.as_ref().is_some_and(|error| self.may_lock_account(error)))
     }
 
     /// A link without a password may receive a text about somebody else's, such as that of the Cisco bridge.
-    pub(super) fn may_lock_account(&self, trouble: &Trouble) -> bool {
-        match trouble {
+    pub(super) fn may_lock_account(&self, error: &Trouble) -> bool {
+        match error {
             Trouble::LoginRefused(LoginRefusal::InvalidApplicationInfo) => true,
             Trouble::LoginRefused(LoginRefusal::Application(text)) => self.has_password && is_about_password(text),
             _ => false,

@@ -84,8 +84,8 @@ impl PersonalPhone {
         if let Some(person) = person {
             self.hold_for_domain(person);
         }
-        let known = self.holders.local.entry(name.to_owned()).or_default();
-        *known = known.take().or(person.map(str::to_owned));
+        let existing = self.holders.local.entry(name.to_owned()).or_default();
+        *existing = existing.take().or(person.map(str::to_owned));
     }
 
     /// This domain account no longer has the address. Its sign-ins end, and its belongings are set aside.
@@ -106,7 +106,7 @@ impl PersonalPhone {
 
     /// This account of the gateway was removed, or names another user. The belongings end with the last holder.
     pub(crate) fn release_local(&mut self, name: &str) {
-        self.end(|sign_in| matches!(&sign_in.account, PhoneAccount::Local { name: own, .. } if own == name));
+        self.end(|sign_in| matches!(&sign_in.account, PhoneAccount::Local { name: existing, .. } if existing == name));
         self.holders.local.remove(name);
         if self.holders.domain.is_none() && self.holders.local.is_empty() && self.sign_ins.is_empty() {
             (self.chosen, self.missed) = (None, Vec::new());
@@ -117,7 +117,9 @@ impl PersonalPhone {
     pub(crate) fn receive(&mut self, belongings: &Belongings) {
         self.hold_for_domain(&belongings.id);
         self.chosen = self.chosen.take().or_else(|| belongings.chosen.clone());
-        let is_new = |call: &&MissedCall| self.missed.iter().all(|own| (&own.id, own.at_ms) != (&call.id, call.at_ms));
+        let is_new = |call: &&MissedCall| {
+            self.missed.iter().all(|existing| (&existing.id, existing.at_ms) != (&call.id, call.at_ms))
+        };
         let new: Vec<MissedCall> = belongings.missed.iter().filter(is_new).cloned().collect();
         self.missed.extend(new);
         self.missed.sort_by_key(|call| std::cmp::Reverse(call.at_ms));

@@ -32,8 +32,8 @@ pub(super) fn merge(contacts: impl IntoIterator<Item = Contact>) -> Vec<Contact>
     for contact in contacts {
         match address_hash(&contact.sip) {
             Some(address) => {
-                let known = merging.by_address.get(&address).copied();
-                let at = merging.add(known, contact);
+                let existing = merging.by_address.get(&address).copied();
+                let at = merging.add(existing, contact);
                 merging.by_address.insert(address, at);
             }
             None => others.push(Contact { sip: String::new(), ..contact }),
@@ -46,9 +46,9 @@ pub(super) fn merge(contacts: impl IntoIterator<Item = Contact>) -> Vec<Contact>
     }
     for contact in others {
         let mail = address_hash(&contact.person.mail);
-        let known = mail.as_ref().and_then(|mail| merging.by_address.get(mail).copied());
-        let known = known.or_else(|| merging.with_number_of(&contact));
-        let at = merging.add(known, contact);
+        let existing = mail.as_ref().and_then(|mail| merging.by_address.get(mail).copied());
+        let existing = existing.or_else(|| merging.with_number_of(&contact));
+        let at = merging.add(existing, contact);
         if let Some(mail) = mail {
             merging.by_address.entry(mail).or_insert(at);
         }
@@ -62,8 +62,8 @@ fn address_hash(address: &str) -> Option<u64> {
 
 impl Merging {
     /// Adds to a known person, or adds a new one.
-    fn add(&mut self, known: Option<usize>, contact: Contact) -> usize {
-        let at = known.unwrap_or(self.people.len());
+    fn add(&mut self, existing: Option<usize>, contact: Contact) -> usize {
+        let at = existing.unwrap_or(self.people.len());
         for number in contact.numbers.iter().filter_map(|number| number_key(number)) {
             let sharers = self.by_number.entry(hash_of(&number)).or_default();
             if !sharers.contains(&at) && sharers.len() < SHARERS_MAX {

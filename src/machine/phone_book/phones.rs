@@ -34,7 +34,7 @@ struct OfPhone {
 /// `phones`: each with its phone system.
 pub fn find_users<'p>(
     phones: impl IntoIterator<Item = (Option<&'p str>, &'p NamedPhone)>,
-    directory: &Directory,
+    user_list: &Directory,
 ) -> (NamesOfUsers, Vec<Contact>) {
     let (mut names, mut others, mut seen) = (BTreeMap::new(), Vec::new(), BTreeSet::new());
     for (system, phone) in phones {
@@ -42,7 +42,7 @@ pub fn find_users<'p>(
         if !seen.insert((system, phone.device.to_ascii_lowercase())) {
             continue;
         }
-        let users = directory.entries_of_device(&phone.device, system).filter_map(|entry| user_hash(entry.sip));
+        let users = user_list.entries_of_device(&phone.device, system).filter_map(|entry| user_hash(entry.sip));
         let users: BTreeSet<u64> = users.collect();
         match users.first().filter(|_| users.len() == 1) {
             Some(user) => {
@@ -97,13 +97,13 @@ mod tests {
     #[test]
     fn the_only_user_of_a_phone_gets_its_name_unless_an_administrator_has_entered_another() {
         let users = [user("anna", "5101"), user("anna", "5111"), user("tom", "5102"), user("eve", "5102")];
-        let directory = Directory::new(users).unwrap();
+        let user_list = Directory::new(users).unwrap();
         let phones = [phone("5101", "Anna Beck"), phone("5102", "Reception"), phone("5103", "Hans Beck")];
         let elsewhere = [phone("5101", "Plant 1")];
         // The second link leads to the same phone system as the first one.
         let of_links = phones.iter().chain(&phones).map(|phone| (None, phone));
         let (names, others) =
-            find_users(of_links.chain(elsewhere.iter().map(|phone| (Some("plant"), phone))), &directory);
+            find_users(of_links.chain(elsewhere.iter().map(|phone| (Some("plant"), phone))), &user_list);
         let listed: Vec<&str> = others.iter().map(|contact| contact.person.name.as_str()).collect();
         assert_eq!(listed, ["Reception", "Hans Beck", "Plant 1"]);
         let named = |source: Source, name: &str| {
@@ -119,10 +119,10 @@ mod tests {
 
     #[test]
     fn a_name_with_the_phones_number_does_not_replace_that_of_active_directory() {
-        let directory = Directory::new([user("anna", "5101")]).unwrap();
+        let user_list = Directory::new([user("anna", "5101")]).unwrap();
         for (name, reported) in [("Phone 5101", "Beck, Anna"), ("5101", "Beck, Anna"), ("Office 51010", "Office 51010")]
         {
-            let (names, _) = find_users([(None, &phone("5101", name))], &directory);
+            let (names, _) = find_users([(None, &phone("5101", name))], &user_list);
             let person = |name: &str| Person { name: name.into(), ..Person::default() };
             let mut anna =
                 ListedUser { id: String::new(), appearance: user("anna", "5101"), person: person("Beck, Anna") };

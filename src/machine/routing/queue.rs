@@ -61,8 +61,8 @@ impl Queues {
 
     /// `Err`: the queue of this session or of the node is full.
     pub fn push(&mut self, session: &SessionId, queued: Queued) -> Result<(), (Queued, TryLater)> {
-        let own = self.by_session.get(session).map_or(0, |queue| queue.messages.len());
-        if own >= QUEUED_MAX {
+        let session_queued = self.by_session.get(session).map_or(0, |queue| queue.messages.len());
+        if session_queued >= QUEUED_MAX {
             return Err((queued, TryLater::QueueFull));
         }
         if self.count >= ALL_QUEUED_MAX {

@@ -287,7 +287,7 @@ impl Session {
         let mut first = self.dialog.expires_at;
         let mut consider = |moment: Moment| first = first.min(moment);
         self.outbox.deadline().map(&mut consider);
-        self.asked.iter().for_each(|asked| consider(asked.answer_by));
+        self.asked.iter().for_each(|pending| consider(pending.answer_by));
         self.waiting.iter().for_each(|waiting| consider(waiting.until));
         if let Some(unconfirmed) = &self.unconfirmed {
             consider(unconfirmed.repeat_at.min(unconfirmed.give_up_at));
@@ -302,8 +302,8 @@ impl Session {
     /// binds to the link, and [`Input::LinkUp`] starts the monitor again.
     pub fn resume(&mut self, cx: Context<'_>) -> Vec<Effect> {
         let mut effects = Vec::new();
-        for asked in &mut self.asked {
-            asked.is_unsettled = true;
+        for pending in &mut self.asked {
+            pending.is_unsettled = true;
         }
         self.resume_keepalive(cx);
         #[cfg(feature = "mutants")]

@@ -136,8 +136,8 @@ impl Pbx {
     pub(super) fn is_ours(&self, ask: ServiceId) -> bool {
         self.stopping == Some(ask)
             || match &self.view {
-                View::Syncing(Sync::Monitor(own) | Sync::Snapshot(own)) => *own == ask,
-                View::Syncing(Sync::Calls { open, .. }) => open.iter().any(|(own, _)| *own == ask),
+                View::Syncing(Sync::Monitor(existing) | Sync::Snapshot(existing)) => *existing == ask,
+                View::Syncing(Sync::Calls { open, .. }) => open.iter().any(|(existing, _)| *existing == ask),
                 _ => false,
             }
     }
@@ -343,7 +343,7 @@ impl Session {
                 self.sync_done(cx, effects);
             }
             (View::Syncing(Sync::Calls { mut open, mut snapshot }), result) => {
-                if let Some(at) = open.iter().position(|(own, _)| *own == ask) {
+                if let Some(at) = open.iter().position(|(existing, _)| *existing == ask) {
                     let (_, call) = open.remove(at);
                     if result.is_err() {
                         self.pbx.retry_at = Some(cx.now.after_ms(SILENCE_RETRY_MS));

@@ -10,9 +10,9 @@ impl Session {
     pub(super) fn plant_bugs(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
         if mutant(Mutant::BlindRepeat) {
             let deadline = cx.now.after_ms(cx.rules.request_timeout_ms);
-            let again = self.asked.iter().map(|asked| Effect::Invoke {
-                ask: asked.ask,
-                service: asked.service.clone(),
+            let again = self.asked.iter().map(|pending| Effect::Invoke {
+                ask: pending.ask,
+                service: pending.service.clone(),
                 deadline,
             });
             effects.extend(again);

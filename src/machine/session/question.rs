@@ -93,21 +93,21 @@ impl Session {
     pub(super) fn on_question_settled(
         &mut self,
         cx: Context<'_>,
-        asked: &Asked,
+        pending: &Asked,
         result: Result<Outcome, LinkFailed>,
         effects: &mut Vec<Effect>,
     ) {
         let learned = |session: &Self| (session.is_do_not_disturb, session.calls.len(), session.pbx_call_ids.clone());
         let before = learned(self);
         let outcome = result.unwrap_or_else(|_| Outcome::Failed(Failure::resource_out_of_service()));
-        self.answer_pending(cx, asked, outcome, effects);
+        self.answer_pending(cx, pending, outcome, effects);
         self.is_to_be_recorded = learned(self) != before;
     }
 
     /// The questions without an answer.
     fn open_questions(&self) -> impl Iterator<Item = &OpenRequest> {
-        let asked = self.asked.iter().map(|asked| &asked.open);
-        asked.chain(self.waiting.iter().map(|waiting| &waiting.open)).filter(|open| open.is_question)
+        let pending = self.asked.iter().map(|pending| &pending.open);
+        pending.chain(self.waiting.iter().map(|waiting| &waiting.open)).filter(|open| open.is_question)
     }
 }
 
@@ -127,7 +127,7 @@ struct Request {
 impl OpenQuestions {
     /// To be called after each step. `request`: the one that was handled.
     pub fn update(&mut self, session: &Session, request: Option<(FlowId, Box<Message>)>) {
-        self.0.retain(|kept| session.open_questions().any(|open| open.cseq == kept.cseq));
+        self.0.retain(|existing| session.open_questions().any(|open| open.cseq == existing.cseq));
         if session.open_questions().next().is_none() {
             // Frees its memory.
             self.0 = Vec::new();
@@ -143,10 +143,10 @@ impl OpenQuestions {
             return;
         }
         let request = Request { cseq: cseq.number, flow, message };
-        match self.0.iter_mut().find(|kept| kept.cseq == request.cseq) {
+        match self.0.iter_mut().find(|existing| existing.cseq == request.cseq) {
             // A copy whose connection has closed changes nothing.
             Some(_) if flow == FlowId::GONE => {}
-            Some(kept) => *kept = request,
+            Some(existing) => *existing = request,
             None => self.0.push(request),
         }
     }

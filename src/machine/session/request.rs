@@ -144,8 +144,8 @@ impl Session {
     }
 
     fn open_requests(&mut self) -> impl Iterator<Item = &mut OpenRequest> {
-        let asked = self.asked.iter_mut().map(|asked| &mut asked.open);
-        asked.chain(self.waiting.iter_mut().map(|waiting| &mut waiting.open))
+        let pending = self.asked.iter_mut().map(|pending| &mut pending.open);
+        pending.chain(self.waiting.iter_mut().map(|waiting| &mut waiting.open))
     }
 
     /// Checks the CSeq number. RFC 3261 §12.2.2 requires 500 for a lower one. Dialogs over several flows and
@@ -408,7 +408,7 @@ pub(in crate::machine) fn unknown_extension(request: &Message) -> Vec<String> {
     request
         .headers
         .values("Require")
-        .filter(|tag| !UNDERSTOOD.iter().any(|known| known.eq_ignore_ascii_case(tag)))
+        .filter(|tag| !UNDERSTOOD.iter().any(|candidate| candidate.eq_ignore_ascii_case(tag)))
         .map(str::to_owned)
         .collect()
 }

@@ -222,8 +222,8 @@ impl Session {
         let nothing_there = no_such_call(&service);
         let mut problem = None;
         service.for_each_connection_mut(|connection| {
-            let known = self.calls.contains(&connection.call);
-            if known {
+            let is_known = self.calls.contains(&connection.call);
+            if is_known {
                 *connection =
                     ConnectionId::new(self.native_call(&connection.call), cx.rules.device_id(&self.appearance));
             } else {
@@ -289,39 +289,39 @@ impl Session {
             self.on_own_settled(cx, ask, result, effects);
             return self.pump(cx, effects);
         }
-        let Some(at) = self.asked.iter().position(|asked| asked.ask == ask) else { return };
+        let Some(at) = self.asked.iter().position(|pending| pending.ask == ask) else { return };
         if self.asked[at].open.is_question {
-            let asked = self.asked.remove(at);
-            return self.on_question_settled(cx, &asked, result, effects);
+            let pending = self.asked.remove(at);
+            return self.on_question_settled(cx, &pending, result, effects);
         }
         match result {
             Ok(Outcome::Failed(failure)) if failure.means_no_such_call() => {
-                let asked = self.asked.remove(at);
-                self.on_no_such_call(cx, &asked, failure, effects);
+                let pending = self.asked.remove(at);
+                self.on_no_such_call(cx, &pending, failure, effects);
             }
             // A late answer counts too: for an unsettled command, it is the most reliable information.
             Ok(outcome) => {
-                let asked = self.asked.remove(at);
-                self.answer_pending(cx, &asked, outcome, effects);
+                let pending = self.asked.remove(at);
+                self.answer_pending(cx, &pending, outcome, effects);
             }
             Err(_) if self.asked[at].is_unsettled => {}
             Err(LinkFailed::NotSent) => {
-                let asked = self.asked.remove(at);
+                let pending = self.asked.remove(at);
                 let failure = Outcome::Failed(Failure::resource_out_of_service());
-                self.answer_service(cx, &asked.open, &asked.namespace, failure, effects);
+                self.answer_service(cx, &pending.open, &pending.namespace, failure, effects);
             }
             // It may have been carried out. Only the PBX's state can show it, and until then the INFO stays open.
             Err(LinkFailed::Lost | LinkFailed::TimedOut) if self.asked[at].service.changes_world() => {
                 self.asked[at].is_unsettled = true;
                 self.settle_by_events(cx, effects);
-                if result == Err(LinkFailed::TimedOut) && self.asked.iter().any(|asked| asked.ask == ask) {
+                if result == Err(LinkFailed::TimedOut) && self.asked.iter().any(|pending| pending.ask == ask) {
                     self.on_missed(cx, effects);
                 }
             }
             Err(LinkFailed::Lost | LinkFailed::TimedOut) => {
-                let asked = self.asked.remove(at);
+                let pending = self.asked.remove(at);
                 let failure = Outcome::Failed(Failure::resource_out_of_service());
-                self.answer_service(cx, &asked.open, &asked.namespace, failure, effects);
+                self.answer_service(cx, &pending.open, &pending.namespace, failure, effects);
             }
         }
         self.replay_early(cx, effects);
@@ -333,7 +333,7 @@ impl Session {
     pub(super) fn answer_pending(
         &mut self,
         cx: Context<'_>,
-        asked: &Asked,
+        pending: &Asked,
         outcome: Outcome,
         effects: &mut Vec<Effect>,
     ) {
@@ -350,13 +350,13 @@ impl Session {
         if let Some(connection) = begun {
             self.begin_call(connection);
         }
-        match (&outcome, &asked.service) {
+        match (&outcome, &pending.service) {
             (Outcome::GetDoNotDisturb { on }, _) | (Outcome::SetDoNotDisturb, Service::SetDoNotDisturb { on, .. }) => {
                 self.is_do_not_disturb = *on;
             }
             _ => {}
         }
-        self.answer_service(cx, &asked.open, &asked.namespace, outcome, effects);
+        self.answer_service(cx, &pending.open, &pending.namespace, outcome, effects);
     }
 
     fn with_client_ids(&mut self, cx: Context<'_>, mut outcome: Outcome) -> Outcome {

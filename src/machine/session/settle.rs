@@ -65,7 +65,7 @@ impl Asked {
 impl Session {
     /// Whether a MakeCall or ConsultationCall has no answer yet. The client does not have the id of its call then.
     pub(super) fn is_placing_call(&self) -> bool {
-        self.asked.iter().any(|asked| asked.number().is_some())
+        self.asked.iter().any(|pending| pending.number().is_some())
     }
 
     /// Finds the MakeCall or ConsultationCall that has begun a call of the snapshot: by correlator data, or by
@@ -80,9 +80,9 @@ impl Session {
     ) -> bool {
         // A call that the client has already can only match by correlator data.
         let is_new = !self.calls.contains(&self.name_of(&connection.call));
-        let is_its = |asked: &Asked| {
-            (correlator.is_some() || (is_new && asked.found.is_none()))
-                && self.is_call_of(cx, asked, correlator, (&call.calling, &call.called))
+        let is_its = |pending: &Asked| {
+            (correlator.is_some() || (is_new && pending.found.is_none()))
+                && self.is_call_of(cx, pending, correlator, (&call.calling, &call.called))
         };
         let Some(at) = self.asked.iter().position(is_its) else { return false };
         self.asked[at].found = Some(connection.clone());
@@ -94,7 +94,7 @@ impl Session {
     pub(super) fn is_call_of(
         &self,
         cx: Context<'_>,
-        asked: &Asked,
+        pending: &Asked,
         correlator: Option<&str>,
         (calling, called): (&DeviceRef, &DeviceRef),
     ) -> bool {
@@ -102,63 +102,63 @@ impl Session {
             return false;
         }
         if let Some(correlator) = correlator {
-            return asked.correlator().is_some_and(|wanted| wanted.eq_ignore_ascii_case(correlator));
+            return pending.correlator().is_some_and(|expected| expected.eq_ignore_ascii_case(correlator));
         }
         let is_dialled = |number: &str| called.as_device() == Some(self.show_text(cx, number).as_str());
-        calling.as_device() == Some(self.line.as_str()) && asked.number().is_some_and(is_dialled)
+        calling.as_device() == Some(self.line.as_str()) && pending.number().is_some_and(is_dialled)
     }
 
     /// Answers a MakeCall that the PBX leaves unanswered, as soon as the PBX has reported its call.
     pub(super) fn settle_by_events(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
         let placed = |this: &Self| {
-            let mut unsettled = this.asked.iter().enumerate().filter(|(_, asked)| asked.is_unsettled);
-            unsettled.find_map(|(at, asked)| Some((at, this.reported_call(cx, asked)?)))
+            let mut unsettled = this.asked.iter().enumerate().filter(|(_, pending)| pending.is_unsettled);
+            unsettled.find_map(|(at, pending)| Some((at, this.reported_call(cx, pending)?)))
         };
         while let Some((at, call)) = placed(self) {
-            let asked = self.asked.remove(at);
+            let pending = self.asked.remove(at);
             let begun = ConnectionId::new(self.native_call(&call), cx.rules.device_id(&self.appearance));
-            let outcome = match asked.service {
+            let outcome = match pending.service {
                 Service::ConsultationCall { .. } => Outcome::ConsultationCall { initiated: begun },
                 _ => Outcome::MakeCall { calling: begun },
             };
-            effects.push(Effect::Note(Note::Settled { service: asked.service.name(), verdict: "done" }));
-            self.answer_pending(cx, &asked, outcome, effects);
+            effects.push(Effect::Note(Note::Settled { service: pending.service.name(), verdict: "done" }));
+            self.answer_pending(cx, &pending, outcome, effects);
         }
     }
 
     /// Answers every unsettled command from the snapshot.
     pub(super) fn settle(&mut self, cx: Context<'_>, snapshot: &mut Snapshot, effects: &mut Vec<Effect>) {
-        let is_due = |asked: &mut Asked| asked.is_unsettled || asked.found.is_some();
+        let is_due = |pending: &mut Asked| pending.is_unsettled || pending.found.is_some();
         let unsettled: Vec<Asked> = self.asked.extract_if(.., is_due).collect();
-        for mut asked in unsettled {
-            if asked.found.is_none() && self.is_unverified(&asked, snapshot) {
-                let cleared = self.cleared_unseen(&asked);
+        for mut pending in unsettled {
+            if pending.found.is_none() && self.is_unverified(&pending, snapshot) {
+                let cleared = self.cleared_unseen(&pending);
                 // The PBX is asked again. For a call that was to be cleared, it is not asked a third time.
-                let is_open = snapshot.is_silent && (cleared.is_none() || asked.missed_at.is_none());
+                let is_open = snapshot.is_silent && (cleared.is_none() || pending.missed_at.is_none());
                 if let Some(call) = cleared {
-                    asked.missed_at.get_or_insert(cx.now);
+                    pending.missed_at.get_or_insert(cx.now);
                     snapshot.calls.0.retain(|id, _| is_open || *id != call);
                 }
                 match is_open {
-                    true => self.asked.push(asked),
-                    false => self.answer_unknown(cx, &asked, effects),
+                    true => self.asked.push(pending),
+                    false => self.answer_unknown(cx, &pending, effects),
                 }
                 continue;
             }
-            let verdict = self.verdict(&asked, snapshot);
-            if verdict == Verdict::NotDone && self.may_be_in_flight(cx, &mut asked) {
-                self.asked.push(asked);
+            let verdict = self.verdict(&pending, snapshot);
+            if verdict == Verdict::NotDone && self.may_be_in_flight(cx, &mut pending) {
+                self.asked.push(pending);
                 continue;
             }
-            let (service, label) = (asked.service.name(), verdict.label());
+            let (service, label) = (pending.service.name(), verdict.label());
             effects.push(Effect::Note(Note::Settled { service, verdict: label }));
             match verdict {
-                Verdict::Done(outcome) => self.answer_pending(cx, &asked, outcome, effects),
+                Verdict::Done(outcome) => self.answer_pending(cx, &pending, outcome, effects),
                 Verdict::NotDone => {
                     let failure = Outcome::Failed(Failure::resource_out_of_service());
-                    self.answer_service(cx, &asked.open, &asked.namespace, failure, effects);
+                    self.answer_service(cx, &pending.open, &pending.namespace, failure, effects);
                 }
-                Verdict::Undecided => self.answer_unknown(cx, &asked, effects),
+                Verdict::Undecided => self.answer_unknown(cx, &pending, effects),
             }
         }
     }
@@ -166,8 +166,8 @@ impl Session {
     /// The call that this command was to clear, if the client still has it. A PBX without this call cannot
     /// confirm that it has ended, and the client could never remove it. If the call still exists, its next
     /// event adds it again.
-    fn cleared_unseen(&self, asked: &Asked) -> Option<String> {
-        let (Service::ClearConnection { connection, .. } | Service::ClearCall { call: connection }) = &asked.service
+    fn cleared_unseen(&self, pending: &Asked) -> Option<String> {
+        let (Service::ClearConnection { connection, .. } | Service::ClearCall { call: connection }) = &pending.service
         else {
             return None;
         };
@@ -176,13 +176,13 @@ impl Session {
     }
 
     /// Answers that the call is cleared, then reports its end.
-    fn end_call(&mut self, cx: Context<'_>, asked: &Asked, call: &str, effects: &mut Vec<Effect>) {
-        let outcome = match asked.service {
+    fn end_call(&mut self, cx: Context<'_>, pending: &Asked, call: &str, effects: &mut Vec<Effect>) {
+        let outcome = match pending.service {
             Service::ClearCall { .. } => Outcome::ClearCall,
             _ => Outcome::ClearConnection,
         };
-        effects.push(Effect::Note(Note::Settled { service: asked.service.name(), verdict: "done" }));
-        self.answer_service(cx, &asked.open, &asked.namespace, outcome, effects);
+        effects.push(Effect::Note(Note::Settled { service: pending.service.name(), verdict: "done" }));
+        self.answer_service(cx, &pending.open, &pending.namespace, outcome, effects);
         let event = cleared(call, &self.line, &self.line, LocalState::Null);
         self.report(cx, event, effects);
     }
@@ -191,15 +191,15 @@ impl Session {
     pub(super) fn on_no_such_call(
         &mut self,
         cx: Context<'_>,
-        asked: &Asked,
+        pending: &Asked,
         failure: Failure,
         effects: &mut Vec<Effect>,
     ) {
-        match self.cleared_unseen(asked) {
-            Some(call) => self.end_call(cx, asked, &call, effects),
-            None => self.answer_service(cx, &asked.open, &asked.namespace, Outcome::Failed(failure), effects),
+        match self.cleared_unseen(pending) {
+            Some(call) => self.end_call(cx, pending, &call, effects),
+            None => self.answer_service(cx, &pending.open, &pending.namespace, Outcome::Failed(failure), effects),
         }
-        if names_call(&asked.service) {
+        if names_call(&pending.service) {
             // The PBX may have lost other calls too.
             self.on_missed(cx, effects);
         }
@@ -207,10 +207,10 @@ impl Session {
 
     /// A PBX carries out the commands it has received, even if their sender has failed. If the first snapshot
     /// does not show the result, another one is requested.
-    fn may_be_in_flight(&mut self, cx: Context<'_>, asked: &mut Asked) -> bool {
-        let missed_at = *asked.missed_at.get_or_insert(cx.now);
+    fn may_be_in_flight(&mut self, cx: Context<'_>, pending: &mut Asked) -> bool {
+        let missed_at = *pending.missed_at.get_or_insert(cx.now);
         let again_at = missed_at.after_ms(IN_FLIGHT_MS);
-        let is_soon = asked.service.changes_world() && cx.now < again_at;
+        let is_soon = pending.service.changes_world() && cx.now < again_at;
         if is_soon {
             self.pbx.request_snapshot_by(again_at);
         }
@@ -220,27 +220,27 @@ impl Session {
     /// The link was lost or replaced, so open services get no answer. Commands wait for a snapshot. Questions
     /// that concern no call are sent to the new link; all others fail.
     pub(super) fn fail_pending(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
-        self.asked.iter_mut().for_each(|asked| asked.is_unsettled = true);
-        let questions: Vec<Asked> = self.asked.extract_if(.., |asked| !asked.service.changes_world()).collect();
-        for mut asked in questions {
-            if self.pbx.is_ready() && is_about_no_call(&asked.service) {
-                asked.ask = self.next_ask(cx, &asked.open);
-                asked.is_unsettled = false;
+        self.asked.iter_mut().for_each(|pending| pending.is_unsettled = true);
+        let questions: Vec<Asked> = self.asked.extract_if(.., |pending| !pending.service.changes_world()).collect();
+        for mut pending in questions {
+            if self.pbx.is_ready() && is_about_no_call(&pending.service) {
+                pending.ask = self.next_ask(cx, &pending.open);
+                pending.is_unsettled = false;
                 let deadline = cx.now.after_ms(cx.rules.request_timeout_ms);
-                effects.push(Effect::Invoke { ask: asked.ask, service: asked.service.clone(), deadline });
-                self.asked.push(asked);
+                effects.push(Effect::Invoke { ask: pending.ask, service: pending.service.clone(), deadline });
+                self.asked.push(pending);
             } else {
                 let failure = Outcome::Failed(Failure::resource_out_of_service());
-                self.answer_service(cx, &asked.open, &asked.namespace, failure, effects);
+                self.answer_service(cx, &pending.open, &pending.namespace, failure, effects);
             }
         }
     }
 
     /// No snapshot is available: the response reports the result of the command as unknown.
     pub(super) fn settle_without_snapshot(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
-        let unsettled: Vec<Asked> = self.asked.extract_if(.., |asked| asked.is_unsettled).collect();
-        for asked in unsettled {
-            self.answer_unknown(cx, &asked, effects);
+        let unsettled: Vec<Asked> = self.asked.extract_if(.., |pending| pending.is_unsettled).collect();
+        for pending in unsettled {
+            self.answer_unknown(cx, &pending, effects);
         }
     }
 
@@ -248,41 +248,42 @@ impl Session {
     /// MakeCall that holds back events, and, the second time, a command to clear a call.
     pub(super) fn settle_in_silence(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
         let has_events = self.pbx.has_early();
-        for mut asked in std::mem::take(&mut self.asked) {
-            let is_clearing = self.cleared_unseen(&asked).is_some();
-            let is_given_up = (has_events && asked.number().is_some()) || (is_clearing && asked.missed_at.is_some());
-            if asked.is_unsettled && is_given_up {
-                self.answer_unknown(cx, &asked, effects);
+        for mut pending in std::mem::take(&mut self.asked) {
+            let is_clearing = self.cleared_unseen(&pending).is_some();
+            let is_given_up =
+                (has_events && pending.number().is_some()) || (is_clearing && pending.missed_at.is_some());
+            if pending.is_unsettled && is_given_up {
+                self.answer_unknown(cx, &pending, effects);
                 continue;
             }
-            if asked.is_unsettled && is_clearing {
-                asked.missed_at.get_or_insert(cx.now);
+            if pending.is_unsettled && is_clearing {
+                pending.missed_at.get_or_insert(cx.now);
             }
-            self.asked.push(asked);
+            self.asked.push(pending);
         }
     }
 
     /// Answers a command that nothing can verify. A call that was to be cleared counts as ended.
-    fn answer_unknown(&mut self, cx: Context<'_>, asked: &Asked, effects: &mut Vec<Effect>) {
-        match self.cleared_unseen(asked) {
-            Some(call) => self.end_call(cx, asked, &call, effects),
-            None => self.answer_504(cx, asked, effects),
+    fn answer_unknown(&mut self, cx: Context<'_>, pending: &Asked, effects: &mut Vec<Effect>) {
+        match self.cleared_unseen(pending) {
+            Some(call) => self.end_call(cx, pending, &call, effects),
+            None => self.answer_504(cx, pending, effects),
         }
     }
 
     /// Answers that the result is not known. A CSTA failure would mean that the command was not carried out.
-    fn answer_504(&mut self, cx: Context<'_>, asked: &Asked, effects: &mut Vec<Effect>) {
-        let response = self.dialog.answer(&asked.open, 504, reason_of(504), cx.rules, None);
-        self.respond(&asked.open, response, effects);
+    fn answer_504(&mut self, cx: Context<'_>, pending: &Asked, effects: &mut Vec<Effect>) {
+        let response = self.dialog.answer(&pending.open, 504, reason_of(504), cx.rules, None);
+        self.respond(&pending.open, response, effects);
     }
 
     pub(super) fn tick_pending(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
-        let due: Vec<Asked> = self.asked.extract_if(.., |asked| cx.now >= asked.answer_by).collect();
-        for asked in &due {
-            match self.pbx.is_ready() && (self.pbx.is_silent || !asked.is_unsettled) {
-                true => self.answer_unknown(cx, asked, effects),
+        let due: Vec<Asked> = self.asked.extract_if(.., |pending| cx.now >= pending.answer_by).collect();
+        for pending in &due {
+            match self.pbx.is_ready() && (self.pbx.is_silent || !pending.is_unsettled) {
+                true => self.answer_unknown(cx, pending, effects),
                 // An outage has used up the time. The call may still exist, and the next snapshot shows that.
-                false => self.answer_504(cx, asked, effects),
+                false => self.answer_504(cx, pending, effects),
             }
         }
         if !due.is_empty() {
@@ -291,25 +292,25 @@ impl Session {
     }
 
     /// Whether the command concerns a call that the snapshot could not verify.
-    fn is_unverified(&self, asked: &Asked, snapshot: &Snapshot) -> bool {
+    fn is_unverified(&self, pending: &Asked, snapshot: &Snapshot) -> bool {
         let mut is_unverified = false;
-        asked.service.clone().for_each_connection_mut(|connection| {
+        pending.service.clone().for_each_connection_mut(|connection| {
             is_unverified |= snapshot.unverified.iter().any(|call| self.native_call(call) == connection.call);
         });
         is_unverified
     }
 
-    fn verdict(&self, asked: &Asked, snapshot: &Snapshot) -> Verdict {
+    fn verdict(&self, pending: &Asked, snapshot: &Snapshot) -> Verdict {
         let find = |connection: &ConnectionId| snapshot.calls.0.get(&self.name_of(&connection.call));
         let when = |holds: bool, outcome: Outcome| if holds { Verdict::Done(outcome) } else { Verdict::NotDone };
         let is = |call: Option<&Call>, state: LocalState| call.is_some_and(|call| call.local == state);
-        match &asked.service {
-            Service::MakeCall { .. } => match &asked.found {
+        match &pending.service {
+            Service::MakeCall { .. } => match &pending.found {
                 Some(calling) => Verdict::Done(Outcome::MakeCall { calling: calling.clone() }),
                 None if snapshot.has_strangers => Verdict::Undecided,
                 None => Verdict::NotDone,
             },
-            Service::ConsultationCall { .. } => match &asked.found {
+            Service::ConsultationCall { .. } => match &pending.found {
                 Some(initiated) => Verdict::Done(Outcome::ConsultationCall { initiated: initiated.clone() }),
                 None if snapshot.has_strangers => Verdict::Undecided,
                 None => Verdict::NotDone,

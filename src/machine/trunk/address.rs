@@ -16,16 +16,16 @@ pub(super) const ANONYMOUS: &str = "\"Anonymous\" <sip:anonymous@anonymous.inval
 const EXTENSION_DIGITS_MAX: usize = 6;
 
 /// The gateway's own address, as one peer reaches it.
-pub(super) struct Own<'s> {
+pub(super) struct LocalAddress<'s> {
     sent_by: &'s str,
     is_secure: bool,
 }
 
-impl<'s> Own<'s> {
+impl<'s> LocalAddress<'s> {
     pub fn towards(peer: &str, settings: &'s Settings) -> Self {
         let is_secure = settings.trunk.peer(peer).map_or(settings.tcp.is_empty(), |peer| peer.address.secure);
-        let (own, other) = if is_secure { (&settings.tls, &settings.tcp) } else { (&settings.tcp, &settings.tls) };
-        Self { sent_by: if own.is_empty() { other } else { own }, is_secure }
+        let (local, other) = if is_secure { (&settings.tls, &settings.tcp) } else { (&settings.tcp, &settings.tls) };
+        Self { sent_by: if local.is_empty() { other } else { local }, is_secure }
     }
 
     pub fn via(&self, branch: &str) -> String {
@@ -50,7 +50,7 @@ impl<'s> Own<'s> {
 pub(super) fn is_loop(invite: &Message, settings: &Settings) -> bool {
     let user = invite.request_uri().and_then(|uri| Uri::parse(uri).ok()).map(|uri| loop_mark(&uri.user));
     invite.headers.values("Via").filter_map(|via| crate::sip::Via::parse(via).ok()).any(|via| {
-        let is_ours = [&settings.tcp, &settings.tls].iter().any(|own| via.sent_by.eq_ignore_ascii_case(own));
+        let is_ours = [&settings.tcp, &settings.tls].iter().any(|local| via.sent_by.eq_ignore_ascii_case(local));
         let mark = via.branch.as_deref().and_then(|branch| branch.rsplit_once('.')).map(|(_, mark)| mark.to_owned());
         is_ours && mark.is_some() && mark == user
     })
@@ -115,7 +115,7 @@ pub(super) fn with_configured_host(uri: &Uri, leg: &Leg, settings: &Settings) ->
     let remote = (leg.side == Side::Phones).then_some(&leg.remote);
     let named = leg.routes.iter().chain(remote).filter_map(|value| Some(NameAddr::parse(value).ok()?.uri));
     let mut names = named.chain(Uri::parse(&leg.target));
-    let is_ours = Own::towards(&leg.peer, settings).host().eq_ignore_ascii_case(&uri.host);
+    let is_ours = LocalAddress::towards(&leg.peer, settings).host().eq_ignore_ascii_case(&uri.host);
     let is_its = !is_ours && !uri.host.is_empty() && peer_at(uri, settings).is_none();
     match settings.trunk.peer(&leg.peer).filter(|_| is_its && names.any(|name| name.host == uri.host)) {
         Some(peer) => Uri { host: host_text(&peer.address.host), port: Some(peer.address.port), ..uri.clone() },
@@ -221,7 +221,7 @@ pub(super) fn calling(user: &str, from: (&str, Side), to: &TrunkPeer, settings: 
 
 /// From, or another address of a party, as the other side writes it.
 pub(super) fn caller(value: &str, from: (&str, Side), to: &TrunkPeer, settings: &Settings) -> String {
-    let host = Own::towards(&to.name, settings).host();
+    let host = LocalAddress::towards(&to.name, settings).host();
     let address = NameAddr::parse(value).ok().filter(|address| !is_anonymous(&address.uri));
     let Some(NameAddr { display, uri, .. }) = address else { return ANONYMOUS.to_owned() };
     let written = match calling(&subscriber(&uri), from, to, settings) {

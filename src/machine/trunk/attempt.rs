@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::address::{Own, hop, loop_mark};
+use super::address::{LocalAddress, hop, loop_mark};
 use super::digest::{self, Account};
 use super::key::Names;
 use super::stored_message::StoredMessage;
@@ -108,7 +108,7 @@ impl Attempt {
             _ => return None,
         }
         let (name, mark) = (names.name(), loop_mark(&Uri::parse(invite.request_uri()?).ok()?.user));
-        invite.headers.set("Via", Own::towards(&self.peer, context.settings).via(&format!("{name}.{mark}")));
+        invite.headers.set("Via", LocalAddress::towards(&self.peer, context.settings).via(&format!("{name}.{mark}")));
         invite.headers.set("CSeq", format!("{} INVITE", self.cseq() + 1));
         match Account::at(&self.peer, context) {
             Some(account) => account.sign(&invite, refusal, &name, true),
@@ -162,17 +162,17 @@ pub(super) struct Wanted<'a> {
 
 impl Wanted<'_> {
     pub fn invite(&self, peer: &str, side: Side, names: &mut Names, settings: &Settings) -> Message {
-        let own = Own::towards(peer, settings);
+        let local = LocalAddress::towards(peer, settings);
         let received = &self.invite.headers;
         let mut message = Message::request("INVITE", self.uri.as_str());
-        message.headers.push("Via", own.via(&format!("{}.{}", names.name(), self.loop_mark)));
+        message.headers.push("Via", local.via(&format!("{}.{}", names.name(), self.loop_mark)));
         let hops = received.max_forwards().ok().flatten().map_or(70, |hops| hops.saturating_sub(1));
         message.headers.push("Max-Forwards", hops.to_string());
         message.headers.push("From", format!("{};tag={}", self.caller, names.name()));
         message.headers.push("To", format!("<{}>", self.uri));
         message.headers.push("Call-ID", names.name());
         message.headers.push("CSeq", "1 INVITE");
-        message.headers.push("Contact", own.contact());
+        message.headers.push("Contact", local.contact());
         let list = |name: &'static str| received.values(name).collect::<Vec<_>>().join(",").to_ascii_lowercase();
         let extensions = format!("{},{}", list("Supported"), list("Require"));
         header::abilities(&mut message, &list("Allow"), &extensions);

@@ -94,8 +94,8 @@ impl Setup {
             return Err((420, Some(("Unsupported", unknown))));
         }
         let rules = &settings.rules;
-        let asked = Asked::by(invite);
-        if asked.is_too_short(rules) {
+        let requested_timer = Asked::by(invite);
+        if requested_timer.is_too_short(rules) {
             return Err((422, Some(("Min-SE", rules.min_se_s.to_string()))));
         }
         let uri = Uri::parse(invite.request_uri().unwrap_or_default()).map_err(|_| (400, None))?;
@@ -130,8 +130,8 @@ impl Setup {
             return Err((488, Some(header::no_encryption())));
         }
         let mut served = Served::new((from, side), flow, invite);
-        let agreed = asked.agree(Some(settings.own_timer()), rules);
-        served.timer = agreed.map(|agreed| (Timer::new(Some(agreed), settings, now), asked.is_supported));
+        let agreed = requested_timer.agree(Some(settings.own_timer()), rules);
+        served.timer = agreed.map(|agreed| (Timer::new(Some(agreed), settings, now), requested_timer.is_supported));
         Ok(Self {
             origin: Origin::Invite { served: Box::new(served), tag: String::new() },
             invite: StoredMessage::new(invite.clone()),

@@ -11,7 +11,7 @@ use rsip::headers::typed::Tokenize;
 use rsip::headers::typed::tokenizers::AuthTokenizer;
 use rsip::services::DigestGenerator;
 
-use super::address::Own;
+use super::address::LocalAddress;
 use super::attempt::companion;
 use super::sent::RequestKind;
 use super::step::Step;
@@ -125,25 +125,26 @@ impl<'a> Account<'a> {
         let mut signed = request.clone();
         let mut is_answered = !is_challenge(refusal);
         for (challenges, credentials) in HEADERS {
-            let mut known: Vec<Challenge> = request.headers.fields(credentials).filter_map(Challenge::read).collect();
+            let mut existing: Vec<Challenge> =
+                request.headers.fields(credentials).filter_map(Challenge::read).collect();
             let mut new: Vec<Challenge> = Vec::new();
             for challenge in refusal.headers.fields(challenges).filter_map(Challenge::read) {
                 // RFC 8760 §2.4: a realm lists its preferred algorithm first.
                 if new.iter().any(|first| first.realm == challenge.realm) {
                     continue;
                 }
-                if let Some(at) = known.iter().position(|old| old.realm == challenge.realm) {
-                    let old = known.remove(at);
+                if let Some(at) = existing.iter().position(|old| old.realm == challenge.realm) {
+                    let old = existing.remove(at);
                     (accepts_stale && challenge.is_stale && old.nonce != challenge.nonce).then_some(())?;
                 }
                 new.push(Challenge { count: 0, ..challenge });
             }
-            if known.len() + new.len() > REALMS_MAX {
+            if existing.len() + new.len() > REALMS_MAX {
                 return None;
             }
             is_answered |= !new.is_empty();
             signed.headers.remove(credentials);
-            for challenge in known.iter().chain(&new) {
+            for challenge in existing.iter().chain(&new) {
                 signed.headers.push(credentials, challenge.credentials(self, request, cnonce)?);
             }
         }
@@ -175,7 +176,7 @@ impl Step<'_> {
             return false;
         };
         leg.local_cseq += 1;
-        request.headers.set("Via", Own::towards(&peer, context.settings).via(&name));
+        request.headers.set("Via", LocalAddress::towards(&peer, context.settings).via(&name));
         request.headers.set("CSeq", format!("{} {}", leg.local_cseq, sent.message.method().unwrap_or_default()));
         if sent.is_invite() {
             let ack = companion(&sent.message, "ACK", response.headers.get("To"), leg.side, context.settings);

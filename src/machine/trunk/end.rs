@@ -17,16 +17,16 @@ impl Step<'_> {
         }
         self.answer(no, served, 200, None);
         let Some(leg) = self.leg(no) else { return };
-        let (state, mate) = (std::mem::replace(&mut leg.state, State::Ending), leg.mate.take());
+        let (state, peer_leg) = (std::mem::replace(&mut leg.state, State::Ending), leg.mate.take());
         self.settle(no);
         if state != State::Early {
             self.call.ended.get_or_insert(Reason::HungUp);
             return;
         }
         // A caller may end the dialog with one of the phones that ring. With the last one it gives up the call.
-        if self.call.legs.iter().any(|leg| leg.state == State::Early && Some(leg.no) != mate) {
-            if let Some(mate) = mate {
-                self.end_leg(mate, Reason::HungUp);
+        if self.call.legs.iter().any(|leg| leg.state == State::Early && Some(leg.no) != peer_leg) {
+            if let Some(peer_leg) = peer_leg {
+                self.end_leg(peer_leg, Reason::HungUp);
             }
         } else {
             self.call.ended.get_or_insert(Reason::Cancelled);

@@ -20,7 +20,7 @@ enum Rule {
     /// Dropped: it identifies a dialog or subscription, and each side has its own.
     Dialog,
     /// Dropped: the gateway writes its own.
-    Own,
+    LocalAddress,
     /// Dropped: it is valid for one peer only, or signs what the gateway changes.
     Credentials,
     /// Dropped: the other side would rely on an extension that the gateway does not keep.
@@ -42,7 +42,10 @@ static TABLE: [(Rule, &[&str]); 16] = [
     (Rule::HopByHop, &["Path", "Service-Route", "Proxy-Require", "Flow-Timer", "Feature-Caps"]),
     (Rule::Dialog, &["Call-ID", "From", "To", "CSeq", "Contact", "RAck", "Replaces", "Join", "Target-Dialog"]),
     (Rule::Dialog, &["Refer-To", "Refer-Sub", "Event", "Subscription-State"]),
-    (Rule::Own, &["Allow", "Supported", "Require", "Session-Expires", "User-Agent", "Server", "ms-call-source"]),
+    (
+        Rule::LocalAddress,
+        &["Allow", "Supported", "Require", "Session-Expires", "User-Agent", "Server", "ms-call-source"],
+    ),
     (
         Rule::Credentials,
         &[
@@ -92,7 +95,7 @@ const END_TO_END: [&str; 7] =
 fn rule_of(name: &str) -> (Option<&'static Rule>, &str) {
     let name = long_form(name);
     let listed = TABLE.iter().find_map(|(rule, names)| {
-        names.iter().find(|known| known.eq_ignore_ascii_case(name)).map(|known| (Some(rule), *known))
+        names.iter().find(|candidate| candidate.eq_ignore_ascii_case(name)).map(|candidate| (Some(rule), *candidate))
     });
     listed.unwrap_or((None, name))
 }
@@ -219,7 +222,7 @@ impl<'s> Step<'s> {
 /// Copies what has passed into a request of ours to another request in the same dialog.
 pub(super) fn repeat(from: &Message, to: &mut Message) {
     for (name, value) in from.headers.iter() {
-        if !matches!(rule_of(name).0, Some(Rule::HopByHop | Rule::Dialog | Rule::Own | Rule::Credentials)) {
+        if !matches!(rule_of(name).0, Some(Rule::HopByHop | Rule::Dialog | Rule::LocalAddress | Rule::Credentials)) {
             to.headers.push(name, value);
         }
     }
@@ -281,5 +284,5 @@ pub(super) fn unsupported(request: &Message) -> Option<String> {
 }
 
 fn is_in(list: &[&str], word: &str) -> bool {
-    list.iter().any(|known| known.eq_ignore_ascii_case(word))
+    list.iter().any(|candidate| candidate.eq_ignore_ascii_case(word))
 }

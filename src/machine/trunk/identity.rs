@@ -1,6 +1,6 @@
 //! Headers that name a party: who calls, answers, forwards or transfers, and whether the number is withheld.
 
-use super::address::{Own, caller, calling, host_text, subscriber};
+use super::address::{LocalAddress, caller, calling, host_text, subscriber};
 use super::{Settings, Side};
 use crate::config::TrunkPeer;
 use crate::sip::{Message, NameAddr, Uri};
@@ -46,7 +46,7 @@ impl Parties<'_> {
         let Some(mut number) = self.number(&tel.uri) else { return vec![self.one(sip)] };
         if !number.starts_with('+') && !number.contains(";phone-context=") {
             // RFC 3966 §5.1.5.
-            number = format!("{number};phone-context={}", Own::towards(&self.to.name, self.settings).host());
+            number = format!("{number};phone-context={}", LocalAddress::towards(&self.to.name, self.settings).host());
         }
         let display = if tel.display.is_empty() { &sip.display } else { &tel.display };
         let mut values = vec![self.one(sip), format!("{display} <tel:{number}>").trim_start().to_owned()];
@@ -77,7 +77,7 @@ impl Parties<'_> {
             let target = super::key::unescaped(target);
             let address = if target.contains(':') { format!("<{target}>") } else { format!("<tel:{target}>") };
             let user = NameAddr::parse(&caller(&address, self.from, self.to, self.settings)).ok()?.uri.user;
-            let host = Own::towards(&self.to.name, self.settings).host();
+            let host = LocalAddress::towards(&self.to.name, self.settings).host();
             Some(format!(";target=sip:{}%40{host}", user.replace('%', "%25").replace(';', "%3B").replace('=', "%3D")))
         });
         let cause = uri.param("cause").map(|cause| format!(";cause={cause}"));
@@ -121,11 +121,11 @@ fn with_params(written: &str, uri_params: &str, address: &NameAddr) -> String {
 pub(super) fn redirected(invite: &Message, redirection: &Message, peer: &str, settings: &Settings) -> Message {
     let mut invite = invite.clone();
     let Some(peer) = settings.trunk.peer(peer) else { return invite };
-    let own = Own::towards(&peer.name, settings).host();
+    let local_host = LocalAddress::towards(&peer.name, settings).host();
     for name in ["Diversion", "History-Info"] {
         // A redirection may repeat the values of our INVITE.
         let is_repeated = |value: &str| {
-            NameAddr::parse(value).is_ok_and(|address| address.uri.host.eq_ignore_ascii_case(own))
+            NameAddr::parse(value).is_ok_and(|address| address.uri.host.eq_ignore_ascii_case(local_host))
                 && invite.headers.get(name).is_some()
         };
         let added = redirection.headers.values(name).filter(|value| !is_repeated(value));
@@ -148,8 +148,8 @@ pub(super) fn is_anonymous(uri: &Uri) -> bool {
 pub(super) fn withholds(message: &Message) -> Option<bool> {
     let headers = &message.headers;
     let asks = |kinds: &[&str]| {
-        let mut asked = headers.values("Privacy").flat_map(|value| value.split(';'));
-        asked.any(|one| kinds.iter().any(|kind| kind.eq_ignore_ascii_case(one.trim())))
+        let mut requested = headers.values("Privacy").flat_map(|value| value.split(';'));
+        requested.any(|one| kinds.iter().any(|kind| kind.eq_ignore_ascii_case(one.trim())))
     };
     let mut remote_parties = headers.values("Remote-Party-ID").filter_map(|value| NameAddr::parse(value).ok());
     let is_private = |party: NameAddr| party.param("privacy").is_some_and(|level| !level.eq_ignore_ascii_case("off"));
@@ -165,8 +165,8 @@ pub(super) fn withholds(message: &Message) -> Option<bool> {
 
 /// The last digits of each number by which a message names its sender.
 pub(super) fn number_tails(message: &Message) -> Vec<String> {
-    let own = if message.method().is_some() { "From" } else { "To" };
-    let values = [own].into_iter().chain(SENDER).flat_map(|name| message.headers.values(name));
+    let sender_header = if message.method().is_some() { "From" } else { "To" };
+    let values = [sender_header].into_iter().chain(SENDER).flat_map(|name| message.headers.values(name));
     let users: Vec<String> = values.filter_map(|value| Some(subscriber(&NameAddr::parse(value).ok()?.uri))).collect();
     let numbers = users.iter().flat_map(|user| user.split(|found: char| !found.is_ascii_digit()));
     let tails = numbers.filter(|digits| digits.len() >= TAIL_DIGITS - 1);

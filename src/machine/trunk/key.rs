@@ -202,19 +202,24 @@ impl Call {
             leg.call_id == replaces.call_id && leg.local_tag == replaces.to_tag && leg.remote_tag == replaces.from_tag
         };
         let leg = self.legs.iter().find(is_replaced)?;
-        let mate = self.legs.iter().find(|other| Some(other.no) == leg.mate)?;
+        let peer_leg = self.legs.iter().find(|other| Some(other.no) == leg.mate)?;
         // Without this extension the peer would take the INVITE for another call.
-        if !mate.supports("replaces") {
+        if !peer_leg.supports("replaces") {
             return None;
         }
         let replaces = Replaces {
-            call_id: mate.call_id.clone(),
-            to_tag: mate.remote_tag.clone(),
-            from_tag: mate.local_tag.clone(),
+            call_id: peer_leg.call_id.clone(),
+            to_tag: peer_leg.remote_tag.clone(),
+            from_tag: peer_leg.local_tag.clone(),
             is_early_only: replaces.is_early_only,
         };
         let is_answered = leg.state != State::Early;
-        Some(Beyond { peer: mate.peer.clone(), target: super::address::with_number(mate), replaces, is_answered })
+        Some(Beyond {
+            peer: peer_leg.peer.clone(),
+            target: super::address::with_number(peer_leg),
+            replaces,
+            is_answered,
+        })
     }
 }
 

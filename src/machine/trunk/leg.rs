@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::address::{Own, bare};
+use super::address::{LocalAddress, bare};
 use super::described::Described;
 use super::header;
 use super::key::Names;
@@ -231,10 +231,10 @@ impl Leg {
             self.routes = dialog::route_set(message);
         }
         self.is_withheld = super::identity::withholds(message).unwrap_or(self.is_withheld);
-        for (name, known) in [("Allow", &mut self.allows), ("Supported", &mut self.supports)] {
+        for (name, stored) in [("Allow", &mut self.allows), ("Supported", &mut self.supports)] {
             let tokens: Vec<&str> = message.headers.values(name).collect();
             if !tokens.is_empty() {
-                *known = tokens.join(",").to_ascii_lowercase();
+                *stored = tokens.join(",").to_ascii_lowercase();
             }
         }
     }
@@ -269,7 +269,7 @@ impl Leg {
 
     /// The ACK to a 2xx has the CSeq of the INVITE (RFC 3261 §13.2.2.4).
     pub fn request_as(&self, method: &str, cseq: u32, names: &mut Names, settings: &Settings) -> Message {
-        let own = Own::towards(&self.peer, settings);
+        let local_address = LocalAddress::towards(&self.peer, settings);
         let request = Request {
             method,
             target: &self.target,
@@ -280,9 +280,9 @@ impl Leg {
             cseq,
         };
         let mut message = request.build();
-        message.headers.insert_first("Via", own.via(&names.name()));
+        message.headers.insert_first("Via", local_address.via(&names.name()));
         if matches!(method, "INVITE" | "UPDATE" | "NOTIFY") {
-            message.headers.push("Contact", own.contact());
+            message.headers.push("Contact", local_address.contact());
         }
         header::sign(&mut message, self.side, settings);
         message

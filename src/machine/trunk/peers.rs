@@ -15,7 +15,7 @@ const AVOIDED_MS: u64 = 30_000;
 /// Health and load of the peers, as one node sees them, and the passwords that it has read.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Peers {
-    known: BTreeMap<String, Health>,
+    health_by_peer: BTreeMap<String, Health>,
     /// New calls in the current second.
     began: (u64, usize),
     passwords: BTreeMap<String, Secret>,
@@ -32,7 +32,7 @@ impl Peers {
     /// The answer to our OPTIONS; `None`: there was none in time. Every answer but 503 shows that the peer works: many
     /// phone systems refuse OPTIONS and take calls.
     pub fn probed(&mut self, peer: &str, status: Option<u16>) {
-        let health = self.known.entry(peer.to_owned()).or_default();
+        let health = self.health_by_peer.entry(peer.to_owned()).or_default();
         match status {
             Some(status) if status != 503 => *health = Health { misses: 0, failed_at: None, ..*health },
             _ => health.misses = health.misses.saturating_add(1),
@@ -41,7 +41,7 @@ impl Peers {
 
     /// From [`super::Effect::Tried`].
     pub fn tried(&mut self, peer: &str, is_good: bool, now: Moment) {
-        let health = self.known.entry(peer.to_owned()).or_default();
+        let health = self.health_by_peer.entry(peer.to_owned()).or_default();
         health.failed_at = (!is_good).then_some(now);
         if is_good {
             health.misses = 0;
@@ -50,7 +50,7 @@ impl Peers {
 
     /// How many calls a peer has now.
     pub fn set_calls(&mut self, peer: &str, calls: usize) {
-        self.known.entry(peer.to_owned()).or_default().calls = calls;
+        self.health_by_peer.entry(peer.to_owned()).or_default().calls = calls;
     }
 
     /// Counts a new call.
@@ -73,7 +73,7 @@ impl Peers {
     }
 
     fn health(&self, peer: &str) -> Health {
-        self.known.get(peer).copied().unwrap_or_default()
+        self.health_by_peer.get(peer).copied().unwrap_or_default()
     }
 
     /// How many calls the trunk has now.

@@ -76,15 +76,15 @@ impl Pending {
     /// Whether this ACK or PRACK confirms it.
     pub fn is_confirmed_by(&self, request: &Message) -> bool {
         let tag = |message: &Message| message.headers.to().ok().and_then(|to| to.tag().map(str::to_owned));
-        let Ok(own) = self.message.headers.cseq() else { return false };
+        let Ok(sent_cseq) = self.message.headers.cseq() else { return false };
         let is_named = match request.headers.get("RAck") {
             Some(rack) => {
                 let mut parts = rack.split_ascii_whitespace();
                 !self.is_final()
                     && parts.next() == self.message.headers.get("RSeq")
-                    && parts.next().and_then(|number| number.parse().ok()) == Some(own.number)
+                    && parts.next().and_then(|number| number.parse().ok()) == Some(sent_cseq.number)
             }
-            None => self.is_final() && request.headers.cseq().is_ok_and(|cseq| cseq.number == own.number),
+            None => self.is_final() && request.headers.cseq().is_ok_and(|cseq| cseq.number == sent_cseq.number),
         };
         is_named && tag(&self.message) == tag(request)
     }

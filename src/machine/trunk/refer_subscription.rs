@@ -1,6 +1,6 @@
 //! The subscription that a REFER begins: it reports the progress of the transfer (RFC 3515 §2.4.4).
 
-use super::address::Own;
+use super::address::LocalAddress;
 use super::attempt::Stage;
 use super::leg::State;
 use super::sent::RequestKind;
@@ -65,7 +65,7 @@ impl Step<'_> {
         let settings = self.at.settings;
         let Some(leg) = self.leg(by) else { return };
         let mut response = served.response(status, Some(&leg.local_tag), settings);
-        response.headers.push("Contact", Own::towards(&served.peer, settings).contact());
+        response.headers.push("Contact", LocalAddress::towards(&served.peer, settings).contact());
         if let Some(seconds) = expires_s {
             response.headers.push("Expires", seconds.to_string());
         }

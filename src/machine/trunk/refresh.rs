@@ -71,8 +71,8 @@ impl Step<'_> {
 
     fn send_refresh(&mut self, no: u32, method: &str, kind: RequestKind) {
         let settings = self.at.settings;
-        let mate = self.leg(no).and_then(|leg| leg.mate);
-        let (allows, supports) = self.abilities_of(mate);
+        let peer_leg = self.leg(no).and_then(|leg| leg.mate);
+        let (allows, supports) = self.abilities_of(peer_leg);
         let names = &mut self.call.names;
         let Some(leg) = self.call.legs.iter_mut().find(|leg| leg.no == no) else { return };
         let Timer { interval_s, is_ours, is_agreed, .. } = leg.timer;

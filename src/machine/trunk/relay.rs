@@ -1,6 +1,6 @@
 //! Requests and responses in a dialog that pass from one side to the other.
 
-use super::address::Own;
+use super::address::LocalAddress;
 use super::attempt::companion;
 use super::leg::{Offer, State, Timer};
 use super::pending::Pending;
@@ -40,18 +40,18 @@ impl Step<'_> {
 
     /// The other side's BYE has the headers of this one, such as the cause.
     fn passes_bye(&mut self, no: u32, served: &Served, message: &Message) {
-        let mate = self.leg(no).and_then(|leg| leg.mate);
+        let peer_leg = self.leg(no).and_then(|leg| leg.mate);
         self.hung_up(no, served);
-        let is_up = |mate: &u32| self.call.legs.iter().any(|leg| leg.no == *mate && leg.state == State::Up);
-        if let Some(mate) = mate.filter(|mate| is_up(mate) && !self.is_awaited(*mate)) {
-            self.end_leg_after(mate, self.call.ended.unwrap_or(Reason::HungUp), Some((no, message)));
+        let is_up = |peer_leg: &u32| self.call.legs.iter().any(|leg| leg.no == *peer_leg && leg.state == State::Up);
+        if let Some(peer_leg) = peer_leg.filter(|peer_leg| is_up(peer_leg) && !self.is_awaited(*peer_leg)) {
+            self.end_leg_after(peer_leg, self.call.ended.unwrap_or(Reason::HungUp), Some((no, message)));
         }
     }
 
     fn answers_options(&mut self, no: u32, served: &Served) {
         let settings = self.at.settings;
-        let Some((tag, mate)) = self.leg(no).map(|leg| (leg.local_tag.clone(), leg.mate)) else { return };
-        let (allows, supports) = self.abilities_of(mate);
+        let Some((tag, peer_leg)) = self.leg(no).map(|leg| (leg.local_tag.clone(), leg.mate)) else { return };
+        let (allows, supports) = self.abilities_of(peer_leg);
         let mut response = served.response(200, Some(&tag), settings);
         response.headers.push("Accept", "application/sdp");
         header::abilities(&mut response, &allows, &supports);
@@ -61,15 +61,15 @@ impl Step<'_> {
     /// A re-INVITE or UPDATE (RFC 3261 §14.2, RFC 3311 §5.2).
     fn changes_session(&mut self, no: u32, mut served: Served, message: &Message) {
         let (now, settings) = (self.now(), self.at.settings);
-        let asked = Asked::by(message);
-        if asked.is_too_short(&settings.rules) {
+        let requested_timer = Asked::by(message);
+        if requested_timer.is_too_short(&settings.rules) {
             return self.answer(no, &served, 422, Some(("Min-SE", settings.rules.min_se_s.to_string())));
         }
         let clash = self.clash(no, message);
         let Some(leg) = self.leg(no) else { return };
         let standing = leg.timer.agreed().unwrap_or(settings.own_timer());
-        let agreed = asked.agree(Some(standing), &settings.rules);
-        served.timer = agreed.map(|agreed| (Timer::new(Some(agreed), settings, now), asked.is_supported));
+        let agreed = requested_timer.agree(Some(standing), &settings.rules);
+        served.timer = agreed.map(|agreed| (Timer::new(Some(agreed), settings, now), requested_timer.is_supported));
         match clash {
             Some(491) => self.answer(no, &served, 491, None),
             Some(status) => {
@@ -94,9 +94,9 @@ impl Step<'_> {
         let (now, settings) = (self.now(), self.at.settings);
         let Some(leg) = self.leg(no) else { return };
         leg.timer = served.timer.map_or_else(|| Timer::new(None, settings, now), |(timer, _)| timer);
-        let (mut response, mate) = (served.response(200, Some(&leg.local_tag), settings), leg.mate);
-        response.headers.push("Contact", Own::towards(&served.peer, settings).contact());
-        let (allows, supports) = self.abilities_of(mate);
+        let (mut response, peer_leg) = (served.response(200, Some(&leg.local_tag), settings), leg.mate);
+        response.headers.push("Contact", LocalAddress::towards(&served.peer, settings).contact());
+        let (allows, supports) = self.abilities_of(peer_leg);
         header::abilities(&mut response, &allows, &supports);
         self.answer_with(no, served, response);
     }
@@ -133,33 +133,34 @@ impl Step<'_> {
         }
     }
 
-    pub fn abilities_of(&mut self, mate: Option<u32>) -> (String, String) {
-        let mate = mate.and_then(|mate| self.leg(mate));
-        mate.map(|mate| (mate.allows.clone(), mate.supports.clone())).unwrap_or_default()
+    pub fn abilities_of(&mut self, peer_leg: Option<u32>) -> (String, String) {
+        let peer_leg = peer_leg.and_then(|peer_leg| self.leg(peer_leg));
+        peer_leg.map(|peer_leg| (peer_leg.allows.clone(), peer_leg.supports.clone())).unwrap_or_default()
     }
 
     /// Sends a request again on the other side. `rack`: for PRACK.
     fn relay(&mut self, no: u32, served: Served, message: &Message, rack: Option<String>) {
         let settings = self.at.settings;
         let method = message.method().unwrap_or_default().to_owned();
-        let Some((mate, own)) = self.leg(no).map(|leg| (leg.mate, (leg.allows.clone(), leg.supports.clone()))) else {
+        let Some((peer_leg, own)) = self.leg(no).map(|leg| (leg.mate, (leg.allows.clone(), leg.supports.clone())))
+        else {
             return;
         };
-        let crossing = self.crossing(Some(no), mate.unwrap_or_default());
+        let crossing = self.crossing(Some(no), peer_leg.unwrap_or_default());
         let names = &mut self.call.names;
-        let mate = self.call.legs.iter_mut().find(|leg| Some(leg.no) == mate);
-        let Some(mate) = mate.filter(|mate| matches!(mate.state, State::Early | State::Up)) else {
+        let peer_leg = self.call.legs.iter_mut().find(|leg| Some(leg.no) == peer_leg);
+        let Some(peer_leg) = peer_leg.filter(|peer_leg| matches!(peer_leg.state, State::Early | State::Up)) else {
             return self.answers_alone(no, &served, message);
         };
         if matches!(method.as_str(), "INVITE" | "UPDATE") && crossing.loses_media_of(message) {
             return self.answer(no, &served, 488, Some(header::no_encryption()));
         }
-        let mut forward = mate.request(&method, names, settings);
+        let mut forward = peer_leg.request(&method, names, settings);
         if matches!(method.as_str(), "INVITE" | "UPDATE") {
             header::abilities(&mut forward, &own.0, &own.1);
-            if mate.timer.is_agreed {
-                let refresher = if mate.timer.is_ours { "uac" } else { "uas" };
-                forward.headers.push("Session-Expires", format!("{};refresher={refresher}", mate.timer.interval_s));
+            if peer_leg.timer.is_agreed {
+                let refresher = if peer_leg.timer.is_ours { "uac" } else { "uas" };
+                forward.headers.push("Session-Expires", format!("{};refresher={refresher}", peer_leg.timer.interval_s));
                 forward.headers.push("Min-SE", settings.rules.min_se_s.to_string());
             }
         }
@@ -167,10 +168,10 @@ impl Step<'_> {
             forward.headers.push("RAck", rack);
         }
         crossing.pass(message, &mut forward);
-        mate.described.send(&mut forward);
-        let to = mate.no;
+        peer_leg.described.send(&mut forward);
+        let to = peer_leg.no;
         if !message.body.is_empty() && method != "INFO" {
-            mate.describes(Offer::Ours);
+            peer_leg.describes(Offer::Ours);
             if let Some(leg) = self.leg(no) {
                 leg.describes(Offer::Theirs);
             }
@@ -197,7 +198,7 @@ impl Step<'_> {
             return self.answer(no, served, 488, None);
         }
         let mut response = served.response(200, Some(&leg.local_tag), settings);
-        response.headers.push("Contact", Own::towards(&served.peer, settings).contact());
+        response.headers.push("Contact", LocalAddress::towards(&served.peer, settings).contact());
         header::abilities(&mut response, "update", "");
         own.inactive().put_into(&mut response);
         leg.described.send(&mut response);
@@ -260,7 +261,7 @@ impl Step<'_> {
         let Some(leg) = self.leg(to) else { return };
         let mut response = served.response(status, Some(&leg.local_tag), settings);
         if status < 300 && matches!(method.as_str(), "INVITE" | "UPDATE") {
-            response.headers.push("Contact", Own::towards(&leg.peer, settings).contact());
+            response.headers.push("Contact", LocalAddress::towards(&leg.peer, settings).contact());
             header::abilities(&mut response, &allows, &supports);
             if is_success {
                 // The session begins now, not with its request.
@@ -352,8 +353,8 @@ impl Step<'_> {
     /// Confirms the peer's 2xx, with the other side's answer if there is one.
     pub fn acknowledge(&mut self, no: u32, cseq: u32, answer: Option<&Message>) {
         let settings = self.at.settings;
-        let mate = self.leg(no).and_then(|leg| leg.mate);
-        let crossing = self.crossing(mate, no);
+        let peer_leg = self.leg(no).and_then(|leg| leg.mate);
+        let crossing = self.crossing(peer_leg, no);
         let names = &mut self.call.names;
         let Some(leg) = self.call.legs.iter_mut().find(|leg| leg.no == no) else { return };
         if leg.owes_ack != Some(cseq) {

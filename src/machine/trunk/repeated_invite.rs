@@ -1,6 +1,6 @@
 //! The INVITE that began the call, sent again: the caller has lost its connection, perhaps with its node.
 
-use super::address::Own;
+use super::address::LocalAddress;
 use super::leg::{Leg, State};
 use super::served::answer_to;
 use super::setup::Origin;
@@ -55,10 +55,10 @@ impl Step<'_> {
         };
         let ringing: Vec<(String, Option<u32>)> =
             legs.iter().filter(is_ringing).map(|leg| (leg.local_tag.clone(), leg.mate)).collect();
-        for (tag, mate) in ringing {
-            let (allows, supports) = self.abilities_of(mate);
+        for (tag, peer_leg) in ringing {
+            let (allows, supports) = self.abilities_of(peer_leg);
             let mut response = served.response(180, Some(&tag), settings);
-            response.headers.push("Contact", Own::towards(&served.peer, settings).contact());
+            response.headers.push("Contact", LocalAddress::towards(&served.peer, settings).contact());
             header::abilities(&mut response, &allows, &supports);
             self.effects.push(served.respond(response));
         }

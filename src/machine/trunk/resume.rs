@@ -116,8 +116,9 @@ impl Step<'_> {
     /// sent again until its time is over. An ACK is sent again if the peer repeats its 2xx.
     pub fn undelivered(&mut self, message: &Message) {
         let retry_at = self.now().after_ms(RETRY_MS);
-        let is_it =
-            |own: &Message| own.method() == message.method() && own.headers.get("Via") == message.headers.get("Via");
+        let is_it = |candidate: &Message| {
+            candidate.method() == message.method() && candidate.headers.get("Via") == message.headers.get("Via")
+        };
         if let Some(at) = self.call.attempts.iter().position(|attempt| is_it(&attempt.invite)) {
             return self.attempt_undelivered(at);
         }

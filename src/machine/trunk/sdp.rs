@@ -64,12 +64,12 @@ impl Description {
 
     /// A stream that can only be encrypted is disabled, because it has no key any more (RFC 3264 §5.1).
     fn without_keys(&self) -> Option<Self> {
-        let kept = self.lines().filter(|line| !is_key(line) && !begins(line, &ALTERNATIVES));
-        let kept = kept.map(|line| match Stream::read(line).filter(Stream::is_encrypted) {
+        let retained = self.lines().filter(|line| !is_key(line) && !begins(line, &ALTERNATIVES));
+        let retained = retained.map(|line| match Stream::read(line).filter(Stream::is_encrypted) {
             Some(stream) => stream.disabled(),
             None => line.to_owned(),
         });
-        self.has_key().then(|| Self(kept.collect()))
+        self.has_key().then(|| Self(retained.collect()))
     }
 
     /// Whether its author wants to receive no media (RFC 3264 §8.4).

@@ -105,11 +105,11 @@ impl Step<'_> {
         let uri = match &setup.exact {
             Some(exact) => dialled_target(&exact.target, peer, settings),
             None => {
-                let asked = Uri::parse(&setup.asked).ok()?;
-                let (user, from) = (subscriber(&asked), (called_as.0.as_str(), called_as.1));
-                let number = emergency::number(&asked.user, settings).unwrap_or(user);
+                let requested = Uri::parse(&setup.asked).ok()?;
+                let (user, from) = (subscriber(&requested), (called_as.0.as_str(), called_as.1));
+                let number = emergency::number(&requested.user, settings).unwrap_or(user);
                 peer_uri(&called(&number, from, peer, settings)?, peer)
-                    + &Parties { from, to: peer, settings }.mailbox(&asked)
+                    + &Parties { from, to: peer, settings }.mailbox(&requested)
             }
         };
         let crossing = Crossing::new(caller_at, (name, peer.side.into()), settings);
@@ -202,18 +202,18 @@ impl Step<'_> {
     }
 
     /// The caller's dialog with one phone that rings or answers.
-    fn mate_of(&mut self, no: u32) -> Option<u32> {
-        if let Some(mate) = self.leg(no)?.mate {
-            return Some(mate);
+    fn peer_leg_of(&mut self, no: u32) -> Option<u32> {
+        if let Some(peer_leg) = self.leg(no)?.mate {
+            return Some(peer_leg);
         }
         let setup = self.call.setup.as_ref()?;
         let Origin::Invite { served, .. } = &setup.origin else { return None };
-        let (mate, tag) = (self.call.names.number(), self.call.names.name());
+        let (peer_leg, tag) = (self.call.names.number(), self.call.names.name());
         let peer = (served.peer.as_str(), served.side);
-        let leg = Leg { mate: Some(no), ..Leg::of_caller(mate, peer, &setup.invite, tag, self.at.now) };
+        let leg = Leg { mate: Some(no), ..Leg::of_caller(peer_leg, peer, &setup.invite, tag, self.at.now) };
         self.call.legs.push(leg);
-        self.leg(no)?.mate = Some(mate);
-        Some(mate)
+        self.leg(no)?.mate = Some(peer_leg);
+        Some(peer_leg)
     }
 
     /// A phone rings, or sends an announcement. Each phone has a dialog of its own on both sides.
@@ -232,10 +232,10 @@ impl Step<'_> {
         if !is_reliable(message) && self.call.setup.as_ref().is_some_and(|setup| is_reliable(&setup.invite)) {
             return;
         }
-        if let Some(mate) = self.mate_of(no)
+        if let Some(peer_leg) = self.peer_leg_of(no)
             && let Some(Origin::Invite { served, .. }) = self.call.setup.as_ref().map(|setup| setup.origin.clone())
         {
-            self.pass_back(mate, &served, message, (no, cseq));
+            self.pass_back(peer_leg, &served, message, (no, cseq));
         }
     }
 
@@ -244,8 +244,8 @@ impl Step<'_> {
         let now = self.now();
         let is_first = self.call.attempts[at].is_live();
         let cseq = self.call.attempts[at].cseq();
-        let known = self.call.legs.iter().find(|leg| leg.owns(message));
-        if known.is_some_and(|leg| leg.state != State::Early) {
+        let existing = self.call.legs.iter().find(|leg| leg.owns(message));
+        if existing.is_some_and(|leg| leg.state != State::Early) {
             return self.acknowledge_again(message);
         }
         let no = self.leg_of(at, message);
@@ -261,19 +261,19 @@ impl Step<'_> {
         (attempt.stage, attempt.until) = (Stage::Answered, timeout_at(now));
         let peer = attempt.peer.clone();
         self.effects.push(Effect::Tried { peer, is_good: true });
-        let mate = self.mate_of(no);
+        let peer_leg = self.peer_leg_of(no);
         let Some(setup) = self.call.setup.take() else { return };
         // The others ring no longer. If one of them has answered at the same time, its 2xx follows.
-        self.drop_legs(|leg| leg.state == State::Early && Some(leg.no) != mate);
-        match (setup.origin, mate) {
-            (Origin::Invite { served, .. }, Some(mate)) => {
-                if let Some(leg) = self.leg(mate) {
+        self.drop_legs(|leg| leg.state == State::Early && Some(leg.no) != peer_leg);
+        match (setup.origin, peer_leg) {
+            (Origin::Invite { served, .. }, Some(peer_leg)) => {
+                if let Some(leg) = self.leg(peer_leg) {
                     leg.state = State::Up;
                 }
                 if served.side == Side::Phones {
                     self.effects.push(answered_in_lync(&served.peer, &setup.invite));
                 }
-                self.pass_back(mate, &served, message, (no, cseq));
+                self.pass_back(peer_leg, &served, message, (no, cseq));
             }
             (Origin::Refer { by, with }, _) => self.join(by, with, no, message),
             (Origin::Invite { .. }, None) => {}
@@ -316,7 +316,8 @@ impl Step<'_> {
         let named = peer_at(uri, settings);
         let is_emergency = self.is_emergency() || emergency::number(&uri.user, settings).is_some();
         // Our own address stands for the side that a peer reaches through us.
-        let is_ours = [&settings.tcp, &settings.tls].iter().any(|own| !own.is_empty() && host_of(own) == uri.host);
+        let is_ours =
+            [&settings.tcp, &settings.tls].iter().any(|local| !local.is_empty() && host_of(local) == uri.host);
         let side = match named {
             Some(peer) => Side::from(peer.side),
             None if is_ours => by.other(),
@@ -413,6 +414,6 @@ impl Step<'_> {
     }
 }
 
-fn host_of(own: &str) -> String {
-    own.rsplit_once(':').map_or(own, |(host, _)| host).to_ascii_lowercase()
+fn host_of(local: &str) -> String {
+    local.rsplit_once(':').map_or(local, |(host, _)| host).to_ascii_lowercase()
 }

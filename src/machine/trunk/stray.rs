@@ -1,6 +1,6 @@
 //! Requests that belong to no call, and our own OPTIONS.
 
-use super::address::{Own, hop, host_text};
+use super::address::{LocalAddress, hop, host_text};
 use super::{Outgoing, Settings, Side, header};
 use crate::sip::{Message, reason_of, transaction};
 
@@ -47,16 +47,16 @@ pub fn stray(request: &Message, is_serving: bool, settings: &Settings) -> Option
 /// An OPTIONS that asks a peer whether it is there. `seed`: never used before, without blanks. `None`: no such peer.
 pub fn probe(peer: &str, seed: &str, settings: &Settings) -> Option<Outgoing> {
     let address = &settings.trunk.peer(peer)?.address;
-    let own = Own::towards(peer, settings);
+    let local = LocalAddress::towards(peer, settings);
     let host = host_text(&address.host);
     let mut message = Message::request("OPTIONS", format!("sip:{host}:{}", address.port));
-    message.headers.push("Via", own.via(seed));
+    message.headers.push("Via", local.via(seed));
     message.headers.push("Max-Forwards", "70");
-    message.headers.push("From", format!("<sip:{}>;tag={seed}", own.host()));
+    message.headers.push("From", format!("<sip:{}>;tag={seed}", local.host()));
     message.headers.push("To", format!("<sip:{host}:{}>", address.port));
     message.headers.push("Call-ID", seed);
     message.headers.push("CSeq", "1 OPTIONS");
-    message.headers.push("Contact", own.contact());
+    message.headers.push("Contact", local.contact());
     message.headers.push("Accept", "application/sdp");
     header::sign(&mut message, Side::from(settings.trunk.peer(peer)?.side), settings);
     Some(Outgoing { hop: hop(&message, peer, settings), peer: peer.to_owned(), message })

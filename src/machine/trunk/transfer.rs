@@ -254,7 +254,8 @@ impl Step<'_> {
     /// Ends the transfer of a leg that has hung up, or continues one that had to wait.
     pub fn drop_lost_transfer(&mut self) {
         // The party that asked has gone before its ACK could pass.
-        let is_left = |leg: &&Leg| leg.mate.is_some_and(|mate| self.up(mate).is_none()) && self.is_awaited(leg.no);
+        let is_left =
+            |leg: &&Leg| leg.mate.is_some_and(|peer_leg| self.up(peer_leg).is_none()) && self.is_awaited(leg.no);
         let owed = self.call.legs.iter().filter(is_left).find_map(|leg| Some((leg.no, leg.owes_ack?)));
         if let Some((no, cseq)) = owed {
             self.acknowledge(no, cseq, None);

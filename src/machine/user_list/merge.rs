@@ -311,8 +311,8 @@ mod tests {
             let users: BTreeSet<String> = valid.map(|entry| user_key(&entry.appearance)).collect();
             let served: BTreeSet<String> = merged.entries.iter().map(|entry| user_key(&entry.appearance)).collect();
             prop_assert_eq!(users, served);
-            let directory = Directory::new(merged.entries.iter().map(|entry| entry.appearance.clone()));
-            prop_assert!(directory.is_ok(), "{:?}", directory.err());
+            let user_list = Directory::new(merged.entries.iter().map(|entry| entry.appearance.clone()));
+            prop_assert!(user_list.is_ok(), "{:?}", user_list.err());
         }
     }
 }

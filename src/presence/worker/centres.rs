@@ -29,7 +29,7 @@ impl Worker<'_> {
         }
         let Some(member) = self.people.get_mut(&address) else { return };
         // A person with two phones has two accounts. The first one counts.
-        if member.centre.as_ref().is_some_and(|(known, ..)| *known != phone) {
+        if member.centre.as_ref().is_some_and(|(existing, ..)| *existing != phone) {
             return;
         }
         match news {
@@ -40,17 +40,17 @@ impl Worker<'_> {
                 member.take(Input::NotSet { status });
             }
         }
-        self.look(&address);
+        self.refresh(&address);
     }
 
     /// Finds the statuses of the rules file that no contact centre has. The built-in rules name some that a site may lack.
     pub(super) fn check_statuses(&mut self) {
-        let Some(known) =
+        let Some(existing) =
             self.setup.board.statuses(self.setup.centres.len()).filter(|_| self.setup.rules.path().is_some())
         else {
             return;
         };
-        let unknown: BTreeSet<Arc<str>> = self.rules.statuses_beyond(&known).map(Arc::from).collect();
+        let unknown: BTreeSet<Arc<str>> = self.rules.statuses_beyond(&existing).map(Arc::from).collect();
         for status in unknown.difference(&self.notices.unknown_statuses) {
             warn!(%status, "the rules of presence name a status that the contact centre does not have");
         }
@@ -58,7 +58,7 @@ impl Worker<'_> {
     }
 
     /// The list of users has changed, or is read for the first time.
-    pub(super) fn read_directory(&mut self) {
+    pub(super) fn read_user_list(&mut self) {
         self.directory = (self.setup.directory)();
         self.phones.clear();
         if self.setup.centres.is_empty() {
@@ -81,7 +81,7 @@ impl Worker<'_> {
                 changed.push(address.clone());
             }
         }
-        changed.iter().for_each(|address| self.look(address));
+        changed.iter().for_each(|address| self.refresh(address));
         for system in &self.setup.centres {
             (self.setup.ask_centre)(system, CentreAsk::Follow);
         }

@@ -9,7 +9,7 @@ use super::Worker;
 use crate::cti::centre::CentreAsk;
 use crate::machine::presence::sync::{Context, Effect, Input};
 use crate::presence::person::{Step, remove, store};
-use crate::presence::pool_entry::Known;
+use crate::presence::pool_entry::PoolRole;
 use crate::store::CommitRefused;
 
 /// Consecutive commits of one person that may fail before the worker restarts.
@@ -88,7 +88,7 @@ impl Worker<'_> {
         (member.version, member.is_own, member.failed_commits) = (version, true, 0);
         let (sip, phone) = (member.record.sip.clone(), member.centre.as_ref().map(|(phone, ..)| phone.clone()));
         let entry = at.map(|at| &mut self.pool_entries[at]);
-        let mut entry = entry.filter(|entry| entry.known_as(&sip) == Some(Known::Followed));
+        let mut entry = entry.filter(|entry| entry.role_of(&sip) == Some(PoolRole::Followed));
         let before = member.states.replace(states.clone());
         if let Some(entry) = entry.as_mut().filter(|_| before.as_ref() != Some(&states)) {
             if before.and_then(|before| before.call) != states.call {

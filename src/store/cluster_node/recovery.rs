@@ -23,8 +23,8 @@ pub async fn recover(folder: &Path, survey: &Survey) -> Result<(u64, PathBuf), R
 
 impl Survey {
     pub fn name(&self) -> String {
-        let own = self.0.voters.get(&self.0.identity.node_id);
-        own.map_or_else(|| format!("node {}", self.0.identity.node_id), |voter| voter.name.clone())
+        let local_voter = self.0.voters.get(&self.0.identity.node_id);
+        local_voter.map_or_else(|| format!("node {}", self.0.identity.node_id), |voter| voter.name.clone())
     }
 
     pub fn epoch(&self) -> u64 {

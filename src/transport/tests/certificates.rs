@@ -89,12 +89,12 @@ impl Authority {
 
 /// Files in a temporary directory, which is removed on drop.
 pub struct Files {
-    directory: TempDir,
+    folder: TempDir,
 }
 
 impl Files {
     pub fn new((certificate, key): (String, String), authorities: &str) -> Self {
-        let files = Self { directory: tempfile::tempdir().unwrap() };
+        let files = Self { folder: tempfile::tempdir().unwrap() };
         files.write("certificate.pem", &certificate);
         files.write("key.pem", &key);
         files.write("authorities.pem", authorities);
@@ -102,7 +102,7 @@ impl Files {
     }
 
     pub fn path(&self, name: &str) -> PathBuf {
-        self.directory.path().join(name)
+        self.folder.path().join(name)
     }
 
     pub fn write(&self, name: &str, text: &str) {

@@ -71,7 +71,7 @@ async fn store(state: &PhoneState, owner: &Owner, checked: Account, hash: String
     let (backend, next) = (node.phone()?, local_account(&Account { password: hash.clone(), ..checked.clone() }));
     let announce = {
         let (id, next) = (owner.sign_in.clone(), next.clone());
-        move |phone: &mut PersonalPhone| phone.change_sign_in(&id, |own| own.next_account = Some(next.clone()))
+        move |phone: &mut PersonalPhone| phone.change_sign_in(&id, |stored| stored.next_account = Some(next.clone()))
     };
     backend.change(owner.user.clone(), Box::new(announce)).await?;
 
@@ -82,7 +82,7 @@ async fn store(state: &PhoneState, owner: &Owner, checked: Account, hash: String
 
     let id = owner.sign_in.clone();
     let settle = move |phone: &mut PersonalPhone| {
-        phone.change_sign_in(&id, |own| (own.account, own.next_account) = (next.clone(), None));
+        phone.change_sign_in(&id, |stored| (stored.account, stored.next_account) = (next.clone(), None));
     };
     // Err: the password has changed all the same. Only a node of an older version asks for it again.
     let _ = backend.change(owner.user.clone(), Box::new(settle)).await;

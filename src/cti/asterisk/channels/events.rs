@@ -107,9 +107,9 @@ impl Channels {
         if *channel.number != *number {
             (channel.number, channel.alias) = (number.into(), None);
         }
-        for (known, field) in [(&mut channel.connected, "ConnectedLineNum"), (&mut channel.linked, "Linkedid")] {
-            if **known != *given(block.get(field)) {
-                *known = given(block.get(field)).into();
+        for (current, field) in [(&mut channel.connected, "ConnectedLineNum"), (&mut channel.linked, "Linkedid")] {
+            if **current != *given(block.get(field)) {
+                *current = given(block.get(field)).into();
             }
         }
         let stage = Stage::of(block.get("ChannelState"));
@@ -215,8 +215,8 @@ impl Channels {
                 first.presentation = Presentation::Withheld;
             }
         }
-        if let Some(Channel { dial: Some(dial), alias: known, .. }) = self.all.get_mut(called_id) {
-            (dial.dialled_as, *known) = (dialled_as, alias);
+        if let Some(Channel { dial: Some(dial), alias: current, .. }) = self.all.get_mut(called_id) {
+            (dial.dialled_as, *current) = (dialled_as, alias);
         }
         if let Some(route) = self.route_mut(caller_id) {
             route.reaches(Progress::Answered);

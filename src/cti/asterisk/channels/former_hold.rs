@@ -21,17 +21,17 @@ impl Channels {
 
     /// The channel enters a bridge. If it was parked, the one that waits for it is alone from now on.
     pub(super) fn unpark(&mut self, id: &str, now: Moment) {
-        let waiting = self.get(id).and_then(|parked| self.held_with(parked)).map(|own| own.id.clone());
+        let waiting = self.get(id).and_then(|parked| self.held_with(parked)).map(|channel| channel.id.clone());
         if self.parked.remove(id)
-            && let Some(own) = waiting.and_then(|own| self.all.get_mut(&own))
+            && let Some(channel) = waiting.and_then(|channel| self.all.get_mut(&channel))
         {
-            own.moved_at = Some(now);
+            channel.moved_at = Some(now);
         }
     }
 
     /// The channel that is parked for this one.
-    pub fn parked_by(&self, own: &Channel) -> Option<&Channel> {
-        self.parked.iter().filter_map(|id| self.all.get(id)).find(|parked| waits_for(own, parked))
+    pub fn parked_by(&self, channel: &Channel) -> Option<&Channel> {
+        self.parked.iter().filter_map(|id| self.all.get(id)).find(|parked| waits_for(channel, parked))
     }
 
     /// The other end of such a call.
@@ -39,14 +39,17 @@ impl Channels {
         if !self.parked.contains(&channel.id) {
             return self.parked_by(channel);
         }
-        self.all.values().filter(|own| waits_for(own, channel)).min_by_key(|own| &own.id)
+        self.all
+            .values()
+            .filter(|device_channel| waits_for(device_channel, channel))
+            .min_by_key(|device_channel| &device_channel.id)
     }
 }
 
-fn waits_for(own: &Channel, parked: &Channel) -> bool {
-    own.id != parked.id
-        && own.is_party()
-        && own.stage == Stage::Up
-        && own.bridge.is_none()
-        && own.linked == parked.linked
+fn waits_for(channel: &Channel, parked: &Channel) -> bool {
+    channel.id != parked.id
+        && channel.is_party()
+        && channel.stage == Stage::Up
+        && channel.bridge.is_none()
+        && channel.linked == parked.linked
 }

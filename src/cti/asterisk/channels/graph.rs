@@ -42,10 +42,10 @@ impl<'a> Reach<'a> {
 impl Channels {
     /// The ends of this channel's call. A ringing channel reaches its caller, but a caller does not reach ringing
     /// channels.
-    pub fn reach<'a>(&'a self, own: &'a Channel) -> Reach<'a> {
+    pub fn reach<'a>(&'a self, device_channel: &'a Channel) -> Reach<'a> {
         let mut reach = Reach::default();
-        let mut visited = HashSet::from([&*own.id]);
-        let mut open = vec![own];
+        let mut visited = HashSet::from([&*device_channel.id]);
+        let mut open = vec![device_channel];
         while let Some(channel) = open.pop() {
             reach.has_room |= self.bridge_kind(channel) == Some(BridgeKind::Room);
             let mut neighbours = self.connected_with(channel).peekable();

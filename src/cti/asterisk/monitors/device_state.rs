@@ -76,7 +76,7 @@ impl Monitors {
     pub fn messages(&self, mailbox: &str, new: &str, outputs: &mut Vec<Output>) {
         let on = !matches!(new, "" | "0");
         for (device, monitor) in &self.all {
-            if monitor.endpoint.mailboxes.iter().any(|own| own == mailbox) {
+            if monitor.endpoint.mailboxes.iter().any(|candidate| candidate == mailbox) {
                 monitor.report(&EventBody::MessageWaiting { device: DeviceRef::device(&**device), on }, outputs);
             }
         }

@@ -22,13 +22,19 @@ impl Planner<'_> {
         let (leg, _) = self.leg(call)?;
         let rings = |channel: &&Channel| channel.stage < Stage::Up && channel.dial_is(DialState::Pending);
         let ringing = self.preferred(self.channels_of(call).filter(rings).collect())?;
-        let (own, by_asterisk) = match (leg.call.local, ringing) {
-            (LocalState::Alerting, Some(own)) => (own, fallback(self.pick_up(&leg, own, &call.device))?),
-            (LocalState::Initiated, Some(own)) => (own, Err(Failure::request_incompatible_with_device().into())),
+        let (device_channel, by_asterisk) = match (leg.call.local, ringing) {
+            (LocalState::Alerting, Some(device_channel)) => {
+                (device_channel, fallback(self.pick_up(&leg, device_channel, &call.device))?)
+            }
+            (LocalState::Initiated, Some(device_channel)) => {
+                (device_channel, Err(Failure::request_incompatible_with_device().into()))
+            }
             _ => return Err(Failure::no_call_to_answer().into()),
         };
-        let answer = match self.obeys(own)? {
-            true => vec![Step::Command(notify(own, "talk"), Goal::Up(own.id.clone()), by_asterisk)],
+        let answer = match self.obeys(device_channel)? {
+            true => {
+                vec![Step::Command(notify(device_channel, "talk"), Goal::Up(device_channel.id.clone()), by_asterisk)]
+            }
             false => by_asterisk?,
         };
         let mut steps = Vec::new();
@@ -40,17 +46,21 @@ impl Planner<'_> {
         Ok([steps, answer].concat())
     }
 
-    fn pick_up(&self, leg: &Leg, own: &Channel, device: &str) -> Steps {
+    fn pick_up(&self, leg: &Leg, channel: &Channel, device: &str) -> Steps {
         self.allowed(SideEffect::Answer)?;
         self.loaded(Module::Pickup)?;
-        let originate = self.call_phone(device, Some(own), true)?;
-        Ok(second_call(originate.with("Application", "PickupChan").with("Data", &own.name), own, &leg.call.calling))
+        let originate = self.call_phone(device, Some(channel), true)?;
+        Ok(second_call(
+            originate.with("Application", "PickupChan").with("Data", &channel.name),
+            channel,
+            &leg.call.calling,
+        ))
     }
 }
 
-/// Completes a call to the phone of `own` that takes the place of that channel. `shown`: the other party.
-pub(super) fn second_call(originate: Action, own: &Channel, shown: &DeviceRef) -> Vec<Step> {
-    let id: ChannelId = replacement_id(&own.id).into();
+/// Completes a call to the phone of `channel` that takes the place of that channel. `shown`: the other party.
+pub(super) fn second_call(originate: Action, channel: &Channel, shown: &DeviceRef) -> Vec<Step> {
+    let id: ChannelId = replacement_id(&channel.id).into();
     let mut originate = originate.with("Timeout", &STEP_TIMEOUT_MS.to_string()).with("ChannelId", &id);
     if let Some(number) = shown.as_device() {
         originate = originate.with("Variable", &format!("CONNECTEDLINE(num,i)={number}"));

@@ -66,38 +66,43 @@ impl<'a> Planner<'a> {
     }
 
     pub(super) fn clear(&self, call: &ConnectionId) -> Steps {
-        let (leg, own) = self.leg(call)?;
+        let (leg, channel) = self.leg(call)?;
         if leg.call.local == LocalState::Alerting {
             // With the cause "busy", the caller's dial plan continues as if the phone had refused.
             return Ok(end(self.channels_of(call), USER_BUSY));
         }
         let steps = end(self.channels_of(call), NORMAL_CLEARING);
-        if own.dialled.is_some() || !self.is_queue_member(own)? {
+        if channel.dialled.is_some() || !self.is_queue_member(channel)? {
             return Ok(steps);
         }
         // A queue does not notice the action `Hangup`, and would log that the caller has hung up.
-        let (writes, originate) =
-            local_pair(&hang_up_id(&own.id), ("SoftHangup", &own.name), "brief", &[("Answer", ""), ("Wait", "2")]);
-        Ok(vec![Step::Try(writes), Step::Command(originate, Goal::Ended(own.id.clone()), Ok(steps))])
+        let (writes, originate) = local_pair(
+            &hang_up_id(&channel.id),
+            ("SoftHangup", &channel.name),
+            "brief",
+            &[("Answer", ""), ("Wait", "2")],
+        );
+        Ok(vec![Step::Try(writes), Step::Command(originate, Goal::Ended(channel.id.clone()), Ok(steps))])
     }
 
     /// Whether a queue has called this channel directly, without a Local pair.
-    pub(super) fn is_queue_member(&self, own: &Channel) -> Planned<bool> {
-        Ok(self.ask([read_on(&own.id, "CHANNEL(appname)")])? == ["AppQueue"])
+    pub(super) fn is_queue_member(&self, channel: &Channel) -> Planned<bool> {
+        Ok(self.ask([read_on(&channel.id, "CHANNEL(appname)")])? == ["AppQueue"])
     }
 
     /// Only the host of a conference ends it for all. In every other call the phone could only leave.
     pub(super) fn clear_all(&self, call: &ConnectionId) -> Steps {
-        let (_, own) = self.leg(call)?;
-        let reach = self.channels.reach(own);
-        let is_host = !reach.has_room && self.channels.bridged_with(own).any(|member| is_join_of(&own.id, &member.id));
+        let (_, channel) = self.leg(call)?;
+        let reach = self.channels.reach(channel);
+        let is_host =
+            !reach.has_room && self.channels.bridged_with(channel).any(|member| is_join_of(&channel.id, &member.id));
         let others = reach.parties().filter(|_| is_host).map(|party| hang_up(&party.id, NORMAL_CLEARING));
         Ok([vec![Step::Try(others.collect())], self.clear(call)?].concat())
     }
 
     /// Plays the digits to the other party. An application gets them as if the channel's party had pressed them.
     pub(super) fn digits(&self, call: &ConnectionId, characters: &str) -> Steps {
-        let (leg, own) = self.leg(call)?;
+        let (leg, device_channel) = self.leg(call)?;
         if leg.call.local != LocalState::Connected {
             return Err(Failure::invalid_connection_state().into());
         }
@@ -105,11 +110,11 @@ impl<'a> Planner<'a> {
         if characters.is_empty() || characters.len() > DIGITS_MAX || !characters.chars().all(is_digit) {
             return Err(Failure::invalid_parameter_value().into());
         }
-        let reach = self.channels.reach(own);
+        let reach = self.channels.reach(device_channel);
         let (channel, is_received) = match reach.ends[..] {
             [End::Party(far)] if !reach.has_room => (far, false),
             [End::DialPlan(channel)] => (channel, true),
-            _ => (own, true),
+            _ => (device_channel, true),
         };
         let play = |digit: char| {
             let play =

@@ -74,19 +74,19 @@ impl<'a> Planner<'a> {
 
     /// Whether the phone of this channel answers, holds and resumes on a NOTIFY inside the call. A phone without
     /// support may end the call instead, so an unknown phone does not count.
-    pub(super) fn obeys(&self, own: &Channel) -> Planned<bool> {
+    pub(super) fn obeys(&self, channel: &Channel) -> Planned<bool> {
         if self.link.talk_events != TalkEvents::Auto || self.missing.contains(&Module::Notify) {
             return Ok(self.contact_obeys("", ""));
         }
-        let device = own.device().ok_or_else(Failure::invalid_connection_id)?;
-        let [events, user_agent] = self.ask([read_on(&own.id, ALLOW_EVENTS), read_on(&own.id, USER_AGENT)])?;
+        let device = channel.device().ok_or_else(Failure::invalid_connection_id)?;
+        let [events, user_agent] = self.ask([read_on(&channel.id, ALLOW_EVENTS), read_on(&channel.id, USER_AGENT)])?;
         if !events.is_empty() {
             return Ok(allows_talk(events));
         }
         if !user_agent.is_empty() {
             return Ok(self.contact_obeys(device, user_agent));
         }
-        Ok(self.contact_of(own)?.is_some_and(|contact| self.contact_obeys(device, contact.user_agent)))
+        Ok(self.contact_of(channel)?.is_some_and(|contact| self.contact_obeys(device, contact.user_agent)))
     }
 
     pub fn contact_obeys(&self, device: &str, user_agent: &str) -> bool {

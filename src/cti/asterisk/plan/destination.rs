@@ -28,9 +28,9 @@ impl<'a> Planner<'a> {
     }
 
     /// The context that the phone's own key would use for this call: the one in `variable`, if that is set.
-    pub(super) fn context_of_call(&self, own: &Channel, variable: &str) -> Planned<&'a str> {
-        let device = own.device().ok_or_else(Failure::invalid_connection_id)?;
-        let [context, _] = self.ask([read_on(&own.id, variable), setting(device, "context")])?;
+    pub(super) fn context_of_call(&self, channel: &Channel, variable: &str) -> Planned<&'a str> {
+        let device = channel.device().ok_or_else(Failure::invalid_connection_id)?;
+        let [context, _] = self.ask([read_on(&channel.id, variable), setting(device, "context")])?;
         if context.is_empty() || self.link.context_for_all().is_some() { self.context(device) } else { Ok(context) }
     }
 

@@ -21,34 +21,34 @@ const WAIT: (&str, &str) = ("Wait", "86400");
 
 impl Planner<'_> {
     pub(super) fn hold(&self, call: &ConnectionId) -> Steps {
-        let (leg, own) = self.leg(call)?;
-        if leg.call.local != LocalState::Connected || own.stage != Stage::Up {
+        let (leg, channel) = self.leg(call)?;
+        if leg.call.local != LocalState::Connected || channel.stage != Stage::Up {
             return Err(Failure::invalid_connection_state().into());
         }
-        self.settled(own)?;
-        if !self.obeys(own)? {
-            return self.hold_in_asterisk(own, &call.device);
+        self.settled(channel)?;
+        if !self.obeys(channel)? {
+            return self.hold_in_asterisk(channel, &call.device);
         }
-        let by_asterisk = fallback(self.hold_in_asterisk(own, &call.device))?;
-        Ok(vec![Step::Command(notify(own, "hold"), Goal::Held(own.id.clone()), by_asterisk)])
+        let by_asterisk = fallback(self.hold_in_asterisk(channel, &call.device))?;
+        Ok(vec![Step::Command(notify(channel, "hold"), Goal::Held(channel.id.clone()), by_asterisk)])
     }
 
-    fn hold_in_asterisk(&self, own: &Channel, device: &str) -> Steps {
+    fn hold_in_asterisk(&self, channel: &Channel, device: &str) -> Steps {
         self.loaded(Module::Mute)?;
-        let id: ChannelId = hold_id(&own.id).into();
-        let reach = self.channels.reach(own);
+        let id: ChannelId = hold_id(&channel.id).into();
+        let reach = self.channels.reach(channel);
         // In a conference the others go on talking, and an application needs no music.
         let can_play = self.loaded(Module::BridgeAdd).and(self.loaded(Module::Music)).is_ok();
         let listener = match reach.ends[..] {
             [End::Party(far)] if !reach.has_room && can_play => Some(far),
             _ => None,
         };
-        let (writes, originate, goal) = if let Some(listener) = listener.filter(|_| own.bridge.is_some()) {
+        let (writes, originate, goal) = if let Some(listener) = listener.filter(|_| channel.bridge.is_some()) {
             let classes = self.ask([read_on(&listener.id, "CHANNEL(musicclass)"), setting(device, "moh_suggest")])?;
             let class = classes.into_iter().find(|class| is_plain(class)).unwrap_or_default();
             // `MusicOnHold` returns at once if the class has no music.
             let music = [("Answer", ""), ("MusicOnHold", "${LYNCPIN_MUSIC}"), WAIT];
-            let (writes, originate) = local_pair(&id, ("BridgeAdd", &own.name), "music", &music);
+            let (writes, originate) = local_pair(&id, ("BridgeAdd", &channel.name), "music", &music);
             // As the first party of each pair in the bridge, it takes their call records with it.
             let originate = originate.with("Variable", "CDR_PROP(party_a)=1");
             (writes, originate.with("Variable", &format!("_LYNCPIN_MUSIC={class}")), Goal::Bridged(id.clone()))
@@ -58,8 +58,8 @@ impl Planner<'_> {
         };
         Ok(vec![
             Step::Send(writes),
-            Step::OnFailure(vec![hang_up(&id, NORMAL_CLEARING), mute(&own.id, false)]),
-            Step::Send(vec![mute(&own.id, true), originate]),
+            Step::OnFailure(vec![hang_up(&id, NORMAL_CLEARING), mute(&channel.id, false)]),
+            Step::Send(vec![mute(&channel.id, true), originate]),
             Step::Until(Goal::Begun(id)),
             Step::Until(goal),
             Step::OnFailure(Vec::new()),
@@ -67,15 +67,19 @@ impl Planner<'_> {
     }
 
     /// Ends the hold that Asterisk makes for this channel, if there is one.
-    pub(super) fn release(&self, own: &Channel) -> Vec<Step> {
-        if let Some(parked) = self.channels.parked_by(own) {
-            let parted = [own, parked].map(|channel| set_on(&channel.id, "LYNCPIN_HELD", ""));
-            let together = Goal::Together(own.id.clone(), parked.id.clone());
-            return vec![Step::Try(parted.into()), Step::Send(vec![bridge(parked, own)]), Step::Until(together)];
+    pub(super) fn release(&self, device_channel: &Channel) -> Vec<Step> {
+        if let Some(parked) = self.channels.parked_by(device_channel) {
+            let parted = [device_channel, parked].map(|channel| set_on(&channel.id, "LYNCPIN_HELD", ""));
+            let together = Goal::Together(device_channel.id.clone(), parked.id.clone());
+            return vec![
+                Step::Try(parted.into()),
+                Step::Send(vec![bridge(parked, device_channel)]),
+                Step::Until(together),
+            ];
         }
-        let Some(hold) = self.channels.hold_of(own) else { return Vec::new() };
+        let Some(hold) = self.channels.hold_of(device_channel) else { return Vec::new() };
         vec![
-            Step::Try(vec![hang_up(&hold.id, NORMAL_CLEARING), mute(&own.id, false)]),
+            Step::Try(vec![hang_up(&hold.id, NORMAL_CLEARING), mute(&device_channel.id, false)]),
             // The next hold has the same ids.
             Step::Until(Goal::Ended(hold.id.clone())),
             Step::Until(Goal::Ended(second_half(&hold.id).into())),
@@ -84,16 +88,16 @@ impl Planner<'_> {
 
     /// `follows_clear`: the phone's other call ends first. Many phones then resume this one by themselves.
     pub(super) fn retrieve(&self, call: &ConnectionId, follows_clear: bool) -> Steps {
-        let (leg, own) = self.leg(call)?;
+        let (leg, channel) = self.leg(call)?;
         if leg.call.local != LocalState::Hold {
             return Err(Failure::no_held_call().into());
         }
-        let mut steps = self.release(own);
-        if own.is_held {
+        let mut steps = self.release(channel);
+        if channel.is_held {
             let (resumed, by_asterisk) =
-                (Goal::Resumed(own.id.clone()), fallback(self.replace_held(&leg, own, &call.device))?);
-            match self.obeys(own)? {
-                true => steps.push(Step::Command(notify(own, "talk"), resumed, by_asterisk)),
+                (Goal::Resumed(channel.id.clone()), fallback(self.replace_held(&leg, channel, &call.device))?);
+            match self.obeys(channel)? {
+                true => steps.push(Step::Command(notify(channel, "talk"), resumed, by_asterisk)),
                 false if follows_clear => steps.push(Step::AwaitPhone(resumed, by_asterisk)),
                 false => steps.extend(by_asterisk?),
             }
@@ -102,14 +106,15 @@ impl Planner<'_> {
     }
 
     /// Only the phone can end its own hold. So a second call joins the bridge, and the held channel ends.
-    fn replace_held(&self, leg: &Leg, own: &Channel, device: &str) -> Steps {
+    fn replace_held(&self, leg: &Leg, channel: &Channel, device: &str) -> Steps {
         self.allowed(SideEffect::Resume)?;
         self.loaded(Module::BridgeAdd)?;
-        if self.channels.bridge_kind(own) != Some(BridgeKind::Call) {
+        if self.channels.bridge_kind(channel) != Some(BridgeKind::Call) {
             return Err(Failure::request_incompatible_with_connection().into());
         }
         let shown = leg.call.parties.keys().next().map_or(DeviceRef::NotKnown, |party| named(party));
-        let (writes, originate) = entering(self.call_phone(device, Some(own), true)?, &own.name);
-        Ok([vec![Step::Send(writes)], second_call(originate, own, &shown), end([own], NORMAL_CLEARING)].concat())
+        let (writes, originate) = entering(self.call_phone(device, Some(channel), true)?, &channel.name);
+        Ok([vec![Step::Send(writes)], second_call(originate, channel, &shown), end([channel], NORMAL_CLEARING)]
+            .concat())
     }
 }

@@ -31,15 +31,15 @@ struct Side<'a> {
 
 impl<'a> Planner<'a> {
     fn side(&self, call: &ConnectionId, failure: fn() -> Failure) -> Planned<Side<'a>> {
-        let (leg, own) = self.leg(call)?;
+        let (leg, channel) = self.leg(call)?;
         let has_failed = leg.call.parties.values().any(|state| *state == LocalState::Fail);
         if !matches!(leg.call.local, LocalState::Connected | LocalState::Hold) || has_failed {
             return Err(failure().into());
         }
-        self.settled(own)?;
-        let (own_hold, is_call) = (hold_id(&own.id), self.channels.bridge_kind(own) == Some(BridgeKind::Call));
-        let peers = self.channels.bridged_with(own).filter(|peer| is_call && *peer.id != own_hold).collect();
-        Ok(Side { leg, own, peers })
+        self.settled(channel)?;
+        let (own_hold, is_call) = (hold_id(&channel.id), self.channels.bridge_kind(channel) == Some(BridgeKind::Call));
+        let peers = self.channels.bridged_with(channel).filter(|peer| is_call && *peer.id != own_hold).collect();
+        Ok(Side { leg, own: channel, peers })
     }
 
     /// Two calls that lead to each other cannot be joined: that would close a loop.
@@ -112,23 +112,24 @@ impl<'a> Planner<'a> {
 
     /// Redirects the channel that calls the phone. To redirect the ringing phone would answer the call.
     pub(super) fn deflect(&self, call: &ConnectionId, to: &str) -> Steps {
-        let (leg, own) = self.leg(call)?;
-        let caller = self.channels.caller_of(own).filter(|_| own.dial_is(DialState::Pending));
+        let (leg, channel) = self.leg(call)?;
+        let caller = self.channels.caller_of(channel).filter(|_| channel.dial_is(DialState::Pending));
         let (LocalState::Alerting, Some(caller)) = (leg.call.local, caller) else {
             return Err(Failure::invalid_connection_state().into());
         };
         let [application] = self.ask([read_on(&caller.id, "CHANNEL(appname)")])?;
-        let is_for_others = |called: &Channel| called.dial_is(DialState::Pending) && called.device() != own.device();
+        let is_for_others =
+            |called: &Channel| called.dial_is(DialState::Pending) && called.device() != channel.device();
         if application.eq_ignore_ascii_case("Queue") || self.channels.called_by(caller).any(is_for_others) {
             self.allowed(SideEffect::Redirect)?;
         }
-        let context = self.context_of_call(own, "FORWARD_CONTEXT")?;
+        let context = self.context_of_call(channel, "FORWARD_CONTEXT")?;
         if !self.leads_somewhere(context, to, Some(caller))? {
             return Err(Failure::invalid_destination().into());
         }
         let redirect = Action::new("Redirect").with("Channel", &caller.id).with("Context", context).with("Exten", to);
         let sent = Step::Sent(call.call.clone(), to.to_owned());
-        Ok(vec![Step::Send(vec![redirect.with("Priority", "1")]), sent, Step::Until(Goal::Ended(own.id.clone()))])
+        Ok(vec![Step::Send(vec![redirect.with("Priority", "1")]), sent, Step::Until(Goal::Ended(channel.id.clone()))])
     }
 
     /// Connects the two bridges. The phone keeps the active call.
@@ -141,7 +142,8 @@ impl<'a> Planner<'a> {
             return Err(Failure::request_incompatible_with_connection().into());
         }
         self.may_leave(first.own)?;
-        let [ends, stays] = self.ask([first.own, second.own].map(|own| read_on(&own.id, "MIXMONITOR_FILENAME")))?;
+        let [ends, stays] =
+            self.ask([first.own, second.own].map(|channel| read_on(&channel.id, "MIXMONITOR_FILENAME")))?;
         if !ends.is_empty() && stays.is_empty() {
             self.allowed(SideEffect::Transfer)?;
         }
@@ -152,8 +154,8 @@ impl<'a> Planner<'a> {
     }
 
     /// A queue that has called the phone without a Local channel logs the end of that channel as the end of the call.
-    fn may_leave(&self, own: &Channel) -> Planned<()> {
-        if self.is_queue_member(own)? { self.allowed(SideEffect::Transfer) } else { Ok(()) }
+    fn may_leave(&self, channel: &Channel) -> Planned<()> {
+        if self.is_queue_member(channel)? { self.allowed(SideEffect::Transfer) } else { Ok(()) }
     }
 
     /// Puts one half of a Local pair into the bridge of each channel.

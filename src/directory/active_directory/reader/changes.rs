@@ -16,7 +16,7 @@ use super::super::account::Account;
 use super::super::cause::Cause;
 use super::super::entry::{Entry, Guid};
 use super::licenses::{LicensedGroup, grant};
-use super::{Controller, Known, PERSONS, Reader, State};
+use super::{Cache, Controller, PERSONS, Reader, State};
 use crate::directory::Loss;
 use crate::machine::directory::USERS_MAX;
 
@@ -36,30 +36,30 @@ struct Changes {
     present: BTreeMap<Guid, Account>,
     /// The group for licenses with all its members, if it has changed.
     group: Option<(LicensedGroup, BTreeSet<Guid>)>,
-    /// The next [`Known::next_check`]. `None`: missing accounts were not looked for.
+    /// The next [`Cache::next_check`]. `None`: missing accounts were not looked for.
     next_check: Option<Instant>,
 }
 
 impl<C: Controller> Reader<C> {
     /// Returns whether a user has changed. `None`: too many users have disappeared; read all accounts.
-    pub(super) async fn changes(&mut self, known: &mut Known, state: State) -> Result<Option<bool>, Cause> {
+    pub(super) async fn changes(&mut self, cache: &mut Cache, state: State) -> Result<Option<bool>, Cause> {
         let mut changes = Changes::default();
-        let Some(wanted) = self.wanted("") else { return Ok(known.apply(changes, state)) };
-        if state.usn != known.state.usn {
-            self.read_changed(known, &state, &mut changes).await?;
+        let Some(wanted) = self.wanted("") else { return Ok(cache.apply(changes, state)) };
+        if state.usn != cache.state.usn {
+            self.read_changed(cache, &state, &mut changes).await?;
         }
-        if state.usn != known.checked_usn {
-            self.find_missing(known, &state, &wanted, &mut changes).await?;
+        if state.usn != cache.checked_usn {
+            self.find_missing(cache, &state, &wanted, &mut changes).await?;
         }
-        if state.usn != known.state.usn || !changes.present.is_empty() {
-            self.read_licenses(known, &state, &wanted, &mut changes).await?;
+        if state.usn != cache.state.usn || !changes.present.is_empty() {
+            self.read_licenses(cache, &state, &wanted, &mut changes).await?;
         }
         // Not earlier: after an error, the next read begins where this one did.
-        Ok(known.apply(changes, state))
+        Ok(cache.apply(changes, state))
     }
 
-    async fn read_changed(&mut self, known: &Known, state: &State, changes: &mut Changes) -> Result<(), Cause> {
-        let since = since(known.state.usn);
+    async fn read_changed(&mut self, cache: &Cache, state: &State, changes: &mut Changes) -> Result<(), Cause> {
+        let since = since(cache.state.usn);
         // An account that has left `base`, or lost remote call control, no longer matches the filter for it.
         let all = format!("(&{PERSONS}{since})");
         let mut note = |entry: Entry| changes.gone.extend(entry.guid());
@@ -86,13 +86,13 @@ impl<C: Controller> Reader<C> {
     /// Reads all members if the group has changed, else which of the changed accounts are members.
     async fn read_licenses(
         &mut self,
-        known: &Known,
+        cache: &Cache,
         state: &State,
         wanted: &str,
         changes: &mut Changes,
     ) -> Result<(), Cause> {
         let (group, base) = (self.licensed_group(state).await?, self.base(state));
-        if !group.is_as(&known.group) {
+        if !group.is_as(&cache.group) {
             let members = self.members(&group, &base, wanted).await?;
             changes.group = Some((group, members));
             return Ok(());
@@ -107,26 +107,26 @@ impl<C: Controller> Reader<C> {
 
     async fn find_missing(
         &mut self,
-        known: &Known,
+        cache: &Cache,
         state: &State,
         wanted: &str,
         changes: &mut Changes,
     ) -> Result<(), Cause> {
-        let (since, started_at) = (since(known.checked_usn), Instant::now());
+        let (since, started_at) = (since(cache.checked_usn), Instant::now());
         // Each domain of a global catalogue has its own container of deleted objects, with its own rights.
         if !state.is_global_catalog() && self.controller.sees_deleted(&state.domain).await? {
             let deleted = self.controller.deleted(&state.domain, &since).await?;
             changes.present.retain(|guid, _| !deleted.contains(guid));
             changes.gone.extend(deleted);
             if !self.has_moved_container(state, &since).await? {
-                changes.next_check = Some(known.next_check);
+                changes.next_check = Some(cache.next_check);
                 return Ok(());
             }
         }
-        if known.next_check > started_at {
+        if cache.next_check > started_at {
             return Ok(());
         }
-        self.compare_ids(known, state, wanted, changes).await?;
+        self.compare_ids(cache, state, wanted, changes).await?;
         let took = started_at.elapsed();
         let is_short = took <= SHORT_CHECK;
         if !is_short && !std::mem::replace(&mut self.is_slow, true) {
@@ -154,7 +154,7 @@ impl<C: Controller> Reader<C> {
     /// Compares the ids of all wanted accounts with the known ones, and reads accounts that are new among them.
     async fn compare_ids(
         &mut self,
-        known: &Known,
+        cache: &Cache,
         state: &State,
         wanted: &str,
         changes: &mut Changes,
@@ -175,8 +175,8 @@ impl<C: Controller> Reader<C> {
             self.reason_if_empty(state).await?;
         }
         changes.present.retain(|guid, _| ids.contains(guid));
-        changes.gone = known.accounts.keys().filter(|guid| !ids.contains(*guid)).copied().collect();
-        ids.retain(|guid| !known.accounts.contains_key(guid) && !changes.present.contains_key(guid));
+        changes.gone = cache.accounts.keys().filter(|guid| !ids.contains(*guid)).copied().collect();
+        ids.retain(|guid| !cache.accounts.contains_key(guid) && !changes.present.contains_key(guid));
         let new: Vec<Guid> = ids.into_iter().collect();
         for some in new.chunks(ACCOUNTS_MAX) {
             self.read_accounts(state, &any_of(some), changes).await?;
@@ -185,7 +185,7 @@ impl<C: Controller> Reader<C> {
     }
 }
 
-impl Known {
+impl Cache {
     /// Returns whether a user has changed. `None`: too many would disappear, so nothing has changed yet.
     fn apply(&mut self, mut changes: Changes, state: State) -> Option<bool> {
         changes.gone.retain(|guid| self.accounts.contains_key(guid));

@@ -27,7 +27,7 @@ pub(super) struct Contacts {
 impl<C: Controller> Reader<C> {
     /// All people with a telephone number. `None`: it is not wanted or not due, or it failed.
     pub async fn read_contacts(&mut self) -> Option<Vec<(String, Contact)>> {
-        let state = self.known.as_ref()?.state.clone();
+        let state = self.cache.as_ref()?.state.clone();
         let (now, is_known) = (Instant::now(), self.contacts.read);
         if !self.settings.all_people || is_known.is_some_and(|(usn, due)| usn == state.usn || now < due) {
             return None;

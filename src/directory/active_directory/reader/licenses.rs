@@ -10,7 +10,7 @@ use super::super::cause::Cause;
 use super::super::entry::Guid;
 use super::super::gap::Gap;
 use super::super::groups::Group;
-use super::{Controller, Known, Reader, State};
+use super::{Cache, Controller, Reader, State};
 
 /// `licensed_group` as it was looked up.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -70,16 +70,16 @@ impl<C: Controller> Reader<C> {
         Ok(hidden)
     }
 
-    pub(super) fn license_gaps(&self, known: &Known) -> Vec<Gap> {
-        let any = |is_so: fn(&Account) -> bool| known.accounts.values().any(is_so);
+    pub(super) fn license_gaps(&self, cache: &Cache) -> Vec<Gap> {
+        let any = |is_so: fn(&Account) -> bool| cache.accounts.values().any(is_so);
         let is_missed = any(|account| account.found.as_ref().is_ok_and(|user| !user.appearance.licensed));
         let mut gaps = Vec::new();
-        match (&known.group, &self.settings.licensed_group) {
+        match (&cache.group, &self.settings.licensed_group) {
             (LicensedGroup::NotFound(cause), _) => gaps.push(Gap::Group(cause.clone())),
             (LicensedGroup::Found(group), Some(name)) if is_missed => {
-                gaps.extend(group.not_listed_by(&known.state.domain).map(|group| Gap::NotInCatalog { group }));
-                let is_hidden = |guid: &&Guid| known.accounts.get(*guid).is_some_and(|account| !account.is_member());
-                let accounts = known.hidden_members.iter().filter(is_hidden).count();
+                gaps.extend(group.not_listed_by(&cache.state.domain).map(|group| Gap::NotInCatalog { group }));
+                let is_hidden = |guid: &&Guid| cache.accounts.get(*guid).is_some_and(|account| !account.is_member());
+                let accounts = cache.hidden_members.iter().filter(is_hidden).count();
                 gaps.extend((accounts > 0).then_some(Gap::HiddenMembers { accounts }));
                 if gaps.is_empty() && !any(Account::is_member) {
                     gaps.push(Gap::NoMember { group: name.clone() });

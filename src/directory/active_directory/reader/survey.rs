@@ -35,7 +35,7 @@ pub(crate) struct SurveyedGroup {
 impl<C: Controller> Reader<C> {
     /// Call it after a successful [`read`](Self::read).
     pub async fn survey(&mut self) -> Result<Survey, Cause> {
-        let state = self.known.as_ref().ok_or(Cause::Lost)?.state.clone();
+        let state = self.cache.as_ref().ok_or(Cause::Lost)?.state.clone();
         let mut survey = Survey { is_global_catalog: state.is_global_catalog(), ..Survey::default() };
         let mut domains = self.controller.domains().await?;
         domains.sort();

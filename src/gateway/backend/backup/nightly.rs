@@ -98,7 +98,7 @@ impl NightlyBackups {
         BackupView { folder, files: written_ms.len(), newest_at_ms: written_ms.last().copied() }
     }
 
-    pub fn trouble(&self) -> Option<TroubleView> {
+    pub fn alert(&self) -> Option<TroubleView> {
         self.state().failure.as_ref().map(|error| TroubleView {
             what: "backup".to_owned(),
             says: format!("the nightly backup cannot be written to {}: {error}", self.folder.display()),
@@ -125,14 +125,14 @@ impl NightlyBackups {
     }
 
     async fn write_if_due(self: &Arc<Self>, records: &Records) -> io::Result<()> {
-        let own = self.clone();
-        if !spawn_blocking(move || own.is_due(now_ms())).await?? {
+        let this = self.clone();
+        if !spawn_blocking(move || this.is_due(now_ms())).await?? {
             return Ok(());
         }
         // Err: there is no quorum. This node's copy is the best there is.
         let _ = records.store().catch_up().await;
-        let (own, (snapshot, bytes)) = (self.clone(), super::snapshot(records).await);
-        let path = spawn_blocking(move || own.write(snapshot, bytes as u64, now_ms())).await??;
+        let (this, (snapshot, bytes)) = (self.clone(), super::snapshot(records).await);
+        let path = spawn_blocking(move || this.write(snapshot, bytes as u64, now_ms())).await??;
         info!(file = %path.display(), "the nightly backup is written");
         Ok(())
     }

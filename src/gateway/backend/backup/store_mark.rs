@@ -42,7 +42,7 @@ pub(super) async fn note_restored(records: &Records, backup: Option<u64>) -> Res
 
 /// Whether this store has had the sessions of a backup. `saved`: its mark; older versions wrote none.
 pub(super) fn has_had(records: &Records, saved: Option<&Record>, backup: u64) -> bool {
-    let Ok(Some(own)) = records.load::<StoreMark>(KEY) else { return false };
+    let Ok(Some(stored)) = records.load::<StoreMark>(KEY) else { return false };
     let saved = saved.and_then(|record| part_of::<StoreMark, StoreMark>(record).ok());
-    saved.is_some_and(|saved| saved.id == own.value.id) || own.value.restored.contains(&backup)
+    saved.is_some_and(|saved| saved.id == stored.value.id) || stored.value.restored.contains(&backup)
 }

@@ -70,7 +70,7 @@ impl Listing {
 pub(super) struct Lister {
     /// One that no session has.
     pub id: SessionId,
-    pub mail: Arc<LinkMail>,
+    pub link_handle: Arc<LinkMail>,
     /// With `;phone=*`.
     pub device: String,
     pub answer: Option<oneshot::Sender<Listing>>,
@@ -82,13 +82,13 @@ impl Actor for Lister {
     fn started(&mut self, ctx: &mut Self::Context) {
         let inbox = ctx.address().recipient();
         // Ignores the mailbox's bound: sent once per listing.
-        self.mail.bind.do_send(Bind { session: self.id.clone(), inbox, has_calls: false });
+        self.link_handle.bind.do_send(Bind { session: self.id.clone(), inbox, has_calls: false });
         ctx.run_later(ANSWER_TIMEOUT, |_, ctx| ctx.stop());
     }
 
     fn stopped(&mut self, _: &mut Self::Context) {
         // Ignores the mailbox's bound: sent once per listing.
-        self.mail.unbind.do_send(Unbind { session: self.id.clone() });
+        self.link_handle.unbind.do_send(Unbind { session: self.id.clone() });
     }
 }
 
@@ -101,8 +101,8 @@ impl Handler<FromLink> for Lister {
                 let service = Service::SnapshotDevice { device: self.device.clone() };
                 let (session, deadline_ms) = (self.id.clone(), ANSWER_TIMEOUT.as_millis() as u64);
                 // Err: the link's mailbox is full, and the listing times out.
-                let _ = self.mail.invoke.try_send(Invoke { session, ask: ServiceId(0), service, deadline_ms });
-                let _ = self.mail.recovered.try_send(Recovered { session: self.id.clone() });
+                let _ = self.link_handle.invoke.try_send(Invoke { session, ask: ServiceId(0), service, deadline_ms });
+                let _ = self.link_handle.recovered.try_send(Recovered { session: self.id.clone() });
             }
             FromLink::Settled { result: Ok(outcome), .. } => {
                 let listing = match outcome {

@@ -50,10 +50,10 @@ async fn a_connection_that_has_to_close_while_its_link_is_frozen_closes_once_it_
     let (pbx, mut client, link) = lab().await;
     pbx.control(Request::Freeze { link: link.clone(), on: true }).await;
     {
-        let board = pbx.board();
-        let mut board = super::super::flow::lock(&board);
-        for flow in board.flows_of(0) {
-            board.close(flow, super::super::board::FlowState::Closing);
+        let switch = pbx.switch();
+        let mut switch = super::super::flow::lock(&switch);
+        for flow in switch.flows_of(0) {
+            switch.close(flow, super::super::switch::FlowState::Closing);
         }
     }
     assert!(client.is_quiet().await);

@@ -165,7 +165,7 @@ async fn a_client_that_reads_nothing_is_dropped_when_its_queue_is_full() {
     client.monitor("5101").await;
     // There is no await between these steps. So the writer gets no turn, as if the client had stopped reading.
     for on in (0..20).map(|n| n % 2 == 0) {
-        super::super::flow::lock(&pbx.board()).request(&Request::Dnd { device: "5101".into(), on });
+        super::super::flow::lock(&pbx.switch()).request(&Request::Dnd { device: "5101".into(), on });
     }
     assert!(client.is_closed().await);
     let Reply::Stats(stats) = pbx.control(Request::Stats).await else { panic!() };

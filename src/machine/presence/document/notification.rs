@@ -41,6 +41,6 @@ impl Notification {
     }
 }
 
-fn is(content_type: &str, wanted: &str) -> bool {
-    content_type.split(';').next().unwrap_or_default().trim().eq_ignore_ascii_case(wanted)
+fn is(content_type: &str, expected: &str) -> bool {
+    content_type.split(';').next().unwrap_or_default().trim().eq_ignore_ascii_case(expected)
 }

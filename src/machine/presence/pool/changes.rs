@@ -53,9 +53,9 @@ impl Changes<'_> {
         // A newer state may hide the same choice. Published again, the choice hides that state.
         let is_hidden = self.table.shown().is_some_and(|shown| !is_shown_as(presence, shown));
         for container in CONTAINERS {
-            let wanted = user_state(presence, container);
-            if is_hidden || self.table.state(container, USER_STATE) != wanted.as_ref() {
-                all.push(self.state(container, USER_STATE, ExpireType::Static, wanted));
+            let desired = user_state(presence, container);
+            if is_hidden || self.table.state(container, USER_STATE) != desired.as_ref() {
+                all.push(self.state(container, USER_STATE, ExpireType::Static, desired));
             }
         }
         let has_new_choice = !all.is_empty();

@@ -196,7 +196,7 @@ impl FrontEnds {
 
     /// Sends the people of a failed home server to the first one, if that one serves.
     fn begin_again(&mut self, at: &FrontEnd, now: Moment) {
-        if self.connections.get(&FrontEnd::First).is_some_and(|first| first.wire.is_up()) {
+        if self.connections.get(&FrontEnd::First).is_some_and(|first| first.connection.is_up()) {
             let people: Vec<_> = self.connections.get(at).into_iter().flat_map(|pool| pool.people.keys()).collect();
             for key in people.into_iter().cloned().collect::<Vec<_>>() {
                 self.move_person(&key, at, &FrontEnd::First, true, now);
@@ -209,9 +209,9 @@ impl FrontEnds {
         let to = self.change(at, now, |pool| {
             let person = pool.people.get_mut(key)?;
             match destination {
-                Ok((to, server)) => person.may_follow_redirect(&server.to_string(), &mut pool.wire).then_some(to),
+                Ok((to, server)) => person.may_follow_redirect(&server.to_string(), &mut pool.connection).then_some(to),
                 Err(verdict) => {
-                    person.trouble(verdict, &mut pool.wire);
+                    person.on_failure(verdict, &mut pool.connection);
                     None
                 }
             }
@@ -254,9 +254,9 @@ impl FrontEnds {
         let watcher: Option<Arc<str>> = watcher.map(Arc::from);
         let taken = self.change(from, now, |pool| {
             let mut person = pool.people.remove(key)?;
-            person.detach(is_new_start, &mut pool.wire);
+            person.detach(is_new_start, &mut pool.connection);
             let watch = watcher.map(|watcher| {
-                pool.watch.disconnected(Some(&watcher), &mut pool.wire);
+                pool.watch.disconnected(Some(&watcher), &mut pool.connection);
                 std::mem::take(&mut pool.watch)
             });
             (!person.is_gone()).then_some((person, watch))

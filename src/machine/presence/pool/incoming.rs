@@ -1,14 +1,14 @@
 //! Requests that the pool sends to us.
 
 use super::Pool;
+use super::connection::Owner;
 use super::io::Effect;
-use super::wire::Owner;
 use crate::sip::{Message, reason_of};
 
 const ALLOW: &str = "OPTIONS, NOTIFY, BENOTIFY";
 
 impl Pool {
-    pub(super) fn asked(&mut self, request: &Message) {
+    pub(super) fn on_request(&mut self, request: &Message) {
         let status = match request.method().unwrap_or_default() {
             "ACK" => return,
             // MS-SIP: this kind of notification is never answered.
@@ -28,11 +28,11 @@ impl Pool {
             _ => 405,
         };
         let mut answer = Message::reply_to(request, status, reason_of(status));
-        answer.headers.tag_to(self.wire.tag());
+        answer.headers.tag_to(self.connection.tag());
         if matches!(status, 200 | 405) {
             answer.headers.push("Allow", ALLOW);
         }
-        self.wire.effects.push(Effect::Send(answer));
+        self.connection.effects.push(Effect::Send(answer));
     }
 
     /// False: it belongs to no subscription of ours.
@@ -41,16 +41,16 @@ impl Pool {
         if event.eq_ignore_ascii_case("registration-notify") {
             let person = request.headers.to().ok().map(|to| super::key_of(&to.uri.text));
             let Some(person) = person.and_then(|key| self.people.get_mut(&key)) else { return false };
-            person.unregistered(request, &mut self.wire);
+            person.unregistered(request, &mut self.connection);
             return true;
         }
-        match self.wire.owner_of(request) {
+        match self.connection.owner_of(request) {
             Some(Owner::Person(key)) => {
                 let Some(person) = self.people.get_mut(&key) else { return false };
-                person.notified(request, &mut self.wire);
+                person.notified(request, &mut self.connection);
             }
             Some(Owner::Batch(_)) => {
-                self.watch.notified(request, &mut self.wire);
+                self.watch.notified(request, &mut self.connection);
                 self.proceed_watching();
             }
             None => return false,

@@ -7,6 +7,7 @@
 
 mod answer;
 mod changes;
+mod connection;
 mod endpoint;
 mod front_ends;
 mod incoming;
@@ -19,7 +20,6 @@ mod silence;
 mod table;
 mod timers;
 mod watch;
-mod wire;
 
 #[cfg(test)]
 mod tests;
@@ -27,11 +27,11 @@ mod tests;
 use std::sync::Arc;
 
 use self::answer::Verdict;
+use self::connection::{Connection, Owner, RequestKind, Timer};
 use self::people::People;
 use self::person::Person;
 use self::silence::Silence;
 use self::watch::Watch;
-use self::wire::{Owner, RequestKind, Timer, Wire};
 use crate::backoff::Backoff;
 use crate::id::Moment;
 use crate::sip::{Message, reason_of};
@@ -55,7 +55,7 @@ const UNSERVED_MAX: u32 = 3;
 ///    └──── Lost, or this server does not serve: the next one of the pool ─┘
 /// ```
 pub struct Pool {
-    wire: Wire,
+    connection: Connection,
     people: People,
     watch: Watch,
     /// Attempts to connect since the pool last served us.
@@ -76,7 +76,7 @@ impl Pool {
     /// The first deadline has already passed: the first [`Input::Tick`] connects.
     pub fn new(settings: Settings) -> Self {
         let mut pool = Self {
-            wire: Wire::new(settings),
+            connection: Connection::new(settings),
             people: People::default(),
             watch: Watch::default(),
             tries: 0,
@@ -97,7 +97,7 @@ impl Pool {
 
     /// When the next [`Input::Tick`] is due.
     pub fn deadline(&self) -> Option<Moment> {
-        self.wire.timers.next().into_iter().chain(self.silence.deadline()).min()
+        self.connection.timers.next().into_iter().chain(self.silence.deadline()).min()
     }
 
     pub fn step(&mut self, input: Input, now: Moment) -> Vec<Effect> {
@@ -106,19 +106,19 @@ impl Pool {
 
     /// Makes a change at this time, and returns its effects.
     fn stepping<T: Default>(&mut self, now: Moment, change: impl FnOnce(&mut Self) -> T) -> (T, Vec<Effect>) {
-        self.wire.now = now;
+        self.connection.now = now;
         let result = self.isolating(change);
         self.isolating(Self::admit);
-        let effects = std::mem::take(&mut self.wire.effects);
+        let effects = std::mem::take(&mut self.connection.effects);
         let is_request = |effect: &&Effect| matches!(effect, Effect::Send(message) if message.method().is_some());
-        if self.wire.is_open() {
+        if self.connection.is_open() {
             effects.iter().filter(is_request).for_each(|_| self.silence.sent(now));
         }
         (result, effects)
     }
 
     fn handle(&mut self, input: Input) {
-        let now = self.wire.now;
+        let now = self.connection.now;
         match input {
             Input::Request(request) => self.request(request),
             Input::Connected { local, token } => self.connected(local, token),
@@ -128,7 +128,7 @@ impl Pool {
                 if self.silence.expire(now) {
                     self.leave_server("the server has stopped answering".to_owned(), RECONNECT);
                 }
-                while let Some(timer) = self.wire.timers.pop_due(now) {
+                while let Some(timer) = self.connection.timers.pop_due(now) {
                     self.due(timer);
                 }
             }
@@ -138,16 +138,16 @@ impl Pool {
     /// Ends the pauses of the connection and of all people.
     fn retry(&mut self) {
         if self.attempt_at.is_some() {
-            self.connect_at(self.wire.now);
+            self.connect_at(self.connection.now);
         }
-        self.people.values_mut().for_each(|person| person.retry(&mut self.wire));
+        self.people.values_mut().for_each(|person| person.retry(&mut self.connection));
         self.watch.retry();
         self.proceed_watching();
     }
 
     fn connect_at(&mut self, at: Moment) {
         self.attempt_at = Some(at);
-        self.wire.timers.set(Timer::Link, Some(at));
+        self.connection.timers.set(Timer::Link, Some(at));
     }
 
     fn request(&mut self, request: PoolRequest) {
@@ -157,7 +157,7 @@ impl Pool {
                 if let Some(person) = self.people.get_mut(&key) {
                     return person.stay();
                 }
-                let person = Person::new(sip, Arc::clone(&key), &self.wire.settings.name, memory);
+                let person = Person::new(sip, Arc::clone(&key), &self.connection.settings.name, memory);
                 self.add(key, person);
             }
             PoolRequest::Watch { sip } => self.watch(&sip),
@@ -165,91 +165,91 @@ impl Pool {
                 let key = key_of(&sip);
                 self.watch.remove(&key);
                 if let Some(person) = self.people.get_mut(&key) {
-                    person.forget(&mut self.wire);
+                    person.forget(&mut self.connection);
                 }
                 self.remove_if_gone(&key);
                 self.proceed_watching();
             }
             PoolRequest::Publish { sip, presence } => {
                 if let Some(person) = self.people.get_mut(&key_of(&sip)) {
-                    person.want(presence, &mut self.wire);
+                    person.want(presence, &mut self.connection);
                 }
             }
             PoolRequest::Endpoint { sip, states } => {
                 if let Some(person) = self.people.get_mut(&key_of(&sip)) {
-                    person.want_states(states, &mut self.wire);
+                    person.want_states(states, &mut self.connection);
                 }
             }
         }
     }
 
     fn add(&mut self, key: Arc<str>, mut person: Person) {
-        if self.wire.is_open() {
-            person.connected(&mut self.wire);
+        if self.connection.is_open() {
+            person.connected(&mut self.connection);
         }
         self.people.insert(key, person);
     }
 
     fn watch(&mut self, sip: &Arc<str>) {
-        let Some(watcher) = self.wire.settings.watcher.clone() else {
+        let Some(watcher) = self.connection.settings.watcher.clone() else {
             let reason = "no address of the application is configured, which would subscribe to this person".to_owned();
-            return self.wire.report(PoolEvent::Refused { sip: Arc::clone(sip), why: reason });
+            return self.connection.report(PoolEvent::Refused { sip: Arc::clone(sip), why: reason });
         };
         let watcher: Arc<str> = watcher.into();
         if !self.watch.add(sip, key_of(sip), &watcher) {
             let reason = "more people are watched than one subscription can hold".to_owned();
-            return self.wire.report(PoolEvent::Refused { sip: Arc::clone(sip), why: reason });
+            return self.connection.report(PoolEvent::Refused { sip: Arc::clone(sip), why: reason });
         }
         let key = key_of(&watcher);
         if !self.people.contains_key(&key) {
-            let person = Person::watcher(watcher, Arc::clone(&key), &self.wire.settings.name);
+            let person = Person::watcher(watcher, Arc::clone(&key), &self.connection.settings.name);
             self.add(key, person);
         }
         self.proceed_watching();
     }
 
     fn proceed_watching(&mut self) {
-        let watcher = self.wire.settings.watcher.as_deref().map(key_of);
+        let watcher = self.connection.settings.watcher.as_deref().map(key_of);
         if let Some(watcher) = watcher.and_then(|key| self.people.get(&key)) {
-            self.watch.proceed(watcher, &mut self.wire);
+            self.watch.proceed(watcher, &mut self.connection);
         }
     }
 
     fn connected(&mut self, local: String, token: String) {
-        self.wire.opened(local, token);
+        self.connection.opened(local, token);
         self.unserved = 0;
         if self.people.is_empty() {
-            self.wire.served();
+            self.connection.served();
         }
         for person in self.people.values_mut() {
-            person.connected(&mut self.wire);
+            person.connected(&mut self.connection);
         }
     }
 
     /// The connection is gone.
     fn lost(&mut self, reason: String, backoff: Backoff) {
-        if self.wire.is_up() {
+        if self.connection.is_up() {
             (self.tries, self.last_trouble) = (0, None);
         }
-        self.wire.closed();
+        self.connection.closed();
         self.silence.closed();
         for person in self.people.values_mut() {
-            person.disconnected(&mut self.wire);
+            person.disconnected(&mut self.connection);
         }
         self.people.retain(|_, person| !person.is_gone());
-        let home = self.wire.settings.watcher.as_deref().map(Arc::from);
-        self.watch.disconnected(home.as_ref(), &mut self.wire);
+        let home = self.connection.settings.watcher.as_deref().map(Arc::from);
+        self.watch.disconnected(home.as_ref(), &mut self.connection);
         self.tries = self.tries.saturating_add(1);
-        self.connect_at(self.wire.now.after_ms(backoff.delay_ms(self.tries)));
+        self.connect_at(self.connection.now.after_ms(backoff.delay_ms(self.tries)));
         // The same trouble is reported once, not at every attempt.
         if self.last_trouble.as_ref() != Some(&reason) {
             self.last_trouble = Some(reason.clone());
-            self.wire.report(PoolEvent::Down { why: reason });
+            self.connection.report(PoolEvent::Down { why: reason });
         }
     }
 
     fn leave_server(&mut self, reason: String, backoff: Backoff) {
-        self.wire.effects.push(Effect::Disconnect);
+        self.connection.effects.push(Effect::Disconnect);
         self.lost(reason, backoff);
     }
 
@@ -257,57 +257,57 @@ impl Pool {
         match timer {
             Timer::Link => {
                 self.attempt_at = None;
-                self.wire.effects.push(Effect::Connect { turn: self.tries as usize });
+                self.connection.effects.push(Effect::Connect { turn: self.tries as usize });
             }
             Timer::KeepAlive => {
-                self.wire.effects.push(Effect::KeepAlive);
-                self.wire.touched();
+                self.connection.effects.push(Effect::KeepAlive);
+                self.connection.touched();
             }
             Timer::Request(number) => {
-                if let Some((owner, purpose)) = self.wire.overdue(number) {
+                if let Some((owner, purpose)) = self.connection.overdue(number) {
                     self.answered(&owner, purpose, &Message::response(408, reason_of(408)));
                 }
             }
             Timer::Owner(Owner::Person(key)) => {
                 if let Some(person) = self.people.get_mut(&key) {
-                    person.due(&mut self.wire);
+                    person.due(&mut self.connection);
                 }
                 self.remove_if_gone(&key);
             }
             Timer::Owner(Owner::Batch(at)) => {
-                self.watch.due(&at, &self.wire);
+                self.watch.due(&at, &self.connection);
                 self.proceed_watching();
             }
         }
     }
 
     fn received(&mut self, message: &Message) {
-        self.silence.received(self.wire.now);
+        self.silence.received(self.connection.now);
         match message.status() {
             Some(100..200) => {}
             Some(_) => {
-                if let Some((owner, purpose)) = self.wire.request_of(message) {
+                if let Some((owner, purpose)) = self.connection.request_of(message) {
                     self.answered(&owner, purpose, message);
                 }
             }
-            None => self.asked(message),
+            None => self.on_request(message),
         }
     }
 
     fn answered(&mut self, owner: &Owner, purpose: RequestKind, answer: &Message) {
         self.silence.answered();
-        let verdict = Verdict::of(answer, &self.wire.settings.host);
+        let verdict = Verdict::of(answer, &self.connection.settings.host);
         let is_redirect = purpose == RequestKind::Register && matches!(verdict, Verdict::Elsewhere { .. });
         match verdict {
             Verdict::NotTrusted { reason } => return self.leave_server(reason, NOT_TRUSTED),
-            Verdict::Later { reason, .. } | Verdict::Lost { reason } if !self.wire.is_up() => {
+            Verdict::Later { reason, .. } | Verdict::Lost { reason } if !self.connection.is_up() => {
                 self.unserved += 1;
                 // Others who wait may have more luck.
                 if self.unserved >= UNSERVED_MAX.min(u32::try_from(self.people.len()).unwrap_or(u32::MAX)) {
                     return self.leave_server(reason, RECONNECT);
                 }
             }
-            _ => self.wire.served(),
+            _ => self.connection.served(),
         }
         match owner {
             Owner::Person(key) if is_redirect && self.is_front_end => {
@@ -315,11 +315,11 @@ impl Pool {
             }
             Owner::Person(key) => {
                 if let Some(person) = self.people.get_mut(key) {
-                    person.answered(purpose, answer, &mut self.wire);
+                    person.answered(purpose, answer, &mut self.connection);
                 }
                 self.remove_if_gone(key);
             }
-            Owner::Batch(at) => self.watch.answered(at, answer, &mut self.wire),
+            Owner::Batch(at) => self.watch.answered(at, answer, &mut self.connection),
         }
         if !self.watch.is_empty() {
             self.proceed_watching();
@@ -334,10 +334,10 @@ impl Pool {
 
     /// Begins as many sign-ins as there are places.
     fn admit(&mut self) {
-        while self.wire.signing_in.len() < SIGN_INS_MAX {
-            let Some(key) = self.wire.queue.pop_front() else { break };
+        while self.connection.signing_in.len() < SIGN_INS_MAX {
+            let Some(key) = self.connection.queue.pop_front() else { break };
             if let Some(person) = self.people.get_mut(&key) {
-                person.sign_in(&mut self.wire);
+                person.sign_in(&mut self.connection);
             }
         }
     }

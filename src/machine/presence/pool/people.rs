@@ -6,9 +6,9 @@ use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::sync::Arc;
 
 use super::Pool;
+use super::connection::{Owner, Timer};
 use super::io::PoolEvent;
 use super::person::Person;
-use super::wire::{Owner, Timer};
 
 /// By address, in lower case.
 #[derive(Default)]
@@ -48,13 +48,13 @@ impl Pool {
     pub(super) fn isolating<T: Default>(&mut self, change: impl FnOnce(&mut Self) -> T) -> T {
         self.people.stepping = None;
         catch_unwind(AssertUnwindSafe(|| change(self))).unwrap_or_else(|panic| {
-            let watcher = self.wire.settings.watcher.as_deref().unwrap_or_default();
+            let watcher = self.connection.settings.watcher.as_deref().unwrap_or_default();
             let key = self.people.stepping.take().filter(|key| !key.eq_ignore_ascii_case(watcher));
             let Some((key, person)) = key.and_then(|key| self.people.remove_entry(&key)) else { resume_unwind(panic) };
-            self.wire.signing_in.remove(&key);
-            self.wire.timers.set(Timer::Owner(Owner::Person(key)), None);
-            let sip = person.identity(&self.wire).0.into();
-            self.wire.report(PoolEvent::Crashed { sip });
+            self.connection.signing_in.remove(&key);
+            self.connection.timers.set(Timer::Owner(Owner::Person(key)), None);
+            let sip = person.identity(&self.connection).0.into();
+            self.connection.report(PoolEvent::Crashed { sip });
             T::default()
         })
     }

@@ -4,7 +4,7 @@ use crate::backoff::Backoff;
 use crate::id::Moment;
 
 /// How long a server may send nothing while a request is open. A slow server needs more with each silence.
-const PATIENCE: Backoff = Backoff { first_ms: 3_000, ceiling_ms: 32_000 };
+const RESPONSE_TIMEOUT: Backoff = Backoff { first_ms: 3_000, ceiling_ms: 32_000 };
 /// An answer after this time shows that the server is still slow.
 const SLOW_MS: u64 = 1_500;
 /// After this time without a silence or a slow answer, the patience is the first one again.
@@ -45,7 +45,7 @@ impl Silence {
     }
 
     pub fn deadline(&self) -> Option<Moment> {
-        self.since.map(|since| since.after_ms(PATIENCE.delay_ms(self.count(since) + 1)))
+        self.since.map(|since| since.after_ms(RESPONSE_TIMEOUT.delay_ms(self.count(since) + 1)))
     }
 
     /// Whether the connection must end now.

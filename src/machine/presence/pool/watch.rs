@@ -5,10 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::answer::Verdict;
+use super::connection::{Connection, Owner, RequestKind, Timer};
 use super::io::PoolEvent;
 use super::person::Person;
 use super::series::{Series, add_notification_extensions, expires_s};
-use super::wire::{Owner, RequestKind, Timer, Wire};
 use crate::id::Moment;
 use crate::machine::presence::LyncPresence;
 use crate::machine::presence::document::{
@@ -93,9 +93,9 @@ impl Watch {
     }
 
     /// The connection has ended, and all subscriptions with it.
-    pub fn disconnected(&mut self, home: Option<&Arc<str>>, wire: &mut Wire) {
+    pub fn disconnected(&mut self, home: Option<&Arc<str>>, connection: &mut Connection) {
         for (at, _) in std::mem::take(&mut self.subscriptions) {
-            wire.timers.set(Timer::Owner(Owner::Batch(at)), None);
+            connection.timers.set(Timer::Owner(Owner::Batch(at)), None);
         }
         self.people.retain(|_, watched| watched.membership != Membership::Leaving);
         for watched in self.people.values_mut() {
@@ -105,7 +105,7 @@ impl Watch {
     }
 
     /// Sends what is due: people to add, people to remove, refreshes.
-    pub fn proceed(&mut self, watcher: &Person, wire: &mut Wire) {
+    pub fn proceed(&mut self, watcher: &Person, connection: &mut Connection) {
         if !watcher.is_ready() {
             return;
         }
@@ -113,23 +113,24 @@ impl Watch {
         let places: BTreeSet<Arc<str>> =
             self.people.values().filter(is_waiting).map(|watched| Arc::clone(&watched.at)).collect();
         for at in places {
-            self.change(&at, watcher, wire);
+            self.change(&at, watcher, connection);
         }
-        let is_due = |subscription: &Subscription| subscription.refresh_at.is_some_and(|refresh| refresh <= wire.now);
+        let is_due =
+            |subscription: &Subscription| subscription.refresh_at.is_some_and(|refresh| refresh <= connection.now);
         let due: Vec<_> =
             self.subscriptions.iter().filter(|(_, held)| is_due(held)).map(|(at, _)| Arc::clone(at)).collect();
         for at in due {
             if self.people.values().any(|held| held.at == at) {
-                self.send(&at, None, watcher, wire);
+                self.send(&at, None, watcher, connection);
             } else {
                 self.subscriptions.remove(&at);
             }
         }
     }
 
-    fn change(&mut self, at: &Arc<str>, watcher: &Person, wire: &mut Wire) {
+    fn change(&mut self, at: &Arc<str>, watcher: &Person, connection: &mut Connection) {
         let subscription = self.subscriptions.entry(Arc::clone(at)).or_default();
-        if subscription.is_open || subscription.retry_at.is_some_and(|retry| retry > wire.now) {
+        if subscription.is_open || subscription.retry_at.is_some_and(|retry| retry > connection.now) {
             return;
         }
         if subscription.series.is_none() {
@@ -153,18 +154,24 @@ impl Watch {
         let removed: BTreeSet<_> = actions.iter().filter(|action| !action.subscribes).flat_map(|a| &a.people).collect();
         let is_removed = |held: &Watched| removed.iter().any(|sip| **sip == *held.sip);
         self.people.retain(|_, held| held.membership != Membership::Leaving || !is_removed(held));
-        self.send(at, Some(actions), watcher, wire);
+        self.send(at, Some(actions), watcher, connection);
     }
 
     /// Without actions, it is a refresh, which needs no list (RFC 4662 §4.1).
-    fn send(&mut self, at: &Arc<str>, actions: Option<Vec<BatchAction>>, watcher: &Person, wire: &mut Wire) {
+    fn send(
+        &mut self,
+        at: &Arc<str>,
+        actions: Option<Vec<BatchAction>>,
+        watcher: &Person,
+        connection: &mut Connection,
+    ) {
         let subscription = self.subscriptions.entry(Arc::clone(at)).or_default();
         if subscription.is_open {
             return;
         }
         let owner = Owner::Batch(Arc::clone(at));
-        let (from, endpoint, contact) = watcher.identity(wire);
-        let series = subscription.series.get_or_insert_with(|| wire.series(owner.clone()));
+        let (from, endpoint, contact) = watcher.identity(connection);
+        let series = subscription.series.get_or_insert_with(|| connection.series(owner.clone()));
         let mut request = series.request("SUBSCRIBE", at, (from, endpoint), at);
         let headers = &mut request.headers;
         headers.push("Contact", format!("<{contact}>"));
@@ -179,27 +186,27 @@ impl Watch {
             request.body = Batch { watcher: from.to_owned(), actions }.write().into();
         }
         (subscription.is_open, subscription.refresh_at) = (true, None);
-        wire.send(request, owner, RequestKind::Subscribe);
+        connection.send(request, owner, RequestKind::Subscribe);
     }
 
-    pub fn answered(&mut self, at: &Arc<str>, answer: &Message, wire: &mut Wire) {
+    pub fn answered(&mut self, at: &Arc<str>, answer: &Message, connection: &mut Connection) {
         let Some(subscription) = self.subscriptions.get_mut(at) else { return };
         subscription.is_open = false;
         let members = self.people.values_mut().filter(|watched| watched.at == *at);
-        let wait_ms = match Verdict::of(answer, &wire.settings.host) {
+        let wait_ms = match Verdict::of(answer, &connection.settings.host) {
             Verdict::Done => {
                 if let Some(series) = &mut subscription.series {
                     series.established_by(answer);
                 }
                 let expires_s = expires_s(answer).filter(|seconds| *seconds > 0).unwrap_or(SUBSCRIPTION_S);
-                subscription.refresh_at = Some(wire.now.after_ms(expires_s.saturating_mul(750)));
-                let asked = members.filter(|watched| watched.membership == Membership::Asked);
-                asked.for_each(|watched| watched.membership = Membership::Active);
-                self.set_timer(at, wire);
-                return self.notified(answer, wire);
+                subscription.refresh_at = Some(connection.now.after_ms(expires_s.saturating_mul(750)));
+                let requested = members.filter(|watched| watched.membership == Membership::Asked);
+                requested.for_each(|watched| watched.membership = Membership::Active);
+                self.set_timer(at, connection);
+                return self.notified(answer, connection);
             }
             Verdict::Refused { reason } | Verdict::Elsewhere { reason, .. } => {
-                wire.report(PoolEvent::Refused { sip: Arc::clone(at), why: reason });
+                connection.report(PoolEvent::Refused { sip: Arc::clone(at), why: reason });
                 REFUSED_MS
             }
             Verdict::Later { after_ms, .. } => after_ms.unwrap_or(RETRY_MS),
@@ -209,15 +216,15 @@ impl Watch {
         let held = members.filter(|watched| watched.membership != Membership::Leaving);
         held.for_each(|watched| watched.membership = Membership::New);
         if let Some(series) = subscription.series.take() {
-            wire.end(&series);
+            connection.end(&series);
         }
-        subscription.retry_at = Some(wire.now.after_ms(wait_ms));
-        self.set_timer(at, wire);
+        subscription.retry_at = Some(connection.now.after_ms(wait_ms));
+        self.set_timer(at, connection);
     }
 
-    fn set_timer(&self, at: &Arc<str>, wire: &mut Wire) {
+    fn set_timer(&self, at: &Arc<str>, connection: &mut Connection) {
         let times = self.subscriptions.get(at).map(|held| held.refresh_at.into_iter().chain(held.retry_at));
-        wire.timers.set(Timer::Owner(Owner::Batch(Arc::clone(at))), times.and_then(Iterator::min));
+        connection.timers.set(Timer::Owner(Owner::Batch(Arc::clone(at))), times.and_then(Iterator::min));
     }
 
     /// Ends all pauses.
@@ -226,18 +233,18 @@ impl Watch {
     }
 
     /// The deadline of this subscription has passed.
-    pub fn due(&mut self, at: &Arc<str>, wire: &Wire) {
+    pub fn due(&mut self, at: &Arc<str>, connection: &Connection) {
         if let Some(subscription) = self.subscriptions.get_mut(at) {
-            subscription.retry_at = subscription.retry_at.filter(|retry| *retry > wire.now);
+            subscription.retry_at = subscription.retry_at.filter(|retry| *retry > connection.now);
         }
     }
 
     /// A notification, or the first one inside an answer.
-    pub fn notified(&mut self, message: &Message, wire: &mut Wire) {
+    pub fn notified(&mut self, message: &Message, connection: &mut Connection) {
         let Ok(notification) = Notification::read(message) else { return };
         for categories in &notification.people {
             if let Some(watched) = self.people.get_mut(categories.uri.to_ascii_lowercase().as_str()) {
-                watched.take(categories, wire);
+                watched.take(categories, connection);
             }
         }
         for (uri, fate) in notification.subscriptions.people {
@@ -253,8 +260,8 @@ impl Watch {
                     // Only this person waits: the others of the subscription are active.
                     let at = Arc::clone(&watched.at);
                     let subscription = self.subscriptions.entry(Arc::clone(&at)).or_default();
-                    subscription.retry_at = Some(wire.now.after_ms(TERMINATED_MS));
-                    self.set_timer(&at, wire);
+                    subscription.retry_at = Some(connection.now.after_ms(TERMINATED_MS));
+                    self.set_timer(&at, connection);
                 }
             }
         }
@@ -262,14 +269,14 @@ impl Watch {
 }
 
 impl Watched {
-    fn take(&mut self, categories: &Categories, wire: &mut Wire) {
+    fn take(&mut self, categories: &Categories, connection: &mut Connection) {
         let Some(category) = categories.all.iter().rfind(|category| category.name == "state") else { return };
         // An empty category: the person is no longer visible to us.
         let presence = category.state.as_ref().map(|state| state.presence.clone());
         let presence = presence.unwrap_or(LyncPresence { availability: OFFLINE, ..LyncPresence::default() });
         if self.shown.as_ref() != Some(&presence) {
             self.shown = Some(presence.clone());
-            wire.report(PoolEvent::Presence { sip: Arc::clone(&self.sip), presence, is_own: false });
+            connection.report(PoolEvent::Presence { sip: Arc::clone(&self.sip), presence, is_own: false });
         }
     }
 }

@@ -203,8 +203,10 @@ impl Configuration {
     /// A status that is written the same comes before one that differs in upper and lower case.
     fn availability(&self, status: &str) -> Option<u32> {
         let to_lync = || self.mappings.iter().filter_map(|mapping| Some((&mapping.status, mapping.to_lync?)));
-        let exact = to_lync().find(|(known, _)| *known == status);
-        exact.or_else(|| to_lync().find(|(known, _)| is_same(known, status))).map(|(_, availability)| availability)
+        let exact = to_lync().find(|(candidate, _)| *candidate == status);
+        exact
+            .or_else(|| to_lync().find(|(candidate, _)| is_same(candidate, status)))
+            .map(|(_, availability)| availability)
     }
 }
 

@@ -402,5 +402,5 @@ fn find<'e, 'a>(element: Element<'e, 'a>, name: &str) -> Option<Element<'e, 'a>>
 }
 
 fn word_of<T: PartialEq>(words: &[(&'static str, T)], value: T) -> &'static str {
-    words.iter().find(|(_, known)| *known == value).map_or("", |(word, _)| *word)
+    words.iter().find(|(_, candidate)| *candidate == value).map_or("", |(word, _)| *word)
 }

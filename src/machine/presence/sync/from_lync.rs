@@ -162,7 +162,7 @@ impl Sync {
         if !context.rules.are_active_for(context.person) {
             return;
         }
-        let wanted = match self.interruption.take_if(|earlier| is_alike(&earlier.presence, &shown, context)) {
+        let desired = match self.interruption.take_if(|earlier| is_alike(&earlier.presence, &shown, context)) {
             Some(earlier) => {
                 self.chosen_in = Some(earlier.chosen_in);
                 earlier.status
@@ -174,10 +174,10 @@ impl Sync {
             },
         };
         self.insists = None;
-        if is_same(&present, &wanted) {
+        if is_same(&present, &desired) {
             self.publish_restored(context, effects);
         } else {
-            self.set(wanted, context.now, effects);
+            self.set(desired, context.now, effects);
         }
     }
 

@@ -21,7 +21,7 @@ impl Session {
             return;
         }
         // No snapshot of the new phone shows whether the former one has done them.
-        self.asked.iter_mut().for_each(|asked| asked.is_unsettled = true);
+        self.asked.iter_mut().for_each(|pending| pending.is_unsettled = true);
         self.settle_without_snapshot(cx, effects);
         for event in reconcile(&self.line, &self.calls, &Calls::default()) {
             self.report(cx, event, effects);

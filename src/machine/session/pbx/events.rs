@@ -122,15 +122,15 @@ impl Session {
     }
 
     /// The call that this service has begun, if events of it are waiting.
-    pub(in crate::machine::session) fn reported_call(&self, cx: Context<'_>, asked: &Asked) -> Option<String> {
-        let is_make_call = matches!(asked.service, Service::MakeCall { .. });
+    pub(in crate::machine::session) fn reported_call(&self, cx: Context<'_>, pending: &Asked) -> Option<String> {
+        let is_make_call = matches!(pending.service, Service::MakeCall { .. });
         let is_its = |event: &EventBody| match event {
             EventBody::ServiceInitiated { cause, .. } => is_make_call && cause == "makeCall",
             EventBody::Originated { calling, called, .. }
             | EventBody::NetworkReached { calling, called, .. }
             | EventBody::Delivered { calling, called, .. }
             | EventBody::Established { calling, called, .. }
-            | EventBody::Failed { calling, called, .. } => self.is_call_of(cx, asked, None, (calling, called)),
+            | EventBody::Failed { calling, called, .. } => self.is_call_of(cx, pending, None, (calling, called)),
             _ => false,
         };
         let event = self.pbx.early.iter().find(|event| self.is_early(event) && is_its(event))?;

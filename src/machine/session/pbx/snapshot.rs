@@ -19,13 +19,13 @@ impl Session {
     /// perhaps with a ghost call, until the next event. Events received in the meantime are reported afterwards.
     pub(super) fn request_known_calls(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
         let device = cx.rules.device_id(&self.appearance);
-        let known = self.calls.0.iter().map(|(id, call)| CallInSnapshot {
+        let existing = self.calls.0.iter().map(|(id, call)| CallInSnapshot {
             connection: ConnectionId::new(self.native_call(id), device.clone()),
             states: vec![call.local],
         });
-        let known = known.collect();
+        let existing = existing.collect();
         let snapshot = Snapshot { has_strangers: true, is_from_memory: true, ..Snapshot::default() };
-        self.request_each_call(cx, known, snapshot, effects);
+        self.request_each_call(cx, existing, snapshot, effects);
     }
 
     fn request_each_call(
@@ -80,11 +80,11 @@ impl Session {
             }
         }
         let mut is_stranger = !self.calls.contains(&id);
-        if let Some(known) = self.calls.0.get(&id) {
-            call.calling = known.calling.clone();
-            call.called = known.called.clone();
+        if let Some(existing) = self.calls.0.get(&id) {
+            call.calling = existing.calling.clone();
+            call.called = existing.called.clone();
             if !matches!(&answer, Some(Outcome::SnapshotCall { parties, .. }) if !parties.is_empty()) {
-                call.parties = known.parties.clone();
+                call.parties = existing.parties.clone();
             }
         }
         if let Some(Outcome::SnapshotCall { parties, calling, called, correlator }) = answer {
@@ -127,8 +127,8 @@ impl Session {
         let mut snapshot = snapshot.calls;
         // Calls that an answer began after the snapshot was taken; their events follow.
         for call in std::mem::take(&mut self.pbx.begun) {
-            if let Some(known) = self.calls.0.get(&call).filter(|_| !snapshot.contains(&call)) {
-                snapshot.0.insert(call, known.clone());
+            if let Some(existing) = self.calls.0.get(&call).filter(|_| !snapshot.contains(&call)) {
+                snapshot.0.insert(call, existing.clone());
             }
         }
         for since in std::mem::take(&mut self.pbx.since) {

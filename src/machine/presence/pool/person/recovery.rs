@@ -5,8 +5,8 @@ use std::sync::Arc;
 use super::{Person, Phase};
 use crate::backoff::Backoff;
 use crate::machine::presence::pool::answer::Verdict;
+use crate::machine::presence::pool::connection::{Connection, RequestKind};
 use crate::machine::presence::pool::io::{PoolEvent, PoolMemory};
-use crate::machine::presence::pool::wire::{RequestKind, Wire};
 use crate::sip::Message;
 
 /// A server that needs longer pauses names them in `Retry-After`.
@@ -59,9 +59,9 @@ impl Person {
     }
 
     /// Signs in again after a while. The subscription is refreshed then, because an endpoint may have only one.
-    pub fn trouble(&mut self, verdict: Verdict, wire: &mut Wire) {
+    pub fn on_failure(&mut self, verdict: Verdict, connection: &mut Connection) {
         if !self.is_subscribed {
-            self.drop_subscription(wire);
+            self.drop_subscription(connection);
         }
         (self.register_at, self.subscribe_at) = (None, None);
         self.own.failed(false);
@@ -71,12 +71,12 @@ impl Person {
         let (wait_ms, reason) = match verdict {
             Verdict::Elsewhere { host, reason } if !self.is_watcher => {
                 self.own.memory = PoolMemory::default();
-                wire.report(PoolEvent::Elsewhere { sip: Arc::clone(&self.sip), host, why: reason });
+                connection.report(PoolEvent::Elsewhere { sip: Arc::clone(&self.sip), host, why: reason });
                 (REFUSED_MS, None)
             }
             Verdict::Refused { reason } | Verdict::Elsewhere { reason, .. } => {
-                self.end_subscription(wire);
-                self.report_refused(reason, wire);
+                self.end_subscription(connection);
+                self.report_refused(reason, connection);
                 (REFUSED_MS, None)
             }
             Verdict::Later { reason, after_ms } => (after_ms.unwrap_or(growing_ms).max(RETRY.first_ms), Some(reason)),
@@ -86,91 +86,94 @@ impl Person {
             }
         };
         self.failures.reason = reason;
-        self.enter(Phase::Waiting { until: wire.now.after_ms(wait_ms) }, wire);
+        self.enter(Phase::Waiting { until: connection.now.after_ms(wait_ms) }, connection);
     }
 
     /// The pool has ended the registration (MS-SIPREGE).
-    pub fn unregistered(&mut self, notification: &Message, wire: &mut Wire) {
+    pub fn unregistered(&mut self, notification: &Message, connection: &mut Connection) {
         if matches!(self.phase, Phase::Leaving | Phase::Gone) {
             return;
         }
-        self.drop_subscription(wire);
+        self.drop_subscription(connection);
         let is_rejected = memchr::memmem::find(&notification.body, b"event=rejected").is_some();
         let reason = "the pool has ended the registration".to_owned();
         let verdict = match is_rejected {
             true => Verdict::Refused { reason: format!("{reason}: the account is disabled for Lync. See Get-CsUser") },
             false => Verdict::Lost { reason },
         };
-        self.trouble(verdict, wire);
+        self.on_failure(verdict, connection);
     }
 
     /// The refresh of the subscription has failed, because its dialog or its route is gone.
-    pub(super) fn subscription_lost(&mut self, reason: String, answer: &Message, wire: &mut Wire) {
+    pub(super) fn subscription_lost(&mut self, reason: String, answer: &Message, connection: &mut Connection) {
         if answer.status() == Some(481) && matches!(self.phase, Phase::Reading { .. }) {
-            self.drop_subscription(wire);
-            return self.read_table(wire);
+            self.drop_subscription(connection);
+            return self.read_table(connection);
         }
-        self.end_subscription(wire);
-        self.trouble(Verdict::Lost { reason }, wire);
+        self.end_subscription(connection);
+        self.on_failure(Verdict::Lost { reason }, connection);
     }
 
     /// Ends a subscription that the pool may still have (RFC 6665 §4.1.2.3).
-    pub(super) fn end_subscription(&mut self, wire: &mut Wire) {
+    pub(super) fn end_subscription(&mut self, connection: &mut Connection) {
         if self.is_subscribed {
-            let mut request = self.subscribe_request(wire);
+            let mut request = self.subscribe_request(connection);
             request.headers.push("Expires", "0");
-            wire.send(request, self.owner.clone(), RequestKind::Unsubscribe);
+            connection.send(request, self.owner.clone(), RequestKind::Unsubscribe);
         }
-        self.drop_subscription(wire);
+        self.drop_subscription(connection);
     }
 
     /// Forgets a subscription that the pool does not have.
-    pub(super) fn drop_subscription(&mut self, wire: &mut Wire) {
+    pub(super) fn drop_subscription(&mut self, connection: &mut Connection) {
         (self.is_subscribed, self.is_refreshing) = (false, false);
         if let Some(subscription) = self.subscription.take() {
-            wire.end(&subscription);
+            connection.end(&subscription);
         }
     }
 
     /// Handles a conflict. True: there were too many, so the table is read again after a pause.
-    pub(super) fn back_off_if_contested(&mut self, wire: &Wire) -> bool {
+    pub(super) fn back_off_if_contested(&mut self, connection: &Connection) -> bool {
         self.failures.not_published();
         let Some(excess) = self.failures.publications.checked_sub(CONFLICTS_MAX) else { return false };
         self.own.failed(false);
         self.failures.is_paused = true;
         self.failures.reason = Some("the pool answers each publication with 409 and another version".to_owned());
-        self.subscribe_at = Some(wire.now.after_ms(RETRY.delay_ms(excess + 1)));
+        self.subscribe_at = Some(connection.now.after_ms(RETRY.delay_ms(excess + 1)));
         true
     }
 
     /// Counts a redirect. False: there were too many in a row, and the person waits here.
-    pub fn may_follow_redirect(&mut self, to: &str, wire: &mut Wire) -> bool {
+    pub fn may_follow_redirect(&mut self, to: &str, connection: &mut Connection) -> bool {
         self.failures.redirects += 1;
         let may_follow = self.failures.redirects <= REDIRECTS_MAX;
         if !may_follow {
             self.failures.sign_ins = self.failures.sign_ins.max(FAILURES_UNREPORTED_MAX);
-            self.trouble(Verdict::Lost { reason: format!("the front ends redirect in a circle, last to {to}") }, wire);
+            self.on_failure(
+                Verdict::Lost { reason: format!("the front ends redirect in a circle, last to {to}") },
+                connection,
+            );
         }
         may_follow
     }
 
     /// The person leaves this connection for another one. `is_new_start`: not because of a redirect.
-    pub fn detach(&mut self, is_new_start: bool, wire: &mut Wire) {
-        self.drop_subscription(wire);
+    pub fn detach(&mut self, is_new_start: bool, connection: &mut Connection) {
+        self.drop_subscription(connection);
         if let Some(registration) = &self.registration {
-            wire.end(registration);
+            connection.end(registration);
         }
-        wire.signing_in.remove(&self.key());
-        self.disconnected(wire);
+        connection.signing_in.remove(&self.key());
+        self.disconnected(connection);
         if is_new_start {
             self.failures.redirects = 0;
         }
     }
 
     /// Ends a pause: an administrator may have removed its cause.
-    pub fn retry(&mut self, wire: &mut Wire) {
+    pub fn retry(&mut self, connection: &mut Connection) {
         if matches!(self.phase, Phase::Waiting { .. }) {
-            self.enter(Phase::Queued, wire);
+            self.enter(Phase::Queued, connection);
         }
     }
 }

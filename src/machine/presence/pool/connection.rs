@@ -45,7 +45,7 @@ pub(super) enum RequestKind {
     Unregister,
 }
 
-pub(super) struct Wire {
+pub(super) struct Connection {
     pub settings: Settings,
     pub now: Moment,
     pub timers: Timers<Timer>,
@@ -70,7 +70,7 @@ struct Line {
     is_up: bool,
 }
 
-impl Wire {
+impl Connection {
     pub fn new(settings: Settings) -> Self {
         Self {
             settings,

@@ -8,7 +8,7 @@ use crate::client::{Direction, FlowId, Tap};
 use crate::sip::Message;
 
 #[derive(Debug, Default)]
-pub struct Wire {
+pub struct TrafficCounter {
     sign_ins: AtomicUsize,
     re_invites: AtomicUsize,
     denials: AtomicUsize,
@@ -24,14 +24,14 @@ pub struct Counted {
     pub denials: usize,
 }
 
-impl Wire {
+impl TrafficCounter {
     pub fn counts(&self) -> Counted {
         let read = |count: &AtomicUsize| count.load(Ordering::Relaxed);
         Counted { sign_ins: read(&self.sign_ins), re_invites: read(&self.re_invites), denials: read(&self.denials) }
     }
 }
 
-impl Tap for Wire {
+impl Tap for TrafficCounter {
     fn saw(&self, _: Direction, _: FlowId, message: &Message) {
         let is_in_dialog = || message.headers.get("To").is_some_and(|to| to.contains(";tag="));
         let count = match (message.method(), message.status()) {
@@ -50,7 +50,7 @@ mod tests {
 
     #[test]
     fn invites_and_denials_are_distinguished() {
-        let wire = Wire::default();
+        let wire = TrafficCounter::default();
         let request = |method: &str, to: &str| {
             let mut message = Message::request(method, "sip:rccgw@localhost");
             message.headers.push("To", to);

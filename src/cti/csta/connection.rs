@@ -193,12 +193,12 @@ mod tests {
 
     #[test]
     fn a_request_of_the_pbx_with_the_number_of_ours_is_not_our_answer() {
-        let mut wire = Connection::default();
-        wire.ask(RequestKind::Status, Service::RequestSystemStatus { line: None }, Moment(0)).unwrap();
+        let mut connection = Connection::default();
+        connection.ask(RequestKind::Status, Service::RequestSystemStatus { line: None }, Moment(0)).unwrap();
         let bytes = framed(1, "<SystemStatus><systemStatus>normal</systemStatus></SystemStatus>");
         let service = Service::SystemStatus { system_status: "normal".into() };
-        assert_eq!(wire.read(&bytes).unwrap(), [Decoded::Service { invoke: 1, service }]);
-        assert_eq!(wire.invokes.open_count(), 1);
+        assert_eq!(connection.read(&bytes).unwrap(), [Decoded::Service { invoke: 1, service }]);
+        assert_eq!(connection.invokes.open_count(), 1);
     }
 
     #[test]
@@ -212,14 +212,15 @@ mod tests {
 
     #[test]
     fn an_unreadable_event_names_its_monitor_and_an_unreadable_answer_its_request() {
-        let mut wire = Connection::default();
+        let mut connection = Connection::default();
         let torn = "<DeliveredEvent><monitorCrossRefID>17</monitorCrossRefID><connection>";
-        let [Decoded::EventUnreadable { xref: Some(xref), what }] = &wire.read(&framed(9999, torn)).unwrap()[..] else {
+        let [Decoded::EventUnreadable { xref: Some(xref), what }] = &connection.read(&framed(9999, torn)).unwrap()[..]
+        else {
             panic!("not an event")
         };
         assert_eq!((xref.as_str(), what.is_well_formed), ("17", false));
-        wire.ask(RequestKind::Service(Ticket(5)), Service::SystemRegister, Moment(0)).unwrap();
-        let read = wire.read(&framed(1, "<MakeCallResponse>")).unwrap();
+        connection.ask(RequestKind::Service(Ticket(5)), Service::SystemRegister, Moment(0)).unwrap();
+        let read = connection.read(&framed(1, "<MakeCallResponse>")).unwrap();
         let [Decoded::Answer { purpose: RequestKind::Service(Ticket(5)), content: Content::Unreadable(_) }] = &read[..]
         else {
             panic!("{read:?}")
@@ -228,31 +229,31 @@ mod tests {
 
     #[test]
     fn a_request_of_the_pbx_that_lacks_an_element_is_not_our_answer() {
-        let mut wire = Connection::default();
-        wire.ask(RequestKind::Service(Ticket(5)), Service::SystemRegister, Moment(0)).unwrap();
+        let mut connection = Connection::default();
+        connection.ask(RequestKind::Service(Ticket(5)), Service::SystemRegister, Moment(0)).unwrap();
         let service = Service::SystemStatus { system_status: String::new() };
-        assert_eq!(wire.read(&framed(1, "<SystemStatus/>")).unwrap(), [Decoded::Service { invoke: 1, service }]);
-        assert_eq!(wire.invokes.open_count(), 1);
+        assert_eq!(connection.read(&framed(1, "<SystemStatus/>")).unwrap(), [Decoded::Service { invoke: 1, service }]);
+        assert_eq!(connection.invokes.open_count(), 1);
     }
 
     #[test]
     fn a_peer_that_sends_only_invalid_documents_is_dropped() {
-        let mut wire = Connection::default();
+        let mut connection = Connection::default();
         for _ in 1..UNREADABLE_IN_A_ROW_MAX {
             assert!(matches!(
-                wire.read(&framed(4, "hello")).unwrap()[..],
+                connection.read(&framed(4, "hello")).unwrap()[..],
                 [Decoded::EventUnreadable { xref: None, .. }]
             ));
         }
-        assert_eq!(wire.read(&framed(4, "hello")), Err(LinkBroken::Unreadable));
+        assert_eq!(connection.read(&framed(4, "hello")), Err(LinkBroken::Unreadable));
     }
 
     #[test]
     fn the_granted_protocol_is_the_namespace_if_it_is_one() {
-        let mut wire = Connection::default();
-        wire.granted("3.0");
-        assert_eq!(&**wire.namespace(), ED3);
-        wire.granted("http://example/ed3/priv5");
-        assert_eq!(&**wire.namespace(), "http://example/ed3/priv5");
+        let mut connection = Connection::default();
+        connection.granted("3.0");
+        assert_eq!(&**connection.namespace(), ED3);
+        connection.granted("http://example/ed3/priv5");
+        assert_eq!(&**connection.namespace(), "http://example/ed3/priv5");
     }
 }

@@ -17,7 +17,7 @@ use crate::users::UserList;
 
 /// Problems that the parts of a node report.
 #[derive(Default)]
-pub(super) struct Troubles {
+pub(super) struct Alerts {
     /// CTI links whose password cannot be read, and the reason.
     links: Mutex<BTreeMap<String, String>>,
     /// Files whose last good copy is in use, by their stable names.
@@ -28,7 +28,7 @@ pub(super) struct Troubles {
     sip: Option<Arc<KeptEngine>>,
 }
 
-impl Troubles {
+impl Alerts {
     /// `sip`: one engine of `[sip.tls]`. All of them use the same files.
     pub fn of(sip: Option<Arc<KeptEngine>>) -> Self {
         Self { sip, ..Self::default() }
@@ -53,10 +53,10 @@ impl Troubles {
     }
 
     /// `None`: the file is good, or not used.
-    pub fn set_file(&self, what: &'static str, trouble: Option<TroubleView>) {
+    pub fn set_file(&self, what: &'static str, alert: Option<TroubleView>) {
         let mut files = self.files.lock();
-        match trouble {
-            Some(trouble) => files.insert(what, trouble),
+        match alert {
+            Some(alert) => files.insert(what, alert),
             None => files.remove(what),
         };
     }
@@ -164,10 +164,11 @@ fn place_and_rule(problem: &Problem) -> String {
 }
 
 pub(super) fn users_view(users_file: &DirectoryWatch, users: &UserList) -> UsersView {
-    let (own, in_use) = (users_file.list(), users.in_use());
+    let (local_list, in_use) = (users_file.list(), users.in_use());
     let text = |digest: u64| format!("{digest:016x}");
     let counts = users.uses_own_file();
-    let file = UsersFileView { count: own.count, digest: text(own.digest), is_new: own.is_new, counts };
+    let file =
+        UsersFileView { count: local_list.count, digest: text(local_list.digest), is_new: local_list.is_new, counts };
     UsersView { count: in_use.directory.len(), digest: text(in_use.digest), is_new: in_use.is_new(), file: Some(file) }
 }
 
@@ -267,7 +268,7 @@ mod tests {
     #[test]
     fn two_lists_are_compared_and_a_pending_change_is_no_difference() {
         let reported = |one: ServiceView, other: ServiceView| {
-            users_differ(&[seen(1, Some(one)), seen(2, Some(other)), seen(3, None)]).map(|trouble| trouble.says)
+            users_differ(&[seen(1, Some(one)), seen(2, Some(other)), seen(3, None)]).map(|alert| alert.says)
         };
         let says = reported(service(41, "a", false), service(40, "b", false)).unwrap();
         assert!(says.contains("node1 has 41 users, node2 has 40 users"), "{says}");
@@ -294,9 +295,9 @@ mod tests {
         };
         let reported =
             |one, other| users_differ(&[seen(1, Some(with_file(41, one))), seen(2, Some(with_file(40, other)))]);
-        let trouble = reported(true, false).unwrap();
-        assert!(trouble.says.contains("node1 has 41 users, node2 has 40 users; all nodes use the file of node1"));
-        assert!(trouble.remedy.starts_with("copy the users file of node1 to the other node"), "{}", trouble.remedy);
+        let alert = reported(true, false).unwrap();
+        assert!(alert.says.contains("node1 has 41 users, node2 has 40 users; all nodes use the file of node1"));
+        assert!(alert.remedy.starts_with("copy the users file of node1 to the other node"), "{}", alert.remedy);
         assert!(reported(false, true).unwrap().says.contains("the file of node2"));
         assert_eq!(users_differ(&[seen(1, Some(with_file(41, true))), seen(2, Some(with_file(41, true)))]), None);
     }

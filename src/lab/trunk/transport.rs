@@ -27,7 +27,7 @@ const RETRY_DELAY: Duration = Duration::from_millis(20);
 pub type Dial = Box<dyn Fn(SocketAddr) -> BoxFuture<'static, Option<DuplexStream>> + Send + Sync>;
 
 #[derive(Default)]
-pub struct Wire(Mutex<Flows>);
+pub struct Transport(Mutex<Flows>);
 
 #[derive(Default)]
 struct Flows {
@@ -38,7 +38,7 @@ struct Flows {
     avoided: Vec<SocketAddr>,
 }
 
-impl Wire {
+impl Transport {
     fn with<T>(&self, change: impl FnOnce(&mut Flows) -> T) -> T {
         change(&mut self.0.lock())
     }
@@ -54,7 +54,7 @@ impl super::TrunkPeer {
     /// its connections.
     pub fn avoid(&self, node: usize, is_avoided: bool) {
         let gateway = self.shared.0.options.gateways[node];
-        self.shared.0.wire.with(|flows| {
+        self.shared.0.transport.with(|flows| {
             flows.avoided.retain(|avoided| *avoided != gateway);
             if is_avoided {
                 flows.avoided.push(gateway);
@@ -67,7 +67,7 @@ impl Shared {
     /// Sends over this connection. Lost if it is closed.
     pub(super) fn send(&self, flow: u64, message: &Message) {
         let bytes = message.to_bytes();
-        self.0.wire.with(|flows| {
+        self.0.transport.with(|flows| {
             if flows.open.get(&flow).is_some_and(|(_, queue)| queue.try_send(bytes).is_err()) {
                 flows.open.remove(&flow);
             }
@@ -84,7 +84,7 @@ impl Shared {
     pub(super) async fn flow(&self, node: Option<usize>, flow: u64) -> u64 {
         let gateways = &self.0.options.gateways;
         loop {
-            let (open, avoided) = self.0.wire.with(|flows| {
+            let (open, avoided) = self.0.transport.with(|flows| {
                 let wanted = node.map(|node| gateways[node]);
                 let mut used = flows.open.iter().filter(|(_, (peer, _))| self.is_used(&flows.avoided, *peer));
                 let found = used.find(|(open, (peer, _))| **open == flow || wanted == Some(*peer));
@@ -118,7 +118,7 @@ impl Shared {
 
     fn run(&self, stream: impl AsyncRead + AsyncWrite + Send + 'static, peer: SocketAddr) -> u64 {
         let (queue, waiting) = mpsc::channel(WAITING_MAX);
-        let flow = self.0.wire.with(|flows| {
+        let flow = self.0.transport.with(|flows| {
             flows.last += 1;
             flows.open.insert(flows.last, (peer, queue));
             flows.last
@@ -126,7 +126,7 @@ impl Shared {
         let shared = self.clone();
         runtime::spawn(Box::pin(async move {
             shared.run_connection(flow, stream, waiting).await;
-            shared.0.wire.with(|flows| flows.open.remove(&flow));
+            shared.0.transport.with(|flows| flows.open.remove(&flow));
             shared.ask_again(flow).await;
         }));
         flow
@@ -134,7 +134,7 @@ impl Shared {
 
     /// If a connection is closed, sends its open requests over another one. Those that begin a call are lost.
     pub(super) async fn ask_again(&self, mut lost: u64) {
-        let is_open = |flow: u64| self.0.wire.with(|flows| flows.open.contains_key(&flow));
+        let is_open = |flow: u64| self.0.transport.with(|flows| flows.open.contains_key(&flow));
         while !is_open(lost) && self.lock().calls.values().any(|call| call.waits_on(lost)) {
             let flow = self.flow(None, 0).await;
             let mut again = Vec::new();

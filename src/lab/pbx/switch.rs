@@ -87,7 +87,7 @@ pub(super) enum Task {
     CleanUp(u64),
 }
 
-pub struct Board {
+pub struct Switch {
     pub(super) options: PbxOptions,
     pub(super) model: Model,
     pub(super) links: Vec<Link>,
@@ -109,7 +109,7 @@ pub struct Board {
 /// Obsolete timers are removed when there are more than this, and twice as many as after the last removal.
 const TIMERS_PURGED_ABOVE: usize = 4_096;
 
-impl Board {
+impl Switch {
     /// `wake` is notified whenever the next timer has moved closer.
     pub fn new(options: PbxOptions, model: Model, links: Vec<Link>, wake: Arc<Notify>) -> Self {
         Self {
