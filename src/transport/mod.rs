@@ -43,7 +43,7 @@ pub use client_tls::{ClientTls, ClientTlsOptions};
 pub use connect::{ConnectOptions, Connector};
 pub use descriptors::{OpenFiles, RESERVE_MAX, are_short, raise_limit};
 pub use file_form::FileForm;
-pub(crate) use gate::{Gate, LeaseState};
+pub(crate) use gate::{Gate, LeaseState, Withheld};
 pub use kept::{Copies, KeptEngine, chain};
 #[cfg(feature = "legacy-tls")]
 pub use legacy::LegacyEngine;

@@ -59,7 +59,7 @@ impl Wait {
             let Ok(probed) = timeout(self.patience, probe()).await else { self.fail(&what, "the check hangs") };
             match probed.outcome() {
                 Ok(value) => return value,
-                Err(seen) if is_last => self.fail(&what, &seen),
+                Err(seen) if is_last => self.fail(&what, seen),
                 Err(_) => sleep(self.interval).await,
             }
         }
@@ -72,28 +72,33 @@ impl Wait {
             let is_last = Instant::now() >= deadline;
             match probe().outcome() {
                 Ok(value) => return value,
-                Err(seen) if is_last => self.fail(&what, &seen),
+                Err(seen) if is_last => self.fail(&what, seen),
                 Err(_) => std::thread::sleep(self.interval),
             }
         }
     }
 
-    fn fail(self, what: &dyn Display, seen: &str) -> ! {
+    fn fail(self, what: &dyn Display, seen: impl Display) -> ! {
         panic!("not within {:?}: {what}\n{seen}", self.patience)
     }
 }
+
+/// The state that a failed poll observed. Not `anyhow`, which may capture a backtrace at each poll.
+#[derive(Debug, Default, thiserror::Error)]
+#[error("{0}")]
+pub struct NotReady(String);
 
 /// The result of one poll: `true`, `Some` or `Ok` ends the wait. The last `Err` is printed if the wait fails.
 pub trait Probe {
     type Value;
 
-    fn outcome(self) -> Result<Self::Value, String>;
+    fn outcome(self) -> Result<Self::Value, NotReady>;
 }
 
 impl Probe for bool {
     type Value = ();
 
-    fn outcome(self) -> Result<(), String> {
+    fn outcome(self) -> Result<(), NotReady> {
         self.then_some(()).outcome()
     }
 }
@@ -101,22 +106,22 @@ impl Probe for bool {
 impl<T> Probe for Option<T> {
     type Value = T;
 
-    fn outcome(self) -> Result<T, String> {
-        self.ok_or_else(String::new)
+    fn outcome(self) -> Result<T, NotReady> {
+        self.ok_or_else(NotReady::default)
     }
 }
 
 impl<T, E: Display> Probe for Result<T, E> {
     type Value = T;
 
-    fn outcome(self) -> Result<T, String> {
-        self.map_err(|seen| format!("last seen: {seen}"))
+    fn outcome(self) -> Result<T, NotReady> {
+        self.map_err(|seen| NotReady(format!("last seen: {seen}")))
     }
 }
 
 /// A probe that yields the value if it is as wanted, and otherwise prints it on failure.
-pub fn accept_if<T: fmt::Debug>(value: T, is_wanted: impl FnOnce(&T) -> bool) -> Result<T, String> {
-    if is_wanted(&value) { Ok(value) } else { Err(format!("{value:?}")) }
+pub fn accept_if<T: fmt::Debug>(value: T, is_wanted: impl FnOnce(&T) -> bool) -> Result<T, NotReady> {
+    if is_wanted(&value) { Ok(value) } else { Err(NotReady(format!("{value:?}"))) }
 }
 
 /// A description that is computed only if the wait fails.

@@ -23,7 +23,7 @@ use crate::actor::messages::StopOutcome;
 use crate::actor::node::Node;
 use crate::actor::node::call_service::Family;
 use crate::actor::node::last_takeover::Takeover;
-use crate::actor::router::relay::{Offer, PeerMessage, Taking, ask_successor};
+use crate::actor::router::relay::{Offer, PeerMessage, RelayError, Taking, send_to_successor};
 use crate::actor::{record, router};
 use crate::id::SessionId;
 
@@ -125,7 +125,19 @@ pub(crate) async fn hand_over_some(
 }
 
 /// A session that has stopped, and the receiver of the successor's answer.
-type Offered = (Offer, oneshot::Sender<Result<Taking, String>>);
+type Offered = (Offer, oneshot::Sender<Result<Taking, OfferError>>);
+
+/// Why the successor has not confirmed an offer. The session's record shows which node owns it.
+#[derive(Debug, thiserror::Error)]
+enum OfferError {
+    #[error("it answered {0:?}")]
+    NotTaken(Taking),
+    #[error(transparent)]
+    Relay(#[from] RelayError),
+    /// The switchover was dropped.
+    #[error(transparent)]
+    Cancelled(#[from] oneshot::error::RecvError),
+}
 
 /// Offers the sessions that have stopped. Those that stop meanwhile form the next group.
 async fn offer_in_groups(node: &Arc<Node>, successor: &str, family: Family, mut offered: mpsc::Receiver<Offered>) {
@@ -135,20 +147,20 @@ async fn offer_in_groups(node: &Arc<Node>, successor: &str, family: Family, mut 
         let (offers, callers): (Vec<Offer>, Vec<_>) = group.drain(..).unzip();
         let mut answers = Vec::new();
         if has_groups {
-            match ask_successor(node, successor, PeerMessage::TakeAll { offers: offers.clone() }).await {
-                Ok(taking) => answers = vec![Ok(taking); offers.len()],
+            match send_to_successor(node, successor, PeerMessage::TakeAll { offers: offers.clone() }).await {
+                Ok(taking) => answers = offers.iter().map(|_| Ok(taking)).collect(),
                 // An older version. If the group was taken nevertheless, the offers below are refused.
                 Err(_) => has_groups = false,
             }
         }
         if !has_groups {
             let one =
-                |Offer { session, version }| ask_successor(node, successor, PeerMessage::Take { session, version });
+                |Offer { session, version }| send_to_successor(node, successor, PeerMessage::Take { session, version });
             answers = join_all(offers.into_iter().map(one)).await;
         }
         for (caller, answer) in callers.into_iter().zip(answers) {
             // Err: the switchover was dropped.
-            let _ = caller.send(answer);
+            let _ = caller.send(answer.map_err(OfferError::Relay));
         }
     }
 }
@@ -164,7 +176,7 @@ async fn switch_over_all(
     let prepare = |sessions: Vec<SessionId>| async move {
         if family == Family::Sessions && is_wanted() {
             // Err: an older version, whose sessions start their own monitors.
-            let _ = ask_successor(node, successor, PeerMessage::Prepare { sessions: sessions.clone() }).await;
+            let _ = send_to_successor(node, successor, PeerMessage::Prepare { sessions: sessions.clone() }).await;
         }
         stream::iter(sessions)
     };
@@ -198,7 +210,7 @@ async fn switch_over_one(
     id: &SessionId,
     offers: &mpsc::Sender<Offered>,
     is_wanted: impl Fn() -> bool,
-) -> Option<Result<Duration, String>> {
+) -> Option<Result<Duration, OfferError>> {
     let mut asks = 0;
     let (switching_over, version, stopped) = loop {
         let entry = node.routes_of(id).session(id)?;
@@ -223,9 +235,9 @@ async fn switch_over_one(
     let (caller, answer) = oneshot::channel();
     // Err: the switchover was dropped, and `answer` reports that.
     let _ = offers.send((Offer { session: id.clone(), version }, caller)).await;
-    let taken = answer.await.unwrap_or_else(|error| Err(error.to_string()));
+    let taken = answer.await.unwrap_or_else(|error| Err(error.into()));
     let delay = stopped.elapsed();
-    let is_gone = taken == Ok(Taking::Taken) && is_owned_elsewhere(node, id).await;
+    let is_gone = matches!(taken, Ok(Taking::Taken)) && is_owned_elsewhere(node, id).await;
     if !is_gone {
         // The other node may have taken the session although its answer was lost.
         let _ = node.records.store().catch_up().await;
@@ -239,7 +251,7 @@ async fn switch_over_one(
     node.counters.count(counters, "kept");
     router::start(node, id);
     Some(Err(match taken {
-        Ok(taking) => format!("it answered {taking:?}"),
+        Ok(taking) => OfferError::NotTaken(taking),
         Err(error) => error,
     }))
 }

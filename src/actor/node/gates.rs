@@ -13,12 +13,26 @@ use std::time::Duration;
 use futures_util::future::BoxFuture;
 
 use super::Node;
-use crate::transport::{Gate, LeaseState};
+use crate::transport::{Gate, LeaseState, Withheld};
 
 /// First lines of the SIP messages that depend on no record.
 const STATELESS: [&[u8]; 3] = [b"SIP/2.0 503 ", b"SIP/2.0 400 ", b"OPTIONS "];
 /// A message to another node waits this long for the lease: for one election.
 const PEER_HOLD_MAX: Duration = Duration::from_millis(500);
+
+/// Why a message to another node has no reply.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum PeerSendError {
+    /// Definite: nothing was sent.
+    #[error("this node is alone")]
+    NoPeers,
+    /// Definite: nothing was sent.
+    #[error(transparent)]
+    Withheld(#[from] Withheld),
+    /// Unsettled: the message may have arrived.
+    #[error(transparent)]
+    Transport(Box<dyn std::error::Error + Send + Sync>),
+}
 
 impl Node {
     /// Lets nothing pass without a lease.
@@ -35,17 +49,17 @@ impl Node {
         self.gate().except(is_stateless)
     }
 
-    /// Sends a message of a session or of the trunk to another node, and returns its reply. `Err`: delivery is unknown.
+    /// Sends a message of a session or of the trunk to another node, and returns its reply.
     pub(crate) fn send_to_peer(
         self: &Arc<Self>,
         to: &str,
         message: Vec<u8>,
-    ) -> BoxFuture<'static, Result<Vec<u8>, String>> {
+    ) -> BoxFuture<'static, Result<Vec<u8>, PeerSendError>> {
         let (node, to) = (self.clone(), to.to_owned());
         Box::pin(async move {
-            let peers = node.peers.as_ref().ok_or("this node is alone")?;
-            node.gate().pass_within(PEER_HOLD_MAX).await.map_err(|error| error.to_string())?;
-            peers.send(&to, message).await
+            let peers = node.peers.as_ref().ok_or(PeerSendError::NoPeers)?;
+            node.gate().pass_within(PEER_HOLD_MAX).await?;
+            peers.send(&to, message).await.map_err(|reason| PeerSendError::Transport(reason.into()))
         })
     }
 

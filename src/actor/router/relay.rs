@@ -10,6 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::actor::node::Node;
 use crate::actor::node::flows::FlowHandle;
+use crate::actor::node::gates::PeerSendError;
 use crate::actor::router;
 use crate::actor::tasks;
 use crate::id::{Moment, SessionId};
@@ -81,6 +82,19 @@ pub enum PeerReply {
 /// The answer to the messages of a switchover.
 pub type Taking = PeerReply;
 
+/// Why a [`PeerMessage`] has no [`PeerReply`].
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum RelayError {
+    /// Definite: nothing was sent.
+    #[error("a session that cannot be named")]
+    Encode,
+    #[error(transparent)]
+    Send(#[from] PeerSendError),
+    /// Unsettled: the other node may have acted on the message.
+    #[error(transparent)]
+    MalformedReply(#[from] serde_json::Error),
+}
+
 /// A connection of this node has closed. Sessions here and at the other nodes check what they sent over it.
 pub fn flow_closed(node: &Arc<Node>, flow: FlowId, is_broken: bool) {
     if node.flows.closed(flow) {
@@ -105,14 +119,14 @@ pub async fn relay_to(node: &Arc<Node>, owner: &str, flow: FlowId, text: &[u8]) 
     let peer_message = PeerMessage::Message { flow: flow.0, peer, secure };
     let Some(bytes) = peer_message.with(&deadline::for_other_node(text, node.clock.now())) else { return false };
     node.counters.count("relay", "sent");
-    send(node, owner, bytes).await == Ok(PeerReply::Taken)
+    matches!(send(node, owner, bytes).await, Ok(PeerReply::Taken))
 }
 
 /// As [`relay_to`], for a call.
 pub(super) async fn to_call(node: &Arc<Node>, owner: &str, call: &SessionId, flow: FlowId, text: &[u8]) -> bool {
     let Some(bytes) = node.trunk().map(|trunk| trunk.relay_message(call, flow, text)) else { return false };
     node.counters.count("trunk", "relayed");
-    send(node, owner, bytes).await == Ok(PeerReply::Taken)
+    matches!(send(node, owner, bytes).await, Ok(PeerReply::Taken))
 }
 
 /// Sends the messages that are queued at `handle` to the node that has its connection, in order, until the queue is
@@ -137,7 +151,7 @@ pub(crate) async fn is_taken(node: &Arc<Node>, to: &str, peer_message: Vec<u8>) 
     tokio::select! {
         biased;
         () = node.fenced(to) => false,
-        reply = send(node, to, peer_message) => reply == Ok(PeerReply::Taken),
+        reply = send(node, to, peer_message) => matches!(reply, Ok(PeerReply::Taken)),
     }
 }
 
@@ -149,7 +163,7 @@ pub async fn bring_sign_in(node: &Arc<Node>, to: &str, flow: FlowId, invite: &Me
         return false;
     };
     node.counters.count("relay", "sign_in");
-    send(node, to, bytes).await == Ok(PeerReply::Taken)
+    matches!(send(node, to, bytes).await, Ok(PeerReply::Taken))
 }
 
 /// Asks the other nodes to send a request over one of their flows to this hop. True: a node has sent it.
@@ -168,13 +182,22 @@ pub async fn send_to_hop(node: &Arc<Node>, hop: &NextHop, message: &[u8]) -> boo
 
 /// Sends a message of a switchover to the node that takes the sessions.
 pub async fn ask_successor(node: &Arc<Node>, successor: &str, peer_message: PeerMessage) -> Result<Taking, String> {
+    send_to_successor(node, successor, peer_message).await.map_err(|error| error.to_string())
+}
+
+/// As [`ask_successor`], with a typed error.
+pub(crate) async fn send_to_successor(
+    node: &Arc<Node>,
+    successor: &str,
+    peer_message: PeerMessage,
+) -> Result<Taking, RelayError> {
     let bytes = match &peer_message {
         PeerMessage::Take { session, version } if session.call().is_some() => {
             node.trunk().map(|trunk| trunk.offer_message(session, *version))
         }
         _ => peer_message.with(&[]),
     };
-    send(node, successor, bytes.ok_or("a session that cannot be named")?).await
+    send(node, successor, bytes.ok_or(RelayError::Encode)?).await
 }
 
 /// Notifies every other data node of a sign-in. This may end an older session of the same endpoint there.
@@ -190,7 +213,7 @@ pub fn supersede_elsewhere(node: &Arc<Node>, endpoint: String, by: SessionId, st
     });
 }
 
-async fn send(node: &Arc<Node>, to: &str, peer_message: Vec<u8>) -> Result<PeerReply, String> {
+async fn send(node: &Arc<Node>, to: &str, peer_message: Vec<u8>) -> Result<PeerReply, RelayError> {
     let answer = node.send_to_peer(to, peer_message).await?;
-    serde_json::from_slice(&answer).map_err(|error| error.to_string())
+    Ok(serde_json::from_slice(&answer)?)
 }

@@ -6,7 +6,7 @@ use parking_lot::Mutex;
 
 use crate::client::{RccUser, SignInError, Unanswered, Violation};
 use crate::csta::Failure;
-use crate::lab::workload::talk;
+use crate::lab::workload::{CallFailure, talk};
 
 /// Time-out for sign-ins that are refused temporarily and repeated. On a busy machine the quorum or a CTI
 /// link may be missing for a moment.
@@ -24,6 +24,17 @@ pub struct Member {
 
 /// Gateway's tag and cross-reference id, which identify a user's dialog and monitor.
 type Dialog = (Option<String>, Option<String>);
+
+/// Why a user no longer has the session of its sign-in.
+#[derive(Debug, thiserror::Error)]
+enum SessionLostError {
+    #[error("its refresh failed: {0}")]
+    Refresh(Unanswered),
+    #[error("{0:?}")]
+    Violations(Vec<Violation>),
+    #[error("it has another dialog or monitor")]
+    Replaced,
+}
 
 fn is_for_now(reason: &SignInError) -> bool {
     match reason {
@@ -54,8 +65,8 @@ impl Member {
     }
 
     /// Calls another user, who answers.
-    pub async fn call(&self, other: &Self) -> Result<(), String> {
-        talk(&self.user, &other.user, CALL_TIMEOUT).await.map(drop).map_err(|error| format!("a demo call: {error}"))
+    pub async fn call(&self, other: &Self) -> Result<(), CallFailure> {
+        talk(&self.user, &other.user, CALL_TIMEOUT).await.map(drop)
     }
 
     pub fn is_to_refresh(&self) -> bool {
@@ -73,18 +84,22 @@ impl Member {
         refreshed.map(drop)
     }
 
-    /// Checks that the dialog and the monitor are those of the sign-in. `Err`: the user's name and the reason.
-    pub async fn is_kept(&self) -> Result<(), String> {
+    /// The user's name and the reason, if its session is lost.
+    pub async fn loss_report(&self) -> Option<String> {
+        self.check_session().await.err().map(|error| format!("{}: {error}", self.user.name()))
+    }
+
+    /// Checks that the dialog and the monitor are those of the sign-in.
+    async fn check_session(&self) -> Result<(), SessionLostError> {
         let dialog = self.dialog.lock().clone();
         let is_same = self.dialog() == dialog;
         let grave: Vec<Violation> =
             self.user.violations().into_iter().filter(|violation| !violation.is_explained_by_takeover()).collect();
-        let reason = match self.refresh().await {
-            Err(reason) => format!("its refresh failed: {reason}"),
-            Ok(()) if !grave.is_empty() => format!("{grave:?}"),
-            Ok(()) if !is_same => "it has another dialog or monitor".to_owned(),
-            Ok(()) => return Ok(()),
-        };
-        Err(format!("{}: {reason}", self.user.name()))
+        match self.refresh().await {
+            Err(reason) => Err(SessionLostError::Refresh(reason)),
+            Ok(()) if !grave.is_empty() => Err(SessionLostError::Violations(grave)),
+            Ok(()) if !is_same => Err(SessionLostError::Replaced),
+            Ok(()) => Ok(()),
+        }
     }
 }

@@ -27,8 +27,9 @@ use self::traffic::TrafficCounter;
 use super::accounts::account;
 use super::pbx_control::PbxControl;
 use super::views::{PhoneCalls, by_phone, difference};
+use super::workload::CallFailure;
 use super::{balancer, lines};
-use crate::client::{FrontEnd, FrontEndOptions};
+use crate::client::{FrontEnd, FrontEndOptions, SignInError};
 
 /// Limit of concurrent sign-ins, refreshes and calls.
 const OPEN_MAX: usize = 512;
@@ -68,13 +69,24 @@ pub struct LoadGeneratorOptions {
     pub calls: usize,
 }
 
+/// Why the users and their calls could not be set up.
+#[derive(Debug, thiserror::Error)]
+enum StartError {
+    #[error("a demo user cannot sign in: {0}")]
+    SignIn(SignInError),
+    #[error(transparent)]
+    Pbx(#[from] io::Error),
+    #[error("a demo call: {0}")]
+    Call(CallFailure),
+}
+
 /// Clones share the users.
 #[derive(Clone)]
 struct LoadGenerator {
     members: Arc<[Member]>,
     pbx: PbxControl,
     traffic: Arc<TrafficCounter>,
-    opened: Arc<OnceLock<Result<(), String>>>,
+    opened: Arc<OnceLock<Result<(), StartError>>>,
     load: Arc<Mutex<Option<Load>>>,
 }
 
@@ -143,7 +155,7 @@ impl LoadGenerator {
         let signed_in = all.try_for_each_concurrent(OPEN_MAX, Member::sign_in).await;
         let opened = match signed_in {
             Ok(()) => self.place_calls(calls).await,
-            Err(error) => Err(format!("a demo user cannot sign in: {error}")),
+            Err(error) => Err(StartError::SignIn(error)),
         };
         // Cannot fail: it is set only here.
         let _ = self.opened.set(opened);
@@ -151,13 +163,17 @@ impl LoadGenerator {
 
     /// Places calls between pairs of users, spread over all users. If a call exists from before a restart of
     /// this process, it continues.
-    async fn place_calls(&self, calls: usize) -> Result<(), String> {
+    async fn place_calls(&self, calls: usize) -> Result<(), StartError> {
         let talking = self.calls_at_pbx().await?;
         let pairs = self.members.len() / 2;
         let apart = (pairs / calls.max(1)).max(1);
         let chosen = self.members.chunks_exact(2).step_by(apart).take(calls);
         let free = chosen.filter(|two| two.iter().all(|member| !talking.contains_key(&member.device)));
-        stream::iter(free).map(Ok).try_for_each_concurrent(OPEN_MAX, |two| two[0].call(&two[1])).await
+        stream::iter(free)
+            .map(Ok)
+            .try_for_each_concurrent(OPEN_MAX, |two| two[0].call(&two[1]))
+            .await
+            .map_err(StartError::Call)
     }
 
     /// Refreshes each session in time.
@@ -179,7 +195,7 @@ impl LoadGenerator {
         LoadGeneratorStatus {
             signed_in: self.members.iter().filter(|member| member.user.is_signed_in()).count(),
             is_open: matches!(opened, Some(Ok(()))),
-            failed: opened.and_then(|opened| opened.clone().err()),
+            failed: opened.and_then(|opened| opened.as_ref().err()).map(ToString::to_string),
             wire: self.traffic.counts(),
         }
     }
@@ -215,20 +231,20 @@ impl LoadGenerator {
         let requests = stream::iter(users).map(|user| async move { user.options().await });
         requests.buffer_unordered(IN_FLIGHT_MAX).for_each(|_| async {}).await;
         let answered_ms = started_at.elapsed().as_millis() as u64;
-        let present = stream::iter(self.members.iter()).map(Member::is_kept).buffer_unordered(OPEN_MAX);
-        let lost = present.filter_map(|kept| async { kept.err() }).collect().await;
+        let reports = stream::iter(self.members.iter()).map(Member::loss_report).buffer_unordered(OPEN_MAX);
+        let lost = reports.filter_map(std::future::ready).collect().await;
         RollCall { answered_ms, lost }
     }
 
-    async fn calls_at_pbx(&self) -> Answer<BTreeMap<String, PhoneCalls>> {
-        Ok(by_phone(self.pbx.calls().await.map_err(|error| error.to_string())?))
+    async fn calls_at_pbx(&self) -> io::Result<BTreeMap<String, PhoneCalls>> {
+        Ok(by_phone(self.pbx.calls().await?))
     }
 
     /// Repeats the check until `within` has passed, because events may still be on their way.
     async fn wrong_views(&self, within: Duration) -> Answer<BTreeSet<String>> {
         let started_at = Instant::now();
         loop {
-            let calls_at_pbx = self.calls_at_pbx().await?;
+            let calls_at_pbx = self.calls_at_pbx().await.map_err(|error| error.to_string())?;
             let differs = |member: &Member| difference(&member.user, calls_at_pbx.get(&member.device));
             let wrong: BTreeSet<String> = self.members.iter().filter_map(differs).collect();
             if wrong.is_empty() || started_at.elapsed() > within {

@@ -22,7 +22,7 @@ fn options(files: &Files) -> ClientTlsOptions {
 }
 
 /// The server's answer, or why there is no connection. Every engine in this build must agree.
-async fn attempt(echo: &Echo, options: ClientTlsOptions) -> Result<Vec<u8>, String> {
+async fn attempt(echo: &Echo, options: ClientTlsOptions) -> anyhow::Result<Vec<u8>> {
     let engines = if cfg!(feature = "legacy-tls") { vec![true, false] } else { vec![false] };
     let mut output = Vec::new();
     for legacy in engines {
@@ -31,7 +31,7 @@ async fn attempt(echo: &Echo, options: ClientTlsOptions) -> Result<Vec<u8>, Stri
         let connected = connector.connect("localhost", echo.address.port(), true).await;
         output.push(match connected {
             Ok(mut stream) => Ok(echoed(&mut stream).await),
-            Err(error) => Err(error.to_string()),
+            Err(error) => Err(error.into()),
         });
     }
     assert!(output.iter().all(|one| one.is_ok() == output[0].is_ok()), "{output:?}");
@@ -44,8 +44,8 @@ async fn a_server_is_known_by_its_authority_and_its_name() {
     let (echo, _files) = server(authority.issue(&Wanted::named("aes.contoso.com")), &authority).await;
     let trusting = trusting(authority.pem());
     let named = |name: &str| ClientTlsOptions { server_name: Some(name.to_owned()), ..options(&trusting) };
-    assert_eq!(attempt(&echo, named("aes.contoso.com")).await, Ok(b"INFO".to_vec()));
-    let other = attempt(&echo, options(&trusting)).await.unwrap_err();
+    assert_eq!(attempt(&echo, named("aes.contoso.com")).await.unwrap(), b"INFO");
+    let other = attempt(&echo, options(&trusting)).await.unwrap_err().to_string();
     assert!(other.contains("aes.contoso.com") && other.contains("not for localhost"), "{other}");
 }
 
@@ -56,7 +56,7 @@ async fn a_certificate_without_alternative_names_is_known_by_its_common_name() {
     params.distinguished_name.push(DnType::CommonName, "localhost");
     let (echo, _files) = server(authority.sign(params), &authority).await;
     let trusting = trusting(authority.pem());
-    assert_eq!(attempt(&echo, options(&trusting)).await, Ok(b"INFO".to_vec()));
+    assert_eq!(attempt(&echo, options(&trusting)).await.unwrap(), b"INFO");
     let other = ClientTlsOptions { server_name: Some("aes.contoso.com".into()), ..options(&trusting) };
     assert!(attempt(&echo, other).await.is_err());
 }
@@ -72,7 +72,7 @@ async fn a_server_that_signs_for_itself_is_known_by_its_certificate() {
     let shown = certificate(&itself);
     let trusting = trusting(&shown.0);
     let (good, _files) = server(shown, &authority).await;
-    assert_eq!(attempt(&good, options(&trusting)).await, Ok(b"INFO".to_vec()));
+    assert_eq!(attempt(&good, options(&trusting)).await.unwrap(), b"INFO");
     let (bad, _files) = server(certificate(&impostor), &authority).await;
     assert!(attempt(&bad, options(&trusting)).await.is_err());
 }
@@ -83,10 +83,10 @@ async fn faults_of_a_servers_certificate_are_named() {
     let localhost = Wanted::named("localhost");
     let (echo, _files) = server(authority.issue(&localhost), &authority).await;
     let stranger = trusting(other.pem());
-    let unknown = attempt(&echo, options(&stranger)).await.unwrap_err();
+    let unknown = attempt(&echo, options(&stranger)).await.unwrap_err().to_string();
     assert!(unknown.contains("authorities.pem does not vouch for the server's certificate"), "{unknown}");
     let (echo, _files) = server(authority.issue(&Wanted { not_after_year: 2021, ..localhost }), &authority).await;
-    let expired = attempt(&echo, options(&trusting(authority.pem()))).await.unwrap_err();
+    let expired = attempt(&echo, options(&trusting(authority.pem()))).await.unwrap_err().to_string();
     assert!(expired.contains("has expired"), "{expired}");
 }
 
@@ -97,8 +97,8 @@ async fn a_server_that_asks_is_shown_our_certificate() {
     let echo = echo(ListenOptions::default(), Some(rustls(mutual))).await;
     let ours = Files::new(authority.issue(&Wanted::named("gateway.contoso.com")), authority.pem());
     let own = Some((ours.path("certificate.pem"), ours.path("key.pem")));
-    assert_eq!(attempt(&echo, ClientTlsOptions { own, ..options(&ours) }).await, Ok(b"INFO".to_vec()));
-    assert_ne!(attempt(&echo, options(&ours)).await, Ok(b"INFO".to_vec()));
+    assert_eq!(attempt(&echo, ClientTlsOptions { own, ..options(&ours) }).await.unwrap(), b"INFO");
+    assert_ne!(attempt(&echo, options(&ours)).await.ok(), Some(b"INFO".to_vec()));
 }
 
 #[tokio::test]
