@@ -53,7 +53,7 @@ const FLOWS_BITS: u32 = 40;
 /// Opens a flow to a next hop. Passed in, so that tests can connect flows in memory.
 pub type Connect = Arc<dyn Fn(NextHop) -> BoxFuture<'static, std::io::Result<Stream>> + Send + Sync>;
 
-/// Returns the name that a number or an address has in the company directory; empty if there is none. Never waits.
+/// Returns the name that a number or an address has in the phone book; empty if there is none. Never waits.
 pub type NameOf = Arc<dyn Fn(&str) -> String + Send + Sync>;
 
 /// The shared parts of one node. Every actor holds an `Arc` of it.

@@ -75,7 +75,7 @@ impl Report {
         if report.is_good() { Self { links, users, ..report } } else { report }
     }
 
-    /// Like `of_file`, but also returns what was read, because many users take long to load. The directory is
+    /// Like `of_file`, but also returns what was read, because many users take long to load. The user list is
     /// `None` if it has faults.
     pub fn read(path: &Path) -> (Self, Config, Option<DirectoryWatch>) {
         let checked = load(path);

@@ -37,7 +37,7 @@ pub struct Serve {
     pub threads: Option<usize>,
 }
 
-/// A checked configuration and its directory.
+/// A checked configuration and its user list.
 #[derive(Debug)]
 pub struct Prepared {
     pub config: Config,

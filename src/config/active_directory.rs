@@ -62,9 +62,9 @@ settings! {
         administrator_group: Option<String> = None;
         /// If no domain controller answers, sign-ins with domain accounts end after this time, at both pages.
         sign_in_grace_s: u32 = 3600, 1 to 604_800;
-        /// Also show people without remote call control in the company directory, if they have a telephone number.
+        /// Also show people without remote call control in the phone book, if they have a telephone number.
         all_people: bool = false;
-        /// A file with the attributes that the company directory shows: "BusinessPhone = ipPhone, telephoneNumber".
+        /// A file with the attributes that the phone book shows: "BusinessPhone = ipPhone, telephoneNumber".
         attribute_file: Option<PathBuf> = None;
         /// How often changes are read.
         poll_s: u32 = 30, 1 to 3600;

@@ -119,7 +119,7 @@ settings! {
         /// Functions that are carried out although they change call records or queue logs (ami only). PHONES.md
         /// lists what each changes.
         side_effects: Vec<SideEffect> = Vec::new();
-        /// Read the caller ID of every phone once an hour, for the company directory (ami only).
+        /// Read the caller ID of every phone once an hour, for the phone book (ami only).
         read_names: bool = true;
     }
 }

@@ -62,7 +62,7 @@ settings! {
         /// A table (.csv, .txt or .tsv) whose header names the columns sip,line,device,partition,licensed,system and
         /// name,department,title,mail in any order, an export of Get-CsUser, or a .toml file with [[user]].
         file: Option<PathBuf> = None;
-        /// A table of people without Lync and without a phone of this site, such as suppliers, for the company directory:
+        /// A table of people without Lync and without a phone of this site, such as suppliers, for the phone book:
         /// name,phone,mobile,company,department,title,mail, or an export of Outlook or Google Contacts.
         contacts_file: Option<PathBuf> = None;
         /// How often the files are checked for changes; 0: never.
@@ -89,13 +89,13 @@ settings! {
         licensed: bool = true;
         /// Phone system of the phone, as in `system` of [[cti]]. Default: that of the links without a `system`.
         system: Option<String> = None;
-        /// The user's name, for the company directory: "Alice Ager".
+        /// The user's name, for the phone book: "Alice Ager".
         name: Option<String> = None;
-        /// Department, for the company directory.
+        /// Department, for the phone book.
         department: Option<String> = None;
-        /// Job title, for the company directory.
+        /// Job title, for the phone book.
         title: Option<String> = None;
-        /// Mail address, for the company directory.
+        /// Mail address, for the phone book.
         mail: Option<String> = None;
     }
 }

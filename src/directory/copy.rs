@@ -1,4 +1,4 @@
-//! The directory as a file of our own, and a digest with which two nodes check that they have the same users.
+//! The user list as a file of our own, and a digest with which two nodes check that they have the same users.
 
 use ::csv::{ReaderBuilder, WriterBuilder};
 

@@ -1,4 +1,4 @@
-//! Merges all sources into one directory, or reports the faults of all of them.
+//! Merges all sources into one user list, or reports the faults of all of them.
 
 use std::collections::BTreeSet;
 use std::io::Read;
@@ -23,7 +23,7 @@ pub const PROBLEMS_MAX: usize = 200;
 /// Faults that are counted. A file with more is no table of users.
 pub(super) const FAULTS_MAX: usize = 10_000;
 
-/// A valid directory, with warnings for the administrator.
+/// A valid user list, with warnings for the administrator.
 #[derive(Clone, Debug)]
 pub struct Loaded {
     pub users: FileUsers,
@@ -31,7 +31,7 @@ pub struct Loaded {
 }
 
 /// Reads `[[user]]` and the users file of a checked configuration. `lines` has the line of each configuration
-/// key. Blocks while it reads the file. After an `Err` the caller keeps its present directory, or does not
+/// key. Blocks while it reads the file. After an `Err` the caller keeps its present user list, or does not
 /// start.
 pub fn load(config: &Config, lines: &Lines) -> Result<Loaded, Vec<Problem>> {
     load_within(config, lines, Room::now())

@@ -1,8 +1,8 @@
-//! The directory's files: users from `[[user]]` tables and from a CSV or TOML file beside the configuration.
+//! The user list's files: users from `[[user]]` tables and from a CSV or TOML file beside the configuration.
 //! They are read at start and after each change of the file. `records` splits a table, `table` finds its
 //! header, `csv` reads users from its rows, and `spreadsheet` detects how spreadsheets damage values. `import` reads a
 //! file that an administrator sends, and `export` writes one. `workbook` makes a table of a spreadsheet's own file.
-//! `contacts` reads people for the company directory. `loss` decides when a much shorter list is held back, and
+//! `contacts` reads people for the phone book. `loss` decides when a much shorter list is held back, and
 //! `memory` when one is too large.
 //! [`crate::machine::directory`] has the lookups.
 

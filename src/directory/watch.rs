@@ -1,4 +1,4 @@
-//! Reloads the directory when its file changes, without a restart.
+//! Reloads the user list when its file changes, without a restart.
 
 use std::io;
 use std::sync::Arc;
@@ -28,7 +28,7 @@ pub enum Reload {
         users: usize,
         warnings: Vec<Problem>,
     },
-    /// The new file has faults, or loses most users. The present directory stays in use until the file is fixed.
+    /// The new file has faults, or loses most users. The present user list stays in use until the file is fixed.
     Kept {
         problems: Vec<Problem>,
     },
@@ -44,7 +44,7 @@ const NEW: Duration = Duration::from_secs(30);
 #[derive(Debug, Default)]
 struct Seen {
     file: SeenFile,
-    /// When the directory was last replaced while the node ran.
+    /// When the user list was last replaced while the node ran.
     replaced: Option<Instant>,
     /// Number of users in the file, if it is held back for their loss.
     held: Option<usize>,
@@ -64,8 +64,8 @@ pub struct UsersList {
     pub is_new: bool,
 }
 
-/// Publishes the newest valid directory. Readers call [`DirectoryWatch::current`] for each sign-in or event
-/// and never wait. An older directory stays in memory while a reader uses it.
+/// Publishes the newest valid user list. Readers call [`DirectoryWatch::current`] for each sign-in or event
+/// and never wait. An older user list stays in memory while a reader uses it.
 #[derive(Debug)]
 pub struct DirectoryWatch {
     current: ArcSwap<FileUsers>,
@@ -78,7 +78,7 @@ pub struct DirectoryWatch {
 }
 
 impl DirectoryWatch {
-    /// Loads the directory for the first time. After an `Err` the gateway should not start.
+    /// Loads the user list for the first time. After an `Err` the gateway should not start.
     pub fn open(config: &Config, lines: &Lines) -> Result<(Self, Vec<Problem>), Vec<Problem>> {
         let seen = SeenFile::before_reading(config.users.file.as_deref());
         let Loaded { users, warnings } = load(config, lines)?;
@@ -186,12 +186,12 @@ impl DirectoryWatch {
         self.current.load().directory.clone()
     }
 
-    /// The present directory, and the people in it.
+    /// The present user list, and the people in it.
     pub fn users(&self) -> FileUsers {
         (**self.current.load()).clone()
     }
 
-    /// Faults of the present file while an older directory is in use; empty if there are none.
+    /// Faults of the present file while an older user list is in use; empty if there are none.
     pub fn problems(&self) -> Arc<Vec<Problem>> {
         self.problems.load_full()
     }
@@ -281,7 +281,7 @@ impl DirectoryWatch {
         loop {
             ticks.tick().await;
             let watch = self.clone();
-            // A panic while reading must not stop these checks. The old directory stays in use.
+            // A panic while reading must not stop these checks. The old user list stays in use.
             if let Ok(reload) = tokio::task::spawn_blocking(move || watch.look()).await {
                 record(&reload);
             }

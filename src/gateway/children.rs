@@ -58,7 +58,7 @@ pub(super) fn link_child(
     .probe_every_ms(5_000)
 }
 
-/// Puts the phones that the link's phone system names into the company directory.
+/// Puts the phones that the link's phone system names into the phone book.
 fn phone_names(link: &Cti, node: Arc<Node>, users: Arc<UserList>) -> Arc<dyn Fn(Vec<NamedPhone>, bool) + Send + Sync> {
     let name = link.name.clone();
     Arc::new(move |mut phones, is_all| {

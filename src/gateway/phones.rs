@@ -259,7 +259,7 @@ impl Phones {
         let _ = tokio::task::spawn_blocking(move || drop(users.phone_book())).await;
     }
 
-    /// The name in the company directory. Empty: not known.
+    /// The name in the phone book. Empty: not known.
     fn name_of(&self, number_or_address: &str) -> String {
         self.users.phone_book_at_hand().name_of(number_or_address).unwrap_or_default().to_owned()
     }

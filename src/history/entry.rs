@@ -67,7 +67,7 @@ pub struct Entry {
     /// The other party of a call, or the line that was requested.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub number: String,
-    /// Whose number it was, by the company directory at that time. For calls only if whole numbers are stored.
+    /// Whose number it was, by the phone book at that time. For calls only if whole numbers are stored.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub name: String,
     /// The event, in plain words and without numbers.

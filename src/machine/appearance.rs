@@ -1,4 +1,4 @@
-//! A directory entry and its possible faults.
+//! A user list entry and its possible faults.
 
 use std::borrow::Cow;
 
@@ -119,7 +119,7 @@ pub(crate) fn is_phone_name(name: &str) -> bool {
         && name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"._-".contains(&byte))
 }
 
-/// An [`Appearance`] borrowed from the directory.
+/// An [`Appearance`] borrowed from the user list.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct AppearanceRef<'a> {
     pub sip: &'a str,

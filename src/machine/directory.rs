@@ -17,9 +17,9 @@ use super::personal_phone::Choice;
 use super::refusal::Refusal;
 use super::tel::Tel;
 
-/// Users a directory may hold.
+/// Users a user list may hold.
 pub const USERS_MAX: usize = 200_000;
-/// Changed entries in [`Directory::patched`]. With more, a new directory costs less than these.
+/// Changed entries in [`Directory::patched`]. With more, a new user list costs less than these.
 const PATCH_MAX: usize = 1_024;
 
 /// Two entries of different users that name one station.
@@ -32,7 +32,7 @@ pub struct SharedStation {
 /// A row is one of the base, or after all of those one of the patch.
 #[derive(Clone, Debug, Default)]
 pub struct Directory {
-    /// A changed directory shares it with the former one.
+    /// A changed user list shares it with the former one.
     base: Arc<Table>,
     /// Rows of the base whose users have changed since. Their present entries are in the patch.
     hidden: BTreeSet<u32>,
@@ -40,13 +40,13 @@ pub struct Directory {
 }
 
 impl Directory {
-    /// Builds the directory from all entries, in order. `Err`: every fault. Duplicates are only reported if
+    /// Builds the user list from all entries, in order. `Err`: every fault. Duplicates are only reported if
     /// there is no other fault.
     pub fn new(appearances: impl IntoIterator<Item = Appearance>) -> Result<Self, Vec<EntryFault>> {
         Self::placed(appearances.into_iter().map(|appearance| (0, appearance)))
     }
 
-    /// The same for a directory that will be patched. The entries are in order of their places, and within one place in
+    /// The same for a user list that will be patched. The entries are in order of their places, and within one place in
     /// order of their users.
     pub fn placed(appearances: impl IntoIterator<Item = (u32, Appearance)>) -> Result<Self, Vec<EntryFault>> {
         let (mut entries, mut faults) = (Entries::default(), Vec::new());
@@ -69,7 +69,7 @@ impl Directory {
     }
 
     /// The same list after some users have changed. `users`: their [`user_hash`]. `entries`: all that these users have now,
-    /// with their places. `None`: make a new directory, because too much has changed.
+    /// with their places. `None`: make a new user list, because too much has changed.
     pub fn patched(&self, users: &BTreeSet<u64>, entries: Vec<(u32, Appearance)>) -> Option<Self> {
         let mut hidden = self.hidden.clone();
         for row in users.iter().flat_map(|user| self.base.rows_of_user(*user)) {

@@ -21,7 +21,7 @@ pub struct Numbers<'r> {
 }
 
 impl Numbers<'_> {
-    /// The number to dial for a target that a client names. If the directory has the number and its device
+    /// The number to dial for a target that a client names. If the user list has the number and its device
     /// can be dialled, it is the device; else the number by the dial plan (`+14255550199` → `914255550199`;
     /// `5102`, `*21#`). A user's SIP address stands for that user's only line. A colleague at another phone
     /// system is dialled by number.

@@ -1,4 +1,4 @@
-//! The company directory: people with their numbers, found by any part of a name or number.
+//! The phone book: people with their numbers, found by any part of a name or number.
 
 mod fold;
 mod merge;
@@ -22,7 +22,7 @@ use super::user_list::{ListedUser, Person};
 /// People under one key. Two are enough to show that it is ambiguous.
 const SHARERS_MAX: usize = 2;
 
-/// A person in the company directory.
+/// A person in the phone book.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Contact {
     #[serde(default)]

@@ -12,7 +12,7 @@ use crate::sip::{Message, reason_of};
 pub enum Refusal {
     /// The user's entry for the line has `licensed = false`.
     NoClientLicense,
-    /// A session of another user has claimed the station. Found when the record is committed, not in the directory.
+    /// A session of another user has claimed the station. Found when the record is committed, not in the user list.
     StationInUseByAnotherUser,
     /// No user has this line, or the line is no number.
     LineUnknown,

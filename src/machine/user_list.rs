@@ -34,7 +34,7 @@ pub struct ListedUser {
 /// Longest field of a person.
 pub const PERSON_CHARS_MAX: usize = 128;
 
-/// A person in the company directory. Every field may be empty.
+/// A person in the phone book. Every field may be empty.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Person {
     #[serde(default, skip_serializing_if = "String::is_empty")]

@@ -1,4 +1,4 @@
-//! People's presence in Lync, read from the records of the synchronisation, for the company directory of any node.
+//! People's presence in Lync, read from the records of the synchronisation, for the phone book of any node.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

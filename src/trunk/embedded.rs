@@ -64,7 +64,7 @@ pub struct Setup {
     pub clock: Clock,
     pub tap: Arc<Tap>,
     pub trunk: config::Trunk,
-    /// The present rules: directory and dial plan.
+    /// The present rules: user list and dial plan.
     pub rules: Box<dyn Fn() -> Arc<Rules>>,
     /// Host and port of our listeners, as peers see them. Empty: there is none.
     pub tcp: String,

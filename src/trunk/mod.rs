@@ -119,7 +119,7 @@ impl Trunk {
         trunk
     }
 
-    /// The settings with the node's present rules: directory and dial plan.
+    /// The settings with the node's present rules: user list and dial plan.
     fn settings(&self) -> Arc<Settings> {
         let (settings, rules) = (self.settings.load_full(), self.node.rules.load_full());
         if Arc::ptr_eq(&settings.rules, &rules) {

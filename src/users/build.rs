@@ -1,4 +1,4 @@
-//! Merges the records of all sources, and this node's own file, into one directory.
+//! Merges the records of all sources, and this node's own file, into one user list.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

@@ -1,4 +1,4 @@
-//! People without remote call control, for the company directory. They are read as a whole, like the other sources.
+//! People without remote call control, for the phone book. They are read as a whole, like the other sources.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

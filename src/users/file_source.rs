@@ -180,7 +180,7 @@ pub(super) fn source_users(users: FileUsers) -> impl Iterator<Item = SourceUser>
         *count += 1;
         *count - 1
     };
-    // One entry at a time: all of them together take several times the memory of the directory.
+    // One entry at a time: all of them together take several times the memory of the user list.
     (0..users.directory.len()).map(move |row| {
         let appearance = Appearance::from(users.directory.view(row as u32));
         let n = next(&mut of_user, user_hash(&appearance.sip).unwrap_or_default());

@@ -87,7 +87,7 @@ impl InUse {
         }
     }
 
-    /// The source of an entry of the directory.
+    /// The source of an entry of the user list.
     pub fn source_of(&self, entry: &AppearanceRef<'_>) -> Source {
         // If there is one source only, its entries have no places.
         if self.counts.len() == 1

@@ -5,11 +5,11 @@
 //! | `entered/ID` | a user whom an administrator has entered |
 //! | `file/000` … `file/fff` | users of the users file, divided by a hash of their ids |
 //! | `active-directory/000` … | the same for Active Directory |
-//! | `contacts/000` … | people of Active Directory without remote call control, for the company directory |
+//! | `contacts/000` … | people of Active Directory without remote call control, for the phone book |
 //! | `contacts-file/000` … | people of the contacts file |
 //! | `head/file`, `head/active-directory`, `head/contacts-file` | when a source was read, by which node, and why it cannot be read now |
 //!
-//! [`UserList`] merges them into the directory with which users sign in, and follows every change.
+//! [`UserList`] merges them into the user list with which users sign in, and follows every change.
 //! [`crate::machine::user_list`] has the rules.
 
 mod accounts;

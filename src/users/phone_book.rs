@@ -1,4 +1,4 @@
-//! The company directory, made from the list of users when it is needed.
+//! The phone book, made from the list of users when it is needed.
 
 use std::sync::Arc;
 use std::time::Instant;
@@ -14,7 +14,7 @@ use crate::machine::phone_book::{Contact, PhoneBook};
 
 /// After it was made, the pause before the next time is this many times as long.
 const DELAY_FACTOR: u32 = 10;
-/// A directory with more people takes seconds to make. Only the first request waits for that.
+/// A phone book with more people takes seconds to make. Only the first request waits for that.
 const LARGE: usize = 20_000;
 
 #[derive(Default)]
@@ -35,7 +35,7 @@ struct Made {
 }
 
 impl UserList {
-    /// The company directory. If the list has changed, a small one is made again, and a large one soon. Call it on a
+    /// The phone book. If the list has changed, a small one is made again, and a large one soon. Call it on a
     /// thread that serves no session.
     pub fn phone_book(&self) -> Arc<PhoneBook> {
         let book = self.phone_book_at_hand();
@@ -80,7 +80,7 @@ impl UserList {
         self.book.changed.notify_one();
     }
 
-    /// The company directory as it was made last. Never waits.
+    /// The phone book as it was made last. Never waits.
     pub fn phone_book_at_hand(&self) -> Arc<PhoneBook> {
         self.book.made.load().book.clone()
     }

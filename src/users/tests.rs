@@ -189,7 +189,7 @@ async fn a_file_that_changes_at_one_node_serves_at_both_and_an_old_one_does_not_
     assert_eq!((served(&a).await, served(&b).await), (vec!["carol 5104".to_owned()], vec!["carol 5104".to_owned()]));
 }
 
-/// `names` of each user in the company directory.
+/// `names` of each user in the phone book.
 fn names(list: &UserList) -> Vec<String> {
     list.phone_book().find("", 10).0.into_iter().map(|contact| contact.person.name).collect()
 }

@@ -49,7 +49,7 @@ impl Live {
         }
     }
 
-    /// `name_of`: the company directory.
+    /// `name_of`: the phone book.
     fn entry(self, records: CallRecords, name_of: &dyn Fn(&str) -> String, now: Moment) -> Entry {
         let says = match (self.is_outgoing, self.answered) {
             (true, Some(at)) => format!("called, talked for {}", length(now.ms_from(at))),

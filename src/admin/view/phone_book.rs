@@ -42,7 +42,7 @@ pub enum Availability {
     Offline,
 }
 
-/// The columns by which the directory can be sorted.
+/// The columns by which the phone book can be sorted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum DirectoryColumn {

@@ -161,7 +161,7 @@ impl AsteriskDriver {
             return self.monitors.initiated(channel, outputs);
         }
         let Some(device) = channel.device().filter(|_| channel.stage == Stage::Calling) else { return };
-        // On an outside line, number and name are those of the caller. Anyone could be in the directory with them.
+        // On an outside line, number and name are those of the caller. Anyone could be in the phone book with them.
         let is_phone = *channel.number == **device;
         let is_wanted = self.monitors.has(device) || (is_phone && !self.phones.has_called(device));
         if is_wanted && self.link.talk_events == TalkEvents::Auto {

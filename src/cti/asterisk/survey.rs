@@ -1,4 +1,4 @@
-//! Asks for the caller ID of each phone, one phone after the other. So the company directory also has people without
+//! Asks for the caller ID of each phone, one phone after the other. So the phone book also has people without
 //! Lync. Asterisk has no list of caller IDs, and the details of an endpoint would include its password.
 
 use std::collections::BTreeSet;

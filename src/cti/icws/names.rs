@@ -1,4 +1,4 @@
-//! The names of all users, for the company directory: it also has people without Lync.
+//! The names of all users, for the phone book: it also has people without Lync.
 
 use super::wire::{Arrival, What};
 use super::{IcwsDriver, Output, RequestKind};

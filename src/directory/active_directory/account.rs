@@ -262,7 +262,7 @@ impl Mapping {
         }
     }
 
-    /// The person's entry in the company directory. `None`: the account is disabled or hidden, or has no number.
+    /// The person's entry in the phone book. `None`: the account is disabled or hidden, or has no number.
     pub fn contact(&self, entry: &Entry) -> Option<Contact> {
         let is_lync_user = self.has_lync && entry.is_true(ENABLED);
         let is_disabled = entry.number(CONTROL).unwrap_or_default() & ACCOUNT_DISABLED != 0;

@@ -1,4 +1,4 @@
-//! Single accounts as users and as people of the company directory.
+//! Single accounts as users and as people of the phone book.
 
 use super::*;
 use crate::machine::user_list::Person;

@@ -1,4 +1,4 @@
-//! The attributes that the company directory shows, and the file that names others.
+//! The attributes that the phone book shows, and the file that names others.
 
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;

@@ -123,7 +123,7 @@ pub(super) struct Reader<C> {
     contacts: Contacts,
     /// The number of the latest change at the last check without `base`, and when the next one is due.
     stranded: Option<(u64, Instant)>,
-    /// Sign-ins or the company directory use the domain, so it is useful without Lync.
+    /// Sign-ins or the phone book use the domain, so it is useful without Lync.
     has_other_use: bool,
 }
 

@@ -1,4 +1,4 @@
-//! The company directory, with the state of each phone.
+//! The phone book, with the state of each phone.
 
 use std::collections::BTreeMap;
 

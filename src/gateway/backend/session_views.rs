@@ -1,4 +1,4 @@
-//! Sessions as administrators see them: searched, sorted, and with names out of the company directory.
+//! Sessions as administrators see them: searched, sorted, and with names out of the phone book.
 
 use super::NodeBackend;
 use super::session_summary::{SessionSummary, session_summaries};

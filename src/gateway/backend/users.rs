@@ -25,7 +25,7 @@ pub(super) fn alerts(users: &UserList) -> Vec<TroubleView> {
     }
 }
 
-/// `like`: in lower case. Names are found as in the company directory: `weiss zoe` finds "Weiß, Zoë".
+/// `like`: in lower case. Names are found as in the phone book: `weiss zoe` finds "Weiß, Zoë".
 fn is_like(user: &ListedUser, like: &str, names: &Search) -> bool {
     let (appearance, name) = (&user.appearance, &user.person.name);
     let texts = [&appearance.sip, &appearance.line, &appearance.device, name];

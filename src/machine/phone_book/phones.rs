@@ -30,7 +30,7 @@ struct OfPhone {
     is_number: bool,
 }
 
-/// Finds the user of each phone. Returns the phones that have none, or several, as entries of the company directory.
+/// Finds the user of each phone. Returns the phones that have none, or several, as entries of the phone book.
 /// `phones`: each with its phone system.
 pub fn find_users<'p>(
     phones: impl IntoIterator<Item = (Option<&'p str>, &'p NamedPhone)>,

@@ -1,4 +1,4 @@
-//! People without remote call control, for the company directory.
+//! People without remote call control, for the phone book.
 
 use lyncpin::machine::phone_book::Contact;
 

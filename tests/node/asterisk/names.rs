@@ -1,4 +1,4 @@
-//! People and places that only Asterisk has, in the company directory.
+//! People and places that only Asterisk has, in the phone book.
 
 use std::io::{Read, Write};
 use std::net::{TcpListener, TcpStream};

@@ -1,4 +1,4 @@
-//! The company directory.
+//! The phone book.
 
 use serde_json::json;
 

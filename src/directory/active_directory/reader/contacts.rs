@@ -1,4 +1,4 @@
-//! Reads the people for the company directory: accounts and contacts with a telephone number.
+//! Reads the people for the phone book: accounts and contacts with a telephone number.
 
 use std::time::Duration;
 
