@@ -5,14 +5,14 @@ use std::io;
 use std::sync::Arc;
 
 use futures_util::future::BoxFuture;
-use serde::Serialize;
+use openraft::errors::RaftError;
 use tokio::io::AsyncWrite;
 use tokio::sync::{Semaphore, mpsc};
 use tokio::task::JoinSet;
 
 use super::network::Links;
 use crate::membership::{self, Change};
-use crate::raft::{SnapshotMeta, Vote};
+use crate::raft::{SnapshotMeta, Types, Vote};
 use crate::replica::Replica;
 use crate::snapshot_format::{SnapshotDecoder, SnapshotImage};
 use crate::snapshot_transfer::SnapshotTransfer;
@@ -141,66 +141,60 @@ async fn install(service: &Service, id: u64, vote: Vote, meta: SnapshotMeta, ima
     }
 }
 
-fn encoded(response: Result<impl Serialize, impl ToString>) -> Result<Vec<u8>, String> {
-    response.map(|response| wire::encode(&response)).map_err(|error| error.to_string())
+/// Why a request was not carried out. The other node receives the text.
+#[derive(Debug, thiserror::Error)]
+enum RequestError {
+    #[error("this request is not supported")]
+    Unknown,
+    #[error("node {0} asks to join under another node number")]
+    OtherNumber(u64),
+    #[error("node {0} does not vote")]
+    NoVoter(u64),
+    #[error(transparent)]
+    Consensus(#[from] RaftError<Types>),
+    #[error(transparent)]
+    Io(#[from] io::Error),
 }
 
 async fn answer(service: &Service, from: u64, frame: Frame) -> Vec<u8> {
-    let raft = service.replica.raft();
-    let body = &frame.body;
-    let worked: Result<Vec<u8>, String> = match Kind::of(frame.kind) {
-        Some(Kind::Append) => match wire::decode(body) {
-            Ok(request) => encoded(service.replica.answer_append(request).await),
-            Err(error) => Err(error.to_string()),
-        },
-        Some(Kind::Vote) => match wire::decode(body) {
-            Ok(request) => encoded(service.replica.answer_vote(request).await),
-            Err(error) => Err(error.to_string()),
-        },
-        Some(Kind::PreVote) => match wire::decode(body) {
-            Ok(request) => encoded(service.replica.answer_pre_vote(request).await),
-            Err(error) => Err(error.to_string()),
-        },
-        Some(Kind::TransferLeader) => match wire::decode(body) {
-            Ok(request) => encoded(raft.handle_transfer_leader(request).await),
-            Err(error) => Err(error.to_string()),
-        },
-        Some(Kind::Propose) => match wire::decode(body) {
-            Ok(command) => Ok(wire::encode(&service.replica.propose_here(command).await)),
-            Err(error) => Err(error.to_string()),
-        },
-        Some(Kind::ReadIndex) => Ok(wire::encode(&service.replica.read_index_here().await)),
-        Some(Kind::Relay) => service.relay.handle(from, frame.body).await,
-        Some(Kind::Membership) => match wire::decode(body) {
-            Ok(Change::Admit { id, .. })
-                if membership::node_number(id) != membership::node_number(from)
-                    && !membership::voters_of(&service.replica).contains(&from) =>
-            {
-                Err(format!("node {from} asks to join under another node number"))
-            }
-            Ok(change @ Change::Admit { .. }) => {
-                let changed = membership::change(&service.replica, &service.links, change).await;
-                changed.map(|()| Vec::new()).map_err(|error| error.to_string())
-            }
-            Ok(change) if membership::voters_of(&service.replica).contains(&from) => {
-                let changed = membership::lead(&service.replica, &service.links, change).await;
-                changed.map(|()| Vec::new()).map_err(|error| error.to_string())
-            }
-            Ok(_) => Err(format!("node {from} does not vote")),
-            Err(error) => Err(error.to_string()),
-        },
-        Some(Kind::Status) => Ok(service.relay.status().await),
-        Some(Kind::StopNotice) => match wire::decode(body) {
-            Ok(stop_notice) => {
-                service.links.left(from, stop_notice);
-                Ok(Vec::new())
-            }
-            Err(error) => Err(error.to_string()),
-        },
-        _ => return wire::frame(Kind::NotKnown, frame.id, &[]),
-    };
-    match worked {
-        Ok(body) => wire::frame(Kind::Answer, frame.id, &body),
-        Err(error) => wire::frame(Kind::Failed, frame.id, error.as_bytes()),
+    let id = frame.id;
+    match execute(service, from, frame).await {
+        Ok(body) => wire::frame(Kind::Answer, id, &body),
+        Err(RequestError::Unknown) => wire::frame(Kind::NotKnown, id, &[]),
+        Err(error) => wire::frame(Kind::Failed, id, error.to_string().as_bytes()),
+    }
+}
+
+async fn execute(service: &Service, from: u64, frame: Frame) -> Result<Vec<u8>, RequestError> {
+    let (replica, body) = (&service.replica, &frame.body);
+    Ok(match Kind::of(frame.kind) {
+        Some(Kind::Append) => wire::encode(&replica.answer_append(wire::decode(body)?).await?),
+        Some(Kind::Vote) => wire::encode(&replica.answer_vote(wire::decode(body)?).await?),
+        Some(Kind::PreVote) => wire::encode(&replica.answer_pre_vote(wire::decode(body)?).await?),
+        Some(Kind::TransferLeader) => {
+            wire::encode(&replica.raft().handle_transfer_leader(wire::decode(body)?).await.map_err(RaftError::Fatal)?)
+        }
+        Some(Kind::Propose) => wire::encode(&replica.propose_here(wire::decode(body)?).await),
+        Some(Kind::ReadIndex) => wire::encode(&replica.read_index_here().await),
+        Some(Kind::Relay) => service.relay.handle(from, frame.body).await.map_err(io::Error::other)?,
+        Some(Kind::Membership) => change_membership(service, from, wire::decode(body)?).await.map(|()| Vec::new())?,
+        Some(Kind::Status) => service.relay.status().await,
+        Some(Kind::StopNotice) => {
+            service.links.left(from, wire::decode(body)?);
+            Vec::new()
+        }
+        _ => return Err(RequestError::Unknown),
+    })
+}
+
+async fn change_membership(service: &Service, from: u64, change: Change) -> Result<(), RequestError> {
+    let is_voter = membership::voters_of(&service.replica).contains(&from);
+    match change {
+        Change::Admit { id, .. } if !is_voter && membership::node_number(id) != membership::node_number(from) => {
+            Err(RequestError::OtherNumber(from))
+        }
+        Change::Admit { .. } => Ok(membership::change(&service.replica, &service.links, change).await?),
+        _ if is_voter => Ok(membership::lead(&service.replica, &service.links, change).await?),
+        _ => Err(RequestError::NoVoter(from)),
     }
 }
