@@ -7,8 +7,8 @@
 //! It is read only at open.
 //!
 //! One writer drains a queue: it writes everything queued as one batch, syncs once, then calls every callback
-//! in order. Votes and entries are acknowledged only after that sync. After a failed sync, nothing is
-//! acknowledged any more.
+//! in order. Entries are acknowledged only after that sync, and so are votes outside a [`reservation`]. After a failed
+//! sync, nothing is acknowledged any more.
 
 mod codec;
 pub mod disk;
@@ -22,11 +22,14 @@ pub mod identity;
 mod load;
 pub mod memory;
 pub mod migration;
+mod progress;
+mod reservation;
 mod segments;
 pub mod sled;
 pub mod store_disk;
 pub mod store_folder;
 mod tail;
+mod vote;
 mod writer;
 
 use std::fmt::Debug;
@@ -43,13 +46,16 @@ use tokio::sync::{oneshot, watch};
 use crate::log::disk::{Disk, Write};
 use crate::log::fragments::{Name, put, removals};
 use crate::log::tail::Tail;
-use crate::log::writer::{Done, Job, Queue};
+use crate::log::writer::{Done, Job, Queue, Synced};
 use crate::mutant::{Mutant, mutant};
 use crate::raft::{Entry, LogId, Types, Vote};
 
 pub use self::disk_snapshots::DiskSnapshots;
 pub use self::error::OpenError;
 pub use self::identity::Identity;
+pub(crate) use self::progress::LogProgress;
+pub(crate) use self::reservation::NO_CANDIDATE;
+pub(crate) use self::vote::UncertainVote;
 pub use self::writer::Mode;
 
 #[doc(hidden)]
@@ -69,6 +75,7 @@ struct Shared {
     disk: Arc<dyn Disk>,
     snapshots: DiskSnapshots,
     failed: watch::Receiver<Option<String>>,
+    progress: LogProgress,
 }
 
 impl Drop for Shared {
@@ -90,9 +97,11 @@ impl Log {
             mark.check(tail.vote, tail.last())?;
         }
         let (reply, failed) = watch::channel(None);
-        let queue = Queue::new(disk.clone(), mark, reply, mode)?;
-        let snapshots = DiskSnapshots::new(disk.clone(), queue.clone(), chunks);
-        Ok(Self(Arc::new(Shared { tail: Mutex::new(tail), queue, disk, snapshots, failed })))
+        let (progress, synced) = watch::channel(Synced { changes: 0, index: tail.last().map(|id| id.index()) });
+        let queue = Queue::new(disk.clone(), mark, reply, progress, mode)?;
+        let snapshots = DiskSnapshots::new(disk.clone(), queue.clone(), chunks, tail.snapshot_membership.clone());
+        let progress = LogProgress::new(synced, failed.clone());
+        Ok(Self(Arc::new(Shared { tail: Mutex::new(tail), queue, disk, snapshots, failed, progress })))
     }
 
     /// The reason, once the store has failed. The process must exit then.
@@ -160,7 +169,7 @@ impl Log {
     /// last clone, and the last `DiskSnapshots`, is dropped.
     pub async fn close(&self) {
         // Err: the store failed earlier and has reported it.
-        let _ = self.durable(Vec::new(), None).await;
+        let _ = self.store_exact_vote().await;
         self.0.queue.close();
         if self.0.queue.has_thread() {
             let mut failed = self.failed();
@@ -181,10 +190,6 @@ impl Log {
         let (reply, receiver) = oneshot::channel();
         self.0.queue.push(Job { writes, acknowledged, done: Done::Reply(reply) });
         receiver.await.map_err(|_| writer::gone())?
-    }
-
-    fn acknowledged(tail: &Tail) -> high_water_mark::AcknowledgedState {
-        high_water_mark::AcknowledgedState::of(tail.vote, tail.last())
     }
 }
 
@@ -214,19 +219,7 @@ impl RaftLogStorage<Types> for Log {
     }
 
     async fn save_vote(&mut self, vote: &Vote) -> Result<(), io::Error> {
-        let mut writes = Vec::new();
-        put(&mut writes, Name::Vote, &codec::encode(vote)?);
-        let (previous, acknowledged) = {
-            let mut tail = self.tail();
-            (tail.vote.replace(*vote), Self::acknowledged(&tail))
-        };
-        // The candidate has won. That is no new promise, and no entry was written since the vote for it. Consensus stands
-        // still while this call waits, and the new leader's lease would expire.
-        if previous.is_some_and(|previous| previous.leader_id == vote.leader_id && !previous.committed) {
-            self.0.queue.push(Job { writes, acknowledged: None, done: Done::Nothing });
-            return Ok(());
-        }
-        self.durable(writes, Some(acknowledged)).await
+        self.store_vote(*vote).await
     }
 
     async fn save_committed(&mut self, committed: Option<LogId>) -> Result<(), io::Error> {
@@ -261,10 +254,14 @@ impl RaftLogStorage<Types> for Log {
                 }
                 tail.segments.append(&mut writes, first, &encoded);
             }
+            let changes_nodes = entries.iter().any(|entry| entry.get_membership().is_some());
             for (entry, bytes) in entries.into_iter().zip(&encoded) {
                 tail.keep(entry, bytes.len() as u64);
             }
-            Self::acknowledged(&tail)
+            if changes_nodes {
+                tail.renew_vote(&mut writes)?;
+            }
+            tail.count_change()
         };
         self.0.queue.push(Job { writes, acknowledged: Some(acknowledged), done: Done::Flushed(callback) });
         Ok(())
@@ -275,9 +272,13 @@ impl RaftLogStorage<Types> for Log {
             let mut tail = self.tail();
             let first = last.map_or(0, |id| id.index() + 1);
             // In one batch, so that a power cut cannot leave half of a tail.
-            (tail.cut(first)?, Self::acknowledged(&tail))
+            let mut writes = tail.cut(first)?;
+            if mutant(Mutant::TruncateForgotten) {
+                writes.clear();
+            }
+            tail.renew_vote(&mut writes)?;
+            (writes, tail.count_change())
         };
-        let writes = if mutant(Mutant::TruncateForgotten) { Vec::new() } else { writes };
         self.durable(writes, Some(acknowledged)).await
     }
 
@@ -291,7 +292,9 @@ impl RaftLogStorage<Types> for Log {
             }
             tail.purged = Some(upto);
             let gone = tail.take_before(upto.index() + 1);
-            (gone, removals(&tail.segments.forget(upto.index())), Self::acknowledged(&tail))
+            tail.snapshot_membership = self.0.snapshots.membership();
+            tail.renew_vote(&mut writes)?;
+            (gone, removals(&tail.segments.forget(upto.index())), tail.count_change())
         };
         self.0.queue.free(gone);
         // The purge index first. If the purge is interrupted, the rest is removed at the next open. Not awaited: the

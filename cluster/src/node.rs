@@ -4,6 +4,7 @@ mod ending;
 pub mod failure_detector;
 mod housekeeping;
 mod join;
+mod listener;
 mod local_node;
 mod opening;
 mod status;
@@ -18,12 +19,12 @@ use std::time::Duration;
 
 use futures_util::future::BoxFuture;
 use parking_lot::Mutex;
-use tokio::net::TcpListener;
 use tokio::runtime::Handle;
 use tokio::sync::{mpsc, watch};
 use tokio::task::JoinHandle;
 use tokio::time::Instant;
 
+use self::listener::{ClusterListener, hello};
 use self::opening::{Discovered, Discovery, Opened};
 pub use self::status::Status;
 use crate::log::Log;
@@ -39,7 +40,7 @@ use crate::replica::{Parts, Replica};
 use crate::runtime::ends_node_by_panic;
 use crate::store::{CommitError, FencedStore};
 use crate::timers::Timers;
-use crate::wire::{Hello, PROTOCOL, StopNotice};
+use crate::wire::StopNotice;
 
 pub use self::local_node::LocalNode;
 
@@ -150,8 +151,7 @@ impl Node {
         refuse_if_too_old(store_folder::feature_level(&options.folder))?;
         let opened = opening::open(&options.folder, &options.cluster_id, options.id).await?;
         if !opened.is_blank {
-            let listener = ClusterListener::open(&options, &opened.identity, 0).await?;
-            return Self::begin(options, opened.log, opened.identity, listener, StartMode::Resume).await;
+            return Self::begin(options, opened.log, opened.identity, None, StartMode::Resume).await;
         }
         let opened = match opened.identity.node_id == options.id {
             true => opened,
@@ -180,7 +180,8 @@ impl Node {
                     true => opening::replace_unused(opened, &options.folder, options.id, 0, feature_level).await?,
                     false => (opened.log, opened.identity),
                 };
-                Self::begin(options, log, identity, listener, StartMode::Bootstrap { boot_nonces, feature_level }).await
+                Self::begin(options, log, identity, Some(listener), StartMode::Bootstrap { boot_nonces, feature_level })
+                    .await
             }
             Discovered::Exists { epoch, feature_level } => {
                 refuse_if_too_old(feature_level)?;
@@ -193,25 +194,25 @@ impl Node {
                 let listener = ClusterListener::open(&options, &identity, boot_nonce).await?;
                 let links = Links::new(options.security.clone(), listener.hello.clone(), mpsc::channel(1).0);
                 let discovery = Discovery::to(&links, &options.voters, options.id);
-                Self::begin(options, log, identity, listener, StartMode::Join { discovery }).await
+                Self::begin(options, log, identity, Some(listener), StartMode::Join { discovery }).await
             }
         }
     }
 
+    /// `listener`: of a node with an empty store. Any other node listens only after it has recovered its vote.
     async fn begin(
         options: NodeOptions,
         log: Log,
         identity: Identity,
-        listener: ClusterListener,
+        listener: Option<ClusterListener>,
         mode: StartMode,
     ) -> Result<Self, StartError> {
-        let NodeOptions { name, role, voters, folder, security, timers, runtime, relay, .. } = options;
-        let ClusterListener { hello, acceptor, service_sender } = listener;
+        let NodeOptions { role, timers, ref voters, .. } = options;
+        let hello = listener.as_ref().map_or_else(|| hello(&options, &identity, 0), |listener| listener.hello.clone());
         let id = identity.node_id;
-        let address = acceptor.address();
         let (stop_notice_sender, stop_notices) = mpsc::channel(STOP_NOTICES_MAX);
         let configured = voters.iter().map(|(id, voter)| (*id, voter.address.clone())).collect();
-        let links = Links::with(security, hello, stop_notice_sender, configured);
+        let links = Links::with(options.security.clone(), hello, stop_notice_sender, configured);
         if let StartMode::Bootstrap { .. } = &mode {
             for (other, voter) in voters.iter().filter(|(other, _)| **other != id) {
                 links.add_peer(*other, &voter.address);
@@ -225,9 +226,15 @@ impl Node {
             network: links.clone(),
             snapshots: Arc::new(log.snapshots()),
             peers: Arc::new(links.clone()),
-            runtime,
+            runtime: options.runtime.clone(),
         };
         let replica = Replica::build(parts).await?;
+        let ClusterListener { acceptor, service_sender, .. } = match listener {
+            Some(listener) => listener,
+            None => ClusterListener::open(&options, &identity, 0).await?,
+        };
+        let NodeOptions { name, voters, folder, relay, .. } = options;
+        let address = acceptor.address();
         let begun_with = match &mode {
             StartMode::Bootstrap { boot_nonces, .. } => Some(boot_nonces.clone()),
             StartMode::Resume | StartMode::Join { .. } => None,
@@ -386,40 +393,6 @@ impl Node {
 
 fn refuse_if_too_old(level: u32) -> Result<(), StartError> {
     if level > FEATURE_LEVEL { Err(StartError::TooOld { level }) } else { Ok(()) }
-}
-
-/// A node's listener, before the node answers requests.
-struct ClusterListener {
-    hello: Hello,
-    acceptor: Acceptor,
-    service_sender: watch::Sender<Option<Arc<Service>>>,
-}
-
-impl ClusterListener {
-    /// `boot_nonce`: a random number if the store is empty, otherwise 0.
-    async fn open(options: &NodeOptions, identity: &Identity, boot_nonce: u64) -> Result<Self, StartError> {
-        let hello = Hello {
-            protocol: PROTOCOL,
-            cluster_id: options.cluster_id.clone(),
-            epoch: identity.epoch,
-            from: identity.node_id,
-            to: 0,
-            version: env!("CARGO_PKG_VERSION").to_owned(),
-            feature_level: store_folder::feature_level(&options.folder),
-            understands: FEATURE_LEVEL,
-            any: false,
-            boot_nonce,
-            has_state: false,
-            answers: false,
-            lease_ms: options.timers.election_max_ms,
-            refusal: None,
-        };
-        let failed = |source| StartError::Listen { address: options.listen, source };
-        let listener = TcpListener::bind(options.listen).await.map_err(failed)?;
-        let (service_sender, service) = watch::channel(None);
-        let acceptor = Acceptor::start(listener, options.security.clone(), hello.clone(), service)?;
-        Ok(Self { hello, acceptor, service_sender })
-    }
 }
 
 /// How a node starts to take part.

@@ -25,6 +25,7 @@ pub type Entry = openraft::type_config::alias::EntryOf<Types>;
 pub type Vote = openraft::type_config::alias::VoteOf<Types>;
 pub type SnapshotMeta = openraft::type_config::alias::SnapshotMetaOf<Types>;
 pub type StoredMembership = openraft::type_config::alias::StoredMembershipOf<Types>;
+pub(crate) type Membership = openraft::Membership<u64, Voter>;
 
 /// A voter in the membership, stored beside its id.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -72,7 +73,7 @@ impl fmt::Display for Command {
 pub(crate) const APPEND_ENTRIES_MAX: u64 = 512;
 
 /// Whether this voter campaigns when its election time-out has passed.
-pub(crate) fn campaigns(role: Role) -> bool {
+fn campaigns(role: Role) -> bool {
     role == Role::Data && !mutant(Mutant::StuckElection)
 }
 

@@ -4,6 +4,7 @@ mod appends;
 mod group_commit;
 mod votes;
 
+use std::any::Any;
 use std::io;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
@@ -22,9 +23,9 @@ use tokio::sync::oneshot;
 use tokio::time::Instant;
 
 use self::group_commit::Queue;
-use self::votes::Votes;
 use crate::apply::{Applier, Opened, Raft};
 use crate::lease::Lease;
+use crate::log::{Log, LogProgress};
 use crate::machine::{Command, Reply};
 use crate::mutant::{Mutant, mutant};
 use crate::raft::{self, Role, Types};
@@ -101,7 +102,8 @@ struct Inner {
     changing: tokio::sync::Mutex<()>,
     rounds: Rounds,
     queue: Mutex<Queue>,
-    votes: Votes,
+    /// `None`: the log is not a [`Log`], and syncs each vote.
+    log: Option<LogProgress>,
 }
 
 /// Requests to the leader for its commit index. Callers that arrive during one request share the next one.
@@ -114,21 +116,28 @@ struct Rounds {
 
 impl Replica {
     /// Builds the voter. It takes no part in consensus before [`Replica::run`].
+    ///
+    /// After a crash it asks the other voters for their votes. Refuse their connections meanwhile: they may be asking, too.
     pub async fn build<L, N>(parts: Parts<L, N>) -> io::Result<Self>
     where
         L: RaftLogStorage<Types>,
         N: RaftNetworkFactory<Types>,
         N::Network: NetSnapshot<Types, SnapshotData = SnapshotTransfer>,
     {
-        let Parts { id, role, timers, log, network, snapshots, peers, runtime } = parts;
+        let Parts { id, role, timers, log, mut network, snapshots, peers, runtime } = parts;
         let config = Arc::new(raft::config(role, timers)?);
         let Opened { applier, records } = Applier::open(snapshots).await?;
+        let reserving = (&log as &dyn Any).downcast_ref::<Log>().cloned();
+        let progress = match reserving {
+            Some(log) => Some(log.reserve_terms(votes::recover(id, &log, &mut network, timers).await).await?),
+            None => None,
+        };
         let raft = Raft::build(id, config, network, log, applier).await.map_err(io::Error::other)?;
         let lease = Lease::new(timers.lease());
         let (in_flight, changing, rounds) = (AtomicUsize::new(0), Default::default(), Rounds::default());
-        let (queue, votes) = (Mutex::default(), Votes::default());
+        let (queue, log) = (Mutex::default(), progress);
         let inner =
-            Inner { id, role, timers, raft, records, peers, runtime, lease, in_flight, changing, rounds, queue, votes };
+            Inner { id, role, timers, raft, records, peers, runtime, lease, in_flight, changing, rounds, queue, log };
         Ok(Self(Arc::new(inner)))
     }
 

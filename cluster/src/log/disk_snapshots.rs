@@ -4,6 +4,7 @@ use std::io;
 use std::sync::Arc;
 
 use futures_util::future::BoxFuture;
+use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use tokio::sync::oneshot;
 
@@ -11,7 +12,7 @@ use super::codec;
 use super::disk::{Disk, Write};
 use super::fragments::{CHUNKS, Name, chunks_of, put, read_each, read_one, removals};
 use super::writer::{Done, Job, Queue, gone};
-use crate::raft::{LogId, SnapshotMeta};
+use crate::raft::{LogId, Membership, SnapshotMeta};
 use crate::snapshot_format::{SnapshotDecoder, SnapshotImage};
 use crate::snapshot_store::SnapshotStore;
 use crate::snapshot_transfer::{ChunkSource, SnapshotTransfer};
@@ -24,6 +25,7 @@ pub struct DiskSnapshots {
     /// The stored chunks, each with its number of fragments. Reading a large snapshot again only to remove it would
     /// take long. Locked while a snapshot is saved, so that saves run one at a time.
     chunks: Arc<tokio::sync::Mutex<Vec<(Name, u16)>>>,
+    membership: Arc<Mutex<Membership>>,
 }
 
 /// Identifies the chunks of the current snapshot.
@@ -44,6 +46,7 @@ impl Current {
 pub(super) struct Held {
     /// The log is not needed up to this entry.
     pub last: Option<LogId>,
+    pub membership: Membership,
     /// The current snapshot's chunks, each with its number of fragments.
     pub chunks: Vec<(Name, u16)>,
     /// Chunks of an interrupted save or removal, each with its number of fragments.
@@ -68,14 +71,32 @@ pub(super) fn verify(disk: &dyn Disk) -> io::Result<Held> {
         Some(current) if current.chunks != next => {
             Err(io::Error::new(io::ErrorKind::InvalidData, format!("{next} chunks of {} are there", current.chunks)))
         }
-        current => Ok(Held { last: current.and_then(|current| current.meta.last_log_id), chunks, stale }),
+        Some(Current { meta, .. }) => {
+            Ok(Held { last: meta.last_log_id, membership: meta.last_membership.membership().clone(), chunks, stale })
+        }
+        None => Ok(Held { last: None, membership: Membership::default(), chunks, stale }),
     }
 }
 
 impl DiskSnapshots {
     /// `chunks`: those of the current snapshot, each with its number of fragments.
-    pub(super) fn new(disk: Arc<dyn Disk>, queue: Arc<Queue>, chunks: Vec<(Name, u16)>) -> Self {
-        Self { disk, queue, chunks: Arc::new(tokio::sync::Mutex::new(chunks)) }
+    pub(super) fn new(
+        disk: Arc<dyn Disk>,
+        queue: Arc<Queue>,
+        chunks: Vec<(Name, u16)>,
+        membership: Membership,
+    ) -> Self {
+        Self {
+            disk,
+            queue,
+            chunks: Arc::new(tokio::sync::Mutex::new(chunks)),
+            membership: Arc::new(Mutex::new(membership)),
+        }
+    }
+
+    /// That of the current snapshot.
+    pub(super) fn membership(&self) -> Membership {
+        self.membership.lock().clone()
     }
 
     async fn write(&self, writes: Vec<Write>) -> io::Result<()> {
@@ -99,9 +120,10 @@ impl DiskSnapshots {
             self.write(writes).await?;
             chunks += 1;
         }
-        let mut writes = Vec::new();
+        let (mut writes, membership) = (Vec::new(), meta.last_membership.membership().clone());
         put(&mut writes, Name::Snapshot, &codec::encode(&Current { snapshot, chunks, meta })?);
         self.write(writes).await?;
+        *self.membership.lock() = membership;
         self.remove_others(&mut held, snapshot).await
     }
 

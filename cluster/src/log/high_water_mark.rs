@@ -39,6 +39,10 @@ impl AcknowledgedState {
             last: last.map(|id| (id.committed_leader_id().term, id.committed_leader_id().node_id, id.index())),
         }
     }
+
+    pub(super) fn last_index(self) -> Option<u64> {
+        self.last.map(|(_, _, index)| index)
+    }
 }
 
 /// Two slots, written in turn: one of them is always whole.
@@ -102,13 +106,13 @@ impl HighWaterMark {
         self.now() == AcknowledgedState::default()
     }
 
-    /// Call before a batch: the mark must not list entries that the batch removes.
+    /// Call before a batch: the mark must not list entries or reserved terms that the batch removes.
     pub fn lower_to(&self, next: AcknowledgedState) -> io::Result<()> {
         let mut state = self.lock();
-        if next.last >= state.now.last {
+        let lowered = AcknowledgedState { vote: next.vote.min(state.now.vote), last: next.last.min(state.now.last) };
+        if lowered == state.now {
             return Ok(());
         }
-        let lowered = AcknowledgedState { last: next.last, ..state.now };
         state.write(lowered)?;
         state.sync()
     }

@@ -8,14 +8,17 @@ use serde::de::DeserializeOwned;
 use super::disk::Disk;
 use super::error::OpenError;
 use super::fragments::{ENTRIES, Name, read_each, read_one, removals};
+use super::reservation::{StoredVote, StoredVotes};
 use super::tail::Tail;
 use super::{codec, disk_snapshots, segments};
 use crate::raft::Entry;
 
 /// The log, and the chunks of the current snapshot.
 pub(super) fn load(disk: &dyn Disk) -> Result<(Tail, Vec<(Name, u16)>), OpenError> {
+    let stored_vote = one(disk, Name::Vote, "the vote")?;
     let mut tail = Tail {
-        vote: one(disk, Name::Vote, "the vote")?,
+        vote: stored_vote.as_ref().map(StoredVote::upper_bound),
+        stored_votes: StoredVotes::loaded(stored_vote),
         committed: one(disk, Name::Committed, "the commit index")?,
         purged: one(disk, Name::Purged, "the purge index")?,
         ..Tail::default()
@@ -24,6 +27,7 @@ pub(super) fn load(disk: &dyn Disk) -> Result<(Tail, Vec<(Name, u16)>), OpenErro
     if held.last < tail.purged {
         return Err(OpenError::Damaged("there is no snapshot of what the log no longer holds".to_owned()));
     }
+    tail.snapshot_membership = held.membership;
     let mut stale = held.stale;
     let first = tail.purged.map_or(0, |id| id.index() + 1);
     let mut next = first;

@@ -27,6 +27,14 @@ pub enum Mode {
     Turns,
 }
 
+/// How much of the log is durable.
+pub struct Synced {
+    /// The number of jobs with [`Job::acknowledged`].
+    pub changes: u64,
+    /// Of the last entry.
+    pub index: Option<u64>,
+}
+
 pub struct Job {
     pub writes: Vec<Write>,
     /// Acknowledged once this job is durable.
@@ -114,6 +122,7 @@ struct Writer {
     disk: Arc<dyn Disk>,
     mark: Option<HighWaterMark>,
     failure_sender: watch::Sender<Option<String>>,
+    progress: watch::Sender<Synced>,
     failed: Option<String>,
 }
 
@@ -122,9 +131,10 @@ impl Queue {
         disk: Arc<dyn Disk>,
         mark: Option<HighWaterMark>,
         failure_sender: watch::Sender<Option<String>>,
+        progress: watch::Sender<Synced>,
         mode: Mode,
     ) -> io::Result<Arc<Self>> {
-        let mut writer = Writer { disk, mark, failure_sender, failed: None };
+        let mut writer = Writer { disk, mark, failure_sender, progress, failed: None };
         let queue = |writer, is_inline| {
             let (waiting, wake, turn) = (Mutex::default(), Condvar::new(), Notify::new());
             Arc::new(Self { waiting, wake, writer, is_inline, turn, steps: AtomicU64::new(0) })
@@ -242,6 +252,13 @@ impl Writer {
             tracing::error!(%error, "the record store cannot be written; this node stops, so that it acknowledges nothing more");
             self.failure_sender.send_replace(Some(reason.clone()));
             self.failed = Some(reason);
+        }
+        if self.failed.is_none() {
+            self.progress.send_modify(|synced| {
+                for acknowledged in batch.iter().filter_map(|job| job.acknowledged) {
+                    *synced = Synced { changes: synced.changes + 1, index: acknowledged.last_index() };
+                }
+            });
         }
         for job in batch {
             job.done.complete(match &self.failed {

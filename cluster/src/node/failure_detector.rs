@@ -16,7 +16,7 @@ use tokio::time::{Instant, timeout};
 use super::LocalNode;
 use crate::machine::{Command, Reply};
 use crate::mutant::{Mutant, mutant};
-use crate::raft::{self, Role};
+use crate::raft::Role;
 use crate::record::Incarnation;
 use crate::replica::{PROPOSAL_MS, Proposed};
 use crate::store::{FencedStore, Member};
@@ -111,10 +111,6 @@ impl FailureDetector {
     /// election time-out, which is meant for clusters in which many voters would campaign at once.
     async fn follow(&mut self) {
         let replica = self.local.replica();
-        let is_supporting = replica.supports_a_candidate();
-        if raft::campaigns(replica.role()) {
-            replica.raft().runtime_config().elect(!is_supporting);
-        }
         let Some(silence) = replica.lease().silence() else { return };
         let (leader, is_follower) = {
             let metrics = replica.raft().metrics();
@@ -125,7 +121,7 @@ impl FailureDetector {
         if let (Some(leader), Some(received)) = (leader, now.checked_sub(silence)) {
             self.led.insert(leader, received);
         }
-        if self.local.replica().role() == Role::Witness || !is_follower || is_supporting {
+        if self.local.replica().role() == Role::Witness || !is_follower {
             return;
         }
         let voters = self.local.voters();
@@ -147,6 +143,11 @@ impl FailureDetector {
         if !replica.is_leader() || self.local.replica().role() == Role::Witness {
             if self.leads_since.take().is_some() {
                 replica.lease().end_leadership();
+                // A restarted voter's ceiling has deposed this leader. It is elected again before its lease expires.
+                if replica.has_no_candidate().await {
+                    // Err: the voter has stopped.
+                    let _ = replica.raft().trigger().elect(true).await;
+                }
             }
             self.seen.clear();
             return self.follow().await;

@@ -58,8 +58,7 @@ pub async fn watch(local: Arc<LocalNode>) {
             tracing::info!(led_ms = reign.since.elapsed().as_millis(), "the witness is no longer the leader");
         }
         let silence = local.replica().lease().silence().unwrap_or_else(|| started_at.elapsed());
-        let is_silent =
-            silence > local.replica().timers().lease() * SILENCE_LEASES && !local.replica().supports_a_candidate();
+        let is_silent = silence > local.replica().timers().lease() * SILENCE_LEASES;
         if is_silent != campaigns {
             campaigns = is_silent;
             raft.runtime_config().elect(is_silent);

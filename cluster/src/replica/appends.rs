@@ -14,13 +14,14 @@
 
 use std::time::Duration;
 
-use openraft::errors::RaftError;
+use openraft::errors::{Fatal, RaftError};
 use openraft::raft::{AppendEntriesRequest, AppendEntriesResponse};
 use openraft::type_config::TypeConfigExt;
 use openraft::type_config::alias::InstantOf;
 use tokio::time::{Instant, sleep};
 
 use super::{NO_LEADER_DELAY_MS, Proposed, Replica};
+use crate::log::LogProgress;
 use crate::machine::Command;
 use crate::raft::{APPEND_ENTRIES_MAX, LogId, Types, Vote};
 use crate::runtime;
@@ -37,13 +38,31 @@ impl Replica {
         let last = request.entries.last().map(|entry| entry.log_id);
         let response = tokio::select! {
             biased;
-            response = self.0.raft.append_entries(request) => response?,
+            response = self.answer_when_durable(request) => response?,
             Some(response) = self.answer_early(vote, previous, last, offered) => response,
         };
         if !matches!(response, AppendEntriesResponse::HigherVote(_)) {
             self.renew_from(arrived);
         }
         Ok(response)
+    }
+
+    async fn answer_when_durable(
+        &self,
+        request: AppendEntriesRequest<Types>,
+    ) -> Result<AppendEntriesResponse<Types>, RaftError<Types>> {
+        // A new leader's heartbeats name no entry.
+        let names_entries = request.prev_log_id.is_some() || !request.entries.is_empty();
+        let response = self.0.raft.append_entries(request).await?;
+        if let Some(log) = self.overtaken_log().filter(|_| names_entries && response.is_success()) {
+            log.caught_up().await.map_err(|_| Fatal::Stopped)?;
+        }
+        Ok(response)
+    }
+
+    /// The log, while openraft counts entries as durable that are not.
+    fn overtaken_log(&self) -> Option<&LogProgress> {
+        self.0.log.as_ref().filter(|log| log.is_overtaken())
     }
 
     /// The answer before the sync. `None`: there is none, and the leader must wait. `last`: of the new entries.
@@ -59,7 +78,6 @@ impl Replica {
     ) -> Option<AppendEntriesResponse<Types>> {
         if last.is_some() {
             sleep(self.0.timers.heartbeat()).await;
-            self.0.votes.note_slow_disk();
         }
         let following = self.0.raft.with_raft_state(move |state| {
             let is_accepted = *state.vote_ref() == vote && state.vote_last_modified() >= Some(offered);
@@ -67,8 +85,10 @@ impl Replica {
         });
         let committed = following.await.ok()??;
         let durable = self.0.raft.watch_log_progress().get().filter(|flushed| flushed.vote == vote)?.last_log_id;
+        let durable = durable.filter(|_| self.overtaken_log().is_none());
+        let synced = self.0.log.as_ref().map_or(durable.map(|id| id.index()), LogProgress::synced_index);
         // One message cannot carry more. This node gets no newer entry, so it cannot serve and must lose its lease.
-        let is_left_behind = committed > durable.map_or(0, |id| id.index()) + APPEND_ENTRIES_MAX;
+        let is_left_behind = committed > synced.unwrap_or(0) + APPEND_ENTRIES_MAX;
         if durable < previous || is_left_behind {
             return None;
         }

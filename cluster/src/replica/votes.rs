@@ -1,129 +1,75 @@
-//! A voter's answers to candidates: an election succeeds, however long the disks take.
+//! A voter's answers to candidates, and the recovery of its vote after a crash.
 //!
-//! A vote must be durable before it is granted, but a candidate waits only `election_min_ms` for it. On slow disks
-//! every election would time out. So a voter with a slow disk stores its vote when it grants the *pre-vote*. The
-//! candidate repeats pre-votes in one term until one is answered in time. Its real request then needs no sync.
+//! A vote is granted from memory, below a ceiling on the disk (`log/reservation.rs`). After a crash the voter may always
+//! continue from that ceiling, but its higher term would depose a working leader. So it first asks *all* other nodes for
+//! their votes, and continues from the highest. That is as safe:
 //!
-//! ```text
-//! candidate   pre-vote ···· pre-vote ── stores its vote ── vote ─▶ leads
-//! voter          └─ stores the vote ─┘ supports the candidate ─┘
-//! ```
-//!
-//! This changes only when a vote is stored and which pre-votes are refused. Raft is safe with any timing of both.
+//! * A forgotten vote for another node matters only if that node has counted it. Then its own vote is at least as high.
+//! * A forgotten vote for itself matters only if another node has granted or followed it. Then that node has it.
+//! * A node answers only after its own recovery. If two have forgotten a vote, the first one uses its ceiling.
 
-use std::time::Duration;
-
+use futures_util::future::try_join_all;
 use openraft::errors::RaftError;
+use openraft::network::{NetVote, RPCOption, RaftNetworkFactory};
 use openraft::raft::{VoteRequest, VoteResponse};
-use parking_lot::Mutex;
-use tokio::time::{Instant, sleep};
 
 use super::Replica;
-use crate::raft::{Role, Types};
+use crate::log::{Log, NO_CANDIDATE, UncertainVote};
+use crate::raft::{LogId, Types, Vote};
+use crate::timers::Timers;
 
-/// A disk counts as slow for this long after a write that took longer than a heartbeat.
-const SLOW_FOR: Duration = Duration::from_secs(10);
-/// A candidate is supported for this many times the voter's own write. It ends one batch, then stores its vote.
-const SUPPORT_WRITES: u32 = 3;
+/// A starting voter waits this many leases for the others' votes. It must connect to them first.
+const RECOVERY_LEASES: u32 = 3;
 
-#[derive(Default)]
-pub(super) struct Votes {
-    slow_at: Mutex<Option<Instant>>,
-    /// Locked while a request is answered, so that the next one sees the outcome.
-    support: tokio::sync::Mutex<Option<Support>>,
-}
-
-/// This voter has stored its vote for a candidate, and does not disturb that election.
-#[derive(Clone, Copy)]
-struct Support {
-    candidate: u64,
-    /// Until then the candidate may count the vote. It needs no further pre-vote.
-    counted_until: Instant,
-    /// Until then this voter grants no pre-vote to another candidate, and does not campaign.
-    until: Instant,
-}
-
-impl Votes {
-    pub(super) fn note_slow_disk(&self) {
-        *self.slow_at.lock() = Some(Instant::now());
+/// The vote from which this voter continues. `None`: from the stored one, which may be a ceiling.
+pub(super) async fn recover(
+    id: u64,
+    log: &Log,
+    network: &mut impl RaftNetworkFactory<Types>,
+    timers: Timers,
+) -> Option<Vote> {
+    let UncertainVote { at_least, nodes } = log.uncertain_vote()?;
+    let timeout = timers.lease() * RECOVERY_LEASES;
+    // Every released version refuses this pre-vote, and returns its own vote. With an older log, a witness would campaign.
+    let newest = LogId::new(Vote::new(u64::MAX, NO_CANDIDATE).leader_id, 0);
+    let mut requests = Vec::new();
+    for (other, voter) in nodes.iter().filter(|(other, _)| *other != id) {
+        // The other node sends no requests on this connection. They would wait for the end of the recovery.
+        let mut client = network.new_heartbeat_client(*other, voter).await;
+        let request = VoteRequest::new(Vote::new(0, NO_CANDIDATE), Some(newest));
+        requests.push(async move { client.pre_vote(request, RPCOption::new(timeout)).await });
     }
-
-    fn is_disk_slow(&self) -> bool {
-        self.slow_at.lock().is_some_and(|at| at.elapsed() < SLOW_FOR)
+    match tokio::time::timeout(timeout, try_join_all(requests)).await {
+        // A network without pre-votes grants them without asking.
+        Ok(Ok(responses)) if responses.iter().all(|response| !response.vote_granted) => {
+            let votes = responses.into_iter().map(|response| response.vote);
+            Some(votes.fold(at_least, |highest, vote| if vote > highest { vote } else { highest }))
+        }
+        _ => {
+            tracing::info!("this voter was not stopped in order, and another one does not answer: an election follows");
+            None
+        }
     }
 }
 
 impl Replica {
     pub async fn answer_vote(&self, request: VoteRequest<Types>) -> Result<VoteResponse<Types>, RaftError<Types>> {
-        let counted_until = self.awaited_until();
-        self.store_vote(request, counted_until, &mut *self.0.votes.support.lock().await).await
+        let last = request.last_log_id;
+        self.0.raft.vote(request).await.inspect(|response| self.notice_older_log(last, response))
     }
 
     pub async fn answer_pre_vote(&self, request: VoteRequest<Types>) -> Result<VoteResponse<Types>, RaftError<Types>> {
-        let awaited_until = self.awaited_until();
-        let (candidate, last) = (request.vote.leader_id, request.last_log_id);
-        if candidate.term > last.map_or(0, |id| id.committed_leader_id().term) + 1 {
-            // A candidate whose own write was slow sends its request and its next pre-vote together. The request
-            // must be first, or the candidate gives up an election that it has won.
-            sleep(self.0.timers.heartbeat() / 2).await;
-        }
-        let mut support = self.0.votes.support.lock().await;
-        let asked = Instant::now();
-        let mut response = self.0.raft.pre_vote(request.clone()).await?;
-        self.notice_older_log(&request, &response);
-        if asked.elapsed() > self.0.timers.heartbeat() {
-            // Consensus has waited for a write.
-            self.0.votes.note_slow_disk();
-        }
-        let (now, is_slow) = (Instant::now(), self.0.votes.is_disk_slow());
-        let disturbs = support.is_some_and(|support| match support.candidate == candidate.node_id {
-            true => now < support.counted_until,
-            false => now < support.until,
-        });
-        // Two voters that store each other's vote begin again, and each attempt takes several writes.
-        let is_candidate = response.vote.leader_id.node_id == self.0.id && !response.vote.committed;
-        let insists = is_slow && is_candidate && self.0.role == Role::Data && response.last_log_id >= last;
-        response.vote_granted &= now < awaited_until && !disturbs && !insists;
-        match response.vote_granted && is_slow {
-            true => self.store_vote(request, now, &mut support).await,
-            false => Ok(response),
-        }
+        let last = request.last_log_id;
+        self.0.raft.pre_vote(request).await.inspect(|response| self.notice_older_log(last, response))
     }
 
-    /// Until then the candidate waits for the answer to a request that arrives now.
-    fn awaited_until(&self) -> Instant {
-        Instant::now() + Duration::from_millis(self.0.timers.election_min_ms)
+    /// Whether this voter's term comes from a ceiling. No candidate stands in such a term.
+    pub(crate) async fn has_no_candidate(&self) -> bool {
+        self.0.raft.with_raft_state(|state| state.vote_ref().leader_id.node_id).await == Ok(NO_CANDIDATE)
     }
 
-    /// Whether this voter is storing a vote, or waits for the candidate that has it.
-    pub(crate) fn supports_a_candidate(&self) -> bool {
-        let Ok(support) = self.0.votes.support.try_lock() else { return true };
-        support.is_some_and(|support| Instant::now() < support.until)
-    }
-
-    async fn store_vote(
-        &self,
-        request: VoteRequest<Types>,
-        counted_until: Instant,
-        support: &mut Option<Support>,
-    ) -> Result<VoteResponse<Types>, RaftError<Types>> {
-        let started_at = Instant::now();
-        let response = self.0.raft.vote(request.clone()).await?;
-        self.notice_older_log(&request, &response);
-        if response.vote_granted {
-            let (candidate, took) = (request.vote.leader_id.node_id, started_at.elapsed());
-            let mut until = support.map_or(counted_until, |support| support.until.max(counted_until));
-            if took > self.0.timers.heartbeat() {
-                self.0.votes.note_slow_disk();
-                until = Instant::now() + self.0.timers.lease() + took * SUPPORT_WRITES;
-            }
-            *support = Some(Support { candidate, counted_until, until });
-        }
-        Ok(response)
-    }
-
-    fn notice_older_log(&self, request: &VoteRequest<Types>, own: &VoteResponse<Types>) {
-        if !own.vote_granted && own.last_log_id > request.last_log_id {
+    fn notice_older_log(&self, last_of_candidate: Option<LogId>, response: &VoteResponse<Types>) {
+        if !response.vote_granted && response.last_log_id > last_of_candidate {
             self.0.lease.notify_older_log();
         }
     }

@@ -2,6 +2,7 @@
 
 mod clients;
 mod cluster;
+mod elections;
 mod groups;
 mod history;
 mod lab;

@@ -75,24 +75,22 @@ async fn cutting_the_log_on_slow_disks_keeps_the_leases() {
 #[tokio::test(start_paused = true)]
 async fn a_failed_leader_is_replaced_whichever_disks_are_slow() {
     for (sync, slow) in SYNCS.into_iter().flat_map(|sync| [&ALL[..], &[2], &[3]].map(|slow| (sync, slow))) {
-        // An idle voter has not noticed that its disk is slow.
         for busy in [Duration::ZERO, Duration::from_secs(3)] {
-            let lab = Simulated::start().await;
+            let mut lab = Simulated::start().await;
             lab.slow(slow, sync);
             lab.write_for(1, busy).await;
             lab.fail(1).await;
             let failed = Instant::now();
             lab.until("node 2 takes over", || lab.may_act(2) && lab.replica(2).members().len() == 1).await;
             let took = failed.elapsed();
-            assert!(took < Duration::from_secs(2) + sync * 10, "{sync:?} at {slow:?}, busy for {busy:?}: {took:?}");
+            assert!(took < Duration::from_secs(1) + sync * 4, "{sync:?} at {slow:?}, busy for {busy:?}: {took:?}");
         }
     }
 }
 
 #[tokio::test(start_paused = true)]
 async fn a_planned_change_of_the_leader_on_slow_disks_fences_no_node() {
-    // On slower disks the witness campaigns, too, and the leader changes twice.
-    for sync in SYNCS.into_iter().take(2) {
+    for sync in SYNCS {
         let lab = Simulated::start().await;
         lab.slow(&ALL, sync);
         lab.replica(1).raft().trigger().transfer_leader(2).await.unwrap();

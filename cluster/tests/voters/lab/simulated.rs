@@ -34,42 +34,24 @@ const STEP: Duration = Duration::from_millis(1);
 const PATIENCE: Duration = Duration::from_secs(120);
 
 /// Voters 1 and 2 have joined and own a record each. Voter 1 leads.
+#[derive(Default)]
 pub struct Simulated {
     network: Network,
     nodes: BTreeMap<u64, Arc<LocalNode>>,
     syncs: Arc<Mutex<BTreeMap<u64, Duration>>>,
     keys: AtomicU64,
-    _tasks: JoinSet<()>,
+    disks: BTreeMap<u64, MemoryDisk>,
+    tasks: BTreeMap<u64, JoinSet<()>>,
 }
 
 impl Simulated {
     pub async fn start() -> Self {
-        let (network, mut nodes, mut tasks) = (Network::default(), BTreeMap::new(), JoinSet::new());
-        let syncs = Arc::new(Mutex::new(BTreeMap::from(ALL.map(|id| (id, STEP)))));
-        let voters = BTreeMap::from(ALL.map(|id| (id, voter(id))));
-        for (id, Voter { name, role, .. }) in voters.clone() {
-            let log = Log::open(Arc::new(MemoryDisk::default()), None, Mode::Turns).unwrap();
-            let (writer, syncs) = (log.clone(), syncs.clone());
-            tasks.spawn(async move {
-                loop {
-                    writer.waits().await;
-                    let sync = syncs.lock().unwrap()[&id];
-                    sleep(sync).await;
-                    writer.write_waiting();
-                }
-            });
-            let (snapshots, peers) = (Arc::new(log.snapshots()), Arc::new(network.clone()));
-            let (timers, runtime) = (Timers::DEFAULT, tokio::runtime::Handle::current());
-            let parts = Parts { id, role, timers, log, network: network.clone(), snapshots, peers, runtime };
-            let replica = Replica::build(parts).await.unwrap();
-            network.voters.lock().unwrap().insert(id, replica.clone());
-            replica.run();
-            let local = Arc::new(LocalNode::new(replica, name));
-            tasks.spawn(failure_detector::watch(local.clone(), mpsc::channel(1).1));
-            tasks.spawn(watchdog::watch(local.clone()));
-            nodes.insert(id, local);
+        let mut lab = Self::default();
+        lab.slow(&ALL, STEP);
+        for id in ALL {
+            lab.boot(id).await;
         }
-        let lab = Self { network, nodes, syncs, keys: AtomicU64::new(0), _tasks: tasks };
+        let voters = BTreeMap::from(ALL.map(|id| (id, voter(id))));
         lab.replica(1).raft().initialize(voters).await.unwrap();
         lab.replica(1).propose(Command::Raise { level: FEATURE_LEVEL }).await.unwrap();
         for id in [1, 2] {
@@ -78,6 +60,45 @@ impl Simulated {
         }
         lab.until("both serve", || lab.replica(1).is_leader() && lab.may_act(1) && lab.may_act(2)).await;
         lab
+    }
+
+    /// Starts a voter from what its disk has synced.
+    pub async fn boot(&mut self, id: u64) {
+        let (Voter { name, role, .. }, mut tasks) = (voter(id), JoinSet::new());
+        let log = Log::open(Arc::new(self.disks.entry(id).or_default().clone()), None, Mode::Turns).unwrap();
+        let (writer, syncs) = (log.clone(), self.syncs.clone());
+        tasks.spawn(async move {
+            loop {
+                writer.waits().await;
+                let sync = syncs.lock().unwrap()[&id];
+                sleep(sync).await;
+                writer.write_waiting();
+            }
+        });
+        let (snapshots, peers) = (Arc::new(log.snapshots()), Arc::new(self.network.clone()));
+        let (timers, runtime) = (Timers::DEFAULT, tokio::runtime::Handle::current());
+        let parts = Parts { id, role, timers, log, network: self.network.clone(), snapshots, peers, runtime };
+        let replica = Replica::build(parts).await.unwrap();
+        replica.run();
+        let local = Arc::new(LocalNode::new(replica, name));
+        tasks.spawn(failure_detector::watch(local.clone(), mpsc::channel(1).1));
+        tasks.spawn(watchdog::watch(local.clone()));
+        self.nodes.insert(id, local);
+        self.tasks.insert(id, tasks);
+        self.connect(id);
+    }
+
+    pub fn connect(&self, id: u64) {
+        self.network.voters.lock().unwrap().insert(id, self.replica(id).clone());
+    }
+
+    /// The voter receives no further request.
+    pub fn disconnect(&self, id: u64) {
+        self.network.voters.lock().unwrap().remove(&id);
+    }
+
+    pub async fn vote(&self, id: u64) -> Vote {
+        self.replica(id).raft().with_raft_state(|state| *state.vote_ref()).await.unwrap()
     }
 
     pub fn replica(&self, id: u64) -> &Replica {
@@ -92,9 +113,10 @@ impl Simulated {
         self.syncs.lock().unwrap().extend(ids.iter().map(|id| (*id, sync)));
     }
 
-    /// The voter ends without a stop notice.
-    pub async fn fail(&self, id: u64) {
-        self.network.voters.lock().unwrap().remove(&id);
+    /// The voter loses its power, and all writes that are not synced.
+    pub async fn fail(&mut self, id: u64) {
+        self.disconnect(id);
+        self.tasks.remove(&id);
         self.replica(id).stop().await;
     }
 
