@@ -183,7 +183,7 @@ def measure(settings: str, accounts: int, controller: Controller | None = None) 
             took = time.monotonic() - began
             print(f"{users} users may sign in after {took:.1f} s; memory then {memory(node.pid)}")
             time.sleep(30)
-            print(f"half a minute later, with the company directory: {memory(node.pid)}")
+            print(f"half a minute later, with the phone book: {memory(node.pid)}")
             if controller:
                 began, sent = time.monotonic(), controller.sent
                 controller.delete_one()

@@ -60,7 +60,7 @@ async fn measure(count: usize) {
     }
     let began = Instant::now();
     let book = list.phone_book();
-    row("the company directory is made", began.elapsed());
+    row("the phone book is made", began.elapsed());
     for typed in TYPED {
         let began = Instant::now();
         let (_, total) = black_box(book.find(typed, 50));
@@ -69,7 +69,7 @@ async fn measure(count: usize) {
     drop(users);
     let (directory, people) = (list.in_use().directory.heap_bytes(), book.heap_bytes());
     let mb = |bytes: usize| bytes as f64 / 1e6;
-    println!("{count:>8}  memory: sign-in {:.1} MB, company directory {:.1} MB", mb(directory), mb(people));
+    println!("{count:>8}  memory: sign-in {:.1} MB, phone book {:.1} MB", mb(directory), mb(people));
     println!("{count:>8}  memory of the process, with the records: {} MB", resident_mb().saturating_sub(before));
 }
 

@@ -294,7 +294,7 @@ fn record(reload: &Reload) {
     match reload {
         Reload::Unchanged | Reload::Settling => {}
         Reload::Loaded { users, warnings } => {
-            tracing::info!(users, warnings = warnings.len(), "directory reloaded");
+            tracing::info!(users, warnings = warnings.len(), "users file reloaded");
         }
         Reload::Kept { problems } => {
             let first = problems.first();
@@ -304,7 +304,7 @@ fn record(reload: &Reload) {
                 line = first.and_then(|problem| problem.line),
                 key = first.map(|problem| problem.key.as_str()),
                 rule = first.map(|problem| problem.rule),
-                "the users file is broken and the directory stays as it was: run check-config and fix the file"
+                "the users file is broken and the user list stays as it was: run check-config and fix the file"
             );
         }
     }

@@ -178,7 +178,7 @@ async fn store_contacts(list: &UserList, plan: &DialPlan, mut contacts: Vec<(Str
     let count = contacts.len();
     match list.replace_contacts(contacts).await {
         Ok(0) => {}
-        Ok(_) => info!(people = count, "people for the company directory read from Active Directory"),
+        Ok(_) => info!(people = count, "people for the phone book read from Active Directory"),
         Err(error) => warn!(reason = %error, "the people of Active Directory cannot be stored; this is tried again"),
     }
 }

@@ -68,7 +68,7 @@ impl UserList {
         loop {
             let (list, started_at) = (self.clone(), Instant::now());
             if let Err(error) = tokio::task::spawn_blocking(move || list.make_phone_book()).await {
-                tracing::error!(reason = %error, "the company directory stays as it was: making it failed");
+                tracing::error!(reason = %error, "the phone book stays as it was: making it failed");
             }
             tokio::time::sleep(DELAY_FACTOR * started_at.elapsed()).await;
             self.book.changed.notified().await;

@@ -28,7 +28,7 @@ pub async fn people_are_found_as_one_types(browser: &Browser) {
     ] {
         assert!(all.contains(part), "{part:?} is missing: {all}");
     }
-    is_legible_everywhere(browser, "the company directory").await;
+    is_legible_everywhere(browser, "the phone book").await;
     browser.pictures("directory").await;
     browser.run("document.getElementById('directory-search').focus()").await;
     browser.type_in("ager 555-5102").await;

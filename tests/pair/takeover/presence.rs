@@ -181,7 +181,7 @@ fn lync_shows_who_is_in_a_call_also_after_the_node_is_lost() {
             let people = pair.page(id, "/api/v1/directory");
             people.is_ok_and(|people| people.text.matches("\"availability\":\"busy\"").count() == 2)
         };
-        until("the company directory shows it at either node", || is_reported(1) && is_reported(2)).await;
+        until("the phone book shows it at either node", || is_reported(1) && is_reported(2)).await;
         assert!(!is_in_call(2));
         pair.kill(1);
         talk(&users[2], &users[3]).await;

@@ -50,7 +50,7 @@ impl<C: Controller> Reader<C> {
         let delay = ((Instant::now() - now) * DELAY_FACTOR).max(DELAY_MIN);
         self.contacts.read = Some((state.usn, Instant::now() + delay));
         if let Err(cause) = read {
-            tracing::warn!(reason = %cause, "the company directory stays as it was: Active Directory cannot be read");
+            tracing::warn!(reason = %cause, "the phone book stays as it was: Active Directory cannot be read");
             // Any number differs, so that it is read again when it is due.
             self.contacts.read = Some((u64::MAX, Instant::now() + delay));
             return None;
