@@ -164,7 +164,7 @@ pub enum Fault {
     TooLong { field: &'static str, bytes: usize },
     #[error("repeats an earlier entry: the same user, line, device, partition and system")]
     Duplicate { first_row: usize },
-    #[error("is one entry more than the {} a directory holds", super::directory::USERS_MAX)]
+    #[error("is one entry more than the {} a user list holds", super::directory::USERS_MAX)]
     TooMany,
 }
 

@@ -7,7 +7,7 @@ use lyncpin_cluster::FencedStore;
 use tokio::time::{Instant, sleep, timeout};
 
 use crate::clients::{Clients, History, Reads, Rng};
-use crate::history::{Outcome, check};
+use crate::history::{Outcome, Unexplained, check};
 use crate::lab::{Lab, PATIENCE};
 
 const RUN: Duration = Duration::from_secs(18);
@@ -60,11 +60,9 @@ fn seed() -> u64 {
     std::env::var("SEED").map_or_else(|_| u64::from(std::process::id()), |seed| seed.parse().expect("SEED is a number"))
 }
 
-/// `Err`: the checker's report.
-fn explained(history: &History) -> Result<(), String> {
-    history.by_key().into_iter().try_for_each(|(key, operations)| {
-        check(operations).map_err(|unexplained| format!("{key} is not linearizable: {unexplained:?}"))
-    })
+/// The first record that is not linearizable, and the checker's report.
+fn violation(history: &History) -> Option<(String, Unexplained)> {
+    history.by_key().into_iter().find_map(|(key, operations)| Some((key, check(operations).err()?)))
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -84,7 +82,9 @@ async fn each_record_is_linearizable_while_voters_fail_and_links_are_cut() {
     }
     let summary = history.summary();
     println!("{faults:?} handovers, deaths, cuts, voters cut off; {summary}");
-    explained(&history).unwrap_or_else(|why| panic!("SEED={seed}\n{why}"));
+    if let Some((key, report)) = violation(&history) {
+        panic!("SEED={seed}\n{key} is not linearizable: {report:?}");
+    }
     assert!(copies.iter().all(|copy| *copy == copies[0]), "SEED={seed}: the voters differ: {copies:#?}");
     let count = |which: fn(&Outcome) -> bool| history.count(which);
     let unknown = count(|outcome| *outcome == Outcome::Unknown);
@@ -99,8 +99,8 @@ async fn each_record_is_linearizable_while_voters_fail_and_links_are_cut() {
 async fn a_read_that_does_not_catch_up_is_found_out() {
     for turn in 0..6 {
         let history = stale_reads(seed() + turn).await;
-        if let Err(why) = explained(&history) {
-            assert!(why.contains("Found"), "{why}");
+        if let Some((_, report)) = violation(&history) {
+            assert!(format!("{report:?}").contains("Found"), "{report:?}");
             return;
         }
     }

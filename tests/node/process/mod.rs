@@ -6,3 +6,4 @@ pub mod node;
 mod signals;
 mod sip_peers;
 mod start;
+mod systemd;

@@ -76,7 +76,7 @@ impl Node {
         self.restart_as(command);
     }
 
-    fn restart_as(&mut self, command: Command) {
+    pub fn restart_as(&mut self, command: Command) {
         self.signal("TERM");
         self.ended();
         let log = fs::File::create(self.log()).unwrap();
