@@ -46,7 +46,7 @@ use tokio::sync::{oneshot, watch};
 use crate::log::disk::{Disk, Write};
 use crate::log::fragments::{Name, put, removals};
 use crate::log::tail::Tail;
-use crate::log::writer::{Done, Job, Queue, Synced};
+use crate::log::writer::{Done, Job, Queue};
 use crate::mutant::{Mutant, mutant};
 use crate::raft::{Entry, LogId, Types, Vote};
 
@@ -97,10 +97,9 @@ impl Log {
             mark.check(tail.vote, tail.last())?;
         }
         let (reply, failed) = watch::channel(None);
-        let (progress, synced) = watch::channel(Synced { changes: 0, index: tail.last().map(|id| id.index()) });
-        let queue = Queue::new(disk.clone(), mark, reply, progress, mode)?;
+        let progress = LogProgress::new(tail.last().map(|id| id.index()));
+        let queue = Queue::new(disk.clone(), mark, reply, progress.clone(), mode)?;
         let snapshots = DiskSnapshots::new(disk.clone(), queue.clone(), chunks, tail.snapshot_membership.clone());
-        let progress = LogProgress::new(synced, failed.clone());
         Ok(Self(Arc::new(Shared { tail: Mutex::new(tail), queue, disk, snapshots, failed, progress })))
     }
 

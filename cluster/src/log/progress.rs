@@ -4,52 +4,84 @@
 
 use std::io;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
 
-use tokio::sync::watch;
+use parking_lot::Mutex;
+use tokio::sync::Notify;
 
-use super::writer::{Synced, gone};
+use super::high_water_mark::AcknowledgedState;
 
 /// Clones watch the same log. They do not keep its store open.
 #[derive(Clone)]
-pub(crate) struct LogProgress {
-    synced: watch::Receiver<Synced>,
-    failed: watch::Receiver<Option<String>>,
+pub(crate) struct LogProgress(Arc<Shared>);
+
+struct Shared {
+    state: Mutex<State>,
+    /// Not tokio's `watch`: it wakes in random order, and a simulated run must repeat.
+    changed: Notify,
+}
+
+#[derive(Default)]
+struct State {
+    /// The number of durable changes of vote and entries.
+    synced: u64,
+    synced_index: Option<u64>,
     /// The last change that was queued before the last vote.
-    overtaken: Arc<AtomicU64>,
+    overtaken: u64,
+    /// Why no further change becomes durable.
+    ended: Option<String>,
 }
 
 impl LogProgress {
-    pub(super) fn new(synced: watch::Receiver<Synced>, failed: watch::Receiver<Option<String>>) -> Self {
-        Self { synced, failed, overtaken: Arc::default() }
+    pub(super) fn new(synced_index: Option<u64>) -> Self {
+        Self(Arc::new(Shared { state: Mutex::new(State { synced_index, ..State::default() }), changed: Notify::new() }))
+    }
+
+    /// These changes have become durable.
+    pub(super) fn advance(&self, changes: impl Iterator<Item = AcknowledgedState>) {
+        for change in changes {
+            let mut state = self.0.state.lock();
+            state.synced += 1;
+            state.synced_index = change.last_index();
+        }
+        self.0.changed.notify_waiters();
+    }
+
+    pub(super) fn end(&self, reason: String) {
+        self.0.state.lock().ended.get_or_insert(reason);
+        self.0.changed.notify_waiters();
     }
 
     pub(super) fn set_overtaken(&self, change: u64) {
-        self.overtaken.store(change, Ordering::Release);
+        self.0.state.lock().overtaken = change;
     }
 
     /// The index of the last durable entry.
     pub(crate) fn synced_index(&self) -> Option<u64> {
-        self.synced.borrow().index
+        self.0.state.lock().synced_index
     }
 
     /// Whether entries from before the last vote are not durable yet. Then no entry may be acknowledged to a leader.
     pub(crate) fn is_overtaken(&self) -> bool {
-        self.synced.borrow().changes < self.overtaken.load(Ordering::Acquire)
+        let state = self.0.state.lock();
+        state.synced < state.overtaken
     }
 
     /// Resolves when all entries from before the last vote are durable.
     pub(crate) async fn caught_up(&self) -> io::Result<()> {
-        self.synced(self.overtaken.load(Ordering::Acquire)).await
+        let overtaken = self.0.state.lock().overtaken;
+        self.synced(overtaken).await
     }
 
-    /// Resolves when this change is durable.
+    /// Resolves when this change is durable. `Err`: the store has failed or is closed.
     pub(super) async fn synced(&self, change: u64) -> io::Result<()> {
-        let (mut synced, mut failed) = (self.synced.clone(), self.failed.clone());
-        tokio::select! {
-            biased;
-            Ok(reason) = failed.wait_for(Option::is_some) => Err(io::Error::other(reason.clone().unwrap_or_default())),
-            synced = synced.wait_for(|synced| synced.changes >= change) => synced.map(drop).map_err(|_| gone()),
+        loop {
+            let changed = self.0.changed.notified();
+            match &*self.0.state.lock() {
+                State { ended: Some(reason), .. } => return Err(io::Error::other(reason.clone())),
+                State { synced, .. } if *synced >= change => return Ok(()),
+                _ => {}
+            }
+            changed.await;
         }
     }
 }

@@ -11,6 +11,7 @@ use tokio::sync::{Notify, oneshot, watch};
 
 use super::disk::{Disk, Write};
 use super::high_water_mark::{AcknowledgedState, HighWaterMark};
+use super::progress::LogProgress;
 use crate::mutant::{Mutant, mutant};
 use crate::raft::Types;
 
@@ -25,14 +26,6 @@ pub enum Mode {
     Inline,
     /// By [`Queue::write_waiting`], when it is called: for simulated disks with delays.
     Turns,
-}
-
-/// How much of the log is durable.
-pub struct Synced {
-    /// The number of jobs with [`Job::acknowledged`].
-    pub changes: u64,
-    /// Of the last entry.
-    pub index: Option<u64>,
 }
 
 pub struct Job {
@@ -122,7 +115,7 @@ struct Writer {
     disk: Arc<dyn Disk>,
     mark: Option<HighWaterMark>,
     failure_sender: watch::Sender<Option<String>>,
-    progress: watch::Sender<Synced>,
+    progress: LogProgress,
     failed: Option<String>,
 }
 
@@ -131,7 +124,7 @@ impl Queue {
         disk: Arc<dyn Disk>,
         mark: Option<HighWaterMark>,
         failure_sender: watch::Sender<Option<String>>,
-        progress: watch::Sender<Synced>,
+        progress: LogProgress,
         mode: Mode,
     ) -> io::Result<Arc<Self>> {
         let mut writer = Writer { disk, mark, failure_sender, progress, failed: None };
@@ -253,12 +246,9 @@ impl Writer {
             self.failure_sender.send_replace(Some(reason.clone()));
             self.failed = Some(reason);
         }
-        if self.failed.is_none() {
-            self.progress.send_modify(|synced| {
-                for acknowledged in batch.iter().filter_map(|job| job.acknowledged) {
-                    *synced = Synced { changes: synced.changes + 1, index: acknowledged.last_index() };
-                }
-            });
+        match &self.failed {
+            None => self.progress.advance(batch.iter().filter_map(|job| job.acknowledged)),
+            Some(reason) => self.progress.end(reason.clone()),
         }
         for job in batch {
             job.done.complete(match &self.failed {
@@ -269,6 +259,7 @@ impl Writer {
     }
 
     fn end(&self) {
+        self.progress.end(gone().to_string());
         if let Some(Err(error)) = self.mark.as_ref().map(HighWaterMark::sync) {
             tracing::warn!(%error, "the mark beside the record store may be older than the store");
         }
