@@ -17,7 +17,7 @@ mod snapshot;
 use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
 
-use self::events::Since;
+use self::events::{Early, Since};
 use super::{Context, MONITORS_MAX, Session};
 use crate::csta::{CallInSnapshot, DeviceRef, EventBody, Failure, Features, MonitorObject, Outcome, Service};
 use crate::id::Moment;
@@ -47,7 +47,7 @@ pub struct Pbx {
     xref: Option<String>,
     features: Option<Arc<Features>>,
     /// Events of calls whose MakeCall has no answer yet.
-    early: VecDeque<EventBody>,
+    early: VecDeque<Early>,
     /// Events received since the pending snapshot was requested.
     since: VecDeque<Since>,
     /// A call in the last snapshot is hidden from the client, because an unanswered MakeCall may have begun it.

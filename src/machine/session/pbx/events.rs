@@ -15,6 +15,14 @@ pub(super) struct Since {
     pub is_reported: bool,
 }
 
+/// An event that waits for the answer to a MakeCall.
+#[derive(Clone, Debug, PartialEq)]
+pub(super) struct Early {
+    pub event: EventBody,
+    /// A snapshot has ended since. It may include this event, and the previous owner may have reported it.
+    pub is_before_snapshot: bool,
+}
+
 impl Pbx {
     /// Drops the events of a monitor that no longer exists.
     pub(super) fn forget_events(&mut self) {
@@ -29,7 +37,7 @@ impl Pbx {
 
     /// Whether events of this call wait for the answer that names it.
     pub(in crate::machine::session) fn awaits_call(&self, call: &str) -> bool {
-        self.early.iter().any(|event| event.call() == Some(call))
+        self.early.iter().any(|early| early.event.call() == Some(call))
     }
 }
 
@@ -51,7 +59,7 @@ impl Session {
         let body = self.translate(cx, event.body);
         if self.is_early(&body) {
             if self.pbx.early.len() < EARLY_MAX {
-                self.pbx.early.push_back(body);
+                self.pbx.early.push_back(Early { event: body, is_before_snapshot: false });
             } else {
                 self.on_missed(cx, effects);
             }
@@ -133,17 +141,20 @@ impl Session {
             | EventBody::Failed { calling, called, .. } => self.is_call_of(cx, pending, None, (calling, called)),
             _ => false,
         };
-        let event = self.pbx.early.iter().find(|event| self.is_early(event) && is_its(event))?;
+        let event =
+            self.pbx.early.iter().map(|early| &early.event).find(|event| self.is_early(event) && is_its(event))?;
         event.call().map(str::to_owned)
     }
 
     /// Reports the events that no longer have to wait for the answer to a MakeCall.
     pub(in crate::machine::session) fn replay_early(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
-        for event in std::mem::take(&mut self.pbx.early) {
-            if self.is_early(&event) {
-                self.pbx.early.push_back(event);
+        for early in std::mem::take(&mut self.pbx.early) {
+            if self.is_early(&early.event) {
+                self.pbx.early.push_back(early);
+            } else if early.is_before_snapshot && self.pbx.view == View::Up && !self.follows(&early.event) {
+                self.replay(cx, early.event, effects);
             } else {
-                self.report_now(cx, event, effects);
+                self.report_now(cx, early.event, effects);
             }
         }
         if !self.is_placing_call() && std::mem::take(&mut self.pbx.has_hidden) {

@@ -1,6 +1,7 @@
 //! Reads a snapshot, and reports the differences to the client.
 
 use super::super::{Context, Session};
+use super::events::Early;
 use super::{SNAPSHOT_RETRY_MS, Snapshot, Sync, View};
 use crate::csta::{CallInSnapshot, ConnectionId, DeviceRef, EventBody, Failure, LocalState, Outcome, Service};
 use crate::machine::call::{CALLS_MAX, Call, Calls};
@@ -174,10 +175,10 @@ impl Session {
     /// Reports the events that had to wait for the snapshot, and those of a call whose MakeCall it has settled.
     pub(super) fn replay_synced(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
         let since = std::mem::take(&mut self.pbx.since).into_iter().filter(|since| !since.is_reported);
-        let early = std::mem::take(&mut self.pbx.early);
+        let early = std::mem::take(&mut self.pbx.early).into_iter().map(|early| early.event);
         for event in since.map(|since| since.event).chain(early) {
             if self.is_early(&event) {
-                self.pbx.early.push_back(event);
+                self.pbx.early.push_back(Early { event, is_before_snapshot: true });
             } else {
                 self.replay(cx, event, effects);
             }
@@ -185,7 +186,7 @@ impl Session {
     }
 
     /// Reports an event only if it changes something, because the snapshot may include it already.
-    fn replay(&mut self, cx: Context<'_>, event: EventBody, effects: &mut Vec<Effect>) {
+    pub(super) fn replay(&mut self, cx: Context<'_>, event: EventBody, effects: &mut Vec<Effect>) {
         let mut after = self.calls.clone();
         after.apply(&self.line, &event);
         if after != self.calls || event.call().is_none() {
