@@ -58,7 +58,7 @@ const fn alone(mutant: Mutant, breaks: &'static [&'static str], seeds: u64, know
 
 const ALL: &[Planted] = &[
     late(Mutant::NoFence, &["I5", "I14"], 300, 1),
-    Planted { profile: Profile::Lease, ..planted(Mutant::FenceWithoutLease, &["I5"], 100, 1) },
+    Planted { profile: Profile::Lease, ..planted(Mutant::FenceWithoutLease, &["I5"], 100, 5) },
     late(Mutant::FencedLivesOn, &["I13", "I4", "I5"], 100, 1),
     planted(Mutant::OwnJoinEndsLife, &["I13"], 5, 1),
     planted(Mutant::JoinLeavesFormer, &["I13", "I4"], 100, 1),
@@ -69,10 +69,10 @@ const ALL: &[Planted] = &[
     planted(Mutant::StuckElection, &["I13"], 100, 5),
     planted(Mutant::WitnessKeepsLeading, &["I13"], 100, 21),
     // A leader restarts before the others elect a new one, with a shorter log than theirs: one run in some hundreds.
-    planted(Mutant::LeaderRestored, &["I9", "I13", "I14", "I1", "panic"], 1_000, 1),
+    planted(Mutant::LeaderRestored, &["I9", "I13", "I14", "I1", "panic"], 1_000, 487),
     planted(Mutant::NoFsync, &["I9", "I13", "I14", "I1", "panic"], 100, 1),
-    planted(Mutant::AnswerBeforeCommit, &["I2", "I5", "I6", "I7", "I4", "I1"], 300, 10),
-    planted(Mutant::BlindRepeat, &["I2"], 300, 9),
+    planted(Mutant::AnswerBeforeCommit, &["I2", "I5", "I6", "I7", "I4", "I1"], 300, 4),
+    planted(Mutant::BlindRepeat, &["I2"], 300, 12),
     planted(Mutant::CSeqInMemory, &["I6", "I4", "I3"], 100, 1),
     planted(Mutant::DropEventAtTakeover, &["I4", "I3"], 300, 10),
     planted(Mutant::EventTwice, &["I3"], 300, 2),
@@ -93,7 +93,7 @@ const ALL: &[Planted] = &[
     alone(Mutant::AloneContinuesDialogs, &["I24"], 40, 4),
     alone(Mutant::AloneEditsRecords, &["I25"], 5, 1),
     alone(Mutant::SupersededKept, &["I26"], 100, 2),
-    alone(Mutant::LocalSessionsDropped, &["I26"], 40, 2),
+    alone(Mutant::LocalSessionsDropped, &["I26"], 40, 4),
     alone(Mutant::MergesOldCopy, &["I2"], 500, 111),
     stored(Mutant::TruncateForgotten, &["I9", "I13"], 100, 1),
     stored(Mutant::VoteAfterEmptyStore, &["I9", "I13", "I14", "I1", "panic"], 300, 5),

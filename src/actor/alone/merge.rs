@@ -56,8 +56,8 @@ impl Merge {
                 && node.records.owner_of(&record::key(id)) == Some(node.records.incarnation())
         };
         let running = async {
-            for session in &self.sessions {
-                while is_waiting(&session.id) {
+            for id in node.records.store().scan(record::PREFIX).iter().filter_map(|stored| record::id_of(&stored.key)) {
+                while is_waiting(&id) {
                     sleep(RETRY_DELAY).await;
                 }
             }
@@ -111,8 +111,11 @@ impl Merge {
     }
 
     /// The keys of superseded sessions, local and replicated.
+    ///
+    /// If this node was not fenced, it still owns its sessions from before it was alone. They did not run meanwhile, so
+    /// they have missed the sign-ins at the other node.
     async fn superseded(&self, records: &Records) -> BTreeSet<String> {
-        if self.sessions.is_empty() || mutant(Mutant::SupersededKept) {
+        if mutant(Mutant::SupersededKept) {
             return BTreeSet::new();
         }
         let (local, records) = (self.sessions.clone(), records.clone());
@@ -121,7 +124,11 @@ impl Merge {
             let all = records.load_partial::<Session, Session>(record::PREFIX).flatten();
             let others =
                 all.filter(|other| !local_ids.contains(&other.value.id)).map(|other| Contender::of(&other.value));
-            superseded(&local, &others.collect::<Vec<_>>()).iter().map(record::key).collect()
+            let is_inherited =
+                |other: &Contender| records.owner_of(&record::key(&other.id)) == Some(records.incarnation());
+            let (inherited, remote): (Vec<_>, Vec<_>) = others.partition(is_inherited);
+            let ended = [superseded(&local, &inherited), superseded(&local, &remote), superseded(&inherited, &remote)];
+            ended.iter().flatten().map(record::key).collect()
         });
         comparing.await.expect("a panic there is one here, too")
     }
