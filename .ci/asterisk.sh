@@ -9,4 +9,4 @@ LYNCPIN_ASTERISK=$(tests/asterisk/lab.py --asterisk "${1:-22}" --install)
 export LYNCPIN_ASTERISK
 command -v baresip >/dev/null || { apt-get update -qq && apt-get install -y -qq --no-install-recommends baresip-core; }
 echo "on Asterisk $LYNCPIN_ASTERISK"
-cargo test --workspace --features legacy-tls --test node -- --include-ignored "${2:-asterisk::}" "${@:3}"
+cargo test --workspace --test node -- --include-ignored "${2:-asterisk::}" "${@:3}"
