@@ -169,10 +169,13 @@ impl Conductor {
         recorder.phase(Phase::Calm);
         self.during("calm", tokio::time::sleep(calm)).await?;
         recorder.phase(Phase::Faults);
-        let begun_us = recorder.now_us();
+        let mut begun_us = recorder.now_us();
         let text = format!("faults of {} s", plan.length_ms / 1000);
         while recorder.now_us() < begun_us + plan.length_ms * 1000 || self.has_to_replace() {
             self.tick(&text, Some(begun_us)).await?;
+            if self.under_way.is_empty() && self.steps.first().is_some_and(|step| step.kind == Kind::Switchover) {
+                begun_us += self.wait_for_standby().await?;
+            }
         }
         for mut injection in std::mem::take(&mut self.under_way) {
             injection.heal(&mut self.site).await?;
@@ -325,6 +328,18 @@ impl Conductor {
             self.tick("both nodes must serve", None).await?;
         }
         Ok(())
+    }
+
+    /// An administrator stops a node only while the other one serves. Returns how long this has delayed the plan, in
+    /// microseconds.
+    async fn wait_for_standby(&mut self) -> Result<u64, LiveError> {
+        if self.watch.serves(1) && self.watch.serves(2) {
+            return Ok(0);
+        }
+        let since_us = self.site.recorder.now_us();
+        self.until_both_serve().await?;
+        // If a node does not return, the plan continues, and the verdict shows it.
+        Ok(if self.watch.serves(1) && self.watch.serves(2) { self.site.recorder.now_us() - since_us } else { 0 })
     }
 
     /// Prints the current step, the time and the findings so far.
