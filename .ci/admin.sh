@@ -361,7 +361,12 @@ for machine in n1 n2 w; do on $machine systemctl start --no-block "$(unit_of $ma
 ready n1
 cp "$certs"/{rccgw.pem,rccgw.key,contoso-ca.pem} "$examples"/kamailio/* "$work/lb1/root/root"
 guided lb1 'apt-get install kamailio kamailio-tls-modules'
-until [ "$(on lb1 kamcmd dispatcher.list | grep -c 'FLAGS: AP')" = 2 ]; do sleep 0.2; done
+# Each node is listed twice: for the ordinary check, and as the last resort.
+end=$((SECONDS + 30))
+until [ "$(on lb1 kamcmd dispatcher.list | grep -c 'FLAGS: AP')" = 4 ]; do
+    [ $SECONDS -lt $end ] || fail "Kamailio does not reach both nodes: $(on lb1 kamcmd dispatcher.list)"
+    sleep 0.2
+done
 on fe "$program" lab users "${front_end[@]}" --users-csv "$certs/users.csv" --listen 192.0.2.10:5061 --repeat --calls-per-s 4 --talk-ms 1000 \
     --duration-s 25 --json --quiet >"$work/users.json" 2>"$work/users.log" &
 callers=$!
