@@ -75,8 +75,8 @@ pub async fn change(replica: &Replica, links: &Links, change: Change) -> io::Res
 async fn ask(links: &Links, leader: u64, change: Change) -> io::Result<()> {
     let link =
         links.to(leader).ok_or_else(|| io::Error::other(format!("the leader, {leader}, has no known address")))?;
-    let asked = link.ask(Kind::Membership, &wire::encode(&change), Duration::from_millis(CHANGE_MS)).await;
-    asked.map(drop).map_err(io::Error::other)
+    let response = link.ask(Kind::Membership, &wire::encode(&change), Duration::from_millis(CHANGE_MS)).await;
+    response.map(drop).map_err(io::Error::other)
 }
 
 /// Carries out a change as leader.

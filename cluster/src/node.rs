@@ -244,7 +244,7 @@ impl Node {
         links.inbound().answer_with(&service);
         service_sender.send_replace(Some(service));
         replica.run();
-        let own = voters.get(&membership::node_number(id)).cloned();
+        let local_voter = voters.get(&membership::node_number(id)).cloned();
         if let StartMode::Bootstrap { feature_level, .. } = mode
             && voters.keys().next() == Some(&id)
         {
@@ -264,9 +264,9 @@ impl Node {
             folder,
         }));
         node.start_background_tasks(stop_notices, service_sender);
-        let asking = match (mode, own) {
-            (StartMode::Join { discovery }, Some(own)) => {
-                node.begin_task("joining the cluster", join::request_membership(node.clone(), discovery, own))
+        let asking = match (mode, local_voter) {
+            (StartMode::Join { discovery }, Some(local_voter)) => {
+                node.begin_task("joining the cluster", join::request_membership(node.clone(), discovery, local_voter))
             }
             _ => node.begin_task("asking to vote", join::request_promotion(node.clone())),
         };
@@ -355,15 +355,15 @@ impl Node {
         let asking = async {
             while !is_led_by_another() {
                 replica.raft().trigger().transfer_leader(to).await.map_err(io::Error::other)?;
-                let asked = Instant::now();
-                while !is_led_by_another() && asked.elapsed() < Duration::from_millis(HAND_OVER_AGAIN_MS) {
+                let sent_at = Instant::now();
+                while !is_led_by_another() && sent_at.elapsed() < Duration::from_millis(HAND_OVER_AGAIN_MS) {
                     tokio::time::sleep(Duration::from_millis(1)).await;
                 }
             }
             Ok(())
         };
-        let asked = tokio::time::timeout(Duration::from_millis(HAND_OVER_MS), asking).await;
-        asked.unwrap_or_else(|_| Err(io::Error::new(io::ErrorKind::TimedOut, format!("node {to} did not take over"))))
+        let result = tokio::time::timeout(Duration::from_millis(HAND_OVER_MS), asking).await;
+        result.unwrap_or_else(|_| Err(io::Error::new(io::ErrorKind::TimedOut, format!("node {to} did not take over"))))
     }
 
     /// Adds a new voter, after it has caught up. It replaces another one of the same node number.

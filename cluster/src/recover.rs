@@ -61,7 +61,9 @@ pub struct Survey {
 /// Reads the store of a stopped node.
 pub async fn survey(folder: &Path) -> Result<Survey, RecoverError> {
     let next = folder.join(NEXT);
-    if Identity::read(folder).is_ok_and(|own| own.is_none()) && Identity::read(&next).is_ok_and(|made| made.is_some()) {
+    if Identity::read(folder).is_ok_and(|current| current.is_none())
+        && Identity::read(&next).is_ok_and(|made| made.is_some())
+    {
         // A recovery was interrupted after the old store had been moved aside.
         store_folder::take_place(&next, folder)?;
     }
@@ -98,7 +100,7 @@ pub async fn survey(folder: &Path) -> Result<Survey, RecoverError> {
 /// it leaves either the old store unchanged or the new one in its place.
 pub async fn recover(folder: &Path, survey: &Survey) -> Result<(u64, PathBuf), RecoverError> {
     let Survey { identity, voters, .. } = survey;
-    let own = voters.get(&identity.node_id).cloned().ok_or(RecoverError::NoMembership)?;
+    let local_voter = voters.get(&identity.node_id).cloned().ok_or(RecoverError::NoMembership)?;
     let last = survey.last_id.ok_or(RecoverError::NoMembership)?;
     let epoch = identity.epoch + 1;
     let next = folder.join(NEXT);
@@ -107,8 +109,9 @@ pub async fn recover(folder: &Path, survey: &Survey) -> Result<(u64, PathBuf), R
     }
     let fresh = Identity::fresh(&identity.cluster_id, epoch, identity.node_id)?;
     let mut log = store_folder::create_for(&next, &fresh, survey.machine.feature_level())?;
-    let alone = Membership::new(vec![BTreeSet::from([identity.node_id])], BTreeMap::from([(identity.node_id, own)]))
-        .map_err(io::Error::other)?;
+    let alone =
+        Membership::new(vec![BTreeSet::from([identity.node_id])], BTreeMap::from([(identity.node_id, local_voter)]))
+            .map_err(io::Error::other)?;
     let membership = StoredMembership::new(Some(last), alone);
     let meta = SnapshotMeta { last_log_id: Some(last), last_membership: membership };
     log.snapshots().save(meta, SnapshotImage::new(survey.machine.snapshot())).await?;

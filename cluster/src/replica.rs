@@ -238,7 +238,7 @@ impl Replica {
         let deadline = Instant::now() + Duration::from_millis(PROPOSAL_MS);
         let (mut hint, mut is_redirected) = (None, false);
         loop {
-            let asked = Instant::now();
+            let sent_at = Instant::now();
             let leader = hint.take().or_else(|| self.leader());
             let proposed = match leader {
                 Some(leader) if leader == self.0.id => {
@@ -259,7 +259,11 @@ impl Replica {
                     // The leader has committed it. This node can read it after the leader's next message.
                     let applied = tokio::time::timeout_at(deadline, self.0.records.applied(index)).await;
                     applied.map_err(|_| CommitError::TimedOut)?;
-                    return self.is_confirmation_valid(asked, &command).await.then_some(reply).ok_or(CommitError::Lost);
+                    return self
+                        .is_confirmation_valid(sent_at, &command)
+                        .await
+                        .then_some(reply)
+                        .ok_or(CommitError::Lost);
                 }
                 Ok(Proposed::Failed(error)) if error != CommitError::NoQuorum => return Err(error),
                 // Once: while the leadership moves, the leader names its successor, and the successor the leader.
@@ -280,9 +284,9 @@ impl Replica {
 
     /// Whether the caller may act on this reply. A late reply may have been overtaken by a fence of the writer that
     /// this node has not applied yet: it catches up first, then checks.
-    async fn is_confirmation_valid(&self, asked: Instant, command: &Command) -> bool {
+    async fn is_confirmation_valid(&self, sent_at: Instant, command: &Command) -> bool {
         let Command::Batch { changes } = command else { return true };
-        if asked.elapsed() < self.0.timers.reply_validity() || self.has_current_state() {
+        if sent_at.elapsed() < self.0.timers.reply_validity() || self.has_current_state() {
             return true;
         }
         let is_known = self.follow_up_together().await.is_ok();
@@ -297,17 +301,17 @@ impl Replica {
     }
 
     /// Resolves when another node leads. The former leader may be frozen and never reply.
-    async fn deposed(&self, asked: u64) {
+    async fn deposed(&self, target: u64) {
         loop {
             tokio::time::sleep(Duration::from_millis(NO_LEADER_DELAY_MS)).await;
-            if self.leader().is_some_and(|leader| leader != asked) {
+            if self.leader().is_some_and(|leader| leader != target) {
                 return;
             }
         }
     }
 
-    async fn long_deposed(&self, asked: u64) {
-        self.deposed(asked).await;
+    async fn long_deposed(&self, target: u64) {
+        self.deposed(target).await;
         tokio::time::sleep(Duration::from_millis(DEPOSED_MS)).await;
     }
 

@@ -160,13 +160,13 @@ pub enum Notice {
 }
 
 impl Notice {
-    /// Whether this ends the incarnation `own` of the node `name`: it was fenced, or the node has joined again. The
+    /// Whether this ends the incarnation `local` of the node `name`: it was fenced, or the node has joined again. The
     /// second may be an earlier `Join` of this node that was applied late.
-    pub fn ends(&self, own: Incarnation, name: &str) -> bool {
-        let is_later = |other: Incarnation| other > own || (mutant(Mutant::OwnJoinEndsLife) && other == own);
+    pub fn ends(&self, local: Incarnation, name: &str) -> bool {
+        let is_later = |other: Incarnation| other > local || (mutant(Mutant::OwnJoinEndsLife) && other == local);
         match self {
             _ if mutant(Mutant::FencedLivesOn) => false,
-            Self::Fenced { incarnation, .. } => *incarnation == own,
+            Self::Fenced { incarnation, .. } => *incarnation == local,
             Self::Joined { node, incarnation, .. } => **node == *name && is_later(*incarnation),
             _ => false,
         }
@@ -215,9 +215,9 @@ mod tests {
         let joined =
             |node: &str, other| Notice::Joined { node: node.into(), incarnation: Incarnation(other), inherited: 0 };
         let fenced = |other| Notice::Fenced { incarnation: Incarnation(other), successor: Incarnation(9), moved: 0 };
-        let own = Incarnation(3);
-        assert!(joined("node-1", 4).ends(own, "node-1") && fenced(3).ends(own, "node-1"));
-        assert!(!joined("node-1", 3).ends(own, "node-1"), "its own beginning");
-        assert!(!joined("node-2", 4).ends(own, "node-1") && !fenced(2).ends(own, "node-1"));
+        let local = Incarnation(3);
+        assert!(joined("node-1", 4).ends(local, "node-1") && fenced(3).ends(local, "node-1"));
+        assert!(!joined("node-1", 3).ends(local, "node-1"), "its own beginning");
+        assert!(!joined("node-2", 4).ends(local, "node-1") && !fenced(2).ends(local, "node-1"));
     }
 }

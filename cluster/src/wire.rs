@@ -146,22 +146,22 @@ pub struct Hello {
 }
 
 impl Hello {
-    /// Why the node `own` rejects the sender of this; `None`: it accepts.
-    pub fn refused_by(&self, own: &Self) -> Option<String> {
-        if self.protocol != own.protocol {
-            return Some(format!("protocol {} here, {} there", own.protocol, self.protocol));
+    /// Why the node `local` rejects the sender of this; `None`: it accepts.
+    pub fn refused_by(&self, local: &Self) -> Option<String> {
+        if self.protocol != local.protocol {
+            return Some(format!("protocol {} here, {} there", local.protocol, self.protocol));
         }
-        if self.cluster_id != own.cluster_id {
-            return Some(format!("this is cluster {}, not {}", own.cluster_id, self.cluster_id));
+        if self.cluster_id != local.cluster_id {
+            return Some(format!("this is cluster {}, not {}", local.cluster_id, self.cluster_id));
         }
         // A node with an empty store accepts any epoch.
-        let is_blank = self.any || own.any;
-        if self.epoch != own.epoch && !is_blank {
-            return Some(format!("the cluster is in epoch {}, not {}", own.epoch, self.epoch));
+        let is_blank = self.any || local.any;
+        if self.epoch != local.epoch && !is_blank {
+            return Some(format!("the cluster is in epoch {}, not {}", local.epoch, self.epoch));
         }
-        let is_meant = self.to == own.from || (self.any && node_number(self.to) == node_number(own.from));
+        let is_meant = self.to == local.from || (self.any && node_number(self.to) == node_number(local.from));
         if !is_meant {
-            return Some(format!("this is node {}, not {}", own.from, self.to));
+            return Some(format!("this is node {}, not {}", local.from, self.to));
         }
         None
     }

@@ -72,7 +72,7 @@ pub struct LinkActor {
     prepared: Prepared,
     recovery: Recovery,
     asks: BTreeMap<Ticket, Pending>,
-    tickets: u64,
+    last_request_id: u64,
     /// Monitors that no session needs any more. At most as many as the PBX runs for this link.
     to_stop: VecDeque<Arc<str>>,
     stops_open: usize,
@@ -116,7 +116,7 @@ impl LinkActor {
             sessions: Sessions::default(),
             prepared: Prepared::default(),
             asks: BTreeMap::new(),
-            tickets: 0,
+            last_request_id: 0,
             to_stop: VecDeque::new(),
             stops_open: 0,
             stuck: BTreeSet::new(),

@@ -73,8 +73,8 @@ impl PeerHandler for PeerReceiver {
                     None => PeerReply::NotNow,
                 },
                 PeerMessage::Closed { flow, is_broken } => {
-                    let far = node.far_flows.lock().remove(&(from, flow));
-                    if let Some(handle) = far.filter(|handle| node.flows.closed(handle.id)) {
+                    let remote = node.far_flows.lock().remove(&(from, flow));
+                    if let Some(handle) = remote.filter(|handle| node.flows.closed(handle.id)) {
                         router::flow_closed(&node, handle.id, is_broken);
                     }
                     PeerReply::Taken

@@ -83,11 +83,11 @@ impl CheckPhones {
             return config.system_named(self.system.as_deref()).as_deref() == system;
         }
         let user_list = user_list.current();
-        let known: Vec<_> = user_list
+        let user_systems: Vec<_> = user_list
             .systems()
             .into_iter()
             .filter(|system| user_list.line_of_device(phone, *system).is_some())
             .collect();
-        known.is_empty() || known.contains(&system)
+        user_systems.is_empty() || user_systems.contains(&system)
     }
 }

@@ -136,7 +136,7 @@ impl Ctl {
                 let node = call.get("/api/v1/node")?;
                 let cluster = call.get_if_any("/api/v1/cluster")?;
                 if self.json {
-                    return shown(out, &json!({ "node": node, "cluster": cluster }));
+                    return print_json(out, &json!({ "node": node, "cluster": cluster }));
                 }
                 let (node, cluster) = (read::<NodeView>(node)?, cluster.map(read::<ClusterView>).transpose()?);
                 table::status(out, &node, cluster.as_ref())?;
@@ -145,7 +145,7 @@ impl Ctl {
                 let like = escaped(like.as_deref().unwrap_or_default());
                 let found = call.get(&format!("/api/v1/sessions?like={like}&max={max}"))?;
                 if self.json {
-                    return shown(out, &found);
+                    return print_json(out, &found);
                 }
                 let Found { total, sessions } = read(found)?;
                 table::sessions(out, &sessions, total)?;
@@ -153,14 +153,14 @@ impl Ctl {
             What::Links => {
                 let links = call.get("/api/v1/links")?;
                 if self.json {
-                    return shown(out, &links);
+                    return print_json(out, &links);
                 }
                 table::links(out, &read::<Vec<LinkView>>(links)?)?;
             }
             What::Refusals => {
                 let refusals = call.get("/api/v1/refusals")?;
                 if self.json {
-                    return shown(out, &refusals);
+                    return print_json(out, &refusals);
                 }
                 table::refusals(out, &read::<Vec<RefusalView>>(refusals)?)?;
             }
@@ -180,7 +180,7 @@ impl Ctl {
                     call.get(path)?
                 };
                 if self.json {
-                    return shown(out, &level);
+                    return print_json(out, &level);
                 }
                 let LogLevelView { filter, configured, returns_in_s } = read(level)?;
                 writeln!(out, "{filter}")?;
@@ -211,7 +211,7 @@ impl Ctl {
 
     fn done(&self, done: &Done, out: &mut impl Write) -> Result<(), Failed> {
         if self.json {
-            return shown(out, &serde_json::to_value(done).unwrap_or_default());
+            return print_json(out, &serde_json::to_value(done).unwrap_or_default());
         }
         writeln!(out, "{}", done.done)?;
         if let Some(ms) = done.pause_max_ms {
@@ -239,7 +239,7 @@ pub(super) fn exit_status(
     match outcome {
         Ok(()) => Ok(ExitCode::SUCCESS),
         Err(Failed::Output(error)) => Err(error),
-        Err(Failed::Shown) => Ok(ExitCode::FAILURE),
+        Err(Failed::Reported) => Ok(ExitCode::FAILURE),
         Err(Failed::Reason(reason)) => {
             match as_json {
                 true => writeln!(out, "{}", json!({ "error": reason }))?,
@@ -261,7 +261,7 @@ struct Found {
 pub(super) enum Failed {
     Reason(String),
     /// The output already contains the reason.
-    Shown,
+    Reported,
     Output(io::Error),
 }
 
@@ -283,7 +283,7 @@ pub(super) fn read<T: serde::de::DeserializeOwned>(value: Value) -> Result<T, Fa
     })
 }
 
-pub(super) fn shown(out: &mut impl Write, value: &Value) -> Result<(), Failed> {
+pub(super) fn print_json(out: &mut impl Write, value: &Value) -> Result<(), Failed> {
     Ok(writeln!(out, "{value:#}")?)
 }
 

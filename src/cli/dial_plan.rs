@@ -97,10 +97,10 @@ fn explain(tel: &Tel, user_list: &Directory, plan: &DialPlan, config: &Config, l
     let dialled_by = known(numbers.station(tel).is_some(), by(plan.dialled(tel, link)));
     let is_colleague = !tel.is_global() && user_list.line_of_device(&tel.number, system).is_some();
     let shown_by = known(is_colleague, by(plan.shown(tel, link)));
-    let shown = numbers.shown(&tel.number);
+    let displayed = numbers.shown(&tel.number);
     format!(
         "{}\n  dialled from Lync, the phone system gets  {dialled:<24}  {dialled_by}\n  \
-         reported by the phone system, Lync shows  {shown:<24}  {shown_by}\n",
+         reported by the phone system, Lync shows  {displayed:<24}  {shown_by}\n",
         text.trim_start_matches("tel:")
     )
 }
@@ -127,16 +127,17 @@ mod tests {
             .lines()
             .map(|line| line.trim().split("  ").map(str::trim).filter(|part| !part.is_empty()).collect())
             .collect();
-        let (dialled, shown) = ("dialled from Lync, the phone system gets", "reported by the phone system, Lync shows");
+        let (dialled, displayed) =
+            ("dialled from Lync, the phone system gets", "reported by the phone system, Lync shows");
         assert_eq!(
             lines,
             [
                 vec!["+4930123456"],
                 vec![dialled, "0030123456", "country_code: a call within the country"],
-                vec![shown, "tel:+4930123456", "no setting applies"],
+                vec![displayed, "tel:+4930123456", "no setting applies"],
                 vec!["5102"],
                 vec![dialled, "5102", "users: a colleague's phone"],
-                vec![shown, "tel:+498970005102", "users: a colleague's phone"],
+                vec![displayed, "tel:+498970005102", "users: a colleague's phone"],
             ]
         );
         assert_eq!(err, "");

@@ -11,7 +11,7 @@ use serde::Deserialize;
 use serde_json::Value;
 
 use self::import::Import;
-use super::ctl::{Call, Failed, Method, NodeOptions, escaped, exit_status, read, shown, table};
+use super::ctl::{Call, Failed, Method, NodeOptions, escaped, exit_status, print_json, read, table};
 use super::workbook;
 use crate::admin::{EnteredUser, ListedUserView};
 use crate::directory::{Appearance, csv_of};
@@ -130,7 +130,7 @@ impl Users {
                 let found = call()?.get(&format!("/api/v1/users?like={like}&max={max}"))?;
                 match (csv, self.json) {
                     (true, _) => Ok(out.write_all(csv_text(read::<Found>(found)?.users).as_bytes())?),
-                    (false, true) => shown(out, &found),
+                    (false, true) => print_json(out, &found),
                     (false, false) => list(out, &read(found)?),
                 }
             }
@@ -155,7 +155,7 @@ impl Users {
 
     fn done(&self, done: &Value, out: &mut impl Write) -> Result<(), Failed> {
         match self.json {
-            true => shown(out, done),
+            true => print_json(out, done),
             false => Ok(writeln!(out, "{}", done["done"].as_str().unwrap_or_default())?),
         }
     }
@@ -222,8 +222,8 @@ fn list(out: &mut impl Write, found: &Found) -> Result<(), Failed> {
         writeln!(out, "\n{} of {} users; add a text to search for", found.users.len(), found.total)?;
     }
     for user in &found.users {
-        if let (Some(problem), Some(remedy)) = (&user.problem, &user.remedy) {
-            writeln!(out, "\n{}: {problem}\n  -> {remedy}", user.user.escape_debug())?;
+        if let (Some(problem), Some(hint)) = (&user.problem, &user.remedy) {
+            writeln!(out, "\n{}: {problem}\n  -> {hint}", user.user.escape_debug())?;
         }
     }
     Ok(())

@@ -210,10 +210,10 @@ impl CallView {
         unexpected: &mut Vec<Surprise>,
     ) {
         let line = self.line.clone();
-        let is_own = connection.device == *line || connection.device.is_empty();
+        let is_local = connection.device == *line || connection.device.is_empty();
         let Some(at) = self.place(&connection.call, body, unexpected) else { return };
         let call = &mut self.calls[at];
-        call.check(body, is_own, unexpected);
+        call.check(body, is_local, unexpected);
         call.note(body);
         let rang = call.phase() == Phase::Alerting && !call.is_outgoing;
         let mut local = reported;
@@ -235,7 +235,7 @@ impl CallView {
             }
             EventBody::Delivered { calling, called, .. } | EventBody::Offered { calling, called, .. } => {
                 call.name(calling, called);
-                if is_own {
+                if is_local {
                     call.is_outgoing = false;
                     call.expect_party(calling.as_device().unwrap_or_default(), LocalState::Connected);
                     local = local.or(Some(LocalState::Alerting));
@@ -246,7 +246,7 @@ impl CallView {
             }
             EventBody::Established { calling, called, .. } => {
                 call.name(calling, called);
-                if is_own {
+                if is_local {
                     call.expect_party(calling.as_device().unwrap_or_default(), LocalState::Connected);
                 } else {
                     call.set_party(&connection.device, LocalState::Connected);
@@ -254,15 +254,15 @@ impl CallView {
                 }
                 local = local.or(Some(LocalState::Connected));
             }
-            EventBody::Held { .. } if is_own => local = local.or(Some(LocalState::Hold)),
+            EventBody::Held { .. } if is_local => local = local.or(Some(LocalState::Hold)),
             EventBody::Held { .. } => call.set_party(&connection.device, LocalState::Hold),
-            EventBody::Retrieved { .. } if is_own => local = local.or(Some(LocalState::Connected)),
+            EventBody::Retrieved { .. } if is_local => local = local.or(Some(LocalState::Connected)),
             EventBody::Retrieved { .. } => call.set_party(&connection.device, LocalState::Connected),
-            EventBody::ConnectionCleared { .. } if is_own => local = Some(LocalState::Null),
+            EventBody::ConnectionCleared { .. } if is_local => local = Some(LocalState::Null),
             EventBody::ConnectionCleared { .. } => call.drop_party(&connection.device),
             EventBody::CallCleared { .. } => local = Some(LocalState::Null),
             EventBody::Diverted { new_destination, .. } => {
-                if is_own {
+                if is_local {
                     local = local.or(Some(LocalState::Null));
                 } else {
                     call.drop_party(&connection.device);
@@ -272,13 +272,13 @@ impl CallView {
             EventBody::Failed { calling, called, cause, .. } => {
                 call.name(calling, called);
                 call.failed = Some(cause.clone());
-                if !is_own {
+                if !is_local {
                     call.set_party(&connection.device, LocalState::Fail);
                 }
             }
             EventBody::Queued { calling, called, .. } => {
                 call.name(calling, called);
-                if !is_own {
+                if !is_local {
                     call.set_party(&connection.device, LocalState::Queued);
                 }
             }
@@ -429,7 +429,7 @@ impl Call {
     }
 
     /// Reports the event if it cannot follow the previous events of this call.
-    fn check(&mut self, body: &EventBody, is_own: bool, unexpected: &mut Vec<Surprise>) {
+    fn check(&mut self, body: &EventBody, is_local: bool, unexpected: &mut Vec<Surprise>) {
         let event = body.name();
         let call = || self.id.clone();
         if self.last.as_deref() == Some(body) && !classify::may_repeat(body) {
@@ -444,10 +444,10 @@ impl Call {
         let was_held = self.local == LocalState::Hold;
         let is_early = matches!(self.local, LocalState::Initiated | LocalState::Alerting) && !self.events.is_empty();
         match body {
-            EventBody::Retrieved { .. } if is_own && !was_held && !self.events.is_empty() => {
+            EventBody::Retrieved { .. } if is_local && !was_held && !self.events.is_empty() => {
                 unexpected.push(Surprise::OutOfOrder { call: call(), event, after });
             }
-            EventBody::Held { .. } if is_own && (was_held || is_early) => {
+            EventBody::Held { .. } if is_local && (was_held || is_early) => {
                 unexpected.push(Surprise::OutOfOrder { call: call(), event, after });
             }
             _ => {}

@@ -189,9 +189,9 @@ impl Core {
     /// Whether an event may arrive before an answer that was sent earlier. That is possible over another
     /// connection, or if the answer was lost with its connection and the request is repeated.
     pub fn may_be_overtaken(&self, shared: &Shared) -> bool {
-        let is_asked_again = self.open.iter().any(|open| open.was_repeated);
+        let is_retried = self.open.iter().any(|open| open.was_repeated);
         let is_lost = |settled: &Settled| settled.status == 0 && settled.was_repeated;
-        is_asked_again || self.settled.iter().any(is_lost) || !shared.has_one_flow()
+        is_retried || self.settled.iter().any(is_lost) || !shared.has_one_flow()
     }
 
     fn remember(&mut self, open: &Open, status: u16, digest: u64, was_repeated: bool) {

@@ -63,7 +63,7 @@ impl Switch {
             Service::MakeCall { calling, called, .. } => {
                 self.last += 1;
                 let (id, parties) = (self.last, [calling.clone(), called.clone()]);
-                let far = ConnectionId::new(id.to_string(), called.as_str());
+                let remote = ConnectionId::new(id.to_string(), called.as_str());
                 let originated = EventBody::Originated {
                     connection: local_connection(id),
                     calling: device(calling),
@@ -73,12 +73,12 @@ impl Switch {
                 };
                 let mut notices = vec![
                     (calling.clone(), originated),
-                    (calling.clone(), delivered(far.clone(), &parties, LocalState::Connected)),
-                    (called.clone(), delivered(far.clone(), &parties, LocalState::Alerting)),
+                    (calling.clone(), delivered(remote.clone(), &parties, LocalState::Connected)),
+                    (called.clone(), delivered(remote.clone(), &parties, LocalState::Alerting)),
                 ];
                 // This number stands for an outside party that answers at once.
                 if called.starts_with("tel:+1900") {
-                    notices.push((calling.clone(), established(far, &parties)));
+                    notices.push((calling.clone(), established(remote, &parties)));
                 }
                 self.calls.insert(id, parties);
                 (Outcome::MakeCall { calling: local_connection(id) }, notices)
@@ -108,8 +108,9 @@ impl Switch {
                 self.calls.remove(&id);
                 let notices = parties.iter().flat_map(|to| {
                     let theirs = cleared(ConnectionId::new(id.to_string(), to.as_str()), LocalState::Null);
-                    let far = (to != line).then(|| (to.clone(), cleared(local_connection(id), LocalState::Connected)));
-                    far.into_iter().chain([(to.clone(), theirs)])
+                    let remote =
+                        (to != line).then(|| (to.clone(), cleared(local_connection(id), LocalState::Connected)));
+                    remote.into_iter().chain([(to.clone(), theirs)])
                 });
                 (Outcome::ClearConnection, notices.collect())
             }
@@ -134,14 +135,14 @@ impl Switch {
                     cause: "singleStepTransfer".to_owned(),
                 };
                 let now = [stays.clone(), to.clone()];
-                let far = ConnectionId::new(new.to_string(), to.as_str());
+                let remote = ConnectionId::new(new.to_string(), to.as_str());
                 let notices = vec![
                     (line.to_owned(), transferred(LocalState::Null)),
                     (stays.clone(), transferred(LocalState::Connected)),
-                    (to.clone(), delivered(far.clone(), &now, LocalState::Alerting)),
+                    (to.clone(), delivered(remote.clone(), &now, LocalState::Alerting)),
                 ];
                 self.calls.insert(new, now);
-                (Outcome::SingleStepTransferCall { transferred: far, connections: Vec::new() }, notices)
+                (Outcome::SingleStepTransferCall { transferred: remote, connections: Vec::new() }, notices)
             }
             _ => (Outcome::Failed(Failure::Operation("serviceNotSupported".to_owned())), Vec::new()),
         }

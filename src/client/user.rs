@@ -152,9 +152,9 @@ impl RccUser {
     pub fn refresh_in(&self) -> Option<Duration> {
         let core = self.state.core();
         let at = core.refreshed_at.filter(|_| !core.is_over)?;
-        let own = core.options.product.refresh_s();
-        let session = core.dialog.session_expires_s.map_or(own, |s| s.saturating_sub(60).max(s / 2));
-        Some((at + Duration::from_secs(own.min(session).into())).saturating_duration_since(Instant::now()))
+        let default_s = core.options.product.refresh_s();
+        let session = core.dialog.session_expires_s.map_or(default_s, |s| s.saturating_sub(60).max(s / 2));
+        Some((at + Duration::from_secs(default_s.min(session).into())).saturating_duration_since(Instant::now()))
     }
 
     /// OPTIONS inside the dialog.

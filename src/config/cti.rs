@@ -11,7 +11,7 @@ use super::value::choice;
 /// Most CTI links of a node.
 pub const LINKS_MAX: usize = 8;
 /// The value of `dial_context` with which each phone's own context applies.
-const OWN_CONTEXT: &str = "auto";
+const AUTO_CONTEXT: &str = "auto";
 
 choice! {
     /// Whether a link opens an application session (ECMA-354).
@@ -106,7 +106,7 @@ settings! {
         cleanup_delay_s: u32 = 60, 0 to 7200;
         /// Dial-plan context in which clients dial, transfer and forward (ami only). auto: each in the context of
         /// its own phone. Any other context gives its rights to all users.
-        dial_context: String = OWN_CONTEXT.to_owned();
+        dial_context: String = AUTO_CONTEXT.to_owned();
         /// Whether phones answer, hold and resume on a NOTIFY with Event talk or hold (ami only). auto: phones
         /// that report it, and known models.
         talk_events: TalkEvents = TalkEvents::Auto;
@@ -132,7 +132,7 @@ impl Cti {
 
     /// The context that replaces those of the phones.
     pub(crate) fn context_for_all(&self) -> Option<&str> {
-        Some(self.dial_context.as_str()).filter(|context| *context != OWN_CONTEXT)
+        Some(self.dial_context.as_str()).filter(|context| *context != AUTO_CONTEXT)
     }
 
     /// The address with the user, for status and logs.

@@ -67,8 +67,8 @@ pub fn examine_users(text: &Text) -> (Vec<UserEntry>, Vec<Problem>, Lines) {
 fn read<T: Setting + Default>(file: &Text) -> (T, Vec<Problem>, Lines) {
     // Text that is copied from a web page has no-break spaces, which TOML does not accept as spaces.
     let text = &file.text.replace('\u{a0}', " ");
-    let known = T::keys("").into_iter().filter(|key| !key.is_table).map(|key| key.path).collect();
-    let input = Input::new(text, known, file.is_guess);
+    let key_paths = T::keys("").into_iter().filter(|key| !key.is_table).map(|key| key.path).collect();
+    let input = Input::new(text, key_paths, file.is_guess);
     let (document, errors) = DeTable::parse_recoverable(text);
     for error in errors.iter().take(PROBLEMS_MAX) {
         let span = error.span().unwrap_or_default();
@@ -79,7 +79,7 @@ fn read<T: Setting + Default>(file: &Text) -> (T, Vec<Problem>, Lines) {
         let encoding =
             is_guess.then_some(("the file's encoding is unknown, so this line may be misread", SAVE_AS_UTF8));
         input.report(match encoding.or_else(|| probable_mistake(line)) {
-            Some((allowed, remedy)) => problem.allowed(allowed).remedy(remedy),
+            Some((allowed, hint)) => problem.allowed(allowed).remedy(hint),
             None => problem
                 .allowed(format!("this is not valid TOML: {}", error.message()))
                 .remedy("correct the line; see toml.io"),
@@ -120,9 +120,9 @@ fn probable_mistake(line: &str) -> Option<(&'static str, &'static str)> {
 
 /// Reads a file. Relative paths in it start at its folder. A file that cannot be read is reported as a problem.
 pub fn load(path: &Path) -> Checked {
-    let unreadable = |reason: String, remedy: &str| Checked {
+    let unreadable = |reason: String, hint: &str| Checked {
         config: Config::default(),
-        problems: vec![Problem::fault("unreadable", path.display().to_string()).allowed(reason).remedy(remedy)],
+        problems: vec![Problem::fault("unreadable", path.display().to_string()).allowed(reason).remedy(hint)],
         lines: Lines::default(),
     };
     let bytes = match read_bounded(path, CONFIG_BYTES_MAX) {

@@ -73,8 +73,8 @@ impl Problem {
         Self { allowed: allowed.into(), ..self }
     }
 
-    pub fn remedy(self, remedy: impl Into<String>) -> Self {
-        Self { remedy: remedy.into(), ..self }
+    pub fn remedy(self, hint: impl Into<String>) -> Self {
+        Self { remedy: hint.into(), ..self }
     }
 
     pub fn is_fault(&self) -> bool {

@@ -93,16 +93,16 @@ pub(super) struct Input<'i> {
     problems: RefCell<Vec<Problem>>,
     lines: RefCell<Lines>,
     /// All existing keys, for "did you mean".
-    known: Vec<String>,
+    key_paths: Vec<String>,
     /// Characters beyond ASCII may be wrong: see [`Text::is_guess`](super::Text::is_guess).
     is_guess: bool,
 }
 
 impl<'i> Input<'i> {
-    pub fn new(text: &'i str, known: Vec<String>, is_guess: bool) -> Self {
+    pub fn new(text: &'i str, key_paths: Vec<String>, is_guess: bool) -> Self {
         let starts = text.match_indices('\n').map(|(at, _)| at + 1);
         let line_starts = std::iter::once(0).chain(starts).collect();
-        Self { text, line_starts, problems: RefCell::default(), lines: RefCell::default(), known, is_guess }
+        Self { text, line_starts, problems: RefCell::default(), lines: RefCell::default(), key_paths, is_guess }
     }
 
     pub fn finish(self) -> (Vec<Problem>, Lines) {
@@ -181,7 +181,7 @@ impl<'i> Input<'i> {
         let distance = |candidate: &str| strsim::damerau_levenshtein(name, candidate);
         let near = siblings.iter().copied().min_by_key(|candidate| distance(candidate));
         let near = near.filter(|candidate| distance(candidate) <= 2.max(name.len() / 3));
-        let elsewhere = self.known.iter().find(|path| path.rsplit('.').next() == Some(name));
+        let elsewhere = self.key_paths.iter().find(|path| path.rsplit('.').next() == Some(name));
         let problem = problem.allowed("there is no such key");
         self.report(match (near, elsewhere) {
             (Some(near), _) => problem.remedy(format!("did you mean `{near}`?")),

@@ -213,9 +213,9 @@ impl Config {
         let tls = &mut self.sip.tls;
         let voter = &mut self.cluster.tls;
         let admin = &mut self.admin;
-        let own = [&mut tls.cert, &mut tls.key, &mut tls.ca, &mut self.users.file, &mut self.users.contacts_file];
+        let paths = [&mut tls.cert, &mut tls.key, &mut tls.ca, &mut self.users.file, &mut self.users.contacts_file];
         let of_admin = [&mut admin.cert, &mut admin.key, &mut admin.secret_file];
-        let optional = own.into_iter().chain(of_admin).chain([&mut voter.cert, &mut voter.key, &mut voter.ca]);
+        let optional = paths.into_iter().chain(of_admin).chain([&mut voter.cert, &mut voter.key, &mut voter.ca]);
         let optional = optional.chain([&mut self.dial_plan.address_book_rules]);
         let domain = &mut self.active_directory;
         let optional = optional.chain([&mut domain.password_file, &mut domain.authorities, &mut domain.attribute_file]);

@@ -163,7 +163,7 @@ pub(super) fn check(config: &Config, found: &mut Vec<Problem>) {
         return;
     }
     listeners(config, found);
-    own_name(config, found);
+    check_fqdn(config, found);
     for (side, what) in [(TrunkSide::Lync, "Mediation Server"), (TrunkSide::Phones, "phone system")] {
         if trunk.peers.iter().all(|peer| peer.side != side) {
             found.push(
@@ -232,11 +232,11 @@ fn listeners(config: &Config, found: &mut Vec<Problem>) {
 }
 
 /// Peers send the later messages of a call to the name in our Contact. `localhost` is the peer itself.
-fn own_name(config: &Config, found: &mut Vec<Problem>) {
+fn check_fqdn(config: &Config, found: &mut Vec<Problem>) {
     let trunk = &config.trunk;
     let trunk_fqdn = trunk.fqdn.as_ref().unwrap_or(&config.sip.fqdn);
-    let is_far = |peer: &&TrunkPeer| !peer.address.host.is_empty() && !peer.address.is_loopback();
-    let Some(far) = trunk.peers.iter().find(is_far).filter(|_| is_loopback(trunk_fqdn.as_str())) else { return };
+    let is_remote = |peer: &&TrunkPeer| !peer.address.host.is_empty() && !peer.address.is_loopback();
+    let Some(remote) = trunk.peers.iter().find(is_remote).filter(|_| is_loopback(trunk_fqdn.as_str())) else { return };
     let problem = Problem::fault("no_trunk_name", "trunk.fqdn");
     let problem = match &trunk.fqdn {
         Some(trunk_fqdn) => problem.value(format!("{:?}", trunk_fqdn.as_str())),
@@ -244,7 +244,7 @@ fn own_name(config: &Config, found: &mut Vec<Problem>) {
     };
     found.push(
         problem
-            .allowed(format!("{:?} could not end calls: it would look for the gateway at {trunk_fqdn}", far.name))
+            .allowed(format!("{:?} could not end calls: it would look for the gateway at {trunk_fqdn}", remote.name))
             .remedy("write the gateway's name in the Lync topology: fqdn = \"gw.contoso.com\""),
     );
 }

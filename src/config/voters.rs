@@ -62,17 +62,18 @@ pub(super) fn check(config: &Config, found: &mut Vec<Problem>) {
         );
     }
     if voter.len() == 2 && *without_quorum == WithoutQuorum::Stop {
-        let says = "neither of two voters can continue alone: if one fails, or their connection, the service stops until an \
-                    administrator acts";
+        let message = "neither of two voters can continue alone: if one fails, or their connection, the service stops \
+                    until an administrator acts";
         match accept_manual_failover {
-            false => found.push(Problem::fault("no_witness", "cluster.voter").value("2 voters").allowed(says).remedy(
+            false => found
+                .push(Problem::fault("no_witness", "cluster.voter").value("2 voters").allowed(message).remedy(
                 "set without_quorum = \"serve_alone\" in [cluster], add a third voter with role = \"witness\", or set \
                  accept_manual_failover = true",
             )),
             true => found.push(
                 Problem::warning("manual_failover", "cluster.accept_manual_failover")
                     .value("true")
-                    .allowed(says)
+                    .allowed(message)
                     .remedy(
                         "without_quorum = \"serve_alone\" or a witness avoids this; otherwise start the failed node \
                          again, or see \"A lost quorum\" in UPGRADE.md",

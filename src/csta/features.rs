@@ -300,15 +300,16 @@ pub struct Features {
 impl Features {
     /// Everything that this gateway supports: each service it answers, each event it sends.
     pub fn standard() -> Self {
-        let own = |schema: &[Capabilities], carried: &[&str]| -> Lists {
-            let is_own = |leaf: &&&str| carried.contains(leaf) && !NOT_OFFERED.contains(leaf);
+        let supported = |schema: &[Capabilities], carried: &[&str]| -> Lists {
+            let is_supported = |leaf: &&&str| carried.contains(leaf) && !NOT_OFFERED.contains(leaf);
             let of = |(list, leaves): &Capabilities| {
-                let own: Vec<String> = leaves.iter().filter(is_own).map(|leaf| (*leaf).to_owned()).collect();
-                (!own.is_empty()).then(|| ((*list).to_owned(), own))
+                let supported: Vec<String> =
+                    leaves.iter().filter(is_supported).map(|leaf| (*leaf).to_owned()).collect();
+                (!supported.is_empty()).then(|| ((*list).to_owned(), supported))
             };
             schema.iter().filter_map(of).collect()
         };
-        Self { services: own(SERVICES, SERVICE_LEAVES), events: own(EVENTS, EVENT_LEAVES) }
+        Self { services: supported(SERVICES, SERVICE_LEAVES), events: supported(EVENTS, EVENT_LEAVES) }
     }
 
     /// The leaves to remove in front of a switch that offers `switch`, separated by spaces;

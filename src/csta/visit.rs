@@ -123,11 +123,18 @@ impl EventBody {
                 calling.iter_mut().chain(called).for_each(|device| visit(Place::Device(device)));
                 visit_redirection(last_redirection, visit);
             }
-            B::Transferred { primary, secondary, transferring: own, transferred_to: other, connections, .. }
-            | B::Conferenced { primary, secondary, conferencing: own, added: other, connections, .. } => {
+            B::Transferred {
+                primary,
+                secondary,
+                transferring: local_device,
+                transferred_to: other,
+                connections,
+                ..
+            }
+            | B::Conferenced { primary, secondary, conferencing: local_device, added: other, connections, .. } => {
                 visit(Place::Connection(primary));
                 secondary.iter_mut().for_each(|connection| visit(Place::Connection(connection)));
-                visit(Place::Device(own));
+                visit(Place::Device(local_device));
                 visit(Place::Device(other));
                 visit_items(connections, visit);
             }

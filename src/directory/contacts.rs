@@ -46,7 +46,7 @@ pub fn contacts(config: &Config, plan: &DialPlan) -> Result<LoadedContacts, Vec<
 fn contacts_within(config: &Config, plan: &DialPlan, room: Room) -> Result<LoadedContacts, Vec<Problem>> {
     let Some(path) = &config.users.contacts_file else { return Ok(LoadedContacts::default()) };
     let bytes = content(path, KEY, config.users.file_bytes_max, USERS_MAX, room)?;
-    let whole = |rule, allowed: String, remedy: &str| vec![fault_of_file(path, KEY, rule, allowed, remedy)];
+    let whole = |rule, allowed: String, hint: &str| vec![fault_of_file(path, KEY, rule, allowed, hint)];
     let text = text_of(path, KEY, bytes, config.users.file_bytes_max)?;
     let name = path.file_name().unwrap_or_default().to_string_lossy();
     let loaded = read(text, plan);
@@ -109,9 +109,9 @@ fn missing_columns(table: &Table<'_>) -> Option<Problem> {
     let found = table.header.iter().filter(|name| !name.is_empty()).take(SHOWN_NAMES_MAX);
     let found = found.map(String::as_str).collect::<Vec<_>>().join(", ");
     let problem = Problem::fault("csv_header", "header").at(Some(table.line)).value(format!("{found:?}"));
-    let remedy = "rename the columns in this line to name, phone, mobile, company, department, title and mail; \
+    let hint = "rename the columns in this line to name, phone, mobile, company, department, title and mail; \
                   if the file has no header, add one";
-    Some(problem.allowed(missing).remedy(remedy))
+    Some(problem.allowed(missing).remedy(hint))
 }
 
 fn without_number(table: &Table<'_>, rows: usize) -> Problem {

@@ -92,12 +92,13 @@ pub(crate) fn unknown_groups(config: &Config, plan: &DialPlan) -> Vec<Problem> {
     };
     let file = config.dial_plan.address_book_rules.as_deref().and_then(Path::file_name);
     let file = file.map(|name| name.to_string_lossy().into_owned());
-    let (own, address_book) = plan.rules();
-    let own = own.iter().filter_map(|rule| warning(rule, format!("dial_plan.rule[{}].translation", rule.place - 1)));
+    let (configured, address_book) = plan.rules();
+    let configured =
+        configured.iter().filter_map(|rule| warning(rule, format!("dial_plan.rule[{}].translation", rule.place - 1)));
     let address_book = address_book.iter().filter_map(|rule| {
         Some(Problem { file: file.clone(), ..warning(rule, "translation".to_owned())?.at(Some(rule.place)) })
     });
-    own.chain(address_book).take(PROBLEMS_MAX).collect()
+    configured.chain(address_book).take(PROBLEMS_MAX).collect()
 }
 
 /// Whether a text is valid for a setting.
@@ -149,9 +150,9 @@ fn checks_that_need_a_country(config: &Config) -> impl Iterator<Item = &'static 
 /// Reads `Company_Phone_Number_Normalization_Rules.txt`: comments with `#`, and pairs of lines with a pattern
 /// and its translation.
 fn address_book(path: &Path) -> Result<Vec<Rule>, Vec<Problem>> {
-    let whole = |rule, reason: String, remedy: &str| {
+    let whole = |rule, reason: String, hint: &str| {
         let problem = Problem::fault(rule, "dial_plan.address_book_rules").value(path.display().to_string());
-        vec![problem.allowed(reason).remedy(remedy)]
+        vec![problem.allowed(reason).remedy(hint)]
     };
     let mut bytes = Vec::new();
     std::fs::File::open(path).and_then(|file| file.take(FILE_BYTES_MAX + 1).read_to_end(&mut bytes)).map_err(
@@ -168,9 +169,9 @@ fn address_book(path: &Path) -> Result<Vec<Rule>, Vec<Problem>> {
     }
     let text = Text::of(&bytes).map_err(|reason| whole("no_text", reason.to_string(), SAVE_AS_UTF8))?.text;
     let name = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
-    let fault = |line: usize, value: &str, reason: String, remedy: &str| {
+    let fault = |line: usize, value: &str, reason: String, hint: &str| {
         let problem = Problem { file: Some(name.clone()), ..Problem::fault("address_book_rule", "") };
-        problem.at(Some(line)).value(value).allowed(reason).remedy(remedy)
+        problem.at(Some(line)).value(value).allowed(reason).remedy(hint)
     };
     let lines = text.lines().map(str::trim).zip(1..);
     let mut lines = lines.filter(|(line, _)| !line.is_empty() && !line.starts_with('#'));

@@ -71,8 +71,8 @@ mod tests {
             assert_eq!(table.lines().count(), 2, "{name:?}");
             for separator in [';', '\t'] {
                 for cell in table.lines().flat_map(|line| line.split(separator)) {
-                    let shown = cell.trim_start_matches(|c: char| c.is_whitespace() || c == '"');
-                    assert!(!shown.starts_with(FORMULA_SIGNS), "{name:?} with {separator:?}: {cell:?}");
+                    let displayed = cell.trim_start_matches(|c: char| c.is_whitespace() || c == '"');
+                    assert!(!displayed.starts_with(FORMULA_SIGNS), "{name:?} with {separator:?}: {cell:?}");
                 }
             }
             assert!(!table.contains("\"=") && !table.contains("\"@") && !table.contains("\"-"), "{table}");

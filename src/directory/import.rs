@@ -43,7 +43,7 @@ pub(crate) fn import_rows(
     users_max: usize,
 ) -> (Vec<ImportedRow>, Vec<Problem>) {
     let path = Path::new(name);
-    let refused = |rule, allowed: String, remedy: &str| (Vec::new(), whole(path, rule, allowed, remedy).1);
+    let refused = |rule, allowed: String, hint: &str| (Vec::new(), whole(path, rule, allowed, hint).1);
     let (mut rows, mut problems) = from_bytes(path, bytes, bytes_max, users_max.saturating_add(1), FAULTS_MAX);
     if rows.len() > users_max {
         let allowed = format!("the file has more than users_max = {users_max} users");

@@ -129,12 +129,12 @@ pub(crate) fn unlinked_system(config: &Config, written: Option<&str>) -> Option<
         return None;
     }
     let names: Vec<&str> = config.cti.iter().filter_map(|link| link.system.as_deref()).collect();
-    let remedy = match names.is_empty() {
+    let hint = match names.is_empty() {
         true => "add system = \"...\" to the [[cti]] links of that system, or leave the user's empty".to_owned(),
         false => format!("write a system that a link has: {}", names.join(", ")),
     };
     let problem = Problem::warning("system_unknown", "system").value(format!("{:?}", system.unwrap_or_default()));
-    Some(problem.allowed("no [[cti]] link leads to this phone system").remedy(remedy))
+    Some(problem.allowed("no [[cti]] link leads to this phone system").remedy(hint))
 }
 
 /// Keeps at most [`PROBLEMS_MAX`] problems. The last one has the number of the others.
@@ -187,8 +187,8 @@ pub(super) fn content(
 }
 
 pub(super) fn no_room(path: &Path, key: &str, reason: NoRoom) -> Vec<Problem> {
-    let remedy = "raise the memory limit of each node and of the witness, or remove rows or columns";
-    vec![fault_of_file(path, key, "memory", reason.to_string(), remedy)]
+    let hint = "raise the memory limit of each node and of the witness, or remove rows or columns";
+    vec![fault_of_file(path, key, "memory", reason.to_string(), hint)]
 }
 
 fn too_long(path: &Path, key: &str, bytes_max: usize, how: &str) -> Problem {
@@ -220,7 +220,7 @@ pub(super) fn from_bytes(
         Err(faults) => return (Vec::new(), faults),
     };
     let extension = path.extension().map(|extension| extension.to_string_lossy().to_lowercase()).unwrap_or_default();
-    let wrong_kind = |allowed: &str, remedy: &str| whole(path, "users_file_kind", allowed.to_owned(), remedy);
+    let wrong_kind = |allowed: &str, hint: &str| whole(path, "users_file_kind", allowed.to_owned(), hint);
     match extension.as_str() {
         "csv" | "txt" | "tsv" => csv::read(&text, &name, rows_max, problems_max),
         "toml" => user_tables::read(&text, &name, rows_max, problems_max),
@@ -241,13 +241,13 @@ pub(super) fn from_bytes(
 }
 
 /// No rows, and a fault of the file as a whole.
-pub(super) fn whole(path: &Path, rule: &'static str, allowed: String, remedy: &str) -> (Vec<Row>, Vec<Problem>) {
-    (Vec::new(), vec![fault_of_file(path, KEY, rule, allowed, remedy)])
+pub(super) fn whole(path: &Path, rule: &'static str, allowed: String, hint: &str) -> (Vec<Row>, Vec<Problem>) {
+    (Vec::new(), vec![fault_of_file(path, KEY, rule, allowed, hint)])
 }
 
 /// A fault of a file as a whole. `key`: the setting that names it.
-pub(super) fn fault_of_file(path: &Path, key: &str, rule: &'static str, allowed: String, remedy: &str) -> Problem {
-    Problem::fault(rule, key).value(path.display().to_string()).allowed(allowed).remedy(remedy)
+pub(super) fn fault_of_file(path: &Path, key: &str, rule: &'static str, allowed: String, hint: &str) -> Problem {
+    Problem::fault(rule, key).value(path.display().to_string()).allowed(allowed).remedy(hint)
 }
 
 #[cfg(test)]

@@ -104,8 +104,8 @@ impl ListSize {
         };
         let allowed =
             MemoryLimit::own("this node", false).iter().chain(others.unwrap_or_default()).find_map(exceeded)?;
-        let remedy = "raise the memory limit of each node and of the witness, or import fewer users";
-        Some(Problem::warning("memory", "memory").allowed(allowed).remedy(remedy))
+        let hint = "raise the memory limit of each node and of the witness, or import fewer users";
+        Some(Problem::warning("memory", "memory").allowed(allowed).remedy(hint))
     }
 }
 

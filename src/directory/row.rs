@@ -135,7 +135,7 @@ impl Row {
     /// Describes a fault of this entry for the administrator. `first` is the entry that a duplicate repeats.
     pub fn problem(&self, fault: &Fault, first: Option<&Row>) -> Problem {
         const ENTER_LINE: &str = "enter the number as in Lync, such as tel:+14255550101;ext=5101";
-        let (rule, allowed, remedy) = match fault {
+        let (rule, allowed, hint) = match fault {
             Fault::Sip => {
                 ("sip_address", "this is not a SIP address".to_owned(), "enter an address such as alice@contoso.com")
             }
@@ -158,15 +158,15 @@ impl Row {
         let written = fault.field().map(|field| self.field(field)).unwrap_or_default();
         let number = written.trim_start_matches("tel:");
         let is_bare_number = !number.is_empty() && number.bytes().all(|b| b.is_ascii_digit());
-        let (allowed, remedy) = match (fault, Damage::of_text(number)) {
+        let (allowed, hint) = match (fault, Damage::of_text(number)) {
             (Fault::Sip | Fault::LineScheme | Fault::Line(_), Some(damage)) => (damage.to_string(), damage.remedy()),
             (Fault::LineScheme, None) if is_bare_number => (
                 allowed,
                 "enter the number as in Lync, such as tel:+14255550101;ext=5101. In a spreadsheet, format the column as text",
             ),
-            _ => (allowed, remedy),
+            _ => (allowed, hint),
         };
-        let problem = Problem::fault(rule, "").allowed(allowed).remedy(remedy);
+        let problem = Problem::fault(rule, "").allowed(allowed).remedy(hint);
         let problem = match fault.field() {
             Some(field) => problem.value(format!("{:?}", self.field(field))),
             None => problem.value(format!("{} {} {}", self.field("sip"), self.field("line"), self.field("device"))),
@@ -208,8 +208,8 @@ impl Row {
         let value = if field == "sip" { self.field(field) } else { text };
         let problem = Problem::warning("letters_lost", "").value(format!("{value:?}"));
         let problem = problem.allowed("letters such as ö were lost, because the file was saved in the wrong encoding");
-        let remedy = "export it again as UTF-8 (PowerShell: Export-Csv -Encoding UTF8; Excel: \"CSV UTF-8\")";
-        Some(self.locate(problem.remedy(remedy), Some(field)))
+        let hint = "export it again as UTF-8 (PowerShell: Export-Csv -Encoding UTF8; Excel: \"CSV UTF-8\")";
+        Some(self.locate(problem.remedy(hint), Some(field)))
     }
 
     /// Warns if the phone's name is what a spreadsheet makes of a number or of a failed formula.
@@ -222,12 +222,12 @@ impl Row {
         let ext =
             Tel::parse(&self.appearance.line).ok()?.ext.filter(|ext| has_lost_zeros(&self.appearance.device, ext))?;
         let allowed = format!("the line has the extension {ext}; a spreadsheet drops zeros in front of a number");
-        let remedy = "format the column as text in the spreadsheet, enter the value again, then save";
-        Some(self.of_device("number_changed", allowed, remedy))
+        let hint = "format the column as text in the spreadsheet, enter the value again, then save";
+        Some(self.of_device("number_changed", allowed, hint))
     }
 
-    fn of_device(&self, rule: &'static str, allowed: String, remedy: &str) -> Problem {
+    fn of_device(&self, rule: &'static str, allowed: String, hint: &str) -> Problem {
         let problem = Problem::warning(rule, "").value(format!("{:?}", self.appearance.device)).allowed(allowed);
-        self.locate(problem.remedy(remedy), Some("device"))
+        self.locate(problem.remedy(hint), Some("device"))
     }
 }

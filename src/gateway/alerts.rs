@@ -112,9 +112,9 @@ pub(super) const VOTER_CERTIFICATE: &str = "voter_certificate";
 
 /// Address-book rules that were not used at the start. They are read only then.
 pub(super) fn of_address_book_rules(problems: &[Problem]) -> Option<TroubleView> {
-    let says = "the address-book rules are rejected, the last good ones stay in use";
+    let message = "the address-book rules are rejected, the last good ones stay in use";
     let remedy = format!("{}; then drain this node and restart it", problems.first()?.remedy);
-    Some(TroubleView { remedy, ..of_file(ADDRESS_BOOK_RULES, says, problems)? })
+    Some(TroubleView { remedy, ..of_file(ADDRESS_BOOK_RULES, message, problems)? })
 }
 
 pub(super) fn of_voter_certificate(pair: &ClusterNode) -> Option<TroubleView> {
@@ -130,12 +130,12 @@ pub(super) fn of_voter_certificate(pair: &ClusterNode) -> Option<TroubleView> {
 
 pub(super) fn of_users(users_file: &DirectoryWatch) -> Option<TroubleView> {
     let count = users_file.list().count;
-    let says = format!("the users file is rejected, the last good one with {} stays in use", counted(count, "user"));
-    of_file("users_file", &says, &users_file.problems())
+    let message = format!("the users file is rejected, the last good one with {} stays in use", counted(count, "user"));
+    of_file("users_file", &message, &users_file.problems())
 }
 
-/// A file that is not used because of these problems. `says`: what is used instead. `None`: it has no problems.
-pub(super) fn of_file(what: &str, says: &str, problems: &[Problem]) -> Option<TroubleView> {
+/// A file that is not used because of these problems. `message`: what is used instead. `None`: it has no problems.
+pub(super) fn of_file(what: &str, message: &str, problems: &[Problem]) -> Option<TroubleView> {
     let first = problems.first()?;
     let more = match problems.len() {
         1 => String::new(),
@@ -143,7 +143,7 @@ pub(super) fn of_file(what: &str, says: &str, problems: &[Problem]) -> Option<Tr
     };
     Some(TroubleView {
         what: what.to_owned(),
-        says: format!("{says}: {}{more}", place_and_rule(first)),
+        says: format!("{message}: {}{more}", place_and_rule(first)),
         remedy: format!(
             "{}; `lyncpin check-config` lists every fault, a good file is loaded within seconds",
             first.remedy
@@ -270,8 +270,8 @@ mod tests {
         let reported = |one: ServiceView, other: ServiceView| {
             users_differ(&[seen(1, Some(one)), seen(2, Some(other)), seen(3, None)]).map(|alert| alert.says)
         };
-        let says = reported(service(41, "a", false), service(40, "b", false)).unwrap();
-        assert!(says.contains("node1 has 41 users, node2 has 40 users"), "{says}");
+        let message = reported(service(41, "a", false), service(40, "b", false)).unwrap();
+        assert!(message.contains("node1 has 41 users, node2 has 40 users"), "{message}");
         assert!(reported(service(40, "a", false), service(40, "b", false)).is_some(), "as many, and others");
         for (one, other) in [
             (service(40, "a", false), service(40, "a", false)),
@@ -317,11 +317,8 @@ mod tests {
         let (one, other) = (service(41, "a", false), service(40, "b", false));
         let mut refusals = ["user_unknown", "station_in_use_by_another_user"].map(refusal);
         correct_refusal_advice(&mut refusals, &[("node1", &one), ("node2", &other)]);
-        let remedy = &refusals[0].remedy;
-        assert!(
-            remedy.contains("node1 has 41 users, node2 has 40 users") && remedy.ends_with("add the user"),
-            "{remedy}"
-        );
+        let hint = &refusals[0].remedy;
+        assert!(hint.contains("node1 has 41 users, node2 has 40 users") && hint.ends_with("add the user"), "{hint}");
         assert_eq!(refusals[1].remedy, "add the user", "no list has to do with it");
         let mut same = [refusal("user_unknown")];
         correct_refusal_advice(&mut same, &[("node1", &one), ("node2", &one)]);

@@ -31,7 +31,7 @@ use self::cluster_status::{cluster_view, ms, takeover_view};
 use self::drain::DrainState;
 use self::peer_requests::execute_at;
 use self::phone_book::PhoneStates;
-use self::refusals::{NearestEntries, remedy_of};
+use self::refusals::{NearestEntries, hint_of};
 use self::trace_target::follow;
 use super::accounts::SiteAccounts;
 use super::alerts::{Alerts, users_view};
@@ -337,7 +337,7 @@ impl Backend for NodeBackend {
             user: refused.user,
             line: refused.line,
             reason: refused.reason.to_owned(),
-            remedy: remedy_of(refused.reason).to_owned(),
+            remedy: hint_of(refused.reason).to_owned(),
             client: refused.agent,
             nearest: None,
         };

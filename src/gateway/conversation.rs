@@ -207,10 +207,10 @@ impl NotDone {
         let cause = format!("the phone system refuses: {failure}");
         let value = failure.value().unwrap_or_default();
         let known = Refusal::named(value).and_then(|refusal| refusal.advice().split_once("; "));
-        if let Some((cause, remedy)) = known {
-            return Trouble::new(cause, remedy);
+        if let Some((cause, hint)) = known {
+            return Trouble::new(cause, hint);
         }
-        let remedy = match value {
+        let hint = match value {
             "invalidDeviceID" | "invalidMonitorObject" | "objectNotKnown" | "invalidCallingDeviceID" => {
                 format!("it has no phone {phone}, or not for this user: compare the name with the phone system's list")
             }
@@ -230,7 +230,7 @@ impl NotDone {
             }
             _ => "see the phone system's log for the reason".to_owned(),
         };
-        Trouble::new(cause, remedy)
+        Trouble::new(cause, hint)
     }
 
     pub fn is_not_supported(&self) -> bool {

@@ -202,7 +202,7 @@ impl DomainSignIns {
     }
 
     pub fn alerts(&self) -> Vec<TroubleView> {
-        let alert = |says: String, remedy: &str| TroubleView { what: ALERT.into(), says, remedy: remedy.into() };
+        let alert = |says: String, hint: &str| TroubleView { what: ALERT.into(), says, remedy: hint.into() };
         let faults = self.faults();
         let lost = |cause: &Cause| alert(format!("a group gives its members no role: {cause}"), cause.remedy());
         let unreadable = faults.unreadable.values().next().map(|(account, standing)| match standing {

@@ -82,8 +82,8 @@ impl Presence {
             });
         }
         alerts.extend(self.state.get().pools.into_iter().flat_map(|pool| self.alerts_of(pool)));
-        for (what, says, remedy) in self.state.notices().lines() {
-            alerts.push(TroubleView { what: what.to_owned(), says, remedy: remedy.to_owned() });
+        for (what, says, hint) in self.state.notices().lines() {
+            alerts.push(TroubleView { what: what.to_owned(), says, remedy: hint.to_owned() });
         }
         alerts
     }
@@ -235,8 +235,8 @@ async fn serve(
     requests: Receiver<PoolRequest>,
     events: Sender<PoolEvent>,
 ) {
-    let has_own = pool.cert.is_some() || pool.ca.is_some();
-    let (engine, own) = match has_own && pool.is_secure() {
+    let has_pool_tls = pool.cert.is_some() || pool.ca.is_some();
+    let (engine, pool_tls) = match has_pool_tls && pool.is_secure() {
         false => (shared, None),
         true => loop {
             match engines(&config, &pool) {
@@ -251,15 +251,15 @@ async fn serve(
         },
     };
     let renewing = async {
-        match (own, seconds(config.sip.tls.reload_s)) {
-            (Some(own), Some(period)) => {
-                let own: Arc<dyn TlsClient> = own;
+        match (pool_tls, seconds(config.sip.tls.reload_s)) {
+            (Some(pool_tls), Some(period)) => {
+                let pool_tls: Arc<dyn TlsClient> = pool_tls;
                 let name = pool.name.clone();
                 let report = move |outcome: Result<(), TlsError>| match outcome {
                     Ok(()) => tracing::info!(pool = name, "certificates reloaded; connections from now on use them"),
                     Err(reason) => tracing::error!(pool = name, "the new certificates are rejected: {reason}"),
                 };
-                watch(own, period, report).await;
+                watch(pool_tls, period, report).await;
             }
             _ => std::future::pending().await,
         }
@@ -286,7 +286,7 @@ fn engines(config: &Config, pool: &PresencePool) -> Result<Engines, StartError> 
 
 /// Loads the certificates of every pool, as the connections do.
 pub fn check_pool_certificates(config: &Config) -> Vec<(usize, StartError)> {
-    let has_own = |pool: &PresencePool| pool.is_secure() && (pool.cert.is_some() || pool.ca.is_some());
-    let pools = config.presence.pools.iter().enumerate().filter(|(_, pool)| has_own(pool));
+    let has_pool_tls = |pool: &PresencePool| pool.is_secure() && (pool.cert.is_some() || pool.ca.is_some());
+    let pools = config.presence.pools.iter().enumerate().filter(|(_, pool)| has_pool_tls(pool));
     pools.filter_map(|(at, pool)| Some((at, engines(config, pool).err()?))).collect()
 }

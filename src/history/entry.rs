@@ -79,12 +79,12 @@ pub struct Entry {
 }
 
 impl Entry {
-    pub fn new(kind: Kind, says: impl Into<String>) -> Self {
-        Self { kind, says: says.into(), ..Self::default() }
+    pub fn new(kind: Kind, message: impl Into<String>) -> Self {
+        Self { kind, says: message.into(), ..Self::default() }
     }
 
-    pub fn problem(kind: Kind, says: impl Into<String>) -> Self {
-        Self { is_problem: true, ..Self::new(kind, says) }
+    pub fn problem(kind: Kind, message: impl Into<String>) -> Self {
+        Self { is_problem: true, ..Self::new(kind, message) }
     }
 }
 

@@ -61,16 +61,16 @@ impl Calls {
     pub fn apply(&mut self, local_device: &str, event: &EventBody) {
         match event {
             EventBody::ServiceInitiated { connection, local, .. } => {
-                self.own_moves(connection, (*local).or(Some(LocalState::Initiated)));
+                self.local_moves(connection, (*local).or(Some(LocalState::Initiated)));
             }
             EventBody::Originated { connection, calling, called, local, .. } => {
-                if let Some(call) = self.own_moves(connection, (*local).or(Some(LocalState::Connected))) {
+                if let Some(call) = self.local_moves(connection, (*local).or(Some(LocalState::Connected))) {
                     call.calling = calling.clone();
                     call.called = called.clone();
                 }
             }
             EventBody::DigitsDialed { connection, local, .. } => {
-                self.own_moves(connection, *local);
+                self.local_moves(connection, *local);
             }
             EventBody::NetworkReached { connection, calling, called, local, .. } => {
                 self.moves(local_device, connection, LocalState::Alerting, *local, calling, called);
@@ -126,7 +126,7 @@ impl Calls {
     }
 
     /// Sets the state of the monitored device's connection. Adds the call if it is not known.
-    fn own_moves(&mut self, connection: &ConnectionId, local: Option<LocalState>) -> Option<&mut Call> {
+    fn local_moves(&mut self, connection: &ConnectionId, local: Option<LocalState>) -> Option<&mut Call> {
         if local == Some(LocalState::Null) {
             self.0.remove(&connection.call);
             return None;
@@ -151,19 +151,19 @@ impl Calls {
         calling: &DeviceRef,
         called: &DeviceRef,
     ) {
-        let is_own = connection.device == local_device;
+        let is_local = connection.device == local_device;
         let was_there = self.0.contains_key(&connection.call);
         // Another party's event about an unknown call, without localConnectionInfo: assume that this device is
         // connected.
-        let local = local.or(match (is_own, was_there) {
+        let local = local.or(match (is_local, was_there) {
             (true, _) => Some(state),
             (false, true) => None,
             (false, false) => Some(LocalState::Connected),
         });
-        let Some(call) = self.own_moves(connection, local) else { return };
+        let Some(call) = self.local_moves(connection, local) else { return };
         call.calling = calling.clone();
         call.called = called.clone();
-        if is_own {
+        if is_local {
             // The caller is connected.
             if let Some(caller) = calling.as_device().filter(|caller| *caller != local_device) {
                 insert_party(call, caller, LocalState::Connected, false);

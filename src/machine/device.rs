@@ -136,9 +136,9 @@ mod tests {
         #[test]
         fn a_number_is_found_in_every_form(number in "[0-9]{1,15}", name in "[^;]{0,12}", params in "(;[a-zA-Z]{3,9}=[a-z0-9+]{0,6}){0,3}") {
             prop_assume!(!["ext=", "device=", "partition="].iter().any(|param| params.to_lowercase().contains(param)));
-            let own = DeviceId::read(&number);
+            let local_device = DeviceId::read(&number);
             for text in [format!("N<{number}>{name}{params}"), format!("N{number}{params}"), format!("{number}{params}")] {
-                prop_assert!(DeviceId::read(&text).is(&own), "{}", text);
+                prop_assert!(DeviceId::read(&text).is(&local_device), "{}", text);
             }
         }
 

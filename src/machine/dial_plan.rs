@@ -112,7 +112,8 @@ impl Rule {
     }
 
     fn applies(&self, direction: Direction, link: &str) -> bool {
-        self.direction.is_none_or(|own| own == direction) && self.link.as_deref().is_none_or(|own| own == link)
+        self.direction.is_none_or(|configured| configured == direction)
+            && self.link.as_deref().is_none_or(|configured| configured == link)
     }
 
     /// `None`: the number does not match.

@@ -346,13 +346,13 @@ fn is_chosen(entry: &AppearanceRef<'_>, requested: &Tel) -> bool {
             [column, param].into_iter().flatten().any(|candidate| candidate.eq_ignore_ascii_case(requested))
         }
     };
-    let own = |param: fn(&Tel) -> Option<&str>| line.as_ref().and_then(param);
+    let line_param = |param: fn(&Tel) -> Option<&str>| line.as_ref().and_then(param);
     let device = device_id(entry);
     fits(
         requested.device.as_deref(),
         device.device.as_deref().or(Some(entry.device)),
-        own(|line| line.device.as_deref()),
-    ) && fits(requested.partition.as_deref(), device.partition.as_deref(), own(|line| line.partition.as_deref()))
+        line_param(|line| line.device.as_deref()),
+    ) && fits(requested.partition.as_deref(), device.partition.as_deref(), line_param(|line| line.partition.as_deref()))
 }
 
 /// The partition may be part of the device or have its own column.

@@ -53,7 +53,7 @@ impl PhoneBook {
     /// Entries of the same person become one. If they differ, the first one counts.
     pub fn new(contacts: impl IntoIterator<Item = Contact>) -> Self {
         let mut people = merge(contacts);
-        people.sort_by_cached_key(|contact| (fold(shown_name(contact), Spelling::Plain), contact.sip.clone()));
+        people.sort_by_cached_key(|contact| (fold(display_name(contact), Spelling::Plain), contact.sip.clone()));
         let mut book = Self::default();
         let mut keys = Vec::new();
         for (row, contact) in (0_u32..).zip(&people) {
@@ -164,10 +164,10 @@ fn callers(sharers: &[(u64, u32)], is_phone: impl Fn(u32) -> bool) -> Vec<(u64, 
 }
 
 /// People without a name are listed by address or number.
-fn shown_name(contact: &Contact) -> &str {
+fn display_name(contact: &Contact) -> &str {
     let texts = [&contact.person.name, &contact.sip, &contact.person.mail];
-    let known = texts.into_iter().find(|text| !text.is_empty()).or(contact.numbers.first());
-    known.map(|text| text.trim_start_matches("sip:")).unwrap_or_default()
+    let label = texts.into_iter().find(|text| !text.is_empty()).or(contact.numbers.first());
+    label.map(|text| text.trim_start_matches("sip:")).unwrap_or_default()
 }
 
 /// All texts by which a person can be found, after a blank.

@@ -38,8 +38,8 @@ fn one_call(local_device: &str, id: &str, before: Option<&Call>, target: &Call, 
             && b.calling == target.calling
             && b.called == target.called
     };
-    let own_side = !before.is_some_and(is_same_side);
-    if own_side {
+    let local_side = !before.is_some_and(is_same_side);
+    if local_side {
         let opening = opening(local_device, id, before, target);
         for event in opening {
             seen.apply(local_device, &event);
@@ -265,9 +265,9 @@ mod tests {
         // A snapshot of the call had no answer, so only its state was known (chaos sim, seed 1020).
         let reported = |local| Calls(BTreeMap::from([("4711".to_owned(), Call::new(local))]));
         let known = |local| {
-            let far = "tel:+14255550202";
-            let parties = BTreeMap::from([(far.to_owned(), LocalState::Connected)]);
-            let (calling, called) = (DeviceRef::device(OWN), DeviceRef::device(far));
+            let remote = "tel:+14255550202";
+            let parties = BTreeMap::from([(remote.to_owned(), LocalState::Connected)]);
+            let (calling, called) = (DeviceRef::device(OWN), DeviceRef::device(remote));
             Calls(BTreeMap::from([("4711".to_owned(), Call { calling, called, parties, ..Call::new(local) })]))
         };
         let names =

@@ -39,11 +39,11 @@ impl Notices {
                 "write each icStatus as in Interaction Administrator",
             ),
         ];
-        all.into_iter().filter(|(_, names, ..)| !names.is_empty()).map(|(kind, names, text, remedy)| {
+        all.into_iter().filter(|(_, names, ..)| !names.is_empty()).map(|(kind, names, text, hint)| {
             let listed: Vec<String> = names.iter().take(NAMES_MAX).map(|name| format!("\"{name}\"")).collect();
             let more = names.len() - listed.len();
             let more = if more > 0 { format!(" and {more} more") } else { String::new() };
-            (kind, format!("{text} {}{more}", listed.join(", ")), remedy)
+            (kind, format!("{text} {}{more}", listed.join(", ")), hint)
         })
     }
 }

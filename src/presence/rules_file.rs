@@ -52,9 +52,9 @@ pub fn check(config: &Presence) -> Vec<Problem> {
 
 fn load(path: &Path) -> Result<Good, Vec<Problem>> {
     let of_file = |problem: Problem| Problem { file: Some(path.display().to_string()), ..problem };
-    let whole = |rule, reason: String, remedy: &str| {
+    let whole = |rule, reason: String, hint: &str| {
         let problem = Problem::fault(rule, KEY).value(format!("{:?}", path.display().to_string()));
-        vec![problem.allowed(reason).remedy(remedy)]
+        vec![problem.allowed(reason).remedy(hint)]
     };
     let bytes = match fs::metadata(path) {
         Ok(found) if found.len() > RULES_BYTES_MAX as u64 => {

@@ -199,9 +199,9 @@ impl<'s> Worker<'s> {
             }
         }
         self.read_user_list();
-        let mut known: BTreeSet<Arc<str>> = self.people.keys().cloned().collect();
-        known.extend(self.calls.read_all(&self.setup.records));
-        known.iter().for_each(|address| self.refresh(address));
+        let mut existing: BTreeSet<Arc<str>> = self.people.keys().cloned().collect();
+        existing.extend(self.calls.read_all(&self.setup.records));
+        existing.iter().for_each(|address| self.refresh(address));
     }
 
     async fn run(mut self, mut stop: Pin<&mut impl Future<Output = ()>>) -> End {
@@ -235,8 +235,8 @@ impl<'s> Worker<'s> {
                 }
                 Some((at, event)) = self.events.recv() => self.pool_reported(at, event),
                 Some((address, stored)) = self.storing.next(), if !self.storing.is_empty() => {
-                    if let Err(why) = self.committed(&address, stored) {
-                        return End::Refused(why);
+                    if let Err(error) = self.committed(&address, stored) {
+                        return End::Refused(error);
                     }
                 }
                 _ = ticks.tick() => {

@@ -2,7 +2,7 @@
 //! still a valid message.
 
 /// Digits shown at the end of a number.
-const SHOWN: usize = 2;
+const UNMASKED: usize = 2;
 /// A number with up to this many digits is an extension, and is not masked.
 const SHORT: usize = 4;
 
@@ -30,7 +30,7 @@ fn hidden(number: &str, short: usize) -> String {
                 return c;
             }
             seen += 1;
-            if digits > short && seen + SHOWN <= digits { 'x' } else { c }
+            if digits > short && seen + UNMASKED <= digits { 'x' } else { c }
         })
         .collect()
 }

@@ -254,7 +254,7 @@ mod tests {
         drop(ours);
         let mut received = Vec::new();
         let ended = theirs.read_to_end(&mut received).await;
-        assert_eq!(ended.map_err(|why| why.kind()), Err(io::ErrorKind::ConnectionReset));
+        assert_eq!(ended.map_err(|error| error.kind()), Err(io::ErrorKind::ConnectionReset));
         assert!(received.len() < written, "{} of {written} bytes", received.len());
     }
 }

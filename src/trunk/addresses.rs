@@ -25,13 +25,13 @@ pub(super) fn whose<'a>(peers: &'a [TrunkPeer], from: &Peer) -> Option<&'a Trunk
 /// Otherwise the configured address.
 pub(super) fn permitted(peer: &TrunkPeer, hop: &NextHop) -> NextHop {
     let local = own_address(peer);
-    let is_own = hop.host.eq_ignore_ascii_case(&local.host);
+    let is_local = hop.host.eq_ignore_ascii_case(&local.host);
     let is_near = match hop.host.parse::<IpAddr>() {
         Ok(address) => peer.sources().iter().any(|network| network.contains(address)),
         // A name is looked up before a connection is opened.
         Err(_) => !hop.host.is_empty(),
     };
-    match hop.secure == local.secure && hop.port != 0 && (is_own || is_near) {
+    match hop.secure == local.secure && hop.port != 0 && (is_local || is_near) {
         true => hop.clone(),
         false => local,
     }

@@ -32,14 +32,14 @@ impl Trunk {
         let (node, records) = (&self.node, &self.node.records);
         let mut moved = Moved::default();
         for _ in 0..ROUNDS_MAX {
-            let before = self.own_calls();
+            let before = self.local_calls();
             switchover::hand_over_some(node, successor, || node.call_routes.ids(), || true).await;
             let has_moved = |call: &&Loaded<Call>| records.owner_of(&call.key).is_some_and(|owner| owner != call.owner);
             for call in before.iter().filter(has_moved) {
                 moved.moved += 1;
                 moved.in_set_up.extend(call.value.is_in_set_up().then(|| call.key.to_string()));
             }
-            moved.stayed = self.own_calls().len();
+            moved.stayed = self.local_calls().len();
             // Without a drain, new calls keep beginning here.
             if moved.stayed == 0 || !node.is_draining() {
                 break;
@@ -53,7 +53,7 @@ impl Trunk {
     }
 
     /// The calls of this node that have not ended.
-    fn own_calls(&self) -> Vec<Loaded<Call>> {
+    fn local_calls(&self) -> Vec<Loaded<Call>> {
         let (records, this_node) = (&self.node.records, self.node.records.incarnation());
         records
             .load_all::<Call>(PREFIX)

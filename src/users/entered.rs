@@ -222,9 +222,9 @@ fn give_ids(users: &mut [ListedUser], mut owners: BTreeMap<String, Option<u64>>)
     let (existing, new): (Vec<usize>, Vec<usize>) = (0..users.len()).partition(|at| !users[*at].id.is_empty());
     for at in existing.into_iter().chain(new) {
         let user = &mut users[at];
-        let own = user_hash(&user.appearance.sip);
-        let count = counts.entry(own).or_default();
-        while user.id.is_empty() || owners.get(&user.id).is_some_and(|owner| *owner != own) {
+        let user_key = user_hash(&user.appearance.sip);
+        let count = counts.entry(user_key).or_default();
+        while user.id.is_empty() || owners.get(&user.id).is_some_and(|owner| *owner != user_key) {
             *count += 1;
             user.id = nth_id(&user.appearance.sip, *count);
         }

@@ -135,6 +135,6 @@ mod tests {
         let disk = SledDisk::open(folder.path()).unwrap();
         let (pipe, _other_end) = io::pipe().unwrap();
         let refused = (disk.sync)(&File::from(OwnedFd::from(pipe)));
-        assert_eq!(refused.map_err(|why| why.kind()), Err(io::ErrorKind::InvalidInput));
+        assert_eq!(refused.map_err(|error| error.kind()), Err(io::ErrorKind::InvalidInput));
     }
 }

@@ -92,8 +92,8 @@ fn check(disk: &dyn Disk, identity: &Identity) -> Result<(), OpenError> {
             Err(OpenError::Damaged("it has no identity".to_owned()))
         };
     };
-    let own: Identity = codec::decode(&bytes).map_err(damaged)?;
-    if own.store_id != identity.store_id {
+    let local_identity: Identity = codec::decode(&bytes).map_err(damaged)?;
+    if local_identity.store_id != identity.store_id {
         return Err(OpenError::Damaged("it is another node's, or an older copy's".to_owned()));
     }
     Ok(())

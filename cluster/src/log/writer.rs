@@ -136,12 +136,12 @@ impl Queue {
             Mode::Inline | Mode::Turns => Ok(queue(Some(Mutex::new(writer)), matches!(mode, Mode::Inline))),
             Mode::Thread => {
                 let queue = queue(None, false);
-                let own = queue.clone();
+                let thread_queue = queue.clone();
                 std::thread::Builder::new().name("log".into()).spawn(move || {
-                    while let Some(batch) = own.next_batch() {
-                        own.steps.fetch_add(1, Ordering::Relaxed);
+                    while let Some(batch) = thread_queue.next_batch() {
+                        thread_queue.steps.fetch_add(1, Ordering::Relaxed);
                         writer.write(batch);
-                        own.steps.fetch_add(1, Ordering::Relaxed);
+                        thread_queue.steps.fetch_add(1, Ordering::Relaxed);
                     }
                     writer.end();
                 })?;

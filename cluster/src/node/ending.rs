@@ -84,13 +84,13 @@ async fn disk_hangs(node: &Node) {
 /// Makes the process exit if the store or consensus has failed, or if the cluster was recovered without this node.
 pub(super) async fn end_when_it_must(node: Node) {
     let (mut failed, mut epochs) = (node.0.log.failed(), node.0.links.epochs());
-    let own = node.identity().epoch;
+    let local_epoch = node.identity().epoch;
     let reason = tokio::select! {
         biased;
         Ok(reason) = failed.wait_for(Option::is_some) => reason.clone(),
         () = disk_hangs(&node) => Some("the disk of the record store hangs".to_owned()),
         reason = node.0.local.replica().ended() => Some(reason),
-        Ok(epoch) = epochs.wait_for(|epoch| *epoch > own) => {
+        Ok(epoch) = epochs.wait_for(|epoch| *epoch > local_epoch) => {
             let epoch = *epoch;
             // Err: this node learns of it again at the next start.
             let _ = store_folder::give_up(&node.0.folder, epoch);

@@ -186,9 +186,9 @@ impl FailureDetector {
             let lease = replica.lease().peer_lease(id);
             let margin = lease / FENCE_MARGIN;
             let silence = id.and_then(|id| acks.get(&id).copied().flatten());
-            let known_for = self.seen.entry(incarnation).or_insert_with(Instant::now).elapsed();
+            let observed_for = self.seen.entry(incarnation).or_insert_with(Instant::now).elapsed();
             let has_left = self.ended.contains(&incarnation);
-            let silence = silence.unwrap_or(Duration::MAX).min(known_for);
+            let silence = silence.unwrap_or(Duration::MAX).min(observed_for);
             // `leads_since` counts, too: every running node must have had time to answer this leader's first heartbeat.
             let is_loading =
                 || silence < Duration::from_millis(LOADING_MS) && !replica.records().machine().owns(incarnation);

@@ -19,15 +19,15 @@ const TAKEN_IN_MS: u64 = 120_000;
 
 /// Opens and closes links as the membership changes.
 pub async fn watch(node: Node) {
-    let mut known = Default::default();
+    let mut previous = Default::default();
     loop {
         let named = node.voters();
-        if named != known && !named.is_empty() {
+        if named != previous && !named.is_empty() {
             for (id, voter) in named.iter().filter(|(id, _)| **id != node.id()) {
                 node.links().add_peer(*id, &voter.address);
             }
             node.links().keep_only(|id| named.contains_key(&id));
-            known = named;
+            previous = named;
         }
         sleep(Duration::from_millis(POLL_INTERVAL_MS)).await;
     }
@@ -49,8 +49,8 @@ pub(super) async fn finish_changes(node: Node) {
 }
 
 /// Asks the other voters until the membership lists this node as a voter.
-pub(super) async fn request_membership(node: Node, discovery: Discovery, own: Voter) {
-    let question = wire::encode(&Change::Admit { id: node.id(), voter: own });
+pub(super) async fn request_membership(node: Node, discovery: Discovery, local_voter: Voter) {
+    let question = wire::encode(&Change::Admit { id: node.id(), voter: local_voter });
     let mut last_logged = String::new();
     loop {
         for link in discovery.links() {
@@ -75,9 +75,9 @@ pub(super) async fn request_membership(node: Node, discovery: Discovery, own: Vo
 pub(super) async fn request_promotion(node: Node) {
     while !crate::membership::voters_of(node.replica()).contains(&node.id()) {
         sleep(Duration::from_millis(RETRY_INTERVAL_MS)).await;
-        if let Some(own) = node.voters().remove(&node.id()) {
+        if let Some(local_voter) = node.voters().remove(&node.id()) {
             // Err: retried after a pause.
-            let _ = node.add(node.id(), own).await;
+            let _ = node.add(node.id(), local_voter).await;
         }
     }
 }

@@ -56,7 +56,7 @@ impl LocalNode {
 
     /// Whether this incarnation may carry out effects: its lease is valid, and it is not known to be fenced.
     pub fn may_act(&self) -> bool {
-        let is_live = |own| self.replica.records().machine().is_live(own);
+        let is_live = |local_incarnation| self.replica.records().machine().is_live(local_incarnation);
         self.replica.may_act() && self.incarnation().is_none_or(is_live)
     }
 

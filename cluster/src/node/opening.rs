@@ -36,11 +36,11 @@ pub(super) struct Opened {
 }
 
 /// Opens the store of this node, or creates one. A process that is stopping may still hold its lock for a moment.
-pub(super) async fn open(folder: &Path, cluster_id: &str, own_number: u64) -> Result<Opened, StartError> {
+pub(super) async fn open(folder: &Path, cluster_id: &str, local_number: u64) -> Result<Opened, StartError> {
     let mut damaged = None;
     let mut turn = 0;
     loop {
-        match open_now(folder, cluster_id, own_number) {
+        match open_now(folder, cluster_id, local_number) {
             Ok((log, identity)) => {
                 // A store created by an interrupted start counts as none.
                 let is_blank = log.is_blank();
@@ -68,7 +68,7 @@ enum Failed {
     Other(StartError),
 }
 
-fn open_now(folder: &Path, cluster_id: &str, own_number: u64) -> Result<(Log, Identity), Failed> {
+fn open_now(folder: &Path, cluster_id: &str, local_number: u64) -> Result<(Log, Identity), Failed> {
     let failed = |error: OpenError| match error {
         OpenError::Damaged(reason) => Failed::Damaged(reason),
         OpenError::InUse => Failed::Other(StartError::InUse { folder: folder.to_owned() }),
@@ -78,13 +78,13 @@ fn open_now(folder: &Path, cluster_id: &str, own_number: u64) -> Result<(Log, Id
         return Err(Failed::Damaged(cause));
     }
     match Identity::read(folder).map_err(failed)? {
-        Some(found) if found.cluster_id != cluster_id || node_number(found.node_id) != own_number => {
+        Some(found) if found.cluster_id != cluster_id || node_number(found.node_id) != local_number => {
             let (folder, cluster_id) = (folder.to_owned(), cluster_id.to_owned());
-            Err(Failed::Other(StartError::Foreign { folder, found, cluster_id, id: own_number }))
+            Err(Failed::Other(StartError::Foreign { folder, found, cluster_id, id: local_number }))
         }
         Some(found) => store_folder::open(folder, &found).map(|log| (log, found)).map_err(failed),
         None => {
-            let identity = Identity::fresh(cluster_id, 0, own_number).map_err(|error| Failed::Other(error.into()))?;
+            let identity = Identity::fresh(cluster_id, 0, local_number).map_err(|error| Failed::Other(error.into()))?;
             store_folder::create(folder, &identity).map(|log| (log, identity)).map_err(failed)
         }
     }
@@ -129,11 +129,11 @@ pub(super) enum Discovered {
 }
 
 impl Discovery {
-    pub(super) fn to(links: &Links, voters: &BTreeMap<u64, Voter>, own: u64) -> Self {
+    pub(super) fn to(links: &Links, voters: &BTreeMap<u64, Voter>, local_id: u64) -> Self {
         Self(
             voters
                 .iter()
-                .filter(|(id, _)| **id != own)
+                .filter(|(id, _)| **id != local_id)
                 .map(|(id, voter)| links.link_to_number(*id, &voter.address))
                 .collect(),
         )

@@ -36,13 +36,13 @@ impl Acceptor {
     pub fn start(
         listener: TcpListener,
         security: Security,
-        own: Hello,
+        local: Hello,
         service: watch::Receiver<Option<Arc<Service>>>,
     ) -> io::Result<Self> {
         let address = listener.local_addr()?;
         let (stop, stopped) = watch::channel(false);
         let listener = Arc::new(listener);
-        let shared = Arc::new(Shared { security, own, service, strangers: Semaphore::new(STRANGERS_MAX) });
+        let shared = Arc::new(Shared { security, local, service, strangers: Semaphore::new(STRANGERS_MAX) });
         let accepting = move || accept(listener.clone(), shared.clone(), stopped.clone());
         let task = tokio::spawn(again_after_panic("cluster listener", accepting));
         Ok(Self { address, stop, task })
@@ -63,7 +63,7 @@ impl Acceptor {
 
 struct Shared {
     security: Security,
-    own: Hello,
+    local: Hello,
     service: watch::Receiver<Option<Arc<Service>>>,
     strangers: Semaphore,
 }
@@ -118,7 +118,7 @@ impl Shared {
         let is_named = is_named || mutant(Mutant::NodeIdIgnored);
         let refusal = match is_named {
             false => Some(format!("its certificate is not node {}'s", hello.from)),
-            true => hello.refused_by(&self.own),
+            true => hello.refused_by(&self.local),
         };
         let answer = Hello {
             to: hello.from,
@@ -126,7 +126,7 @@ impl Shared {
             has_state: self.takes_part_without(hello.boot_nonce),
             feature_level: self.feature_level(),
             refusal: refusal.clone(),
-            ..self.own.clone()
+            ..self.local.clone()
         };
         wire::write(&mut stream, &wire::frame(Kind::Hello, 0, &wire::encode(&answer))).await?;
         match refusal {
@@ -143,7 +143,7 @@ impl Shared {
         let service = self.service.borrow();
         let begun = service.as_ref().map(|service| &service.begun_with);
         // Without a boot nonce, this node had a store when it started.
-        self.own.boot_nonce == 0
+        self.local.boot_nonce == 0
             || begun.is_some_and(|begun| begun.as_ref().is_none_or(|begun| !begun.contains(&boot_nonce)))
     }
 
@@ -151,7 +151,7 @@ impl Shared {
     fn feature_level(&self) -> u32 {
         let service = self.service.borrow();
         let applied = service.as_ref().map(|service| service.replica.records().machine().feature_level());
-        applied.unwrap_or_default().max(self.own.feature_level)
+        applied.unwrap_or_default().max(self.local.feature_level)
     }
 
     async fn serve(&self, stream: Box<dyn Stream>, hello: &Hello) -> io::Result<()> {

@@ -18,11 +18,11 @@ pub const OUTBOX_MAX: usize = 1_024;
 #[derive(Clone)]
 pub struct Channel {
     outbox: mpsc::Sender<Vec<u8>>,
-    asked: Arc<Asked>,
+    pending: Arc<PendingRequests>,
 }
 
 /// Requests without a response yet.
-pub struct Asked {
+pub struct PendingRequests {
     next_id: AtomicU64,
     /// `None`: the connection has ended.
     by_id: Mutex<Option<HashMap<u64, oneshot::Sender<Frame>>>>,
@@ -30,12 +30,12 @@ pub struct Asked {
 
 impl Channel {
     pub fn new(outbox: mpsc::Sender<Vec<u8>>) -> Self {
-        let asked = Asked { next_id: AtomicU64::new(1), by_id: Mutex::new(Some(HashMap::new())) };
-        Self { outbox, asked: Arc::new(asked) }
+        let pending = PendingRequests { next_id: AtomicU64::new(1), by_id: Mutex::new(Some(HashMap::new())) };
+        Self { outbox, pending: Arc::new(pending) }
     }
 
-    pub fn asked(&self) -> &Arc<Asked> {
-        &self.asked
+    pub fn pending(&self) -> &Arc<PendingRequests> {
+        &self.pending
     }
 
     pub fn is_open(&self) -> bool {
@@ -43,34 +43,34 @@ impl Channel {
     }
 
     pub fn is(&self, other: &Self) -> bool {
-        Arc::ptr_eq(&self.asked, &other.asked)
+        Arc::ptr_eq(&self.pending, &other.pending)
     }
 
     /// The response as received. `to`: only for errors.
     pub async fn ask(&self, to: u64, kind: Kind, body: &[u8], deadline: Instant) -> Result<Frame, AskError> {
         let not_sent = |reason: &str| AskError::NotSent { to, why: reason.to_owned() };
-        let id = self.asked.next_id.fetch_add(1, Ordering::Relaxed);
+        let id = self.pending.next_id.fetch_add(1, Ordering::Relaxed);
         let (reply, receiver) = oneshot::channel();
-        match &mut *self.asked.by_id() {
-            Some(asked) => asked.insert(id, reply),
+        match &mut *self.pending.by_id() {
+            Some(pending) => pending.insert(id, reply),
             None => return Err(not_sent("the connection was just lost")),
         };
         if self.outbox.try_send(wire::frame(kind, id, body)).is_err() {
-            self.asked.forget(id);
+            self.pending.forget(id);
             return Err(not_sent("the connection's queue is full"));
         }
         match timeout_at(deadline, receiver).await {
             Ok(Ok(frame)) => Ok(frame),
             Ok(Err(_)) => Err(AskError::Lost(to)),
             Err(_) => {
-                self.asked.forget(id);
+                self.pending.forget(id);
                 Err(AskError::TimedOut(to))
             }
         }
     }
 }
 
-impl Asked {
+impl PendingRequests {
     fn by_id(&self) -> MutexGuard<'_, Option<HashMap<u64, oneshot::Sender<Frame>>>> {
         self.by_id.lock()
     }

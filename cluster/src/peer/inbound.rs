@@ -61,7 +61,7 @@ impl Inbound {
 
 impl Listed {
     pub fn answered(&self, frame: Frame) {
-        self.channel.asked().answered(frame);
+        self.channel.pending().answered(frame);
     }
 }
 
@@ -72,6 +72,6 @@ impl Drop for Listed {
             channels.remove(&self.from);
         }
         drop(channels);
-        self.channel.asked().end();
+        self.channel.pending().end();
     }
 }

@@ -13,7 +13,7 @@ use tokio::net::TcpStream;
 use tokio::sync::{mpsc, watch};
 use tokio::time::{Instant, sleep, timeout, timeout_at};
 
-use super::channel::{Asked, Channel, OUTBOX_MAX};
+use super::channel::{Channel, OUTBOX_MAX, PendingRequests};
 use super::inbound::Inbound;
 use super::security::{Security, Stream};
 use super::service::{Answering, write_all};
@@ -103,7 +103,7 @@ impl Link {
     }
 
     pub fn is_up(&self) -> bool {
-        self.0.own().is_some()
+        self.0.outbound().is_some()
     }
 
     /// The peer's last `Hello`.
@@ -170,14 +170,14 @@ impl Shared {
     }
 
     /// This link's connection, if it is open.
-    fn own(&self) -> Option<Channel> {
+    fn outbound(&self) -> Option<Channel> {
         self.channel().clone().filter(Channel::is_open)
     }
 
     /// This link's connection, otherwise the one that the peer has opened, otherwise a new one.
     async fn any(self: &Arc<Self>) -> io::Result<Channel> {
-        if let Some(own) = self.own() {
-            return Ok(own);
+        if let Some(outbound) = self.outbound() {
+            return Ok(outbound);
         }
         let inbound = self.options.inbound.from(self.options.to).filter(|_| !self.is_closed.load(Ordering::Relaxed));
         let Some(inbound) = inbound else { return self.connected().await };
@@ -193,12 +193,12 @@ impl Shared {
 
     /// This link's connection, opened if necessary.
     async fn connected(self: &Arc<Self>) -> io::Result<Channel> {
-        if let Some(own) = self.own() {
-            return Ok(own);
+        if let Some(outbound) = self.outbound() {
+            return Ok(outbound);
         }
         let mut attempts = self.connecting.lock().await;
-        if let Some(own) = self.own() {
-            return Ok(own);
+        if let Some(outbound) = self.outbound() {
+            return Ok(outbound);
         }
         if self.is_closed.load(Ordering::Relaxed) {
             return Err(io::Error::new(io::ErrorKind::NotConnected, "the link is closed"));
@@ -239,8 +239,8 @@ impl Shared {
         let peer_hello: Hello = wire::decode(&answer.body)?;
         let refusal = peer_hello.refusal.clone().or_else(|| peer_hello.refused_by(&self.options.hello));
         if let Some(reason) = refusal {
-            let own = &self.options.hello;
-            if let Some(epochs) = self.options.epochs.as_ref().filter(|_| peer_hello.cluster_id == own.cluster_id) {
+            let local = &self.options.hello;
+            if let Some(epochs) = self.options.epochs.as_ref().filter(|_| peer_hello.cluster_id == local.cluster_id) {
                 epochs.send_if_modified(|newest| {
                     peer_hello.epoch > *newest && {
                         *newest = peer_hello.epoch;
@@ -256,7 +256,7 @@ impl Shared {
         let (to, inbound) = (self.options.to, self.options.inbound.clone());
         let weak = outbox.downgrade();
         let channel = Channel::new(outbox);
-        tokio::spawn(run_connection(to, stream, waiting, weak, channel.asked().clone(), inbound));
+        tokio::spawn(run_connection(to, stream, waiting, weak, channel.pending().clone(), inbound));
         Ok(channel)
     }
 }
@@ -268,7 +268,7 @@ fn run_connection(
     stream: Box<dyn Stream>,
     waiting: mpsc::Receiver<Vec<u8>>,
     outbox: mpsc::WeakSender<Vec<u8>>,
-    asked: Arc<Asked>,
+    pending: Arc<PendingRequests>,
     inbound: Inbound,
 ) -> BoxFuture<'static, ()> {
     Box::pin(async move {
@@ -278,7 +278,7 @@ fn run_connection(
             let mut answering = None;
             while let Some(frame) = wire::read(&mut reader, wire::FRAME_BYTES_MAX).await? {
                 if frame.is_answer() {
-                    asked.answered(frame);
+                    pending.answered(frame);
                     continue;
                 }
                 let answering = match &mut answering {
@@ -296,7 +296,7 @@ fn run_connection(
             ended = reading => ended,
             ended = write_all(writer, waiting) => ended,
         };
-        asked.end();
+        pending.end();
         tracing::debug!(node = to, ?ended, "a connection to another voter has ended");
     })
 }

@@ -73,8 +73,8 @@ impl Material {
             roots.add(root).map_err(|error| unreadable(authority, &error.to_string()))?;
         }
         let roots = Arc::new(roots);
-        let own = chain(certificate)?;
-        let names = own.first().and_then(names_of).unwrap_or_default();
+        let local_chain = chain(certificate)?;
+        let names = local_chain.first().and_then(names_of).unwrap_or_default();
         let key = PrivateKeyDer::from_pem_slice(&read(key)?).map_err(|error| unreadable(key, &error.to_string()))?;
         let provider = Arc::new(rustls::crypto::ring::default_provider());
         let verifier = WebPkiClientVerifier::builder_with_provider(roots.clone(), provider.clone());
@@ -84,10 +84,10 @@ impl Material {
         let tls13: &[_] = &[&rustls::version::TLS13];
         let server = ServerConfig::builder_with_provider(provider.clone()).with_protocol_versions(tls13);
         let server = server.map_err(io::Error::other)?.with_client_cert_verifier(verifier);
-        let server = server.with_single_cert(own.clone(), key.clone_key()).map_err(io::Error::other)?;
+        let server = server.with_single_cert(local_chain.clone(), key.clone_key()).map_err(io::Error::other)?;
         let client = ClientConfig::builder_with_provider(provider).with_protocol_versions(tls13);
         let client = client.map_err(io::Error::other)?.with_root_certificates(roots);
-        let client = client.with_client_auth_cert(own, key).map_err(io::Error::other)?;
+        let client = client.with_client_auth_cert(local_chain, key).map_err(io::Error::other)?;
         Ok(Self { connector: Arc::new(client).into(), acceptor: Arc::new(server).into(), names })
     }
 }

@@ -63,8 +63,8 @@ impl LinkActor {
     }
 
     pub(super) fn ask(&mut self, owner: Owner, service: Service, timeout_ms: u64, ctx: &mut Context<Self>) {
-        self.tickets += 1;
-        let ticket = Ticket(self.tickets);
+        self.last_request_id += 1;
+        let ticket = Ticket(self.last_request_id);
         let effect = match &service {
             Service::MonitorStart { object: MonitorObject::Device(device), .. } => {
                 OnSuccess::Monitor { device: device.clone() }

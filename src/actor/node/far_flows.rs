@@ -11,14 +11,14 @@ use crate::machine::input::FlowId;
 #[derive(Default)]
 pub struct FarFlows {
     /// Flows of other nodes, by node and number. Each is represented by a flow of this node.
-    far: Mutex<BTreeMap<(String, u64), FlowHandle>>,
+    remote: Mutex<BTreeMap<(String, u64), FlowHandle>>,
     /// Flows of this node that other nodes have seen.
     relayed: Mutex<HashSet<FlowId>>,
 }
 
 impl FarFlows {
     pub(in crate::actor) fn lock(&self) -> MutexGuard<'_, BTreeMap<(String, u64), FlowHandle>> {
-        self.far.lock()
+        self.remote.lock()
     }
 
     pub(in crate::actor) fn relayed(&self) -> MutexGuard<'_, HashSet<FlowId>> {
@@ -55,17 +55,17 @@ mod tests {
 
     #[test]
     fn only_the_flows_of_a_failed_node_are_closed() {
-        let (flows, far) = (Flows::default(), FarFlows::default());
+        let (flows, remote) = (Flows::default(), FarFlows::default());
         let open = |node: &str, number| {
             let handle = flows.open(None, SocketAddr::from(([127, 0, 0, 1], 5060)), false);
-            far.lock().insert((node.to_owned(), number), handle.clone());
+            remote.lock().insert((node.to_owned(), number), handle.clone());
             handle.id
         };
         let (dead, alive) = ([open("node1", 1), open("node1", 2)], open("node2", 1));
         assert!(flows.send(dead[1], Bytes::new()));
-        assert_eq!(far.lost("node1", &flows), [dead[1]], "a session has used it");
+        assert_eq!(remote.lost("node1", &flows), [dead[1]], "a session has used it");
         assert_eq!(dead.map(|flow| flows.if_open(flow)), [FlowId::GONE; 2]);
         assert_eq!(flows.if_open(alive), alive);
-        assert_eq!(far.lock().len(), 1);
+        assert_eq!(remote.lock().len(), 1);
     }
 }

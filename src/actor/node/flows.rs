@@ -115,8 +115,8 @@ impl Flows {
     /// as their node, and this node's own connections to front ends.
     pub fn accepted(&self) -> usize {
         let table = self.lock();
-        let is_own = |id: &FlowId| table.hops.values().any(|hop_flow| hop_flow == id);
-        table.flows.values().filter(|handle| handle.local.is_some() && !is_own(&handle.id)).count()
+        let is_outbound = |id: &FlowId| table.hops.values().any(|hop_flow| hop_flow == id);
+        table.flows.values().filter(|handle| handle.local.is_some() && !is_outbound(&handle.id)).count()
     }
 
     /// Ends every flow after its queued messages have been written.

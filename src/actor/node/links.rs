@@ -34,7 +34,7 @@ pub struct LinkEntry {
     pub name: String,
     /// The link's phone system; `None`: the default one.
     pub system: Option<String>,
-    mail: ArcSwapOption<LinkMail>,
+    handle: ArcSwapOption<LinkMail>,
     checks: ArcSwapOption<Recipient<LinkCheck>>,
     is_up: AtomicBool,
     contact: Mutex<Option<Contact>>,
@@ -47,12 +47,12 @@ pub struct LinkEntry {
 impl LinkEntry {
     /// Shared, because a copy would need 500 bytes per session.
     pub fn mail(&self) -> Option<Arc<LinkMail>> {
-        self.mail.load_full()
+        self.handle.load_full()
     }
 
     /// The link's actor has started, for the first time or again.
     pub fn register(&self, link_handle: Arc<LinkMail>) {
-        self.mail.store(Some(link_handle));
+        self.handle.store(Some(link_handle));
     }
 
     pub(crate) fn register_checks(&self, checks: Recipient<LinkCheck>) {
@@ -140,7 +140,7 @@ impl Links {
             let entry = Arc::new(LinkEntry {
                 name,
                 system: system.clone(),
-                mail: ArcSwapOption::empty(),
+                handle: ArcSwapOption::empty(),
                 checks: ArcSwapOption::empty(),
                 is_up: AtomicBool::new(false),
                 contact: Mutex::default(),
@@ -213,7 +213,9 @@ impl Links {
     pub fn instead_of(&self, name: &str, system: Option<&str>) -> Option<&Arc<LinkEntry>> {
         match self.by_name(name) {
             None => self.pick(system),
-            Some(own) if own.is_given_up.load(Ordering::Relaxed) => self.pick(system).filter(|other| other.is_up()),
+            Some(preferred) if preferred.is_given_up.load(Ordering::Relaxed) => {
+                self.pick(system).filter(|other| other.is_up())
+            }
             Some(_) => None,
         }
     }

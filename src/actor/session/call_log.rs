@@ -51,7 +51,7 @@ impl Live {
 
     /// `name_of`: the phone book.
     fn entry(self, records: CallRecords, name_of: &dyn Fn(&str) -> String, now: Moment) -> Entry {
-        let says = match (self.is_outgoing, self.answered) {
+        let message = match (self.is_outgoing, self.answered) {
             (true, Some(at)) => format!("called, talked for {}", length(now.ms_from(at))),
             (false, Some(at)) => format!("was called, talked for {}", length(now.ms_from(at))),
             (true, None) => format!("called, no answer for {}", length(now.ms_from(self.started_at))),
@@ -61,7 +61,7 @@ impl Live {
             CallRecords::Full => (self.with.trim_start_matches("tel:").to_owned(), name_of(&self.with)),
             _ => (anonymous(&self.with), String::new()),
         };
-        Entry { number, name, ..Entry::new(Kind::Call, says) }
+        Entry { number, name, ..Entry::new(Kind::Call, message) }
     }
 }
 
@@ -160,12 +160,12 @@ mod tests {
         use LocalState::{Alerting, Connected, Hold};
         let outgoing = |local, party| call(ALICE, local, party);
         let incoming = |local| call(BOB, local, Connected);
-        let says = |states: &[Call]| recorded(CallRecords::Masked, states).0;
+        let message = |states: &[Call]| recorded(CallRecords::Masked, states).0;
         let talked = [outgoing(Connected, Alerting), outgoing(Connected, Connected), outgoing(Hold, Connected)];
-        assert_eq!(says(&talked), "called, talked for 20 s");
-        assert_eq!(says(&talked[..1]), "called, no answer for 10 s");
-        assert_eq!(says(&[incoming(Alerting), incoming(Connected)]), "was called, talked for 10 s");
-        assert_eq!(says(&[incoming(Alerting)]), "missed a call, it rang for 10 s");
+        assert_eq!(message(&talked), "called, talked for 20 s");
+        assert_eq!(message(&talked[..1]), "called, no answer for 10 s");
+        assert_eq!(message(&[incoming(Alerting), incoming(Connected)]), "was called, talked for 10 s");
+        assert_eq!(message(&[incoming(Alerting)]), "missed a call, it rang for 10 s");
     }
 
     #[test]

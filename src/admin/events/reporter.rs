@@ -224,8 +224,8 @@ impl Reporter {
         for node in &cluster.nodes {
             self.poll_node(node);
         }
-        let says = cluster.nodes.iter().filter_map(|node| node.says.as_ref()?.voter.as_ref());
-        let term = says.map(|voter| voter.term).max().unwrap_or_default();
+        let status = cluster.nodes.iter().filter_map(|node| node.says.as_ref()?.voter.as_ref());
+        let term = status.map(|voter| voter.term).max().unwrap_or_default();
         let name_of = |id: u64| cluster.nodes.iter().find(|node| node.id == id).map(|node| node.name.clone());
         let leader = (cluster.leader.and_then(name_of), term);
         if self.last_reported.leader.as_ref() != Some(&leader) {
@@ -244,13 +244,13 @@ impl Reporter {
     }
 
     fn poll_node(&mut self, node: &SeenNode) {
-        let service = node.says.as_ref().and_then(|says| says.service.as_ref());
+        let service = node.says.as_ref().and_then(|status| status.service.as_ref());
         let now = NodeEvent {
             node: node.name.clone(),
             role: node.role.clone(),
             is_answering: node.says.is_some(),
-            version: node.says.as_ref().map(|says| says.version.clone()),
-            may_act: node.says.as_ref().and_then(|says| Some(says.voter.as_ref()?.may_act)),
+            version: node.says.as_ref().map(|status| status.version.clone()),
+            may_act: node.says.as_ref().and_then(|status| Some(status.voter.as_ref()?.may_act)),
             is_ready: service.map(|service| service.is_ready),
             not_ready: service.map(|service| service.not_ready.clone()).unwrap_or_default(),
             is_draining: service.is_some_and(|service| service.is_draining),

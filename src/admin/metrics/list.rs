@@ -426,14 +426,14 @@ fn of_voter(scrape: &Scrape, value: impl Fn(&VoterView) -> u64) -> Vec<Sample> {
     scrape.node.voter.iter().map(|voter| Sample::of(value(voter))).collect()
 }
 
-/// The counters of a group. The `known` ones are reported as 0 before they first count.
-pub(super) fn counted(scrape: &Scrape, group: &str, label: &'static str, known: &[&'static str]) -> Vec<Sample> {
+/// The counters of a group. The `predefined` ones are reported as 0 before they first count.
+pub(super) fn counted(scrape: &Scrape, group: &str, label: &'static str, predefined: &[&'static str]) -> Vec<Sample> {
     if scrape.node.service.is_none() {
         return Vec::new();
     }
     let of_group = scrape.counters.iter().filter(|(found, _, _)| *found == group);
-    let others = of_group.map(|(_, name, _)| *name).filter(|name| !known.contains(name));
-    let names = known.iter().copied().chain(others);
+    let others = of_group.map(|(_, name, _)| *name).filter(|name| !predefined.contains(name));
+    let names = predefined.iter().copied().chain(others);
     names.map(|name| Sample::labelled(label, name, value(scrape, group, name))).collect()
 }
 

@@ -3,7 +3,7 @@
 import * as accounts from "./accounts.js";
 import * as actions from "./actions.js";
 import { Unauthorized, fetch_json, follow } from "./api.js";
-import * as directory from "./directory.js";
+import * as phone_book from "./phone_book.js";
 import { by, el, fill, set_text } from "./dom.js";
 import { Refused } from "./http.js";
 import * as history from "./history.js";
@@ -122,7 +122,7 @@ function show(seen) {
   by("witness-says").hidden = node.service !== null;
   const has_users = node.service?.is_starting === false;
   if (has_users && by("sessions").closest("section")?.hidden) sessions.read(true);
-  for (const link of [by("users-link"), by("directory-link"), by("systems-link")]) link.hidden = !has_users;
+  for (const link of [by("users-link"), by("phone-book-link"), by("systems-link")]) link.hidden = !has_users;
   if (node.service === null && ["users", "directory", "systems"].includes(views.current())) location.hash = "overview";
   for (const part of [by("links"), by("sessions"), by("refusals")]) hide_section(part, !has_users);
   hide_section(by("takeover"), node.service?.is_starting ?? false);
@@ -164,7 +164,7 @@ function show_connection() {
 /** @param {Api.Event} event */
 function on_event(event) {
   users.on_event(event);
-  directory.on_event(event);
+  phone_book.on_event(event);
   history.on_event(event);
   recent.happened(event);
   if (["session", "calls", "session_ended", "sessions"].includes(event.kind)) sessions.on_event(event);
@@ -197,7 +197,7 @@ sign_in.begin(begin, () => prompt_sign_in(""));
 actions.begin(() => read_soon(0));
 sessions.begin();
 users.begin();
-directory.begin();
+phone_book.begin();
 systems.begin();
 history.begin();
 settings.begin(() => seen?.node ?? null);

@@ -97,9 +97,9 @@ impl Table {
             let share = shares.entry(connection.address).or_default();
             (share.all, share.newest) = (share.all + 1, connection.id);
             if let (true, since) = *connection.activity() {
-                let own = (since, connection.id);
+                let current = (since, connection.id);
                 share.waiting += 1;
-                share.longest_waiting = Some(share.longest_waiting.map_or(own, |other| other.min(own)));
+                share.longest_waiting = Some(share.longest_waiting.map_or(current, |other| other.min(current)));
             }
         }
         let most_waiting =
@@ -107,8 +107,8 @@ impl Table {
         if let Some((_, id)) = most_waiting.and_then(|share| share.longest_waiting).filter(|(_, id)| *id != new.id) {
             return id;
         }
-        let own = shares.get(&new.address).map_or(0, |share| share.all);
-        let largest = shares.values().filter(|share| share.all > own).max_by_key(|share| (share.all, share.newest));
+        let current = shares.get(&new.address).map_or(0, |share| share.all);
+        let largest = shares.values().filter(|share| share.all > current).max_by_key(|share| (share.all, share.newest));
         largest.map_or(new.id, |share| share.newest)
     }
 

@@ -14,7 +14,7 @@ use crate::admin::routes::phone::order::{DEADLINE_HEADER, ID_HEADER};
 
 /// Lists the addresses for the page, separated by spaces.
 const NODES_HEADER: HeaderName = HeaderName::from_static("lyncpin-nodes");
-const OWN_CONNECTIONS: &str = "connect-src 'self'";
+const CONNECT_SELF: &str = "connect-src 'self'";
 
 /// Without addresses, a page sends requests only to the address that it was loaded from.
 pub(super) fn permit(app: Router, nodes: &[String]) -> Router {
@@ -41,7 +41,7 @@ async fn add_headers(State(nodes): State<Arc<str>>, request: Request, next: Next
         ]);
     }
     if let Some(policy) = response.headers().get(header::CONTENT_SECURITY_POLICY).and_then(|one| one.to_str().ok()) {
-        let widened = policy.replace(OWN_CONNECTIONS, &format!("{OWN_CONNECTIONS} {nodes}"));
+        let widened = policy.replace(CONNECT_SELF, &format!("{CONNECT_SELF} {nodes}"));
         added.push((header::CONTENT_SECURITY_POLICY, widened));
     }
     // Err: never, the configuration permits only the characters of an address.

@@ -98,14 +98,14 @@ impl Certificates<'_> {
     }
 
     fn unusable(&self, error: &(dyn Error + 'static), files: &TlsFiles) -> Problem {
-        let known = tls_error(error);
-        let path = known.and_then(TlsError::path);
+        let tls_failure = tls_error(error);
+        let path = tls_failure.and_then(TlsError::path);
         let at = self.paths.iter().position(|candidate| path.is_some() && candidate.as_deref() == path);
         // An error without a file concerns certificate and key together.
         let problem = Problem::fault("certificate_unusable", self.keys[at.unwrap_or(1)]);
         let problem = problem.value(format!("{:?}", path.unwrap_or(&files.key).display().to_string()));
-        let remedy = known.map_or("see INSTALL.md, \"Certificates\"".to_owned(), |error| error.remedy(files));
-        problem.allowed(known.map_or_else(|| chain(error), TlsError::to_string)).remedy(remedy)
+        let hint = tls_failure.map_or("see INSTALL.md, \"Certificates\"".to_owned(), |error| error.remedy(files));
+        problem.allowed(tls_failure.map_or_else(|| chain(error), TlsError::to_string)).remedy(hint)
     }
 
     /// Checks expiry and names of a certificate that can be loaded.
@@ -144,12 +144,12 @@ fn link_certificates(config: &Config) -> Vec<Problem> {
     let check = |(n, link): (usize, &Cti)| match gateway::link_tls(link) {
         Err(TlsError::Read { path, source }) => Some(unreadable(format!("cti[{n}].tls_ca"), &path, source.kind())),
         Err(error) => {
-            let remedy = match &error {
+            let hint = match &error {
                 TlsError::Form { path, form } => form.remedy(path),
                 _ => "check that tls_ca, tls_cert and tls_key name PEM files that belong together".to_owned(),
             };
             let problem = Problem::fault("certificate", format!("cti[{n}].tls_ca")).allowed(error.to_string());
-            Some(problem.remedy(remedy))
+            Some(problem.remedy(hint))
         }
         Ok(_) => None,
     };
@@ -164,8 +164,8 @@ fn domain_authorities(config: &Config) -> Option<Problem> {
         TlsError::Read { path, source } => Some(unreadable(key.to_owned(), &path, source.kind())),
         error => {
             let problem = Problem::fault("certificate", key).value(format!("{:?}", path.display().to_string()));
-            let remedy = "name a PEM file with the certificate of the domain's authority";
-            Some(problem.allowed(chain(&error)).remedy(remedy))
+            let hint = "name a PEM file with the certificate of the domain's authority";
+            Some(problem.allowed(chain(&error)).remedy(hint))
         }
     }
 }
@@ -272,13 +272,13 @@ fn addresses(config: &Config) -> Vec<Problem> {
         named.collect::<Vec<_>>()
     };
     let voters = config.cluster.voter.iter().enumerate().filter(|(_, voter)| voter.id == config.node.id);
-    let own = voters.filter_map(|(n, voter)| {
+    let local = voters.filter_map(|(n, voter)| {
         let (host, _) = voter.address.rsplit_once(':')?;
         Some((format!("cluster.voter[{n}].address"), host.trim_matches(['[', ']']).to_owned()))
     });
     let mut all = listeners("sip.listen", if config.is_witness() { &[] } else { &config.sip.listen });
     all.extend(listeners("admin.listen", &config.admin.listen));
-    all.extend(own);
+    all.extend(local);
     let elsewhere = all.into_iter().filter_map(|(key, host)| {
         let address: IpAddr = host.parse().ok()?;
         let error = UdpSocket::bind((address, 0)).err()?;

@@ -12,7 +12,7 @@ use crate::plural::counted;
 use crate::trace::masked;
 
 /// Users that are shown without `--all`, and accounts that are left out for the same reason.
-const SHOWN: usize = 5;
+const ROWS_MAX: usize = 5;
 
 #[derive(Debug, Serialize)]
 pub struct Report {
@@ -93,8 +93,8 @@ impl Report {
         left_out.sort_by(|a, b| a.user.cmp(&b.user));
         let mut problems = problems.into_iter();
         let problem = problems.next().or_else(|| {
-            let remedy = if findings.has_lync { "enable remote call control in Lync: LYNC.md" } else { "check filter" };
-            (users.is_empty() && findings.reads_users).then(|| Trouble::new("no user can control a phone", remedy))
+            let hint = if findings.has_lync { "enable remote call control in Lync: LYNC.md" } else { "check filter" };
+            (users.is_empty() && findings.reads_users).then(|| Trouble::new("no user can control a phone", hint))
         });
         Self {
             works: problem.is_none(),
@@ -116,16 +116,16 @@ impl Report {
             writeln!(out, "deleted accounts are visible to this account")?;
         }
         self.findings.write(out)?;
-        let shown = if shows_all { usize::MAX } else { SHOWN };
+        let rows_max = if shows_all { usize::MAX } else { ROWS_MAX };
         if !self.users.is_empty() {
             let licensed = self.users.iter().filter(|user| user.is_licensed).count();
             writeln!(out, "\n{}, {licensed} of them may sign in", counted(self.users.len(), "user"))?;
-            for user in self.users.iter().take(shown) {
+            for user in self.users.iter().take(rows_max) {
                 let barred = if user.is_licensed { "" } else { "  may not sign in" };
                 let [sip, name] = [&user.user, &user.name].map(|text| printable(text));
                 writeln!(out, "  {sip}  {}  phone {}  {name}{barred}", printable(&user.line), printable(&user.device))?;
             }
-            more(out, self.users.len(), shown)?;
+            more(out, self.users.len(), rows_max)?;
         }
         if !self.left_out.is_empty() {
             let although = if self.findings.has_lync { ", although remote call control is enabled" } else { "" };
@@ -137,8 +137,8 @@ impl Report {
         }
         for (problem, users) in &by_problem {
             writeln!(out, "  {}: {}", users.len(), printable(problem))?;
-            users.iter().take(shown).try_for_each(|user| writeln!(out, "    {user}"))?;
-            more(out, users.len(), shown)?;
+            users.iter().take(rows_max).try_for_each(|user| writeln!(out, "    {user}"))?;
+            more(out, users.len(), rows_max)?;
         }
         let mut problems = self.trouble.iter().chain(&self.more_troubles);
         problems.try_for_each(|problem| writeln!(out, "\nFAILED   {}", printable(&problem.to_string())))
@@ -176,8 +176,8 @@ impl Findings {
     }
 }
 
-fn more(out: &mut impl Write, all: usize, shown: usize) -> io::Result<()> {
-    if all > shown { writeln!(out, "    and {} more; --all shows them", all - shown) } else { Ok(()) }
+fn more(out: &mut impl Write, all: usize, rows_max: usize) -> io::Result<()> {
+    if all > rows_max { writeln!(out, "    and {} more; --all shows them", all - rows_max) } else { Ok(()) }
 }
 
 /// Control characters are escaped, so that a name in the directory cannot control the terminal.

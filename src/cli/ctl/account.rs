@@ -6,7 +6,7 @@ use clap::Subcommand;
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 
 use super::call::{Call, Method, escaped};
-use super::{Ctl, Failed, read, shown};
+use super::{Ctl, Failed, print_json, read};
 use crate::admin::{AccountChange, AccountView, NewAccount, Role};
 use crate::cli::password;
 
@@ -44,7 +44,7 @@ impl Account {
             Self::List => {
                 let accounts = call.get(PATH)?;
                 if ctl.json {
-                    return shown(out, &accounts);
+                    return print_json(out, &accounts);
                 }
                 let accounts: Vec<AccountView> = read(accounts)?;
                 if accounts.is_empty() {

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use clap::Args;
 
-use super::{Call, Failed, escaped, read, shown, table};
+use super::{Call, Failed, escaped, print_json, read, table};
 use crate::admin::{HistoryEntryView, HistoryView};
 use crate::cli::duration;
 use crate::clock::utc;
@@ -55,7 +55,7 @@ impl History {
         }
         let found = call.get(&format!("/api/v1/history?{query}&max={}", self.max))?;
         if as_json {
-            return shown(out, &found);
+            return print_json(out, &found);
         }
         let HistoryView { entries, has_more, missing } = read(found)?;
         let row = |entry: &HistoryEntryView| {

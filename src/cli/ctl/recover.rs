@@ -80,8 +80,8 @@ impl Recover {
                        as they were";
             if as_json {
                 facts["error"] = reason.into();
-                super::shown(out, &facts)?;
-                return Err(Failed::Shown);
+                super::print_json(out, &facts)?;
+                return Err(Failed::Reported);
             }
             return Err(failure(&reason));
         }
@@ -89,7 +89,7 @@ impl Recover {
         if as_json {
             facts["epoch"] = epoch.into();
             facts["former_store"] = json!(aside);
-            return super::shown(out, &facts);
+            return super::print_json(out, &facts);
         }
         writeln!(
             out,

@@ -4,7 +4,7 @@ use std::fs::File;
 use std::io::Write;
 use std::path::Path;
 
-use super::{Call, Failed, read, shown};
+use super::{Call, Failed, print_json, read};
 use crate::admin::RestoredView;
 
 pub(super) fn run(
@@ -23,11 +23,11 @@ pub(super) fn run(
         call.upload(if also_removed { "/api/v1/restore?also_removed=true" } else { "/api/v1/restore" }, file)?;
     let RestoredView { done, skipped, .. } = read(answer.clone())?;
     if as_json {
-        shown(out, &answer)?;
+        print_json(out, &answer)?;
     } else {
         writeln!(out, "{}", done.done)?;
         skipped.iter().try_for_each(|skipped| writeln!(out, "  skipped {}", skipped.says))?;
         writeln!(out, "Sign-ins at the pages are not restored. The users file and Active Directory are read again.")?;
     }
-    if skipped.iter().any(|skipped| skipped.is_problem) { Err(Failed::Shown) } else { Ok(()) }
+    if skipped.iter().any(|skipped| skipped.is_problem) { Err(Failed::Reported) } else { Ok(()) }
 }

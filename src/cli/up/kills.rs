@@ -37,7 +37,7 @@ pub async fn run(site: &mut Site, kills: u32, out: &mut Screen<'_>) -> io::Resul
     let started_at = Instant::now();
     let sign_ins_before = site.users.status().await?.wire.sign_ins;
     let mut seen = site.pbx_control.history_end().await?;
-    let mut known = BTreeSet::new();
+    let mut observed = BTreeSet::new();
     for kill in 0..kills {
         site.users.work(LoadMix { round: kill, ..LOAD }).await?;
         tokio::time::sleep(BETWEEN_KILLS).await;
@@ -48,7 +48,7 @@ pub async fn run(site: &mut Site, kills: u32, out: &mut Screen<'_>) -> io::Resul
         totals.kills += 1;
         for view in site.users.wrong_views(VIEWS_TIMEOUT).await? {
             // Count each one once, however long it lasts.
-            if known.insert(view.clone()) {
+            if observed.insert(view.clone()) {
                 totals.ghosts += 1;
                 writeln!(out, "after {} kills: {view}", totals.kills)?;
             }

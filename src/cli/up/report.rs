@@ -8,7 +8,7 @@ use super::Fault;
 use super::commands::Commands;
 
 /// Limit of violations that are printed.
-const BREACHES_SHOWN: usize = 10;
+const BREACHES_MAX: usize = 10;
 
 const LEGEND: &str = "  re-INVITE    a client had to repair its session
   481 answer   a node did not find a client's session
@@ -118,11 +118,11 @@ impl fmt::Display for Report {
         }
         writeln!(f, "  {:<27}within {} ms\n", "every session answered", self.all_answered_ms)?;
         writeln!(f, "{LEGEND}")?;
-        for breach in self.breaches.iter().take(BREACHES_SHOWN) {
+        for breach in self.breaches.iter().take(BREACHES_MAX) {
             writeln!(f, "  {breach}")?;
         }
-        if self.breaches.len() > BREACHES_SHOWN {
-            writeln!(f, "  and {} more", self.breaches.len() - BREACHES_SHOWN)?;
+        if self.breaches.len() > BREACHES_MAX {
+            writeln!(f, "  and {} more", self.breaches.len() - BREACHES_MAX)?;
         }
         f.write_str(if self.holds() { "Every promise held." } else { "A promise did NOT hold." })
     }

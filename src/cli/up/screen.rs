@@ -6,29 +6,29 @@ use std::io::{self, Write};
 pub struct Screen<'a> {
     out: &'a mut dyn Write,
     pub is_terminal: bool,
-    shown: String,
+    last_line: String,
 }
 
 impl<'a> Screen<'a> {
     pub fn new(out: &'a mut dyn Write, is_terminal: bool) -> Self {
-        Self { out, is_terminal, shown: String::new() }
+        Self { out, is_terminal, last_line: String::new() }
     }
 
     pub fn show(&mut self, line: String) -> io::Result<()> {
-        if line != self.shown {
+        if line != self.last_line {
             match self.is_terminal {
                 true => write!(self.out, "\r{line}\x1b[K")?,
                 false => writeln!(self.out, "{line}")?,
             }
             self.out.flush()?;
-            self.shown = line;
+            self.last_line = line;
         }
         Ok(())
     }
 
     /// Removes the progress line from a terminal.
     pub fn clear(&mut self) -> io::Result<()> {
-        if self.is_terminal && !std::mem::take(&mut self.shown).is_empty() {
+        if self.is_terminal && !std::mem::take(&mut self.last_line).is_empty() {
             self.out.write_all(b"\r\x1b[K")?;
         }
         Ok(())
@@ -37,7 +37,7 @@ impl<'a> Screen<'a> {
 
 impl Write for Screen<'_> {
     fn write(&mut self, text: &[u8]) -> io::Result<usize> {
-        if !std::mem::take(&mut self.shown).is_empty() && self.is_terminal {
+        if !std::mem::take(&mut self.last_line).is_empty() && self.is_terminal {
             self.out.write_all(b"\n")?;
         }
         self.out.write(text)

@@ -208,7 +208,7 @@ impl Site {
     }
 
     async fn until_signed_in(&mut self, out: &mut Screen<'_>) -> io::Result<()> {
-        let mut shown = Instant::now();
+        let mut reported_at = Instant::now();
         loop {
             // Fails while the process starts or restarts.
             let status = self.users.status().await.unwrap_or_default();
@@ -217,8 +217,8 @@ impl Site {
                 None if status.is_open => return Ok(()),
                 None => {}
             }
-            if shown.elapsed() > PROGRESS_INTERVAL {
-                shown = Instant::now();
+            if reported_at.elapsed() > PROGRESS_INTERVAL {
+                reported_at = Instant::now();
                 out.show(format!("{} of {} users are signed in", status.signed_in, self.users_count))?;
             }
             self.pair.restart_the_ended()?;
@@ -306,8 +306,8 @@ pub fn configure_with(
         // A user who signs in again has two sessions for a moment.
         sip: format!("sessions_max = {}", 2 * users),
         sections: Box::new(|id| {
-            let own = if id == WITNESS { String::new() } else { sections(id) };
-            format!("[log]\nformat = \"human\"\n{own}")
+            let node_sections = if id == WITNESS { String::new() } else { sections(id) };
+            format!("[log]\nformat = \"human\"\n{node_sections}")
         }),
         ..Settings::default()
     };

@@ -198,17 +198,17 @@ async fn execute(user: &RccUser, request: &Request) -> Result<(), CommandError> 
 
 /// Writes a line whenever the calls of a phone have changed.
 async fn watch(number: String, user: RccUser, sender: mpsc::Sender<Input>) {
-    let mut shown = "free".to_owned();
+    let mut displayed = "free".to_owned();
     if sender.send(Input::Event(format!("{number}  is signed in"))).await.is_err() {
         return;
     }
     loop {
-        let now = user.until(WAIT_TIMEOUT, |view| Some(describe(view)).filter(|now| *now != shown)).await;
+        let now = user.until(WAIT_TIMEOUT, |view| Some(describe(view)).filter(|now| *now != displayed)).await;
         let Some(now) = now else { continue };
         if sender.send(Input::Event(format!("{number}  {now}"))).await.is_err() {
             return;
         }
-        shown = now;
+        displayed = now;
     }
 }
 

@@ -87,10 +87,11 @@ impl Caller {
     async fn call(&self, is_from_lync: bool, talks: Duration) {
         let Sides { lync, phones, .. } = &*self.sides;
         let (caller, called) = if is_from_lync { (lync, phones) } else { (phones, lync) };
-        let (own, number) = (format!("+120655501{:02}", self.line), format!("+120655502{:02}", self.line));
-        let id = match timeout(CONNECT_TIMEOUT, caller.call_through(Some(self.line % 2), &own, &number)).await {
+        let (caller_number, number) = (format!("+120655501{:02}", self.line), format!("+120655502{:02}", self.line));
+        let id = match timeout(CONNECT_TIMEOUT, caller.call_through(Some(self.line % 2), &caller_number, &number)).await
+        {
             Ok(id) => id,
-            Err(_) => caller.call(&own, &number).await,
+            Err(_) => caller.call(&caller_number, &number).await,
         };
         let phases = || [caller.seen(id), called.called(&number).pop()].map(|call| call.map(|call| call.phase));
         let talk = || phases() == [Some(Phase::Talking); 2];

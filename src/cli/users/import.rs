@@ -6,7 +6,7 @@ use std::io::{Read, Write};
 use std::path::Path;
 
 use crate::admin::{ImportChangeView, ImportView};
-use crate::cli::ctl::{Call, Failed, Method, escaped, read, shown, table};
+use crate::cli::ctl::{Call, Failed, Method, escaped, print_json, read, table};
 use crate::cli::workbook;
 use crate::config::NotText;
 use crate::plural::counted;
@@ -54,13 +54,13 @@ impl Import<'_> {
             answer["workbook"] = notes.into();
         }
         match (self.json, self.dry_run || view.new + view.changed + view.removed == 0) {
-            (true, _) => shown(out, &answer)?,
+            (true, _) => print_json(out, &answer)?,
             (false, true) => writeln!(out, "\nNothing was changed.")?,
             (false, false) => writeln!(out, "\nThe users were imported.")?,
         }
         match (view.faults, self.json) {
             (0, _) => Ok(()),
-            (_, true) => Err(Failed::Shown),
+            (_, true) => Err(Failed::Reported),
             _ if view.users == 0 => Err(self.failed(&"it has no valid user; correct it and import it again")),
             (1, false) => Err(Failed::Reason("1 row is faulty; correct it and import the file again".to_owned())),
             (faults, false) => {

@@ -103,9 +103,9 @@ impl<'t, 'a> Fields<'t, 'a> {
 
     /// A value of an enumeration, compared without case and returned in the schema's spelling. An unknown value
     /// is an error.
-    pub(super) fn listed(&self, name: &'static str, known: &[&'static str]) -> Result<Option<String>, XmlError> {
+    pub(super) fn listed(&self, name: &'static str, allowed: &[&'static str]) -> Result<Option<String>, XmlError> {
         let Some(word) = self.token_if(name).filter(|word| !word.is_empty()) else { return Ok(None) };
-        let listed = known.iter().find(|known| known.eq_ignore_ascii_case(&word));
+        let listed = allowed.iter().find(|allowed| allowed.eq_ignore_ascii_case(&word));
         listed.map(|listed| Some((*listed).to_owned())).ok_or_else(|| self.invalid(name))
     }
 

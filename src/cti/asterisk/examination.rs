@@ -91,12 +91,12 @@ impl Examination {
     /// Examines the phone of a monitor that is about to start.
     pub fn of_service(&self, planner: &Planner<'_>, service: &Service) -> Planned<()> {
         let Service::MonitorStart { object: MonitorObject::Device(device), .. } = service else { return Ok(()) };
-        let (own, contacts) = (planner.own_context(device)?, planner.contacts(device)?);
+        let (device_context, contacts) = (planner.own_context(device)?, planner.contacts(device)?);
         let advise = |text: String| self.report(Finding::Advice(format!("phone {device}: {text}")));
-        if let Some(context) = planner.link.context_for_all().filter(|context| *context != own) {
+        if let Some(context) = planner.link.context_for_all().filter(|context| *context != device_context) {
             advise(format!(
-                "dial_context widens its rights if {context} allows more than its own context {own}. Its user can then \
-                 dial, transfer and forward to numbers that the phone may not call. Remove dial_context"
+                "dial_context widens its rights if {context} allows more than its own context {device_context}. \
+                 Its user can then dial, transfer and forward to numbers that the phone may not call. Remove dial_context"
             ));
         }
         if !planner.is_first_certain(&contacts) {

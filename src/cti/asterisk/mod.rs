@@ -213,7 +213,7 @@ impl AsteriskDriver {
                 }
             }
             (None, _) if id == SURVEY => {
-                if let (Some(phone), Ok(caller_id)) = (self.survey.asked(), value) {
+                if let (Some(phone), Ok(caller_id)) = (self.survey.pending(), value) {
                     self.phones.set_caller_id(phone, caller_id);
                 }
                 self.surveyed(now, outputs);

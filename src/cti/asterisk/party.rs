@@ -9,16 +9,16 @@ pub fn named(text: &str) -> DeviceRef {
     number(text).map_or(DeviceRef::NotKnown, DeviceRef::device)
 }
 
-/// How the party of `channel` sees `far`. An outside number is shown as it was dialled: the provider may have got other
-/// digits, and the caller need not know where a colleague's calls are forwarded.
-pub fn name_of(channel: &Channel, far: &Channel) -> DeviceRef {
-    let dialled_as = far.dial.as_ref().and_then(|dial| dial.dialled_as.as_deref());
-    if let Some(line_number) = far.dial.as_ref().and_then(|dial| dial.line_number.as_deref()) {
+/// How the party of `channel` sees `remote`. An outside number is shown as it was dialled: the provider may have got
+/// other digits, and the caller need not know where a colleague's calls are forwarded.
+pub fn name_of(channel: &Channel, remote: &Channel) -> DeviceRef {
+    let dialled_as = remote.dial.as_ref().and_then(|dial| dial.dialled_as.as_deref());
+    if let Some(line_number) = remote.dial.as_ref().and_then(|dial| dial.line_number.as_deref()) {
         return named(dialled_as.unwrap_or(line_number));
     }
-    match (far.presentation, dialled_as) {
+    match (remote.presentation, dialled_as) {
         (Presentation::Allowed, _) => {
-            named(number(far.alias.as_deref().unwrap_or(&far.number)).or(dialled_as).unwrap_or_default())
+            named(number(remote.alias.as_deref().unwrap_or(&remote.number)).or(dialled_as).unwrap_or_default())
         }
         (_, Some(dialled)) if channel.dialled.as_deref() == Some(dialled) => named(dialled),
         (Presentation::Withheld, _) => DeviceRef::Restricted,

@@ -109,10 +109,10 @@ impl Report<'_> {
     /// Reports that this device has joined two of its calls. It has left both (transfer), or is in one with
     /// the parties of both (conference). Returns the call that has become a conference.
     fn joined_by_device(&mut self, gone: &[(&String, &Leg)], after: &Legs) -> Option<String> {
-        let far = |leg: &Leg| leg.far.iter().find_map(|far| self.channels.get(far));
+        let remote = |leg: &Leg| leg.far.iter().find_map(|remote| self.channels.get(remote));
         if let [(first, one), (second, other)] = gone {
             let is_joined =
-                far(one).zip(far(other)).is_some_and(|(one, other)| self.channels.are_connected(one, other));
+                remote(one).zip(remote(other)).is_some_and(|(one, other)| self.channels.are_connected(one, other));
             if is_joined {
                 let one_held = one.call.local == LocalState::Hold;
                 let ((held, old), (active, new)) =
@@ -133,8 +133,9 @@ impl Report<'_> {
             }
         }
         for (id, leg) in gone {
-            let joined =
-                after.iter().find(|(_, now)| now.far.len() > 1 && leg.far.iter().any(|far| now.far.contains(far)));
+            let joined = after
+                .iter()
+                .find(|(_, now)| now.far.len() > 1 && leg.far.iter().any(|remote| now.far.contains(remote)));
             let Some((into, now)) = joined else { continue };
             let parties = std::iter::once(self.device).chain(now.call.parties.keys().map(String::as_str));
             self.report(EventBody::Conferenced {
@@ -155,12 +156,13 @@ impl Report<'_> {
     fn ended(&mut self, id: &str, leg: &Leg, ending: Ending) {
         let connection = self.own(id);
         let is_answered = matches!(leg.call.local, LocalState::Connected | LocalState::Hold);
-        let far = leg.far.iter().find_map(|far| self.channels.get(far));
+        let remote = leg.far.iter().find_map(|remote| self.channels.get(remote));
         let rings_elsewhere = || {
-            let far = far.filter(|_| leg.call.local == LocalState::Alerting && ending.cause != ANSWERED_ELSEWHERE)?;
+            let remote =
+                remote.filter(|_| leg.call.local == LocalState::Alerting && ending.cause != ANSWERED_ELSEWHERE)?;
             let is_next = |other: &&Channel| other.moved_at >= ending.at && !other.is_called_line();
             self.channels
-                .ringing_for(far)
+                .ringing_for(remote)
                 .into_iter()
                 .find(is_next)
                 .and_then(|next| number(&next.number))

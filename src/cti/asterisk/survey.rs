@@ -30,7 +30,7 @@ pub struct Survey {
     until: Option<Moment>,
     waiting: Vec<Arc<str>>,
     /// The phone of the open question.
-    asked: Option<Arc<str>>,
+    pending: Option<Arc<str>>,
     /// The phones of this round.
     listed: BTreeSet<Arc<str>>,
 }
@@ -44,7 +44,7 @@ impl Survey {
     /// Called for everything that Asterisk sends. Begins a round if it is due.
     pub fn begin_if_due(&mut self, now: Moment) -> Option<Output> {
         self.due.filter(|due| *due <= now)?;
-        (self.due, self.asked) = (None, None);
+        (self.due, self.pending) = (None, None);
         Some(self.ask(Action::new("PJSIPShowEndpoints"), now))
     }
 
@@ -86,13 +86,13 @@ impl Survey {
             (self.is_pending, self.due) = (false, Some(now.after_ms(AGAIN_AFTER_MS)));
         }
         let phone = self.waiting.pop()?;
-        self.asked = Some(phone.clone());
+        self.pending = Some(phone.clone());
         Some(self.ask(setting(&phone, "callerid"), now))
     }
 
     /// The phone that an answer is about.
-    pub fn asked(&self) -> Option<&str> {
-        self.asked.as_deref()
+    pub fn pending(&self) -> Option<&str> {
+        self.pending.as_deref()
     }
 }
 

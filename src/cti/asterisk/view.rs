@@ -127,8 +127,8 @@ impl<'a> Viewer<'a> {
         leg
     }
 
-    /// The other parties of a call. Their channels are added to `far`.
-    fn parties(&mut self, device_channel: &'a Channel, far: &mut Vec<ChannelId>) -> Vec<(DeviceRef, LocalState)> {
+    /// The other parties of a call. Their channels are added to `remote`.
+    fn parties(&mut self, device_channel: &'a Channel, remote: &mut Vec<ChannelId>) -> Vec<(DeviceRef, LocalState)> {
         let ends = self.channels.reach(device_channel).ends;
         let is_alone = ends.len() == 1;
         let mut parties = Vec::new();
@@ -141,13 +141,13 @@ impl<'a> Viewer<'a> {
                     None
                 }
                 End::Party(other) => {
-                    far.push(other.id.clone());
+                    remote.push(other.id.clone());
                     self.wait_for(other.presentation);
                     let state = if self.channels.is_holding(other) { LocalState::Hold } else { LocalState::Connected };
                     Some((name_of(device_channel, other), state))
                 }
                 End::DialPlan(channel) => {
-                    far.extend(self.channels.ringing_for(channel).iter().map(|ringing| ringing.id.clone()));
+                    remote.extend(self.channels.ringing_for(channel).iter().map(|ringing| ringing.id.clone()));
                     self.in_dial_plan(device_channel, channel)
                         .filter(|(name, _)| is_alone || name.as_device().is_some())
                 }

@@ -153,10 +153,10 @@ mod tests {
     fn a_call_that_is_refused_in_every_form_is_asked_for_once_in_each() {
         let mut parameters = Parameters::default();
         parameters.first(Ticket(1), make_call(Some("33"), Some("doNotPrompt")));
-        let mut asked = Vec::new();
+        let mut requested = Vec::new();
         while let Some(service) = parameters.again(Ticket(1), &refused()) {
-            asked.push(service);
+            requested.push(service);
         }
-        assert_eq!(asked, [make_call(None, Some("doNotPrompt")), make_call(None, None)]);
+        assert_eq!(requested, [make_call(None, Some("doNotPrompt")), make_call(None, None)]);
     }
 }

@@ -212,8 +212,8 @@ impl DmccDriver {
             Register::NotAsked => {
                 (RequestKind::Register, messages::system_register(self.connection.namespace(), self.switch_name()))
             }
-            asked => {
-                let register = if let Register::Granted(id) = asked { Some(id.as_str()) } else { None };
+            requested => {
+                let register = if let Register::Granted(id) = requested { Some(id.as_str()) } else { None };
                 let message = messages::switch_question(self.connection.namespace(), register, self.switch_name());
                 (RequestKind::Status, message)
             }

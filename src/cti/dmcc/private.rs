@@ -59,13 +59,13 @@ fn failure(exception: Element<'_, '_>) -> Option<Failure> {
 
 fn switches(data: Element<'_, '_>, switch: &str) -> Option<Private> {
     let listed = data.children().filter(|one| one.child("tlinkStatus").is_some());
-    let (own, others): (Vec<_>, Vec<_>) = listed.partition(|one| {
+    let (local, others): (Vec<_>, Vec<_>) = listed.partition(|one| {
         let name = text(*one, "switchName");
         name.is_empty() || name.eq_ignore_ascii_case(switch)
     });
-    if own.is_empty() {
+    if local.is_empty() {
         return (!others.is_empty()).then_some(Private::OtherSwitches);
     }
     let is_down = |one: &Element<'_, '_>| matches!(&*text(*one, "tlinkStatus"), "tlinkDown" | "tlinkUnavailable");
-    Some(Private::OwnSwitch { is_up: !own.iter().all(is_down), is_alone: others.is_empty() })
+    Some(Private::OwnSwitch { is_up: !local.iter().all(is_down), is_alone: others.is_empty() })
 }

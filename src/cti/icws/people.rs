@@ -181,8 +181,8 @@ impl IcwsDriver {
 
     /// Reports each person whose status differs from their last report.
     pub(super) fn report_all(&mut self, outputs: &mut Vec<Output>) {
-        let known: Vec<String> = self.people.statuses.keys().cloned().collect();
-        known.iter().for_each(|user| self.report_status(user, outputs));
+        let status_ids: Vec<String> = self.people.statuses.keys().cloned().collect();
+        status_ids.iter().for_each(|user| self.report_status(user, outputs));
     }
 
     fn report_status(&mut self, user: &str, outputs: &mut Vec<Output>) {

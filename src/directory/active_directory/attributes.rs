@@ -59,9 +59,9 @@ impl Attributes {
             if line.is_empty() || line.starts_with('#') {
                 continue;
             }
-            let mut refuse = |allowed: String, remedy: String| {
+            let mut refuse = |allowed: String, hint: String| {
                 let problem = Problem::fault("attribute_line", "").at(Some(at + 1)).value(line);
-                faults.push(problem.allowed(allowed).remedy(remedy));
+                faults.push(problem.allowed(allowed).remedy(hint));
             };
             let Some((name, attributes)) = line.split_once('=') else {
                 let allowed = "a line has the form FIELD = ATTRIBUTE, or begins with #".to_owned();
@@ -70,8 +70,11 @@ impl Attributes {
             };
             let is_it = |(names, _): &(&[&str], &str)| names.iter().any(|one| one.eq_ignore_ascii_case(name.trim()));
             let Some(field) = FIELDS.iter().position(is_it) else {
-                let known: Vec<&str> = FIELDS.iter().map(|(names, _)| names[0]).collect();
-                refuse(format!("there is no field {:?}", name.trim()), format!("write one of {}", known.join(", ")));
+                let field_names: Vec<&str> = FIELDS.iter().map(|(names, _)| names[0]).collect();
+                refuse(
+                    format!("there is no field {:?}", name.trim()),
+                    format!("write one of {}", field_names.join(", ")),
+                );
                 continue;
             };
             let attributes: Vec<String> = attributes.split(',').map(|one| one.trim().to_owned()).collect();
@@ -123,9 +126,9 @@ fn is_attribute(name: &str) -> bool {
 
 fn read(path: &Path) -> Result<(Vec<u8>, Attributes), Vec<Problem>> {
     let name = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
-    let whole = |allowed: String, remedy: &str| {
+    let whole = |allowed: String, hint: &str| {
         let problem = Problem::fault("attribute_file", "active_directory.attribute_file");
-        vec![problem.value(path.display().to_string()).allowed(allowed).remedy(remedy)]
+        vec![problem.value(path.display().to_string()).allowed(allowed).remedy(hint)]
     };
     let bytes = match std::fs::metadata(path).and_then(|data| Ok((data.len(), std::fs::read(path)?))) {
         Ok((length, _)) if length > FILE_BYTES_MAX => {

@@ -300,16 +300,16 @@ impl<C: Controller> Reader<C> {
         self.settings.base.clone().unwrap_or_else(|| state.root.clone())
     }
 
-    fn own_filter(&self) -> String {
+    fn custom_filter(&self) -> String {
         self.settings.filter.as_deref().map(standard_form).unwrap_or_default()
     }
 
     /// The filter for the accounts that are meant to control a phone and also fit `more`. `None`: no account is.
     fn wanted(&self, more: &str) -> Option<String> {
-        let own = self.own_filter();
+        let custom = self.custom_filter();
         match self.mapping.has_lync {
-            true => Some(format!("(&{PERSONS}{CONTROLLED}{own}{more})")),
-            false => self.mapping.phone_attribute().map(|phone| format!("(&{PEOPLE}({phone}=*){own}{more})")),
+            true => Some(format!("(&{PERSONS}{CONTROLLED}{custom}{more})")),
+            false => self.mapping.phone_attribute().map(|phone| format!("(&{PEOPLE}({phone}=*){custom}{more})")),
         }
     }
 

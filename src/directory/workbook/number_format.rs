@@ -15,17 +15,17 @@ pub fn shown_number(value: f64, format: &str) -> String {
 }
 
 /// The same for a cell of LibreOffice, which stores the text that it shows.
-pub(super) fn number_shown_as(value: f64, shown: &str) -> String {
+pub(super) fn number_shown_as(value: f64, displayed: &str) -> String {
     let plain = plain_number(value);
     let is_digit = |c: char| c.is_ascii_digit();
-    let Some((first, last)) = shown.find(is_digit).zip(shown.rfind(is_digit)) else { return plain };
-    let middle = &shown[first..=last];
+    let Some((first, last)) = displayed.find(is_digit).zip(displayed.rfind(is_digit)) else { return plain };
+    let middle = &displayed[first..=last];
     let digits: String = middle.chars().filter(|c| is_digit(*c)).collect();
     let has_decimals = middle.rsplit_once(['.', ',']).is_some_and(|(whole, part)| {
         part.bytes().all(|digit| digit == b'0') && whole.replace(|c: char| !is_digit(c), "").ends_with(&plain)
     });
     match is_whole(value) && digits.ends_with(&plain) && !has_decimals && !middle.contains(char::is_alphabetic) {
-        true => framed(&shown[..first], &digits, &shown[last + 1..]),
+        true => framed(&displayed[..first], &digits, &displayed[last + 1..]),
         false => plain,
     }
 }

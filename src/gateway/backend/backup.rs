@@ -57,8 +57,8 @@ async fn if_they_fit(
             written += usize::from(is_saved);
         }
         size.too_large(written, 0, voters.as_deref()).map_or(Ok(saved), |problem| {
-            let remedy = "raise the memory limit of each node and of the witness";
-            Err(NotDone::Refused(format!("nothing was restored: {}; {remedy}", problem.allowed)))
+            let hint = "raise the memory limit of each node and of the witness";
+            Err(NotDone::Refused(format!("nothing was restored: {}; {hint}", problem.allowed)))
         })
     });
     checking.await.map_err(interrupted)?

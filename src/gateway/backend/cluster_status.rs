@@ -129,8 +129,8 @@ fn against_switchover(nodes: &[SeenNode]) -> Vec<String> {
         match service(node) {
             None => reasons.push(format!("{} does not answer", node.name)),
             Some(service) => {
-                let own = service.not_ready.iter().map(|error| format!("{}: {error}", node.name));
-                reasons.extend(own);
+                let local = service.not_ready.iter().map(|error| format!("{}: {error}", node.name));
+                reasons.extend(local);
                 if service.links > 0 && service.links_up == 0 && !service.is_starting {
                     reasons.push(format!("{} has no CTI link that is up", node.name));
                 }
@@ -146,8 +146,8 @@ fn against_switchover(nodes: &[SeenNode]) -> Vec<String> {
 fn against_upgrade(nodes: &[SeenNode], alerts: &[TroubleView], spare_failures: usize) -> Vec<String> {
     let mut reasons = against_switchover(nodes);
     for node in nodes {
-        let own = node.says.iter().flat_map(|says| &says.troubles);
-        reasons.extend(own.map(|alert| format!("{}: {}", node.name, alert.says)));
+        let local = node.says.iter().flat_map(|status| &status.troubles);
+        reasons.extend(local.map(|alert| format!("{}: {}", node.name, alert.says)));
     }
     reasons.extend(alerts.iter().map(|alert| alert.says.clone()));
     for node in nodes.iter().filter(|node| node.role != "data" && node.says.is_none()) {
@@ -163,15 +163,15 @@ fn against_upgrade(nodes: &[SeenNode], alerts: &[TroubleView], spare_failures: u
 
 /// Whether a successor's CTI links suffice. A node with a trunk and no link that is up has only calls to lose, so its
 /// successor needs no link.
-fn links_suffice(cluster: &ClusterView, own: &str, successor: &ServiceView) -> bool {
-    let own = cluster.nodes.iter().find(|node| node.name == own).and_then(service);
-    successor.links_up > 0 || own.is_some_and(|own| own.trunk.is_some() && own.links_up == 0)
+fn links_suffice(cluster: &ClusterView, local: &str, successor: &ServiceView) -> bool {
+    let local = cluster.nodes.iter().find(|node| node.name == local).and_then(service);
+    successor.links_up > 0 || local.is_some_and(|local| local.trunk.is_some() && local.links_up == 0)
 }
 
 /// The node that can take this one's trunk calls. It may be unable to take users.
 pub(super) fn successor_for_calls(cluster: &ClusterView, local_name: &str) -> Option<String> {
     let takes_calls = |node: &&SeenNode| {
-        let may_act = node.says.as_ref().and_then(|says| says.voter.as_ref()).is_some_and(|voter| voter.may_act);
+        let may_act = node.says.as_ref().and_then(|status| status.voter.as_ref()).is_some_and(|voter| voter.may_act);
         let is_leaving = |service: &ServiceView| service.is_draining || service.is_stopping;
         may_act && service(node).is_some_and(|service| service.trunk.is_some() && !is_leaving(service))
     };
@@ -310,9 +310,9 @@ impl NodeBackend {
     pub(super) fn remember_takeover(&self, cluster: &ClusterView) {
         let reported =
             cluster.nodes.iter().filter_map(|node| node.says.as_ref()?.service.as_ref()?.last_takeover.as_ref());
-        let own = self.node.last_takeover.last().map(|last| last.at.0);
+        let local = self.node.last_takeover.last().map(|last| last.at.0);
         if let Some(newest) = reported.max_by_key(|reported| reported.at_ms)
-            && own.is_none_or(|at| newest.at_ms > at)
+            && local.is_none_or(|at| newest.at_ms > at)
         {
             let TakeoverView { at_ms, is_planned, from, to, moved, stayed, gap_ms } = newest.clone();
             let (at, gap) = (Moment(at_ms), Duration::from_millis(gap_ms));
@@ -366,7 +366,7 @@ mod tests {
         assert!(may_have_successor_soon(&without_quorum, "node1", false));
         assert!(!may_have_successor_soon(&seen(node(2, "data", None, &[])), "node1", false), "it is gone");
         let mut starting = seen(node(2, "data", Some(0), &["starting"]));
-        let service = starting.nodes[1].says.as_mut().and_then(|says| says.service.as_mut()).unwrap();
+        let service = starting.nodes[1].says.as_mut().and_then(|status| status.service.as_mut()).unwrap();
         (service.is_starting, service.links_up) = (true, 0);
         assert!(may_have_successor_soon(&starting, "node1", false));
         assert_eq!(
@@ -374,12 +374,12 @@ mod tests {
             "no other node can take the users: node2 is not ready: starting"
         );
         let mut draining = seen(node(2, "data", Some(0), &["it is draining"]));
-        let service = draining.nodes[1].says.as_mut().and_then(|says| says.service.as_mut()).unwrap();
+        let service = draining.nodes[1].says.as_mut().and_then(|status| status.service.as_mut()).unwrap();
         service.is_draining = true;
         assert!(!may_have_successor_soon(&draining, "node1", false), "an operator has drained it");
         assert!(may_have_successor_soon(&draining, "node1", true), "it takes users again when this one is stopped");
         assert!(successor(&draining, "node1").unwrap_err().to_string().contains("`lyncpin ctl undrain` at node2"));
-        let service = draining.nodes[1].says.as_mut().and_then(|says| says.service.as_mut()).unwrap();
+        let service = draining.nodes[1].says.as_mut().and_then(|status| status.service.as_mut()).unwrap();
         service.is_stopping = true;
         assert!(!may_have_successor_soon(&draining, "node1", true), "both are being stopped");
     }
@@ -389,7 +389,7 @@ mod tests {
         let mut nodes = [node(1, "data", Some(0), &[]), node(2, "data", Some(0), &["it is draining"])];
         assert_eq!(drained(&nodes), None, "it is not ready for another reason");
         let is = |node: &mut SeenNode, change: fn(&mut ServiceView)| {
-            change(node.says.as_mut().and_then(|says| says.service.as_mut()).unwrap());
+            change(node.says.as_mut().and_then(|status| status.service.as_mut()).unwrap());
         };
         is(&mut nodes[1], |service| service.is_draining = true);
         let text = drained(&nodes).map(|drained| drained.to_string());
@@ -416,7 +416,7 @@ mod tests {
         let mut nodes = [node(1, "data", Some(0), &[]), node(2, "data", Some(0), &[])];
         for at in 0..2 {
             assert_eq!(against_upgrade(&nodes, &[], 0).len(), 1);
-            nodes[at].says.as_mut().and_then(|says| says.service.as_mut()).unwrap().may_serve_alone = true;
+            nodes[at].says.as_mut().and_then(|status| status.service.as_mut()).unwrap().may_serve_alone = true;
         }
         assert_eq!(against_upgrade(&nodes, &[], 0), [""; 0]);
     }
@@ -424,7 +424,7 @@ mod tests {
     #[test]
     fn troubles_and_differing_user_lists_forbid_an_upgrade() {
         let mut nodes = [node(1, "data", Some(0), &[]), node(2, "data", Some(0), &[])];
-        let alert = |says: &str| TroubleView { what: String::new(), says: says.into(), remedy: String::new() };
+        let alert = |message: &str| TroubleView { what: String::new(), says: message.into(), remedy: String::new() };
         nodes[1].says.as_mut().unwrap().troubles = vec![alert("the users file is rejected")];
         let reasons = against_upgrade(&nodes, &[alert("they differ")], 1);
         assert_eq!(reasons, ["node2: the users file is rejected", "they differ"]);

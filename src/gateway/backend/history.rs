@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 use std::sync::Arc;
 
 use super::peer_requests::{PeerRequest, RequestError, request_all};
-use super::refusals::remedy_of;
+use super::refusals::hint_of;
 use crate::actor::node::Node;
 use crate::admin::{HistoryEntryView, HistoryFiguresView, HistoryView, MissingNodeView, NodePointsView, TroubleView};
 use crate::history::{Entry, Kind, Query, Span, now_ms};
@@ -80,8 +80,8 @@ fn remove_duplicates(entries: &mut Vec<HistoryEntryView>) {
         if entry.kind != Kind::Node {
             return true;
         }
-        let is_known = seen.iter().rev().take(8).any(|(at_ms, node, says)| {
-            *says == entry.says && *node != entry.node && at_ms.abs_diff(entry.at_ms) < DUPLICATE_WINDOW_MS
+        let is_known = seen.iter().rev().take(8).any(|(at_ms, node, message)| {
+            *message == entry.says && *node != entry.node && at_ms.abs_diff(entry.at_ms) < DUPLICATE_WINDOW_MS
         });
         seen.push((entry.at_ms, entry.node.clone(), entry.says.clone()));
         // "started" is about the node itself.
@@ -91,7 +91,7 @@ fn remove_duplicates(entries: &mut Vec<HistoryEntryView>) {
 
 fn entry_view(node: &str, entry: Entry) -> HistoryEntryView {
     let Entry { at_ms, kind, is_problem, user, by, device, number, name, says, reason } = entry;
-    let remedy = if kind == Kind::Refusal { remedy_of(&reason).to_owned() } else { String::new() };
+    let remedy = if kind == Kind::Refusal { hint_of(&reason).to_owned() } else { String::new() };
     HistoryEntryView {
         at_ms,
         node: node.to_owned(),
@@ -138,7 +138,7 @@ mod tests {
 
     #[test]
     fn the_parts_of_all_nodes_are_one_list_and_a_missing_one_is_named() {
-        let entry = |at_ms: u64, kind: Kind, says: &str| Entry { at_ms, ..Entry::new(kind, says) };
+        let entry = |at_ms: u64, kind: Kind, message: &str| Entry { at_ms, ..Entry::new(kind, message) };
         let one = vec![entry(9_000, Kind::Node, "node3 does not answer"), entry(5_000, Kind::Call, "called")];
         let other = vec![entry(8_000, Kind::Node, "node3 does not answer"), entry(6_000, Kind::Call, "called")];
         let silent = || ("node4".to_owned(), Err(RequestError::Failed("it does not answer".into())));

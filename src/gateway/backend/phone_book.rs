@@ -82,8 +82,8 @@ fn user_key(sip: &str) -> Option<String> {
     address_of_record(sip).map(|(user, host)| format!("{user}@{host}").to_lowercase())
 }
 
-fn presence_view(shown: &LyncPresence) -> Option<ShownPresenceView> {
-    let availability = match class_of(shown.availability) {
+fn presence_view(displayed: &LyncPresence) -> Option<ShownPresenceView> {
+    let availability = match class_of(displayed.availability) {
         3_000 => Availability::Available,
         6_000 => Availability::Busy,
         9_000 => Availability::DoNotDisturb,
@@ -92,7 +92,7 @@ fn presence_view(shown: &LyncPresence) -> Option<ShownPresenceView> {
         18_000 => Availability::Offline,
         _ => return None,
     };
-    Some(ShownPresenceView { availability, text: shown.text.clone() })
+    Some(ShownPresenceView { availability, text: displayed.text.clone() })
 }
 
 fn view(contact: Contact, state: PhoneState, presence: Option<ShownPresenceView>) -> DirectoryEntryView {
@@ -146,12 +146,12 @@ impl NodeBackend {
             None => book.find(search, limit),
         };
         let presences = self.phones.presences.all(&self.node.records);
-        let shown = |contact: Contact| {
+        let displayed = |contact: Contact| {
             let presence = user_key(&contact.sip).and_then(|user| presence_view(presences.get(user.as_str())?));
             let state = state(&contact);
             view(contact, state, presence)
         };
-        (found.into_iter().map(shown).collect(), total)
+        (found.into_iter().map(displayed).collect(), total)
     }
 }
 
@@ -161,14 +161,14 @@ mod tests {
 
     #[test]
     fn a_presence_has_an_availability_and_a_text() {
-        let shown = |availability: u32, text: &str| {
-            let shown = LyncPresence { availability, text: text.to_owned(), ..LyncPresence::default() };
-            presence_view(&shown).map(|view| (view.availability, view.text))
+        let displayed = |availability: u32, text: &str| {
+            let displayed = LyncPresence { availability, text: text.to_owned(), ..LyncPresence::default() };
+            presence_view(&displayed).map(|view| (view.availability, view.text))
         };
         // Lync shows 7500 instead of 6500 while the computer is idle.
-        assert_eq!(shown(7_500, ""), Some((Availability::Busy, String::new())));
-        assert_eq!(shown(15_500, "At Lunch"), Some((Availability::Away, "At Lunch".to_owned())));
-        assert_eq!(shown(0, ""), None);
+        assert_eq!(displayed(7_500, ""), Some((Availability::Busy, String::new())));
+        assert_eq!(displayed(15_500, "At Lunch"), Some((Availability::Away, "At Lunch".to_owned())));
+        assert_eq!(displayed(0, ""), None);
     }
 
     #[test]

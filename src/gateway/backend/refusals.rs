@@ -21,7 +21,7 @@ const NO_SIGN_IN: &str = "the request is no sign-in for remote call control. If 
     the static route is too wide: give it a -MatchUri that only the gateway uses (LYNC.md). Otherwise look at the \
     client's product and version";
 
-pub(super) fn remedy_of(reason: &str) -> &'static str {
+pub(super) fn hint_of(reason: &str) -> &'static str {
     let refusal = Refusal::ALL.into_iter().find(|refusal| refusal.name() == reason);
     refusal.map_or(NO_SIGN_IN, Refusal::remedy)
 }

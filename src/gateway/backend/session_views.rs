@@ -31,8 +31,8 @@ impl NodeBackend {
         let total = found.len();
         found.sort();
         // A session that has ended meanwhile is left out.
-        let shown = found.iter().take(max).filter_map(|(_, _, key)| records.load::<Session>(key).ok().flatten());
-        (shown.map(|loaded| self.session_view(&loaded, &book)).collect(), total)
+        let displayed = found.iter().take(max).filter_map(|(_, _, key)| records.load::<Session>(key).ok().flatten());
+        (displayed.map(|loaded| self.session_view(&loaded, &book)).collect(), total)
     }
 
     pub(super) fn listed_session(&self, id: &str) -> Option<SessionView> {
@@ -75,7 +75,7 @@ impl NodeBackend {
 }
 
 fn call_view(session: &Session, id: &str, call: &Call, book: &PhoneBook) -> CallView {
-    let shown = |party: &str| match party.strip_prefix("tel:") {
+    let displayed = |party: &str| match party.strip_prefix("tel:") {
         Some(_) => masked_head(party).split_off("tel:".len()),
         None => masked(party),
     };
@@ -84,7 +84,7 @@ fn call_view(session: &Session, id: &str, call: &Call, book: &PhoneBook) -> Call
     let parties = || call.parties.keys().map(String::as_str).chain(called);
     CallView {
         state: format!("{:?}", call.local).to_lowercase(),
-        with: parties().map(shown).collect(),
+        with: parties().map(displayed).collect(),
         names: parties().map(|party| book.name_of(party).unwrap_or_default().to_owned()).collect(),
         since_ms: session.calls_began.get(id).map(|at| at.0),
     }

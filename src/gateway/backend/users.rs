@@ -84,8 +84,8 @@ impl NodeBackend {
     ) -> (Vec<ListedUserView>, usize) {
         let (names, like) = (Search::new(like), like.to_lowercase());
         let (mut found, mut total) = (Vec::new(), 0);
-        let is_asked = |entry: &ListedEntry| source.is_none_or(|source| source == entry.source);
-        for entry in self.users.entries().filter(|entry| is_asked(entry) && is_like(&entry.user, &like, &names)) {
+        let is_requested = |entry: &ListedEntry| source.is_none_or(|source| source == entry.source);
+        for entry in self.users.entries().filter(|entry| is_requested(entry) && is_like(&entry.user, &like, &names)) {
             total += 1;
             found.push(entry);
             // Of many, only the first are kept.

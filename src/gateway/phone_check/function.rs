@@ -53,9 +53,9 @@ pub async fn functions(link: &mut Conversation, phone: &str, offered: Option<&Fe
     let is_out =
         |event: &Event| (event.xref == xref && matches!(event.body, EventBody::OutOfService { .. })).then_some(());
     if link.event(OUT_OF_SERVICE_TIMEOUT, is_out).await.is_some() {
-        let remedy = "connect the phone and check that it is registered. At Cisco CUCM, check that a phone of the \
+        let hint = "connect the phone and check that it is registered. At Cisco CUCM, check that a phone of the \
                       link's user has this number";
-        let problem = Some(Trouble::new("the phone is out of service", remedy));
+        let problem = Some(Trouble::new("the phone is out of service", hint));
         functions.push(FunctionView { name: "ring".to_owned(), works: Works::No, is_needed: false, trouble: problem });
     }
     functions.extend(CALLS.iter().map(|(name, services, is_needed)| {

@@ -146,11 +146,13 @@ impl Queue {
     }
 
     fn news(&mut self, id: &str, pbx: &SharedPbx, interactions: &Interactions) -> Option<Value> {
-        let is_asked = |name: &String| self.names.iter().any(|requested| requested.eq_ignore_ascii_case(name));
+        let is_requested = |name: &String| self.names.iter().any(|requested| requested.eq_ignore_ascii_case(name));
         let now: BTreeMap<String, Listed> = interactions
             .of(pbx, &self.user)
             .into_iter()
-            .map(|one| (one.id, (one.parent, one.attributes.into_iter().filter(|(name, _)| is_asked(name)).collect())))
+            .map(|one| {
+                (one.id, (one.parent, one.attributes.into_iter().filter(|(name, _)| is_requested(name)).collect()))
+            })
             .collect();
         let is_first = self.sent.is_none();
         let sent = self.sent.replace(now.clone()).unwrap_or_default();

@@ -154,12 +154,12 @@ impl Model {
     ) -> Result<At, Failure> {
         let mut call = self.new_call(DeviceRef::device(&**from), DeviceRef::device(to), cause)?;
         call.correlator = correlator;
-        let own = Connection { party: Party::device(from.clone()), state: LocalState::Initiated, alert: 0 };
-        call.connections.push(own);
-        emitted.emit(&call, |own| EventBody::ServiceInitiated {
+        let local_side = Connection { party: Party::device(from.clone()), state: LocalState::Initiated, alert: 0 };
+        call.connections.push(local_side);
+        emitted.emit(&call, |local_side| EventBody::ServiceInitiated {
             connection: call.connection_id(from),
             device: DeviceRef::device(&**from),
-            local: Some(own.state),
+            local: Some(local_side.state),
             cause: initiated_by.to_owned(),
         });
         let at = At { call: call.id, name: from.clone() };

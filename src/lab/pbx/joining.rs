@@ -95,7 +95,7 @@ impl Model {
 
     /// Checks that two calls may be joined: they share only the joining device, and all others are in a state
     /// to talk.
-    fn may_join(&self, held: &At, active: &At, far: &[LocalState]) -> Result<(), Failure> {
+    fn may_join(&self, held: &At, active: &At, remote: &[LocalState]) -> Result<(), Failure> {
         let (first, second) = (self.call(held.call), self.call(active.call));
         if first.others(&held.name).any(|c| second.find(&c.party.name).is_some()) {
             return Err(operation("requestIncompatibleWithConnection"));
@@ -104,7 +104,7 @@ impl Model {
         if !first.others(&held.name).all(talks) {
             return Err(state("invalidHeldConnectionState"));
         }
-        if !second.others(&active.name).all(|c| far.contains(&c.state)) {
+        if !second.others(&active.name).all(|c| remote.contains(&c.state)) {
             return Err(state("invalidActiveConnectionState"));
         }
         self.room_for_parties(first.connections.len() + second.connections.len() - 2)
@@ -114,7 +114,7 @@ impl Model {
     /// the moved connections, and the active call's first far party.
     fn join(&mut self, held: &At, active: &At) -> (Call, Vec<Connection>, DeviceRef) {
         let from = self.call(held.call).clone();
-        let far = self.call(active.call).others(&active.name).next().map(|c| c.party.shown()).unwrap_or_default();
+        let remote = self.call(active.call).others(&active.name).next().map(|c| c.party.shown()).unwrap_or_default();
         let moved: Vec<Connection> = from.others(&held.name).cloned().collect();
         self.forget(held.call);
         let call = self.call_mut(active.call);
@@ -122,7 +122,7 @@ impl Model {
         for connection in moved.iter().filter(|c| c.is_at_device()) {
             self.attach(&connection.party.name, active.call);
         }
-        (from, moved, far)
+        (from, moved, remote)
     }
 
     /// Moves the far party to a new call that rings the destination (ECMA-269, Single Step Transfer Call).
@@ -136,17 +136,17 @@ impl Model {
         self.require_device(at)?;
         self.require(at, LocalState::Connected, "invalidActiveConnectionState")?;
         let call = self.call(at.call);
-        let [far] = call.others(&at.name).collect::<Vec<_>>()[..] else {
+        let [remote] = call.others(&at.name).collect::<Vec<_>>()[..] else {
             return Err(operation("requestIncompatibleWithConnection"));
         };
-        if !matches!(far.state, LocalState::Connected | LocalState::Hold) {
+        if !matches!(remote.state, LocalState::Connected | LocalState::Hold) {
             return Err(state("invalidActiveConnectionState"));
         }
         let (to, route) = self.reachable(to, call)?;
-        let far = far.clone();
+        let remote = remote.clone();
         let old = call.clone();
-        let mut new = self.new_call(far.party.shown(), DeviceRef::device(&*to), "newCall")?;
-        new.connections.push(far.clone());
+        let mut new = self.new_call(remote.party.shown(), DeviceRef::device(&*to), "newCall")?;
+        new.connections.push(remote.clone());
         let (id, target) = (new.id, route.target.party());
         let mut rows = new.rows(|_| Some(old.id));
         let transferred = new.connection_id(&target.name);
@@ -157,8 +157,8 @@ impl Model {
         });
         self.forget(old.id);
         self.calls.insert(id, new);
-        if far.is_at_device() {
-            self.attach(&far.party.name, id);
+        if remote.is_at_device() {
+            self.attach(&remote.party.name, id);
         }
         let event = |local: LocalState| EventBody::Transferred {
             primary: old.connection_id(&at.name),

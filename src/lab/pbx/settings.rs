@@ -95,8 +95,8 @@ impl Model {
         let device = self.device_named(device)?;
         let call = |id: &u64| {
             let call = self.call(*id);
-            let own = call.find(&device.name).map_or(LocalState::Null, |own| own.state);
-            let states = [own].into_iter().chain(call.others(&device.name).map(|c| c.state)).collect();
+            let local = call.find(&device.name).map_or(LocalState::Null, |local| local.state);
+            let states = [local].into_iter().chain(call.others(&device.name).map(|c| c.state)).collect();
             CallInSnapshot { connection: call.connection_id(&device.name), states }
         };
         Some(device.calls.iter().map(call).collect())

@@ -21,14 +21,14 @@ impl Model {
         }
         self.set_state(at, LocalState::Connected);
         let call = self.call(at.call);
-        let answering = call.find(&at.name).map(|own| own.party.shown()).unwrap_or_default();
-        output.emit(call, |own| EventBody::Established {
+        let answering = call.find(&at.name).map(|local_side| local_side.party.shown()).unwrap_or_default();
+        output.emit(call, |local_side| EventBody::Established {
             connection: call.connection_id(&at.name),
             answering: answering.clone(),
             calling: call.calling.clone(),
             called: call.called.clone(),
             last_redirection: call.last_redirection.clone(),
-            local: Some(own.state),
+            local: Some(local_side.state),
             cause: call.cause.to_owned(),
         });
         Ok(())

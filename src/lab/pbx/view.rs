@@ -34,9 +34,9 @@ impl DeviceView {
         self.calls.len() == snapshot.len()
             && snapshot.iter().all(|seen| {
                 let Some(call) = self.calls.get(&seen.connection.call) else { return false };
-                let mut far = seen.states.get(1..).unwrap_or_default().to_vec();
+                let mut remote = seen.states.get(1..).unwrap_or_default().to_vec();
                 let known = call.parties.values().flatten().all(|state| {
-                    far.iter().position(|seen| seen == state).map(|index| far.swap_remove(index)).is_some()
+                    remote.iter().position(|seen| seen == state).map(|index| remote.swap_remove(index)).is_some()
                 });
                 known && seen.states.first() == Some(&call.own) && call.parties.len() < seen.states.len()
             })
@@ -124,14 +124,14 @@ impl DeviceView {
         let Some(own) = local.filter(|local| *local != LocalState::Null) else { return };
         let mine = rows.iter().filter_map(|row| row.new.as_ref()).find(|new| new.device == self.device);
         let Some(mine) = mine else { return };
-        let far = rows.iter().filter(|row| !matches!(row.endpoint, Some(DeviceRef::Restricted)));
-        let far = far.filter_map(|row| {
+        let remote = rows.iter().filter(|row| !matches!(row.endpoint, Some(DeviceRef::Restricted)));
+        let remote = remote.filter_map(|row| {
             let new = row.new.as_ref().filter(|new| new.device != self.device)?;
             let old = row.old.as_ref();
             let known = old.and_then(|old| before.get(&old.call)?.parties.get(&old.device).copied().flatten());
             Some((new.device.clone(), known))
         });
-        let parties = far.collect();
+        let parties = remote.collect();
         self.calls.insert(mine.call.clone(), CallView { own, parties });
     }
 }

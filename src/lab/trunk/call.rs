@@ -153,9 +153,9 @@ impl Call {
     /// RFC 4028 §7.2: the refresher is named by its role in our request, so `uac` is this peer.
     fn learns_timer(&mut self, response: &Message) {
         let timer = response.headers.session_expires().ok().flatten();
-        let own = timer.filter(|(_, refresher)| refresher.as_deref() == Some("uac"));
+        let local_timer = timer.filter(|(_, refresher)| refresher.as_deref() == Some("uac"));
         let in_time = |interval_s: u32| Instant::now() + Duration::from_secs(u64::from(interval_s) / 2);
-        self.refresh = own.map(|(interval_s, _)| (interval_s, in_time(interval_s)));
+        self.refresh = local_timer.map(|(interval_s, _)| (interval_s, in_time(interval_s)));
     }
 
     /// The session interval, if this peer has to refresh the session now.

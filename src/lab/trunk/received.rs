@@ -104,9 +104,9 @@ impl Inside {
         let (method, faults) = (request.method().unwrap_or_default(), &mut self.faults);
         let cseq = request.headers.cseq().map_or(0, |cseq| cseq.number);
         call.flow = flow;
-        let own_tag = call.local.rsplit("tag=").next().unwrap_or_default();
+        let local_tag = call.local.rsplit("tag=").next().unwrap_or_default();
         let to_tag = request.headers.to().ok().and_then(|to| to.tag().map(str::to_owned));
-        if to_tag.as_deref() != Some(own_tag) && !matches!(method, "CANCEL" | "INVITE") {
+        if to_tag.as_deref() != Some(local_tag) && !matches!(method, "CANCEL" | "INVITE") {
             faults.push(format!("{method} has another tag than our dialog"));
         }
         match method {

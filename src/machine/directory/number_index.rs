@@ -152,11 +152,11 @@ fn fits(entry: &AppearanceRef<'_>, key: Key<'_>, within: Bounds<'_>) -> bool {
     let is_there = matches!(key, Key::Line(..)) || entry.system == within.system;
     is_there
         && Tel::parse(entry.line).is_ok_and(|line| {
-            let own = [entry.partition, line.partition.as_deref()].into_iter().flatten();
+            let configured = [entry.partition, line.partition.as_deref()].into_iter().flatten();
             key.fits(&line)
-                && within
-                    .partition
-                    .is_none_or(|requested| own.into_iter().any(|own| own.eq_ignore_ascii_case(requested)))
+                && within.partition.is_none_or(|requested| {
+                    configured.into_iter().any(|configured| configured.eq_ignore_ascii_case(requested))
+                })
         })
 }
 
@@ -225,8 +225,8 @@ mod tests {
                 let device = ["", ";device=5101", ";device=SEP1", ";device=sep2"][device];
                 format!("{ext}{device}{}", ["", ";partition=A", ";partition=b"][partition])
             };
-            let appearance = |(n, (number, ext, device, own, column, partition, system)): (usize, &DrawnFields)| {
-                let line = format!("tel:{}{}", numbers[*number], params(*ext, *own, *partition));
+            let appearance = |(n, (number, ext, device, param, column, partition, system)): (usize, &DrawnFields)| {
+                let line = format!("tel:{}{}", numbers[*number], params(*ext, *param, *partition));
                 let device = ["5101", "SEP1", "SEP2", "5102"][*device];
                 let mut entry = Appearance::new(format!("sip:u{n}@contoso.com"), line, device);
                 entry.partition = [None, Some("a"), Some("B")][*column].map(str::to_owned);

@@ -91,16 +91,19 @@ impl Merging {
 impl Contact {
     fn absorb(&mut self, other: Self) {
         let Person { name, department, title, mail } = other.person;
-        let own = &mut self.person;
-        for (own, other) in
-            [(&mut own.name, name), (&mut own.department, department), (&mut own.title, title), (&mut own.mail, mail)]
-        {
-            if own.is_empty() {
-                *own = other;
+        let current = &mut self.person;
+        for (current, other) in [
+            (&mut current.name, name),
+            (&mut current.department, department),
+            (&mut current.title, title),
+            (&mut current.mail, mail),
+        ] {
+            if current.is_empty() {
+                *current = other;
             }
         }
         for number in other.numbers {
-            let is_new = self.numbers.iter().all(|own| number_key(own) != number_key(&number));
+            let is_new = self.numbers.iter().all(|current| number_key(current) != number_key(&number));
             if is_new && self.numbers.len() < NUMBERS_MAX {
                 self.numbers.push(number);
             }

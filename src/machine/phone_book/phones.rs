@@ -73,8 +73,8 @@ impl NamesOfUsers {
     /// The name that an administrator has entered counts first, then that of the phone system, then that of Active
     /// Directory. A name such as `Phone 5101` counts last.
     pub fn give(&self, source: Source, user: &mut ListedUser) {
-        let known = user_hash(&user.appearance.sip).and_then(|user| self.0.get(&user));
-        let Some(OfPhone { name, is_number }) = known else { return };
+        let existing = user_hash(&user.appearance.sip).and_then(|user| self.0.get(&user));
+        let Some(OfPhone { name, is_number }) = existing else { return };
         if user.person.name.is_empty() || source == Source::ActiveDirectory && !is_number {
             user.person.name.clone_from(name);
         }

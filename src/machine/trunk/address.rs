@@ -175,8 +175,8 @@ pub(super) fn called(user: &str, from: (&str, Side), to: &TrunkPeer, settings: &
             let numbers = settings.rules.numbers(link(from.0, settings));
             // Without a dial plan, only Lync's own rules can complete a local number.
             let phone_context = if has_plan(&numbers) { numbers.phone_context } else { "" };
-            let shown = Numbers { phone_context, ..numbers }.shown(&tel_text(&tel));
-            shown.strip_prefix("tel:")?.trim_end_matches(";phone-context=").to_owned()
+            let displayed = Numbers { phone_context, ..numbers }.shown(&tel_text(&tel));
+            displayed.strip_prefix("tel:")?.trim_end_matches(";phone-context=").to_owned()
         }
         _ => return Some(user.to_owned()),
     };

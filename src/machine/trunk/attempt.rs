@@ -100,8 +100,8 @@ impl Attempt {
             }
             // RFC 4028 §7.3.
             422 => {
-                let (asked_s, _) = invite.headers.session_expires().ok().flatten()?;
-                let min_s = refusal.headers.min_se().ok().flatten().filter(|min_s| *min_s > asked_s)?;
+                let (requested_s, _) = invite.headers.session_expires().ok().flatten()?;
+                let min_s = refusal.headers.min_se().ok().flatten().filter(|min_s| *min_s > requested_s)?;
                 invite.headers.set("Session-Expires", format!("{min_s};refresher=uas"));
                 invite.headers.set("Min-SE", min_s.to_string());
             }
@@ -180,7 +180,7 @@ impl Wanted<'_> {
             message.headers.push("Require", "100rel");
         }
         // The peer refreshes the session, because it may not support UPDATE.
-        message.headers.push("Session-Expires", format!("{};refresher=uas", settings.own_timer().interval_s));
+        message.headers.push("Session-Expires", format!("{};refresher=uas", settings.local_timer().interval_s));
         message.headers.push("Min-SE", settings.rules.min_se_s.to_string());
         if let Some(replaces) = self.replaces {
             message.headers.push("Replaces", replaces);

@@ -130,7 +130,7 @@ impl Setup {
             return Err((488, Some(header::no_encryption())));
         }
         let mut served = Served::new((from, side), flow, invite);
-        let agreed = requested_timer.agree(Some(settings.own_timer()), rules);
+        let agreed = requested_timer.agree(Some(settings.local_timer()), rules);
         served.timer = agreed.map(|agreed| (Timer::new(Some(agreed), settings, now), requested_timer.is_supported));
         Ok(Self {
             origin: Origin::Invite { served: Box::new(served), tag: String::new() },

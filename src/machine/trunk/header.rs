@@ -264,16 +264,16 @@ pub(super) fn sign(message: &mut Message, side: Side, settings: &Settings) {
     }
 }
 
-/// Allow and Supported. `far`: methods and extensions of the other side, in lower case.
-pub(super) fn abilities(message: &mut Message, far_allows: &str, far_supports: &str) {
-    message.headers.push("Allow", allow(far_allows));
-    let far = ["100rel"].iter().chain(&END_TO_END).filter(|extension| has(far_supports, extension));
-    message.headers.push("Supported", far.fold("replaces, timer".to_owned(), |list, one| format!("{list}, {one}")));
+/// Allow and Supported. `remote_*`: methods and extensions of the other side, in lower case.
+pub(super) fn abilities(message: &mut Message, remote_allows: &str, remote_supports: &str) {
+    message.headers.push("Allow", allow(remote_allows));
+    let remote = ["100rel"].iter().chain(&END_TO_END).filter(|extension| has(remote_supports, extension));
+    message.headers.push("Supported", remote.fold("replaces, timer".to_owned(), |list, one| format!("{list}, {one}")));
 }
 
-fn allow(far_allows: &str) -> String {
-    let far = RELAYED_METHODS.iter().filter(|method| has(far_allows, method));
-    far.fold(METHODS.to_owned(), |list, method| format!("{list}, {method}"))
+fn allow(remote_allows: &str) -> String {
+    let remote = RELAYED_METHODS.iter().filter(|method| has(remote_allows, method));
+    remote.fold(METHODS.to_owned(), |list, method| format!("{list}, {method}"))
 }
 
 /// The extensions in Require that the gateway does not understand (RFC 3261 §8.2.2.3).

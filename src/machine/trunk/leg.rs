@@ -95,7 +95,7 @@ pub(super) struct Timer {
 
 impl Timer {
     pub fn new(agreed: Option<Agreed>, settings: &Settings, now: Moment) -> Self {
-        let interval_s = agreed.unwrap_or(settings.own_timer()).interval_s;
+        let interval_s = agreed.unwrap_or(settings.local_timer()).interval_s;
         // As in a request of the peer, `uac` is the peer.
         let is_ours = agreed.is_none_or(|agreed| agreed.refresher == Refresher::Uas);
         let interval_ms = u64::from(interval_s) * 1000;
@@ -208,9 +208,9 @@ impl Leg {
     /// The first route of a request that this dialog has made. The request itself does not show a strict router.
     pub fn first_route_of(&self, request: &Message) -> Option<&str> {
         let route = self.routes.first()?;
-        let is_own = request.headers.call_id() == Ok(self.call_id.as_str())
+        let is_match = request.headers.call_id() == Ok(self.call_id.as_str())
             && request.headers.to().is_ok_and(|to| to.tag().unwrap_or_default() == self.remote_tag);
-        is_own.then_some(route.as_str())
+        is_match.then_some(route.as_str())
     }
 
     /// Whether the gateway has begun the dialog, and made its Call-ID.

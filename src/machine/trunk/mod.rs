@@ -98,7 +98,7 @@ pub struct Settings {
 
 impl Settings {
     /// The session timer that the gateway asks for and offers (RFC 4028).
-    fn own_timer(&self) -> Agreed {
+    fn local_timer(&self) -> Agreed {
         let interval_s = self.trunk.session_expires_s.max(self.rules.min_se_s);
         Agreed { interval_s, refresher: Refresher::Uac }
     }

@@ -67,7 +67,7 @@ impl Step<'_> {
         }
         let clash = self.clash(no, message);
         let Some(leg) = self.leg(no) else { return };
-        let standing = leg.timer.agreed().unwrap_or(settings.own_timer());
+        let standing = leg.timer.agreed().unwrap_or(settings.local_timer());
         let agreed = requested_timer.agree(Some(standing), &settings.rules);
         served.timer = agreed.map(|agreed| (Timer::new(Some(agreed), settings, now), requested_timer.is_supported));
         match clash {
@@ -119,10 +119,10 @@ impl Step<'_> {
         // A transfer connects the parties.
         let is_joining = sent.iter().any(|sent| matches!(sent.kind, RequestKind::Join { .. }));
         // RFC 3261 §14.1: the other dialog has a re-INVITE of the gateway's own.
-        let is_own = |sent: &Sent| {
+        let is_match = |sent: &Sent| {
             Some(sent.leg) == leg.mate && sent.is_invite() && !matches!(sent.kind, RequestKind::Relay { .. })
         };
-        if (is_joining || sent.iter().any(is_own)) && (is_invite || !message.body.is_empty()) {
+        if (is_joining || sent.iter().any(is_match)) && (is_invite || !message.body.is_empty()) {
             return Some(491);
         }
         match leg.offer {
@@ -142,7 +142,7 @@ impl Step<'_> {
     fn relay(&mut self, no: u32, served: Served, message: &Message, rack: Option<String>) {
         let settings = self.at.settings;
         let method = message.method().unwrap_or_default().to_owned();
-        let Some((peer_leg, own)) = self.leg(no).map(|leg| (leg.mate, (leg.allows.clone(), leg.supports.clone())))
+        let Some((peer_leg, local)) = self.leg(no).map(|leg| (leg.mate, (leg.allows.clone(), leg.supports.clone())))
         else {
             return;
         };
@@ -157,7 +157,7 @@ impl Step<'_> {
         }
         let mut forward = peer_leg.request(&method, names, settings);
         if matches!(method.as_str(), "INVITE" | "UPDATE") {
-            header::abilities(&mut forward, &own.0, &own.1);
+            header::abilities(&mut forward, &local.0, &local.1);
             if peer_leg.timer.is_agreed {
                 let refresher = if peer_leg.timer.is_ours { "uac" } else { "uas" };
                 forward.headers.push("Session-Expires", format!("{};refresher={refresher}", peer_leg.timer.interval_s));
@@ -191,16 +191,16 @@ impl Step<'_> {
         if is_awaited && served.method() == "INFO" {
             return self.answer(no, served, 200, None);
         }
-        let Some(own) = leg.described.in_force().filter(|_| is_awaited && served.method() != "PRACK") else {
+        let Some(local) = leg.described.in_force().filter(|_| is_awaited && served.method() != "PRACK") else {
             return self.answer(no, served, 491, None);
         };
-        if Description::of(message).is_some_and(|offer| !offer.has_streams_of(own)) {
+        if Description::of(message).is_some_and(|offer| !offer.has_streams_of(local)) {
             return self.answer(no, served, 488, None);
         }
         let mut response = served.response(200, Some(&leg.local_tag), settings);
         response.headers.push("Contact", LocalAddress::towards(&served.peer, settings).contact());
         header::abilities(&mut response, "update", "");
-        own.inactive().put_into(&mut response);
+        local.inactive().put_into(&mut response);
         leg.described.send(&mut response);
         leg.timer = Timer::new(served.timer.and_then(|(timer, _)| timer.agreed()), settings, now);
         self.answer_with(no, served, response);

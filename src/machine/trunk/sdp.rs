@@ -122,14 +122,14 @@ impl Description {
 
     /// The origin of this description if it follows `last` in a dialog (RFC 3264 §8). `None`: its own one is right.
     fn origin_after<'d>(&'d self, last: &'d Self) -> Option<Origin<'d>> {
-        let (own, before) = (self.origin()?, last.origin()?);
-        if own.session == before.session && own.version > before.version {
+        let (local, before) = (self.origin()?, last.origin()?);
+        if local.session == before.session && local.version > before.version {
             return None;
         }
         let is_content = |line: &&str| !is_origin(line);
         let is_changed = self.lines().filter(is_content).ne(last.lines().filter(is_content));
         let next = Origin { version: before.version.saturating_add(is_changed.into()), ..before };
-        (next != own).then_some(next)
+        (next != local).then_some(next)
     }
 
     fn with_origin(&self, origin: &Origin<'_>) -> Self {
@@ -215,8 +215,8 @@ pub fn remove_keys(message: &mut Message) {
 
 /// Gives the body the origin of the `last` description in its dialog, with the next version if it differs.
 pub fn continue_origin(message: &mut Message, last: &Description) {
-    let Some(own) = Description::of(message) else { return };
-    if let Some(origin) = own.origin_after(last) {
+    let Some(local) = Description::of(message) else { return };
+    if let Some(origin) = local.origin_after(last) {
         edit(message, |description| Some(description.with_origin(&origin)));
     }
 }

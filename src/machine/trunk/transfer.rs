@@ -183,7 +183,7 @@ impl Step<'_> {
 
     /// The answer of the party that stays, `with`, to the offer of the new party.
     pub fn joined(&mut self, by: u32, target: u32, with: u32, message: &Message) {
-        let own = message.headers.cseq().map_or(0, |cseq| cseq.number);
+        let local_cseq = message.headers.cseq().map_or(0, |cseq| cseq.number);
         let status = message.status().unwrap_or_default();
         if let Some(leg) = self.leg(with) {
             leg.offer = Offer::None;
@@ -194,7 +194,7 @@ impl Step<'_> {
         if status >= 300 {
             return self.transfer_failed(by, status);
         }
-        self.acknowledge(with, own, None);
+        self.acknowledge(with, local_cseq, None);
         let Some(owes_ack) = self.up(target).map(|leg| leg.owes_ack) else {
             // It has hung up meanwhile.
             return self.transfer_failed(by, 487);

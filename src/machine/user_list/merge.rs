@@ -111,12 +111,12 @@ pub fn merge(entries: Vec<SourceEntry>) -> Merged {
     Merged { entries: used, conflicts, conflicts_count }
 }
 
-/// Why an entry is not used beside those of the same user that are. `own` is in the order of [`by_line`]. An entry
-/// that another source has, too, counts as repeated.
-fn unused(own: &[SourceEntry], entry: &SourceEntry) -> Option<Unused> {
-    let first = own.first()?;
+/// Why an entry is not used beside those of the same user that are. `user_entries` is in the order of [`by_line`].
+/// An entry that another source has, too, counts as repeated.
+fn unused(user_entries: &[SourceEntry], entry: &SourceEntry) -> Option<Unused> {
+    let first = user_entries.first()?;
     if first.source == entry.source {
-        let last = own.last()?;
+        let last = user_entries.last()?;
         let is_repeated = by_line(last, entry).is_eq() && is_same_spelling(&last.appearance, &entry.appearance);
         return is_repeated.then_some(Unused::Repeated);
     }
@@ -128,8 +128,8 @@ fn unused(own: &[SourceEntry], entry: &SourceEntry) -> Option<Unused> {
             && (one.line == other.line || lines().is_some_and(|(one, other)| one.is_same_line(&other)))
     };
     let same_source = SourceEntry { source: first.source, ..entry.clone() };
-    let is_known = own.iter().take(LINES_COMPARED_MAX).any(is_same)
-        || own.binary_search_by(|one| by_line(one, &same_source)).is_ok_and(|at| is_same(&own[at]));
+    let is_known = user_entries.iter().take(LINES_COMPARED_MAX).any(is_same)
+        || user_entries.binary_search_by(|one| by_line(one, &same_source)).is_ok_and(|at| is_same(&user_entries[at]));
     Some(if is_known { Unused::Repeated } else { Unused::Overruled { by: first.source } })
 }
 

@@ -14,8 +14,8 @@ async fn open(browser: &Browser, rig: &AdminRig) {
 pub async fn people_are_found_as_one_types(browser: &Browser) {
     let rig = AdminRig::open("", None).await;
     open(browser, &rig).await;
-    browser.until_text("#directory-says", "4 people").await;
-    let all = browser.text("#directory").await;
+    browser.until_text("#phone-book-status", "4 people").await;
+    let all = browser.text("#phone-book").await;
     for part in [
         "Alice Ager",
         "alice@contoso.com",
@@ -30,12 +30,12 @@ pub async fn people_are_found_as_one_types(browser: &Browser) {
     }
     is_legible_everywhere(browser, "the phone book").await;
     browser.pictures("directory").await;
-    browser.run("document.getElementById('directory-search').focus()").await;
+    browser.run("document.getElementById('phone-book-search').focus()").await;
     browser.type_in("ager 555-5102").await;
-    browser.until_text("#directory-says", "1 person").await;
-    assert!(browser.text("#directory").await.contains("Bob Ager"));
+    browser.until_text("#phone-book-status", "1 person").await;
+    assert!(browser.text("#phone-book").await.contains("Bob Ager"));
     browser.type_in("9").await;
-    browser.until_text("#directory-says", "No entry matches").await;
+    browser.until_text("#phone-book-status", "No entry matches").await;
     assert_eq!(browser.complaints().await, Vec::<String>::new());
 }
 
@@ -53,7 +53,7 @@ pub async fn a_refused_sign_in_has_the_entry_that_was_meant(browser: &Browser) {
 pub async fn texts_of_people_stay_text(browser: &Browser) {
     let rig = AdminRig::open(r#"<img src=x onerror="window.hit = 1">"#, None).await;
     open(browser, &rig).await;
-    browser.until_text("#directory", "onerror=").await;
+    browser.until_text("#phone-book", "onerror=").await;
     assert_eq!(browser.is("[window.hit ?? null, document.querySelectorAll('img').length]").await, json!([null, 0]));
     browser.complaints().await;
 }

@@ -186,12 +186,12 @@ pub async fn a_long_list_has_a_bounded_number_of_rows(browser: &Browser) {
 
 pub async fn lists_are_sorted_with_the_keyboard(browser: &Browser) {
     let rig = AdminRig::open("", None).await;
-    for (list, column) in [("users", "device"), ("directory", "number")] {
+    for (list, body, column) in [("users", "users", "device"), ("directory", "phone-book", "number")] {
         browser.open("about:blank").await;
         browser.open(&format!("{}#{list}", rig.url())).await;
         // The first person, and the direction.
         let is_shown = |name: &str, sort: &str| {
-            let first = format!("document.querySelector('#{list} th')?.textContent.includes('{name}')");
+            let first = format!("document.querySelector('#{body} th')?.textContent.includes('{name}')");
             format!("{first} && (document.querySelector('#view-{list} [aria-sort]')?.ariaSort ?? '') === '{sort}'")
         };
         browser.until(&is_shown("Alice", "")).await;

@@ -206,17 +206,17 @@ impl Comparison {
     fn rows_to_enter(&mut self, user: &User, entered: &[ListedUser]) -> Vec<usize> {
         let is_entered = |row| entered.iter().take(LINES_COMPARED_MAX).any(|entry| is_same(row, &entry.appearance));
         let is_foreign = |at: &usize| self.states[*at] == RowState::Existing && !is_entered(&self.rows[*at]);
-        let (foreign, own): (Vec<usize>, Vec<usize>) = user.rows.iter().copied().partition(is_foreign);
+        let (foreign, imported): (Vec<usize>, Vec<usize>) = user.rows.iter().copied().partition(is_foreign);
         // Either the other source stays in charge, or an export has listed its overruled entries beside the entered ones.
-        if own.is_empty() == entered.is_empty() {
+        if imported.is_empty() == entered.is_empty() {
             foreign.iter().for_each(|at| self.states[*at] = RowState::Skipped);
-            return own;
+            return imported;
         }
         // One source counts with all lines of a user, so all rows are needed.
         if let Some(source) = user.source.filter(|source| *source != Source::Entered)
             && self.overruling.len() < REPORTED_MAX
         {
-            let (row, source) = (&self.rows[own.first().copied().unwrap_or(user.rows[0])], source.name());
+            let (row, source) = (&self.rows[imported.first().copied().unwrap_or(user.rows[0])], source.name());
             let problem = Problem::warning("overrules", "sip").at(row.line).value(&row.user.appearance.sip);
             let problem = problem.allowed(format!(
                 "this row overrules {source}: the user keeps this phone, even if removed or disabled there"
@@ -278,14 +278,14 @@ fn complete(row: &mut ImportedRow, before: &Appearance) {
 
 /// Whether a row of the same user gives the same right as an entry. Names do not count: they grant nothing.
 fn is_same(row: &ImportedRow, entry: &Appearance) -> bool {
-    let (own, absent) = (&row.user.appearance, row.absent);
+    let (imported, absent) = (&row.user.appearance, row.absent);
     let folded = |text: &Option<String>| text.as_deref().unwrap_or_default().trim().to_lowercase();
-    let lines = || Tel::parse(&own.line).ok().zip(Tel::parse(&entry.line).ok());
-    own.device.eq_ignore_ascii_case(&entry.device)
-        && (absent.licensed || own.licensed == entry.licensed)
-        && (absent.partition || folded(&own.partition) == folded(&entry.partition))
-        && (absent.system || folded(&own.system) == folded(&entry.system))
-        && (own.line == entry.line || lines().is_some_and(|(own, entry)| own.is_same_line(&entry)))
+    let lines = || Tel::parse(&imported.line).ok().zip(Tel::parse(&entry.line).ok());
+    imported.device.eq_ignore_ascii_case(&entry.device)
+        && (absent.licensed || imported.licensed == entry.licensed)
+        && (absent.partition || folded(&imported.partition) == folded(&entry.partition))
+        && (absent.system || folded(&imported.system) == folded(&entry.system))
+        && (imported.line == entry.line || lines().is_some_and(|(imported, entry)| imported.is_same_line(&entry)))
 }
 
 fn skipped(rows: usize) -> Problem {

@@ -144,20 +144,20 @@ impl Channels {
 
     fn on_dial_begin(&mut self, id: &str, block: &Block, now: Moment) {
         self.describe(id, block, now);
-        let (called_id, shown) = (block.get("DestUniqueid"), given(block.get("DestConnectedLineNum")));
+        let (called_id, presented) = (block.get("DestUniqueid"), given(block.get("DestConnectedLineNum")));
         let Some(called) = self.all.get_mut(called_id) else { return };
         let line_number = passed_to_line(block.get("DialString")).filter(|_| called.is_party());
         match &mut called.dial {
             Some(dial) => (dial.state, dial.is_handed_on) = (DialState::Pending, true),
             None => called.dial = Some(Dial::new(line_number, DialState::Pending)),
         }
-        if !shown.is_empty() {
-            called.connected = shown.into();
+        if !presented.is_empty() {
+            called.connected = presented.into();
         }
         called.moved_at = Some(now);
-        let (has_rung, is_own_number) = (called.has_rung, *called.number == *shown);
+        let (has_rung, is_own_number) = (called.has_rung, *called.number == *presented);
         // The phone of a call from the client shows the number that it will call.
-        self.set_dialled(called_id, if is_own_number { "" } else { shown });
+        self.set_dialled(called_id, if is_own_number { "" } else { presented });
         let Some(caller) = self.all.get_mut(id) else { return };
         match &mut caller.route {
             Some(route) if !route.is_over => route.dials(),
@@ -200,12 +200,12 @@ impl Channels {
         }
     }
 
-    /// Keeps the numbers that both phones show at the answer. `shown`: the one at the caller's phone.
-    fn answered(&mut self, caller_id: &str, called_id: &str, shown: &str) {
+    /// Keeps the numbers that both phones show at the answer. `presented`: the one at the caller's phone.
+    fn answered(&mut self, caller_id: &str, called_id: &str, presented: &str) {
         let (Some(caller), Some(called)) = (self.get(caller_id), self.get(called_id)) else { return };
         let dialled_as = self.number_dialled(caller);
         let is_phone = called.is_party() && !called.is_called_line() && called.dialled.is_none();
-        let alias = number(shown).filter(|shown| is_phone && **shown != *caller.number).map(Arc::from);
+        let alias = number(presented).filter(|presented| is_phone && **presented != *caller.number).map(Arc::from);
         let is_withheld = called.dial.as_ref().is_some_and(|dial| dial.presentation == Presentation::Withheld);
         let first = self.first_caller(called).filter(|first| is_phone && first.is_party());
         let first = first.map(|first| (first.id.clone(), called.connected.clone()));

@@ -58,11 +58,11 @@ impl Planner<'_> {
     }
 }
 
-/// Completes a call to the phone of `channel` that takes the place of that channel. `shown`: the other party.
-pub(super) fn second_call(originate: Action, channel: &Channel, shown: &DeviceRef) -> Vec<Step> {
+/// Completes a call to the phone of `channel` that takes the place of that channel. `presented`: the other party.
+pub(super) fn second_call(originate: Action, channel: &Channel, presented: &DeviceRef) -> Vec<Step> {
     let id: ChannelId = replacement_id(&channel.id).into();
     let mut originate = originate.with("Timeout", &STEP_TIMEOUT_MS.to_string()).with("ChannelId", &id);
-    if let Some(number) = shown.as_device() {
+    if let Some(number) = presented.as_device() {
         originate = originate.with("Variable", &format!("CONNECTEDLINE(num,i)={number}"));
     }
     vec![

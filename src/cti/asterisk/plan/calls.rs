@@ -35,7 +35,7 @@ impl<'a> Planner<'a> {
         if !is_plain(number) {
             return Err(Failure::invalid_called_device_id().into());
         }
-        let [own_id, ..] = self.ask(["callerid", "context", "aors"].map(|name| setting(device, name)))?;
+        let [configured_id, ..] = self.ask(["callerid", "context", "aors"].map(|name| setting(device, name)))?;
         let context = self.context(device)?;
         let in_use = self.channels.of_device(device).filter(|channel| channel.stage == Stage::Up).last();
         let mut originate = self
@@ -46,7 +46,7 @@ impl<'a> Planner<'a> {
             .with("Timeout", &PROMPT_MS.to_string())
             .with("ChannelId", &id)
             .with("Variable", &format!("LYNCPIN_DIALLED={number}"));
-        let has_number = caller_id(own_id).1.is_some();
+        let has_number = caller_id(configured_id).1.is_some();
         if self.exists(context, number, None)? {
             // The channel keeps the endpoint's caller ID, and the phone shows the number that it will call.
             originate = originate.with("Variable", &format!("CONNECTEDLINE(num,i)={number}"));
@@ -55,7 +55,8 @@ impl<'a> Planner<'a> {
             }
         } else {
             // The number may exist for this caller alone. Asterisk checks that against this field.
-            originate = originate.with("CallerID", &if has_number { own_id.to_owned() } else { format!("<{device}>") });
+            originate =
+                originate.with("CallerID", &if has_number { configured_id.to_owned() } else { format!("<{device}>") });
         }
         Ok((vec![Step::Send(vec![originate]), Step::Until(Goal::Begun(id.as_str().into()))], id))
     }
@@ -112,7 +113,7 @@ impl<'a> Planner<'a> {
         }
         let reach = self.channels.reach(device_channel);
         let (channel, is_received) = match reach.ends[..] {
-            [End::Party(far)] if !reach.has_room => (far, false),
+            [End::Party(remote)] if !reach.has_room => (remote, false),
             [End::DialPlan(channel)] => (channel, true),
             _ => (device_channel, true),
         };

@@ -66,18 +66,17 @@ impl<'a> Planner<'a> {
         let arguments =
             |context: &str, number: &str, priority| read(&format!("EVAL_EXTEN({context},{number},{priority})"));
         for priority in 1..=PRIORITIES_MAX {
-            let [own, other] =
+            let [actual, other] =
                 self.ask([arguments(context, number, priority), arguments(context, &longer, priority)])?;
-            if own != other.replace(&longer, number) {
+            if actual != other.replace(&longer, number) {
                 return Ok(false);
             }
-            let is_time = own.bytes().all(|byte| byte.is_ascii_digit()) && own.len() <= 2 && own == other;
-            let is_remark = own.contains([' ', '=']) && !own.contains(['?', '@', ',']);
+            let is_time = actual.bytes().all(|byte| byte.is_ascii_digit()) && actual.len() <= 2 && actual == other;
+            let is_remark = actual.contains([' ', '=']) && !actual.contains(['?', '@', ',']);
             if !is_time && !is_remark {
                 let is_freepbx = self.exists(BAD_NUMBER, number, None)?;
-                return Ok(
-                    is_rejection(own) || (is_freepbx && self.ask([arguments(BAD_NUMBER, number, priority)])? == [own])
-                );
+                return Ok(is_rejection(actual)
+                    || (is_freepbx && self.ask([arguments(BAD_NUMBER, number, priority)])? == [actual]));
             }
         }
         Ok(true)

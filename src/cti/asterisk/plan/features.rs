@@ -79,10 +79,10 @@ impl<'a> Planner<'a> {
                 return Ok(Some(user).filter(|user| is_extension(user)));
             }
         }
-        let [own_id] = self.ask([setting(device, "callerid")])?;
-        let shown = caller_id(own_id).1.filter(|number| is_extension(number));
-        let shown = shown.filter(|number| !is_extension(device) || device.ends_with(number));
-        Ok(shown.or(Some(device).filter(|device| is_extension(device))))
+        let [configured_id] = self.ask([setting(device, "callerid")])?;
+        let presented = caller_id(configured_id).1.filter(|number| is_extension(number));
+        let presented = presented.filter(|number| !is_extension(device) || device.ends_with(number));
+        Ok(presented.or(Some(device).filter(|device| is_extension(device))))
     }
 
     fn user(&self, device: &str) -> Planned<String> {
@@ -90,9 +90,13 @@ impl<'a> Planner<'a> {
     }
 
     fn mailboxes(&self, device: &str) -> Planned<Vec<String>> {
-        let [own, aors] = self.ask(["mailboxes", "aors"].map(|name| setting(device, name)))?;
+        let [device_mailboxes, aors] = self.ask(["mailboxes", "aors"].map(|name| setting(device, name)))?;
         let of_aor = |aor: &str| read(&format!("PJSIP_AOR({},mailboxes)", aor.trim()));
-        let lists = if own.is_empty() { self.request_all(aors.split(',').map(of_aor).collect())? } else { vec![own] };
+        let lists = if device_mailboxes.is_empty() {
+            self.request_all(aors.split(',').map(of_aor).collect())?
+        } else {
+            vec![device_mailboxes]
+        };
         let mut names: Vec<&str> = lists.iter().flat_map(|list| list.split(',')).map(str::trim).collect();
         names.retain(|name| !name.is_empty());
         if names.is_empty() {

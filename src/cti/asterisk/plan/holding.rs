@@ -40,7 +40,7 @@ impl Planner<'_> {
         // In a conference the others go on talking, and an application needs no music.
         let can_play = self.loaded(Module::BridgeAdd).and(self.loaded(Module::Music)).is_ok();
         let listener = match reach.ends[..] {
-            [End::Party(far)] if !reach.has_room && can_play => Some(far),
+            [End::Party(remote)] if !reach.has_room && can_play => Some(remote),
             _ => None,
         };
         let (writes, originate, goal) = if let Some(listener) = listener.filter(|_| channel.bridge.is_some()) {
@@ -112,9 +112,9 @@ impl Planner<'_> {
         if self.channels.bridge_kind(channel) != Some(BridgeKind::Call) {
             return Err(Failure::request_incompatible_with_connection().into());
         }
-        let shown = leg.call.parties.keys().next().map_or(DeviceRef::NotKnown, |party| named(party));
+        let presented = leg.call.parties.keys().next().map_or(DeviceRef::NotKnown, |party| named(party));
         let (writes, originate) = entering(self.call_phone(device, Some(channel), true)?, &channel.name);
-        Ok([vec![Step::Send(writes)], second_call(originate, channel, &shown), end([channel], NORMAL_CLEARING)]
+        Ok([vec![Step::Send(writes)], second_call(originate, channel, &presented), end([channel], NORMAL_CLEARING)]
             .concat())
     }
 }

@@ -35,8 +35,8 @@ impl<C: Controller> Reader<C> {
         let attributes = &self.mapping.people.attributes;
         let phones = [Field::BusinessPhone, Field::MobilePhone].into_iter().flat_map(|field| attributes.of(field));
         let phones: String = phones.map(|attribute| format!("({attribute}=*)")).collect();
-        let own = self.own_filter();
-        let (filter, mapping) = (format!("(&{PERSONS}{own}(|{phones}))"), &self.mapping);
+        let custom = self.custom_filter();
+        let (filter, mapping) = (format!("(&{PERSONS}{custom}(|{phones}))"), &self.mapping);
         let base = self.base(&state);
         let mut found = Vec::new();
         let mut take = |entry: Entry| {

@@ -51,7 +51,7 @@ impl Changes<'_> {
             return all;
         }
         // A newer state may hide the same choice. Published again, the choice hides that state.
-        let is_hidden = self.table.shown().is_some_and(|shown| !is_shown_as(presence, shown));
+        let is_hidden = self.table.shown().is_some_and(|reported| !is_shown_as(presence, reported));
         for container in CONTAINERS {
             let desired = user_state(presence, container);
             if is_hidden || self.table.state(container, USER_STATE) != desired.as_ref() {
@@ -107,7 +107,8 @@ impl Changes<'_> {
     /// only while the person has no other: otherwise Lync would never show that they have left their desk.
     fn endpoint(&self, choice: Option<&LyncPresence>, has_new_choice: bool) -> Vec<Publication> {
         let call = self.states.and_then(|states| states.call.as_ref());
-        let has_presence = choice.into_iter().chain(call).any(|shown| (3_000..18_000).contains(&shown.availability));
+        let has_presence =
+            choice.into_iter().chain(call).any(|reported| (3_000..18_000).contains(&reported.availability));
         let needs_computer = has_presence
             && self.states.is_none_or(|states| states.is_present)
             && !self.table.has_other_device(self.device);
@@ -190,7 +191,7 @@ fn cut(text: &str) -> &str {
 }
 
 /// Whether Lync shows what we published. A shown text must be ours.
-pub(super) fn is_shown_as(published: &LyncPresence, shown: &LyncPresence) -> bool {
-    class_of(published.availability) == class_of(shown.availability)
-        && (shown.text.is_empty() || shown.text == cut(&published.text))
+pub(super) fn is_shown_as(published: &LyncPresence, reported: &LyncPresence) -> bool {
+    class_of(published.availability) == class_of(reported.availability)
+        && (reported.text.is_empty() || reported.text == cut(&published.text))
 }

@@ -44,14 +44,14 @@ pub(super) struct OwnPresence {
     states: Option<EndpointStates>,
     open: Option<Open>,
     settled_at: Moment,
-    reported: Option<Shown>,
+    reported: Option<Reported>,
     /// The choice that was in force at the last report.
     reported_choice: Option<Choice>,
 }
 
 /// The presence that others see, and our part in it.
 #[derive(Debug, PartialEq, Eq)]
-struct Shown {
+struct Reported {
     presence: LyncPresence,
     is_own: bool,
     /// `None`: the person's own client has caused it.
@@ -283,7 +283,7 @@ impl OwnPresence {
         self.unreported().filter(|_| self.open.is_none()).map(|_| self.settled_at)
     }
 
-    fn unreported(&self) -> Option<Shown> {
+    fn unreported(&self) -> Option<Reported> {
         let presence = self.table.shown()?.clone();
         let sent = self.open.as_ref().and_then(|open| open.presence.as_ref());
         let is_our_choice = sent.into_iter().chain(&self.memory.published).any(|ours| is_shown_as(ours, &presence));
@@ -295,6 +295,6 @@ impl OwnPresence {
         };
         // After our call is deleted, the server or the person's client can show it a little longer.
         let is_own = if presence.token == CALL_TOKEN { is_our_call } else { is_our_choice };
-        Some(Shown { presence, is_own, origin }).filter(|shown| self.reported.as_ref() != Some(shown))
+        Some(Reported { presence, is_own, origin }).filter(|shown| self.reported.as_ref() != Some(shown))
     }
 }

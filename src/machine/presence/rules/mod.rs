@@ -151,9 +151,9 @@ impl Rules {
     pub(super) fn choice(&self, person: &Person, status: &CentreStatus) -> Option<LyncPresence> {
         let configuration = self.configuration(person)?;
         let availability = configuration.availability(&status.id)?;
-        let shown = if status.text.is_empty() { &status.id } else { &status.text };
+        let displayed = if status.text.is_empty() { &status.id } else { &status.text };
         let in_queue = if configuration.adds_in_queue && status.is_in_queue { IN_QUEUE } else { "" };
-        let text: String = shown.chars().take(TEXT_CHARS_MAX - in_queue.len()).collect();
+        let text: String = displayed.chars().take(TEXT_CHARS_MAX - in_queue.len()).collect();
         Some(LyncPresence { availability, text: text + in_queue, token: String::new() })
     }
 
@@ -176,8 +176,8 @@ impl Rules {
     }
 
     /// The statuses of the rules that are not among these.
-    pub(crate) fn statuses_beyond<'r>(&'r self, known: &'r [String]) -> impl Iterator<Item = &'r str> {
-        self.statuses().filter(|status| !known.iter().any(|known| is_same(known, status)))
+    pub(crate) fn statuses_beyond<'r>(&'r self, existing: &'r [String]) -> impl Iterator<Item = &'r str> {
+        self.statuses().filter(|status| !existing.iter().any(|existing| is_same(existing, status)))
     }
 
     fn profile(&self, person: &Person) -> Option<&Profile> {

@@ -135,34 +135,35 @@ impl<'t> Reader<'t> {
 
     /// The children of this name. Others are reported: a misspelt one would have no effect.
     fn children<'e, 'a>(&mut self, element: Element<'e, 'a>, name: &str) -> Vec<Element<'e, 'a>> {
-        let (known, others): (Vec<_>, Vec<_>) =
+        let (allowed, others): (Vec<_>, Vec<_>) =
             element.children().partition(|child| child.name().eq_ignore_ascii_case(name));
         for other in others {
             let problem = Problem::warning("unknown_element", other.name());
             let problem = problem.allowed(format!("only <{name}> has an effect in <{}>", element.name()));
             self.report(other, problem.remedy("correct its name, or remove it"));
         }
-        known
+        allowed
     }
 
     /// Reports parts that have no effect: unknown attributes, and unknown or repeated elements.
-    fn check_parts(&mut self, element: Element<'_, '_>, known: &[&str]) {
-        let is_known = |name: &str| known.iter().any(|known| known.eq_ignore_ascii_case(name));
+    fn check_parts(&mut self, element: Element<'_, '_>, allowed: &[&str]) {
+        let is_known = |name: &str| allowed.iter().any(|allowed| allowed.eq_ignore_ascii_case(name));
         let near = |name: &str| {
-            let (name, mut known) = (name.to_lowercase(), known.iter());
-            known.find(|known| {
-                name.len() <= 2 * known.len() && strsim::osa_distance(&name, &known.to_lowercase()) <= known.len() / 4
+            let (name, mut allowed) = (name.to_lowercase(), allowed.iter());
+            allowed.find(|allowed| {
+                name.len() <= 2 * allowed.len()
+                    && strsim::osa_distance(&name, &allowed.to_lowercase()) <= allowed.len() / 4
             })
         };
         let mut seen = BTreeSet::new();
         for child in element.children() {
             let (name, parent) = (child.name(), element.name());
             let problem = if !is_known(name) {
-                let remedy = near(name)
+                let hint = near(name)
                     .map_or("correct its name, or remove it".to_owned(), |near| format!("did you mean <{near}>?"));
                 Problem::warning("unknown_element", name)
                     .allowed(format!("it has no effect in <{parent}>"))
-                    .remedy(remedy)
+                    .remedy(hint)
             } else if !seen.insert(name.to_ascii_lowercase()) {
                 let problem = Problem::warning("element_twice", name).remedy("join the two");
                 problem.allowed(format!("only the first one has an effect in <{parent}>"))
@@ -176,8 +177,8 @@ impl<'t> Reader<'t> {
         for name in element.attribute_names().iter().filter(|name| *name != "xmlns" && !name.contains(':')) {
             let key = format!("{}.{name}", element.name());
             let problem = if !is_known(name) {
-                let remedy = near(name).map_or("remove it".to_owned(), |near| format!("did you mean {near}?"));
-                Problem::warning("unknown_attribute", key).allowed("it has no effect").remedy(remedy)
+                let hint = near(name).map_or("remove it".to_owned(), |near| format!("did you mean {near}?"));
+                Problem::warning("unknown_attribute", key).allowed("it has no effect").remedy(hint)
             } else if !seen.insert(name.to_ascii_lowercase()) {
                 Problem::warning("attribute_twice", key)
                     .allowed("only the first one has an effect")
@@ -299,12 +300,12 @@ impl<'t> Reader<'t> {
                 text.parse::<u32>().ok().filter(|number| *number <= AVAILABILITY_MAX)
             })
         };
-        let shown = availability("lyncPresenceFromIc");
+        let reported = availability("lyncPresenceFromIc");
         let (start, end) = (availability("lyncPresenceToIcStart"), availability("lyncPresenceToIcEnd"));
         let (status, direction) = (status?, direction?);
-        let (shown, start, end) = (shown?, start?, end?);
+        let (reported, start, end) = (reported?, start?, end?);
         let needed = [
-            ("lyncPresenceFromIc", direction.0 && shown.is_none()),
+            ("lyncPresenceFromIc", direction.0 && reported.is_none()),
             ("lyncPresenceToIcStart", direction.1 && start.is_none()),
             ("lyncPresenceToIcEnd", direction.1 && end.is_none()),
         ];
@@ -319,7 +320,7 @@ impl<'t> Reader<'t> {
             return None;
         }
         let range: Option<RangeInclusive<u32>> = range.filter(|_| to_centre);
-        Some(Mapping { status, to_lync: shown.filter(|_| direction.0 && to_lync), to_centre: range })
+        Some(Mapping { status, to_lync: reported.filter(|_| direction.0 && to_lync), to_centre: range })
     }
 
     fn child<'e, 'a>(&mut self, element: Element<'e, 'a>, name: &'static str) -> Option<Element<'e, 'a>> {

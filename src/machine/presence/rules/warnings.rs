@@ -39,11 +39,11 @@ fn repeated(mapping: &Mapping, before: &[&Mapping]) -> Option<Problem> {
 
 /// Lync would show a presence that stands for another status.
 fn ping_pong(mapping: &Mapping) -> Option<Problem> {
-    let (shown, range) = (mapping.to_lync?, mapping.to_centre.as_ref()?);
-    if range.contains(&shown) {
+    let (reported, range) = (mapping.to_lync?, mapping.to_centre.as_ref()?);
+    if range.contains(&reported) {
         return None;
     }
-    let problem = Problem::warning("ping_pong", "lyncPresenceFromIc").value(shown.to_string());
+    let problem = Problem::warning("ping_pong", "lyncPresenceFromIc").value(reported.to_string());
     let (start, end) = (range.start(), range.end());
     let problem = problem.allowed(format!("it is outside of {start} to {end}, which sets {:?}", mapping.status));
     Some(problem.remedy("choose a number in this range, or write a direction of one way"))

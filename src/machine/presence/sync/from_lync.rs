@@ -22,7 +22,7 @@ pub(super) struct Interruption {
 impl Sync {
     pub(super) fn lync_shows(
         &mut self,
-        shown: LyncPresence,
+        reported: LyncPresence,
         is_own: bool,
         origin: Origin,
         context: &Context<'_>,
@@ -30,29 +30,29 @@ impl Sync {
     ) {
         let had_client = std::mem::replace(&mut self.has_client, origin != Origin::NoClient);
         // Lync shows the calls of the phone that it controls by itself, earlier or later than we do.
-        let is_desk_call = shown.token == CALL_TOKEN && context.person.state == UserState::LoggedInToRcc;
+        let is_desk_call = reported.token == CALL_TOKEN && context.person.state == UserState::LoggedInToRcc;
         if origin == Origin::NoClient {
-            self.displayed = Some(shown);
+            self.displayed = Some(reported);
             return self.has_no_client(had_client, is_own, context, effects);
         }
         if origin == Origin::OwnCall || is_desk_call {
             // The call hides what the person has chosen. Lync shows that again afterwards.
-            self.displayed = Some(shown);
+            self.displayed = Some(reported);
             return;
         }
         self.displayed = None;
         let is_first = std::mem::take(&mut self.must_see_lync);
-        if !is_own && self.is_expected(&shown, origin, context) {
+        if !is_own && self.is_expected(&reported, origin, context) {
             return self.publish_new_text(is_first, context, effects);
         }
         if let Some(publication) =
             self.publication.as_mut().filter(|publication| is_own && !publication.is_withdrawal())
         {
-            publication.is_shown |= publication.presence.availability == shown.availability;
-            self.lync = Some(shown);
+            publication.is_shown |= publication.presence.availability == reported.availability;
+            self.lync = Some(reported);
             return self.publish_new_text(is_first, context, effects);
         }
-        self.lync_changed(shown, origin, context, effects);
+        self.lync_changed(reported, origin, context, effects);
     }
 
     /// Our computer hides that the person is offline. Only the moment when their last client signs out is a change.
@@ -72,13 +72,19 @@ impl Sync {
     }
 
     /// Lync shows a presence that does not follow from our publication.
-    fn lync_changed(&mut self, shown: LyncPresence, origin: Origin, context: &Context<'_>, effects: &mut Vec<Effect>) {
-        let before = self.lync.replace(shown.clone());
-        if before.as_ref().is_some_and(|before| is_alike(before, &shown, context)) {
+    fn lync_changed(
+        &mut self,
+        reported: LyncPresence,
+        origin: Origin,
+        context: &Context<'_>,
+        effects: &mut Vec<Effect>,
+    ) {
+        let before = self.lync.replace(reported.clone());
+        if before.as_ref().is_some_and(|before| is_alike(before, &reported, context)) {
             return;
         }
         let is_automatic = match origin {
-            Origin::Unknown => class_of(shown.availability) >= class_of(AWAY) || shown.token == CALL_TOKEN,
+            Origin::Unknown => class_of(reported.availability) >= class_of(AWAY) || reported.token == CALL_TOKEN,
             origin => origin == Origin::Automatic,
         };
         let was_automatic = std::mem::replace(&mut self.is_automatic, is_automatic);
@@ -96,10 +102,10 @@ impl Sync {
         }
         if let Some(interruption) = &self.interruption {
             // A choice with the same meaning is a new one, and no return.
-            let has_our_text = !shown.text.is_empty() && shown.text == interruption.presence.text;
+            let has_our_text = !reported.text.is_empty() && reported.text == interruption.presence.text;
             let is_return = has_our_text || (origin != Origin::Choice && (is_automatic || was_automatic));
-            self.interruption.take_if(|earlier| !is_return && is_alike(&earlier.presence, &shown, context));
-        } else if let Some(status) = self.expected_status().filter(|_| !is_available(&shown)) {
+            self.interruption.take_if(|earlier| !is_return && is_alike(&earlier.presence, &reported, context));
+        } else if let Some(status) = self.expected_status().filter(|_| !is_available(&reported)) {
             let is_from_lync = published.is_none() && self.chosen_in == Some(Side::Lync);
             let presence = published.map(|publication| publication.presence).or(before.filter(|_| !was_automatic));
             self.interruption = Some(Interruption {
@@ -107,7 +113,7 @@ impl Sync {
                 presence: presence.unwrap_or_else(|| plain(AVAILABLE)),
                 chosen_in: if is_from_lync { Side::Lync } else { Side::Centre },
             })
-            .filter(|earlier| !is_alike(&earlier.presence, &shown, context));
+            .filter(|earlier| !is_alike(&earlier.presence, &reported, context));
         }
         self.chosen_in = Some(Side::Lync);
         self.follow_lync(context, effects);
@@ -121,7 +127,7 @@ impl Sync {
     }
 
     /// Whether the person has not chosen this presence: it follows from what we published.
-    fn is_expected(&mut self, shown: &LyncPresence, origin: Origin, context: &Context<'_>) -> bool {
+    fn is_expected(&mut self, reported: &LyncPresence, origin: Origin, context: &Context<'_>) -> bool {
         let Some(publication) = &mut self.publication else { return false };
         if !publication.is_published {
             // Of two changes at the same time, that of the contact centre counts: it is being published.
@@ -135,15 +141,15 @@ impl Sync {
                 return false;
             }
             self.is_automatic = origin == Origin::Automatic;
-        } else if is_alike(&publication.presence, shown, context) {
+        } else if is_alike(&publication.presence, reported, context) {
             publication.is_shown = true;
         } else if publication.is_shown
             || origin == Origin::Choice
-            || publication.over.as_ref().is_some_and(|over| !is_alike(over, shown, context))
+            || publication.over.as_ref().is_some_and(|over| !is_alike(over, reported, context))
         {
             return false;
         }
-        self.lync = Some(shown.clone());
+        self.lync = Some(reported.clone());
         true
     }
 
@@ -156,19 +162,19 @@ impl Sync {
     /// Lets the contact centre show the presence in Lync.
     pub(super) fn follow_lync(&mut self, context: &Context<'_>, effects: &mut Vec<Effect>) {
         self.is_behind = false;
-        let (Some(shown), Some(present)) = (self.lync.clone(), self.expected_status().map(str::to_owned)) else {
+        let (Some(reported), Some(present)) = (self.lync.clone(), self.expected_status().map(str::to_owned)) else {
             return;
         };
         if !context.rules.are_active_for(context.person) {
             return;
         }
-        let desired = match self.interruption.take_if(|earlier| is_alike(&earlier.presence, &shown, context)) {
+        let desired = match self.interruption.take_if(|earlier| is_alike(&earlier.presence, &reported, context)) {
             Some(earlier) => {
                 self.chosen_in = Some(earlier.chosen_in);
                 earlier.status
             }
-            None if self.is_automatic && self.outranks_automatic(&present, &shown, context) => return,
-            None => match context.rules.to_centre(context.person, &shown) {
+            None if self.is_automatic && self.outranks_automatic(&present, &reported, context) => return,
+            None => match context.rules.to_centre(context.person, &reported) {
                 Some(status) => status.to_owned(),
                 None => return,
             },
@@ -183,9 +189,9 @@ impl Sync {
 
     /// Whether only a choice may end this status. A forwarding would lose its number. A status that no rule covers may
     /// keep the person out of the queue, and a computer in use must not put them back.
-    fn outranks_automatic(&self, status: &str, shown: &LyncPresence, context: &Context<'_>) -> bool {
+    fn outranks_automatic(&self, status: &str, reported: &LyncPresence, context: &Context<'_>) -> bool {
         self.centre.as_ref().is_some_and(|centre| centre.is_forwarding && is_same(&centre.id, status))
-            || (is_available(shown) && !context.rules.cover(context.person, status))
+            || (is_available(reported) && !context.rules.cover(context.person, status))
     }
 }
 

@@ -103,16 +103,16 @@ impl Session {
                     | EventBody::Queued { .. }
             );
         };
-        let is_own = |connection: &ConnectionId| connection.device == self.line;
+        let is_local = |connection: &ConnectionId| connection.device == self.line;
         let is_answered = call.parties.values().any(|state| *state == LocalState::Connected);
         match event {
             EventBody::ServiceInitiated { .. } | EventBody::Originated { .. } => call.local == LocalState::Initiated,
-            EventBody::Offered { connection, .. } | EventBody::Delivered { connection, .. } if is_own(connection) => {
+            EventBody::Offered { connection, .. } | EventBody::Delivered { connection, .. } if is_local(connection) => {
                 matches!(call.local, LocalState::Initiated | LocalState::Alerting)
             }
             EventBody::Offered { .. } | EventBody::Delivered { .. } | EventBody::NetworkReached { .. } => !is_answered,
-            EventBody::Held { connection, .. } if is_own(connection) => call.local == LocalState::Connected,
-            EventBody::Retrieved { connection, .. } if is_own(connection) => call.local == LocalState::Hold,
+            EventBody::Held { connection, .. } if is_local(connection) => call.local == LocalState::Connected,
+            EventBody::Retrieved { connection, .. } if is_local(connection) => call.local == LocalState::Hold,
             _ => true,
         }
     }
@@ -188,7 +188,7 @@ impl Session {
             DeviceRef::Device(name) => match self.show_text(cx, &name) {
                 // `N<>`: a name without content.
                 nothing if nothing.is_empty() => DeviceRef::NotKnown,
-                shown => DeviceRef::Device(shown),
+                presented => DeviceRef::Device(presented),
             },
             other => other,
         }

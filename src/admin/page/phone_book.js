@@ -68,26 +68,26 @@ async function read() {
   clearTimeout(reading);
   reading = undefined;
   const request = ++requests;
-  const search = by("directory-search").value.trim();
+  const search = by("phone-book-search").value.trim();
   const query = new URLSearchParams({ search, limit: `${rows_max}` });
   if (order()) query.set("sort", order());
   try {
     const { entries, total } = await fetch_json("/api/v1/directory", `?${query}`);
     if (request !== requests) return;
-    fill(by("directory"), entries.map(row));
-    by("directory")
+    fill(by("phone-book"), entries.map(row));
+    by("phone-book")
       .closest("table")
       ?.toggleAttribute("hidden", total === 0);
-    by("directory-more").hidden = entries.length >= total || rows_max >= ROWS_MAX;
+    by("phone-book-more").hidden = entries.length >= total || rows_max >= ROWS_MAX;
     const none = search ? "No entry matches." : "The phone book is empty. Its people come from the user list.";
     const all = count(total, "person", "people");
     set_text(
-      by("directory-says"),
+      by("phone-book-status"),
       total === 0 ? none : entries.length < total ? `First ${entries.length} of ${all}` : all,
     );
   } catch (error) {
     // Another failure is a lost connection, which the head of the page shows.
-    if (error instanceof Refused) set_text(by("directory-says"), sentence(error.message));
+    if (error instanceof Refused) set_text(by("phone-book-status"), sentence(error.message));
   }
 }
 
@@ -109,14 +109,14 @@ export function begin() {
   setInterval(() => is_shown() && read(), READ_MS);
   /** @type {number | undefined} */
   let typing;
-  by("directory-search").addEventListener("input", () => {
+  by("phone-book-search").addEventListener("input", () => {
     clearTimeout(typing);
     rows_max = ROWS;
     typing = setTimeout(read, TYPING_MS);
   });
-  order = sortable(by("directory"), read);
-  by("directory-form").addEventListener("submit", (event) => event.preventDefault());
-  by("directory-more").addEventListener("click", () => {
+  order = sortable(by("phone-book"), read);
+  by("phone-book-form").addEventListener("submit", (event) => event.preventDefault());
+  by("phone-book-more").addEventListener("click", () => {
     rows_max = Math.min(rows_max * 2, ROWS_MAX);
     read();
   });
