@@ -289,6 +289,12 @@ impl<H: Clone> Router<H> {
         self.relays.answered(call, now, flow, response);
     }
 
+    /// Whether another node may have carried out this service. Its refusal must then leave the result open.
+    pub(crate) fn is_unsettled(&self, flow: FlowId, request: &Message) -> bool {
+        request.method() == Some("INFO")
+            && our_tag(request).is_some_and(|session| self.relays.is_unsettled(&session, flow, request))
+    }
+
     /// Whether [`Router::may_answer`] needs to be asked.
     pub fn has_relayed(&self) -> bool {
         !self.relays.is_empty()

@@ -236,6 +236,11 @@ impl Routes {
         !self.has_relayed() || self.write().router.may_answer(now, flow, response)
     }
 
+    /// Whether another node may have carried out this service.
+    pub(crate) fn is_unsettled(&self, flow: FlowId, request: &Message) -> bool {
+        self.has_relayed() && self.write().router.is_unsettled(flow, request)
+    }
+
     /// Waits until `is_so` returns true, and checks it whenever a session has moved. False: not `within` this
     /// time.
     pub async fn until(&self, within: Duration, is_so: impl Fn() -> bool) -> bool {

@@ -7,7 +7,8 @@ use crate::machine::routing::NotRouted;
 use crate::machine::transaction::OpenRequest;
 use crate::sip::{Message, reason_of};
 
-/// If the session may run again, the client's dialog must survive. If the session has ended, the answer is 481.
+/// If the session may run again, the client's dialog must survive. If the session has ended, the answer is 481. If another
+/// node may have carried out the service, it is 504: "try later" would state that nothing was done.
 pub fn refuse(node: &Node, flow: FlowId, request: &Message, reason: NotRouted) {
     match reason {
         NotRouted::Later(TryLater::NoQuorum) => node.counters.count("sip", "no_quorum"),
@@ -17,6 +18,7 @@ pub fn refuse(node: &Node, flow: FlowId, request: &Message, reason: NotRouted) {
     answer(node, flow, request, |open| {
         let rules = node.rules.load();
         match reason {
+            NotRouted::Later(_) if node.routes.is_unsettled(flow, request) => open.response(504, reason_of(504), None),
             NotRouted::Later(reason) => reason.response(&rules, open),
             NotRouted::NoDialog { has_ended } => open.response_after_end(&rules, has_ended),
         }

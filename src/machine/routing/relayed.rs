@@ -104,6 +104,12 @@ impl Relays {
         relayed.is_some_and(|relayed| matches!(relayed.stage, Stage::Answered))
     }
 
+    /// Whether the request was relayed and has no response, so that its owner may have carried it out.
+    pub fn is_unsettled(&self, session: &str, flow: FlowId, request: &Message) -> bool {
+        let mut relayed = self.by_session.get(session).into_iter().flatten();
+        relayed.any(|one| one.is_that(flow, request) && !matches!(one.stage, Stage::Answered))
+    }
+
     /// A request was received on this flow. If it is a retransmission, it may be answered again.
     pub fn received(&mut self, session: &SessionId, flow: FlowId, request: &Message) {
         if let Some(relayed) = self.find(session, flow, request).filter(|one| matches!(one.stage, Stage::Answered)) {

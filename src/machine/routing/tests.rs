@@ -390,3 +390,14 @@ fn a_cancel_ends_the_sign_in_it_names_until_that_is_answered() {
     assert_eq!(sign_ins.cancel(5), Some(session()), "it is answered, and its 200 stands");
     assert!(sign_ins.result(&session()).is_none());
 }
+
+#[test]
+fn a_service_whose_relay_is_not_confirmed_is_unsettled_and_the_one_behind_it_is_not() {
+    let (mut router, mut known) = (Router::default(), Known::owned_by(Owner::Node(OWNER)));
+    assert_eq!(receive(&mut router, &known, 1), [relay(1, OWNER)]);
+    assert_eq!(receive(&mut router, &known, 2), []);
+    known.passes(QUEUED_MAX_MS);
+    assert_eq!(router.step(&known, &session(), taken(1, OWNER, false)), []);
+    assert_eq!(router.tick(&known), [1, 2].map(|cseq| refuse(cseq, NotRouted::Later(TryLater::OwnerAway))));
+    assert_eq!([1, 2].map(|cseq| router.is_unsettled(FLOW, &info(cseq))), [true, false]);
+}
