@@ -2,6 +2,8 @@
 //! company share it and differ only in `;ext=`. Rows are indexed by number and extension. Of rows that no
 //! lookup can distinguish, only `DEVICES_MAX` are indexed.
 
+use std::collections::BTreeSet;
+
 use super::table::{Table, device_hash, hash_of, insert};
 use super::{AppearanceRef, Directory, is_chosen};
 use crate::machine::tel::Tel;
@@ -101,7 +103,8 @@ impl Table {
         let Ok(line) = Tel::parse(entry.line) else { return };
         let is_news = |key: Key<'_>, within: Bounds<'_>| {
             let rows = self.by_number.iter_hash(key.hash(within));
-            let kept: Vec<&str> =
+            // A set: the table may also return a row for another of its keys, whose hash is similar.
+            let kept: BTreeSet<&str> =
                 rows.map(|row| self.view(*row)).filter(|one| fits(one, key, within)).map(|one| one.device).collect();
             kept.len() < DEVICES_MAX && !kept.iter().any(|device| device.eq_ignore_ascii_case(entry.device))
         };
@@ -207,6 +210,16 @@ mod tests {
         let user_list = Directory::new((0..USERS).map(same)).expect("good entries");
         let tel = Tel::parse("tel:+14255550100").expect("a number");
         assert_eq!(user_list.matching_rows(Key::Extension(&tel.number, None), &tel, None).len(), DEVICES_MAX);
+    }
+
+    #[test]
+    fn a_line_on_two_phones_is_ambiguous_whatever_its_hashes_are() {
+        for number in 1_000..2_000 {
+            let line = format!("tel:{number};ext=1");
+            let entries = ["a", "b"].map(|name| Appearance::new(format!("sip:{name}@contoso.com"), &line, name));
+            let user_list = Directory::new(entries).expect("good entries");
+            assert_eq!(user_list.device_of(&Tel::parse(&line).expect("a number"), None), None, "{line}");
+        }
     }
 
     /// Number, extension, device, the line's `device=`, the partition's column, the line's partition, and the system.
