@@ -1,103 +1,23 @@
 #!/usr/bin/env bash
-# A pair as an administrator gets it by deploy/INSTALL.md and changes it by deploy/UPGRADE.md: the Debian package, its units under a real
+# A pair as an administrator gets it by deploy/ADVANCED.md and changes it by deploy/UPGRADE.md: the Debian package, its units under a real
 # systemd, the example files as they are, two balancers with HAProxy and keepalived, Prometheus, signed-in users. Each machine of
-# INSTALL.md is a container on this system's own files, with the addresses of the examples. It succeeds if no user was signed out.
+# ADVANCED.md is a container on this system's own files, with the addresses of the examples. It succeeds if no user was signed out.
 # As root; what it installs and writes is forgotten. Usage: .ci/admin.sh [PACKAGE], with LYNCPIN_STAY=1 to look around at the end.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-lab=lp$$
-work=$(mktemp -d /tmp/lyncpin-admin.XXXXXX)
+package=${1:-target/lyncpin.deb}
 users=40
 booted='n1 n2 w lb1 lb2'
-groups=$(for group in /sys/fs/cgroup{,/unified,/systemd}; do if [ -e "$group/cgroup.procs" ]; then echo "$group"; fi; done)
+unbooted='fe pbx mon'
+# shellcheck source=.ci/machines.sh
+source .ci/machines.sh
 
-progress() { echo "   $((SECONDS)) s  $*"; }
-stay() {
-    if [ -z "${LYNCPIN_STAY:-}" ]; then return; fi
-    echo "It is up; 'nsenter -a -r -w -t \$(cat $work/n1.pid) bash' goes to a machine. It ends when $work/go is there."
-    until [ -e "$work/go" ]; do sleep 0.5; done
-}
-fail() {
-    echo "admin.sh: $*" >&2
-    tail -n 15 "$work"/*.log >&2 || true
-    for machine in n1 n2 w; do on "$machine" journalctl --no-pager --lines 15 --output cat --unit 'lyncpin*' >&2 || true; done
-    # Again at the end, where a reader of a long log begins.
-    echo "admin.sh: $*" >&2
-    stay
-    exit 1
-}
-
-cleanup() {
-    local machine pid
-    set +e
-    for machine in $booted fe pbx mon; do
-        for pid in $(ip netns pids "$lab-$machine" 2>/dev/null); do kill -9 "$pid" 2>/dev/null; done
-        ip netns delete "$lab-$machine" 2>/dev/null
-    done
-    ip netns delete "$lab-hub" 2>/dev/null
-    wait
-    for machine in $booted; do
-        umount --lazy "$work/$machine/root" 2>/dev/null
-        for group in $groups; do find "$group/$lab-$machine" -depth -type d -exec rmdir {} + 2>/dev/null; done
-    done
-    umount --lazy "$work"
-    rmdir "$work"
-}
-
-# A command on one of the machines.
-on() {
-    local machine=$1
-    shift
-    if [ -e "$work/$machine.pid" ]; then
-        nsenter --all --root --wd --target "$(cat "$work/$machine.pid")" "$@"
-    else
-        ip netns exec "$lab-$machine" "$@"
-    fi
-}
 unit_of() { if [ "$1" = w ]; then echo lyncpin-witness; else echo lyncpin; fi; }
 ctl() {
     local machine=$1 file=lyncpin
     shift
     if [ "$machine" = w ]; then file=witness; fi
     on "$machine" lyncpin ctl --config /etc/lyncpin/$file.toml "$@"
-}
-
-# Each on one wire, with a network of its own.
-ethernet() {
-    local name=$1 address
-    shift
-    ip netns add "$lab-$name"
-    ip -n "$lab-$name" link set lo up
-    ip -n "$lab-hub" link add "$name" type veth peer name eth0 netns "$lab-$name"
-    ip -n "$lab-hub" link set "$name" master wire up
-    ip -n "$lab-$name" link set eth0 up
-    for address in "$@"; do ip -n "$lab-$name" address add "$address/24" dev eth0; done
-}
-# And some with a service manager of their own, which starts nothing by itself.
-boot() {
-    local at=$work/$1 supervisor
-    progress "$1 boots"
-    mkdir -p "$at"/{new,work,root}
-    mount -t overlay overlay -o "lowerdir=${2:-}/,upperdir=$at/new,workdir=$at/work" "$at/root"
-    # A container may be configured to unpack no documentation.
-    rm -rf "$at"/root/etc/systemd/system/*.wants "$at"/root/etc/dpkg/dpkg.cfg.d "$at"/root/etc/{lyncpin,haproxy,keepalived}
-    mkdir "$at"/root/etc/{haproxy,keepalived}
-    : >"$at/root/etc/machine-id"
-    # In a control group of its own: two service managers in one would find each other's processes.
-    (
-        for group in $groups; do
-            mkdir "$group/$lab-$1"
-            echo "$BASHPID" >"$group/$lab-$1/cgroup.procs"
-        done
-        exec systemd-nspawn --quiet --register=no --keep-unit --machine="$lab-$1" --directory="$at/root" --capability=CAP_NET_ADMIN \
-            --network-namespace-path="/run/netns/$lab-$1" --console=pipe --boot systemd.unit=basic.target
-    ) </dev/null >"$work/$1.log" 2>&1 &
-    supervisor=$!
-    # "degraded": one of this system's own units does not like it there.
-    until pgrep --parent $supervisor >"$work/$1.pid" && on "$1" systemctl is-system-running 2>/dev/null | grep -q 'running\|degraded'; do
-        kill -0 $supervisor || fail "$1 does not boot"
-        sleep 0.1
-    done
 }
 
 # The machine's answer satisfies this Python expression over `it`, or will within this number of seconds.
@@ -135,9 +55,9 @@ block() {
     awk -v first="$2" -v wanted="$3" '/^```/ { inside = !inside; begins = inside; if (!inside && shown) exit; next }
         begins { begins = 0; if ($0 == first && ++found == wanted) shown = 1 } shown' "$1"
 }
-# The steps of INSTALL.md on one machine, in root's folder, without the first line, which installs the package.
+# The steps of ADVANCED.md on one machine, in root's folder, without the first line, which installs the package.
 guided() {
-    on "$1" bash -ec "cd /root; $(block "$guides/INSTALL.md" "$2" 1 | sed 1d)" >"$work/guided.txt" 2>&1 || fail "$2 ...: $(cat "$work/guided.txt")"
+    on "$1" bash -ec "cd /root; $(block "$guides/ADVANCED.md" "$2" 1 | sed 1d)" >"$work/guided.txt" 2>&1 || fail "$2 ...: $(cat "$work/guided.txt")"
 }
 # The result of this Prometheus expression, as a number.
 measured() {
@@ -145,16 +65,6 @@ measured() {
         python3 -c 'import json,sys; found=json.load(sys.stdin)["data"]["result"]; print(found[0]["value"][1] if found else 0)'
 }
 
-[ "$(id -u)" = 0 ] || { echo "admin.sh: containers need root" >&2; exit 1; }
-package=${1:-target/lyncpin.deb}
-[ -e "$package" ] || { echo "admin.sh: there is no package ${package}; .ci/deb.sh makes it" >&2; exit 1; }
-mount -t tmpfs lyncpin-admin "$work"
-trap cleanup EXIT
-trap 'exit 1' INT TERM
-
-ip netns add "$lab-hub"
-ip -n "$lab-hub" link add wire type bridge
-ip -n "$lab-hub" link set wire up
 ethernet n1 192.0.2.31
 ethernet n2 192.0.2.32
 ethernet w 192.0.2.33
@@ -164,7 +74,7 @@ ethernet fe 192.0.2.10
 ethernet pbx 192.0.2.21 192.0.2.22
 ethernet mon 192.0.2.40
 
-# INSTALL.md, 1 to 4. The package is installed once; the other voters begin with what that wrote.
+# ADVANCED.md, 1 to 4. The package is installed once; the other voters begin with what that wrote.
 boot n1
 cp "$package" "$work/n1/root/root/lyncpin.deb"
 on n1 apt-get install --yes /root/lyncpin.deb >"$work/apt.log" 2>&1 || fail "the package cannot be installed"
@@ -180,7 +90,7 @@ mkdir "$work/desk"
 (
     cd "$work/desk"
     PATH=$(dirname "$program"):$PATH
-    eval "$(block "$guides/INSTALL.md" 'lyncpin certs --dir certs --voters 1,2,3 --fqdn rccgw.contoso.com --client pool01.contoso.com --client haproxy.contoso.com' 1)"
+    eval "$(block "$guides/ADVANCED.md" 'lyncpin certs --dir certs --voters 1,2,3 --fqdn rccgw.contoso.com --client pool01.contoso.com --client haproxy.contoso.com' 1)"
     head -c 32 /dev/urandom | base64 >admin-token
     lyncpin lab directory --count $users --first-extension 5101 >users.csv
 ) >/dev/null
@@ -190,16 +100,16 @@ for id in 1 2 3; do
     at=$work/$machine/root/etc/lyncpin
     cp "$certs"/{node-$id.pem,node-$id.key,voters-ca.pem,admin-token} "$at"
     if [ $id = 3 ]; then
-        { cat "$examples/witness.toml"; block "$guides/INSTALL.md" '[admin]' 2; } >"$at/witness.toml"
+        { cat "$examples/witness.toml"; block "$guides/ADVANCED.md" '[admin]' 2; } >"$at/witness.toml"
     else
         cp "$certs"/{rccgw.pem,rccgw.key,contoso-ca.pem,users.csv} "$at"
         # Node 2 is the same with its own id and its own files; two balancers.
         {
             sed "0,/^id = 1\$/s//id = $id/; s/node-1\./node-$id./; s/\"192.0.2.30\"/\"192.0.2.30\", \"192.0.2.29\"/" "$examples/pair.toml"
-            block "$guides/INSTALL.md" '[admin]' 1 | sed "s/192.0.2.31/192.0.2.3$id/"
+            block "$guides/ADVANCED.md" '[admin]' 1 | sed "s/192.0.2.31/192.0.2.3$id/"
         } >"$at/lyncpin.toml"
     fi
-    on "$machine" sh -ec "$(block "$guides/INSTALL.md" 'chown root:lyncpin /etc/lyncpin/* && chmod u=rwX,g=rX,o= /etc/lyncpin/*' 1 |
+    on "$machine" sh -ec "$(block "$guides/ADVANCED.md" 'chown root:lyncpin /etc/lyncpin/* && chmod u=rwX,g=rX,o= /etc/lyncpin/*' 1 |
         if [ $id = 3 ]; then sed s/lyncpin.toml/witness.toml/; else cat; fi)" >"$work/checked.txt" || fail "$(cat "$work/checked.txt")"
 done
 on pbx "$program" lab pbx --listen 192.0.2.21:8800 --listen 192.0.2.22:8800 --phones $users >"$work/pbx.log" 2>&1 &
@@ -207,7 +117,7 @@ for machine in n1 n2 w; do on $machine systemctl enable --quiet --now --no-block
 ready n1
 progress "started: three voters, ready"
 
-# INSTALL.md, 5: HAProxy on both balancers, and the address on one of them.
+# ADVANCED.md, 5: HAProxy on both balancers, and the address on one of them.
 for id in 1 2; do
     at=$work/lb$id/root/etc
     cp "$certs"/{haproxy.pem,haproxy.key,contoso-ca.pem} "$work/lb$id/root/root"
@@ -241,7 +151,7 @@ cp "$examples"/prometheus/* "$work/mon/"
 sed -i "s#/etc/prometheus/#$work/mon/#" "$work/mon/prometheus.yml"
 on mon prometheus --config.file="$work/mon/prometheus.yml" --storage.tsdb.path="$work/mon/data" --web.listen-address=127.0.0.1:9090 >"$work/mon.log" 2>&1 &
 
-# INSTALL.md, 7: they call each other all the while, over TLS as a front end's users do.
+# ADVANCED.md, 7: they call each other all the while, over TLS as a front end's users do.
 front_end=(--gateway 192.0.2.20:5065 --cert "$certs/client-pool01.contoso.com.pem" --key "$certs/client-pool01.contoso.com.key" --ca "$certs/contoso-ca.pem")
 on fe "$program" lab users "${front_end[@]}" --users-csv "$certs/users.csv" --listen 192.0.2.10:5061 --repeat --calls-per-s 4 --talk-ms 3000 \
     --duration-s 600 --json --quiet >"$work/users.json" 2>"$work/users.log" &
@@ -278,7 +188,7 @@ ctl n1 switchover >/dev/null 2>&1 || ctl n2 switchover >/dev/null
 ready n1
 unchanged n1 "switched over"
 
-# INSTALL.md, 7.
+# ADVANCED.md, 7.
 for id in 1 2; do
     on "n$id" systemctl kill -s KILL lyncpin
     sleep 1
@@ -348,7 +258,7 @@ ready n2
 until_so 10 n2 "it['total'] == $users" sessions
 progress "two of three were lost: the last one has all $users sessions, and is a pair again"
 
-# INSTALL.md, 5: Kamailio instead of HAProxy, as a service; the nodes as in the head of its file, and one balancer. The restored
+# ADVANCED.md, 5: Kamailio instead of HAProxy, as a service; the nodes as in the head of its file, and one balancer. The restored
 # sessions still stand, and their clients are gone: the same users sign in again.
 on lb1 systemctl stop keepalived haproxy
 for machine in n1 n2 w; do on $machine systemctl stop "$(unit_of $machine)"; done

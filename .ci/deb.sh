@@ -17,7 +17,7 @@ dpkg-deb -x "$work/lyncpin.deb" "$work/tree"
 dpkg-deb -e "$work/lyncpin.deb" "$work/control"
 for file in usr/bin/lyncpin usr/lib/systemd/system/lyncpin.service usr/lib/systemd/system/lyncpin-witness.service \
     usr/lib/systemd/system/lyncpin-cisco@.service usr/share/lyncpin/lyncpin-cisco.jar \
-    usr/share/doc/lyncpin/examples/cisco/cm1.conf usr/lib/sysusers.d/lyncpin.conf usr/lib/tmpfiles.d/lyncpin.conf usr/share/doc/lyncpin/INSTALL.md \
+    usr/share/doc/lyncpin/examples/cisco/cm1.conf usr/lib/sysusers.d/lyncpin.conf usr/lib/tmpfiles.d/lyncpin.conf usr/share/doc/lyncpin/INSTALL.md usr/share/doc/lyncpin/ADVANCED.md \
     usr/share/doc/lyncpin/PHONES.md usr/share/doc/lyncpin/ACTIVE_DIRECTORY.md usr/share/doc/lyncpin/MY_PHONE.md usr/share/doc/lyncpin/TRUNK.md usr/share/doc/lyncpin/REFERENCE.md usr/share/doc/lyncpin/benches/README.md \
     usr/share/doc/lyncpin/RUNBOOK.md usr/share/doc/lyncpin/examples/pair.toml usr/share/doc/lyncpin/examples/witness.toml \
     usr/share/doc/lyncpin/examples/haproxy/tls.cfg usr/share/doc/lyncpin/examples/kamailio/kamailio.cfg \

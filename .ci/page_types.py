@@ -33,6 +33,8 @@ def type_of(schema: dict[str, Any]) -> str:
         return PRIMITIVES[schema["type"]]
     if isinstance(schema.get("additionalProperties"), dict):
         return f"Record<string, {type_of(schema['additionalProperties'])}>"
+    if "properties" not in schema:
+        return "Record<string, any>"
     required = schema.get("required", [])
     fields = [f"{name}{'' if name in required else '?'}: {type_of(field)}" for name, field in schema.get("properties", {}).items()]
     return f"{{ {'; '.join(fields)} }}"

@@ -16,11 +16,13 @@ mod domain_sign_ins;
 mod history;
 mod links;
 mod listeners;
+mod mail;
 mod membership;
 mod phone_check;
 mod phones;
 mod presence;
 mod settings;
+mod setup;
 mod start_error;
 mod stopping;
 #[cfg(test)]
@@ -46,7 +48,10 @@ use self::alerts::{ADDRESS_BOOK_RULES, Alerts, VOTER_CERTIFICATE, of_address_boo
 pub use self::backend::NodeBackend;
 use self::backend::backup::{NightlyBackups, backup_child};
 use self::backend::cluster_status::NodeStatusSource;
+use self::backend::links::link_report_child;
 use self::backend::peer_requests::PeerRequests;
+use self::backend::renewal::Renewal;
+pub(crate) use self::backend::settings::NodeSettings;
 pub use self::backend::starting::StartingBackend;
 pub use self::backend::witness::WitnessBackend;
 use self::certificates::Certificates;
@@ -58,6 +63,7 @@ use self::history::history_child;
 use self::links::add_links;
 pub use self::links::link_tls;
 use self::listeners::{accept, listen, network};
+use self::mail::{Mailer, mail_child};
 pub(crate) use self::membership::Membership;
 pub(crate) use self::phone_check::ANSWER;
 use self::phone_check::LinkTests;
@@ -67,6 +73,7 @@ pub use self::presence::check_pool_certificates;
 use self::presence::{Presence, presence_child};
 pub use self::settings::rules;
 use self::settings::{collector, flow_options};
+use self::setup::Setup;
 pub use self::start_error::StartError;
 use self::tls::Engines;
 pub use self::tls::check_certificates;
@@ -74,7 +81,7 @@ use self::trunk::Trunk;
 pub use self::trunk::check_trunk_certificates;
 use self::user_list::user_list_child;
 use self::worker_threads::WorkerThreads;
-use crate::actor::failover::takeover::take_over_soon;
+use crate::actor::failover::takeover::{take_over, take_over_soon};
 use crate::actor::node::links::Links;
 use crate::actor::node::{Connect, Node};
 use crate::actor::peers::PeerReceiver;
@@ -188,7 +195,7 @@ impl Gateway {
         let dial_plan = node.rules.load().dial_plan.clone();
         let plan =
             Supervisor::new(Strategy::OneForOne).intensity(Intensity { restarts_max: 10, ..Intensity::default() });
-        let certificates = Certificates::of(&config, engines.first());
+        let certificates = Arc::new(Certificates::of(&config, engines.first()));
         let alerts = Arc::new(Alerts::of(engines.first()));
         alerts.set_file(ADDRESS_BOOK_RULES, of_address_book_rules(&unused_rules));
         alerts.set_file(VOTER_CERTIFICATE, node.pair.as_ref().and_then(of_voter_certificate));
@@ -196,6 +203,9 @@ impl Gateway {
         plan = plan.child(reload_child(&config, users_file.clone(), node.clone(), users.clone()));
         plan = plan.child(user_list_child(node.clone(), users.clone()));
         plan = plan.child(history_child(node.clone()));
+        if let Some(renewal) = Renewal::of(&config, node.pair.as_ref()) {
+            plan = plan.child(renewal.child(certificates.clone(), alerts.clone()));
+        }
         let backups = NightlyBackups::of(&config, users_file.copies().is_some());
         plan = plan.child(backup_child(node.records.clone(), backups.clone()));
         let contacts = Contacts::new(&config, dial_plan.clone(), users.clone(), alerts.clone());
@@ -230,8 +240,10 @@ impl Gateway {
             engines: in_use,
             alerts,
             certificates,
+            setup: Setup::of(&config, &node),
             name,
             users_config: config.users.clone(),
+            settings: membership.settings.clone(),
             started_at: membership.started_at(),
             may_serve_alone: membership.may_serve_alone(),
             drain_state: Default::default(),
@@ -241,11 +253,18 @@ impl Gateway {
             domain,
             phones: Default::default(),
             nearest: Default::default(),
+            link_report: Default::default(),
+            mailer: Mailer::of(&config),
             link_tests: LinkTests::of(&config),
             phone_page,
             presence,
             trunk: trunk.clone(),
         });
+        plan = plan.child(link_report_child(backend.clone()));
+        if let Some(mailer) = backend.mailer.clone() {
+            let data_dir = backend.users_file.copies().map(|_| config.node.data_dir.clone());
+            plan = plan.child(mail_child(mailer, node.clone(), backend.clone(), data_dir));
+        }
         let (report_exit, mut exit_reason) = watch::channel(None);
         match &node.pair {
             Some(pair) if serves_alone => {
@@ -263,6 +282,11 @@ impl Gateway {
             let receiver = PeerReceiver(Arc::downgrade(&node));
             pair.set_peer_handler(Arc::new(PeerRequests { receiver, backend: Arc::downgrade(&backend) }));
             take_over_soon(&node);
+        }
+        if node.pair.is_none() && membership.settings.is_some() {
+            // The sessions of this process's previous gateway.
+            let node = node.clone();
+            actix_rt::spawn(async move { take_over(&node).await });
         }
         let closing = watch::channel(false).0;
         let mut accepting: Vec<_> = listeners

@@ -1,4 +1,4 @@
-//! Numbers with their noun, for messages.
+//! Numbers with their noun, and lists, for messages.
 
 use std::fmt::Display;
 
@@ -7,6 +7,15 @@ pub(crate) fn counted(count: impl Display, noun: &str) -> String {
     let count = count.to_string();
     let ending = if count == "1" { "" } else { "s" };
     format!("{count} {noun}{ending}")
+}
+
+/// "a", "a and b", "a, b and c".
+pub(crate) fn listed(words: &[impl AsRef<str>]) -> String {
+    let words: Vec<&str> = words.iter().map(AsRef::as_ref).collect();
+    match words.split_last() {
+        Some((last, most)) if !most.is_empty() => format!("{} and {last}", most.join(", ")),
+        _ => words.concat(),
+    }
 }
 
 #[cfg(test)]

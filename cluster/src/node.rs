@@ -135,11 +135,22 @@ impl Node {
     /// Opens or creates the store, listens, and takes part in consensus. If the store is empty, this waits until the
     /// other voters have reported whether the cluster exists: only they record whether this node has voted before.
     pub fn start(options: NodeOptions) -> BoxFuture<'static, Result<Self, StartError>> {
-        // An `async fn` is compiled in each crate that awaits it. This one would take all of openraft there.
-        Box::pin(Self::open_or_join(options))
+        Self::start_among(options, BTreeMap::new())
     }
 
-    async fn open_or_join(options: NodeOptions) -> Result<Self, StartError> {
+    /// As [`Node::start`], with further voters that the configuration does not list. A node with an empty store asks
+    /// them, too. Unlike configured addresses, theirs never replace those in the membership.
+    pub fn start_among(
+        mut options: NodeOptions,
+        unlisted: BTreeMap<u64, Voter>,
+    ) -> BoxFuture<'static, Result<Self, StartError>> {
+        let configured = options.voters.iter().map(|(id, voter)| (*id, voter.address.clone())).collect();
+        options.voters.extend(unlisted);
+        // An `async fn` is compiled in each crate that awaits it. This one would take all of openraft there.
+        Box::pin(Self::open_or_join(options, configured))
+    }
+
+    async fn open_or_join(options: NodeOptions, configured: BTreeMap<u64, String>) -> Result<Self, StartError> {
         // With certificates no names are resolved here: the name of a voter that is down may not resolve now.
         let plain = options.voters.values().filter(|_| matches!(options.security, Security::Loopback));
         for voter in plain {
@@ -151,7 +162,7 @@ impl Node {
         refuse_if_too_old(store_folder::feature_level(&options.folder))?;
         let opened = opening::open(&options.folder, &options.cluster_id, options.id).await?;
         if !opened.is_blank {
-            return Self::begin(options, opened.log, opened.identity, None, StartMode::Resume).await;
+            return Self::begin(options, configured, opened.log, opened.identity, None, StartMode::Resume).await;
         }
         let opened = match opened.identity.node_id == options.id {
             true => opened,
@@ -180,8 +191,8 @@ impl Node {
                     true => opening::replace_unused(opened, &options.folder, options.id, 0, feature_level).await?,
                     false => (opened.log, opened.identity),
                 };
-                Self::begin(options, log, identity, Some(listener), StartMode::Bootstrap { boot_nonces, feature_level })
-                    .await
+                let mode = StartMode::Bootstrap { boot_nonces, feature_level };
+                Self::begin(options, configured, log, identity, Some(listener), mode).await
             }
             Discovered::Exists { epoch, feature_level } => {
                 refuse_if_too_old(feature_level)?;
@@ -194,7 +205,7 @@ impl Node {
                 let listener = ClusterListener::open(&options, &identity, boot_nonce).await?;
                 let links = Links::new(options.security.clone(), listener.hello.clone(), mpsc::channel(1).0);
                 let discovery = Discovery::to(&links, &options.voters, options.id);
-                Self::begin(options, log, identity, Some(listener), StartMode::Join { discovery }).await
+                Self::begin(options, configured, log, identity, Some(listener), StartMode::Join { discovery }).await
             }
         }
     }
@@ -202,6 +213,7 @@ impl Node {
     /// `listener`: of a node with an empty store. Any other node listens only after it has recovered its vote.
     async fn begin(
         options: NodeOptions,
+        configured: BTreeMap<u64, String>,
         log: Log,
         identity: Identity,
         listener: Option<ClusterListener>,
@@ -211,7 +223,6 @@ impl Node {
         let hello = listener.as_ref().map_or_else(|| hello(&options, &identity, 0), |listener| listener.hello.clone());
         let id = identity.node_id;
         let (stop_notice_sender, stop_notices) = mpsc::channel(STOP_NOTICES_MAX);
-        let configured = voters.iter().map(|(id, voter)| (*id, voter.address.clone())).collect();
         let links = Links::with(options.security.clone(), hello, stop_notice_sender, configured);
         if let StartMode::Bootstrap { .. } = &mode {
             for (other, voter) in voters.iter().filter(|(other, _)| **other != id) {

@@ -5,7 +5,7 @@
 #   head -c 32 /dev/urandom | base64 > certs/admin-token
 #   kubectl -n lyncpin create secret generic lyncpin-certs --from-file=certs/
 #   kubectl apply -f lyncpin.yaml
-# `lyncpin certs` is good for the voters; sip.pem, sip.key and sip-ca.pem are replaced by what the front ends believe (INSTALL.md, "Certificates").
+# `lyncpin certs` is good for the voters; sip.pem, sip.key and sip-ca.pem are replaced by what the front ends believe (ADVANCED.md, "Certificates").
 # Voters 1 and 2 are the pods node-0 and node-1, voter 3 is witness-0. All start at once: they need each other to elect a leader.
 # `kubectl -n lyncpin exec node-0 -- lyncpin ctl --config /run/lyncpin/lyncpin.toml status` shows the pair.
 # Front ends connect to HAProxy pods, because a Service cannot use a node that serves alone as the last resort.

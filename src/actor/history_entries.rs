@@ -37,6 +37,11 @@ impl Node {
         self.history.record(of_session(session, Entry::new(Kind::Session, text)));
     }
 
+    pub(crate) fn record_refused_phone(&self, session: &Session, cause: &str) {
+        let entry = Entry::problem(Kind::Session, format!("the phone {cause}"));
+        self.history.record(of_session(session, Entry { reason: Entry::PHONE_REFUSED.to_owned(), ..entry }));
+    }
+
     pub fn record_session_end(&self, session: &Session, reason: EndReason) {
         let text = format!("{}, {}", reason.description(), after(session.began, self.clock.now()));
         let is_problem = matches!(reason, EndReason::NeverConfirmed | EndReason::RouteLost);

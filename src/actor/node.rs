@@ -11,6 +11,7 @@ pub mod link_status;
 pub mod links;
 pub mod live_calls;
 pub mod refusals;
+pub(crate) mod refused_phones;
 pub mod routes;
 pub mod session_handle;
 pub mod takeovers;
@@ -30,6 +31,7 @@ use self::last_takeover::LastTakeover;
 use self::links::Links;
 use self::live_calls::LiveCalls;
 use self::refusals::Refusals;
+use self::refused_phones::RefusedPhones;
 use self::routes::Routes;
 use self::takeovers::Takeovers;
 use crate::clock::Clock;
@@ -89,6 +91,7 @@ pub struct Node {
     pub far_flows: FarFlows,
     pub dialog_services: DialogServices,
     pub refusals: Refusals,
+    pub refused_phones: RefusedPhones,
     pub calls: LiveCalls,
     pub last_takeover: LastTakeover,
     pub takeovers: Takeovers,
@@ -125,6 +128,7 @@ impl Node {
             far_flows: FarFlows::default(),
             dialog_services: DialogServices::default(),
             refusals: Refusals::default(),
+            refused_phones: RefusedPhones::default(),
             calls: LiveCalls::default(),
             last_takeover: LastTakeover::default(),
             takeovers: Takeovers::default(),

@@ -22,6 +22,7 @@ use crate::actor::messages::{Bind, HasCalls, Invoke, Recovered, Unbind};
 use crate::actor::node::Node;
 use crate::actor::node::links::LinkMail;
 use crate::actor::node::live_calls::CallsOfOne;
+use crate::actor::node::refused_phones::RefusedPhone;
 #[doc(hidden)]
 pub use crate::actor::node::session_handle::MAILBOX_MAX;
 use crate::actor::node::session_handle::{LastFlows, SessionMail};
@@ -80,6 +81,8 @@ pub struct SessionActor {
     /// This session's calls in the node's count.
     calls: CallsOfOne,
     call_log: CallLog,
+    /// This session's entry in the node's list.
+    refused_phone: Option<Arc<RefusedPhone>>,
 }
 
 impl Drop for SessionActor {
@@ -104,6 +107,7 @@ impl SessionActor {
         first: Vec<Effect>,
         supervised: Supervised,
     ) -> Self {
+        let refused_phone = RefusedPhone::of(&session).map(|phone| node.refused_phones.add(phone));
         Self {
             node,
             session,
@@ -122,6 +126,7 @@ impl SessionActor {
             is_over: false,
             calls: CallsOfOne::default(),
             call_log: CallLog::default(),
+            refused_phone,
         }
     }
 
@@ -268,6 +273,7 @@ impl SessionActor {
     fn execute_all(&mut self, version: u64, effects: Vec<Effect>, ctx: &mut Context<Self>) {
         self.version = version;
         self.open_questions.update(&self.session, self.at_work.take());
+        self.follow_refusal();
         let begun = self.count_calls();
         if begun > 0 {
             self.node.history.count(Figure::Call, begun);

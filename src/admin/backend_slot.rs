@@ -1,22 +1,30 @@
 //! The active backend: that of the starting node, then that of the running one. It changes again if the node begins or
 //! ends serving alone.
 
-use std::sync::Arc;
+use std::sync::{Arc, Weak};
 
 use arc_swap::ArcSwap;
+use parking_lot::Mutex;
 
 use super::auth::guesses::Guesses;
 use super::backend::Backend;
+use crate::transport::KeptEngine;
 
 pub struct BackendSlot {
     backend: ArcSwap<Arc<dyn Backend>>,
     /// Here because all listeners share the slot, whichever backend it has.
     pub(super) guesses: Guesses,
+    /// The certificate of the phone page's listeners, while they run.
+    pub(super) phone_certificate: Mutex<Weak<KeptEngine>>,
 }
 
 impl BackendSlot {
     pub fn of(first: Arc<dyn Backend>) -> Arc<Self> {
-        Arc::new(Self { backend: ArcSwap::from_pointee(first), guesses: Guesses::default() })
+        Arc::new(Self {
+            backend: ArcSwap::from_pointee(first),
+            guesses: Guesses::default(),
+            phone_certificate: Mutex::default(),
+        })
     }
 
     pub fn backend(&self) -> Arc<dyn Backend> {

@@ -10,6 +10,7 @@
 //! | `view` | the data of requests and responses |
 //! | `metrics`, `page` | the Prometheus text; the files of both pages |
 //! | `backend` | the traits that a node implements |
+//! | `verdict` | whether all is well |
 //! | `http` | error responses, bodies, streams, limits, masking |
 //! | `auth` | tokens, passwords, lock-out |
 //! | `backend_slot` | the active backend |
@@ -26,6 +27,7 @@ mod metrics;
 mod page;
 mod routes;
 mod server;
+mod verdict;
 mod view;
 
 pub use self::auth::password::hash_of;
@@ -34,9 +36,13 @@ pub use self::backend::account_book::{Account, AccountBook, SignIn};
 pub use self::backend::account_store::{AccountStore, AccountsChange};
 pub(crate) use self::backend::domain_check::FoundAccount;
 pub use self::backend::domain_check::{DomainCheck, DomainRefusal, DomainRole, DomainSignIn};
+pub(crate) use self::backend::page_refusal::PageRefusal;
 pub use self::backend::phone::{PhoneBackend, PhoneChange};
 pub(crate) use self::backend::phone_order::{NodeTime, OrderError, PhoneAction, PhoneOrder};
+pub(crate) use self::backend::phone_systems::PhoneSystems;
 pub use self::backend::restore::BackupParts;
+pub(crate) use self::backend::settings::{SettingsBackend, SettingsError, SettingsResult};
+pub(crate) use self::backend::setup::SetupBackend;
 pub use self::backend::{
     AdminCommand, Author, Backend, NodeCommand, NotDone, TRACE_S_MAX, TraceRequest, TroubleSource,
 };
@@ -49,8 +55,9 @@ pub use self::routes::log_level::{LogLevelRequest, LogLevelView};
 pub(crate) use self::routes::openapi_document;
 pub use self::routes::sign_in::{MeView, SignedInView};
 pub use self::server::{AdminServer, StartError, check_certificate, check_secret};
-pub(crate) use self::view::SERVES_ALONE;
+pub(crate) use self::verdict::phones::missing_links;
 pub use self::view::backup::{BackupView, RestoredView, SkippedView};
+pub(crate) use self::view::health::{Finding, Level, RefusedPhoneView, RefusedPhonesView, Verdict};
 pub use self::view::history::{HistoryEntryView, HistoryFiguresView, HistoryView, MissingNodeView, NodePointsView};
 pub use self::view::link_test::{FunctionView, LinkTestView, PhoneTestView, Trouble, Works};
 pub use self::view::phone::{
@@ -58,9 +65,13 @@ pub use self::view::phone::{
     PhoneView,
 };
 pub use self::view::phone_book::{Availability, DirectoryColumn, DirectoryEntryView, PhoneState, ShownPresenceView};
+pub(crate) use self::view::phone_systems::{ExtensionView, PhoneSystemView};
 pub use self::view::presence::{PresencePoolView, PresenceView};
 pub use self::view::role::Role;
+pub(crate) use self::view::settings;
+pub(crate) use self::view::setup::{BalancerView, JoinTokenView};
 pub use self::view::trunk::{TrunkPeerView, TrunkView};
+pub(crate) use self::view::users::users_csv;
 pub use self::view::users::{
     EnteredUser, ImportChangeView, ImportView, ListedUserView, RowProblemView, UserColumn, UserSourceView,
 };
@@ -68,6 +79,7 @@ pub use self::view::{
     CallView, ClusterView, Done, DrainEndedView, DrainedView, LinkView, NearestView, NodeView, Readiness, RefusalView,
     SeenNode, ServiceView, SessionColumn, SessionView, TakeoverView, TroubleView, UsersFileView, UsersView, VoterView,
 };
+pub(crate) use self::view::{DRAINING, EXPIRES_SOON_S, SERVES_ALONE};
 
 #[doc(hidden)]
 pub use crate::old_paths::admin::*;

@@ -8,17 +8,23 @@ use axum::routing::get;
 
 const CSS: &str = "text/css; charset=utf-8";
 const JS: &str = "text/javascript; charset=utf-8";
+const MARKDOWN: &str = "text/markdown; charset=utf-8";
 
 /// Each part of the page: its name under `/page/`, its content type, its text.
 const PARTS: &[(&str, &str, &str)] = &[
     ("page.css", CSS, include_str!("page/page.css")),
     ("parts.css", CSS, include_str!("page/parts.css")),
     ("recent_dialogs_mobile.css", CSS, include_str!("page/recent_dialogs_mobile.css")),
+    ("frame.css", CSS, include_str!("page/frame.css")),
+    ("help.css", CSS, include_str!("page/help.css")),
+    ("forms.css", CSS, include_str!("page/forms.css")),
+    ("guide.css", CSS, include_str!("page/guide.css")),
     ("views.css", CSS, include_str!("page/views.css")),
     ("users.css", CSS, include_str!("page/users.css")),
     ("accounts.css", CSS, include_str!("page/accounts.css")),
     ("phone_book.css", CSS, include_str!("page/phone_book.css")),
     ("history.css", CSS, include_str!("page/history.css")),
+    ("overview.css", CSS, include_str!("page/overview.css")),
     ("systems.css", CSS, include_str!("page/systems.css")),
     ("phone.css", CSS, include_str!("page/phone.css")),
     ("phone_calls.css", CSS, include_str!("page/phone_calls.css")),
@@ -45,11 +51,33 @@ const PARTS: &[(&str, &str, &str)] = &[
     ("phone_people.js", JS, include_str!("page/phone_people.js")),
     ("sessions.js", JS, include_str!("page/sessions.js")),
     ("settings.js", JS, include_str!("page/settings.js")),
+    ("help.js", JS, include_str!("page/help.js")),
+    ("icons.js", JS, include_str!("page/icons.js")),
+    ("markdown.js", JS, include_str!("page/markdown.js")),
+    ("controls.js", JS, include_str!("page/controls.js")),
+    ("guide.js", JS, include_str!("page/guide.js")),
+    ("link_address.js", JS, include_str!("page/link_address.js")),
+    ("machines.js", JS, include_str!("page/machines.js")),
+    ("section_form.js", JS, include_str!("page/section_form.js")),
+    ("setting_fields.js", JS, include_str!("page/setting_fields.js")),
+    ("setting_labels.js", JS, include_str!("page/setting_labels.js")),
+    ("setting_problems.js", JS, include_str!("page/setting_problems.js")),
+    ("setting_tables.js", JS, include_str!("page/setting_tables.js")),
+    ("setting_tests.js", JS, include_str!("page/setting_tests.js")),
+    ("setting_topics.js", JS, include_str!("page/setting_topics.js")),
+    ("setting_values.js", JS, include_str!("page/setting_values.js")),
+    ("setting_versions.js", JS, include_str!("page/setting_versions.js")),
+    ("site_settings.js", JS, include_str!("page/site_settings.js")),
     ("sign_in.js", JS, include_str!("page/sign_in.js")),
     ("sort.js", JS, include_str!("page/sort.js")),
     ("systems.js", JS, include_str!("page/systems.js")),
     ("recent.js", JS, include_str!("page/recent.js")),
     ("trace.js", JS, include_str!("page/trace.js")),
+    ("extensions.js", JS, include_str!("page/extensions.js")),
+    ("import_columns.js", JS, include_str!("page/import_columns.js")),
+    ("person.js", JS, include_str!("page/person.js")),
+    ("refusals.js", JS, include_str!("page/refusals.js")),
+    ("user_fields.js", JS, include_str!("page/user_fields.js")),
     ("user_card.js", JS, include_str!("page/user_card.js")),
     ("user_edit.js", JS, include_str!("page/user_edit.js")),
     ("user_import.js", JS, include_str!("page/user_import.js")),
@@ -57,6 +85,26 @@ const PARTS: &[(&str, &str, &str)] = &[
     ("verdict.js", JS, include_str!("page/verdict.js")),
     ("views.js", JS, include_str!("page/views.js")),
     ("labels.js", JS, include_str!("page/labels.js")),
+];
+
+/// The guides that the page shows as its help, in the form of [`PARTS`].
+const GUIDES: &[(&str, &str, &str)] = &[
+    ("SETTINGS.md", MARKDOWN, include_str!("../../deploy/SETTINGS.md")),
+    ("ADVANCED.md", MARKDOWN, include_str!("../../deploy/ADVANCED.md")),
+    ("INSTALL.md", MARKDOWN, include_str!("../../deploy/INSTALL.md")),
+    ("PHONES.md", MARKDOWN, include_str!("../../deploy/PHONES.md")),
+    ("USERS.md", MARKDOWN, include_str!("../../deploy/USERS.md")),
+    ("ACTIVE_DIRECTORY.md", MARKDOWN, include_str!("../../deploy/ACTIVE_DIRECTORY.md")),
+    ("LYNC.md", MARKDOWN, include_str!("../../deploy/LYNC.md")),
+    ("MY_PHONE.md", MARKDOWN, include_str!("../../deploy/MY_PHONE.md")),
+    ("USER_GUIDE.md", MARKDOWN, include_str!("../../deploy/USER_GUIDE.md")),
+    ("PRESENCE.md", MARKDOWN, include_str!("../../deploy/PRESENCE.md")),
+    ("TRUNK.md", MARKDOWN, include_str!("../../deploy/TRUNK.md")),
+    ("RUNBOOK.md", MARKDOWN, include_str!("../../deploy/RUNBOOK.md")),
+    ("UPGRADE.md", MARKDOWN, include_str!("../../deploy/UPGRADE.md")),
+    ("SECURITY.md", MARKDOWN, include_str!("../../deploy/SECURITY.md")),
+    ("REFERENCE.md", MARKDOWN, include_str!("../../deploy/REFERENCE.md")),
+    ("GLOSSARY.md", MARKDOWN, include_str!("../../deploy/GLOSSARY.md")),
 ];
 
 /// Released names of files, each with its present name.
@@ -113,15 +161,18 @@ pub(super) async fn index() -> Response {
     responses(
         (
             status = 200,
-            content((String = "text/css"), (String = "text/javascript"), (String = "image/svg+xml")),
-            description = "A style sheet, script or icon.",
+            content(
+                (String = "text/css"), (String = "text/javascript"), (String = "image/svg+xml"),
+                (String = "text/markdown"),
+            ),
+            description = "A style sheet, script, icon or guide.",
         ),
         (status = 404, body = String, description = "The page has no such part."),
     ),
 )]
 pub(super) async fn part(Path(name): Path<String>) -> Response {
     let name = ALIASES.iter().find(|(previous, _)| *previous == name).map_or(name.as_str(), |(_, present)| present);
-    match PARTS.iter().find(|(candidate, _, _)| *candidate == name) {
+    match PARTS.iter().chain(GUIDES).find(|(candidate, _, _)| *candidate == name) {
         Some((_, kind, text)) => served(kind, text),
         None => (StatusCode::NOT_FOUND, "the page has no such part\n").into_response(),
     }

@@ -6,24 +6,20 @@ use std::fs;
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
-use std::time::Duration;
 
 use clap::Args;
-use rcgen::{
-    BasicConstraints, CertificateParams, DnType, ExtendedKeyUsagePurpose as Purpose, IsCa, Issuer, KeyPair,
-    KeyUsagePurpose,
-};
+use rcgen::KeyPair;
 use serde::Serialize;
 
 use super::serve::chain;
-use crate::clock::since_epoch;
 use crate::config::Host;
+use crate::setup::authority::{Authority, CertificateError};
+use crate::store::cluster_node::certificates::node_name;
 
 const VOTERS_CA: &str = "voters-ca";
 const SIP_CA: &str = "sip-ca";
 /// Days for which an authority is valid.
 const CA_DAYS: u32 = 3650;
-const DAY_S: u64 = 86_400;
 
 #[derive(Debug, Args)]
 pub struct Certs {
@@ -41,6 +37,10 @@ pub struct Certs {
     /// load balancer's health checks; may be repeated.
     #[arg(long, value_name = "NAME", requires = "fqdn")]
     pub client: Vec<Host>,
+    /// Add a certificate for this name, such as the phone page's, from the SIP authority in the folder; may be
+    /// repeated. Without --fqdn, the voters get none.
+    #[arg(long, value_name = "NAME", conflicts_with = "use_ca")]
+    pub name: Vec<Host>,
     /// Use the voters' authority that is already in the folder, to add a voter later.
     #[arg(long, conflicts_with = "fqdn")]
     pub use_ca: bool,
@@ -71,8 +71,8 @@ enum CertsError {
     NoAuthority(PathBuf, #[source] io::Error),
     #[error("{} cannot be written", .0.display())]
     Write(PathBuf, #[source] io::Error),
-    #[error("a certificate cannot be made")]
-    Make(#[from] rcgen::Error),
+    #[error(transparent)]
+    Make(#[from] CertificateError),
 }
 
 impl Certs {
@@ -94,80 +94,61 @@ impl Certs {
         Ok(ExitCode::SUCCESS)
     }
 
+    /// With `--name` alone, only that certificate is added.
     fn voters(&self) -> BTreeSet<u32> {
-        self.voters.iter().copied().collect()
+        self.voters.iter().copied().filter(|_| self.name.is_empty() || self.fqdn.is_some()).collect()
     }
 
     fn make(&self) -> Result<Vec<Made>, CertsError> {
         let mut made = Vec::new();
-        let voters = match self.use_ca {
-            true => self.load_authority()?,
-            false => self.authority(VOTERS_CA, "the voters' authority", &mut made)?,
-        };
-        for id in self.voters() {
-            let names = vec![node_name(id)];
-            self.issue(&voters, &format!("node-{id}"), &names, &[Purpose::ServerAuth, Purpose::ClientAuth], &mut made)?;
+        if !self.voters().is_empty() {
+            let voters = match self.use_ca {
+                true => self.load_authority(VOTERS_CA)?,
+                false => self.authority(VOTERS_CA, "the voters' authority", &mut made)?,
+            };
+            for id in self.voters() {
+                self.issue(&voters, &format!("node-{id}"), &node_name(id.into()), &mut made)?;
+            }
         }
-        let Some(fqdn) = &self.fqdn else { return Ok(made) };
-        let sip = self.authority(SIP_CA, "the SIP side's authority, for a laboratory", &mut made)?;
-        let names = vec![fqdn.to_string()];
-        self.issue(&sip, "sip", &names, &[Purpose::ServerAuth, Purpose::ClientAuth], &mut made)?;
-        for client in &self.client {
-            let names = vec![client.to_string()];
-            // The gateway also connects to a front end: it sends events that way if the front end's own
-            // connection is lost.
-            let purposes = [Purpose::ServerAuth, Purpose::ClientAuth];
-            self.issue(&sip, &format!("client-{client}"), &names, &purposes, &mut made)?;
+        let sip = match &self.fqdn {
+            None if self.name.is_empty() => return Ok(made),
+            None if self.dir.join(format!("{SIP_CA}.pem")).exists() => self.load_authority(SIP_CA)?,
+            _ => self.authority(SIP_CA, "the SIP side's authority, for a laboratory", &mut made)?,
+        };
+        let of_sip = self.fqdn.iter().map(|fqdn| ("sip".to_owned(), fqdn));
+        let clients = self.client.iter().map(|client| (format!("client-{client}"), client));
+        for (file, name) in of_sip.chain(clients).chain(self.name.iter().map(|name| (name.to_string(), name))) {
+            self.issue(&sip, &file, name.as_str(), &mut made)?;
         }
         Ok(made)
     }
 
-    fn authority(&self, name: &str, what: &str, made: &mut Vec<Made>) -> Result<Issuer<'static, KeyPair>, CertsError> {
-        let key = KeyPair::generate()?;
-        let mut params = CertificateParams::default();
-        params.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
-        params.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];
-        params.distinguished_name.push(DnType::CommonName, format!("Lyncpin {name}"));
-        valid_for(&mut params, CA_DAYS);
-        let certificate = params.self_signed(&key)?;
-        made.push(self.file(&format!("{name}.pem"), what, certificate.pem(), false));
-        made.push(self.file(&format!("{name}.key"), &format!("{what}: its key"), key.serialize_pem(), true));
-        Ok(Issuer::new(params, key))
+    fn authority(&self, name: &str, what: &str, made: &mut Vec<Made>) -> Result<Authority, CertsError> {
+        let authority = Authority::create(name, CA_DAYS)?;
+        made.push(self.file(&format!("{name}.pem"), what, authority.certificate.clone(), false));
+        made.push(self.file(&format!("{name}.key"), &format!("{what}: its key"), authority.key.clone(), true));
+        Ok(authority)
     }
 
-    fn load_authority(&self) -> Result<Issuer<'static, KeyPair>, CertsError> {
-        let read = |name: String| {
-            let path = self.dir.join(name);
+    fn load_authority(&self, name: &str) -> Result<Authority, CertsError> {
+        let read = |extension: &str| {
+            let path = self.dir.join(name).with_extension(extension);
             fs::read_to_string(&path).map_err(|error| CertsError::NoAuthority(path, error))
         };
-        let (certificate, key) = (read(format!("{VOTERS_CA}.pem"))?, read(format!("{VOTERS_CA}.key"))?);
-        Ok(Issuer::from_ca_cert_pem(&certificate, KeyPair::from_pem(&key)?)?)
+        Ok(Authority::from_pem(read("pem")?, read("key")?)?)
     }
 
     fn issue(
         &self,
-        issuer: &Issuer<'static, KeyPair>,
+        authority: &Authority,
         file: &str,
-        names: &[String],
-        purposes: &[Purpose],
+        name: &str,
         made: &mut Vec<Made>,
-    ) -> Result<(), CertsError> {
+    ) -> Result<(), CertificateError> {
         let key = KeyPair::generate()?;
-        let mut params = CertificateParams::new(names)?;
-        params.extended_key_usages = purposes.to_vec();
-        params.key_usages = vec![KeyUsagePurpose::DigitalSignature];
-        params.use_authority_key_identifier_extension = true;
-        params.distinguished_name.push(DnType::CommonName, names.join(" "));
-        valid_for(&mut params, self.days);
-        let certificate = params.signed_by(&key, issuer)?;
-        let what = format!("certificate of {}", names.join(", "));
-        made.push(self.file(&format!("{file}.pem"), &what, certificate.pem(), false));
-        made.push(self.file(
-            &format!("{file}.key"),
-            &format!("its key ({})", names.join(", ")),
-            key.serialize_pem(),
-            true,
-        ));
+        let certificate = authority.issue(&key, &[name.to_owned()], self.days)?;
+        made.push(self.file(&format!("{file}.pem"), &format!("certificate of {name}"), certificate, false));
+        made.push(self.file(&format!("{file}.key"), &format!("its key ({name})"), key.serialize_pem(), true));
         Ok(())
     }
 
@@ -187,6 +168,9 @@ impl Certs {
     fn print(&self, made: &[Made], out: &mut impl Write) -> io::Result<()> {
         for Made { file, what, .. } in made {
             writeln!(out, "{:<40} {what}", file.display().to_string())?;
+        }
+        if self.voters().is_empty() {
+            return Ok(());
         }
         let dir = self.dir.canonicalize().unwrap_or_else(|_| self.dir.clone());
         let at = |name: &str| dir.join(name).display().to_string();
@@ -216,19 +200,6 @@ impl Certs {
 
 fn section(out: &mut impl Write, name: &str, [cert, key, ca]: [String; 3]) -> io::Result<()> {
     writeln!(out, "[{name}]\ncert = {cert:?}\nkey = {key:?}\nca = {ca:?}")
-}
-
-/// The DNS name that voters expect in each other's certificates.
-fn node_name(id: u32) -> String {
-    format!("node-{id}.lyncpin.internal")
-}
-
-/// Valid from one hour ago, because clocks may differ.
-fn valid_for(params: &mut CertificateParams, days: u32) {
-    let now_s = since_epoch().as_secs();
-    let epoch = rcgen::date_time_ymd(1970, 1, 1);
-    params.not_before = epoch + Duration::from_secs(now_s.saturating_sub(3_600));
-    params.not_after = epoch + Duration::from_secs(now_s + u64::from(days) * DAY_S);
 }
 
 /// Creates the file. Only its owner may read a key.

@@ -9,7 +9,8 @@ use std::process::ExitCode;
 use clap::Args;
 use serde::Serialize;
 
-use crate::config::{Config, LastGood, NO_NAME, Problem, Severity, load, reference, sort};
+use super::installed::usual_config;
+use crate::config::{Checked, Config, LastGood, NO_NAME, Problem, Severity, load, reference, sort};
 use crate::directory::active_directory::{attribute_faults, filter_fault};
 use crate::directory::{DirectoryWatch, contacts, dial_plan, unknown_groups};
 use crate::plural::counted;
@@ -17,8 +18,7 @@ use crate::presence;
 
 #[derive(Debug, Args)]
 pub struct CheckConfig {
-    /// The configuration file.
-    #[arg(required_unless_present = "reference")]
+    /// The configuration file [default: lyncpin.toml here, else the installed one].
     pub file: Option<PathBuf>,
     /// Report as one JSON object, for programs.
     #[arg(long)]
@@ -43,11 +43,11 @@ pub struct Report {
 impl CheckConfig {
     /// Returns exit status 0 if the file can be used, with or without warnings; otherwise 1.
     pub fn run(&self, out: &mut impl Write, err: &mut impl Write) -> io::Result<ExitCode> {
-        let Some(file) = &self.file else {
+        if self.reference {
             out.write_all(reference().as_bytes())?;
             return Ok(ExitCode::SUCCESS);
-        };
-        let report = Report::strict(file);
+        }
+        let report = Report::strict(&self.file.clone().unwrap_or_else(usual_config));
         match (self.json, report.is_good()) {
             (true, _) => writeln!(out, "{}", serde_json::to_string_pretty(&report).map_err(io::Error::from)?)?,
             (false, true) => out.write_all(report.to_string().as_bytes())?,
@@ -78,7 +78,11 @@ impl Report {
     /// Like `of_file`, but also returns what was read, because many users take long to load. The user list is
     /// `None` if it has faults.
     pub fn read(path: &Path) -> (Self, Config, Option<DirectoryWatch>) {
-        let checked = load(path);
+        Self::of_checked(path, load(path))
+    }
+
+    /// Like `read`, for a file that has been loaded.
+    pub(super) fn of_checked(path: &Path, checked: Checked) -> (Self, Config, Option<DirectoryWatch>) {
         let mut problems = checked.problems;
         let mut users_file = None;
         if problems.iter().all(|problem| !matches!(problem.rule, "unreadable" | "syntax" | "too_long")) {

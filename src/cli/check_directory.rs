@@ -11,6 +11,7 @@ use std::time::Instant;
 use clap::Args;
 
 use self::report::{Findings, Report, Server};
+use super::installed::usual_config;
 use crate::config::{Config, load, sort};
 use crate::directory::active_directory::{Cause, attribute_faults, filter_fault};
 use crate::directory::dial_plan;
@@ -20,8 +21,8 @@ use crate::gateway::{self, Trouble};
 #[derive(Debug, Args)]
 #[command(after_help = MORE)]
 pub struct CheckDirectory {
-    /// The configuration file.
-    #[arg(default_value = "lyncpin.toml")]
+    /// The configuration file [default: lyncpin.toml here, else the installed one].
+    #[arg(default_value_os_t = usual_config(), hide_default_value = true)]
     pub file: PathBuf,
     /// Show whole phone numbers instead of their last two digits.
     #[arg(long)]

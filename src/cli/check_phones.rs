@@ -10,6 +10,7 @@ use clap::Args;
 
 use self::report::Report;
 use super::check_config;
+use super::installed::usual_config;
 use crate::admin::LinkTestView;
 use crate::config::Config;
 use crate::directory::DirectoryWatch;
@@ -19,8 +20,8 @@ use crate::gateway::{self, check_link};
 #[derive(Debug, Args)]
 #[command(after_help = MORE)]
 pub struct CheckPhones {
-    /// The configuration file.
-    #[arg(default_value = "lyncpin.toml")]
+    /// The configuration file [default: lyncpin.toml here, else the installed one].
+    #[arg(default_value_os_t = usual_config(), hide_default_value = true)]
     pub file: PathBuf,
     /// A phone to try, as the phone system names it: 5101, SEP001122334455. May be given several times.
     #[arg(long = "phone", value_name = "PHONE")]

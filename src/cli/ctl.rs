@@ -2,9 +2,12 @@
 
 mod account;
 mod call;
+mod check;
+mod config;
 mod history;
 mod recover;
 mod restore;
+mod setup;
 mod table;
 mod trace;
 
@@ -19,12 +22,18 @@ use serde_json::{Value, json};
 
 use self::account::Account;
 pub(super) use self::call::{Call, Method, NodeOptions, escaped};
+use self::check::Check;
+use self::config::ConfigCommand;
 use self::history::History;
 use self::recover::Recover;
+use self::setup::NewJoinToken;
+pub(super) use self::setup::create_join_token;
 pub(super) use self::table::table;
 use self::trace::Trace;
 use super::duration;
-use crate::admin::{ClusterView, Done, LinkView, LogLevelRequest, LogLevelView, NodeView, RefusalView, SessionView};
+use crate::admin::{
+    ClusterView, Done, LinkView, LogLevelRequest, LogLevelView, NodeView, RefusalView, SessionView, Verdict,
+};
 use crate::config::write_private;
 
 /// Operate a running node or pair: status, sessions, links, drain, switchover, backup.
@@ -43,13 +52,15 @@ pub struct Ctl {
 const EXAMPLES: &str = "\
 Examples:
   lyncpin ctl status                       roles of the nodes, and readiness for an upgrade
+  lyncpin ctl check                        whether all is well, as an exit status for monitoring
   lyncpin ctl refusals                     who could not sign in, why, and what to do
   lyncpin ctl sessions alice               where alice is served, and her calls
   lyncpin ctl history alice --since 24h    what happened to her since yesterday
   lyncpin ctl trace alice --pcap FILE      her SIP and CSTA messages, and a file for Wireshark
   lyncpin ctl log-level debug --for 10m    log more for a while
   lyncpin ctl drain                        before this node is stopped: moves its users
-  lyncpin ctl backup pair.bak              save accounts, users and sessions
+  lyncpin ctl config apply site.toml       change the settings of both nodes
+  lyncpin ctl backup pair.bak              save settings, accounts, users and sessions
   lyncpin ctl account add grace --role operator    asks for her password
   lyncpin ctl --admin https://node1.contoso.com:8480 --ca ca.pem --token-file token status
 
@@ -58,8 +69,11 @@ Without --admin and --config it asks the node that is installed here (with sudo:
 
 #[derive(Debug, Subcommand)]
 pub enum What {
-    /// Show nodes, roles, leases, versions, lag, and whether a switchover or an upgrade may begin.
+    /// Show whether all is well, the nodes with roles, leases, versions, lag, and whether a switchover or an upgrade may begin.
     Status,
+    Check(Check),
+    /// Send a test mail from this node to the recipients of alerts.
+    TestMail,
     /// List the sessions of all nodes, optionally only those whose user, line or phone contains a text.
     Sessions {
         like: Option<String>,
@@ -69,7 +83,7 @@ pub enum What {
     },
     /// List the CTI links of this node.
     Links,
-    /// List the latest refused sign-ins of all nodes that answer, each with its reason and remedy.
+    /// List the users whose sign-in from Lync or the phone page was refused, each with reason and remedy.
     Refusals,
     /// Follow one user's SIP and CSTA live, numbers masked.
     Trace(Trace),
@@ -103,12 +117,19 @@ pub enum What {
         #[arg(long)]
         also_removed: bool,
     },
+    /// Print the command with which one machine joins the pair, or replaces a lost one.
+    JoinToken(NewJoinToken),
+    /// Print the HAProxy configuration for this pair.
+    Balancer,
     /// Remove a voter permanently; `status` shows its id.
     Remove {
         id: u64,
     },
     /// Enable the new version's features after all three voters were upgraded (irreversible).
     RaiseFeatureLevel,
+    /// Show, compare, change or restore the site's settings.
+    #[command(subcommand)]
+    Config(ConfigCommand),
     /// List, add, change or remove the accounts that may sign in to the admin page and API.
     #[command(subcommand)]
     Account(Account),
@@ -123,6 +144,7 @@ impl Ctl {
     pub fn run(&self, out: &mut impl Write, err: &mut impl Write) -> io::Result<ExitCode> {
         let outcome = match &self.what {
             What::Recover(recover) => recover.run(self.json, out),
+            What::Check(check) => return check.run(&self.node, self.json, out),
             What::Hash => hash(out),
             what => self.execute(what, out),
         };
@@ -135,11 +157,13 @@ impl Ctl {
             What::Status => {
                 let node = call.get("/api/v1/node")?;
                 let cluster = call.get_if_any("/api/v1/cluster")?;
+                let (own, pair) =
+                    (read::<NodeView>(node.clone())?, cluster.clone().map(read::<ClusterView>).transpose()?);
                 if self.json {
-                    return print_json(out, &json!({ "node": node, "cluster": cluster }));
+                    let health = Verdict::of(&own, pair.as_ref());
+                    return print_json(out, &json!({ "node": node, "cluster": cluster, "health": health }));
                 }
-                let (node, cluster) = (read::<NodeView>(node)?, cluster.map(read::<ClusterView>).transpose()?);
-                table::status(out, &node, cluster.as_ref())?;
+                table::status(out, &own, pair.as_ref())?;
             }
             What::Sessions { like, max } => {
                 let like = escaped(like.as_deref().unwrap_or_default());
@@ -169,6 +193,7 @@ impl Ctl {
             What::Drain => self.act(&call, Method::Post, "/api/v1/drain", out)?,
             What::Undrain => self.act(&call, Method::Delete, "/api/v1/drain", out)?,
             What::Switchover => self.act(&call, Method::Post, "/api/v1/switchover", out)?,
+            What::TestMail => self.act(&call, Method::Post, "/api/v1/mail/test", out)?,
             What::Reload => self.act(&call, Method::Post, "/api/v1/reload", out)?,
             What::LogLevel { filter, length, reset } => {
                 let path = "/api/v1/log-level";
@@ -190,6 +215,8 @@ impl Ctl {
                     writeln!(out, "  until it is changed or the node restarts; configured: {configured}")?;
                 }
             }
+            What::JoinToken(token) => token.run(&call, self.json, out)?,
+            What::Balancer => setup::print_balancer(&call, self.json, out)?,
             What::Remove { id } => self.act(&call, Method::Delete, &format!("/api/v1/voters/{id}"), out)?,
             What::RaiseFeatureLevel => self.act(&call, Method::Post, "/api/v1/feature-level", out)?,
             What::Backup { file } => {
@@ -199,8 +226,9 @@ impl Ctl {
                 self.done(&done, out)?;
             }
             What::Restore { file, also_removed } => restore::run(&call, file, *also_removed, self.json, out)?,
+            What::Config(command) => command.run(self, &call, out)?,
             What::Account(account) => account.run(self, &call, out)?,
-            What::Hash | What::Recover(_) => {}
+            What::Check(_) | What::Hash | What::Recover(_) => {}
         }
         Ok(())
     }

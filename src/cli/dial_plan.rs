@@ -7,15 +7,13 @@ use std::process::ExitCode;
 use clap::{Args, Subcommand};
 
 use super::check_config::Report;
+use super::installed::usual_config;
 use crate::config::Config;
 use crate::directory::dial_plan;
 use crate::machine::dial_plan::{DialPlan, Translated};
 use crate::machine::directory::Directory;
 use crate::machine::number::Numbers;
 use crate::machine::tel::Tel;
-
-/// Files that are tried without `--config`.
-const USUAL_FILES: [&str; 2] = ["lyncpin.toml", "/etc/lyncpin/lyncpin.toml"];
 
 #[derive(Debug, Subcommand)]
 pub enum DialPlanCommand {
@@ -45,7 +43,7 @@ impl DialPlanCommand {
 
 impl Test {
     fn run(&self, out: &mut impl Write, err: &mut impl Write) -> io::Result<ExitCode> {
-        let usual = || USUAL_FILES.iter().map(PathBuf::from).find(|file| file.exists());
+        let usual = || Some(usual_config()).filter(|file| file.exists());
         let Some(file) = self.config.clone().or_else(usual) else {
             writeln!(err, "there is no lyncpin.toml here or in /etc/lyncpin -> name the configuration with --config")?;
             return Ok(ExitCode::FAILURE);
@@ -91,12 +89,12 @@ fn explain(tel: &Tel, user_list: &Directory, plan: &DialPlan, config: &Config, l
     let system = system.as_deref();
     let numbers = Numbers { directory: user_list, plan, phone_context: &config.sip.phone_context, link, system };
     let by = |Translated { by, .. }: Translated| by.to_string();
-    let known = |is_known: bool, by: String| if is_known { "users: a colleague's phone".to_owned() } else { by };
+    let source_of = |is_known: bool, by: String| if is_known { "users: a colleague's phone".to_owned() } else { by };
     let text = tel.shown();
     let dialled = numbers.dialled(&text).unwrap_or_else(|error| format!("refused: it {error}"));
-    let dialled_by = known(numbers.station(tel).is_some(), by(plan.dialled(tel, link)));
+    let dialled_by = source_of(numbers.station(tel).is_some(), by(plan.dialled(tel, link)));
     let is_colleague = !tel.is_global() && user_list.line_of_device(&tel.number, system).is_some();
-    let shown_by = known(is_colleague, by(plan.shown(tel, link)));
+    let shown_by = source_of(is_colleague, by(plan.shown(tel, link)));
     let displayed = numbers.shown(&tel.number);
     format!(
         "{}\n  dialled from Lync, the phone system gets  {dialled:<24}  {dialled_by}\n  \

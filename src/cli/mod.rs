@@ -11,16 +11,17 @@ pub mod ctl;
 pub mod dial_plan;
 mod duration;
 pub mod exit_watch;
+mod installed;
 pub mod lab;
 mod notify;
 mod opening;
 mod password;
 pub mod serve;
+mod setup;
 mod signals;
 pub mod up;
 pub mod users;
 pub mod witness;
-mod workbook;
 
 use std::io::Write;
 use std::process::ExitCode;
@@ -46,6 +47,8 @@ const EXAMPLES: &str = "\
 Examples:
   lyncpin up                                       try it: a pair with both pages and simulated phones
   lyncpin up --drill                               kill a node under load, and report what was lost
+  lyncpin init                                     set up and start the first machine of a pair
+  lyncpin join TOKEN                               add the second node, or the witness
   lyncpin serve --config lyncpin.toml              run a node
   lyncpin witness --config witness.toml            run the witness of a pair
   lyncpin ctl status                               roles of the nodes, and readiness for an upgrade
@@ -61,6 +64,10 @@ Examples:
 
 #[derive(Debug, Subcommand)]
 pub enum Command {
+    /// Set up and start the first machine. Prints its page, a sign-in, and the commands for the other two.
+    Init(setup::Init),
+    /// Set up and start the second node or the witness, or a machine that replaces a lost one.
+    Join(setup::Join),
     /// Run a node that serves users; without --config, a demo with a simulated phone system.
     Serve(serve::Serve),
     /// Run the witness of a pair: it stores the log and votes, but has no users.
@@ -123,6 +130,8 @@ pub fn run(cli: Cli) -> std::io::Result<ExitCode> {
     // Not locked: a server logs to the standard error stream from all its threads.
     let (mut out, mut err) = (std::io::stdout(), std::io::stderr());
     match cli.command {
+        Command::Init(command) => command.run(&mut out, &mut err),
+        Command::Join(command) => command.run(&mut out, &mut err),
         Command::Serve(command) => command.run(&mut out, &mut err),
         Command::Witness(command) => command.run(&mut err),
         Command::Up(command) => command.run(&mut out, &mut err),
@@ -160,6 +169,8 @@ mod tests {
     fn each_command_has_one_line_of_help() {
         let help = Cli::command().render_help().to_string();
         for name in [
+            "init",
+            "join",
             "serve",
             "witness",
             "up",
@@ -193,7 +204,7 @@ mod tests {
         assert!(matches!(parsed("lyncpin check-config a.toml --json"), Ok(Command::CheckConfig(c)) if c.json));
         assert!(matches!(parsed("lyncpin completions zsh"), Ok(Command::Completions(_))));
         assert!(matches!(parsed("lyncpin users import a.csv --dry-run --json"), Ok(Command::Users(u)) if u.json));
-        assert!(parsed("lyncpin check-config").is_err());
+        assert!(parsed("lyncpin check-config").is_ok());
         assert!(parsed("lyncpin lab directory --count 3").is_ok());
         assert!(parsed("lyncpin lab directory --count 200001").is_err());
     }

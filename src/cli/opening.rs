@@ -27,6 +27,9 @@ pub async fn open_admin_api(
 ) -> Result<AdminServer, StartError> {
     let mut admin = AdminServer::start_with(&config.admin, starting, copies.clone()).await?;
     admin.serve_phone_page(&config.phone_page, copies).await?;
+    if let Err(reason) = admin.serve_joins(config).await {
+        tracing::error!(%reason, "no machine can join through this node; fix the cause and restart it");
+    }
     for address in admin.addresses() {
         info!(%address, "listening for operators");
     }

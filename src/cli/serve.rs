@@ -1,23 +1,25 @@
 //! `lyncpin serve`: runs one data node until a signal stops it.
 
+mod process;
+
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
-use std::pin::pin;
 use std::process::ExitCode;
 use std::sync::Arc;
 use std::thread::available_parallelism;
 
 use clap::Args;
-use tokio::task::LocalSet;
 use tracing::{error, info, warn};
 
+use self::process::Process;
 use super::check_config::Report;
-use super::opening::{open_admin_api, while_starting};
-use super::signals::{self, Request, Signals};
-use super::{end_at_once, exit_watch, notify};
-use crate::config::{Config, LastGood, Lines, Problem, load};
+use super::exit_watch;
+use super::opening::open_admin_api;
+use super::signals::Signals;
+use crate::config::site::Merged;
+use crate::config::{Checked, Config, LastGood, Lines, Problem, load};
 use crate::directory::{DirectoryWatch, NO_COPY};
-use crate::gateway::{self, Gateway, Membership, Options, StartingBackend};
+use crate::gateway::{self, Gateway, Membership, NodeSettings, StartingBackend};
 use crate::lab::embedded;
 use crate::lab::pbx::PbxLab;
 use crate::transport::{RESERVE_MAX, raise_limit};
@@ -50,7 +52,8 @@ impl Serve {
     /// Serves until a signal stops the node. Returns exit status 1 if it did not start, or if a part failed
     /// permanently.
     pub fn run(&self, out: &mut impl Write, err: &mut impl Write) -> io::Result<ExitCode> {
-        let prepared = match self.prepare() {
+        let merged = self.config.as_deref().map(Merged::load).map(Arc::new);
+        let mut prepared = match merged.as_deref().map_or_else(|| self.prepare(), prepare) {
             Ok(prepared) => prepared,
             Err(report) => {
                 writeln!(err, "{report}")?;
@@ -66,7 +69,7 @@ impl Serve {
         let is_demo = self.config.is_none();
         let flows_max = prepared.config.sip.limits.flows_max;
         gateway::block_on(async {
-            let mut signals = Signals::listen()?;
+            let signals = Signals::listen()?;
             prepared.problems.iter().for_each(report_problem);
             let files = raise_limit();
             if !is_demo && files < flows_max as u64 + RESERVE_MAX {
@@ -75,16 +78,16 @@ impl Serve {
                      are refused; raise LimitNOFILE of the unit (or `ulimit -Hn`), or lower flows_max"
                 );
             }
-            let (mut config, users_file) = (prepared.config, prepared.directory);
-            let pbx = match embedded::start(&mut config).await {
+            let (config, users_file) = (&mut prepared.config, prepared.directory.clone());
+            let pbx = match embedded::start(config).await {
                 Ok(pbx) => pbx,
                 Err(error) => {
                     writeln!(err, "lyncpin: the simulated phone system does not start: {}", chain(&error))?;
                     return Ok(ExitCode::FAILURE);
                 }
             };
-            let starting = StartingBackend::of(&config);
-            let admin = match open_admin_api(&config, users_file.copies().cloned(), starting.clone()).await {
+            let starting = StartingBackend::of(config);
+            let admin = match open_admin_api(config, users_file.copies().cloned(), starting.clone()).await {
                 Ok(admin) => admin,
                 Err(error) => {
                     writeln!(err, "lyncpin: {}", chain(&error))?;
@@ -92,46 +95,21 @@ impl Serve {
                 }
             };
             let mut membership = Membership::new(config.cluster.without_quorum);
-            let mut is_first = true;
-            let mut serve_in_one_mode = async || {
-                let options = Options { arbiters: threads, ..Options::default() };
-                let start = Gateway::start_as(&mut membership, config.clone(), users_file.clone(), options);
-                let started = tokio::select! {
-                    started = while_starting(&starting, start) => started,
-                    // The node has no users yet and may be waiting for other voters, so it exits at once.
-                    () = signals.stop() => std::process::exit(0),
-                };
-                let mut gateway = match started {
-                    Ok(gateway) => gateway,
-                    Err(error) => {
-                        writeln!(err, "lyncpin: {}", chain(&error))?;
-                        return Ok(Some(ExitCode::FAILURE));
-                    }
-                };
-                admin.switch_to(gateway.backend());
-                if std::mem::take(&mut is_first) {
-                    after_first_start(&gateway, &users_file);
+            let check = |checked| Report::of_checked(Path::new(""), checked).0.problems;
+            membership.settings = merged.map(|merged| Arc::new(NodeSettings::new(merged, check)));
+            let phone_page = config.phone_page.clone();
+            let process = Process { in_use: prepared, phone_page, threads, admin, starting, membership, signals };
+            let serving = process.run(|gateway| {
+                after_first_start(gateway, &users_file);
+                if is_demo && let Err(error) = print_addresses(out, gateway, pbx.as_ref()) {
+                    warn!(reason = %error, "the addresses of the demo cannot be printed");
                 }
-                if is_demo {
-                    print_addresses(out, &gateway, pbx.as_ref())?;
-                }
-                let Some(code) = until_signal(&mut gateway, &mut membership, &mut signals, is_demo).await else {
-                    admin.switch_to(starting.clone());
-                    gateway.make_way().await;
-                    return Ok(None);
-                };
-                io::Result::Ok(Some(stop(gateway, &mut signals, code).await))
-            };
-            let code = loop {
-                // The tasks of a gateway end with their set, so none of them acts in the next mode.
-                if let Some(code) = LocalSet::new().run_until(serve_in_one_mode()).await.transpose() {
-                    break code;
-                }
-            };
+            });
+            let ended = serving.await;
             if let Some(pbx) = pbx {
                 pbx.stop().await;
             }
-            code
+            ended.or_else(|error| writeln!(err, "lyncpin: {}", chain(&*error)).map(|()| ExitCode::FAILURE))
         })
     }
 
@@ -144,21 +122,28 @@ impl Serve {
                 Err(problems) => Err(Report::new("the built-in configuration", problems)),
             };
         };
-        match Report::read(path) {
-            (report, config, Some(users_file)) if report.is_good() => {
-                let (users_file, more) = users_file.keeping(LastGood::of(&config));
-                let problems = report.problems.into_iter().chain(more).collect();
-                Ok(Prepared { config, directory: Arc::new(users_file), problems })
-            }
-            (report, ..) => work_around(path, report),
+        read_named_files(path, &load(path))
+    }
+}
+
+fn prepare(merged: &Merged) -> Result<Prepared, Report> {
+    read_named_files(&merged.file.path, &merged.checked)
+}
+
+fn read_named_files(path: &Path, checked: &Checked) -> Result<Prepared, Report> {
+    match Report::of_checked(path, checked.clone()) {
+        (report, config, Some(users_file)) if report.is_good() => {
+            let (users_file, more) = users_file.keeping(LastGood::of(&config));
+            let problems = report.problems.into_iter().chain(more).collect();
+            Ok(Prepared { config, directory: Arc::new(users_file), problems })
         }
+        (report, ..) => work_around(checked, report),
     }
 }
 
 /// Starts a node that has served before, although a file named in its configuration has faults. That file can
 /// be fixed while the node runs. The configuration itself must have no faults.
-fn work_around(path: &Path, report: Report) -> Result<Prepared, Report> {
-    let checked = load(path);
+fn work_around(checked: &Checked, report: Report) -> Result<Prepared, Report> {
     let copies = LastGood::of(&checked.config);
     if checked.has_faults() || !copies.has_started() {
         return Err(report);
@@ -169,7 +154,7 @@ fn work_around(path: &Path, report: Report) -> Result<Prepared, Report> {
     // The report already contains all other problems.
     let more = reported.into_iter().filter(|problem| problem.rule == NO_COPY);
     let problems = report.problems.into_iter().chain(more).collect();
-    Ok(Prepared { config: checked.config, directory: Arc::new(users_file), problems })
+    Ok(Prepared { config: checked.config.clone(), directory: Arc::new(users_file), problems })
 }
 
 /// Logs a problem with which the node starts nevertheless.
@@ -211,49 +196,6 @@ fn after_first_start(gateway: &Gateway, users_file: &DirectoryWatch) {
     }
     for address in gateway.addresses() {
         info!(%address, "listening for SIP");
-    }
-}
-
-/// Serves until a signal arrives or a part fails. `None`: the node begins or ends serving alone.
-async fn until_signal(
-    gateway: &mut Gateway,
-    membership: &mut Membership,
-    signals: &mut Signals,
-    is_demo: bool,
-) -> Option<ExitCode> {
-    let (backend, node) = (gateway.backend(), gateway.node().clone());
-    if node.serves_alone {
-        notify::status("no quorum: serves alone");
-    }
-    // For the watchdog, a node without a quorum is healthy. A node whose session threads hang is not.
-    let mut watchdog = pin!(notify::while_healthy(async || backend.threads_answer().await));
-    let mut mode_changes = pin!(membership.until_mode_changes(&node));
-    loop {
-        tokio::select! {
-            request = signals.next() => match request {
-                // The demo has no files to reload, so SIGHUP means that its terminal was closed.
-                Request::Reload if !is_demo => signals::reload(backend.clone()),
-                Request::Reload | Request::Stop => return Some(ExitCode::SUCCESS),
-            },
-            () = gateway.failed() => return Some(ExitCode::FAILURE),
-            () = &mut watchdog => return Some(ExitCode::FAILURE),
-            () = &mut mode_changes => return None,
-        }
-    }
-}
-
-async fn stop(gateway: Gateway, signals: &mut Signals, code: ExitCode) -> ExitCode {
-    if gateway.is_over() {
-        end_at_once();
-    }
-    notify::stopping();
-    info!(sessions = gateway.node().routes.sessions_count(), "stopping");
-    tokio::select! {
-        () = gateway.stop() => code,
-        () = signals.interrupt() => {
-            warn!("interrupted while users were handed over: the other node takes the rest over");
-            end_at_once()
-        }
     }
 }
 

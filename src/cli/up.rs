@@ -105,7 +105,7 @@ pub enum Fault {
 
 impl Up {
     pub fn run(&self, out: &mut impl Write, err: &mut impl Write) -> io::Result<ExitCode> {
-        let own = match &self.own.cti {
+        let real_phones = match &self.own.cti {
             Some(address) => match self.own.prepare(address, self, out, err) {
                 Ok(Ok(site)) => Some(site),
                 Ok(Err(status)) => return Ok(status),
@@ -126,7 +126,7 @@ impl Up {
             }
             let stop_signal = select_all(ends.iter_mut().map(|end| Box::pin(end.recv())));
             let ended = tokio::select! {
-                ended = self.run_site(own, out, err) => ended,
+                ended = self.run_site(real_phones, out, err) => ended,
                 _ = stop_signal => {
                     // Fails if the terminal is closed.
                     let _ = writeln!(err, "\nStopped all processes.");

@@ -12,10 +12,9 @@ use serde_json::Value;
 
 use self::import::Import;
 use super::ctl::{Call, Failed, Method, NodeOptions, escaped, exit_status, print_json, read, table};
-use super::workbook;
-use crate::admin::{EnteredUser, ListedUserView};
-use crate::directory::{Appearance, csv_of};
-use crate::machine::user_list::{Person, Source};
+use crate::admin::{EnteredUser, ListedUserView, users_csv};
+use crate::directory::workbook;
+use crate::machine::user_list::Source;
 
 /// List, add, remove and import the users of a running node or pair.
 #[derive(Debug, Args)]
@@ -74,13 +73,17 @@ pub enum What {
         /// The sheet of a workbook [default: the first visible one with users].
         #[arg(long, value_name = "NAME")]
         sheet: Option<String>,
+        /// Correct the guessed columns, by name or number: device=Extension,name=2,mail=
+        #[arg(long, value_name = "FIELD=COLUMN,...")]
+        columns: Option<String>,
     },
     /// Use this node's users file and contacts file although they have lost more than half of their people.
     AcceptLoss,
-    /// Only `import` starts it.
+    /// Only an import starts it.
     #[command(hide = true)]
     ReadWorkbook {
-        file: PathBuf,
+        #[arg(long)]
+        memory_mb: u64,
         #[arg(long)]
         sheet: Option<String>,
     },
@@ -129,7 +132,7 @@ impl Users {
                 let max = if *csv { USERS_MAX } else { *max };
                 let found = call()?.get(&format!("/api/v1/users?like={like}&max={max}"))?;
                 match (csv, self.json) {
-                    (true, _) => Ok(out.write_all(csv_text(read::<Found>(found)?.users).as_bytes())?),
+                    (true, _) => Ok(out.write_all(users_csv(read::<Found>(found)?.users).as_bytes())?),
                     (false, true) => print_json(out, &found),
                     (false, false) => list(out, &read(found)?),
                 }
@@ -144,12 +147,18 @@ impl Users {
                 let path = format!("/api/v1/users/{}?version={}", escaped(&user.id), user.version);
                 self.done(&call.send(Method::Delete, &path, &[])?, out)
             }
-            &What::Import { ref file, dry_run, replace, accept_loss, ref sheet } => {
-                Import { file, sheet: sheet.as_deref(), dry_run, replace, accept_loss, json: self.json }
-                    .run(&call()?, out)
+            &What::Import { ref file, dry_run, replace, accept_loss, ref sheet, ref columns } => Import {
+                file,
+                sheet: sheet.as_deref(),
+                columns: columns.as_deref(),
+                dry_run,
+                replace,
+                accept_loss,
+                json: self.json,
             }
+            .run(&call()?, out),
             What::AcceptLoss => self.done(&call()?.send(Method::Post, "/api/v1/reload?accept_loss=true", &[])?, out),
-            What::ReadWorkbook { file, sheet } => Ok(workbook::print(file, sheet.as_deref(), out)?),
+            What::ReadWorkbook { memory_mb, sheet } => Ok(workbook::process::print(sheet.as_deref(), *memory_mb, out)?),
         }
     }
 
@@ -227,18 +236,4 @@ fn list(out: &mut impl Write, found: &Found) -> Result<(), Failed> {
         }
     }
     Ok(())
-}
-
-fn csv_text(users: Vec<ListedUserView>) -> String {
-    let rows: Vec<(Appearance, Person)> = users
-        .into_iter()
-        .map(|user| {
-            let mut appearance = Appearance::new(user.user, user.line, user.device);
-            (appearance.partition, appearance.system) = (user.partition, user.system);
-            appearance.licensed = user.is_licensed;
-            let (department, title, mail) = (user.department, user.title, user.mail);
-            (appearance, Person { name: user.name, department, title, mail })
-        })
-        .collect();
-    csv_of(rows.iter().map(|(appearance, person)| (appearance, person)))
 }

@@ -36,8 +36,6 @@ settings! {
     pub struct Cluster {
         /// Name of the cluster: the same on every voter, and different from that of any other pair.
         name: String = "lyncpin".to_owned();
-        /// All voters, including this node. The entries are the same on each.
-        voter: Vec<Voter> = Vec::new();
         /// default: a heartbeat every 50 ms, an election after 150 to 300 ms without one; lan: 30 ms, 90 to 150 ms;
         /// wan: 150 ms, 500 to 1000 ms, for distant voters or busy machines.
         pace: Pace = Pace::Default;
@@ -47,6 +45,8 @@ settings! {
         /// For two data nodes without a witness, and without_quorum = "stop": if one of them or the network between
         /// them fails, no node serves until an administrator acts.
         accept_manual_failover: bool = false;
+        /// All voters, including this node. The entries are the same on each.
+        voter: Vec<Voter> = Vec::new();
         /// Certificates of the voters. They are only optional if all voters run on this machine.
         tls: ClusterTls = ClusterTls::default();
     }
@@ -61,6 +61,10 @@ settings! {
         address: String;
         /// data: serves users; witness: only votes.
         role: VoterRole = VoterRole::Data;
+        /// An alias of the key in [cluster], for files that began as the reference of 0.2.0. It applies to all voters.
+        pace: Option<Pace> = None;
+        /// An alias of the key in [cluster], as `pace` is.
+        accept_manual_failover: Option<bool> = None;
     }
 }
 
@@ -78,6 +82,14 @@ settings! {
 }
 
 impl Cluster {
+    /// Moves the aliases below `[[cluster.voter]]` to their keys. The last one in the file counts.
+    pub(super) fn resolve_aliases(&mut self) {
+        for voter in &mut self.voter {
+            self.pace = voter.pace.take().unwrap_or(self.pace);
+            self.accept_manual_failover = voter.accept_manual_failover.take().unwrap_or(self.accept_manual_failover);
+        }
+    }
+
     /// The voter's name in the records.
     pub fn voter_name(id: u32) -> String {
         format!("node{id}")

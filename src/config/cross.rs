@@ -23,6 +23,7 @@ pub(super) fn check(config: &Config, lines: &Lines, reported: &[Problem]) -> Vec
     super::admin::check(config, &mut found);
     super::active_directory::check(config, lines, &mut found);
     super::phone_page::check(config, &mut found);
+    super::mail::check(&config.mail, &mut found);
     super::presence::check(config, &mut found);
     super::trunk::check(config, &mut found);
     trunk_sides(config, &mut found);
@@ -35,8 +36,8 @@ pub(super) fn check(config: &Config, lines: &Lines, reported: &[Problem]) -> Vec
     found
 }
 
-/// Whether the faulty key `reported` is `key`, or a key below it.
-fn is_within(reported: &str, key: &str) -> bool {
+/// Whether the key `reported` is `key`, or a key below it.
+pub(crate) fn is_within(reported: &str, key: &str) -> bool {
     reported.strip_prefix(key).is_some_and(|rest| rest.is_empty() || rest.starts_with(['.', '[']))
 }
 
@@ -159,7 +160,7 @@ fn tls(config: &Config, found: &mut Vec<Problem>) {
                 .value("true")
                 .allowed("only OpenSSL checks SHA-1 signatures and keys of 1024 bits")
                 .remedy(
-                    "set legacy = true beside it, in a build with the feature legacy-tls (INSTALL.md, \"The program\")",
+                    "set legacy = true beside it, in a build with the feature legacy-tls (ADVANCED.md, \"The program\")",
                 ),
         );
     }

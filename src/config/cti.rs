@@ -78,6 +78,7 @@ settings! {
         /// With TLS: use OpenSSL, for phone systems with TLS 1.0, 1.1 or old cipher suites.
         tls_legacy: bool = false;
         /// Time without a message from the phone system after which a heartbeat is sent.
+        /// The status sends one of its own after a quarter of this time, which never takes the link down.
         heartbeat_s: u32 = 10, 1 to 600;
         /// Unanswered heartbeats after which the link is down.
         heartbeat_misses_max: u32 = 3, 1 to 10;

@@ -12,7 +12,7 @@ use super::{Config, Cti, CtiAddress};
 const NAME_BYTES_MAX: usize = 64;
 
 pub(super) fn check(config: &Config, lines: &Lines, found: &mut Vec<Problem>) {
-    if config.cti.is_empty() && !config.lab.embedded_pbx && !config.is_witness() {
+    if config.cti.is_empty() && !config.lab.embedded_pbx && !config.is_witness() && !config.node.stored_settings {
         found.extend(no_link(config));
     }
     let mut by_name: HashMap<String, usize> = HashMap::new();

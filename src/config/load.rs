@@ -50,7 +50,8 @@ fn examine_text(file: &Text) -> Checked {
         let problem = problem.remedy("put the users into a file of their own and name it in [users] file");
         return Checked { config: Config::default(), problems: vec![problem], lines: Lines::default() };
     }
-    let (config, mut problems, lines) = read::<Config>(file);
+    let (mut config, mut problems, lines) = read::<Config>(file);
+    config.cluster.resolve_aliases();
     if problems.iter().all(|problem| problem.rule != "syntax") {
         problems.extend(cross::check(&config, &lines, &problems));
     }
@@ -118,12 +119,17 @@ fn probable_mistake(line: &str) -> Option<(&'static str, &'static str)> {
     None
 }
 
-/// Reads a file. Relative paths in it start at its folder. A file that cannot be read is reported as a problem.
+/// Reads a file, together with the node's copy of the stored settings. Relative paths start at the file's folder. A file
+/// that cannot be read is reported as a problem.
 pub fn load(path: &Path) -> Checked {
-    let unreadable = |reason: String, hint: &str| Checked {
-        config: Config::default(),
-        problems: vec![Problem::fault("unreadable", path.display().to_string()).allowed(reason).remedy(hint)],
-        lines: Lines::default(),
+    super::site::Merged::load(path).into_checked()
+}
+
+/// Reads a file alone. Also returns its text, if that is within the limit.
+pub(super) fn load_file(path: &Path) -> (Checked, Option<String>) {
+    let unreadable = |reason: String, hint: &str| {
+        let problems = vec![Problem::fault("unreadable", path.display().to_string()).allowed(reason).remedy(hint)];
+        (Checked { config: Config::default(), problems, lines: Lines::default() }, None)
     };
     let bytes = match read_bounded(path, CONFIG_BYTES_MAX) {
         Ok(bytes) => bytes,
@@ -137,11 +143,11 @@ pub fn load(path: &Path) -> Checked {
     };
     let mut checked = examine_text(&text);
     checked.config.rebase(path.parent().unwrap_or(Path::new("")));
-    checked
+    (checked, (text.text.len() <= CONFIG_BYTES_MAX).then(|| text.text.replace('\u{a0}', " ")))
 }
 
 /// Reads one byte more than allowed, which shows that a file is too long.
-fn read_bounded(path: &Path, bytes_max: usize) -> std::io::Result<Vec<u8>> {
+pub(super) fn read_bounded(path: &Path, bytes_max: usize) -> std::io::Result<Vec<u8>> {
     use std::io::Read;
     let mut bytes = Vec::new();
     std::fs::File::open(path)?.take(bytes_max as u64 + 1).read_to_end(&mut bytes)?;

@@ -306,11 +306,11 @@ fn the_voters_of_a_pair_are_checked_together() {
         "a warning with its explanation"
     );
     assert_eq!(with(&format!("[cluster]\nwithout_quorum = \"serve_alone\"\n{two}")), "", "two machines are enough");
-    let far = three.replace("127.0.0.1:7402", "10.0.0.2:7402");
+    let remote = three.replace("127.0.0.1:7402", "10.0.0.2:7402");
     let no_tls = ["ca", "cert", "key"].map(|name| format!("cluster.tls.{name} voters_without_tls\n")).concat();
-    assert_eq!(with(&far), no_tls);
+    assert_eq!(with(&remote), no_tls);
     let tls = "[cluster.tls]\ncert = \"a\"\nkey = \"b\"\nca = \"c\"\n";
-    assert_eq!(with(&(far + tls)), "");
+    assert_eq!(with(&(remote + tls)), "");
 }
 
 #[test]
@@ -318,4 +318,12 @@ fn a_witness_needs_no_call_manager() {
     let witness = "[node]\nid = 3\n[[cluster.voter]]\nid = 1\naddress = \"127.0.0.1:7401\"\n[[cluster.voter]]\nid = 3\n\
                    address = \"127.0.0.1:7403\"\nrole = \"witness\"\n[cluster]\naccept_manual_failover = true\n";
     assert_eq!(found(witness), "cluster.accept_manual_failover manual_failover\n");
+}
+
+#[test]
+fn pace_means_the_same_above_and_below_the_voters() {
+    let keys = "pace = \"wan\"\naccept_manual_failover = true\n";
+    let voter = "[[cluster.voter]]\nid = 1\naddress = \"127.0.0.1:7400\"\n";
+    let [above, below] = [format!("[cluster]\n{keys}{voter}"), format!("{voter}{keys}")].map(|text| examine(&text));
+    assert_eq!((below.config.cluster.pace.keyword(), &below.config), ("wan", &above.config));
 }

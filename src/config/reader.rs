@@ -9,6 +9,7 @@ use std::ops::Range;
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
+use super::field::Field;
 use super::problem::Problem;
 
 type Value<'t> = Spanned<DeValue<'t>>;
@@ -46,6 +47,11 @@ pub(super) trait Setting: Sized {
 
     /// As TOML; `None` when unset.
     fn show(&self) -> Option<String>;
+
+    /// Its shape in a form.
+    fn field() -> Field {
+        Field::default()
+    }
 
     /// The purpose of a table.
     fn about() -> &'static [&'static str] {
@@ -317,6 +323,12 @@ macro_rules! settings {
 
             fn show(&self) -> Option<String> {
                 None
+            }
+
+            fn field() -> $crate::config::field::Field {
+                use $crate::config::field::{Field, Kind};
+                let fields = vec![$( <$type as $crate::config::reader::Setting>::field().named(stringify!($field)) ),*];
+                Field { fields, ..Field::of(Kind::Table) }
             }
 
             fn about() -> &'static [&'static str] {

@@ -10,6 +10,7 @@ use super::cluster::{Cluster, VoterRole};
 use super::cti::Cti;
 use super::dial_plan::DialPlan;
 use super::history::History;
+use super::mail::Mail;
 use super::phone_page::PhonePage;
 use super::presence::Presence;
 use super::profile::Profile;
@@ -37,6 +38,7 @@ settings! {
         log: Log = Log::default();
         trace: Trace = Trace::default();
         history: History = History::default();
+        mail: Mail = Mail::default();
         backup: Backup = Backup::default();
         lab: Lab = Lab::default();
     }
@@ -53,6 +55,11 @@ settings! {
         /// When a node of a pair is stopped, it moves its users to the other node. It then waits this long for
         /// front ends and balancers to move their connections.
         stop_linger_s: u32 = 5, 0 to 300;
+        /// The site's settings are in the store, so this file may be incomplete. `lyncpin init`, `join` and
+        /// `ctl config adopt` set it.
+        stored_settings: bool = false;
+        /// Keys or sections that differ from the other node's on purpose, and are not reported: ["cti[0].user"].
+        may_differ: Vec<String> = Vec::new();
     }
 }
 
@@ -220,6 +227,7 @@ impl Config {
         let domain = &mut self.active_directory;
         let optional = optional.chain([&mut domain.password_file, &mut domain.authorities, &mut domain.attribute_file]);
         let optional = optional.chain([&mut self.phone_page.cert, &mut self.phone_page.key, &mut self.backup.folder]);
+        let optional = optional.chain([&mut self.mail.password_file, &mut self.mail.authorities]);
         let links = self.cti.iter_mut();
         let of_links = links.flat_map(|link| {
             let tls = [&mut link.tls_ca, &mut link.tls_cert, &mut link.tls_key];

@@ -8,6 +8,7 @@ use toml::de::DeValue;
 
 use super::address::{CtiAddress, HepAddress, Host, ListenAddress, Network, PeerName};
 use super::astdb::AstDb;
+use super::field::{Field, Kind};
 use super::ldap_address::LdapAddress;
 use super::pool_address::PoolAddress;
 use super::reader::{Input, Key, Setting};
@@ -18,6 +19,10 @@ const ELEMENTS_MAX: usize = 200_000;
 macro_rules! whole_numbers {
     ($($type:ty),*) => {$(
         impl Setting for $type {
+            fn field() -> Field {
+                Field::of(Kind::Number)
+            }
+
             fn allowed() -> String {
                 "a whole number".to_owned()
             }
@@ -109,6 +114,10 @@ impl Setting for String {
 }
 
 impl Setting for PathBuf {
+    fn field() -> Field {
+        Field::of(Kind::File)
+    }
+
     fn allowed() -> String {
         "a path; one that is not absolute starts at the folder of this file".to_owned()
     }
@@ -123,6 +132,10 @@ impl Setting for PathBuf {
 }
 
 impl Setting for bool {
+    fn field() -> Field {
+        Field::of(Kind::Boolean)
+    }
+
     fn allowed() -> String {
         "true or false".to_owned()
     }
@@ -143,6 +156,10 @@ impl Setting for bool {
 }
 
 impl<T: Setting> Setting for Option<T> {
+    fn field() -> Field {
+        T::field()
+    }
+
     fn allowed() -> String {
         T::allowed()
     }
@@ -157,6 +174,10 @@ impl<T: Setting> Setting for Option<T> {
 }
 
 impl<T: Setting> Setting for Vec<T> {
+    fn field() -> Field {
+        Field { is_list: true, ..T::field() }
+    }
+
     fn allowed() -> String {
         format!("a list, each {}", T::allowed())
     }
@@ -210,6 +231,11 @@ macro_rules! choice {
         }
 
         impl $crate::config::reader::Setting for $name {
+            fn field() -> $crate::config::field::Field {
+                use $crate::config::field::{Field, Kind};
+                Field { choices: vec![$($word),*], ..Field::of(Kind::Choice) }
+            }
+
             fn allowed() -> String {
                 let words: Vec<String> = [$($word),*].iter().map(|word| format!("{word:?}")).collect();
                 words.join(" or ")

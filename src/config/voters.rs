@@ -1,6 +1,7 @@
 //! Checks of the voters in `[cluster]`.
 
 use super::cluster::{Cluster, VoterRole, WithoutQuorum};
+use super::pair_folder::PairFolder;
 use super::problem::Problem;
 use super::section::Config;
 
@@ -54,7 +55,8 @@ pub(super) fn check(config: &Config, found: &mut Vec<Problem>) {
         );
     }
     let data = voter.iter().filter(|one| one.role == VoterRole::Data).count();
-    if data == 0 {
+    // The file of `lyncpin join` lists only its own machine.
+    if data == 0 && PairFolder::of(config).is_none() {
         found.push(
             Problem::fault("no_data_node", "cluster.voter")
                 .allowed("at least one voter has the role \"data\"; a witness serves no users")

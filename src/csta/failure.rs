@@ -41,6 +41,11 @@ impl Failure {
             .contains(self)
     }
 
+    /// Whether the device of a MonitorStart does not exist.
+    pub(crate) fn means_no_such_device(&self) -> bool {
+        [Self::invalid_device_id(), Self::invalid_monitor_object(), Self::object_not_known()].contains(self)
+    }
+
     /// Whether the switch may have refused a parameter of the service, and not the service (ECMA-269 clause 11).
     pub fn may_mean_a_parameter(&self) -> bool {
         let about_parameters = [

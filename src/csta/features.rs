@@ -361,8 +361,8 @@ fn ordered(lists: &Lists, schema: &[Capabilities]) -> Lists {
     let list_place = |list: &str| schema.iter().position(|(known, _)| *known == list).unwrap_or(schema.len());
     lists.sort_by_key(|(list, _)| list_place(list));
     for (list, leaves) in &mut lists {
-        let known = schema.get(list_place(list)).map_or(&[][..], |(_, leaves)| leaves);
-        leaves.sort_by_key(|leaf| known.iter().position(|name| name == leaf).unwrap_or(known.len()));
+        let in_schema = schema.get(list_place(list)).map_or(&[][..], |(_, leaves)| leaves);
+        leaves.sort_by_key(|leaf| in_schema.iter().position(|name| name == leaf).unwrap_or(in_schema.len()));
     }
     lists
 }

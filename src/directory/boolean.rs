@@ -14,15 +14,15 @@ const FALSE: &str = "\
 
 /// `None`: neither of them, or the code page is ambiguous.
 pub(super) fn parse_boolean(word: &str, text: &Text) -> Option<bool> {
-    let known = |word: &str| {
+    let meaning_of = |word: &str| {
         // In lower case, Greek has a second form of `σ` at the end of a word.
         let word = word.to_lowercase().replace('ς', "σ");
         let is_in = |words: &str| words.split(' ').any(|one| one == word);
         if is_in(TRUE) { Some(true) } else { is_in(FALSE).then_some(false) }
     };
     match text.is_certain(word) {
-        true => known(word),
-        false => in_every_code_page(word).find_map(|word| known(&word)),
+        true => meaning_of(word),
+        false => in_every_code_page(word).find_map(|word| meaning_of(&word)),
     }
 }
 

@@ -105,8 +105,8 @@ mod tests {
         let plain = Appearance { partition: None, licensed: true, ..entry("sip:jürgen@contoso.com", "5102") };
         let elsewhere = Appearance { system: Some("plant".into()), ..plain.clone() };
         let entries = [entry("sip:a@contoso.com", "5101"), plain, elsewhere];
-        let known = |name: &str| Person { name: name.into(), mail: "j@contoso.com".into(), ..Person::default() };
-        let people = People::new(&[Person::default(), known("Jürgen, \"J\""), known("Jürgen 2")]);
+        let named = |name: &str| Person { name: name.into(), mail: "j@contoso.com".into(), ..Person::default() };
+        let people = People::new(&[Person::default(), named("Jürgen, \"J\""), named("Jürgen 2")]);
         let users = FileUsers { directory: Arc::new(user_list(&entries)), people: people.clone().into() };
         let bytes = write(&users);
         let copy = read(&bytes).unwrap();

@@ -40,16 +40,16 @@ pub(super) const COLUMNS: [Column; 13] = [
 pub(super) const SIP: usize = 0;
 pub(super) const LINE: usize = 1;
 pub(super) const DEVICE: usize = 2;
-const PARTITION: usize = 3;
-const LICENSED: usize = 4;
+pub(super) const PARTITION: usize = 3;
+pub(super) const LICENSED: usize = 4;
 const ENABLED: usize = 5;
 const CONTROLLED: usize = 6;
-const SYSTEM: usize = 7;
-const NAME: usize = 8;
-const DEPARTMENT: usize = 9;
-const TITLE: usize = 10;
-const MAIL: usize = 11;
-const ACCOUNT_NAME: usize = 12;
+pub(super) const SYSTEM: usize = 7;
+pub(super) const NAME: usize = 8;
+pub(super) const DEPARTMENT: usize = 9;
+pub(super) const TITLE: usize = 10;
+pub(super) const MAIL: usize = 11;
+pub(super) const ACCOUNT_NAME: usize = 12;
 
 /// Columns whose text is used unchanged.
 const TEXTS: [usize; 5] = [SIP, LINE, DEVICE, PARTITION, SYSTEM];
@@ -59,11 +59,23 @@ const LINE_PARAMETERS: [&str; 5] = ["ext=", "phone-context=", "isub=", "device="
 
 /// Returns the rows in order and all problems. Stops after `rows_max` rows or `problems_max` problems.
 pub(super) fn read(text: &Text, file: &Arc<str>, rows_max: usize, problems_max: usize) -> (Vec<Row>, Vec<Problem>) {
+    match Table::open(&text.text, &COLUMNS) {
+        Ok(table) => read_rows(table, text, file, rows_max, problems_max),
+        Err(faults) => {
+            (Vec::new(), faults.into_iter().map(|fault| Problem { file: Some(file.to_string()), ..fault }).collect())
+        }
+    }
+}
+
+/// As [`read`], below a header that is already found.
+pub(super) fn read_rows(
+    mut table: Table<'_>,
+    text: &Text,
+    file: &Arc<str>,
+    rows_max: usize,
+    problems_max: usize,
+) -> (Vec<Row>, Vec<Problem>) {
     let in_file = |problem: Problem| Problem { file: Some(file.to_string()), ..problem };
-    let mut table = match Table::open(&text.text, &COLUMNS) {
-        Ok(table) => table,
-        Err(faults) => return (Vec::new(), faults.into_iter().map(in_file).collect()),
-    };
     let mut problems: Vec<Problem> = device_column(&table).into_iter().map(in_file).collect();
     if problems.iter().any(Problem::is_fault) {
         return (Vec::new(), problems);
@@ -73,7 +85,8 @@ pub(super) fn read(text: &Text, file: &Arc<str>, rows_max: usize, problems_max: 
     let mut rows = Vec::new();
     let (mut left_out, mut uncertain) = (0, None);
     let lacks = |column: usize| table.field(column).is_none();
-    let absent = Absent { licensed: lacks(LICENSED), partition: lacks(PARTITION), system: lacks(SYSTEM) };
+    let absent =
+        Absent { line: lacks(LINE), licensed: lacks(LICENSED), partition: lacks(PARTITION), system: lacks(SYSTEM) };
     while rows.len() < rows_max && problems.len() < problems_max {
         let Some(record) = table.next_row() else { break };
         let found = record.map_err(|problem| vec![problem]).and_then(|record| {

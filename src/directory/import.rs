@@ -5,11 +5,18 @@ use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::Arc;
 
+use super::completion::{complete_line, generated_address, is_generated};
+use super::csv::{self, SIP};
+use super::import_columns::{ColumnChoice, ImportColumn, ImportTable};
 use super::load::{FAULTS_MAX, PROBLEMS_MAX, from_bytes, problem_of, whole};
 use super::row::{Absent, Place, Row};
-use crate::config::{Problem, Severity, sort};
+use crate::config::{Problem, Severity, Text, sort};
+use crate::machine::dial_plan::DialPlan;
 use crate::machine::directory::{Appearance, Directory};
 use crate::machine::user_list::{ListedUser, Person};
+
+/// Names of the row with which a spreadsheet ends a table.
+const TOTALS: [&str; 6] = ["total", "grand total", "sum", "summe", "gesamt", "合計"];
 
 /// The content of a file of users.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -29,9 +36,20 @@ pub(crate) struct ImportedRow {
     pub line: Option<usize>,
 }
 
+/// How a file is read.
+pub(crate) struct ImportRules<'r> {
+    pub bytes_max: usize,
+    pub users_max: usize,
+    pub columns: &'r ColumnChoice,
+    /// Turns extensions into lines.
+    pub plan: &'r DialPlan,
+}
+
 /// The end of `name` selects the format, as for a users file.
 pub fn import(name: &str, bytes: &[u8], users_max: usize) -> Import {
-    let (rows, problems) = import_rows(name, bytes.to_vec(), usize::MAX, users_max);
+    let rules =
+        ImportRules { bytes_max: usize::MAX, users_max, columns: &ColumnChoice::default(), plan: &DialPlan::default() };
+    let (rows, problems, _) = import_rows(name, bytes.to_vec(), &rules);
     Import { users: rows.into_iter().map(|row| (row.user.appearance, row.user.person)).collect(), problems }
 }
 
@@ -39,12 +57,57 @@ pub fn import(name: &str, bytes: &[u8], users_max: usize) -> Import {
 pub(crate) fn import_rows(
     name: &str,
     bytes: Vec<u8>,
-    bytes_max: usize,
+    rules: &ImportRules<'_>,
+) -> (Vec<ImportedRow>, Vec<Problem>, Vec<ImportColumn>) {
+    let mut columns = Vec::new();
+    let read_table = |text: &Text, file: &Arc<str>, rows_max: usize, problems_max: usize| {
+        let mut found = match ImportTable::guess(&text.text) {
+            Ok(found) => found,
+            Err(faults) => return (Vec::new(), faults),
+        };
+        let faults = found.choose(rules.columns);
+        columns = found.columns();
+        if !faults.is_empty() {
+            return (Vec::new(), faults);
+        }
+        let warning = found.table.field(SIP).is_none().then(without_addresses);
+        let (mut rows, mut problems) = csv::read_rows(found.table, text, file, rows_max, problems_max);
+        rows.iter_mut().for_each(|row| complete(row, found.is_users_file, rules.plan));
+        problems.extend(warning);
+        (rows, problems)
+    };
+    let (path, rows_max) = (Path::new(name), rules.users_max.saturating_add(1));
+    let (rows, problems) = from_bytes(path, bytes, rules.bytes_max, rows_max, FAULTS_MAX, read_table);
+    let (rows, problems) = valid_rows(path, rows, problems, rules.users_max);
+    (rows, problems, columns)
+}
+
+fn without_addresses() -> Problem {
+    Problem::warning("no_addresses", "sip")
+        .allowed("no column has sign-in addresses, so new people can use only the phone page, with a password")
+        .remedy("for Lync or domain accounts, choose the column with the addresses (--columns sip=NAME)")
+}
+
+/// In the form of a users file, an empty address or line stays a fault.
+fn complete(row: &mut Row, is_users_file: bool, plan: &DialPlan) {
+    let entry = &mut row.appearance;
+    if !is_users_file && entry.sip.is_empty() {
+        entry.sip = generated_address(&row.person.name, entry);
+    }
+    if !is_users_file || !entry.line.is_empty() {
+        row.absent.line = entry.line.is_empty();
+        complete_line(entry, plan);
+    }
+}
+
+/// Leaves out faulty and repeated rows, and adds their problems.
+fn valid_rows(
+    path: &Path,
+    mut rows: Vec<Row>,
+    mut problems: Vec<Problem>,
     users_max: usize,
 ) -> (Vec<ImportedRow>, Vec<Problem>) {
-    let path = Path::new(name);
     let refused = |rule, allowed: String, hint: &str| (Vec::new(), whole(path, rule, allowed, hint).1);
-    let (mut rows, mut problems) = from_bytes(path, bytes, bytes_max, users_max.saturating_add(1), FAULTS_MAX);
     if rows.len() > users_max {
         let allowed = format!("the file has more than users_max = {users_max} users");
         return refused("too_many_users", allowed, "raise [users] users_max (up to 200000), or import fewer users");
@@ -52,11 +115,7 @@ pub(crate) fn import_rows(
     rows.retain(|row| {
         let before = problems.len();
         if before < FAULTS_MAX {
-            problems.extend(row.faults());
-        }
-        if problems.len() == before && before < FAULTS_MAX {
-            // `#N/A` must not replace a phone that works.
-            problems.extend(row.damaged_device().map(|problem| Problem { severity: Severity::Fault, ..problem }));
+            problems.extend(faults_of_row(row));
         }
         problems.len() == before
     });
@@ -79,6 +138,23 @@ pub(crate) fn import_rows(
         ImportedRow { user, absent, line }
     };
     (rows.into_iter().map(imported).collect(), problems)
+}
+
+fn faults_of_row(row: &Row) -> Vec<Problem> {
+    if is_generated(&row.appearance.sip) && TOTALS.iter().any(|name| row.person.name.eq_ignore_ascii_case(name)) {
+        let fault = Problem::fault("total_row", "").value(&row.person.name).allowed("this row is a sum, not a person");
+        return vec![row.locate(fault.remedy("remove it"), Some("name"))];
+    }
+    let (mut faults, damage) = (row.faults(), row.damaged_device());
+    // A line that is made from the phone only repeats its fault.
+    if row.absent.line && (damage.is_some() || row.appearance.device.is_empty()) {
+        faults.retain(|fault| fault.key != "line");
+    }
+    if faults.is_empty() {
+        // `#N/A` must not replace a phone that works.
+        faults.extend(damage.map(|problem| Problem { severity: Severity::Fault, ..problem }));
+    }
+    faults
 }
 
 /// An empty text means the same as none.

@@ -150,7 +150,7 @@ pub(super) fn shortened(mut problems: Vec<Problem>) -> Vec<Problem> {
 
 fn from_file(path: &Path, bytes_max: usize, rows_max: usize, room: Room) -> (Vec<Row>, Vec<Problem>) {
     match content(path, KEY, bytes_max, rows_max, room) {
-        Ok(bytes) => from_bytes(path, bytes, bytes_max, rows_max, PROBLEMS_MAX + 1),
+        Ok(bytes) => from_bytes(path, bytes, bytes_max, rows_max, PROBLEMS_MAX + 1, csv::read),
         Err(faults) => (Vec::new(), faults),
     }
 }
@@ -206,13 +206,14 @@ pub(super) fn text_of(path: &Path, key: &str, bytes: Vec<u8>, bytes_max: usize) 
 }
 
 /// Reads the rows of a users file. The end of its name selects the format. Stops after `rows_max` rows or
-/// `problems_max` problems.
+/// `problems_max` problems. `read_table` is called as [`csv::read`] is.
 pub(super) fn from_bytes(
     path: &Path,
     bytes: Vec<u8>,
     bytes_max: usize,
     rows_max: usize,
     problems_max: usize,
+    read_table: impl FnOnce(&Text, &Arc<str>, usize, usize) -> (Vec<Row>, Vec<Problem>),
 ) -> (Vec<Row>, Vec<Problem>) {
     let name: Arc<str> = path.file_name().unwrap_or_default().to_string_lossy().into();
     let text = match text_of(path, KEY, bytes, bytes_max) {
@@ -222,7 +223,7 @@ pub(super) fn from_bytes(
     let extension = path.extension().map(|extension| extension.to_string_lossy().to_lowercase()).unwrap_or_default();
     let wrong_kind = |allowed: &str, hint: &str| whole(path, "users_file_kind", allowed.to_owned(), hint);
     match extension.as_str() {
-        "csv" | "txt" | "tsv" => csv::read(&text, &name, rows_max, problems_max),
+        "csv" | "txt" | "tsv" => read_table(&text, &name, rows_max, problems_max),
         "toml" => user_tables::read(&text, &name, rows_max, problems_max),
         _ if text.text.trim().is_empty() => {
             let (rows, faults) = wrong_kind("", "");

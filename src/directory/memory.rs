@@ -137,9 +137,13 @@ impl Room {
         Self { replaced: people, ..self }
     }
 
+    pub fn free_bytes(self) -> u64 {
+        self.limit.saturating_sub(self.held)
+    }
+
     /// Checks that the node can take this many more bytes.
     pub fn check(self, needed: u64) -> Result<(), NoRoom> {
-        let free = self.limit.saturating_sub(self.held);
+        let free = self.free_bytes();
         match needed > SMALL_BYTES && needed > free {
             true => Err(NoRoom { needed_mb: needed.div_ceil(MB), free_mb: free / MB }),
             false => Ok(()),
@@ -173,9 +177,12 @@ fn held_bytes() -> Option<u64> {
 
 /// The lowest limit of this process and of its control groups. `None`: there is none.
 fn limit_bytes() -> Option<u64> {
-    let own = [Resource::AS, Resource::DATA].into_iter().filter_map(|resource| resource.get_soft().ok());
+    let of_process = [Resource::AS, Resource::DATA].into_iter().filter_map(|resource| resource.get_soft().ok());
     let groups = fs::read_to_string("/proc/self/cgroup").unwrap_or_default();
-    own.filter(|limit| *limit != rlimit::INFINITY).chain(limit_of_groups(&groups, Path::new("/sys/fs/cgroup"))).min()
+    of_process
+        .filter(|limit| *limit != rlimit::INFINITY)
+        .chain(limit_of_groups(&groups, Path::new("/sys/fs/cgroup")))
+        .min()
 }
 
 /// `groups`: as in `/proc/self/cgroup`, see cgroups(7). In a container, `root` is the container's own group.

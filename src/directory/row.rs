@@ -24,6 +24,7 @@ pub(super) enum Place {
 /// The optional columns that a file does not have. Their values in the entry are only defaults.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Absent {
+    pub line: bool,
     pub licensed: bool,
     pub partition: bool,
     pub system: bool,
@@ -70,6 +71,7 @@ impl Row {
                     mail: short(&user.mail),
                 },
                 absent: Absent {
+                    line: false,
                     licensed: is_absent("licensed"),
                     partition: user.partition.is_none(),
                     system: user.system.is_none(),
@@ -139,6 +141,11 @@ impl Row {
             Fault::Sip => {
                 ("sip_address", "this is not a SIP address".to_owned(), "enter an address such as alice@contoso.com")
             }
+            Fault::LineScheme if self.appearance.line.is_empty() => (
+                "line_uri",
+                "the number is missing".to_owned(),
+                "enter the phone's number; for a Lync user as in Lync, such as tel:+14255550101;ext=5101",
+            ),
             Fault::LineScheme => ("line_uri", "a Line URI begins with tel: or sip:".to_owned(), ENTER_LINE),
             Fault::Line(error) => ("line_uri", format!("the Line URI {error}"), ENTER_LINE),
             Fault::DeviceEmpty => (

@@ -50,17 +50,27 @@ impl<'t> Table<'t> {
 
     /// The table below the row that is most like a header, even if columns are missing or misspelt.
     pub(super) fn find(text: &'t str, columns: &[Column]) -> Result<Self, Vec<Problem>> {
+        Self::find_by(text, columns, |_| 0)
+    }
+
+    /// As [`Self::find`], for a header whose names may all be unknown. Of equal rows, that with most values counts.
+    pub(super) fn find_widest(text: &'t str, columns: &[Column]) -> Result<Self, Vec<Problem>> {
+        Self::find_by(text, columns, |record| record.fields.iter().filter(|field| !field.is_empty()).count())
+    }
+
+    fn find_by(text: &'t str, columns: &[Column], tie_break: fn(&Record) -> usize) -> Result<Self, Vec<Problem>> {
         if let Some(problem) = too_many_lines(text) {
             return Err(vec![problem]);
         }
         let end = (0..=HEAD_BYTES_MAX.min(text.len())).rfind(|end| text.is_char_boundary(*end)).unwrap_or_default();
         let (head, names) = (&text[..end], Names::of(columns));
-        let mut best: Option<(usize, char, usize)> = None;
+        let mut best: Option<((usize, usize), char, usize)> = None;
         for separator in head.lines().next().and_then(separator_named).into_iter().chain(SEPARATORS) {
             for record in Records::new(head, separator).take(HEADER_ROWS_MAX).flatten() {
                 let fields = names.fields(&record);
                 let is_complete = columns.iter().zip(&fields).all(|(column, at)| at.is_some() || !column.is_required);
                 let likeness = fields.iter().flatten().count() + if is_complete { columns.len() } else { 0 };
+                let likeness = (likeness, tie_break(&record));
                 if best.is_none_or(|(most, ..)| likeness > most) {
                     best = Some((likeness, separator, record.line));
                 }
@@ -85,7 +95,7 @@ impl<'t> Table<'t> {
         self.fields.iter().flatten().count()
     }
 
-    fn faults(&self, columns: &[Column]) -> Vec<Problem> {
+    pub(super) fn faults(&self, columns: &[Column]) -> Vec<Problem> {
         if self.known() == 0 {
             return vec![no_header(columns, self.line).value(format!("{:?}", self.header.join(" ")))];
         }
@@ -125,6 +135,13 @@ impl<'t> Table<'t> {
     /// The field of a column, counted from 0.
     pub fn field(&self, column: usize) -> Option<usize> {
         self.fields[column].map(|(field, _)| field)
+    }
+
+    /// Reads a column from another field, or from none.
+    pub(super) fn set_field(&mut self, column: usize, field: Option<usize>) {
+        if self.field(column) != field {
+            self.fields[column] = field.map(|field| (field, false));
+        }
     }
 
     /// Whether the header uses the name of another program for this column.
@@ -185,7 +202,7 @@ impl Names {
 }
 
 /// Reduces `SIP Address`, `sip_address` and `SipAddress` to the same name, and `Móvil` to `movil`.
-fn folded(name: &str) -> String {
+pub(super) fn folded(name: &str) -> String {
     let name = name.chars().take(NAME_CHARS_MAX);
     let letters = DecomposingNormalizerBorrowed::new_nfkd().normalize_iter(name);
     letters.filter(|c| c.is_alphanumeric()).flat_map(char::to_lowercase).collect()

@@ -4,7 +4,7 @@ use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
 
-use tokio::time::{Instant, sleep};
+use tokio::time::{Instant, sleep, timeout};
 use tracing::{error, info, warn};
 
 use super::alerts::{Alerts, of_file};
@@ -23,6 +23,7 @@ const SOURCE: Source = Source::ActiveDirectory;
 const ATTRIBUTE_FILE: &str = "attribute_file";
 /// A list that stays the same is stored again after this time, which shows that it is still read.
 const STORE_EVERY: Duration = Duration::from_secs(600);
+const READER_CHECK_EVERY: Duration = Duration::from_millis(500);
 
 /// The users in the Active Directory of a configuration. Nothing is read yet.
 pub fn active_directory(config: &Config) -> ActiveDirectory {
@@ -91,7 +92,11 @@ impl Poll {
             self.check_attribute_file().await;
             if !self.list.reads_active_directory() {
                 self.reading = None;
-            } else if self.config.active_directory.is_used() {
+                // Err: another node still reads.
+                let _ = timeout(period, self.until_reader()).await;
+                continue;
+            }
+            if self.config.active_directory.is_used() {
                 self.read().await;
                 if !self.config.active_directory.all_people && self.list.has_contacts() {
                     store_contacts(&self.list, &self.plan, Vec::new()).await;
@@ -100,6 +105,13 @@ impl Poll {
                 self.leave().await;
             }
             sleep(period).await;
+        }
+    }
+
+    /// The next reader must not wait for a whole period: it may have new settings.
+    async fn until_reader(&self) {
+        while !self.list.reads_active_directory() {
+            sleep(READER_CHECK_EVERY).await;
         }
     }
 

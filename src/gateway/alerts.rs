@@ -230,16 +230,11 @@ pub(super) fn users_differ(nodes: &[SeenNode]) -> Option<TroubleView> {
 
 /// Corrects the advice to add a user whom the other node already has.
 pub(super) fn correct_refusal_advice(refusals: &mut [RefusalView], services: &[(&str, &ServiceView)]) {
-    const OF_LISTS: [Refusal; 5] = [
-        Refusal::UserUnknown,
-        Refusal::LineUnknown,
-        Refusal::LineNotAllowed,
-        Refusal::NoClientLicense,
-        Refusal::UserAmbiguous,
-    ];
     let counts = files_that_differ(services).map(|(counts, _)| counts).or_else(|| lists_that_differ(services));
     let Some(counts) = counts else { return };
-    for refusal in refusals.iter_mut().filter(|one| OF_LISTS.iter().any(|of_lists| of_lists.name() == one.reason)) {
+    for refusal in
+        refusals.iter_mut().filter(|one| Refusal::OF_USER_LIST.iter().any(|of_lists| of_lists.name() == one.reason))
+    {
         refusal.remedy = format!(
             "the nodes have different users ({counts}): copy the users file that is right to both; if that does not help, {}",
             refusal.remedy
@@ -312,7 +307,7 @@ mod tests {
             reason: reason.into(),
             remedy: "add the user".into(),
             client: String::new(),
-            nearest: None,
+            ..RefusalView::default()
         };
         let (one, other) = (service(41, "a", false), service(40, "b", false));
         let mut refusals = ["user_unknown", "station_in_use_by_another_user"].map(refusal);

@@ -5,12 +5,16 @@ pub(super) mod backup;
 pub(super) mod cluster_status;
 mod drain;
 mod history;
+pub(super) mod links;
 pub(super) mod peer_requests;
 mod phone_book;
+mod phone_systems;
 mod refusals;
 mod reload;
+pub(super) mod renewal;
 mod session_summary;
 mod session_views;
+pub(super) mod settings;
 pub(super) mod starting;
 mod trace_target;
 mod users;
@@ -29,27 +33,30 @@ use tokio::time::timeout;
 use self::backup::NightlyBackups;
 use self::cluster_status::{cluster_view, ms, takeover_view};
 use self::drain::DrainState;
+use self::links::LinkReport;
 use self::peer_requests::execute_at;
 use self::phone_book::PhoneStates;
-use self::refusals::{NearestEntries, hint_of};
+use self::refusals::NearestEntries;
+use self::settings::NodeSettings;
 use self::trace_target::follow;
 use super::accounts::SiteAccounts;
 use super::alerts::{Alerts, users_view};
 use super::certificates::Certificates;
 use super::contacts::Contacts;
 use super::domain_groups::DomainGroups;
+use super::mail::Mailer;
 use super::phone_check::LinkTests;
 use super::phones::Phones;
 use super::presence::{Presence, centre_alerts};
+use super::setup::Setup;
 use super::trunk::Trunk;
 use crate::actor::node::Node;
-use crate::actor::node::link_status::{AskStatus, LinkStatus};
-use crate::actor::node::links::LinkEntry;
 use crate::admin::{
-    AccountStore, AdminCommand, Author, Backend, BackupParts, ClusterView, DirectoryColumn, DirectoryEntryView,
-    DomainCheck, Done, Figures, HistoryFiguresView, HistoryView, LinkTestView, LinkView, ListedUserView, NodeCommand,
-    NodeView, NotDone, PhoneBackend, RefusalView, RestoredView, SERVES_ALONE, ServiceView, SessionColumn, SessionView,
-    TraceRequest, TroubleSource, UserColumn, UserSourceView,
+    AccountStore, AdminCommand, Author, Backend, BackupParts, ClusterView, DRAINING, DirectoryColumn,
+    DirectoryEntryView, DomainCheck, Done, Figures, HistoryFiguresView, HistoryView, LinkTestView, LinkView,
+    ListedUserView, NodeCommand, NodeView, NotDone, PhoneBackend, PhoneSystems, RefusalView, RestoredView,
+    SERVES_ALONE, ServiceView, SessionColumn, SessionView, SettingsBackend, SetupBackend, TraceRequest, TroubleSource,
+    TroubleView, UserColumn, UserSourceView,
 };
 use crate::config::Users;
 use crate::directory::{DirectoryWatch, MemoryLimit};
@@ -64,7 +71,6 @@ use crate::users::UserList;
 
 /// A session thread that does not answer within this time counts as hung.
 const PROBE: Duration = Duration::from_millis(500);
-const LINK_STATUS_TIMEOUT: Duration = Duration::from_millis(500);
 
 pub struct NodeBackend {
     pub(super) node: Arc<Node>,
@@ -75,9 +81,12 @@ pub struct NodeBackend {
     /// Every TLS engine that loads its certificates from files.
     pub(super) engines: Vec<Arc<dyn TlsClient>>,
     pub(super) alerts: Arc<Alerts>,
-    pub(super) certificates: Certificates,
+    pub(super) certificates: Arc<Certificates>,
+    pub(super) setup: Setup,
     pub(super) name: String,
     pub(super) users_config: Users,
+    /// `None`: the node has no configuration file.
+    pub(super) settings: Option<Arc<NodeSettings>>,
     pub(super) started_at: Instant,
     pub(super) may_serve_alone: bool,
     pub(super) drain_state: Arc<DrainState>,
@@ -90,6 +99,9 @@ pub struct NodeBackend {
     pub(super) phones: PhoneStates,
     pub(super) nearest: Arc<NearestEntries>,
     pub(super) link_tests: LinkTests,
+    pub(super) link_report: parking_lot::Mutex<LinkReport>,
+    /// `None`: no mail server is configured.
+    pub(super) mailer: Option<Arc<Mailer>>,
     /// `None`: the phone page is off.
     pub(super) phone_page: Option<Arc<Phones>>,
     /// `None`: no Lync pool is configured.
@@ -109,7 +121,7 @@ impl NodeBackend {
             reasons.push(SERVES_ALONE.to_owned());
         }
         if node.is_draining() {
-            reasons.push("it is draining".to_owned());
+            reasons.push(DRAINING.to_owned());
         }
         if node.links.are_awaited(node.clock.now()) {
             reasons.push("it waits for its CTI links".to_owned());
@@ -152,6 +164,7 @@ impl Backend for NodeBackend {
         let node = &self.node;
         let not_ready = self.reasons();
         let links_up = node.links.iter().filter(|link| link.is_up()).count();
+        let LinkReport { link_states, unlinked_systems } = self.link_report.lock().clone();
         let service = ServiceView {
             is_ready: not_ready.is_empty(),
             not_ready,
@@ -167,6 +180,9 @@ impl Backend for NodeBackend {
             links_up,
             links: node.links.iter().count(),
             links_down: node.links.iter().filter(|link| !link.is_up()).map(|link| link.name.clone()).collect(),
+            link_states,
+            unlinked_systems,
+            refused_phones: self.refused_phones(),
             last_takeover: node.last_takeover.last().map(takeover_view),
             users: Some(users_view(&self.users_file, &self.users)),
             presence: self.presence.as_ref().map(Presence::view),
@@ -175,10 +191,13 @@ impl Backend for NodeBackend {
         };
         let mut alerts = self.alerts.all(&self.users_file);
         alerts.extend(alone::alert(node));
+        alerts.extend(self.settings.iter().flat_map(|settings| settings.alerts(&self.name)));
         alerts.extend(users::alerts(&self.users));
         alerts.extend(self.domain.iter().flat_map(|domain| domain.sign_ins.alerts()));
         alerts.extend(history::alert(&self.node));
         alerts.extend(self.backups.as_ref().and_then(|backups| backups.alert()));
+        alerts.extend(self.mailer.as_deref().and_then(Mailer::trouble));
+        alerts.extend(self.certificates.expiries().into_iter().filter_map(TroubleView::of_expiry));
         alerts.extend(centre_alerts(node));
         alerts.extend(self.presence.iter().flat_map(Presence::alerts));
         alerts.extend(self.trunk.iter().flat_map(Trunk::alerts));
@@ -270,6 +289,14 @@ impl Backend for NodeBackend {
         Ok(&*self.accounts)
     }
 
+    fn setup(&self) -> Result<&dyn SetupBackend, NotDone> {
+        Ok(&self.setup)
+    }
+
+    fn settings(&self) -> Result<&dyn SettingsBackend, NotDone> {
+        Ok(self)
+    }
+
     fn domain(&self) -> Option<&dyn DomainCheck> {
         Some(self.domain.as_deref().filter(|domain| domain.is_used())?)
     }
@@ -284,64 +311,11 @@ impl Backend for NodeBackend {
     }
 
     fn links(&self) -> BoxFuture<'_, Vec<LinkView>> {
-        Box::pin(async move {
-            let pending = self.node.links.iter().map(|link| async move {
-                let link_handle = link.mail()?;
-                timeout(LINK_STATUS_TIMEOUT, link_handle.status.send(AskStatus)).await.ok()?.ok()
-            });
-            let answers = join_all(pending).await;
-            let view = |(link, answer): (&Arc<LinkEntry>, Option<LinkStatus>)| {
-                match answer {
-                    Some(status) => LinkView {
-                        name: status.name,
-                        address: status.address,
-                        state: status.state.to_owned(),
-                        generation: status.generation,
-                        last_error: status.last_error,
-                        next_try_in_ms: status.next_try_in_ms,
-                        // Excludes the link's feature probe, which binds as a session does.
-                        sessions: status.sessions.saturating_sub(1),
-                        monitors: status.monitors,
-                        recovering: status.recovering + status.waiting,
-                        outstanding: status.outstanding,
-                        heartbeat_rtt_ms: status.heartbeat_rtt_ms,
-                        unreadable: status.unreadable,
-                    },
-                    None => LinkView {
-                        name: link.name.clone(),
-                        address: String::new(),
-                        state: if self.alerts.of_link(&link.name).is_some() { "down" } else { "no answer" }.to_owned(),
-                        generation: 0,
-                        last_error: Some(match self.alerts.of_link(&link.name) {
-                            Some(reason) => format!("its password cannot be read: {reason}"),
-                            None => "its actor does not answer".to_owned(),
-                        }),
-                        next_try_in_ms: None,
-                        sessions: 0,
-                        monitors: 0,
-                        recovering: 0,
-                        outstanding: 0,
-                        heartbeat_rtt_ms: None,
-                        unreadable: None,
-                    },
-                }
-            };
-            self.node.links.iter().zip(answers).map(view).collect()
-        })
+        Box::pin(self.link_views())
     }
 
     fn refusals(&self) -> Vec<RefusalView> {
-        let view = |refused: crate::actor::node::refusals::RefusedSignIn| RefusalView {
-            at_ms: refused.at.0,
-            node: self.name.clone(),
-            user: refused.user,
-            line: refused.line,
-            reason: refused.reason.to_owned(),
-            remedy: hint_of(refused.reason).to_owned(),
-            client: refused.agent,
-            nearest: None,
-        };
-        self.node.refusals.latest().into_iter().map(view).collect()
+        self.local_refusals()
     }
 
     fn refusals_everywhere(&self) -> BoxFuture<'_, Vec<RefusalView>> {
@@ -372,6 +346,15 @@ impl Backend for NodeBackend {
 
     fn test_link(&self, link: String, phone: Option<String>) -> BoxFuture<'_, Result<LinkTestView, NotDone>> {
         Box::pin(async move { self.link_tests.run(&link, phone).await })
+    }
+
+    fn test_mail(&self) -> BoxFuture<'_, Result<Done, NotDone>> {
+        let off = || NotDone::Refused("no mail server is configured; set [mail] server".to_owned());
+        Box::pin(async move { self.mailer.as_ref().ok_or_else(off)?.test().await })
+    }
+
+    fn phone_systems(&self) -> Result<&dyn PhoneSystems, NotDone> {
+        Ok(self)
     }
 
     fn record(&self, entry: Entry) {

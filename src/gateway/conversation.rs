@@ -1,6 +1,7 @@
 //! Tests a phone system over one link, with the same driver and actor as a serving node.
 
 use std::collections::VecDeque;
+use std::sync::Arc;
 use std::time::Duration;
 
 use actix::{Actor, Addr, Context, Handler};
@@ -17,6 +18,7 @@ use crate::csta::{Event, Failure, Features, MonitorObject, Outcome, Service};
 use crate::cti::icws::Refusal;
 use crate::cti::{Driver, LinkFailed, ServiceId, driver};
 use crate::id::SessionId;
+use crate::machine::phone_book::NamedPhone;
 
 /// Extra time after the login: the phone system may still be starting, or the driver may still be identifying
 /// it.
@@ -33,6 +35,7 @@ pub struct Conversation {
     session: SessionId,
     from_link: mpsc::Receiver<FromLink>,
     events: VecDeque<Event>,
+    phones: mpsc::Receiver<Vec<NamedPhone>>,
     requests_sent: u64,
     request_timeout: Duration,
     /// Advice for the phone system's administrator. The link works without it.
@@ -81,7 +84,15 @@ impl Conversation {
                 ));
             }
         };
-        let link = LinkActor::new(config.clone(), driver(&password), link_connector(config)).start();
+        let (phones_sender, phones) = mpsc::channel(1);
+        let on_phones = Arc::new(move |phones: Vec<NamedPhone>, is_all: bool| {
+            if is_all {
+                // Err: an earlier list is unread.
+                let _ = phones_sender.try_send(phones);
+            }
+        });
+        let link =
+            LinkActor::new(config.clone(), driver(&password), link_connector(config)).on_phones(on_phones).start();
         let time_max = Duration::from_millis(config.connect_timeout_ms + config.request_timeout_ms) + SETTLE_TIMEOUT;
         let started_at = Instant::now();
         let advice = loop {
@@ -108,7 +119,16 @@ impl Conversation {
         });
         link.do_send(Recovered { session: session.clone() });
         let request_timeout = Duration::from_millis(config.request_timeout_ms);
-        Ok(Self { link, session, from_link, events: VecDeque::new(), requests_sent: 0, request_timeout, advice })
+        Ok(Self {
+            link,
+            session,
+            from_link,
+            events: VecDeque::new(),
+            phones,
+            requests_sent: 0,
+            request_timeout,
+            advice,
+        })
     }
 
     /// The features that the phone system reports. `None`: it reports none.
@@ -117,6 +137,11 @@ impl Conversation {
             Ok(Outcome::GetCstaFeatures { features }) => Some(features),
             _ => None,
         }
+    }
+
+    /// Waits until the driver has listed all phones. Not every driver does.
+    pub(super) async fn phones(&mut self, time_max: Duration) -> Option<Vec<NamedPhone>> {
+        timeout(time_max, self.phones.recv()).await.ok()?
     }
 
     pub async fn monitor(&mut self, device: &str) -> Result<String, NotDone> {
@@ -206,8 +231,8 @@ impl NotDone {
         };
         let cause = format!("the phone system refuses: {failure}");
         let value = failure.value().unwrap_or_default();
-        let known = Refusal::named(value).and_then(|refusal| refusal.advice().split_once("; "));
-        if let Some((cause, hint)) = known {
+        let specific = Refusal::named(value).and_then(|refusal| refusal.advice().split_once("; "));
+        if let Some((cause, hint)) = specific {
             return Trouble::new(cause, hint);
         }
         let hint = match value {

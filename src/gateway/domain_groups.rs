@@ -61,7 +61,7 @@ impl DomainCheck for DomainGroups {
             let role = self.role(account).ok_or_else(|| NotSignedIn::NoGroup { account: account.name.clone() })?;
             Ok(DomainSignIn { name: account.name.clone(), domain: DomainRole { account: account.id.clone(), role } })
         };
-        Box::pin(async move { self.sign_ins.sign_in_if((&name, &password), &self.groups, admit).await })
+        Box::pin(async move { self.sign_ins.sign_in_if((&name, &password), &self.groups, admit, |_| {}).await })
     }
 
     fn is_down(&self) -> bool {

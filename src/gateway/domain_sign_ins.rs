@@ -129,12 +129,13 @@ impl DomainSignIns {
         Some(FoundAccount { id: account.id, password_set_ms })
     }
 
-    /// See [`DomainAccounts::sign_in_if`].
+    /// See [`DomainAccounts::sign_in_if`]. `on_refusal` gets the reason before it becomes a text.
     pub async fn sign_in_if<T>(
         &self,
         (name, password): (&str, &Secret),
         groups: &[String],
         admit: impl FnOnce(&Person) -> Result<T, Refusal>,
+        on_refusal: impl FnOnce(&Refusal),
     ) -> Result<T, DomainRefusal> {
         let checked = self.accounts.sign_in_if(name, password, groups, admit).await;
         let is_down = matches!(checked, Err(Refusal::NotSignedIn(NotSignedIn::Down(_))));
@@ -142,7 +143,7 @@ impl DomainSignIns {
         if let Err(Refusal::Hidden { id, account, attribute }) = &checked {
             self.faults().note(id, account, Standing::Hidden(attribute));
         }
-        checked.map_err(|error| DomainRefusal { reason: error.to_string(), is_down })
+        checked.inspect_err(on_refusal).map_err(|error| DomainRefusal { reason: error.to_string(), is_down })
     }
 
     /// Looks these accounts up, with their membership in `groups`. `is_anybody_signed_in`: a failure starts the time of

@@ -1,9 +1,11 @@
-//! A node's place in its pair. It lasts as long as the process, while a gateway lasts as long as one mode.
+//! A node's place in its pair. It lasts as long as the process, while a gateway lasts as long as one mode and
+//! one configuration.
 
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Instant;
 
+use super::backend::settings::NodeSettings;
 use super::backend::starting::StartingBackend;
 use super::start_error::StartError;
 use crate::actor::alone::Modes;
@@ -22,11 +24,22 @@ pub(crate) struct Membership {
     modes: Option<Modes<ClusterNode>>,
     /// Reports to the other nodes until a gateway does.
     starting: Option<Arc<StartingBackend>>,
+    /// The records of a single node.
+    lone_store: Option<Arc<dyn FencedStore>>,
+    /// `None`: the node has no configuration file.
+    pub settings: Option<Arc<NodeSettings>>,
 }
 
 impl Membership {
     pub fn new(without_quorum: WithoutQuorum) -> Self {
-        Self { without_quorum, started_at: Instant::now(), modes: None, starting: None }
+        Self {
+            without_quorum,
+            started_at: Instant::now(),
+            modes: None,
+            starting: None,
+            lone_store: None,
+            settings: None,
+        }
     }
 
     pub fn pair(&self) -> Option<&ClusterNode> {
@@ -49,11 +62,11 @@ impl Membership {
         site_file: Option<PathBuf>,
     ) -> Result<(Mode, Records), StartError> {
         if config.cluster.voter.is_empty() {
-            let store: Arc<dyn FencedStore> = match site_file {
+            let store = self.lone_store.get_or_insert_with(|| match site_file {
                 Some(path) => Arc::new(LoneStore::open(&path)),
                 None => Arc::new(MemoryStore::new()),
-            };
-            return Ok((Mode::Paired, Records::join(store, &Cluster::voter_name(config.node.id)).await?));
+            });
+            return Ok((Mode::Paired, Records::join(store.clone(), &Cluster::voter_name(config.node.id)).await?));
         }
         let modes = match &mut self.modes {
             Some(modes) => modes,

@@ -67,18 +67,37 @@ impl LinkTests {
         Self { links, permit: Arc::new(Semaphore::new(1)) }
     }
 
+    /// For other links, with the same limit of one test at a time.
+    pub fn with_links_of(&self, config: &Config) -> Self {
+        Self { permit: self.permit.clone(), ..Self::of(config) }
+    }
+
     pub async fn run(&self, link: &str, phone: Option<String>) -> Result<LinkTestView, admin::NotDone> {
-        let found = self.links.iter().find(|(config, _)| config.name == link).cloned();
-        let refused = |reason: String| admin::NotDone::Refused(reason);
-        let (config, system) = found.ok_or_else(|| refused(format!("this node has no link {link}")))?;
-        let permit = self.permit.clone().try_acquire_owned();
-        let permit = permit.map_err(|_| refused("another test is running; try again in a moment".to_owned()))?;
+        let (config, system) = self.link(link)?;
+        self.exclusively(move || async move { check_link(&config, system, phone.iter(), None).await }).await
+    }
+
+    /// The settings of a link, and its phone system.
+    pub fn link(&self, name: &str) -> Result<(Cti, Option<String>), admin::NotDone> {
+        let found = self.links.iter().find(|(config, _)| config.name == name).cloned();
+        found.ok_or_else(|| admin::NotDone::Refused(format!("this node has no link {name}")))
+    }
+
+    /// Runs a conversation with a phone system, unless another one is running.
+    pub async fn exclusively<T: Send + 'static, F: Future<Output = T>>(
+        &self,
+        converse: impl FnOnce() -> F + Send + 'static,
+    ) -> Result<T, admin::NotDone> {
+        let busy = |_| admin::NotDone::Refused("another test is running; try again in a moment".to_owned());
+        let permit = self.permit.clone().try_acquire_owned().map_err(busy)?;
         let (reply, receiver) = oneshot::channel();
         // On a thread of its own: the threads of the users have other work.
         let test = move || {
-            let _permit = permit;
+            let result = block_on(converse());
+            // Before the reply, which the next test may follow at once.
+            drop(permit);
             // Err: the administrator no longer waits.
-            let _ = reply.send(block_on(check_link(&config, system, phone.iter(), None)));
+            let _ = reply.send(result);
         };
         let begun = std::thread::Builder::new().name("link-test".into()).spawn(test);
         begun.map_err(|reason| admin::NotDone::Failed(format!("the test cannot be started: {reason}")))?;

@@ -34,7 +34,6 @@ use crate::admin::{AccountStore, NotDone, PhoneStatus, may_control};
 use crate::client::{RccUser, SignInError};
 use crate::clock::now_ms;
 use crate::config::Config;
-use crate::csta::Failure;
 use crate::machine::directory::Appearance;
 use crate::machine::personal_phone::{AnsweredElsewhere, DismissedCall, MissedCall, PersonalPhone};
 use crate::machine::profile::is_phone_page;
@@ -230,7 +229,6 @@ impl Phones {
 
     /// Why a sign-in failed, for the person.
     fn explain(&self, user: &str, device: &str, error: &SignInError) -> String {
-        const UNKNOWN_PHONE: [&str; 3] = ["invalidDeviceID", "invalidMonitorObject", "objectNotKnown"];
         let refusals = self.node.refusals.latest();
         let is_taken = refusals
             .iter()
@@ -239,9 +237,7 @@ impl Phones {
         let text = match error {
             SignInError::Invite(_) if is_taken => "another person is signed in at this phone",
             SignInError::NotNormal { .. } => "the phone system cannot be reached now",
-            SignInError::Refused { failure: Failure::Operation(name), .. }
-                if UNKNOWN_PHONE.contains(&name.as_str()) =>
-            {
+            SignInError::Refused { failure, .. } if failure.means_no_such_device() => {
                 return format!("phone {device} was not found. Please tell your administrator");
             }
             SignInError::Refused { .. } => {

@@ -1,4 +1,4 @@
-//! Stops a gateway: with its process, or because the node changes between serving in the pair and serving alone.
+//! Stops a gateway: with its process, or for the next gateway of the same process.
 
 use std::time::{Duration, Instant};
 
@@ -11,7 +11,7 @@ use super::Gateway;
 /// Time-out for handing the users over to the other node.
 const HAND_OVER_TIMEOUT: Duration = Duration::from_secs(60);
 const CHILD_STOP_TIMEOUT: Duration = Duration::from_secs(10);
-/// As [`CHILD_STOP_TIMEOUT`], before a change of mode. Users wait meanwhile, and without a quorum a session that is
+/// As [`CHILD_STOP_TIMEOUT`], before the next gateway. Users wait meanwhile, and without a quorum a session that is
 /// committing does not stop for many seconds.
 const CHILD_STOP_TIMEOUT_SHORT: Duration = Duration::from_millis(300);
 /// Time-out for writing the last messages.
@@ -44,8 +44,8 @@ impl Gateway {
 
     /// Hands every session over to the other node, if that node can take them. Then waits until the front ends
     /// have moved their connections, at most `stop_linger_s`.
-    async fn hand_over_users(&self) {
-        if self.node.peers.is_none() || self.is_over() {
+    pub(crate) async fn hand_over_users(&self) {
+        if self.node.peers.as_ref().is_none_or(|peers| peers.other_data_nodes().is_empty()) || self.is_over() {
             return self.drain();
         }
         match timeout(HAND_OVER_TIMEOUT, self.backend.leave()).await {

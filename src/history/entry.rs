@@ -79,6 +79,9 @@ pub struct Entry {
 }
 
 impl Entry {
+    /// The reason if a phone system refuses to monitor a user's phone.
+    pub(crate) const PHONE_REFUSED: &str = "phone_refused";
+
     pub fn new(kind: Kind, message: impl Into<String>) -> Self {
         Self { kind, says: message.into(), ..Self::default() }
     }

@@ -15,7 +15,7 @@ pub(super) struct Repeats(VecDeque<Entry>);
 impl Repeats {
     /// Whether the entry adds nothing to one that was just recorded.
     pub fn has(&mut self, entry: &Entry) -> bool {
-        if entry.kind != Kind::Refusal {
+        if entry.kind != Kind::Refusal && entry.reason != Entry::PHONE_REFUSED {
             return false;
         }
         let is_over = |previous: &Entry| entry.at_ms.abs_diff(previous.at_ms) >= REPEATED_MS;
@@ -23,7 +23,8 @@ impl Repeats {
             self.0.pop_front();
         }
         let is_same = |previous: &Entry| {
-            (&previous.user, &previous.reason, &previous.number) == (&entry.user, &entry.reason, &entry.number)
+            (&previous.user, &previous.reason, &previous.number, &previous.device)
+                == (&entry.user, &entry.reason, &entry.number, &entry.device)
         };
         if self.0.iter().any(is_same) {
             return true;

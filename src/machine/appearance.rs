@@ -4,6 +4,7 @@ use std::borrow::Cow;
 
 use super::device::DeviceId;
 use super::tel::{NumberError, Tel};
+use super::transaction::fingerprint;
 
 /// Longest field of an entry.
 pub const FIELD_BYTES_MAX: usize = 512;
@@ -50,6 +51,12 @@ impl Appearance {
             }
             _ => self.device.as_str().into(),
         }
+    }
+
+    /// Equal for entries with the same phone system, partition and device.
+    pub(crate) fn phone_hash(&self) -> u64 {
+        let system = self.system.as_deref().unwrap_or_default();
+        fingerprint(format!("{system}\n{}", self.device_in_partition()).to_lowercase().as_bytes())
     }
 
     /// This entry at one of the phones with its number. `*` requests their list.

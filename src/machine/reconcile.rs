@@ -264,7 +264,7 @@ mod tests {
     fn an_established_call_is_not_originated_when_its_parties_become_known() {
         // A snapshot of the call had no answer, so only its state was known (chaos sim, seed 1020).
         let reported = |local| Calls(BTreeMap::from([("4711".to_owned(), Call::new(local))]));
-        let known = |local| {
+        let recorded = |local| {
             let remote = "tel:+14255550202";
             let parties = BTreeMap::from([(remote.to_owned(), LocalState::Connected)]);
             let (calling, called) = (DeviceRef::device(OWN), DeviceRef::device(remote));
@@ -273,9 +273,12 @@ mod tests {
         let names =
             |view, actual| -> Vec<&str> { reconcile(OWN, &view, &actual).iter().map(EventBody::name).collect() };
         let (connected, held) = (LocalState::Connected, LocalState::Hold);
-        assert_eq!(names(reported(held), known(held)), ["EstablishedEvent", "HeldEvent", "EstablishedEvent"]);
-        assert_eq!(names(reported(connected), known(connected)), ["EstablishedEvent", "EstablishedEvent"]);
-        assert_eq!(names(reported(LocalState::Initiated), known(connected)), ["OriginatedEvent", "EstablishedEvent"]);
-        assert_eq!(names(Calls::default(), known(connected)), ["OriginatedEvent", "EstablishedEvent"]);
+        assert_eq!(names(reported(held), recorded(held)), ["EstablishedEvent", "HeldEvent", "EstablishedEvent"]);
+        assert_eq!(names(reported(connected), recorded(connected)), ["EstablishedEvent", "EstablishedEvent"]);
+        assert_eq!(
+            names(reported(LocalState::Initiated), recorded(connected)),
+            ["OriginatedEvent", "EstablishedEvent"]
+        );
+        assert_eq!(names(Calls::default(), recorded(connected)), ["OriginatedEvent", "EstablishedEvent"]);
     }
 }

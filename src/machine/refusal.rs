@@ -38,6 +38,10 @@ impl Refusal {
         Self::SystemUnknown,
     ];
 
+    /// Those that depend on the user list alone.
+    pub(crate) const OF_USER_LIST: [Self; 5] =
+        [Self::UserUnknown, Self::LineUnknown, Self::LineNotAllowed, Self::NoClientLicense, Self::UserAmbiguous];
+
     /// The name for logs, counters and `ms-diagnostics`; it never changes.
     pub fn name(self) -> &'static str {
         match self {

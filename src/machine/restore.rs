@@ -17,6 +17,7 @@ pub(crate) enum Skip {
     NoRight,
     Ended,
     Limit,
+    NoKey,
     Unreadable,
 }
 
@@ -32,6 +33,7 @@ impl Skip {
             Self::NoRight => ("no_right", "the list of users does not give the user that phone"),
             Self::Ended => ("ended", "ended; a client that still runs signs in again by itself"),
             Self::Limit => ("limit", "the limit of their number is reached"),
+            Self::NoKey => ("no_key", "copy the saved folder settings/keys into the data folder, and restore again"),
             Self::Unreadable => ("unreadable", "this version cannot read it; use the version that wrote the backup"),
         }
     }

@@ -31,6 +31,18 @@ pub struct ListedUser {
     pub person: Person,
 }
 
+impl ListedUser {
+    /// The name, or else the address.
+    pub(crate) fn label(&self) -> &str {
+        if self.person.name.is_empty() { &self.appearance.sip } else { &self.person.name }
+    }
+
+    /// The warning for another user who gets this user's phone.
+    pub(crate) fn shares_phone(&self) -> String {
+        format!("{} has this phone too, and only one person can be signed in at a phone", self.label())
+    }
+}
+
 /// Longest field of a person.
 pub const PERSON_CHARS_MAX: usize = 128;
 

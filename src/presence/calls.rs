@@ -47,9 +47,9 @@ pub struct SignedIn {
 
 impl Outline {
     fn signed_in(self) -> SignedIn {
-        let is_known = !self.is_out_of_service && !self.monitors.is_empty();
+        let is_monitored = !self.is_out_of_service && !self.monitors.is_empty();
         let is_call = |call: &Call| !matches!(call.local, LocalState::Alerting | LocalState::Null);
-        let is_on_phone = is_known.then(|| self.calls.values().any(is_call));
+        let is_on_phone = is_monitored.then(|| self.calls.values().any(is_call));
         SignedIn { sip: self.appearance.sip.into(), system: self.appearance.system, is_on_phone }
     }
 }

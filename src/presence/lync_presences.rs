@@ -27,7 +27,8 @@ impl LyncPresences {
     pub fn all(&self, records: &Records) -> BTreeMap<Arc<str>, LyncPresence> {
         let mut people = self.0.lock();
         people.refresh(records, PREFIX);
-        let shown = people.iter().filter_map(|person| Some((address_of(&person.sip)?, person.sync.shown()?.clone())));
-        shown.collect()
+        let displayed =
+            people.iter().filter_map(|person| Some((address_of(&person.sip)?, person.sync.shown()?.clone())));
+        displayed.collect()
     }
 }

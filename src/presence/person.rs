@@ -65,7 +65,7 @@ pub struct Member {
     pub record: PersonRecord,
     /// Version of the stored record; 0: there is none.
     pub version: u64,
-    pub is_own: bool,
+    pub is_owner: bool,
     pub who: Person,
     /// The person's phone and status in the contact centre.
     pub centre: Option<(Phone, CentreAccount, CentreStatus)>,
@@ -89,7 +89,7 @@ pub struct Member {
 }
 
 impl Member {
-    pub fn new(address: &str, record: PersonRecord, version: u64, is_own: bool) -> Self {
+    pub fn new(address: &str, record: PersonRecord, version: u64, is_owner: bool) -> Self {
         let mut who = Person { address: address.to_owned(), ..Person::default() };
         if let Some(account) = &record.account {
             (who.user, who.kind) = (account.user.to_string(), account.kind);
@@ -97,7 +97,7 @@ impl Member {
         Self {
             record,
             version,
-            is_own,
+            is_owner,
             who,
             centre: None,
             given: None,
@@ -233,18 +233,18 @@ impl Member {
 pub async fn store(
     setup: &Setup,
     address: Arc<str>,
-    (version, is_own): (u64, bool),
+    (version, is_owner): (u64, bool),
     record: PersonRecord,
 ) -> Result<u64, CommitRefused> {
     let (records, key) = (&setup.records, format!("{PREFIX}{address}"));
-    let version = if is_own || version == 0 { version } else { records.take(&key, version).await? };
+    let version = if is_owner || version == 0 { version } else { records.take(&key, version).await? };
     let result = records.commit_to_act(&key, version, Claims::default(), &record).await;
     settled(setup, &key, result, || Expected::written(&record)).await
 }
 
-pub async fn remove(setup: &Setup, address: Arc<str>, (version, is_own): (u64, bool)) -> Result<u64, CommitRefused> {
+pub async fn remove(setup: &Setup, address: Arc<str>, (version, is_owner): (u64, bool)) -> Result<u64, CommitRefused> {
     let (records, key) = (&setup.records, format!("{PREFIX}{address}"));
-    let version = if is_own { version } else { records.take(&key, version).await? };
+    let version = if is_owner { version } else { records.take(&key, version).await? };
     let result = records.remove(&key, version).await;
     settled(setup, &key, result, || Expected::Removed).await
 }

@@ -39,7 +39,7 @@ struct Lync {
     /// The pool that Alice is at home in.
     home: Cell<&'static str>,
     /// The pools in which she was to be registered.
-    asked: RefCell<Vec<String>>,
+    requested: RefCell<Vec<String>>,
 }
 
 impl Lync {
@@ -69,7 +69,7 @@ impl Lync {
                 request = requests.recv() => match request {
                     Some(PoolRequest::Follow { sip, memory }) => {
                         if *sip == *ALICE {
-                            self.asked.borrow_mut().push(pool.name.clone());
+                            self.requested.borrow_mut().push(pool.name.clone());
                         }
                         if *sip == *ALICE && self.home.get() != pool.name {
                             let host = if pool.name == "pool01" { "pool02.contoso.com" } else { "pool01.contoso.com" };
@@ -141,7 +141,7 @@ impl Centre {
     }
 
     fn choose(&self, device: &str, status: &str) {
-        self.change(device, |known| known.id = status.to_owned());
+        self.change(device, |current| current.id = status.to_owned());
     }
 
     fn report(&self, device: &str) {
@@ -151,7 +151,7 @@ impl Centre {
         self.boards.borrow().iter().for_each(|board| board.put(None, news.clone()));
     }
 
-    fn asked(&self, ask: CentreAsk) {
+    fn requested(&self, ask: CentreAsk) {
         match ask {
             CentreAsk::Follow => {
                 let devices: Vec<Arc<str>> = self.statuses.borrow().keys().cloned().collect();
@@ -192,7 +192,7 @@ impl Site {
             publications: Cell::new(0),
             changes: watch::Sender::new(0),
             home: Cell::new("pool01"),
-            asked: RefCell::default(),
+            requested: RefCell::default(),
         };
         Self { store: Arc::default(), lync: Rc::new(lync), centre: Rc::default() }
     }
@@ -220,7 +220,7 @@ impl Site {
             board,
             centres: has_centre.then_some(None).into_iter().collect(),
             directory: Box::new(move || user_list.clone()),
-            ask_centre: Box::new(move |_, ask| centre.asked(ask)),
+            ask_centre: Box::new(move |_, ask| centre.requested(ask)),
             connect: Box::new(move |pool, requests, events| Box::pin(lync.clone().connect(pool, requests, events))),
             may_act: Box::new(|| true),
             is_leaving: Box::new(move || leaving.get()),
@@ -348,7 +348,7 @@ fn a_person_is_followed_in_their_home_pool() {
         site.both_show("5102", BOB, "Available", "3500 Available").await;
         site.lync.choose(ALICE, 9_500);
         site.both_show("5101", ALICE, "Do Not disturb", "9500").await;
-        assert_eq!(*site.lync.asked.borrow(), ["pool01", "pool02"]);
+        assert_eq!(*site.lync.requested.borrow(), ["pool01", "pool02"]);
         assert_eq!(node.state.get().pools.iter().map(|pool| pool.people).collect::<Vec<_>>(), [1, 1]);
     });
 }
@@ -361,8 +361,8 @@ fn two_pools_that_name_each_other_are_asked_rarely() {
         site.centre.choose("5101", "Available");
         let _node = site.start("one", true).await;
         sleep(Duration::from_secs(60)).await;
-        let asked = site.lync.asked.borrow().len();
-        assert!((3..=9).contains(&asked), "{asked} times");
+        let requested = site.lync.requested.borrow().len();
+        assert!((3..=9).contains(&requested), "{requested} times");
         site.lync.home.set("pool02");
         site.both_show("5101", ALICE, "Available", "3500 Available").await;
     });

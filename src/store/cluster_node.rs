@@ -3,6 +3,7 @@
 pub mod certificates;
 pub mod exit_watch;
 mod local_voter;
+mod machines;
 pub mod recovery;
 mod threads;
 
@@ -124,6 +125,8 @@ impl ClusterNode {
         let threads = Threads::start().map_err(ClusterNodeError::Threads)?;
         let voters: BTreeMap<u64, Voter> =
             config.cluster.voter.iter().map(|one| (u64::from(one.id), voter(one))).collect();
+        let unlisted = config.unlisted_voters().map_err(StartError::from)?;
+        let unlisted = unlisted.iter().map(|one| (u64::from(one.id), voter(one))).collect();
         let handlers = Handlers::default();
         let names = voters.iter().map(|(id, voter)| (*id, voter.name.clone())).collect();
         let options = NodeOptions {
@@ -144,7 +147,7 @@ impl ClusterNode {
             runtime: threads.handle.clone(),
             relay: Arc::new(PeerRequests { handlers: handlers.clone(), names }),
         };
-        let started = threads.handle.spawn(Node::start(options)).await;
+        let started = threads.handle.spawn(Node::start_among(options, unlisted)).await;
         let node = started.map_err(|error| ClusterNodeError::Threads(io::Error::other(error)))??;
         let cluster = config.cluster.name.clone();
         Ok(Self(Arc::new(Shared {

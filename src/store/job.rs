@@ -7,6 +7,7 @@
 //! |---|---|
 //! | reading Active Directory; the phone page's clients | all members |
 //! | presence | the holder of the one seat in a [`Roster`]; it leaves the seat when it is drained |
+//! | alerts by mail | each node in a [`Roster`]: those that have a mail server |
 //! | calls of the trunk | each node in a [`Roster`]. They share the job, so none is chosen |
 
 use std::convert::Infallible;

@@ -137,11 +137,11 @@ impl TlsClient for ClientTls {
 
 impl Loaded {
     fn read(options: &ClientTlsOptions) -> Result<Self, TlsError> {
-        let own = match &options.own {
+        let identity = match &options.own {
             Some((certificate, key)) => Some((read_pem(certificate)?, read_pem(key)?)),
             None => None,
         };
-        let pem = ClientPem { authorities: read_pem(&options.authorities)?, own };
+        let pem = ClientPem { authorities: read_pem(&options.authorities)?, own: identity };
         let mut hasher = DefaultHasher::new();
         (&pem.authorities, &pem.own).hash(&mut hasher);
         let engine = match options.legacy {

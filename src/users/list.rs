@@ -95,8 +95,8 @@ impl InUse {
         {
             return *source;
         }
-        let mut own = user_hash(entry.sip).into_iter().flat_map(|user| self.directory.entries_of(user));
-        own.find(|(_, own)| own == entry).map_or(Source::File, |(place, _)| Source::of_place(place))
+        let mut of_user = user_hash(entry.sip).into_iter().flat_map(|user| self.directory.entries_of(user));
+        of_user.find(|(_, other)| other == entry).map_or(Source::File, |(place, _)| Source::of_place(place))
     }
 
     /// Whether the list changed less than 30 s ago.

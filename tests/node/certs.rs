@@ -116,3 +116,15 @@ fn the_sip_side_gets_the_pairs_name_and_front_ends_that_are_client_and_server() 
     assert_eq!(files.iter().filter(|file| file["is_secret"] == true).count(), 7);
     assert!(!printed(&made).contains("PRIVATE KEY"), "no secret is printed");
 }
+
+#[test]
+fn a_name_is_added_to_the_authority_in_the_folder() {
+    let dir = tempfile::tempdir().unwrap();
+    assert!(certs(dir.path(), &["--fqdn", "rccgw.contoso.com"]).status.success());
+    let added = certs(dir.path(), &["--name", "phone.contoso.com"]);
+    assert!(added.status.success() && printed(&added).lines().count() == 2, "{}", printed(&added));
+    assert_eq!(facts(&dir.path().join("phone.contoso.com.pem")).0, ["phone.contoso.com"]);
+    let read = |name| x509_parser::pem::parse_x509_pem(&fs::read(dir.path().join(name)).unwrap()).unwrap().1;
+    let [page, authority] = ["phone.contoso.com.pem", "sip-ca.pem"].map(read);
+    page.parse_x509().unwrap().verify_signature(Some(authority.parse_x509().unwrap().public_key())).unwrap();
+}

@@ -49,10 +49,10 @@ fn sections(guide: &str) -> Vec<String> {
     text.split("```toml\n").skip(1).map(|block| block.split("```").next().unwrap().to_owned()).collect()
 }
 
-/// The `[admin]` sections in INSTALL.md: first a node's, then the witness's.
+/// The `[admin]` sections in ADVANCED.md: first a node's, then the witness's.
 fn admin_sections() -> [String; 2] {
     let sections: Vec<String> =
-        sections("INSTALL.md").into_iter().filter(|section| section.starts_with("[admin]")).collect();
+        sections("ADVANCED.md").into_iter().filter(|section| section.starts_with("[admin]")).collect();
     sections.try_into().expect("two sections")
 }
 
@@ -204,6 +204,7 @@ fn the_guides_name_only_existing_commands_and_files() {
     let mut commands = 0;
     let guides = [
         "INSTALL.md",
+        "ADVANCED.md",
         "UPGRADE.md",
         "SECURITY.md",
         "RUNBOOK.md",

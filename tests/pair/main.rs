@@ -4,7 +4,9 @@ mod admin;
 mod alone;
 mod dashboard;
 mod first_start;
+mod health;
 mod layouts;
+mod setup;
 #[path = "../support/mod.rs"]
 mod support;
 mod takeover;

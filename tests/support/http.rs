@@ -18,7 +18,7 @@ pub async fn ask(at: SocketAddr, token: &str, method: &str, path: &str, body: Va
 /// One request, on a connection of its own.
 pub struct Request {
     head: http::request::Builder,
-    body: Option<String>,
+    body: Option<Vec<u8>>,
     timeout: Duration,
 }
 
@@ -55,7 +55,11 @@ impl Request {
     }
 
     pub fn json(self, body: &Value) -> Self {
-        Self { body: Some(body.to_string()), ..self }
+        self.bytes(body.to_string().as_bytes())
+    }
+
+    pub fn bytes(self, body: &[u8]) -> Self {
+        Self { body: Some(body.to_vec()), ..self }
     }
 
     /// For a node that may be frozen.

@@ -49,6 +49,7 @@ const RESERVED: &[(&[&str], &[&str], &str)] = &[
         &["src/transport/", "src/directory/active_directory/connection.rs"],
         "bytes in and out; the library for LDAP does its own TLS",
     ),
+    (&["lettre"], &["src/gateway/mail/smtp.rs", "src/config/mail.rs"], "its place can be taken by another library"),
     (&["ldap3"], &["src/directory/active_directory/"], "its place can be taken by another library"),
     (
         &["quick_xml"],

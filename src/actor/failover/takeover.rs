@@ -80,7 +80,7 @@ async fn take_over_always(node: &Arc<Node>, peers: &dyn Peers) -> Infallible {
 }
 
 /// Returns the sessions that it has started.
-async fn take_over(node: &Arc<Node>) -> Vec<SessionId> {
+pub(crate) async fn take_over(node: &Arc<Node>) -> Vec<SessionId> {
     let started_at = Instant::now();
     // On another thread, because this one also serves requests of users.
     let looking = node.clone();

@@ -168,6 +168,7 @@ impl Handler<AskStatus> for LinkActor {
             name: self.config.name.clone(),
             address: self.config.address_shown(),
             state: self.machine.state().name(),
+            is_silent: self.machine.is_overdue(now),
             generation: self.machine.generation(),
             last_error: self.last_error(),
             remedy: self.machine.last_trouble().map(Trouble::remedy),

@@ -5,22 +5,23 @@ use actix::prelude::*;
 
 use super::LinkActor;
 use crate::actor::node::link_status::LinkCheck;
+use crate::id::Moment;
 use crate::machine::handover::is_silent;
-use crate::machine::link::{Input, Trouble};
+use crate::machine::link::{Effect, Input, Link, Trouble};
 
 impl LinkActor {
     pub(super) fn publish_contact(&mut self, ctx: &mut Context<Self>) {
         if self.in_pair.is_some() && self.machine.is_unresponsive() {
-            self.probe(ctx);
+            self.probe(Link::probe, ctx);
         }
         if let Some(entry) = &self.in_pair {
             entry.set_contact(self.machine.contact());
         }
     }
 
-    fn probe(&mut self, ctx: &mut Context<Self>) {
+    fn probe(&mut self, decide: fn(&mut Link, Moment) -> Option<Effect>, ctx: &mut Context<Self>) {
         let now = self.clock.now();
-        let Some(heartbeat) = self.machine.probe(now) else { return };
+        let Some(heartbeat) = decide(&mut self.machine, now) else { return };
         for input in self.execute(heartbeat, now, ctx) {
             self.decide(input, ctx);
         }
@@ -33,7 +34,8 @@ impl Handler<LinkCheck> for LinkActor {
     fn handle(&mut self, check: LinkCheck, ctx: &mut Self::Context) {
         let (generation, now) = (self.machine.generation(), self.clock.now());
         match check {
-            LinkCheck::Probe => self.probe(ctx),
+            LinkCheck::Probe => self.probe(Link::probe, ctx),
+            LinkCheck::PingIfIdle => self.probe(Link::ping_if_idle, ctx),
             LinkCheck::CloseIfSilent if self.machine.contact().is_some_and(|contact| is_silent(contact, now)) => {
                 self.decide(Input::Closed { generation, trouble: Trouble::HeartbeatMissed }, ctx);
             }

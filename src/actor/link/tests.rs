@@ -269,13 +269,13 @@ fn a_full_mailbox_loses_events_with_a_notice_but_no_answer() {
         assert!(rig.status().await.missed_events > 0);
 
         alice.go_on();
-        let mut mail = Vec::new();
-        while mail.last() != Some(&FromLink::Missed) {
-            mail.push(alice.next().await);
+        let mut received = Vec::new();
+        while received.last() != Some(&FromLink::Missed) {
+            received.push(alice.next().await);
         }
-        let answers = mail.iter().filter(|mail| **mail == settled(2, Ok(outcome.clone()))).count();
+        let answers = received.iter().filter(|message| **message == settled(2, Ok(outcome.clone()))).count();
         assert_eq!(answers, 1);
-        assert!(mail.len() < 40, "{} pieces of mail", mail.len());
+        assert!(received.len() < 40, "{} messages", received.len());
         alice.is_silent().await;
         pbx.event(rig::back_in_service("0")).await;
         assert_eq!(alice.next().await, back_in_service("0"), "and then events flow again");
@@ -306,8 +306,8 @@ fn no_more_than_outstanding_max_services_reach_the_pbx() {
 fn without_a_quorum_a_silent_link_is_cut() {
     in_stopped_time(async {
         let is_over = Arc::new(std::sync::atomic::AtomicBool::new(false));
-        let asked = is_over.clone();
-        let may_act = Arc::new(move || !asked.load(std::sync::atomic::Ordering::Relaxed));
+        let flag = is_over.clone();
+        let may_act = Arc::new(move || !flag.load(std::sync::atomic::Ordering::Relaxed));
         let mut rig = Rig::start_while(fast(), may_act).await;
         let mut pbx = rig.accept().await;
         pbx.log_in().await;
@@ -342,8 +342,8 @@ fn without_a_quorum_a_silent_link_is_cut() {
 fn a_node_without_a_lease_sends_no_queued_service() {
     in_stopped_time(async {
         let is_fenced = Arc::new(std::sync::atomic::AtomicBool::new(false));
-        let asked = is_fenced.clone();
-        let may_act = Arc::new(move || !asked.load(std::sync::atomic::Ordering::Relaxed));
+        let flag = is_fenced.clone();
+        let may_act = Arc::new(move || !flag.load(std::sync::atomic::Ordering::Relaxed));
         let mut rig = Rig::start_while(fast(), may_act).await;
         let mut pbx = rig.accept().await;
         pbx.log_in().await;

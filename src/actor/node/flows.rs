@@ -1,7 +1,7 @@
 //! The open flows of this node.
 
-use std::collections::HashMap;
-use std::net::SocketAddr;
+use std::collections::{BTreeSet, HashMap};
+use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 
@@ -42,6 +42,13 @@ pub struct Flows {
 struct Table {
     flows: HashMap<FlowId, FlowHandle>,
     hops: HashMap<NextHop, FlowId>,
+}
+
+impl Table {
+    fn accepted(&self) -> impl Iterator<Item = &FlowHandle> {
+        let is_outbound = |id: &FlowId| self.hops.values().any(|hop_flow| hop_flow == id);
+        self.flows.values().filter(move |handle| handle.local.is_some() && !is_outbound(&handle.id))
+    }
 }
 
 impl Flows {
@@ -114,9 +121,12 @@ impl Flows {
     /// Connections that clients and front ends have opened. Excludes flows of other nodes, which last as long
     /// as their node, and this node's own connections to front ends.
     pub fn accepted(&self) -> usize {
-        let table = self.lock();
-        let is_outbound = |id: &FlowId| table.hops.values().any(|hop_flow| hop_flow == id);
-        table.flows.values().filter(|handle| handle.local.is_some() && !is_outbound(&handle.id)).count()
+        self.lock().accepted().count()
+    }
+
+    /// The addresses that have opened these connections.
+    pub(crate) fn accepted_from(&self) -> BTreeSet<IpAddr> {
+        self.lock().accepted().map(|handle| handle.peer.ip()).collect()
     }
 
     /// Ends every flow after its queued messages have been written.

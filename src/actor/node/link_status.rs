@@ -18,12 +18,14 @@ pub struct DrainLink;
 #[rtype(result = "()")]
 pub struct StartLink;
 
-/// Handover or reload → link.
+/// Handover, status or reload → link.
 #[derive(Clone, Copy, Debug, Message)]
 #[rtype(result = "()")]
 pub(crate) enum LinkCheck {
     /// Send a heartbeat: another node has lost this phone system.
     Probe,
+    /// Send a heartbeat if the link is idle, so that the status shows a silent phone system early.
+    PingIfIdle,
     /// Close a silent connection and discard its unsent bytes. No command may arrive after its session has moved.
     CloseIfSilent,
     /// End a back-off: the phone system has returned at another node.
@@ -40,6 +42,8 @@ pub struct LinkStatus {
     pub address: String,
     /// down, connecting, authenticating, syncing, up or draining.
     pub state: &'static str,
+    /// It is up, but a heartbeat has no answer.
+    pub is_silent: bool,
     /// Connections made or attempted since the process started.
     pub generation: u64,
     /// Why the link went down last, or why it does not come up.

@@ -30,19 +30,31 @@ pub struct Refusals(Mutex<VecDeque<RefusedSignIn>>);
 impl Refusals {
     /// `invite`: the refused request.
     pub fn add(&self, at: Moment, user: &str, reason: &'static str, invite: &Message) {
-        let cut = |text: &str| text.chars().take(TEXT_BYTES_MAX / 4).collect();
-        let mut kept = self.0.lock();
-        if kept.len() >= RETAINED_MAX {
-            kept.pop_back();
-        }
         let agent = cut(invite.headers.get("User-Agent").unwrap_or_default());
-        kept.push_front(RefusedSignIn { at, user: cut(user), line: cut(&line_of(invite)), reason, agent });
+        self.push(RefusedSignIn { at, user: cut(user), line: cut(&line_of(invite)), reason, agent });
+    }
+
+    /// A refusal at the phone page. It replaces an equal one, so that guessed passwords displace no other user.
+    pub(crate) fn add_of_page(&self, at: Moment, user: &str, reason: &'static str, agent: &str) {
+        let user = cut(user);
+        self.0.lock().retain(|refused| refused.user != user || refused.reason != reason);
+        self.push(RefusedSignIn { at, user, line: String::new(), reason, agent: agent.to_owned() });
+    }
+
+    fn push(&self, refused: RefusedSignIn) {
+        let mut retained = self.0.lock();
+        retained.truncate(RETAINED_MAX - 1);
+        retained.push_front(refused);
     }
 
     /// Newest first.
     pub fn latest(&self) -> Vec<RefusedSignIn> {
         self.0.lock().iter().cloned().collect()
     }
+}
+
+fn cut(text: &str) -> String {
+    text.chars().take(TEXT_BYTES_MAX / 4).collect()
 }
 
 /// The line that a client requests. Empty: none.

@@ -5,6 +5,7 @@ use std::sync::atomic::Ordering;
 use tracing::{debug, error, info, warn};
 
 use super::SessionActor;
+use crate::actor::node::refused_phones::RefusedPhone;
 use crate::csta::Outcome;
 use crate::cti::LinkFailed;
 use crate::machine::effect::Note;
@@ -18,6 +19,20 @@ impl SessionActor {
         let ids = self.session.calls.0.keys().map(|id| pbx_call_ids.get(id).unwrap_or(id).as_str());
         self.call_log.follow(&self.node, &self.session);
         self.node.calls.replace(&mut self.calls, ids)
+    }
+
+    /// Updates the node's list of refused phones. Only a new refusal is logged, not each retry.
+    pub(super) fn follow_refusal(&mut self) {
+        let refused = RefusedPhone::of(&self.session);
+        if refused.as_ref() == self.refused_phone.as_deref() {
+            return;
+        }
+        if let Some(RefusedPhone { user, device, cause, .. }) = &refused {
+            let (device, reason) = (masked(device), Note::MonitorFailed.name());
+            warn!(session = %self.session.id, %user, device, reason, "the user's phone {cause}");
+            self.node.record_refused_phone(&self.session, cause);
+        }
+        self.refused_phone = refused.map(|phone| self.node.refused_phones.add(phone));
     }
 
     pub(super) fn count(&self, input: &Input) {
@@ -47,6 +62,7 @@ impl SessionActor {
                 status,
                 "the front end does not trust this gateway: check that its host is a trusted application and its certificate name matches"
             ),
+            Note::MonitorFailed if self.refused_phone.is_some() => {}
             Note::MonitorFailed | Note::SnapshotFailed | Note::OutboxOverflow => {
                 let device = masked(&self.session.appearance.device);
                 warn!(session = %self.session.id, device, reason = name);

@@ -244,9 +244,9 @@ impl AccountBook {
         self.sign_ins.retain(|other| other.is_valid(now_ms));
         // A domain account stays the same when it is renamed.
         let account = |sign_in: &SignIn| sign_in.domain.as_ref().map_or(&sign_in.name, |own| &own.account).clone();
-        let own = account(&sign_in);
-        while self.sign_ins.iter().filter(|other| account(other) == own).count() >= SIGN_INS_OF_ACCOUNT_MAX {
-            self.end_longest_unused(|other| account(other) == own);
+        let its_account = account(&sign_in);
+        while self.sign_ins.iter().filter(|other| account(other) == its_account).count() >= SIGN_INS_OF_ACCOUNT_MAX {
+            self.end_longest_unused(|other| account(other) == its_account);
         }
         while self.sign_ins.len() >= SIGN_INS_MAX {
             self.end_longest_unused(|_| true);

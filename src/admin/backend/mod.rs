@@ -3,9 +3,13 @@
 pub(super) mod account_book;
 pub(super) mod account_store;
 pub(super) mod domain_check;
+pub(super) mod page_refusal;
 pub(super) mod phone;
 pub(super) mod phone_order;
+pub(super) mod phone_systems;
 pub(super) mod restore;
+pub(super) mod settings;
+pub(super) mod setup;
 
 use std::sync::Arc;
 
@@ -16,7 +20,10 @@ use utoipa::ToSchema;
 use self::account_store::AccountStore;
 use self::domain_check::DomainCheck;
 use self::phone::PhoneBackend;
+use self::phone_systems::PhoneSystems;
 use self::restore::{BackupParts, restore_whole};
+use self::settings::SettingsBackend;
+use self::setup::SetupBackend;
 use super::metrics::Figures;
 use super::view::backup::RestoredView;
 use super::view::history::{HistoryFiguresView, HistoryView};
@@ -236,6 +243,16 @@ pub trait Backend: Send + Sync + 'static {
         ))
     }
 
+    /// Err: this machine admits no others, or not yet.
+    fn setup(&self) -> Result<&dyn SetupBackend, NotDone> {
+        Err(NotDone::Refused("this machine serves no users; send the request to a node".into()))
+    }
+
+    /// The site's settings. Err: this machine has none, or cannot read them yet.
+    fn settings(&self) -> Result<&dyn SettingsBackend, NotDone> {
+        Err(NotDone::Refused("this machine has no settings of the site; ask a node that serves users".into()))
+    }
+
     /// Checks domain accounts. `None`: no group of the domain has a role here.
     fn domain(&self) -> Option<&dyn DomainCheck> {
         None
@@ -282,6 +299,16 @@ pub trait Backend: Send + Sync + 'static {
     /// Logs in to a phone system over a connection of its own, and tries a phone without a call.
     fn test_link(&self, link: String, _phone: Option<String>) -> BoxFuture<'_, Result<LinkTestView, NotDone>> {
         Box::pin(async move { Err(NotDone::Refused(format!("this node has no link {link}"))) })
+    }
+
+    /// Sends a mail to the recipients of alerts, and waits until the server has accepted it.
+    fn test_mail(&self) -> BoxFuture<'_, Result<Done, NotDone>> {
+        Box::pin(async { Err(NotDone::Refused("only a running node sends mail".to_owned())) })
+    }
+
+    /// Err: this machine serves no users, or not yet.
+    fn phone_systems(&self) -> Result<&dyn PhoneSystems, NotDone> {
+        Err(NotDone::Refused("this machine has no phone systems, or is still starting".into()))
     }
 
     /// Named counters: group, name, value.

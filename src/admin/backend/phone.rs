@@ -7,6 +7,7 @@ use tokio::sync::watch;
 
 use super::NotDone;
 use super::domain_check::{DomainRefusal, FoundAccount};
+use super::page_refusal::PageRefusal;
 use super::phone_order::{NodeTime, OrderError, PhoneAction, PhoneOrder};
 use crate::admin::view::Done;
 use crate::admin::view::phone::{AppearanceView, PhoneCommand, PhoneView};
@@ -47,6 +48,9 @@ pub trait PhoneBackend: Send + Sync {
 
     /// Whether the user list has a phone for this person.
     fn has_phone(&self, user: &str) -> bool;
+
+    /// Adds to the node's refused sign-ins. [`Self::check_domain_account`] adds its own. `user`: empty if unknown.
+    fn note_refusal(&self, _user: &str, _reason: PageRefusal) {}
 
     fn load(&self, user: &str) -> Result<PersonalPhone, NotDone>;
 

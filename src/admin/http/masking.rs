@@ -17,8 +17,19 @@ use crate::trace::strictly_masked;
 /// Members that are a number or a device named after one, or a list of them. All their digits count as one number.
 const NUMBERS: &[&str] = &["line", "device", "number", "extension", "numbers", "with"];
 /// Members that the node words itself. Their counts, dates and network addresses stay.
-const MESSAGES: &[&str] =
-    &["says", "remedy", "problem", "error", "last_error", "why", "reasons", "not_ready", "done", "unreadable"];
+const MESSAGES: &[&str] = &[
+    "says",
+    "headline",
+    "remedy",
+    "problem",
+    "error",
+    "last_error",
+    "why",
+    "reasons",
+    "not_ready",
+    "done",
+    "unreadable",
+];
 /// Members that name a machine, a program or an administrator.
 const UNMASKED: &[&str] =
     &["address", "node", "link", "links_down", "version", "digest", "client", "by", "filter", "configured"];

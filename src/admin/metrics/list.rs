@@ -406,6 +406,9 @@ const INPUTS: &[&str] = &[
     "history",
     "backup",
     "presence_rules",
+    "settings_differ",
+    "settings_unusable",
+    "restart_needed",
 ];
 
 const FLOW_ENDS: &[&str] =

@@ -128,6 +128,8 @@ mod tests {
 
     fn link(name: &str, state: &str) -> LinkView {
         LinkView {
+            system: None,
+            is_silent: false,
             name: name.to_owned(),
             address: String::new(),
             state: state.to_owned(),

@@ -3,7 +3,7 @@
 import { fetch_json, send } from "./api.js";
 import { by, el, fill, set_text } from "./dom.js";
 import * as views from "./views.js";
-import { error_text } from "./labels.js";
+import { address, error_text, sentence } from "./labels.js";
 
 const PATH = "/api/v1/accounts";
 
@@ -100,15 +100,35 @@ function open(account) {
 }
 
 /**
+ * Sets a person's password for the phone page. A person without an account gets one, named after the extension.
+ * @param {Api.ListedUserView} person
+ */
+export async function open_for({ user, name, device }) {
+  await read();
+  const is_theirs = (/** @type {Api.AccountView} */ one) =>
+    address(one.user ?? "").toLowerCase() === address(user).toLowerCase();
+  const account = [...listed.values()].find(is_theirs) ?? null;
+  open(account);
+  if (!account) {
+    set_text(by("account-title"), `Add an account for ${name || address(user)}`);
+    [by("account-name").value, by("account-role").value, by("account-user").value] = [device, "user", user];
+    explain();
+  }
+  by("account-password").focus();
+}
+
+/**
  * @param {string} method
  * @param {string} path
  * @param {object} [body]
  */
 async function execute(method, path, body) {
   try {
-    await send(method, path, body && JSON.stringify(body));
+    const { done } = await send(method, path, body && JSON.stringify(body));
     by("account-dialog").close();
     await read();
+    // It may end with a warning.
+    set_text(by("accounts-says"), sentence(done));
   } catch (error) {
     outcome("bad", error_text(error));
   }

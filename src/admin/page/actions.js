@@ -17,20 +17,19 @@ import { count, error_text, gap, sentence } from "./labels.js";
 const successor = (cluster, name) => cluster.nodes.find((node) => node.role === "data" && node.name !== name);
 
 /**
- * For both nodes: the node of this page passes on what the other one is to do.
+ * The commands for one node. The node of this page passes on those for the other one; a witness passes on none.
  * @param {Cluster} cluster
+ * @param {string} name
  * @param {string} own
  * @returns {Choice[]}
  */
-function choices(cluster, own) {
-  const other = successor(cluster, own);
-  const here = choices_of(cluster, own);
-  if (!other?.says || !cluster.nodes.find((node) => node.name === own)?.says?.service) return here;
-  const there = choices_of(cluster, other.name).map((choice) => {
+function choices(cluster, name, own) {
+  if (name === own) return choices_of(cluster, name);
+  if (!cluster.nodes.find((node) => node.name === own)?.says?.service) return [];
+  return choices_of(cluster, name).map((choice) => {
     const what = choice.path.replace("/api/v1/", "");
-    return { ...choice, id: `${choice.id}-there`, path: `/api/v1/nodes/${encodeURIComponent(other.name)}/${what}` };
+    return { ...choice, id: `${choice.id}-there`, path: `/api/v1/nodes/${encodeURIComponent(name)}/${what}` };
   });
-  return [...here, ...there];
 }
 
 /**
@@ -119,7 +118,7 @@ let after = () => {};
  * The current action of each button; the buttons themselves stay, and with them the focus.
  * @type {Map<string | undefined, Choice>}
  */
-let current = new Map();
+const current = new Map();
 
 /** @param {Api.Done | Api.RestoredView} done */
 function done_words(done) {
@@ -186,34 +185,56 @@ async function execute() {
 }
 
 /**
+ * Adds, updates or removes the menu on the card of a node.
+ * @param {HTMLElement} card
  * @param {Cluster} cluster
+ * @param {string} name
  * @param {string} own
  */
-export function buttons(cluster, own) {
-  const offered = choices(cluster, own);
-  current = new Map(offered.map((choice) => [choice.id, choice]));
-  const made = offered.map((choice) =>
-    el("button", { type: "button", id: choice.id, "data-act": choice.id }, choice.button),
+export function menu(card, cluster, name, own) {
+  const offered = choices(cluster, name, own);
+  const shown = card.querySelector(".node-menu");
+  if (offered.length === 0) return shown?.remove();
+  const opener = el(
+    "summary",
+    { id: name === own ? "node-menu" : "node-menu-there", "aria-label": `Actions for ${name}` },
+    "⋯",
   );
-  const had_focus = by("actions").contains(document.activeElement);
-  fill(by("actions"), made);
+  const details = shown ?? card.appendChild(el("details.node-menu", { "data-least": "operator" }, opener, el("div")));
+  for (const choice of offered) current.set(choice.id, choice);
+  const had_focus = details.contains(document.activeElement);
+  fill(
+    details.children[1],
+    offered.map(({ id, button }) => el("button", { type: "button", id, "data-act": id }, button)),
+  );
   // The button that had the focus may have been replaced.
-  if (had_focus && !by("actions").contains(document.activeElement))
-    (by("actions").querySelector("button") ?? by("main")).focus();
+  if (had_focus && !details.contains(document.activeElement)) details.querySelector("summary")?.focus();
+}
+
+/** @param {EventTarget | null} kept the menu that contains it stays open */
+function close_menus(kept) {
+  for (const details of by("nodes").querySelectorAll("details")) {
+    if (!details.open || (kept instanceof Node && details.contains(kept))) continue;
+    if (details.contains(document.activeElement)) details.querySelector("summary")?.focus();
+    details.open = false;
+  }
 }
 
 /** @param {() => void} changed something may have changed */
 export function begin(changed) {
-  by("actions").addEventListener("click", (event) => {
-    const choice = event.target instanceof HTMLElement && current.get(event.target.dataset.act);
-    if (choice) open(choice, changed);
+  document.addEventListener("click", ({ target }) => close_menus(target));
+  by("nodes").addEventListener("keydown", ({ key }) => key === "Escape" && close_menus(null));
+  by("nodes").addEventListener("click", ({ target }) => {
+    const choice = target instanceof HTMLElement && current.get(target.dataset.act);
+    if (!choice) return;
+    close_menus(null);
+    // After the dialog, the focus returns to the menu.
+    open({ ...choice, id: target.closest("details")?.querySelector("summary")?.id ?? "" }, changed);
   });
   by("confirm-no").addEventListener("click", () => by("confirm").close());
   by("confirm-form").addEventListener("submit", (event) => {
     event.preventDefault();
     execute();
   });
-  by("confirm").addEventListener("close", () =>
-    (document.getElementById(opened?.id ?? "") ?? by("actions").querySelector("button") ?? by("main")).focus(),
-  );
+  by("confirm").addEventListener("close", () => (document.getElementById(opened?.id ?? "") ?? by("main")).focus());
 }

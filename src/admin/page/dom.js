@@ -26,6 +26,16 @@ export function el(what, attributes = {}, ...children) {
 export const by = (id) => /** @type {Page.Elements[Id]} */ (document.getElementById(id));
 
 /**
+ * Shows a modal dialog. Resolves when it is closed.
+ * @param {HTMLDialogElement} dialog
+ * @returns {Promise<void>}
+ */
+export function show_dialog(dialog) {
+  dialog.showModal();
+  return new Promise((resolve) => dialog.addEventListener("close", () => resolve(), { once: true }));
+}
+
+/**
  * Lets the browser save a file.
  * @param {Blob} blob
  * @param {string} name
@@ -56,3 +66,23 @@ export function fill(parent, children) {
     made.length === parent.children.length && made.every((one, at) => one.isEqualNode(parent.children[at]));
   if (!is_same) parent.replaceChildren(...made);
 }
+
+/**
+ * An icon of 24 by 24 units.
+ * @param {string} path
+ */
+export function shape(path) {
+  const svg = document.createElementNS("http://www.w3.org/2000/svg", "svg");
+  svg.setAttribute("viewBox", "0 0 24 24");
+  svg.setAttribute("aria-hidden", "true");
+  const drawn = document.createElementNS("http://www.w3.org/2000/svg", "path");
+  drawn.setAttribute("d", path);
+  svg.append(drawn);
+  return svg;
+}
+
+/**
+ * A message of the node, with the parts between backticks as code.
+ * @param {string} text
+ */
+export const with_code = (text) => text.split(/`([^`]+)`/).map((part, at) => (at % 2 ? el("code", {}, part) : part));

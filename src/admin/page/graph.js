@@ -129,9 +129,9 @@ export function graph(title, shape, words) {
     "details.as-table",
     {},
     el("summary", {}, "As a table"),
-    el("div.scroll", {}, el("table", { "aria-label": title }, head, rows)),
+    el("div.scroll", { tabindex: "0" }, el("table", { "aria-label": title }, head, rows)),
   );
-  const made = el("figure.graph", {}, el("figcaption", {}, el("h3", {}, title), readout), stage, legend, table);
+  const made = el("figure.graph", {}, el("figcaption", {}, el("h2", {}, title), readout), stage, legend, table);
 
   /**
    * @param {Data} data

@@ -1,6 +1,6 @@
 // One entry of the history as a row, for the history and for the card of a user.
 
-import { el } from "./dom.js";
+import { el, with_code } from "./dom.js";
 import { address, line_words, moment, reason_words, sentence } from "./labels.js";
 
 /** @type {Record<Api.HistoryKind, string>} */
@@ -45,7 +45,7 @@ export function words(entry) {
       {},
       text,
       number ? el("span.quiet", {}, ` ${asked} ${party}.`) : null,
-      remedy ? el("span.remedy", {}, sentence(remedy)) : null,
+      remedy ? el("span.remedy", {}, ...with_code(sentence(remedy))) : null,
     ),
   );
 }

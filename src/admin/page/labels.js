@@ -21,6 +21,7 @@ const REASONS = {
   line_not_allowed: "This line is not one of the user's.",
   user_unknown: "This user is not in the user list.",
   user_ambiguous: "More than one entry fits this user.",
+  system_unknown: "No link leads to this user's phone system.",
   bad_request: "The request was not a sign-in for remote call control.",
 };
 
@@ -47,6 +48,18 @@ export const source_word = (source) => SOURCES[source];
  * @param {string} user
  */
 export const address = (user) => user.replace(/^sips?:/, "");
+
+/**
+ * Whether the node has generated this address, for a person without one.
+ * @param {string} user
+ */
+export const is_generated = (user) => user.endsWith("@lyncpin.invalid");
+
+/** @param {Api.PhoneSystemView} of */
+export const system_words = ({ system, links }) => system ?? links.join(", ");
+
+/** @param {{ reason: string, cause?: string }} refusal */
+export const refusal_words = ({ reason, cause }) => (cause ? sentence(cause) : reason_words(reason));
 
 /**
  * "+14255550101, ext. 5101"; any other line as it is written.

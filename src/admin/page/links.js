@@ -1,6 +1,6 @@
 // The CTI links, with their state at each node.
 
-import { el } from "./dom.js";
+import { by, el, fill, set_text } from "./dom.js";
 import { gap, sentence } from "./labels.js";
 
 /** @import { Cluster } from "./verdict.js" */
@@ -13,6 +13,7 @@ const WORDS = {
   authenticating: "logging in",
   syncing: "coming up",
   draining: "draining",
+  silent: "does not answer",
 };
 
 /** @param {string} state */
@@ -28,65 +29,77 @@ function mark(state) {
   );
 }
 
-/**
- * The other nodes report only the names of links that are down.
- * @param {Api.SeenNode} node
- * @param {string} name
- */
-function there(node, name) {
-  const service = node.says?.service;
-  if (!service) return el("td", { "data-label": node.name }, el("span.quiet", {}, "no answer"));
-  return el("td", { "data-label": node.name }, mark((service.links_down ?? []).includes(name) ? "down" : "up"));
-}
+/** @typedef {{ name: string, service?: Api.ServiceView | null, links?: Api.LinkView[] }} Column `links`: missing if the node does not report them */
 
-/**
- * @param {Api.LinkView} link
- * @param {string} own
- */
-function here(link, own) {
+/** @param {Api.LinkView} link */
+const state_of = (link) => (link.is_silent ? "silent" : link.state);
+
+/** @param {Api.LinkView} link */
+function details(link) {
   const beat = link.heartbeat_rtt_ms === null ? null : el("span.quiet", {}, ` heartbeat ${gap(link.heartbeat_rtt_ms)}`);
-  const made = [mark(link.state), link.state === "up" ? beat : null];
+  const made = [mark(state_of(link)), state_of(link) === "up" ? beat : null];
   if (link.state !== "up") {
     const next = link.next_try_in_ms === null ? "" : ` Next attempt in ${gap(Math.max(link.next_try_in_ms, 100))}.`;
     if (link.last_error || next)
       made.push(el("p.why", {}, `${link.last_error ? sentence(link.last_error) : ""}${next}`));
   }
   if (link.unreadable) made.push(el("p.why", {}, `It sent something that cannot be read: ${link.unreadable}.`));
-  return el("td", { "data-label": own }, ...made);
+  return made;
 }
 
 /**
- * @param {Cluster} cluster
- * @param {string} own
+ * One link at one node. An older node reports only the names of its links that are down.
+ * @param {Column} column
+ * @param {string} name
  */
-export function head(cluster, own) {
-  const others = cluster.nodes.filter((node) => node.role === "data" && node.name !== own);
-  const names = ["Link", own, ...others.map((node) => node.name), "Sessions here"];
-  return [el("tr", {}, ...names.map((name) => el("th", { scope: "col" }, name)))];
+function cell({ service, links }, name) {
+  if (!service || service.is_starting) return [el("span.quiet", {}, service ? "starting" : "no answer")];
+  if (!links) return [service.links_down.includes(name) ? mark("down") : el("span.quiet", {}, "no fault reported")];
+  const link = links.find((link) => link.name === name);
+  return link ? details(link) : [mark("not configured")];
 }
 
 /**
- * @param {Api.LinkView[]} links
+ * @param {Api.LinkView[]} reports of one link, from each node that has it
+ * @param {Column[]} columns
+ */
+function row(reports, columns) {
+  const [{ name, address }] = reports;
+  /** @param {"sessions" | "recovering"} figure */
+  const sum = (figure) => reports.reduce((all, link) => all + link[figure], 0);
+  const busy = sum("recovering") > 0 ? `, ${sum("recovering")} recovering` : "";
+  return el(
+    "tr",
+    { "data-link": name },
+    el("th", { scope: "row" }, name, el("span.address", {}, address)),
+    ...columns.map((column) => el("td", { "data-label": column.name }, ...cell(column, name))),
+    el("td.number", { "data-label": "Sessions" }, `${sum("sessions").toLocaleString("en")}${busy}`),
+  );
+}
+
+/**
+ * Every link that any node has.
+ * @param {"links" | "systems"} table
+ * @param {Api.LinkView[]} own_links
  * @param {Cluster} cluster
  * @param {string} own
  */
-export function rows(links, cluster, own) {
-  const others = cluster.nodes.filter((node) => node.role === "data" && node.name !== own);
-  return links.map((link) => {
-    const busy = link.recovering > 0 ? `, ${link.recovering} recovering` : "";
-    return el(
-      "tr",
-      { "data-link": link.name },
-      el("th", { scope: "row" }, link.name, el("span.address", {}, link.address)),
-      here(link, own),
-      ...others.map((node) => there(node, link.name)),
-      el("td.number", { "data-label": "Sessions here" }, `${link.sessions.toLocaleString("en")}${busy}`),
-    );
-  });
-}
-
-/** @param {Api.LinkView[]} links */
-export function says(links) {
-  const up = links.filter((link) => link.state === "up").length;
-  return `${up} of ${links.length} up at this node`;
+export function show(table, own_links, cluster, own) {
+  const columns = cluster.nodes
+    .filter((node) => node.role === "data")
+    .map(({ name, says }) => ({
+      name,
+      service: says?.service,
+      links: name === own ? own_links : says?.service?.link_states,
+    }));
+  const all = columns.flatMap((column) => column.links ?? []);
+  const rows = [...new Set(all.map((link) => link.name))].map((name) => all.filter((link) => link.name === name));
+  const heads = ["Link", ...columns.map((column) => column.name), "Sessions"];
+  fill(by(`${table}-head`), [el("tr", {}, ...heads.map((name) => el("th", { scope: "col" }, name)))]);
+  fill(
+    by(table),
+    rows.map((reports) => row(reports, columns)),
+  );
+  const up = rows.filter((reports) => reports.some((link) => state_of(link) === "up"));
+  set_text(by(`${table}-says`), rows.length ? `${up.length} of ${rows.length} up` : "None is configured");
 }

@@ -4,21 +4,27 @@ import * as accounts from "./accounts.js";
 import * as actions from "./actions.js";
 import { Unauthorized, fetch_json, follow } from "./api.js";
 import * as phone_book from "./phone_book.js";
-import { by, el, fill, set_text } from "./dom.js";
+import { by, fill, set_text } from "./dom.js";
+import * as guide from "./guide.js";
+import * as help from "./help.js";
+import * as icons from "./icons.js";
 import { Refused } from "./http.js";
 import * as history from "./history.js";
 import * as links from "./links.js";
+import * as machines from "./machines.js";
 import * as own_password from "./own_password.js";
 import * as pair from "./pair.js";
 import * as sessions from "./sessions.js";
+import * as setting_topics from "./setting_topics.js";
 import * as settings from "./settings.js";
 import * as sign_in from "./sign_in.js";
 import * as systems from "./systems.js";
 import * as recent from "./recent.js";
+import * as refused from "./refusals.js";
 import * as users from "./users.js";
-import { as_cluster, verdict } from "./verdict.js";
+import * as verdict from "./verdict.js";
 import * as views from "./views.js";
-import { duration, moment, sentence } from "./labels.js";
+import { duration, moment } from "./labels.js";
 
 /** @import { Cluster } from "./verdict.js" */
 
@@ -26,7 +32,7 @@ import { duration, moment, sentence } from "./labels.js";
 const READ_MS = 3000;
 const GATHER_MS = 150;
 
-/** @typedef {{ node: Api.NodeView, cluster: Cluster, links: Api.LinkView[], refusals: Api.RefusalView[], at_ms: number }} Seen */
+/** @typedef {{ node: Api.NodeView, cluster: Cluster, health: Api.Verdict, links: Api.LinkView[], refusals: Api.RefusalView[], at_ms: number }} Seen */
 
 /** @type {Seen | null} */
 let seen = null;
@@ -45,14 +51,17 @@ const or_none = (error) => {
 };
 
 async function read() {
-  const [me, node, cluster, link_list, refusals] = await Promise.all([
+  const [me, node, cluster, health, link_list, refusals] = await Promise.all([
     fetch_json("/api/v1/me"),
     fetch_json("/api/v1/node"),
     fetch_json("/api/v1/cluster").catch(or_none),
+    fetch_json("/api/v1/health"),
     fetch_json("/api/v1/links"),
     fetch_json("/api/v1/refusals"),
   ]);
-  seen = { node, cluster: as_cluster(node, cluster), links: link_list, refusals, at_ms: Date.now() };
+  // A node without a token continues to answer while the form is shown.
+  if (seen && !by("sign-in").hidden) return;
+  seen = { node, cluster: verdict.as_cluster(node, cluster), health, links: link_list, refusals, at_ms: Date.now() };
   sign_in.show(me);
   show(seen);
 }
@@ -72,26 +81,14 @@ function read_soon(after_ms = GATHER_MS) {
 
 /** @param {Seen} seen */
 function show_verdict(seen) {
-  const { cluster, node } = seen;
-  const judged = verdict(cluster, node.name, seen.links);
+  const { cluster, node, health } = seen;
   const is_lost = lost_at_ms !== null;
-  const level = is_lost ? "lost" : judged.level;
-  by("verdict").dataset.level = level;
+  const level = is_lost ? "lost" : health.level;
   document.body.dataset.level = level;
-  const title = is_lost ? `No connection to ${node.name}` : judged.title;
-  set_text(by("verdict-title"), title);
+  const title = is_lost ? `No connection to ${node.name}` : verdict.headline(health);
   const since = moment(lost_at_ms ?? 0);
   const lost = `Since ${since}. The data below is from ${moment(seen.at_ms)} and may be outdated. This page reconnects by itself. Meanwhile, open the other node's page.`;
-  set_text(by("verdict-says"), is_lost ? lost : judged.says);
-  const problems = is_lost ? [] : judged.problems;
-  fill(
-    by("verdict-problems"),
-    problems.map(({ level, what, remedy }) => {
-      // A single problem is already in the title.
-      const bold = problems.length > 1 ? el("b", {}, sentence(what)) : null;
-      return bold || remedy ? el("li", { "data-level": level }, bold, bold ? ` ${remedy}` : remedy) : null;
-    }),
-  );
+  verdict.show(level, title, is_lost ? lost : health.says, is_lost ? [] : health.problems);
   const sign = { ok: "✓", warn: "!", bad: "✗", lost: "?" }[level];
   by("overview-sign").dataset.level = level;
   set_text(by("overview-sign"), level === "ok" ? "" : sign);
@@ -108,6 +105,8 @@ const hide_section = (inside, is_hidden) => inside.closest("section")?.toggleAtt
 /** @param {Seen} seen */
 function show(seen) {
   const { cluster, node } = seen;
+  for (const part of [by("guide-link"), by("settings-topics")]) part.hidden = node.service === null;
+  guide.show(node, cluster, seen.links);
   if (by("main").hidden) {
     by("main").hidden = false;
     by("views").hidden = false;
@@ -116,24 +115,22 @@ function show(seen) {
   }
   set_text(by("place"), cluster.is_alone ? node.name : `${cluster.name}, seen from ${node.name}`);
   show_verdict(seen);
-  fill(by("nodes"), pair.nodes(cluster, node.name));
-  set_text(by("pair-says"), pair.says(cluster));
-  actions.buttons(cluster, node.name);
+  pair.show(cluster, node.name, seen.health);
   by("witness-says").hidden = node.service !== null;
   const has_users = node.service?.is_starting === false;
   if (has_users && by("sessions").closest("section")?.hidden) sessions.read(true);
-  for (const link of [by("users-link"), by("phone-book-link"), by("systems-link")]) link.hidden = !has_users;
+  for (const link of [by("users-link"), by("phone-book-link"), by("systems-link")]) link.hidden = node.service === null;
   if (node.service === null && ["users", "directory", "systems"].includes(views.current())) location.hash = "overview";
   for (const part of [by("links"), by("sessions"), by("refusals")]) hide_section(part, !has_users);
   hide_section(by("takeover"), node.service?.is_starting ?? false);
-  fill(by("links-head"), links.head(cluster, node.name));
-  fill(by("links"), links.rows(seen.links, cluster, node.name));
-  set_text(by("links-says"), links.says(seen.links));
+  links.show("links", seen.links, cluster, node.name);
+  refused.show(seen.refusals);
   systems.show(seen.links, cluster, node.name);
   settings.show(cluster);
-  fill(by("takeover"), recent.takeover(recent.last_takeover(cluster)));
-  fill(by("refusals"), recent.refusals(seen.refusals));
-  set_text(by("refusals-says"), cluster.is_alone ? "" : "at either node");
+  recent.show(cluster);
+  fill(by("refusals"), recent.refusals(refused.by_user(seen.refusals)));
+  setting_topics.show(cluster);
+  machines.show(cluster);
 }
 
 /** @param {"live" | "lost"} state */
@@ -166,7 +163,7 @@ function on_event(event) {
   users.on_event(event);
   phone_book.on_event(event);
   history.on_event(event);
-  recent.happened(event);
+  recent.on_event(event);
   if (["session", "calls", "session_ended", "sessions"].includes(event.kind)) sessions.on_event(event);
   else if (event.kind === "gap") sessions.read(true);
   if (!["calls", "session", "session_ended", "hello"].includes(event.kind)) read_soon();
@@ -191,6 +188,11 @@ function prompt_sign_in(reason) {
   sign_in.show_form(reason);
 }
 
+icons.begin();
+help.begin();
+guide.begin();
+machines.begin();
+setting_topics.begin();
 accounts.begin();
 own_password.begin();
 sign_in.begin(begin, () => prompt_sign_in(""));
@@ -202,6 +204,5 @@ systems.begin();
 history.begin();
 settings.begin(() => seen?.node ?? null);
 views.begin(() => seen && show_verdict(seen));
-recent.show();
 setInterval(show_connection, 1000);
 begin();

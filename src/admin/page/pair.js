@@ -1,12 +1,19 @@
 // The nodes side by side: the leader, the sessions of each node, and the state of its lease.
 
-import { el } from "./dom.js";
+import { menu } from "./actions.js";
+import { by, el, fill, set_text } from "./dom.js";
 import { ago, build_version, count, duration, list, sentence } from "./labels.js";
 
 /** @import { Cluster, Level } from "./verdict.js" */
 
 /** Entries on their way while users are busy. */
 const LAG_USUAL = 100;
+
+/**
+ * The cards stay while their content changes, and with them an open menu and the focus.
+ * @type {Map<string, HTMLElement>}
+ */
+const cards = new Map();
 
 /**
  * Its state in one or two words, and the severity.
@@ -112,9 +119,11 @@ function column(node, cluster, own, latest) {
       )
     : null;
   const silent = node.says ? null : el("p.quiet", {}, node.address ? `Last known at ${node.address}.` : "");
-  return el(
-    "article.node",
-    { "data-level": level, "data-node": node.name },
+  const card = cards.get(node.name) ?? el("article.node", { "data-node": node.name }, el("div.node-body"));
+  cards.set(node.name, card);
+  card.dataset.level = level;
+  menu(card, cluster, node.name, own);
+  fill(card.children[0], [
     heading,
     el("p.state", {}, el("span.dot", { "aria-hidden": "true" }), word),
     figures,
@@ -123,25 +132,35 @@ function column(node, cluster, own, latest) {
     role,
     silent,
     node.says ? facts(node.says, node.lag ?? 0, latest) : null,
-  );
+  ]);
+  return card;
 }
 
 /**
  * @param {Cluster} cluster
  * @param {string} own
+ * @param {Api.Verdict} health
  */
-export function nodes(cluster, own) {
+export function show(cluster, own, { sessions, calls, node_to_upgrade }) {
   const versions = cluster.nodes.flatMap((node) => node.says?.version ?? []);
   const latest = versions.sort((one, other) => one.localeCompare(other, "en", { numeric: true })).at(-1);
-  return cluster.nodes.map((node) => column(node, cluster, own, latest));
+  fill(
+    by("nodes"),
+    cluster.nodes.map((node) => column(node, cluster, own, latest)),
+  );
+  set_text(by("pair-figures"), `${count(sessions, "session")}, ${count(calls, "call")}`);
+  set_text(
+    by("pair-says"),
+    node_to_upgrade ? `${node_to_upgrade} is drained: upgrade or restart it now.` : readiness(cluster),
+  );
 }
 
 /**
  * Whether a switchover or an upgrade may begin, and why not.
  * @param {Cluster} cluster
  */
-export function says(cluster) {
-  if (cluster.is_alone) return "";
+function readiness(cluster) {
+  if (cluster.nodes.length === 1) return "";
   const { ready_for_switchover: switchover, ready_for_upgrade: upgrade } = cluster;
   if (switchover.is_so && upgrade.is_so) return "Ready for a switchover and for an upgrade.";
   const against = switchover.is_so ? upgrade.reasons : switchover.reasons;

@@ -48,7 +48,7 @@ function missed_row({ name, number, at_ms, is_seen }) {
     { "data-new": is_seen ? null : "true" },
     el(
       "button.person",
-      { type: "button", "data-number": number, disabled: !number, "aria-label": `Call ${who} back` },
+      { type: "button", "data-number": number, disabled: !number, title: `Call ${who} back` },
       el("span.face", { "aria-hidden": "true" }, initials(name)),
       el(
         "span",

@@ -5,7 +5,7 @@ import { by, el, fill, set_text } from "./dom.js";
 import { Refused } from "./http.js";
 import { sortable } from "./sort.js";
 import * as views from "./views.js";
-import { address, count, line_words, presence_words, sentence } from "./labels.js";
+import { address, count, is_generated, line_words, presence_words, sentence } from "./labels.js";
 
 const ROWS = 50;
 const ROWS_MAX = 500;
@@ -36,7 +36,7 @@ const number_words = (number) => line_words(number).replace(/^tel:/, "");
 
 /** @param {Api.DirectoryEntryView} entry */
 function row(entry) {
-  const user = address(entry.user);
+  const user = entry.name && is_generated(entry.user) ? "" : address(entry.user);
   const [name = "", ...more] = [
     entry.name,
     user,

@@ -1,6 +1,6 @@
 // The calls, each with what can be done with it.
 
-import { el, fill, set_text } from "./dom.js";
+import { el, fill, set_text, shape } from "./dom.js";
 import { now_ms } from "./phone_events.js";
 import { initials, plain_number } from "./phone_people.js";
 
@@ -46,17 +46,6 @@ function clock(since_ms) {
   const [hours, minutes] = [Math.floor(seconds / 3600), Math.floor(seconds / 60) % 60];
   const two = (/** @type {number} */ n) => String(n).padStart(2, "0");
   return hours ? `${hours}:${two(minutes)}:${two(seconds % 60)}` : `${minutes}:${two(seconds % 60)}`;
-}
-
-/** @param {string} path */
-function shape(path) {
-  const svg = document.createElementNS("http://www.w3.org/2000/svg", "svg");
-  svg.setAttribute("viewBox", "0 0 24 24");
-  svg.setAttribute("aria-hidden", "true");
-  const drawn = document.createElementNS("http://www.w3.org/2000/svg", "path");
-  drawn.setAttribute("d", path);
-  svg.append(drawn);
-  return svg;
 }
 
 /**

@@ -3,7 +3,7 @@
 import { Unauthorized, fetch_json } from "./api.js";
 import { by, el, set_text } from "./dom.js";
 import { sortable } from "./sort.js";
-import { call_word, client_word, count, list, minute } from "./labels.js";
+import { call_word, client_word, count, list, minute, sentence } from "./labels.js";
 
 const ROWS = 15;
 const MORE = 50;
@@ -36,6 +36,15 @@ function call({ state, with: numbers, names, since_ms }) {
 }
 
 /**
+ * Why the user of a session cannot telephone, if that is so.
+ * @param {Api.SessionView} session
+ */
+export function fault({ problem, is_out_of_service }) {
+  if (problem) return el("p.problem", {}, sentence(problem));
+  return is_out_of_service ? el("p", {}, el("span.call", { "data-call": "fail" }, "phone out of service")) : null;
+}
+
+/**
  * @param {Api.SessionView} session
  * @param {boolean} is_new
  */
@@ -45,7 +54,7 @@ function row(session, is_new) {
   const [name, ...domain] = session.user.replace(/^sips?:/, "").split(/(?=@)/);
   const address = [name, ...domain.flatMap((part) => [el("wbr"), part])];
   const user = session.name ? [session.name, el("span.address", {}, ...address)] : address;
-  const out = session.is_out_of_service ? el("span.call", { "data-call": "fail" }, "out of service") : null;
+  const out = fault(session);
   const made = el(
     "tr",
     { "data-session": session.id },

@@ -14,7 +14,12 @@ const SOON_S = 30 * DAY_S;
 const BACKUP_LATE_MS = (DAY_S + 3600) * 1000;
 
 /** @type {Record<string, string>} */
-const USES = { sip: "Clients (SIP)", cluster: "Between the nodes", admin: "This page and the API" };
+const USES = {
+  sip: "Clients (SIP)",
+  cluster: "Between the nodes",
+  admin: "This page and the API",
+  phone_page: "Phone page",
+};
 
 const date = new Intl.DateTimeFormat("en-GB", { day: "numeric", month: "long", year: "numeric" });
 
@@ -44,6 +49,12 @@ function own(node) {
   ];
 }
 
+/**
+ * The name of a filter in the list. One that was set by a command is shown as it is.
+ * @param {string} filter
+ */
+const level_name = (filter) => [...by("log-filter").options].find(({ value }) => value === filter)?.text ?? filter;
+
 /** @param {Api.LogLevelView | null} log */
 function level(log) {
   if (!log) return [fact("Level", "This process writes no log of its own.")];
@@ -53,8 +64,8 @@ function level(log) {
       : `for another ${duration(log.returns_in_s)}`;
   const is_changed = log.filter !== log.configured;
   return [
-    fact("Level", el("code", {}, log.filter), is_changed ? `, ${back}` : null),
-    is_changed ? fact("Configured", el("code", {}, log.configured)) : null,
+    fact("Level", level_name(log.filter), is_changed ? `, ${back}` : null),
+    is_changed ? fact("Configured", level_name(log.configured)) : null,
   ];
 }
 
@@ -82,8 +93,8 @@ function change_level(filter, node) {
     method: "PUT",
     path: "/api/v1/log-level",
     button: "Change",
-    title: filter === null ? `Let ${name} log as configured?` : `Let ${name} log at ${filter}?`,
-    says: filter === null ? [] : [{ text: length }, { text: "debug and trace write many lines." }],
+    title: filter === null ? `Let ${name} log as configured?` : `Set the log of ${name} to "${level_name(filter)}"?`,
+    says: filter === null ? [] : [{ text: length }, { text: "Levels with details write many lines." }],
     body: JSON.stringify(change),
     done: `The log level of ${name} was changed.`,
   };
@@ -113,10 +124,7 @@ function certificates(metrics) {
 /** @param {() => Api.NodeView | null} node */
 async function read(node) {
   const known = node();
-  if (known) {
-    set_text(by("settings-node"), known.name);
-    fill(by("own"), own(known));
-  }
+  if (known) fill(by("own"), own(known));
   try {
     fill(by("certificates"), certificates(await (await fetch_blob("/metrics")).text()));
     show_log(await fetch_json("/api/v1/log-level"));

@@ -7,6 +7,8 @@ import { error_text, sentence } from "./labels.js";
 /** @type {Api.MeView | null} */
 let me = null;
 
+export const is_administrator = () => me?.role === "administrator";
+
 /**
  * Shows who is signed in. Elements with `data-least` are hidden from lesser roles by accounts.css.
  * @param {Api.MeView} now

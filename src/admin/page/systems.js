@@ -1,14 +1,17 @@
 // The phone systems: each link with its state at each node, and a test of a phone.
 
 import { send } from "./api.js";
-import { by, el, fill, set_text } from "./dom.js";
+import { by, el, fill, set_text, with_code } from "./dom.js";
 import * as links from "./links.js";
 import { error_text, gap, list, sentence } from "./labels.js";
 
 /** @import { Cluster } from "./verdict.js" */
 
 /** @param {Api.Trouble} trouble */
-const trouble = ({ cause, remedy }) => [el("span.why", {}, sentence(cause)), el("span.remedy", {}, sentence(remedy))];
+const trouble = ({ cause, remedy }) => [
+  el("span.why", {}, ...with_code(sentence(cause))),
+  el("span.remedy", {}, ...with_code(sentence(remedy))),
+];
 
 /** @param {Api.FunctionView} one */
 function missing(one) {
@@ -50,10 +53,10 @@ function tested({ phone, functions }) {
 }
 
 /** @param {Api.LinkTestView} found */
-function result(found) {
+export function result(found) {
   if (found.trouble)
     return [el("h3", { "data-level": "bad" }, `${found.link} cannot log in`), el("p", {}, ...trouble(found.trouble))];
-  const advice = (found.advice?.split("\n") ?? []).map((line) => el("p.remedy", {}, sentence(line)));
+  const advice = (found.advice?.split("\n") ?? []).map((line) => el("p.remedy", {}, ...with_code(sentence(line))));
   return [
     el("p", {}, `${found.link} logged in within ${gap(found.logged_in_ms ?? 0)}.`),
     ...advice,
@@ -83,9 +86,7 @@ async function test() {
  * @param {string} own
  */
 export function show(own_links, cluster, own) {
-  fill(by("systems-head"), links.head(cluster, own));
-  fill(by("systems"), links.rows(own_links, cluster, own));
-  set_text(by("systems-says"), links.says(own_links));
+  links.show("systems", own_links, cluster, own);
   fill(
     by("test-link"),
     own_links.map(({ name }) => el("option", { value: name }, name)),

@@ -1,11 +1,13 @@
 // One user on a card: the entry, the running sessions, the last refused sign-in, the latest events and a live trace.
 
+import * as accounts from "./accounts.js";
 import * as actions from "./actions.js";
 import { fetch_json } from "./api.js";
-import { by, el, fill, set_text } from "./dom.js";
+import { by, el, fill, set_text, with_code } from "./dom.js";
 import { Refused } from "./http.js";
 import * as happened from "./history_row.js";
 import { nearest_words } from "./recent.js";
+import { fault } from "./sessions.js";
 import * as trace from "./trace.js";
 import * as edit from "./user_edit.js";
 import {
@@ -13,10 +15,11 @@ import {
   ago,
   call_word,
   client_word,
+  is_generated,
   line_words,
   list,
   moment,
-  reason_words,
+  refusal_words,
   sentence,
   source_word,
 } from "./labels.js";
@@ -46,16 +49,13 @@ function signed_in(session) {
   const calls = session.calls.map((call) =>
     el("p", {}, el("span.call", { "data-call": call.state }, call_word(call.state)), list(call.with)),
   );
-  const out = session.is_out_of_service
-    ? el("p", {}, el("span.call", { "data-call": "fail" }, "phone out of service"))
-    : null;
   const since = session.since_ms === null ? "" : `, since ${moment(session.since_ms)}`;
   return el(
     "li",
     {},
     `${client_word(session.client)} at ${session.node}, phone ${session.device}, link ${session.link}${since}`,
     ...calls,
-    out,
+    fault(session),
   );
 }
 
@@ -68,9 +68,9 @@ function refused(refusal) {
   return el(
     "div",
     {},
-    el("p", {}, `${reason_words(refusal.reason)}${asked}`),
+    el("p", {}, `${refusal_words(refusal)}${asked}`),
     nearest,
-    el("p.remedy", {}, sentence(refusal.remedy)),
+    el("p.remedy", {}, ...with_code(sentence(refusal.remedy))),
     el("p.quiet", {}, [ago(refusal.at_ms), refusal.node].filter(Boolean).join(", ")),
   );
 }
@@ -80,11 +80,13 @@ function refused(refusal) {
  * @param {Api.ListedUserView} user
  */
 function buttons(user) {
+  const password = el("button", { type: "button", id: "set-password", "data-least": "administrator" }, "Password …");
   if (user.source === "entered") {
     return el(
       "div.actions",
       { "data-least": "operator" },
       el("button", { type: "button", id: "change-entry" }, "Edit …"),
+      password,
       el("button", { type: "button", id: "remove-entry" }, "Remove …"),
     );
   }
@@ -101,6 +103,7 @@ function buttons(user) {
       "div.actions",
       { "data-least": "operator" },
       el("button", { type: "button", id: "except-entry" }, "Add an exception …"),
+      user.source === "file" ? password : null,
     ),
   );
 }
@@ -121,14 +124,14 @@ function body(user, sessions, latest, { entries, session, refusal: before }) {
           "div.trouble",
           {},
           el("p", {}, sentence(user.problem)),
-          user.remedy ? el("p.remedy", {}, sentence(user.remedy)) : null,
+          user.remedy ? el("p.remedy", {}, ...with_code(sentence(user.remedy))) : null,
         );
   const person = [user.title, user.department].filter(Boolean).join(", ");
   return [
     el(
       "p.quiet",
       {},
-      address(user.user),
+      is_generated(user.user) ? "No address in Lync or in the domain" : address(user.user),
       person ? el("span.person", {}, person) : null,
       user.mail && !is_same(user.mail, user.user) ? el("span.person", {}, user.mail) : null,
     ),
@@ -242,6 +245,7 @@ export function begin(changed) {
     const { id, version, user, line, device } = shown;
     if (button === "change-entry") edit.open(shown, shown);
     if (button === "except-entry") edit.open(null, shown);
+    if (button === "set-password") accounts.open_for(shown);
     if (button === "remove-entry") {
       const says = [
         {

@@ -2,58 +2,25 @@
 // administrator has changed meanwhile.
 
 import { operator, send, set_operator } from "./api.js";
-import { by, el, fill, set_text } from "./dom.js";
+import { by, el, fill, set_text, show_dialog } from "./dom.js";
 import { Refused } from "./http.js";
-import { address, error_text, sentence } from "./labels.js";
+import { address, error_text, is_generated } from "./labels.js";
+import * as fields from "./user_fields.js";
 
-/** @typedef {"user" | "line" | "device" | "name" | "department" | "title" | "mail" | "system" | "partition"} Field */
+/**
+ * One use of the dialog. If `save` returns a result, the dialog stays open and shows it.
+ * @typedef {{ heading: string, says: string, button: string, like: Partial<Api.ListedUserView>, is_new_person: boolean,
+ *   save: () => Promise<{ level: string, text: string } | void> }} Task
+ */
 
-/** @type {Array<[field: Field, label: string, hint: string]>} */
-const FIELDS = [
-  ["user", "SIP address", "alice@contoso.com"],
-  ["name", "Name", ""],
-  ["line", "Line URI", "tel:+14255550101;ext=5101"],
-  ["device", "Phone", "5101 or SEP001122334455"],
-  ["department", "Department", ""],
-  ["title", "Title", ""],
-  ["mail", "E-mail", ""],
-  ["system", "Phone system", "empty: the default one"],
-  ["partition", "Partition", "empty: any"],
-];
+const { may_sign_in, text_of, value } = fields;
 
-/** @type {Map<string, HTMLInputElement>} */
-const inputs = new Map();
-const may_sign_in = /** @type {HTMLInputElement} */ (el("input", { id: "edit-may-sign-in", type: "checkbox" }));
+/** @type {Task} */
+let task;
 /** The entry that is changed. Null: the user is new. */
 let id = /** @type {string | null} */ (null);
 let version = 0;
 let changed = () => {};
-
-/**
- * @param {Api.ListedUserView} user
- * @param {Field} field
- */
-const text_of = (user, field) => (field === "user" ? address(user.user) : (user[field] ?? ""));
-
-/** @param {string} field */
-const value = (field) => inputs.get(field)?.value.trim() ?? "";
-
-/** @param {Api.ListedUserView | null} user */
-function write(user) {
-  for (const [field, input] of inputs) input.value = user ? text_of(user, /** @type {Field} */ (field)) : "";
-  may_sign_in.checked = user?.is_licensed ?? true;
-}
-
-/** @param {Api.FieldProblemView[]} problems */
-function mark(problems) {
-  for (const [field, input] of inputs) {
-    const found = problems.find((problem) => problem.field === field);
-    input.setAttribute("aria-invalid", `${found !== undefined}`);
-    const place = document.getElementById(`edit-${field}-problem`);
-    if (place) set_text(place, found ? `${sentence(found.says)} ${sentence(found.remedy)}` : "");
-  }
-  inputs.get(problems[0]?.field)?.focus();
-}
 
 /**
  * @param {string} level
@@ -75,7 +42,7 @@ function show_conflict(current) {
     return fill(by("edit-conflict"), [
       el("p", {}, "Another administrator has removed this user. Saving adds the user again."),
     ]);
-  const differing = FIELDS.filter(([field]) => text_of(current, field) !== value(field));
+  const differing = fields.OF_ENTRY.filter(([field]) => text_of(current, field) !== value(field));
   const rows = differing.map(([field, label]) =>
     el(
       "tr",
@@ -99,9 +66,9 @@ function show_conflict(current) {
   }
   const theirs = el("button", { type: "button" }, "Use their entry");
   theirs.addEventListener("click", () => {
-    write(current);
+    fields.write(current);
     settle();
-    inputs.get("user")?.focus();
+    fields.focus("name");
   });
   const head = el(
     "thead",
@@ -117,8 +84,23 @@ function show_conflict(current) {
 
 function settle() {
   fill(by("edit-conflict"), []);
-  set_text(by("edit-yes"), "Save");
+  set_text(by("edit-yes"), task.button);
   outcome("", "");
+}
+
+async function save_entry() {
+  const [entry, { user = "", line, device }] = [fields.entry(), task.like];
+  if (!entry.user && is_generated(user)) {
+    entry.user = user;
+    // The node makes the line of a new extension.
+    if (entry.line === line && entry.device !== device && /^\d+$/.test(entry.device)) entry.line = "";
+  }
+  const body = JSON.stringify({ ...entry, is_licensed: may_sign_in.checked });
+  const path = id === null ? "/api/v1/users" : `/api/v1/users/${encodeURIComponent(id)}?version=${version}`;
+  /** @type {Api.SavedUser} */
+  const saved = await send(id === null ? "POST" : "PUT", path, body);
+  by("edit").close();
+  location.hash = `#users/${encodeURIComponent(saved.id)}`;
 }
 
 async function save() {
@@ -127,16 +109,13 @@ async function save() {
     if (!name) return by("edit-operator").focus();
     set_operator(name);
   }
-  const texts = Object.fromEntries(FIELDS.map(([field]) => [field, value(field)]));
-  const body = JSON.stringify({ ...texts, is_licensed: may_sign_in.checked });
   by("edit-yes").disabled = true;
+  fields.mark([]);
   outcome("busy", "Saving …");
   try {
-    const path = id === null ? "/api/v1/users" : `/api/v1/users/${encodeURIComponent(id)}?version=${version}`;
-    /** @type {Api.SavedUser} */
-    const saved = await send(id === null ? "POST" : "PUT", path, body);
-    by("edit").close();
-    location.hash = `#users/${encodeURIComponent(saved.id)}`;
+    const result = await task.save();
+    if (result) outcome(result.level, result.text);
+    set_text(by("edit-no"), "Close");
     changed();
   } catch (error) {
     refuse(error);
@@ -148,8 +127,7 @@ async function save() {
 function refuse(error) {
   settle();
   if (!(error instanceof Refused)) return outcome("bad", error_text(error, "Not saved"));
-  if (error.status === 422) return mark(/** @type {Api.UnfitUser} */ (error.body).fields);
-  mark([]);
+  if (error.status === 422) return fields.mark(/** @type {Api.UnfitUser} */ (error.body).fields);
   const current = error.status === 409 ? /** @type {Api.UserConflict} */ (error.body).current : undefined;
   const is_changed = id !== null && current !== undefined && current?.version !== version;
   if (is_changed) show_conflict(current);
@@ -157,44 +135,38 @@ function refuse(error) {
 }
 
 /**
+ * Resolves when the dialog is closed.
+ * @param {Task} next
  * @param {Api.ListedUserView | null} entry is changed; null: a new one is added
- * @param {Api.ListedUserView | null} like fills in the fields
+ */
+export function show(next, entry = null) {
+  [task, id, version] = [next, entry?.id ?? null, entry?.version ?? 0];
+  set_text(by("edit-heading"), task.heading);
+  set_text(by("edit-says"), task.says);
+  set_text(by("edit-no"), "Cancel");
+  fields.reset(task.like, task.is_new_person);
+  settle();
+  by("edit-operator-part").hidden = operator() !== "";
+  const closed = show_dialog(by("edit"));
+  fields.focus(task.is_new_person ? "name" : "device");
+  return closed;
+}
+
+/**
+ * @param {Api.ListedUserView | null} entry is changed; null: an exception is added
+ * @param {Api.ListedUserView} like fills in the fields
  */
 export function open(entry, like) {
-  id = entry?.id ?? null;
-  version = entry?.version ?? 0;
-  const name = like ? like.name || address(like.user) : "";
-  set_text(by("edit-heading"), entry ? `Change ${name}` : like ? `Exception for ${name}` : "Add a user");
-  set_text(
-    by("edit-says"),
-    entry || !like ? "" : "It overrides the entry from the users file or Active Directory until you remove it.",
-  );
-  write(like);
-  settle();
-  mark([]);
-  by("edit-operator-part").hidden = operator() !== "";
-  by("edit").showModal();
-  inputs.get(like ? "device" : "user")?.focus();
+  const name = like.name || address(like.user);
+  const heading = entry ? `Change ${name}` : `Exception for ${name}`;
+  const says = entry ? "" : "It overrides the entry from the users file or Active Directory until you remove it.";
+  return show({ heading, says, button: "Save", like, is_new_person: false, save: save_entry }, entry);
 }
 
 /** @param {() => void} after a change */
 export function begin(after) {
   changed = after;
-  const fields = FIELDS.map(([field, label, hint]) => {
-    const name = `edit-${field}`;
-    const input = /** @type {HTMLInputElement} */ (
-      el("input", {
-        id: name,
-        placeholder: hint,
-        autocomplete: "off",
-        spellcheck: "false",
-        "aria-describedby": `${name}-problem`,
-      })
-    );
-    inputs.set(field, input);
-    return el("p.field", {}, el("label", { for: name }, label), input, el("span.problem", { id: `${name}-problem` }));
-  });
-  fill(by("edit-fields"), [...fields, el("p.field", {}, el("label", {}, may_sign_in, " May sign in"))]);
+  fields.begin();
   by("edit-no").addEventListener("click", () => by("edit").close());
   by("edit-form").addEventListener("submit", (event) => {
     event.preventDefault();

@@ -1,8 +1,9 @@
 // The import of a file: first a preview with every faulty row, then the change.
 
 import { operator, send, set_operator } from "./api.js";
-import { by, el, fill, set_text } from "./dom.js";
-import { address, count, error_text, sentence } from "./labels.js";
+import { by, el, fill, set_text, show_dialog } from "./dom.js";
+import * as columns from "./import_columns.js";
+import { address, count, error_text, is_generated, sentence } from "./labels.js";
 
 /** Rows of the preview. The node counts the others. */
 const ROWS_MAX = 50;
@@ -10,12 +11,22 @@ const ROWS_MAX = 50;
 let changed = () => {};
 /** Answers about an earlier choice are dropped. */
 let requests = 0;
+/** A table that the page has made. Null: the administrator chooses a file. */
+let given = /** @type {File | null} */ (null);
+
+const chosen_file = () => given ?? by("import-file").files?.item(0);
+
+/**
+ * Without the command's flags, such as "(--sheet)".
+ * @param {string} message
+ */
+const for_page = (message) => sentence(message.replace(/ \(--[^)]*\)/, ""));
 
 /** @param {boolean} is_dry_run */
 function path(is_dry_run) {
-  const name = by("import-file").files?.[0]?.name ?? "";
+  const name = chosen_file()?.name ?? "";
   const [replace, accept_loss] = [`${by("import-replace").checked}`, `${by("import-loss").checked}`];
-  return `/api/v1/users/import?${new URLSearchParams({ name, dry_run: `${is_dry_run}`, replace, accept_loss })}`;
+  return `/api/v1/users/import?${new URLSearchParams({ name, dry_run: `${is_dry_run}`, replace, accept_loss, ...columns.query() })}`;
 }
 
 /**
@@ -36,7 +47,7 @@ function row_problem({ is_warning, line, field, value, says, remedy }) {
     el("b", {}, `${place}: `),
     value ? el("code", {}, value) : null,
     ` ${sentence(says)}`,
-    el("span.remedy", {}, sentence(remedy)),
+    el("span.remedy", {}, for_page(remedy)),
   );
 }
 
@@ -44,15 +55,18 @@ function row_problem({ is_warning, line, field, value, says, remedy }) {
 function preview(view) {
   const figure = (/** @type {number} */ number, /** @type {string} */ what) =>
     el("span.figure", {}, el("b", {}, number.toLocaleString("en")), what);
-  const problems = view.problems.slice(0, ROWS_MAX);
+  const problems = view.problems.filter((one) => !given || one.line !== null || one.field !== "sip").slice(0, ROWS_MAX);
+  const who = (/** @type {Api.ImportChangeView} */ { user, name }) =>
+    is_generated(user) ? name || "No name" : address(user);
   const left_out = view.faults
     ? `${count(view.faults, "row")} cannot be used and ${view.faults === 1 ? "is" : "are"} left out`
     : "Every row can be used, with warnings";
   const changes = view.changes
     .slice(0, ROWS_MAX)
-    .map((one) => el("li", {}, el("b", {}, one.change), ` ${address(one.user)}: ${one.details.join(", ")}`));
+    .map((one) => el("li", {}, el("b", {}, one.change), ` ${who(one)}: ${one.details.join(", ")}`));
   const more = view.new + view.changed + view.removed - changes.length;
   return [
+    view.workbook.length ? el("p.says", {}, view.workbook.map(for_page).join(" ")) : null,
     el(
       "p.figures",
       {},
@@ -61,18 +75,25 @@ function preview(view) {
       figure(view.unchanged, "as before"),
       view.removed ? figure(view.removed, "removed") : null,
     ),
-    problems.length ? el("h3", {}, left_out) : null,
-    problems.length ? el("ul.rows", {}, ...problems.map(row_problem)) : null,
+    problems.length ? el("h3", {}, view.users ? left_out : "No row can be used") : null,
+    problems.length
+      ? el("ul.rows", { tabindex: "0", "aria-label": "Faults and warnings" }, ...problems.map(row_problem))
+      : null,
     changes.length ? el("h3", {}, "Changes") : null,
     changes.length
-      ? el("ul.rows", {}, ...changes, more > 0 ? el("li.quiet", {}, `and ${count(more, "more", "more")}`) : null)
+      ? el(
+          "ul.rows",
+          { tabindex: "0", "aria-label": "Changes" },
+          ...changes,
+          more > 0 ? el("li.quiet", {}, `and ${count(more, "more", "more")}`) : null,
+        )
       : null,
   ];
 }
 
 async function show_preview() {
   const request = ++requests;
-  const file = by("import-file").files?.[0];
+  const file = chosen_file();
   fill(by("import-preview"), []);
   by("import-yes").disabled = true;
   by("import-loss-part").hidden = !by("import-loss").checked;
@@ -82,6 +103,7 @@ async function show_preview() {
     /** @type {Api.ImportView} */
     const view = await send("POST", path(true), file);
     if (request !== requests) return;
+    columns.show(view);
     fill(by("import-preview"), preview(view));
     const changes = view.new + view.changed + view.removed;
     const is_risky = by("import-replace").checked && view.faults > 0;
@@ -105,7 +127,7 @@ async function show_preview() {
 }
 
 async function import_users() {
-  const file = by("import-file").files?.[0];
+  const file = chosen_file();
   const name = by("import-operator").value.trim();
   if (!operator() && !name) return by("import-operator").focus();
   if (!operator()) set_operator(name);
@@ -113,9 +135,12 @@ async function import_users() {
   by("import-yes").disabled = true;
   outcome("busy", "Importing …");
   try {
-    await send("POST", path(false), file);
+    /** @type {Api.ImportView} */
+    const { changes } = await send("POST", path(false), file);
+    const needs_passwords = changes.some(({ change, user }) => change === "new" && is_generated(user));
+    const next = needs_passwords ? " For the phone page, open a person under Users and set a password." : "";
     fill(by("import-preview"), []);
-    outcome("ok", "The users were imported.");
+    outcome("ok", `The users were imported.${next}`);
     set_text(by("import-no"), "Close");
     by("import-no").focus();
     changed();
@@ -125,13 +150,20 @@ async function import_users() {
   }
 }
 
-export function open() {
+/**
+ * Resolves when the dialog is closed.
+ * @param {File | null} table is imported; null: the administrator chooses a file
+ */
+export function open(table = null) {
+  given = table;
+  by("import-source").hidden = table !== null;
+  columns.reset();
   by("import-form").reset();
   by("import-operator-part").hidden = operator() !== "";
   set_text(by("import-no"), "Cancel");
   set_text(by("import-yes"), "Import");
   show_preview();
-  by("import").showModal();
+  return show_dialog(by("import"));
 }
 
 /** @param {() => void} after a change */
@@ -142,6 +174,8 @@ export function begin(after) {
     by("import-loss").checked = false;
     show_preview();
   };
+  columns.begin(on_new_choice);
+  by("import-file").addEventListener("change", columns.reset);
   by("import-file").addEventListener("change", on_new_choice);
   by("import-replace").addEventListener("change", on_new_choice);
   by("import-loss").addEventListener("change", show_preview);

@@ -1,14 +1,17 @@
 // The list of users: search, sources, and the entry that is open. It never has more than ROWS_MAX rows.
 
-import { fetch_json } from "./api.js";
-import { by, el, fill, set_text } from "./dom.js";
+import { fetch_blob, fetch_json } from "./api.js";
+import { by, el, fill, save, set_text, with_code } from "./dom.js";
+import * as extensions from "./extensions.js";
 import { Refused } from "./http.js";
+import { addPerson } from "./person.js";
+import * as refusals from "./refusals.js";
 import { sortable } from "./sort.js";
 import * as card from "./user_card.js";
 import * as edit from "./user_edit.js";
 import * as importing from "./user_import.js";
 import * as views from "./views.js";
-import { address, ago, count, line_words, sentence, source_word } from "./labels.js";
+import { address, ago, count, error_text, is_generated, line_words, sentence, source_word } from "./labels.js";
 
 const ROWS = 50;
 const MORE = 100;
@@ -36,7 +39,7 @@ export function problem({ problem, remedy }) {
         "p.why",
         {},
         el("span.mark", { "data-level": "warn" }, sentence(problem)),
-        remedy ? el("span.remedy", {}, sentence(remedy)) : null,
+        remedy ? el("span.remedy", {}, ...with_code(sentence(remedy))) : null,
       );
 }
 
@@ -50,7 +53,7 @@ function row(user) {
       "th",
       { scope: "row" },
       el("a", { href: `#users/${encodeURIComponent(user.id)}` }, name),
-      el("span.address", {}, user.name ? address(user.user) : ""),
+      el("span.address", {}, user.name && !is_generated(user.user) ? address(user.user) : ""),
       problem(user),
     ),
     el("td", { "data-label": "Line" }, line_words(user.line)),
@@ -58,6 +61,12 @@ function row(user) {
     el("td", { "data-label": "Source" }, source_word(user.source)),
   );
 }
+
+/**
+ * A site without a users file still has that source.
+ * @param {Api.UserSourceView} source
+ */
+const is_in_use = ({ source, users, problem }) => source !== "file" || users > 0 || problem !== null;
 
 /** @param {Api.UserSourceView} source */
 function source(source) {
@@ -87,7 +96,7 @@ function reason({ why: cause, remedy, accounts, named }) {
     "li",
     {},
     el("b", {}, `${count(accounts, "account")}: ${cause}`),
-    el("span.remedy", {}, sentence(remedy)),
+    el("span.remedy", {}, ...with_code(sentence(remedy))),
     el("span.address", {}, who),
   );
 }
@@ -117,7 +126,7 @@ async function read() {
       fetch_json("/api/v1/users/sources"),
     ]);
     if (request !== requests) return;
-    fill(by("sources"), sources.map(source));
+    fill(by("sources"), sources.filter(is_in_use).map(source));
     const left_out = sources.flatMap((source) => source.left_out);
     const accounts = left_out.reduce((sum, reason) => sum + reason.accounts, 0);
     by("left-out").hidden = accounts === 0;
@@ -129,7 +138,7 @@ async function read() {
       ?.toggleAttribute("hidden", found.total === 0);
     by("users-more").hidden = found.users.length >= found.total || rows_max >= ROWS_MAX;
     const empty = sources.length
-      ? "The user list is empty. Add a user, or import a file."
+      ? "The user list is empty. Add a person, take the extensions of the phone system, or import a file."
       : "This node has no user list.";
     const none = like ? missing(like, left_out) : by("users-source").value ? "No user matches." : empty;
     const some =
@@ -156,6 +165,14 @@ async function open(id) {
   }
   await card.open(id);
   if (id && is_other) by("card-title").focus();
+}
+
+async function export_users() {
+  try {
+    save(await fetch_blob("/api/v1/users.csv"), "users.csv");
+  } catch (error) {
+    set_text(by("users-says"), error_text(error, "Not exported"));
+  }
 }
 
 /** The list and the card after a change. */
@@ -195,8 +212,12 @@ export function begin() {
     rows_max = Math.min(rows_max + MORE, ROWS_MAX);
     read();
   });
-  by("add-user").addEventListener("click", () => edit.open(null, null));
-  by("import-users").addEventListener("click", importing.open);
+  by("add-user").addEventListener("click", () => addPerson());
+  by("import-users").addEventListener("click", () => importing.open());
+  by("take-extensions").addEventListener("click", extensions.takeExtensions);
+  by("export-users").addEventListener("click", export_users);
+  extensions.begin();
+  refusals.begin();
   edit.begin(changed);
   importing.begin(changed);
   card.begin(changed);

@@ -40,15 +40,32 @@ function wanted() {
   }
 }
 
+/**
+ * Marks one link of a navigation, and centres it if the navigation scrolls sideways.
+ * @param {HTMLElement} navigation
+ * @param {string} hash
+ */
+export function mark_current(navigation, hash) {
+  for (const link of navigation.querySelectorAll("a")) {
+    link.ariaCurrent = link.hash === hash ? "page" : null;
+    if (link.hash === hash) navigation.scrollLeft = link.offsetLeft - (navigation.clientWidth - link.offsetWidth) / 2;
+  }
+}
+
+/**
+ * On a narrow screen, the open navigation covers the view.
+ * @param {boolean} is_open
+ */
+function toggle_menu(is_open) {
+  by("menu").ariaExpanded = `${is_open}`;
+}
+
 /** Shows the view that the hash names. An unknown name leads to the overview. */
 export function open() {
   const [name, rest] = wanted();
   const next = view_of(name) ? name : FIRST;
   for (const view of document.querySelectorAll(".view")) view.toggleAttribute("hidden", view.id !== `view-${next}`);
-  for (const link of by("views").querySelectorAll("a")) {
-    if (link.hash === `#${next}`) link.setAttribute("aria-current", "page");
-    else link.removeAttribute("aria-current");
-  }
+  mark_current(by("views"), `#${next}`);
   const is_other = shown !== next;
   shown = next;
   for (const read of readers.get(next) ?? []) read(rest);
@@ -64,6 +81,10 @@ export function begin(changed) {
     view_of(shown)?.querySelector("h1")?.focus();
     scrollTo(0, 0);
   });
+  by("menu").addEventListener("click", () => toggle_menu(by("menu").ariaExpanded === "false"));
+  by("views").addEventListener("click", () => toggle_menu(false));
+  by("main").addEventListener("focusin", () => toggle_menu(false));
+  addEventListener("keydown", ({ key }) => key === "Escape" && toggle_menu(false));
   by("skip").addEventListener("click", (event) => {
     // The hash names the view.
     event.preventDefault();

@@ -13,14 +13,14 @@ use super::state::{AdminState, Shared};
 use super::table::RouteTable;
 use crate::admin::auth::password::hash_of;
 use crate::admin::auth::phone_holders::{Release, release_local};
-use crate::admin::backend::NotDone;
 use crate::admin::backend::account_book::{Account, AccountBook, account_name};
+use crate::admin::backend::{Backend, NotDone};
 use crate::admin::http::json_body::{JsonBody, RequestBody};
 use crate::admin::http::response::answer;
 use crate::admin::view::Done;
 use crate::admin::view::role::Role;
 use crate::clock::now_ms;
-use crate::machine::directory::address_of_record;
+use crate::machine::directory::{address_of_record, user_hash};
 
 const PASSWORD_CHARS_MIN: usize = 12;
 const PASSWORD_BYTES_MAX: usize = 1_024;
@@ -83,7 +83,7 @@ impl RequestBody for AccountChange {
 }
 
 /// `None`: the text is empty.
-fn phone_user(text: &str) -> Result<Option<String>, NotDone> {
+pub(super) fn phone_user(text: &str) -> Result<Option<String>, NotDone> {
     if text.trim().is_empty() {
         return Ok(None);
     }
@@ -95,6 +95,21 @@ fn phone_user(text: &str) -> Result<Option<String>, NotDone> {
 fn check_user(account: &Account) -> Result<(), NotDone> {
     let reason = "an account with the role user needs the SIP address of its user: \"user\": \"sip:alice@contoso.com\"";
     if account.role == Role::User && account.user.is_none() { Err(NotDone::Refused(reason.to_owned())) } else { Ok(()) }
+}
+
+/// A warning if the user list lacks this user. It is no fault: the user may be added later.
+async fn unknown_user(state: &AdminState, user: Option<String>) -> Option<String> {
+    let user = user?;
+    let key = user_hash(&user);
+    let is_listed = move |backend: &dyn Backend| {
+        let mut is_listed = false;
+        backend.visit_users(&mut |_, entry| is_listed |= user_hash(&entry.appearance.sip) == key);
+        is_listed
+    };
+    let is_listed = state.scans.run(state.backend(), is_listed).await.ok()?;
+    (!is_listed).then(|| {
+        format!(". Warning: {user} is not in the user list, so the account has no phone. Correct or add that user")
+    })
 }
 
 /// Off the thread that answers health checks, because it is slow on purpose.
@@ -150,7 +165,8 @@ async fn add(State(state): Shared, JsonBody(new): JsonBody<NewAccount>) -> Respo
         store.change(Box::new(move |book| book.add(account.clone()))).await?;
         // A former account of this name may have been removed at a node of an older version.
         release_local(&*backend, &added, Release::IfHolder).await;
-        Ok(Done::new(format!("{name} may sign in as {role}")))
+        let warning = unknown_user(&state, added.user).await.unwrap_or_default();
+        Ok(Done::new(format!("{name} may sign in as {role}{warning}")))
     };
     answer(added.await)
 }
@@ -190,6 +206,7 @@ async fn change(
             None => None,
         };
         let user = user.as_deref().map(phone_user).transpose()?;
+        let warning = unknown_user(&state, user.clone().flatten()).await.unwrap_or_default();
         let keeps_administrator = !state.authenticator.has_secret();
         // Also with the same address: the account then takes the phone of the person who has that address now.
         let previous = store.load()?.account(&name).cloned().zip(user.clone());
@@ -203,7 +220,7 @@ async fn change(
             release_local(&*backend, &previous, if user == previous.user { Release::IfMoved } else { Release::Always })
                 .await;
         }
-        Ok(Done::new(details.join("; ")))
+        Ok(Done::new(details.join("; ") + warning.as_str()))
     };
     answer(changed.await)
 }

@@ -1,15 +1,19 @@
-//! Health checks and metrics.
+//! Health checks, the verdict, metrics, and the test of alerts.
 
+use axum::Json;
 use axum::extract::State;
 use axum::http::{StatusCode, Uri, header};
 use axum::response::{IntoResponse, Response};
 use utoipa_axum::routes;
 
 use super::audit::Audit;
+use super::responses::{Executed, Failed, Refused};
 use super::state::{AdminState, Shared};
 use super::table::{Access, RouteTable};
-use crate::admin::metrics::{Scrape, seconds_until};
+use crate::admin::http::response::answer;
+use crate::admin::metrics::Scrape;
 use crate::admin::view::SERVES_ALONE;
+use crate::admin::view::health::Verdict;
 use crate::admin::view::role::Role;
 use crate::machine::alone::LAST_RESORT;
 use crate::transport::OpenFiles;
@@ -17,6 +21,8 @@ use crate::transport::OpenFiles;
 pub(super) fn declare(table: &mut RouteTable<AdminState>) {
     table.add(routes!(livez), Access::Public, Audit::None);
     table.add(routes!(readyz), Access::Public, Audit::None);
+    table.add(routes!(health), Role::Viewer, Audit::None);
+    table.add(routes!(test_mail), Role::Operator, Audit::Change("sent a test mail"));
     table.add(routes!(metrics), Role::Viewer, Audit::None);
 }
 
@@ -51,6 +57,28 @@ async fn readyz(State(state): Shared, uri: Uri) -> Response {
     }
 }
 
+/// Whether users can telephone, and could after a takeover.
+#[utoipa::path(
+    get, path = "/api/v1/health", operation_id = "health", tag = "Health",
+    responses((status = 200, body = Verdict, description = "The state of the whole pair, with every problem.")),
+)]
+async fn health(State(state): Shared) -> Response {
+    let backend = state.backend();
+    Json(Verdict::ask(&*backend).await).into_response()
+}
+
+/// Send a test mail from this node to the recipients of alerts.
+#[utoipa::path(
+    post,
+    path = "/api/v1/mail/test",
+    operation_id = "testMail",
+    tag = "Act",
+    responses(Executed, Refused, Failed)
+)]
+async fn test_mail(State(state): Shared) -> Response {
+    answer(state.backend().test_mail().await)
+}
+
 /// Counters and gauges for Prometheus.
 #[utoipa::path(
     get, path = "/metrics", operation_id = "metrics", tag = "Health",
@@ -58,9 +86,7 @@ async fn readyz(State(state): Shared, uri: Uri) -> Response {
 )]
 async fn metrics(State(state): Shared) -> Response {
     let mut figures = state.backend().figures();
-    let facts = state.certificate.as_ref().and_then(|engine| engine.facts());
-    let admin_expiry = facts.map(|facts| ("admin", seconds_until(facts.not_after_unix_s)));
-    figures.certificates.extend(admin_expiry);
+    figures.certificates.extend(state.expiries());
     figures.files = OpenFiles::now();
     let scrape = Scrape {
         node: state.backend().node(),

@@ -18,6 +18,7 @@ use crate::admin::view::link_test::LinkTestView;
 use crate::admin::view::role::Role;
 
 const PHONE_CHARS_MAX: usize = 128;
+pub(super) const NO_PHONE: &str = "expected the name of a phone, as the phone system writes it";
 
 pub(super) fn declare(table: &mut RouteTable<AdminState>) {
     table.add(routes!(test), Role::Operator, Audit::Change("tested a phone over"));
@@ -34,6 +35,10 @@ pub(super) struct LinkTestRequest {
 
 impl RequestBody for LinkTestRequest {
     const EXAMPLE: &str = r#"{"phone": "5101"}"#;
+}
+
+pub(super) fn may_name_phone(text: &str) -> bool {
+    text.chars().count() <= PHONE_CHARS_MAX && !text.contains(char::is_control)
 }
 
 /// Log in to a phone system, and list what users can do with a phone. No phone rings.
@@ -57,8 +62,8 @@ async fn test(
     JsonBody(LinkTestRequest { phone }): JsonBody<LinkTestRequest>,
 ) -> Response {
     let phone = phone.trim().to_owned();
-    if phone.chars().count() > PHONE_CHARS_MAX || phone.chars().any(char::is_control) {
-        return problem(StatusCode::BAD_REQUEST, "expected the name of a phone, as the phone system writes it");
+    if !may_name_phone(&phone) {
+        return problem(StatusCode::BAD_REQUEST, NO_PHONE);
     }
     match state.backend().test_link(link, Some(phone).filter(|phone| !phone.is_empty())).await {
         Ok(found) => Json(found).into_response(),

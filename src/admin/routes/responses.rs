@@ -98,7 +98,7 @@ pub(super) fn problem_response(description: &str) -> Response {
     json_response(description, "Problem")
 }
 
-fn json_response(description: &str, schema: &str) -> Response {
+pub(super) fn json_response(description: &str, schema: &str) -> Response {
     let mut response = Response::new(description);
     response.content.insert("application/json".into(), Content::new(Some(Ref::from_schema_name(schema))).into());
     response

@@ -12,6 +12,7 @@ use crate::admin::events::journal::Journal;
 use crate::admin::http::rate_limit::{RateLimit, Sender};
 use crate::admin::http::scan_queue::ScanQueue;
 use crate::admin::view::TroubleView;
+use crate::clock::seconds_until;
 use crate::transport::KeptEngine;
 
 pub struct AdminState {
@@ -52,6 +53,15 @@ impl AdminState {
         self.slot.backend()
     }
 
+    /// The certificates of both pages, each with the seconds until it expires.
+    pub(super) fn expiries(&self) -> impl Iterator<Item = (&'static str, i64)> {
+        let engines =
+            [("admin", self.certificate.clone()), ("phone_page", self.slot.phone_certificate.lock().upgrade())];
+        engines
+            .into_iter()
+            .filter_map(|(section, engine)| Some((section, seconds_until(engine?.facts()?.not_after_unix_s))))
+    }
+
     /// Problems with the files of the admin API itself.
     pub fn troubles(&self) -> Vec<TroubleView> {
         let secret = self.authenticator.trouble().map(|reason| TroubleView {
@@ -64,7 +74,7 @@ impl AdminState {
             says: format!("the certificate files of [admin] cannot be used: {reason}"),
             remedy: "put a good certificate and its key in place; they are loaded within seconds".to_owned(),
         });
-        secret.into_iter().chain(certificate).collect()
+        secret.into_iter().chain(certificate).chain(self.expiries().filter_map(TroubleView::of_expiry)).collect()
     }
 }
 

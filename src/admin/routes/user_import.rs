@@ -1,6 +1,8 @@
 //! `POST /api/v1/users/import`: enters the users of a file, or shows what that would change.
 
+mod phones;
 mod plan;
+mod upload;
 
 use axum::Json;
 use axum::extract::{Query, Request, State};
@@ -11,15 +13,17 @@ use utoipa::{IntoParams, ToSchema};
 use utoipa_axum::routes;
 
 use self::plan::{Plan, Terms};
+use self::upload::Upload;
 use super::audit::Audit;
 use super::responses::{Failed, Refused};
 use super::state::{AdminState, Shared};
 use super::table::RouteTable;
+use super::users::dial_plan;
 use crate::admin::backend::{AdminCommand, Backend, NotDone};
 use crate::admin::http::response::{Problem, problem};
 use crate::admin::view::role::Role;
-use crate::admin::view::users::ImportView;
-use crate::directory::import_rows;
+use crate::admin::view::users::{ImportColumnView, ImportView};
+use crate::directory::{ColumnChoice, ImportRules, import_rows};
 
 const EXAMPLE_FILE: &str =
     "sip,line,device,name\nsip:erin@contoso.com,tel:+14255550105;ext=5105,5105,Erin Ager\nsip:bob,tel:5102,5102,Bob\n";
@@ -35,7 +39,7 @@ pub(super) fn declare(table: &mut RouteTable<AdminState>) {
 #[derive(Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 struct ImportOptions {
-    /// The file's name. Its extension selects the format: .csv, .txt, .tsv or .toml.
+    /// The file's name. Its extension selects the format: .csv, .txt, .tsv or .toml. A workbook may have any name.
     #[serde(default = "csv")]
     #[param(default = "users.csv", example = "users.csv")]
     name: String,
@@ -51,6 +55,12 @@ struct ImportOptions {
     #[serde(default)]
     #[param(default = false)]
     accept_loss: bool,
+    /// Corrects the guessed columns, by name or by number from 1: `device=Extension,name=2,mail=`.
+    #[serde(default)]
+    #[param(value_type = Option<String>)]
+    columns: ColumnChoice,
+    /// The sheet of a workbook. Without it, the first visible one with users is read.
+    sheet: Option<String>,
 }
 
 fn csv() -> String {
@@ -67,7 +77,7 @@ fn csv() -> String {
     request_body(
         content = inline(File),
         content_type = "application/octet-stream",
-        description = "A table of any spreadsheet, an export of Get-CsUser, or [[user]] tables.",
+        description = "A workbook, a table of any spreadsheet, an export of Get-CsUser, or [[user]] tables.",
         example = json!(EXAMPLE_FILE),
     ),
     responses(
@@ -89,12 +99,26 @@ async fn import(State(state): Shared, Query(how): Query<ImportOptions>, request:
         Ok(received) => received,
         Err(refused) => return refused.into_response(),
     };
-    let ImportOptions { name, dry_run, replace, accept_loss } = how;
+    let ImportOptions { name, dry_run, replace, accept_loss, columns, sheet } = how;
+    let Upload { name, bytes, sheets, notes, is_ambiguous } = match Upload::of(name, bytes, sheet, &limits).await {
+        Ok(upload) => upload,
+        Err(error) => return error.into_response(),
+    };
+    if replace && is_ambiguous {
+        let reason = "several sheets have users, and those of the others would be removed; choose a sheet, or copy \
+                      all users into one";
+        return problem(StatusCode::CONFLICT, reason);
+    }
     let voters = state.backend().memory_limits().await;
     // The turn goes with the file: if the client leaves, the next import still waits until this memory is free.
     let planning = move |backend: &dyn Backend| {
-        let (rows, problems) = import_rows(&name, bytes, limits.file_bytes_max, limits.users_max);
-        (Plan::of(backend, rows, problems, Terms { replace, accept_loss, voters: voters.as_deref() }), turn)
+        let (bytes_max, users_max) = (limits.file_bytes_max, limits.users_max);
+        let rules = ImportRules { bytes_max, users_max, columns: &columns, plan: &dial_plan(backend) };
+        let (rows, problems, columns) = import_rows(&name, bytes, &rules);
+        let mut plan = Plan::of(backend, rows, problems, Terms { replace, accept_loss, voters: voters.as_deref() });
+        plan.view.columns = columns.into_iter().map(ImportColumnView::of).collect();
+        (plan.view.sheets, plan.view.workbook) = (sheets, notes);
+        (plan, turn)
     };
     let (plan, _turn) = match state.scans.run(state.backend(), planning).await {
         Ok(planned) => planned,

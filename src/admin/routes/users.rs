@@ -1,5 +1,7 @@
 //! `/api/v1/users`: the pair's user list. Entries of the users file and of Active Directory are read only.
 
+use std::sync::Arc;
+
 use axum::extract::{Path, Query, State};
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
@@ -16,8 +18,11 @@ use crate::admin::backend::{AdminCommand, Backend, NotDone};
 use crate::admin::http::json_body::{JsonBody, RequestBody};
 use crate::admin::http::response::{AuditTarget, Problem, problem};
 use crate::admin::view::role::Role;
-use crate::admin::view::users::{EnteredUser, FieldProblemView, ListedUserView, UserColumn, UserSourceView, entry_of};
-use crate::directory::{Appearance, faults_of};
+use crate::admin::view::users::{
+    EnteredUser, FieldProblemView, ListedUserView, UserColumn, UserSourceView, entry_of, users_csv,
+};
+use crate::directory::{Appearance, complete_line, faults_of, is_generated};
+use crate::machine::dial_plan::DialPlan;
 use crate::machine::order::Order;
 use crate::machine::user_list::{ListedUser, PERSON_CHARS_MAX, Person, Source};
 
@@ -29,6 +34,7 @@ pub(super) fn declare(table: &mut RouteTable<AdminState>) {
     table.add(routes!(list), Role::Viewer, Audit::None);
     table.add(routes!(sources), Role::Viewer, Audit::None);
     table.add(routes!(show), Role::Viewer, Audit::None);
+    table.add(routes!(export), Role::Operator, Audit::Download("exported the users"));
     table.add(routes!(enter), Role::Operator, Audit::UserChange("entered a user"));
     table.add(routes!(change), Role::Operator, Audit::UserChange("changed a user"));
     table.add(routes!(remove), Role::Operator, Audit::UserChange("removed a user"));
@@ -75,6 +81,22 @@ async fn list(State(state): Shared, Query(parameters): Query<Parameters>) -> Res
     });
     match found.await {
         Ok(json) => ([(header::CONTENT_TYPE, "application/json")], json).into_response(),
+        Err(unanswered) => unanswered.into_response(),
+    }
+}
+
+/// All users as a table that a spreadsheet opens and an import reads again.
+#[utoipa::path(
+    get, path = "/api/v1/users.csv", operation_id = "exportUsers", tag = "Look",
+    responses((status = 200, body = String, content_type = "text/csv", description = "No cell is a formula.")),
+)]
+async fn export(State(state): Shared) -> Response {
+    let headers = [
+        (header::CONTENT_TYPE, "text/csv; charset=utf-8"),
+        (header::CONTENT_DISPOSITION, "attachment; filename=\"users.csv\""),
+    ];
+    match state.scans.run(state.backend(), |backend| users_csv(backend.users("", None, None, USERS_MAX).0)).await {
+        Ok(table) => (headers, table).into_response(),
         Err(unanswered) => unanswered.into_response(),
     }
 }
@@ -178,7 +200,11 @@ async fn change(
 }
 
 async fn save(state: &AdminState, id: String, expected: u64, user: EnteredUser) -> Response {
-    let user = listed(id.clone(), user);
+    let mut user = listed(id.clone(), user);
+    // The line of a Lync user is not guessed.
+    if !user.appearance.line.is_empty() || is_generated(&user.appearance.sip) {
+        complete_line(&mut user.appearance, &dial_plan(&*state.backend()));
+    }
     let faults = field_problems(&user, &*state.backend());
     if !faults.is_empty() {
         return unfit(faults);
@@ -237,15 +263,23 @@ async fn not_done(state: &AdminState, id: String, reason: NotDone) -> Response {
 
 /// The id of a user that was just entered. Empty: an administrator has removed the user meanwhile.
 async fn id_of(state: &AdminState, appearance: Appearance) -> String {
+    entered(state, appearance).await.map(|user| user.id).unwrap_or_default()
+}
+
+pub(super) async fn entered(state: &AdminState, appearance: Appearance) -> Option<ListedUserView> {
     let find = move |backend: &dyn Backend| {
         let (found, _) = backend.users(&appearance.sip, Some(Source::Entered), None, USERS_MAX);
-        found.into_iter().map(entry_of).find(|user| user.appearance == appearance).map(|user| user.id)
+        found.into_iter().find(|user| entry_of(user.clone()).appearance == appearance)
     };
-    state.scans.run(state.backend(), find).await.ok().flatten().unwrap_or_default()
+    state.scans.run(state.backend(), find).await.ok().flatten()
+}
+
+pub(super) fn dial_plan(backend: &dyn Backend) -> Arc<DialPlan> {
+    backend.phone_systems().map(|systems| systems.dial_plan()).unwrap_or_default()
 }
 
 /// Without blanks around the texts. An address may lack its `sip:`.
-fn listed(id: String, entered: EnteredUser) -> ListedUser {
+pub(super) fn listed(id: String, entered: EnteredUser) -> ListedUser {
     let trimmed = |text: String| text.trim().to_owned();
     let or_none = |text: Option<String>| text.map(trimmed).filter(|text| !text.is_empty());
     let user = trimmed(entered.user);
@@ -267,7 +301,7 @@ fn listed(id: String, entered: EnteredUser) -> ListedUser {
     ListedUser { id, appearance, person }
 }
 
-fn field_problems(user: &ListedUser, backend: &dyn Backend) -> Vec<FieldProblemView> {
+pub(super) fn field_problems(user: &ListedUser, backend: &dyn Backend) -> Vec<FieldProblemView> {
     let unlinked = user.appearance.system.as_deref().and_then(|system| backend.unlinked_system(system));
     let faults = faults_of(&user.appearance).into_iter().chain(unlinked).map(|fault| FieldProblemView {
         field: if fault.key == "sip" { "user".to_owned() } else { fault.key },
@@ -287,12 +321,12 @@ fn field_problems(user: &ListedUser, backend: &dyn Backend) -> Vec<FieldProblemV
 
 #[derive(Serialize, ToSchema)]
 #[schema(as = UnfitUser)]
-struct Invalid {
+pub(super) struct Invalid {
     error: String,
     fields: Vec<FieldProblemView>,
 }
 
-fn unfit(fields: Vec<FieldProblemView>) -> Response {
+pub(super) fn unfit(fields: Vec<FieldProblemView>) -> Response {
     let details: Vec<String> =
         fields.iter().map(|one| format!("{}: {}; {}", one.field, one.says, one.remedy)).collect();
     (StatusCode::UNPROCESSABLE_ENTITY, Json(Invalid { error: details.join(". "), fields })).into_response()

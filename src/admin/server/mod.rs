@@ -2,6 +2,7 @@
 
 mod body_timeout;
 mod connections;
+mod join;
 mod listener;
 mod other_nodes;
 mod phone;
@@ -47,6 +48,12 @@ pub enum StartError {
         #[source]
         source: io::Error,
     },
+    #[error("the phone page cannot listen on {address}: is the port taken? Name another one in [phone_page] listen")]
+    PhonePageListen {
+        address: String,
+        #[source]
+        source: io::Error,
+    },
     #[error("the certificates of the admin API cannot be used")]
     Tls(#[from] TlsError),
     #[error("the token of the admin API cannot be read")]
@@ -63,6 +70,8 @@ pub struct AdminServer {
     troubles: TroubleSource,
     addresses: Vec<SocketAddr>,
     pub(super) phone_addresses: Vec<SocketAddr>,
+    /// Stops the phone page at once. It is closed when the ports are free.
+    phone_stop: Option<watch::Sender<bool>>,
     pub(super) closing: watch::Sender<bool>,
     thread: Option<JoinHandle<()>>,
 }
@@ -123,7 +132,15 @@ impl AdminServer {
         };
         let thread = std::thread::Builder::new().name("admin".into()).spawn(serve).map_err(StartError::Thread)?;
         let addresses = receiver.await.map_err(|_| StartError::Thread(io::ErrorKind::BrokenPipe.into()))??;
-        Ok(Self { slot, troubles, addresses, phone_addresses: Vec::new(), closing, thread: Some(thread) })
+        Ok(Self {
+            slot,
+            troubles,
+            addresses,
+            phone_addresses: Vec::new(),
+            phone_stop: None,
+            closing,
+            thread: Some(thread),
+        })
     }
 
     /// Requests from now on use this backend: the node is running.

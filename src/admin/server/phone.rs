@@ -1,10 +1,12 @@
 //! The listeners of the phone page, on a thread of their own: thousands of pages must not delay administrators.
 
+use std::sync::Arc;
+
 use axum::Router;
 use axum::extract::State;
 use axum::http::{StatusCode, Uri};
 use axum::routing::get;
-use tokio::sync::oneshot;
+use tokio::sync::{oneshot, watch};
 use tracing::{error, info};
 
 use super::listener::serve;
@@ -26,8 +28,13 @@ async fn readyz(State(state): Shared, uri: Uri) -> (StatusCode, &'static str) {
 }
 
 impl AdminServer {
-    /// Returns when every listener is bound. Does nothing if none is configured.
+    /// Replaces the listeners of the phone page. Returns when all are bound.
     pub async fn serve_phone_page(&mut self, config: &PhonePage, copies: Option<LastGood>) -> Result<(), StartError> {
+        self.phone_addresses.clear();
+        if let Some(stop) = self.phone_stop.take() {
+            stop.send_replace(true);
+            stop.closed().await;
+        }
         if !config.is_on() {
             return Ok(());
         }
@@ -43,14 +50,20 @@ impl AdminServer {
             }
         };
         let certificate = engine(&config, copies, "phone_page")?;
+        *self.slot.phone_certificate.lock() = certificate.as_ref().map(Arc::downgrade).unwrap_or_default();
         let closed = self.closing.subscribe();
         let (reply, receiver) = oneshot::channel();
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(StartError::Thread)?;
+        let mut stopped = self.phone_stop.insert(watch::Sender::new(false)).subscribe();
         let serving = move || {
-            runtime.block_on(async move {
+            runtime.block_on(async {
                 let listeners = match bind(&config, certificate.as_ref()).await {
                     Ok(listeners) => listeners,
                     Err(error) => {
+                        let error = match error {
+                            StartError::Listen { address, source } => StartError::PhonePageListen { address, source },
+                            other => other,
+                        };
                         // Err: the caller no longer waits.
                         let _ = reply.send(Err(error));
                         return;
@@ -60,8 +73,13 @@ impl AdminServer {
                 // Ends with the runtime.
                 certificate.map(|engine| tokio::spawn(crate::transport::watch(engine, RELOAD_EVERY, reloaded)));
                 let serving = |listener| serve(listener, app.clone(), config.connections_max, closed.clone());
-                futures_util::future::join_all(listeners.into_iter().map(serving)).await;
+                tokio::select! {
+                    _ = futures_util::future::join_all(listeners.into_iter().map(serving)) => {}
+                    Ok(_) = stopped.wait_for(|is_stopped| *is_stopped) => {}
+                }
             });
+            // In this order: the runtime closes the sockets.
+            drop((runtime, stopped));
         };
         // Not joined: it ends with its connections.
         std::thread::Builder::new().name("phone-page".into()).spawn(serving).map_err(StartError::Thread)?;

@@ -1,13 +1,17 @@
 //! The data that administrators see, with the same names in the API, in `lyncpin ctl --json` and on the page.
 
 pub mod backup;
+pub mod health;
 pub mod history;
 pub mod link_test;
 pub mod phone;
 pub mod phone_book;
+pub mod phone_systems;
 pub mod presence;
 pub mod role;
 pub(super) mod schema;
+pub(crate) mod settings;
+pub(super) mod setup;
 pub mod trunk;
 pub mod users;
 
@@ -17,9 +21,11 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use self::backup::BackupView;
+use self::health::RefusedPhonesView;
 use self::presence::PresenceView;
 use self::trunk::TrunkView;
 use crate::machine::user_list::Source;
+use crate::plural::counted;
 pub use crate::store::cluster_node::Status as VoterView;
 
 /// One node, as reported by itself.
@@ -56,6 +62,27 @@ pub struct TroubleView {
     pub remedy: String,
 }
 
+pub(super) const CERTIFICATE_EXPIRED: &str = "certificate_expired";
+/// Warn this long before a certificate expires. An authority may need some days to renew it.
+pub(crate) const EXPIRES_SOON_S: i64 = 14 * 86_400;
+
+impl TroubleView {
+    /// For the section of a certificate and the seconds until it expires. `None`: that is not soon.
+    pub(crate) fn of_expiry((section, left_s): (&str, i64)) -> Option<Self> {
+        let (what, when) = match left_s {
+            ..0 => (CERTIFICATE_EXPIRED, "has expired".to_owned()),
+            0..EXPIRES_SOON_S => {
+                ("certificate_expires", format!("expires within {}", counted(left_s / 86_400 + 1, "day")))
+            }
+            _ => return None,
+        };
+        let remedy = "replace its files, then run `lyncpin ctl reload`".to_owned();
+        Some(Self { what: what.to_owned(), says: format!("the certificate of [{section}] {when}"), remedy })
+    }
+}
+
+/// Why a node is not ready during and after a drain.
+pub(crate) const DRAINING: &str = "it is draining";
 /// Why a node that serves alone is not ready. The health check for the last resort ignores this reason.
 pub(crate) const SERVES_ALONE: &str = "serves alone";
 
@@ -99,6 +126,17 @@ pub struct ServiceView {
     #[serde(default)]
     #[schema(required)]
     pub links_down: Vec<String>,
+    /// All its links, about a second ago. `None`: the node is starting, or its version does not report them.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub link_states: Option<Vec<LinkView>>,
+    /// Phone systems that have users, and no link at this node.
+    #[serde(default)]
+    #[schema(required)]
+    pub unlinked_systems: Vec<String>,
+    #[serde(default)]
+    #[schema(required)]
+    pub refused_phones: RefusedPhonesView,
     /// The last time that sessions moved: to this node after a failure, or from this node as planned.
     #[serde(default)]
     #[schema(required)]
@@ -263,6 +301,10 @@ pub struct SessionView {
     pub since_ms: Option<u64>,
     /// The client was notified that the phone is out of service.
     pub is_out_of_service: bool,
+    /// Why the user cannot telephone: "phone 5107 does not exist at pbx1".
+    #[serde(default)]
+    #[schema(required)]
+    pub problem: Option<String>,
     pub monitors: usize,
     pub calls: Vec<CallView>,
 }
@@ -297,12 +339,20 @@ pub struct CallView {
 }
 
 /// One CTI link of one node.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct LinkView {
     pub name: String,
+    /// Its phone system. `None`: the default one.
+    #[serde(default)]
+    #[schema(required)]
+    pub system: Option<String>,
     pub address: String,
     /// up, down, connecting, authenticating, syncing, draining, or no answer.
     pub state: String,
+    /// It is up, but a heartbeat has no answer.
+    #[serde(default)]
+    #[schema(required)]
+    pub is_silent: bool,
     /// How often it has connected.
     pub generation: u64,
     #[schema(required)]
@@ -322,7 +372,7 @@ pub struct LinkView {
 }
 
 /// A sign-in that was refused.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct RefusalView {
     /// Milliseconds since 1970.
     pub at_ms: u64,
@@ -345,6 +395,14 @@ pub struct RefusalView {
     #[serde(default)]
     #[schema(required)]
     pub nearest: Option<NearestView>,
+    /// The reason in words, if there is more to it: "the account is disabled in Active Directory". Else empty.
+    #[serde(default)]
+    #[schema(required)]
+    pub cause: String,
+    /// The user list would now accept this sign-in, or the person has signed in to the phone page since.
+    #[serde(default)]
+    #[schema(required)]
+    pub is_fixed: bool,
 }
 
 /// An entry of the user list that resembles a refused sign-in.

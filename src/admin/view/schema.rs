@@ -52,12 +52,23 @@ fn one_of(values: &[&str]) -> ObjectBuilder {
 }
 
 pub(crate) fn skipped_kind() -> ObjectBuilder {
-    one_of(&["accounts", "users", "choices", "sessions", "records"])
+    one_of(&["accounts", "users", "choices", "sessions", "settings", "records"])
 }
 
 pub(crate) fn skip_reason() -> ObjectBuilder {
-    one_of(&["present", "changed", "removed", "phone_taken", "signed_in", "no_right", "ended", "limit", "unreadable"])
-        .description(Some("A stable name."))
+    one_of(&[
+        "present",
+        "changed",
+        "removed",
+        "phone_taken",
+        "signed_in",
+        "no_right",
+        "ended",
+        "limit",
+        "no_key",
+        "unreadable",
+    ])
+    .description(Some("A stable name."))
 }
 
 pub(crate) fn trunk_side() -> ObjectBuilder {

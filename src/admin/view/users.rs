@@ -4,8 +4,8 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::schema;
-use crate::directory::Appearance;
 use crate::directory::active_directory::LeftOutAccounts;
+use crate::directory::{Appearance, ImportColumn, csv_of};
 use crate::machine::user_list::{ListedUser, Person, Source};
 
 /// An entry of the user list: one user's right to one line on one phone.
@@ -132,6 +132,32 @@ pub struct ImportView {
     pub faults: usize,
     /// The first faults and warnings, faults first.
     pub problems: Vec<RowProblemView>,
+    /// The columns of the table, in order.
+    #[serde(default)]
+    #[schema(required)]
+    pub columns: Vec<ImportColumnView>,
+    /// The sheets of a workbook. The first one was read.
+    #[serde(default)]
+    #[schema(required)]
+    pub sheets: Vec<String>,
+    /// How a workbook was read, and what was left out.
+    #[serde(default)]
+    #[schema(required)]
+    pub workbook: Vec<String>,
+}
+
+/// A column of an imported table.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct ImportColumnView {
+    pub name: String,
+    /// The fields that it fills, such as `device`. Empty: it is ignored.
+    pub fields: Vec<String>,
+}
+
+impl ImportColumnView {
+    pub(crate) fn of(column: ImportColumn) -> Self {
+        Self { name: column.name, fields: column.fields.into_iter().map(str::to_owned).collect() }
+    }
 }
 
 /// One user that an import enters, changes or removes.
@@ -141,6 +167,9 @@ pub struct ImportChangeView {
     #[schema(schema_with = schema::import_change)]
     pub change: String,
     pub user: String,
+    /// Empty: the user has none.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub name: String,
     /// "tel:5101 at 5101", and for a change the differences: "device: 5101 → 5102".
     pub details: Vec<String>,
 }
@@ -172,4 +201,10 @@ pub(crate) fn entry_of(view: ListedUserView) -> ListedUser {
     };
     let person = Person { name: view.name, department: view.department, title: view.title, mail: view.mail };
     ListedUser { id: view.id, appearance, person }
+}
+
+/// The table of an export.
+pub(crate) fn users_csv(users: Vec<ListedUserView>) -> String {
+    let users: Vec<ListedUser> = users.into_iter().map(entry_of).collect();
+    csv_of(users.iter().map(|user| (&user.appearance, &user.person)))
 }

@@ -8,21 +8,24 @@ use std::path::{Path, PathBuf};
 use rustix::fs::{Access, access};
 
 use super::super::serve::chain;
+use crate::admin::EXPIRES_SOON_S;
 use crate::clock::seconds_until;
 use crate::config::{ActiveDirectory, Config, Cti, ListenAddress, Problem, SecretError, SecretSource};
 use crate::cti::icws::{Accounts, AccountsError};
 use crate::transport::{CertificateFacts, TlsError, TlsFiles, library_tls};
 use crate::{admin, gateway, store};
 
-/// Warn this long before a certificate expires. An authority may need some days to renew it.
-const EXPIRES_SOON_S: i64 = 14 * 86_400;
-
 /// A missing file is a fault. A file that this user cannot read is a warning, because the service may run as
 /// another user.
 pub(super) fn check(config: &Config) -> Vec<Problem> {
     let mut problems = certificates(config);
     problems.extend(link_certificates(config));
-    problems.extend(domain_authorities(config));
+    problems.extend(authorities(
+        "active_directory.authorities",
+        config.active_directory.authorities.as_deref(),
+        "domain",
+    ));
+    problems.extend(authorities("mail.authorities", config.mail.authorities.as_deref(), "mail server"));
     problems.extend(pool_certificates(config));
     problems.extend(trunk_certificates(config));
     problems.extend(secrets(config));
@@ -104,7 +107,7 @@ impl Certificates<'_> {
         // An error without a file concerns certificate and key together.
         let problem = Problem::fault("certificate_unusable", self.keys[at.unwrap_or(1)]);
         let problem = problem.value(format!("{:?}", path.unwrap_or(&files.key).display().to_string()));
-        let hint = tls_failure.map_or("see INSTALL.md, \"Certificates\"".to_owned(), |error| error.remedy(files));
+        let hint = tls_failure.map_or("see ADVANCED.md, \"Certificates\"".to_owned(), |error| error.remedy(files));
         problem.allowed(tls_failure.map_or_else(|| chain(error), TlsError::to_string)).remedy(hint)
     }
 
@@ -156,15 +159,14 @@ fn link_certificates(config: &Config) -> Vec<Problem> {
     config.cti.iter().enumerate().filter_map(check).collect()
 }
 
-/// Checks the authorities for domain controllers.
-fn domain_authorities(config: &Config) -> Option<Problem> {
-    let key = "active_directory.authorities";
-    let path = config.active_directory.authorities.as_deref()?;
+/// Checks the authorities for domain controllers or for the mail server.
+fn authorities(key: &str, path: Option<&Path>, whose: &str) -> Option<Problem> {
+    let path = path?;
     match library_tls(Some(path)).err()? {
         TlsError::Read { path, source } => Some(unreadable(key.to_owned(), &path, source.kind())),
         error => {
             let problem = Problem::fault("certificate", key).value(format!("{:?}", path.display().to_string()));
-            let hint = "name a PEM file with the certificate of the domain's authority";
+            let hint = format!("name a PEM file with the certificate of the {whose}'s authority");
             Some(problem.allowed(chain(&error)).remedy(hint))
         }
     }
@@ -193,7 +195,11 @@ fn secrets(config: &Config) -> Vec<Problem> {
     let peers = config.trunk.peers.iter().enumerate();
     let passwords = passwords.chain(peers.map(|(n, peer)| (format!("trunk.peers[{n}].password"), peer.password())));
     let domain = Some(&config.active_directory).filter(|domain| domain.is_used()).and_then(ActiveDirectory::password);
-    let others = [("admin.secret".to_owned(), config.admin.secret()), ("active_directory.password".to_owned(), domain)];
+    let others = [
+        ("admin.secret".to_owned(), config.admin.secret()),
+        ("active_directory.password".to_owned(), domain),
+        ("mail.password".to_owned(), config.mail.password()),
+    ];
     for (name, source) in passwords.chain(others) {
         let Some(source) = source else { continue };
         let key = match source {

@@ -14,12 +14,11 @@ use ureq::{Agent, Body, RequestBuilder, SendBody, http::Response};
 
 use super::Failed;
 use crate::admin::{OPERATOR_HEADER, SignedInView};
+use crate::cli::installed::configs;
 use crate::cli::password;
 use crate::config::{Problem, SecretError, SecretSource, load, pem};
 
 const DEFAULT: &str = "http://127.0.0.1:8480";
-/// Configuration files of the installed packages: of a node, of a witness.
-const CONFIGS: [&str; 2] = ["/etc/lyncpin/lyncpin.toml", "/etc/lyncpin/witness.toml"];
 /// Time-out of a request. A drain waits for the phone system, and a new voter may need a whole snapshot.
 const TIMEOUT: Duration = Duration::from_secs(180);
 const UPLOAD_TIMEOUT: Duration = Duration::from_secs(1_800);
@@ -78,11 +77,8 @@ impl Call {
         let mut base = node.admin.as_deref().map(with_scheme);
         let mut authority = node.ca.clone();
         // This node's token is not sent to the address of another node.
-        let here = if node.admin.is_none() && node.config.is_none() {
-            installed(&CONFIGS.map(PathBuf::from), &mut missing)
-        } else {
-            None
-        };
+        let here =
+            if node.admin.is_none() && node.config.is_none() { installed(&configs(), &mut missing) } else { None };
         if let Some(path) = node.config.as_ref().or(here.as_ref()) {
             let checked = load(path);
             let is_unread = |problem: &&Problem| matches!(problem.rule, "unreadable" | "syntax" | "too_long");

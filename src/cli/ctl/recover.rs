@@ -1,10 +1,8 @@
 //! `lyncpin ctl recover`: the last voter continues alone after the quorum is lost, if an administrator confirms it.
 
 use std::collections::BTreeSet;
-use std::fs;
-use std::io::{self, Write};
+use std::io::Write;
 use std::net::{TcpStream, ToSocketAddrs};
-use std::os::unix::fs::{MetadataExt, lchown};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -13,6 +11,7 @@ use serde_json::json;
 
 use super::Failed;
 use crate::cli::check_config::Report;
+use crate::cli::installed::restore_ownership;
 use crate::config::load;
 use crate::store::cluster_node::recovery::{self, Survey};
 
@@ -103,29 +102,6 @@ impl Recover {
         writeln!(out, "them has joined, this machine must not fail.")?;
         Ok(())
     }
-}
-
-/// Gives all files to the owner of the folder. The node runs as that user and could not open files of root.
-fn restore_ownership(folder: &Path) -> io::Result<()> {
-    let owner = match fs::metadata(folder) {
-        Ok(owner) => (owner.uid(), owner.gid()),
-        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(()),
-        Err(error) => return Err(error),
-    };
-    let mut folders = vec![folder.to_owned()];
-    while let Some(next) = folders.pop() {
-        for entry in fs::read_dir(next)? {
-            let entry = entry?;
-            let found = entry.metadata()?;
-            if (found.uid(), found.gid()) != owner {
-                lchown(entry.path(), Some(owner.0), Some(owner.1))?;
-            }
-            if found.is_dir() {
-                folders.push(entry.path());
-            }
-        }
-    }
-    Ok(())
 }
 
 fn print(out: &mut impl Write, survey: &Survey, users: &BTreeSet<String>) -> Result<(), Failed> {

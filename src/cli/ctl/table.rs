@@ -1,16 +1,16 @@
 //! Formats the answers of the admin API as tables.
 
+use std::collections::BTreeSet;
 use std::io::{self, Write};
 
 use crate::admin::{
-    CallView, ClusterView, LinkView, NearestView, NodeView, PresencePoolView, Readiness, RefusalView, ServiceView,
-    SessionView, TakeoverView, TroubleView, TrunkPeerView,
+    CallView, ClusterView, Finding, LinkView, NearestView, NodeView, PresencePoolView, Readiness, RefusalView,
+    ServiceView, SessionView, TakeoverView, TrunkPeerView, Verdict,
 };
 use crate::clock::now_ms;
 use crate::plural::counted;
 
-/// Writes rows below a header. Each column is as wide as its longest cell. Control characters are replaced, so that no
-/// text of a user controls the terminal.
+/// Writes rows below a header. Each column is as wide as its longest cell.
 pub fn table(out: &mut impl Write, head: &[&str], rows: &[Vec<String>]) -> io::Result<()> {
     let width = |column: usize| {
         let cells = rows.iter().filter_map(|row| row.get(column)).map(|cell| cell.chars().count());
@@ -19,11 +19,15 @@ pub fn table(out: &mut impl Write, head: &[&str], rows: &[Vec<String>]) -> io::R
     let widths: Vec<usize> = (0..head.len()).map(width).collect();
     let mut line = |cells: &mut dyn Iterator<Item = &str>| {
         let padded: Vec<String> = cells.zip(&widths).map(|(cell, width)| format!("{cell:width$}")).collect();
-        let text: String = padded.join("  ").chars().map(|c| if c.is_control() { '\u{fffd}' } else { c }).collect();
-        writeln!(out, "  {}", text.trim_end())
+        writeln!(out, "  {}", printable(&padded.join("  ")).trim_end())
     };
     line(&mut head.iter().copied())?;
     rows.iter().try_for_each(|row| line(&mut row.iter().map(String::as_str)))
+}
+
+/// Replaces control characters, so that no text of a user controls the terminal.
+pub(super) fn printable(text: &str) -> String {
+    text.replace(char::is_control, "\u{fffd}")
 }
 
 /// `0.3.0+9a6791d`, as `--version` prints it.
@@ -32,6 +36,8 @@ fn version(node: &NodeView) -> String {
 }
 
 pub fn status(out: &mut impl Write, node: &NodeView, cluster: Option<&ClusterView>) -> io::Result<()> {
+    let verdict = Verdict::of(node, cluster);
+    writeln!(out, "{}: {}\n{}\n", verdict.level.label(), printable(&verdict.headline), verdict.says)?;
     let Some(cluster) = cluster else {
         let is = if node.service.as_ref().is_some_and(|service| service.is_starting) { "starts" } else { "is alone" };
         writeln!(out, "{} {is} (version {}, up {})\n", node.name, version(node), duration(node.uptime_s))?;
@@ -39,7 +45,7 @@ pub fn status(out: &mut impl Write, node: &NodeView, cluster: Option<&ClusterVie
         presence(out, node)?;
         trunk(out, node)?;
         backup(out, node)?;
-        return troubles(out, &node.name, &node.troubles);
+        return problems(out, &node.name, &verdict.problems);
     };
     writeln!(
         out,
@@ -88,9 +94,6 @@ pub fn status(out: &mut impl Write, node: &NodeView, cluster: Option<&ClusterVie
     if let Some(last) = services.filter_map(|service| service.last_takeover.as_ref()).max_by_key(|last| last.at_ms) {
         writeln!(out, "{}", takeover(last))?;
     }
-    if let Some(drained) = &cluster.drained {
-        writeln!(out, "{drained}.")?;
-    }
     let answering = || cluster.nodes.iter().filter_map(|node| node.says.as_ref());
     answering().try_for_each(|node| presence(out, node))?;
     answering().try_for_each(|node| trunk(out, node))?;
@@ -100,22 +103,13 @@ pub fn status(out: &mut impl Write, node: &NodeView, cluster: Option<&ClusterVie
         let (ago, reason) = (duration(seconds_since(ended.at_ms)), &ended.why);
         writeln!(out, "{} takes users again: its drain ended by itself {ago} ago, because {reason}.", node.name)?;
     }
-    let services = || answering().filter_map(|node| node.service.as_ref());
-    match cluster.spare_failures {
-        0 if services().any(|service| service.serves_alone) => {
-            writeln!(out, "There is no quorum: a node serves alone.")?
-        }
-        0 if services().any(|service| service.may_serve_alone) => {
-            writeln!(out, "After the loss of another voter, the last node would serve alone: clients sign in again.")?;
-        }
-        0 => writeln!(out, "The loss of another voter would stop the pair.")?,
-        1 => writeln!(out, "The pair survives the loss of any one voter.")?,
-        spare => writeln!(out, "The pair survives the loss of {spare} voters.")?,
+    if let Some(name) = &verdict.node_to_upgrade {
+        writeln!(out, "{name} is drained: upgrade or restart it now.")?;
+    } else {
+        readiness(out, "a switchover", &cluster.ready_for_switchover)?;
+        readiness(out, "an upgrade", &cluster.ready_for_upgrade)?;
     }
-    readiness(out, "a switchover", &cluster.ready_for_switchover)?;
-    readiness(out, "an upgrade", &cluster.ready_for_upgrade)?;
-    troubles(out, "the pair", &cluster.troubles)?;
-    answering().try_for_each(|node| troubles(out, &node.name, &node.troubles))
+    problems(out, "the pair", &verdict.problems)
 }
 
 /// "node1 synchronises the presence of 40 people with pool01 (up)." Nothing, if another node does that.
@@ -152,9 +146,11 @@ fn backup(out: &mut impl Write, node: &NodeView) -> io::Result<()> {
 }
 
 /// Lists the problems that an administrator must fix, with their remedies.
-fn troubles(out: &mut impl Write, whose: &str, troubles: &[TroubleView]) -> io::Result<()> {
-    let reported = |alert: &TroubleView| writeln!(out, "\nTO FIX at {whose}: {}\n  -> {}", alert.says, alert.remedy);
-    troubles.iter().try_for_each(reported)
+fn problems(out: &mut impl Write, site: &str, problems: &[Finding]) -> io::Result<()> {
+    problems.iter().try_for_each(|Finding { node, says, remedy, .. }| {
+        let whose = node.as_deref().unwrap_or(site);
+        writeln!(out, "\nTO FIX at {whose}: {}\n  -> {}", printable(says), printable(remedy))
+    })
 }
 
 /// Describes the last takeover or switchover of all nodes.
@@ -213,7 +209,11 @@ pub fn sessions(out: &mut impl Write, sessions: &[SessionView], total: usize) ->
             session.node.clone(),
             session.link.clone(),
             session.client.clone(),
-            if session.is_out_of_service { "out of service" } else { "in service" }.to_owned(),
+            match &session.problem {
+                Some(problem) => problem.clone(),
+                None if session.is_out_of_service => "out of service".to_owned(),
+                None => "in service".to_owned(),
+            },
             if session.calls.is_empty() {
                 "-".to_owned()
             } else {
@@ -231,7 +231,7 @@ pub fn links(out: &mut impl Write, links: &[LinkView]) -> io::Result<()> {
         vec![
             link.name.clone(),
             link.address.clone(),
-            link.state.clone(),
+            if link.is_silent { "silent".to_owned() } else { link.state.clone() },
             link.sessions.to_string(),
             link.monitors.to_string(),
             link.recovering.to_string(),
@@ -251,22 +251,27 @@ pub fn links(out: &mut impl Write, links: &[LinkView]) -> io::Result<()> {
     table(out, &head, &rows)
 }
 
+/// One row for each user, with the newest refusal.
 pub fn refusals(out: &mut impl Write, refusals: &[RefusalView]) -> io::Result<()> {
     if refusals.is_empty() {
         return writeln!(out, "No sign-in was refused since these nodes started.");
     }
+    let or_dash = |text: &str| if text.is_empty() { "-" } else { text }.to_owned();
     let row = |refusal: &RefusalView| {
+        let RefusalView { reason, cause, .. } = refusal;
         vec![
             format!("{} ago", duration(seconds_since(refusal.at_ms))),
             refusal.node.clone(),
-            refusal.user.clone(),
-            if refusal.line.is_empty() { "-".to_owned() } else { refusal.line.clone() },
-            refusal.reason.clone(),
+            or_dash(&refusal.user),
+            or_dash(&refusal.line),
+            if cause.is_empty() { reason.clone() } else { format!("{reason}: {cause}") },
             refusal.nearest.as_ref().map_or_else(|| "-".to_owned(), nearest),
-            refusal.remedy.clone(),
+            if refusal.is_fixed { "fixed; the user can sign in again".to_owned() } else { refusal.remedy.clone() },
         ]
     };
-    let rows: Vec<Vec<String>> = refusals.iter().map(row).collect();
+    let mut users = BTreeSet::new();
+    let rows: Vec<Vec<String>> =
+        refusals.iter().filter(|refusal| users.insert(refusal.user.to_lowercase())).map(row).collect();
     table(out, &["WHEN", "NODE", "USER", "LINE", "REASON", "CLOSEST MATCH", "WHAT TO DO"], &rows)
 }
 
@@ -296,7 +301,7 @@ fn bytes(bytes: u64) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::admin::{DrainEndedView, DrainedView, SeenNode};
+    use crate::admin::{DrainEndedView, DrainedView, SeenNode, TroubleView};
 
     #[test]
     fn columns_are_as_wide_as_their_widest_cell() {
@@ -342,6 +347,7 @@ mod tests {
             nodes: vec![seen(1, drained, vec![alert("users file")]), seen(2, back, Vec::new())],
             drained: Some(DrainedView { can_be_stopped: "node1".into(), served_by: "node2".into() }),
             troubles: vec![alert("pair")],
+            spare_failures: 1,
             ..ClusterView::default()
         };
         let mut out = Vec::new();
@@ -349,7 +355,8 @@ mod tests {
         let text = String::from_utf8(out).unwrap();
         for reported in [
             "node1  data  drained",
-            "\nnode1 can be stopped now; node2 serves its users.\n",
+            "node1 can be stopped now; node2 serves its users\n",
+            "\nnode1 is drained: upgrade or restart it now.\n",
             "\nnode2 takes users again: its drain ended by itself",
             "because node1 does not answer.\n",
             "\nTO FIX at the pair: pair broken\n  -> fix it\n",

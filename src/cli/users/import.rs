@@ -7,8 +7,8 @@ use std::path::Path;
 
 use crate::admin::{ImportChangeView, ImportView};
 use crate::cli::ctl::{Call, Failed, Method, escaped, print_json, read, table};
-use crate::cli::workbook;
 use crate::config::NotText;
+use crate::directory::workbook;
 use crate::plural::counted;
 
 /// The highest value of `[users] file_bytes_max`.
@@ -17,6 +17,7 @@ const FILE_BYTES_MAX: u64 = 256 * 1024 * 1024;
 pub(super) struct Import<'i> {
     pub file: &'i Path,
     pub sheet: Option<&'i str>,
+    pub columns: Option<&'i str>,
     pub dry_run: bool,
     pub replace: bool,
     pub accept_loss: bool,
@@ -37,7 +38,12 @@ impl Import<'_> {
         let Upload { name, bytes, notes } = self.upload()?;
         let send = |dry_run: bool| {
             let how = format!("dry_run={dry_run}&replace={}&accept_loss={}", self.replace, self.accept_loss);
-            call.send(Method::Post, &format!("/api/v1/users/import?name={}&{how}", escaped(&name)), &bytes)
+            let columns = escaped(self.columns.unwrap_or_default());
+            call.send(
+                Method::Post,
+                &format!("/api/v1/users/import?name={}&columns={columns}&{how}", escaped(&name)),
+                &bytes,
+            )
         };
         if !self.json && !notes.is_empty() {
             writeln!(out, "{}\n", notes.join("\n"))?;
@@ -74,7 +80,7 @@ impl Import<'_> {
         let mut bytes = Vec::new();
         (&mut file).take(8).read_to_end(&mut bytes).map_err(|error| self.failed(&error))?;
         if NotText::is_workbook(&bytes) {
-            return self.upload_of_workbook();
+            return self.upload_of_workbook(bytes.as_slice().chain(file));
         }
         if self.sheet.is_some() {
             return Err(self.failed(&"this is no workbook; leave out --sheet"));
@@ -85,8 +91,8 @@ impl Import<'_> {
         Ok(Upload { name, bytes, notes: Vec::new() })
     }
 
-    fn upload_of_workbook(&self) -> Result<Upload, Failed> {
-        let users = workbook::read(self.file, self.sheet)?;
+    fn upload_of_workbook(&self, file: impl Read) -> Result<Upload, Failed> {
+        let users = workbook::process::read(file, self.sheet, FILE_BYTES_MAX).map_err(|error| self.failed(&error))?;
         if self.replace && users.is_ambiguous {
             let reason = "several sheets have users, and --replace would remove those of the others; copy all users into \
                        one sheet, or name one with --sheet";
@@ -102,6 +108,12 @@ impl Import<'_> {
 
 fn preview(out: &mut impl Write, view: &ImportView) -> Result<(), Failed> {
     let ImportView { users, new, changed, unchanged, removed, .. } = view;
+    let used = view.columns.iter().flat_map(|column| column.fields.iter().map(move |field| (field, &column.name)));
+    let renamed: Vec<String> =
+        used.filter(|(field, name)| field != name).map(|(field, name)| format!("{field}={name:?}")).collect();
+    if !renamed.is_empty() {
+        writeln!(out, "Columns: {}", renamed.join(", "))?;
+    }
     let users = counted(users, "valid user");
     writeln!(out, "{users}: {new} new, {changed} changed, {unchanged} as before; {removed} to remove\n")?;
     let row = |change: &ImportChangeView| vec![change.change.clone(), change.user.clone(), change.details.join(", ")];

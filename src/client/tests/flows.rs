@@ -84,10 +84,10 @@ async fn a_request_whose_connection_is_lost_is_unknown() {
     let rig = Rig::signed_in().await;
     rig.gateway.set_silent(true);
     let user = rig.user.clone();
-    let asked = tokio::spawn(async move { user.make_call("tel:+14255550202").await });
+    let pending = tokio::spawn(async move { user.make_call("tel:+14255550202").await });
     rig.gateway.until(|all| (all.len() == 5).then_some(())).await;
     rig.gateway.hang_up_connection().await;
-    assert_eq!(asked.await.expect("no panic"), Err(Unanswered::FlowLost));
+    assert_eq!(pending.await.expect("no panic"), Err(Unanswered::FlowLost));
     assert_eq!(rig.front_end.flows_lost(), 1);
 }
 
@@ -100,12 +100,12 @@ async fn a_lost_request_is_repeated_unchanged_where_that_is_wanted() {
     rig.user.sign_in().await.expect("signs in");
     rig.gateway.set_silent(true);
     let user = rig.user.clone();
-    let asked = tokio::spawn(async move { user.make_call("tel:+14255550202").await });
+    let pending = tokio::spawn(async move { user.make_call("tel:+14255550202").await });
     rig.gateway.until(|all| (all.len() == 5).then_some(())).await;
     rig.gateway.hang_up_connection().await;
     rig.gateway.set_silent(false);
     rig.front_end.attach(rig.gateway.connect()).expect("a flow");
-    let reply = asked.await.expect("no panic").expect("answered");
+    let reply = pending.await.expect("no panic").expect("answered");
     assert_eq!(reply.call().map(|c| c.call.as_str()), Some("4720"));
     let received = rig.gateway.received();
     let (first, second) = (&received[4], &received[5]);

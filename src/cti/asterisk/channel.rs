@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::block::Block;
 use super::number::number;
-use super::own_channels::{Purpose, original};
+use super::originated::{Purpose, original};
 use super::route::Route;
 use crate::id::Moment;
 
@@ -73,7 +73,7 @@ impl Kind {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Presentation {
     Unknown,
-    Asked(Moment),
+    Requested(Moment),
     Allowed,
     Withheld,
 }

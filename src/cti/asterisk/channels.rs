@@ -14,7 +14,7 @@ pub use self::first_list::VARIABLES;
 pub use self::graph::End;
 use super::block::Block;
 use super::channel::{Channel, ChannelId, Kind};
-use super::own_channels::hold_id;
+use super::originated::hold_id;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum BridgeKind {

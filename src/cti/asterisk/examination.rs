@@ -10,7 +10,7 @@ use super::Output;
 use super::block::Block;
 use super::dial_plan::{local_channel, local_pair};
 use super::modules::Module;
-use super::own_channels::check_id;
+use super::originated::check_id;
 use super::plan::{Planned, Planner};
 use super::watch::UNANSWERED;
 use crate::config::SideEffect;
@@ -91,16 +91,21 @@ impl Examination {
     /// Examines the phone of a monitor that is about to start.
     pub fn of_service(&self, planner: &Planner<'_>, service: &Service) -> Planned<()> {
         let Service::MonitorStart { object: MonitorObject::Device(device), .. } = service else { return Ok(()) };
-        let (device_context, contacts) = (planner.own_context(device)?, planner.contacts(device)?);
+        let (device_context, contacts) = (planner.endpoint_context(device)?, planner.contacts(device)?);
         let advise = |text: String| self.report(Finding::Advice(format!("phone {device}: {text}")));
         if let Some(context) = planner.link.context_for_all().filter(|context| *context != device_context) {
             advise(format!(
                 "dial_context widens its rights if {context} allows more than its own context {device_context}. \
-                 Its user can then dial, transfer and forward to numbers that the phone may not call. Remove dial_context"
+                 Its user can then dial, transfer and forward to numbers that the phone may not call. Remove \
+                 dial_context"
             ));
         }
         if !planner.is_first_certain(&contacts) {
-            advise("several phones are registered, and none is the desk phone beyond doubt. So none picks up by itself. Name it in desk_phones".to_owned());
+            advise(
+                "several phones are registered, and none is the desk phone beyond doubt. So none picks up by \
+                 itself. Name it in desk_phones"
+                    .to_owned(),
+            );
         }
         if let Some(plain) = contacts.first().filter(|contact| !planner.contact_obeys(device, contact.user_agent)) {
             advise(
@@ -127,8 +132,8 @@ pub fn effect(side_effect: SideEffect) -> &'static str {
         }
         SideEffect::Redirect => "a redirect takes the caller from the whole group, and a queue logs it as ABANDON",
         SideEffect::Transfer => {
-            "a queue without Local channels logs a transfer after consultation or a conference as a completed call, and \
-             a conference ends a recording on the phone's held channel"
+            "a queue without Local channels logs a transfer after consultation or a conference as a completed call, \
+             and a conference ends a recording on the phone's held channel"
         }
     }
 }

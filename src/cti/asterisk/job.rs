@@ -6,7 +6,7 @@ use super::block::Action;
 use super::channel::{ChannelId, DialState, Stage};
 use super::channels::Channels;
 use super::monitors::Endpoint;
-use super::own_channels::Purpose;
+use super::originated::Purpose;
 use super::refusal::Refusal;
 use crate::csta::{Failure, Outcome, Service};
 use crate::id::Moment;

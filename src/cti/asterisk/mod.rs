@@ -24,7 +24,7 @@ mod login;
 mod modules;
 mod monitors;
 mod number;
-mod own_channels;
+mod originated;
 mod party;
 mod phones;
 mod plan;
@@ -53,7 +53,7 @@ pub(crate) use self::examination::{Finding, effect};
 use self::job::Job;
 use self::login::Login;
 use self::monitors::Monitors;
-use self::own_channels::{Purpose, original};
+use self::originated::{Purpose, original};
 use self::phones::Phones;
 use self::survey::{SURVEY, Survey};
 pub use self::system::SYSTEM;
@@ -105,6 +105,12 @@ impl AsteriskDriver {
     /// The driver also examines the link and each monitored phone.
     pub(crate) fn examining(self, findings: mpsc::Sender<Finding>) -> Self {
         Self { examination: Some(Examination::new(findings)), ..self }
+    }
+
+    /// The driver lists all extensions at once after its log-in.
+    pub(crate) fn listing(mut self) -> Self {
+        self.survey.is_requested = true;
+        self
     }
 
     fn interpret(&mut self, block: &Block, now: Moment, outputs: &mut Vec<Output>) {
@@ -185,7 +191,8 @@ impl AsteriskDriver {
     fn surveyed(&mut self, now: Moment, outputs: &mut Vec<Output>) {
         if let Some(listed) = self.survey.answered(now) {
             // An old Asterisk lists no phones of its own SIP driver.
-            let phones = self.phones.named(|phone| listed.is_empty() || listed.contains(phone));
+            let mut phones = self.phones.extensions(|phone| listed.is_empty() || listed.contains(phone));
+            phones.retain(|phone| self.survey.is_requested || !phone.name.is_empty());
             outputs.push(Output::Phones { phones, is_all: true });
         }
     }
@@ -228,7 +235,7 @@ impl AsteriskDriver {
     fn login_answered(&mut self, id: &str, block: &Block, now: Moment, outputs: &mut Vec<Output>) {
         outputs.extend(self.login.answered(id, block, now));
         match (id, &mut self.examination) {
-            (login::LISTED, _) if self.link.read_names => self.survey.begin(now),
+            (login::LISTED, _) if self.link.read_names || self.survey.is_requested => self.survey.begin(now),
             (login::MODULES_CHECKED, Some(examination)) => {
                 outputs.push(examination.begin(&self.login.missing_modules, &self.link.side_effects, now));
             }
@@ -244,7 +251,7 @@ impl Driver for AsteriskDriver {
         self.channels = Channels::default();
         self.checks = Checks::default();
         self.monitors.clear();
-        self.survey = Survey::default();
+        self.survey.reset();
         self.jobs.clear();
     }
 

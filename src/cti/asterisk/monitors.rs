@@ -101,7 +101,7 @@ impl Monitors {
             let call = Call::new(LocalState::Initiated);
             monitor.reported.insert(
                 channel.call.to_string(),
-                Leg { own: channel.id.clone(), call, far: Vec::new(), was_answered: false },
+                Leg { local: channel.id.clone(), call, remote: Vec::new(), was_answered: false },
             );
             monitor.report(&initiated(&channel.call, device, "makeCall"), outputs);
         }
@@ -110,7 +110,7 @@ impl Monitors {
     pub fn changed(&mut self, channels: &Channels, change: &Change, now: Moment, outputs: &mut Vec<Output>) {
         if let Some((channel, cause)) = &change.ended
             && let Some(monitor) = channel.device().and_then(|device| self.all.get_mut(device))
-            && monitor.reported.get(&*channel.call).is_some_and(|leg| leg.own == channel.id)
+            && monitor.reported.get(&*channel.call).is_some_and(|leg| leg.local == channel.id)
         {
             let ending = monitor.endings.entry(channel.call.to_string()).or_default();
             *ending = Ending { cause: *cause, sent_to: ending.sent_to.take(), at: channel.moved_at };
@@ -191,13 +191,14 @@ fn keep_names_of(before: &Leg, leg: &mut Leg) {
     if let (Some((name, LocalState::Connected | LocalState::Hold)), Some((_, state))) =
         (only_party(before), only_party(leg))
         && name != ANONYMOUS
-        && leg.far.len() == 1
-        && leg.far == before.far
+        && leg.remote.len() == 1
+        && leg.remote == before.remote
     {
         leg.call.parties = [(name.to_owned(), state)].into();
     }
     // If the caller transfers the call to a phone that still rings, the transferred party is the caller from then on.
-    let is_transferred = leg.call.local == LocalState::Alerting && !leg.far.is_empty() && leg.far != before.far;
+    let is_transferred =
+        leg.call.local == LocalState::Alerting && !leg.remote.is_empty() && leg.remote != before.remote;
     if !is_transferred {
         keep(&before.call.calling, &mut leg.call.calling);
     }

@@ -34,6 +34,6 @@ pub fn sent_to(channels: &Channels, called: &Channel) -> Option<DeviceRef> {
     Some(match dial.presentation {
         Presentation::Allowed => named(&called.connected),
         Presentation::Withheld => DeviceRef::Restricted,
-        Presentation::Unknown | Presentation::Asked(_) => DeviceRef::NotKnown,
+        Presentation::Unknown | Presentation::Requested(_) => DeviceRef::NotKnown,
     })
 }

@@ -59,13 +59,18 @@ struct Phone {
 impl Phone {
     /// `None`: it has no name, or is an outside line.
     fn named(&self, device: &str) -> Option<NamedPhone> {
+        self.extension(device).filter(|phone| !phone.name.is_empty())
+    }
+
+    /// Its name may be empty. `None`: it has no extension, as an outside line.
+    fn extension(&self, device: &str) -> Option<NamedPhone> {
         let (name, number) = caller_id(&self.caller_id);
         let is_name = |name: &str| name.contains(char::is_alphabetic) && !name.starts_with('<') && name != device;
         let number = number.filter(|number| is_extension(number)).unwrap_or(device);
         let name =
             [name, self.calls_itself.as_deref().unwrap_or_default().trim()].into_iter().find(|name| is_name(name));
-        let name: String = name.filter(|_| is_extension(number))?.chars().take(PERSON_CHARS_MAX).collect();
-        Some(NamedPhone { device: device.to_owned(), name, number: number.to_owned() })
+        let name: String = name.unwrap_or_default().chars().take(PERSON_CHARS_MAX).collect();
+        is_extension(number).then(|| NamedPhone { device: device.to_owned(), name, number: number.to_owned() })
     }
 }
 
@@ -75,12 +80,12 @@ pub struct Phones {
 }
 
 impl Phones {
-    /// The phones that have a name and for which this is true.
-    pub fn named(&self, is_meant: impl Fn(&str) -> bool) -> Vec<NamedPhone> {
+    /// The phones that have an extension and for which this is true, also those without a name.
+    pub fn extensions(&self, is_meant: impl Fn(&str) -> bool) -> Vec<NamedPhone> {
         let meant = self.all.iter().filter(|(device, _)| is_meant(device));
-        let mut named: Vec<NamedPhone> = meant.filter_map(|(device, phone)| phone.named(device)).collect();
-        named.sort_by(|one, other| one.device.cmp(&other.device));
-        named
+        let mut phones: Vec<NamedPhone> = meant.filter_map(|(device, phone)| phone.extension(device)).collect();
+        phones.sort_by(|one, other| one.device.cmp(&other.device));
+        phones
     }
 
     pub fn set_caller_id(&mut self, device: &str, caller_id: &str) {

@@ -126,7 +126,7 @@ impl<'a> Planner<'a> {
     /// A call with the device's own channel.
     fn leg(&self, connection: &ConnectionId) -> Planned<(Leg, &'a Channel)> {
         let leg = view(self.channels, &connection.device, self.now).legs.remove(&connection.call);
-        let channel = leg.as_ref().and_then(|leg| self.channels.get(&leg.own));
+        let channel = leg.as_ref().and_then(|leg| self.channels.get(&leg.local));
         Ok(leg.zip(channel).ok_or_else(Failure::invalid_connection_id)?)
     }
 

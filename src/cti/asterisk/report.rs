@@ -102,14 +102,14 @@ impl Report<'_> {
         self.events.push(event);
     }
 
-    fn own(&self, id: &str) -> ConnectionId {
+    fn local_connection(&self, id: &str) -> ConnectionId {
         ConnectionId::new(id, self.device)
     }
 
     /// Reports that this device has joined two of its calls. It has left both (transfer), or is in one with
     /// the parties of both (conference). Returns the call that has become a conference.
     fn joined_by_device(&mut self, gone: &[(&String, &Leg)], after: &Legs) -> Option<String> {
-        let remote = |leg: &Leg| leg.far.iter().find_map(|remote| self.channels.get(remote));
+        let remote = |leg: &Leg| leg.remote.iter().find_map(|remote| self.channels.get(remote));
         if let [(first, one), (second, other)] = gone {
             let is_joined =
                 remote(one).zip(remote(other)).is_some_and(|(one, other)| self.channels.are_connected(one, other));
@@ -121,8 +121,8 @@ impl Report<'_> {
                 let connections = rows(active, parties.map(String::as_str));
                 let transferred_to = first_party(new);
                 self.report(EventBody::Transferred {
-                    primary: self.own(held),
-                    secondary: Some(self.own(active)),
+                    primary: self.local_connection(held),
+                    secondary: Some(self.local_connection(active)),
                     transferring: DeviceRef::device(self.device),
                     transferred_to,
                     connections,
@@ -135,12 +135,12 @@ impl Report<'_> {
         for (id, leg) in gone {
             let joined = after
                 .iter()
-                .find(|(_, now)| now.far.len() > 1 && leg.far.iter().any(|remote| now.far.contains(remote)));
+                .find(|(_, now)| now.remote.len() > 1 && leg.remote.iter().any(|remote| now.remote.contains(remote)));
             let Some((into, now)) = joined else { continue };
             let parties = std::iter::once(self.device).chain(now.call.parties.keys().map(String::as_str));
             self.report(EventBody::Conferenced {
-                primary: self.own(id),
-                secondary: Some(self.own(into)),
+                primary: self.local_connection(id),
+                secondary: Some(self.local_connection(into)),
                 conferencing: DeviceRef::device(self.device),
                 added: first_party(leg),
                 connections: rows(into, parties),
@@ -154,9 +154,9 @@ impl Report<'_> {
 
     /// Reports that the device has left this call, and why.
     fn ended(&mut self, id: &str, leg: &Leg, ending: Ending) {
-        let connection = self.own(id);
+        let connection = self.local_connection(id);
         let is_answered = matches!(leg.call.local, LocalState::Connected | LocalState::Hold);
-        let remote = leg.far.iter().find_map(|remote| self.channels.get(remote));
+        let remote = leg.remote.iter().find_map(|remote| self.channels.get(remote));
         let rings_elsewhere = || {
             let remote =
                 remote.filter(|_| leg.call.local == LocalState::Alerting && ending.cause != ANSWERED_ELSEWHERE)?;
@@ -257,7 +257,7 @@ impl Report<'_> {
         let Some((party, LocalState::Connected | LocalState::Hold)) = only_party(old) else { return };
         let Some((first, state)) = new.call.parties.iter().find(|(other, _)| *other != party) else { return };
         // Without a channel and without ringing, the new party is only the application that was dialled.
-        if !is_up(old) || !is_up(new) || (new.far.is_empty() && *state != LocalState::Alerting) {
+        if !is_up(old) || !is_up(new) || (new.remote.is_empty() && *state != LocalState::Alerting) {
             return;
         }
         let local_device = self.device;
@@ -308,7 +308,7 @@ pub fn rows<'a>(id: &str, parties: impl Iterator<Item = &'a str>) -> Vec<Connect
 /// Adds the cause of a refusal, which `reconcile` does not have.
 fn name_refusal(event: &mut EventBody, channels: &Channels, after: &Legs) {
     let EventBody::Failed { connection, cause: reason, .. } = event else { return };
-    let Some(device_channel) = after.get(&connection.call).and_then(|leg| channels.get(&leg.own)) else { return };
+    let Some(device_channel) = after.get(&connection.call).and_then(|leg| channels.get(&leg.local)) else { return };
     let refusal = |end: &End| if let End::DialPlan(channel) = end { channel.route.as_ref()?.refusal } else { None };
     *reason = cause(channels.reach(device_channel).ends.iter().find_map(refusal).unwrap_or(USER_BUSY)).into();
 }

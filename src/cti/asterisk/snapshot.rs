@@ -1,7 +1,7 @@
 //! Snapshots of devices and calls, computed from the channels without a request to Asterisk.
 
 use super::AsteriskDriver;
-use super::own_channels::Purpose;
+use super::originated::Purpose;
 use super::view::{Legs, view};
 use crate::csta::{CallInSnapshot, ConnectionId, DeviceRef, Failure, Outcome, PartyInSnapshot};
 use crate::id::Moment;

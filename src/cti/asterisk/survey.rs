@@ -17,6 +17,7 @@ const FIRST_AFTER_MS: u64 = 5_000;
 const AGAIN_AFTER_MS: u64 = 3_600_000;
 /// Pause after each answer. Calls have priority.
 const DELAY_MS: u64 = 20;
+const REQUESTED_DELAY_MS: u64 = 1;
 const RESPONSE_TIMEOUT_MS: u64 = 30_000;
 /// Phones in one round.
 const PHONES_MAX: usize = 20_000;
@@ -33,12 +34,20 @@ pub struct Survey {
     pending: Option<Arc<str>>,
     /// The phones of this round.
     listed: BTreeSet<Arc<str>>,
+    /// An administrator waits for the result, on a connection without users.
+    pub is_requested: bool,
 }
 
 impl Survey {
+    /// Ends the running round.
+    pub fn reset(&mut self) {
+        *self = Self { is_requested: self.is_requested, ..Self::default() };
+    }
+
     /// The link has logged in.
     pub fn begin(&mut self, now: Moment) {
-        *self = Self { due: Some(now.after_ms(FIRST_AFTER_MS)), ..Self::default() };
+        self.reset();
+        self.due = Some(if self.is_requested { now } else { now.after_ms(FIRST_AFTER_MS) });
     }
 
     /// Called for everything that Asterisk sends. Begins a round if it is due.
@@ -66,7 +75,8 @@ impl Survey {
     pub fn answered(&mut self, now: Moment) -> Option<BTreeSet<Arc<str>>> {
         let is_over = self.waiting.is_empty() && self.is_pending;
         self.is_pending = false;
-        self.until = (!self.waiting.is_empty()).then(|| now.after_ms(DELAY_MS));
+        let delay_ms = if self.is_requested { REQUESTED_DELAY_MS } else { DELAY_MS };
+        self.until = (!self.waiting.is_empty()).then(|| now.after_ms(delay_ms));
         is_over.then(|| {
             self.due = Some(now.after_ms(AGAIN_AFTER_MS));
             std::mem::take(&mut self.listed)

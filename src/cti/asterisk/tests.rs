@@ -244,23 +244,23 @@ fn other_channel_drivers_and_voicemail_contexts_do_not_count_for_a_phone() {
                   Event: MessageWaiting\nMailbox: 5101@other\nNew: 1\n\n\
                   Event: Newchannel\nChannel: DAHDI/5101-1\nChannelState: 4\nExten: 5102\nUniqueid: 7\n\n";
     assert_eq!(site.receive(others), []);
-    let own = "Event: DeviceStateChange\nDevice: PJSIP/5101\nState: UNAVAILABLE\n\n\
+    let state_changes = "Event: DeviceStateChange\nDevice: PJSIP/5101\nState: UNAVAILABLE\n\n\
                Event: MessageWaiting\nMailbox: 5101@default\nNew: 1\n\n";
-    assert_eq!(site.receive(own).len(), 2);
+    assert_eq!(site.receive(state_changes).len(), 2);
 }
 
 /// Answers the questions of the survey until it ends. `caller_ids`: of the phones in the list.
 fn survey(driver: &mut AsteriskDriver, caller_ids: &[(&str, &str)], mut now: Moment) -> Vec<Output> {
     let mut outputs = driver.received(b"Event: Reload\r\n\r\n", now).unwrap();
     for _ in 0..20 {
-        let asked = written(&outputs);
-        let answer = match asked.split("PJSIP_ENDPOINT(").nth(1).and_then(|rest| rest.split(',').next()) {
+        let request = written(&outputs);
+        let answer = match request.split("PJSIP_ENDPOINT(").nth(1).and_then(|rest| rest.split(',').next()) {
             Some(phone) => {
-                let caller_id = caller_ids.iter().find(|(known, _)| *known == phone).unwrap().1;
+                let caller_id = caller_ids.iter().find(|(candidate, _)| *candidate == phone).unwrap().1;
                 format!("Response: Success\nActionID: survey\nValue: {caller_id}\n\n")
             }
             None => {
-                assert_eq!(asked, "Action: PJSIPShowEndpoints\r\nActionID: survey\r\n\r\n");
+                assert_eq!(request, "Action: PJSIPShowEndpoints\r\nActionID: survey\r\n\r\n");
                 let row = |(phone, _): &(&str, &str)| {
                     format!("Event: EndpointList\nActionID: survey\nObjectName: {phone}\n\n")
                 };

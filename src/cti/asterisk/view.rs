@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use super::channel::{Channel, ChannelId, DialState, Presentation, Stage};
 use super::channels::{Channels, End};
-use super::own_channels::Purpose;
+use super::originated::Purpose;
 use super::party::{name_of, named, sent_to};
 use super::route::Progress;
 use crate::csta::{DeviceRef, LocalState};
@@ -23,10 +23,10 @@ pub const ANONYMOUS: &str = "anonymous";
 #[derive(Clone, Debug, PartialEq)]
 pub struct Leg {
     /// The device's own channel.
-    pub own: ChannelId,
+    pub local: ChannelId,
     pub call: Call,
     /// The channels of the other parties: those who talk, else those who ring.
-    pub far: Vec<ChannelId>,
+    pub remote: Vec<ChannelId>,
     /// The call was answered before: a phone that rings now was added later.
     pub was_answered: bool,
 }
@@ -44,17 +44,17 @@ pub struct View {
 
 pub fn view(channels: &Channels, device: &str, now: Moment) -> View {
     let mut viewer = Viewer { channels, device, now, settles_at: None };
-    let mut own: BTreeMap<&str, &Channel> = BTreeMap::new();
+    let mut by_call: BTreeMap<&str, &Channel> = BTreeMap::new();
     for channel in channels.of_device(device) {
-        if !viewer.is_shown(channel) {
+        if !viewer.is_reported(channel) {
             continue;
         }
-        if own.len() < CALLS_MAX || own.contains_key(&*channel.call) {
-            let best = own.entry(&channel.call).or_insert(channel);
+        if by_call.len() < CALLS_MAX || by_call.contains_key(&*channel.call) {
+            let best = by_call.entry(&channel.call).or_insert(channel);
             *best = std::cmp::max_by_key(channel, *best, |one| precedence(one));
         }
     }
-    let legs = own.into_iter().map(|(id, own)| (id.to_owned(), viewer.leg(own))).collect();
+    let legs = by_call.into_iter().map(|(id, channel)| (id.to_owned(), viewer.leg(channel))).collect();
     View { legs, settles_at: viewer.settles_at }
 }
 
@@ -77,13 +77,13 @@ impl<'a> Viewer<'a> {
     }
 
     fn wait_for(&mut self, presentation: Presentation) {
-        if let Presentation::Asked(at) = presentation {
+        if let Presentation::Requested(at) = presentation {
             self.wait(Some(at), EVENT_TIMEOUT_MS);
         }
     }
 
     /// Whether the call has reached the phone. A replacement counts from the moment it is connected.
-    fn is_shown(&mut self, channel: &Channel) -> bool {
+    fn is_reported(&mut self, channel: &Channel) -> bool {
         match channel.purpose() {
             Some(Purpose::Replaces(replaced)) if !channel.is_attached() && !channel.was_bridged => {
                 let is_alone = channel.stage == Stage::Up && self.channels.get(replaced).is_none();
@@ -103,14 +103,15 @@ impl<'a> Viewer<'a> {
             Stage::Up if self.channels.is_holding(channel) => LocalState::Hold,
             Stage::Calling | Stage::Up | Stage::Busy => LocalState::Connected,
         };
-        let mut leg = Leg { own: channel.id.clone(), call: Call::new(local), far: Vec::new(), was_answered: false };
+        let mut leg =
+            Leg { local: channel.id.clone(), call: Call::new(local), remote: Vec::new(), was_answered: false };
         if local == LocalState::Initiated {
             return leg;
         }
         if channel.dial_is(DialState::Cancelled) {
             self.wait(channel.moved_at, MOVE_TIMEOUT_MS);
         }
-        let parties = self.parties(channel, &mut leg.far);
+        let parties = self.parties(channel, &mut leg.remote);
         let device = DeviceRef::device(self.device);
         (leg.call.calling, leg.call.called) = match (&channel.dialled, &parties[..]) {
             (Some(dialled), _) => (device, named(dialled)),

@@ -6,7 +6,7 @@ use super::actions::{NORMAL_CLEARING, hang_up, mute, read_on};
 use super::block::{Action, Block};
 use super::channel::{Channel, ChannelId, DialState, Presentation, Stage};
 use super::channels::Change;
-use super::own_channels::Purpose;
+use super::originated::Purpose;
 use super::{AsteriskDriver, Output};
 use crate::id::Moment;
 
@@ -114,11 +114,11 @@ impl AsteriskDriver {
     }
 
     fn request_presentation(&mut self, id: &str, now: Moment, outputs: &mut Vec<Output>) {
-        let is_shown = |channel: &&mut Channel| {
+        let is_reported = |channel: &&mut Channel| {
             let is_prompt = matches!(channel.purpose(), Some(Purpose::Call(_))) && channel.stage < Stage::Up;
             channel.is_party() && !channel.is_called_line() && !is_prompt
         };
-        let Some(channel) = self.channels.get_mut(id).filter(is_shown) else { return };
+        let Some(channel) = self.channels.get_mut(id).filter(is_reported) else { return };
         let ringing =
             channel.dial.as_mut().filter(|dial| dial.state == DialState::Pending && channel.dialled.is_none());
         let questions = [
@@ -127,7 +127,7 @@ impl AsteriskDriver {
         ];
         for (presentation, kind, function) in questions.into_iter().flatten() {
             if *presentation == Presentation::Unknown {
-                *presentation = Presentation::Asked(now);
+                *presentation = Presentation::Requested(now);
                 outputs.push(ask(read_on(id, function), kind, id));
             }
         }

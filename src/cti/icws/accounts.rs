@@ -197,8 +197,8 @@ mod tests {
         .unwrap();
         let accounts = Accounts::new(path.clone());
         let ann = accounts.of("5101").unwrap().unwrap();
-        let shown = (ann.user.as_str(), ann.password.reveal(), ann.station.as_deref(), ann.remote_number.as_deref());
-        assert_eq!(shown, ("ann", "a,b ", Some("Desk7"), None));
+        let actual = (ann.user.as_str(), ann.password.reveal(), ann.station.as_deref(), ann.remote_number.as_deref());
+        assert_eq!(actual, ("ann", "a,b ", Some("Desk7"), None));
         assert!(!format!("{ann:?}").contains("a,b"));
         assert_eq!((accounts.of("5102").unwrap(), accounts.of("5103").unwrap()), (None, None));
         std::fs::write(&path, "device,user,password\n5102,bob,secret\n").unwrap();

@@ -349,7 +349,7 @@ impl Driver for IcwsDriver {
             }
             Service::MonitorStop { xref } => self.monitor_stop(xref, now),
             Service::SnapshotDevice { device } => match self.phones.get(&**device) {
-                Some(phone) if phone.queue.is_known => phone.snapshot(device),
+                Some(phone) if phone.queue.is_loaded => phone.snapshot(device),
                 _ => Outcome::Failed(Failure::invalid_device_id()),
             },
             Service::SnapshotCall { call } => self.snapshot_call(call),

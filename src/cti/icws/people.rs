@@ -57,7 +57,7 @@ struct CachedStatus {
 
 impl CachedStatus {
     fn status(&self, statuses: &Statuses) -> CentreStatus {
-        let (text, is_acd) = statuses.shown(&self.id);
+        let (text, is_acd) = statuses.describe(&self.id);
         CentreStatus {
             id: self.id.clone(),
             text: text.to_owned(),

@@ -64,7 +64,7 @@ pub type Legs = BTreeMap<String, Leg>;
 pub struct Queue {
     all: BTreeMap<String, Interaction>,
     /// The first message has arrived, which lists everything.
-    pub is_known: bool,
+    pub is_loaded: bool,
     /// No message was missed since such a list.
     pub is_current: bool,
 }
@@ -74,7 +74,7 @@ impl Queue {
     pub fn apply(&mut self, message: &Value) {
         if message["isDelta"] != Value::Bool(true) {
             self.all.clear();
-            (self.is_known, self.is_current) = (true, true);
+            (self.is_loaded, self.is_current) = (true, true);
         }
         let listed = |list: &str| message[list].as_array().into_iter().flatten();
         let id_of = |one: &Value| one["interactionId"].as_str().filter(|id| !id.is_empty()).map(str::to_owned);
@@ -110,9 +110,9 @@ impl Queue {
         let mut groups: BTreeMap<&str, Vec<(&String, &Interaction)>> = BTreeMap::new();
         for (id, interaction) in self.all.iter().filter(|(_, one)| states(one).is_some()) {
             let parent = interaction.parent.as_ref().and_then(|parent| self.all.get_key_value(parent));
-            let (own_id, own) = parent.unwrap_or((id, interaction));
-            let conference = Some(text(own, "Eic_ConferenceId")).filter(|id| !id.is_empty());
-            groups.entry(conference.unwrap_or(own_id)).or_default().push((id, interaction));
+            let (root_id, root) = parent.unwrap_or((id, interaction));
+            let conference = Some(text(root, "Eic_ConferenceId")).filter(|id| !id.is_empty());
+            groups.entry(conference.unwrap_or(root_id)).or_default().push((id, interaction));
         }
         let named = |mut all: Vec<(&String, &Interaction)>| {
             all.sort_by_key(|(id, _)| (id.len(), *id));
@@ -170,14 +170,15 @@ fn leg(device: &str, members: &[(&String, &Interaction)], children: &[(&String, 
     let local = locals().find(|local| *local == LocalState::Connected).or_else(|| locals().next());
     let mut call = Call::new(local.unwrap_or(LocalState::Hold));
     for (_, party) in if children.is_empty() { members } else { children } {
-        if let (Some(state), Some(shown)) = (party_state(party), shown(party))
+        if let (Some(state), Some(party_number)) = (party_state(party), remote_number(party))
             && call.parties.len() < PARTIES_MAX
-            && shown != device
+            && party_number != device
         {
-            call.parties.insert(shown, state);
+            call.parties.insert(party_number, state);
         }
     }
-    let (local_party, other) = (DeviceRef::device(device), shown(first).map_or(DeviceRef::NotKnown, DeviceRef::Device));
+    let (local_party, other) =
+        (DeviceRef::device(device), remote_number(first).map_or(DeviceRef::NotKnown, DeviceRef::Device));
     if call.local != LocalState::Initiated {
         (call.calling, call.called) = if is_outgoing(first) { (local_party, other) } else { (other, local_party) };
     }
@@ -192,7 +193,7 @@ fn leg(device: &str, members: &[(&String, &Interaction)], children: &[(&String, 
 }
 
 /// The other party's number. `None`: withheld, or not known yet.
-fn shown(interaction: &Interaction) -> Option<String> {
+fn remote_number(interaction: &Interaction) -> Option<String> {
     let names = ["Eic_RemoteTnRaw", "Eic_RemoteTn", "Eic_RemoteAddress"];
     let number = names.into_iter().map(|name| number(text(interaction, name))).find(|number| !number.is_empty());
     let dialled = given(interaction, DIALLED).filter(|_| is_outgoing(interaction));
@@ -237,9 +238,9 @@ mod tests {
     fn a_full_message_replaces_and_a_delta_merges() {
         let mut queue = Queue::default();
         queue.apply(&added("900", &json!({"Eic_State": "A"})));
-        assert!(!queue.is_known);
+        assert!(!queue.is_loaded);
         queue.apply(&json!({"isDelta": false}));
-        assert!(queue.is_known && queue.legs("5101").is_empty());
+        assert!(queue.is_loaded && queue.legs("5101").is_empty());
         queue.apply(&added(
             "1001",
             &json!({"EIC_STATE": "A", "Eic_CallDirection": "I", "Eic_RemoteTnRaw": "+1 (425) 555"}),
@@ -296,7 +297,7 @@ mod tests {
 
     #[test]
     fn the_user_sees_the_number_that_was_dialled() {
-        for (dialled, remote, shown) in [
+        for (dialled, remote, party_number) in [
             ("+12065550199", "912065550199", "+12065550199"),
             ("0912065550199", "+12065550199", "0912065550199"),
             ("5102", "", "5102"),
@@ -307,7 +308,7 @@ mod tests {
             let attributes =
                 json!({"Eic_State": "C", "Eic_CallDirection": "O", "Eic_RemoteTn": remote, DIALLED: dialled});
             queue.apply(&added("1", &attributes));
-            assert_eq!(queue.legs("5101")["1"].call.called.as_device(), Some(shown), "{dialled} {remote}");
+            assert_eq!(queue.legs("5101")["1"].call.called.as_device(), Some(party_number), "{dialled} {remote}");
         }
     }
 }

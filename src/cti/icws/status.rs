@@ -95,7 +95,7 @@ impl Statuses {
     }
 
     /// Text of a status, and whether calls of a queue are delivered. A status that is not in the list has neither.
-    pub fn shown(&self, id: &str) -> (&str, bool) {
+    pub fn describe(&self, id: &str) -> (&str, bool) {
         let found = self.all.iter().find(|status| status.id.eq_ignore_ascii_case(id));
         found.map_or(("", false), |status| (&status.text, status.is_acd))
     }

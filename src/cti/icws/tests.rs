@@ -20,14 +20,14 @@ const GRANTED: Output = Output::Received(Received::Granted { duration_ms: 0, res
 /// A driver, and the requests that it has written.
 struct Talk {
     driver: IcwsDriver,
-    asked: Vec<Request>,
+    requests: Vec<Request>,
     now: Moment,
 }
 
 impl Talk {
     fn new() -> Self {
         let link = Cti { address: "icws://lyncpin@ic1".parse().unwrap(), ..Cti::default() };
-        let mut talk = Self { driver: IcwsDriver::new(&link), asked: Vec::new(), now: NOW };
+        let mut talk = Self { driver: IcwsDriver::new(&link), requests: Vec::new(), now: NOW };
         talk.driver.connected();
         talk.log_in();
         talk
@@ -45,7 +45,7 @@ impl Talk {
             match output {
                 Output::Write(bytes) | Output::WriteToAct(bytes) | Output::WriteFor { bytes, .. } => {
                     let lines = bytes.split(|byte| *byte == b'\n').filter(|line| !line.is_empty());
-                    self.asked.extend(lines.map(|line| serde_json::from_slice::<Request>(line).unwrap()));
+                    self.requests.extend(lines.map(|line| serde_json::from_slice::<Request>(line).unwrap()));
                 }
                 Output::Received(Received::Noise) => {}
                 other => rest.push(other),
@@ -57,8 +57,8 @@ impl Talk {
     /// The oldest request, which must be this one: `GET /connection`, or `LogIn ic1`.
     #[track_caller]
     fn next(&mut self, session: &str, wanted: &str) -> (u64, Value) {
-        assert!(!self.asked.is_empty(), "no request is left: {wanted}");
-        let Request { id, session: asked, what } = self.asked.remove(0);
+        assert!(!self.requests.is_empty(), "no request is left: {wanted}");
+        let Request { id, session: sender, what } = self.requests.remove(0);
         let (text, body) = match what {
             What::LogIn { host } => (format!("LogIn {host}"), Value::Null),
             What::Listen => ("Listen".to_owned(), Value::Null),
@@ -66,7 +66,7 @@ impl Talk {
             What::Names => ("Names".to_owned(), Value::Null),
             What::Resource { method, path, body } => (format!("{method:?} {path}").replacen("Get", "GET", 1), body),
         };
-        assert_eq!((asked.as_str(), text.as_str()), (session, wanted));
+        assert_eq!((sender.as_str(), text.as_str()), (session, wanted));
         (id, body)
     }
 
@@ -284,7 +284,7 @@ fn a_call_that_exists_already_is_not_dialled_again() {
         correlator: Some(correlator.into()),
     };
     assert_eq!(talk.send(2, &dial("3336")), [answer(2, Outcome::MakeCall { calling: at("1001") })]);
-    assert_eq!(talk.asked, []);
+    assert_eq!(talk.requests, []);
     talk.send(3, &dial("3337"));
     let (_, body) = talk.next("5101", "Post /interactions");
     assert_eq!(body["additionalAttributes"], json!({"Lyncpin_Intent": "3337", "Lyncpin_Dialled": "5102"}));
@@ -299,7 +299,7 @@ fn a_service_whose_answer_is_lost_has_no_outcome() {
     talk.send(2, &Service::HoldCall { call: at("1001") });
     let (id, _) = talk.next("5101", "Post /interactions/1001/hold");
     assert_eq!(talk.reply(id, Arrival::Failed { why: "the connection broke".into() }), []);
-    assert_eq!(talk.asked, []);
+    assert_eq!(talk.requests, []);
 }
 
 #[test]
@@ -383,16 +383,16 @@ fn all_accounts_are_followed_and_their_status_can_be_set() {
         let message = json!({"__type": "urn:inin.com:status:userStatusMessage", "userStatusList": [status]});
         talk.message(stream, message)
     };
-    let shown = |status: CentreStatus| {
+    let status_report = |status: CentreStatus| {
         vec![Output::Centre(CentreReport::Shown { device: "5101".into(), account: account.clone(), status })]
     };
     let (id, text) = ("Available".to_owned(), "Available".to_owned());
     let status = CentreStatus { id, text, is_logged_in: true, ..CentreStatus::default() };
     let first = json!({"userId": "ann", "statusId": "Available", "loggedIn": true, "onPhone": false});
-    assert_eq!(shows(&mut talk, first.clone()), shown(status.clone()));
+    assert_eq!(shows(&mut talk, first.clone()), status_report(status.clone()));
     assert_eq!(shows(&mut talk, first), []);
     let in_call = CentreStatus { is_on_phone: true, ..status };
-    assert_eq!(shows(&mut talk, json!({"userId": "ann", "onPhone": true})), shown(in_call.clone()));
+    assert_eq!(shows(&mut talk, json!({"userId": "ann", "onPhone": true})), status_report(in_call.clone()));
     assert_eq!(shows(&mut talk, json!({"userId": "bob", "statusId": "Available"})), []);
 
     let set = || CentreAsk::SetStatus { device: "5101".into(), status: "At Lunch".into() };
@@ -408,11 +408,11 @@ fn all_accounts_are_followed_and_their_status_can_be_set() {
     let (same, mut outputs) =
         (json!({"userId": "ann", "statusId": "Available", "loggedIn": true, "onPhone": true}), vec![]);
     talk.driver.person_changed(&same, &mut outputs);
-    assert_eq!(outputs, shown(in_call));
+    assert_eq!(outputs, status_report(in_call));
 
     // It lists the accounts again.
     talk.driver.connected();
-    talk.asked.clear();
+    talk.requests.clear();
     talk.log_in();
     talk.logged_in("", "ic2", json!({"features": []}));
     talk.next("", "GET /status/status-messages");

@@ -412,6 +412,6 @@ async fn the_name_of_a_group_stays_a_name() {
     let mut rig = Rig::new(3, "licensed_group = \"Users)(cn=*\"");
     assert_eq!((rig.reader.read().await, rig.users()), (Ok(true), 3));
     assert_eq!(rig.reader.gaps(), [Gap::Group(Cause::NoGroup { group: "Users)(cn=*".to_owned() })]);
-    let asked = rig.domain().log().concat();
-    assert!(asked.contains("(cn=Users\\29\\28cn=\\2a)"), "{asked}");
+    let queries = rig.domain().log().concat();
+    assert!(queries.contains("(cn=Users\\29\\28cn=\\2a)"), "{queries}");
 }

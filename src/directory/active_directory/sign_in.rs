@@ -79,15 +79,15 @@ pub struct DomainAccounts {
     servers: Servers,
     tls: LoadTls,
     /// `[active_directory] user`.
-    own_name: String,
+    service_account: String,
     /// The passwords of one account are checked one at a time, so that each check sees the failures before it.
     turns: [Mutex<()>; CHECKS_MAX],
 }
 
 impl DomainAccounts {
     pub fn new(settings: ActiveDirectory, tls: LoadTls) -> Self {
-        let own_name = settings.user.clone().unwrap_or_default();
-        Self { servers: Servers::new(settings, tls.clone()), tls, own_name, turns: Default::default() }
+        let service_account = settings.user.clone().unwrap_or_default();
+        Self { servers: Servers::new(settings, tls.clone()), tls, service_account, turns: Default::default() }
     }
 
     /// Checks a name, as people type it, and its password. If there are `groups`, the account must be in one.
@@ -121,7 +121,7 @@ impl DomainAccounts {
         let (server, mut answer) = self.servers.ask(&guid.condition(), groups).await?;
         let person = answer.people.pop().ok_or(NotSignedIn::Unknown)?;
         let account = person.account.name.clone();
-        if name::may_mean(&self.own_name, &person) {
+        if name::may_mean(&self.service_account, &person) {
             return Err(Refusal::OwnAccount { account });
         }
         let refused = |reason| Err(NotSignedIn::LogOn { account: account.clone(), why: reason }.into());

@@ -1,11 +1,11 @@
 //! Turns a workbook of Excel or LibreOffice into the table that an import reads.
 //!
-//! A small workbook can need any amount of memory. So a node never reads one, and the command does it in a process
-//! with limits.
+//! A small workbook can need any amount of memory. So a node and the command read it in a process with limits.
 
 mod excel;
 mod number_format;
 mod open_document;
+pub(crate) mod process;
 mod sheet;
 mod xml;
 
@@ -26,6 +26,8 @@ pub struct UsersSheet {
     pub notes: Vec<String>,
     /// No sheet was named, and another visible one has users too.
     pub is_ambiguous: bool,
+    /// The names of the sheets that have cells, this one first.
+    pub(crate) sheets: Vec<String>,
 }
 
 /// Why a workbook gives no table. Each message ends with its remedy, or [`WorkbookError::is_damaged`] holds.
@@ -43,7 +45,7 @@ pub enum WorkbookError {
     TooLarge { sheet: String },
     #[error("the workbook has no visible cells; check that this is the right file")]
     Empty,
-    #[error("only the hidden sheet {sheet:?} has users; if it is the right one, name it with --sheet")]
+    #[error("only the hidden sheet {sheet:?} has users; if it is the right one, make it visible or name it (--sheet)")]
     OnlyHidden { sheet: String },
     #[error("there is no such sheet; name one of {sheets:?}")]
     NoSuchSheet { sheets: Vec<String> },
@@ -138,11 +140,11 @@ impl<'w> Choice<'w> {
         };
         let others = sheets.iter().enumerate().filter(|(n, sheet)| *n != at && sheet.content != Content::Nothing);
         let others: Vec<&Summary> = others.map(|(_, sheet)| sheet).collect();
-        let is_rival = |sheet: &&Summary| sheet.content == Content::Users && !sheet.is_hidden;
+        let is_rival = |sheet: &&Summary| sheet.content >= Content::Extensions && !sheet.is_hidden;
         let not_read = others.iter().map(|sheet| {
             let reason = match (sheet.is_hidden, sheet.content) {
                 (true, _) => "it is hidden",
-                (false, Content::Users) => "it has users too; import them with --sheet",
+                (false, Content::Users | Content::Extensions) => "it has users too; choose it to import them (--sheet)",
                 (false, Content::SomeColumns) => "it has no rows below the columns `sip` and `line`",
                 (false, _) => "it does not have the columns of users",
             };
@@ -150,7 +152,8 @@ impl<'w> Choice<'w> {
         });
         let notes = [format!("The sheet {:?} is read.", sheets[at].name)].into_iter().chain(of_cells).chain(not_read);
         let is_ambiguous = wanted.is_none() && others.iter().any(is_rival);
-        Ok(UsersSheet { table: text, notes: notes.collect(), is_ambiguous })
+        let names = [&sheets[at]].into_iter().chain(others.iter().copied()).map(|sheet| sheet.name.clone()).collect();
+        Ok(UsersSheet { table: text, notes: notes.collect(), is_ambiguous, sheets: names })
     }
 }
 

@@ -3,8 +3,9 @@
 use std::collections::BTreeSet;
 
 use super::WorkbookError;
-use crate::directory::csv::{COLUMNS, DEVICE, LINE, SIP};
-use crate::directory::table::{HEADER_ROWS_MAX, Table};
+use crate::directory::csv::{DEVICE, LINE, SIP};
+use crate::directory::import_columns::ImportTable;
+use crate::directory::table::HEADER_ROWS_MAX;
 
 /// The size of a sheet in Excel and LibreOffice. Cells beyond it are dropped.
 pub(super) const ROWS_MAX: u32 = 1_048_576;
@@ -43,6 +44,8 @@ pub(super) enum Content {
     Nothing,
     Other,
     SomeColumns,
+    /// Rows below a column with phones.
+    Extensions,
     /// Rows below the required columns.
     Users,
 }
@@ -101,16 +104,16 @@ impl Sheet {
         for cells in &first {
             self.write_row(&mut head, cells, &columns_of(cells))?;
         }
-        let table = Table::find(&head, &COLUMNS).ok();
+        let table = ImportTable::guess(&head).ok().map(|found| found.table);
         let Some(cells) = first.get(table.as_ref().map_or(0, |table| table.line - 1)) else {
             return Ok(Header { content: Content::Nothing, row: 0, columns: Vec::new(), device: None });
         };
         let (row, columns) = (cells[0].row, columns_of(cells));
         let column = |column: usize| columns.get(table.as_ref()?.field(column)?).copied();
+        let has_rows = |column: u16| self.cells.iter().any(|cell| cell.row > row && cell.column == column);
         let content = match (column(SIP), column(LINE)) {
-            (Some(sip), Some(_)) if self.cells.iter().any(|cell| cell.row > row && cell.column == sip) => {
-                Content::Users
-            }
+            (Some(sip), Some(_)) if has_rows(sip) => Content::Users,
+            _ if column(DEVICE).is_some_and(has_rows) => Content::Extensions,
             (None, None) => Content::Other,
             _ => Content::SomeColumns,
         };

@@ -7,6 +7,7 @@
 //! | accounts, entered users | if they are missing, and were not removed after the backup |
 //! | chosen phones, missed calls | if the person has none here |
 //! | sessions of Lync clients, calls of the trunk | once, into a pair that has lost its store |
+//! | the site's settings | the newest version, if this site is not set up yet and has its key |
 //! | sign-ins at the pages | never |
 //! | users and contacts of files and Active Directory, presence | never: their sources are read again |
 
@@ -16,6 +17,7 @@ mod contents;
 mod nightly;
 mod report;
 mod sessions;
+mod settings;
 mod store_mark;
 
 use std::sync::Arc;
@@ -101,6 +103,8 @@ impl NodeBackend {
         self.users.rebuild().await;
         use_list(&self.node, &self.users);
         let sessions = sessions::restore(&self.node, contents.dialogs, contents.mark).await?;
-        Ok(Report { accounts, users, choices, sessions, others: contents.others }.view())
+        // Last, because a new gateway replaces this one then.
+        let settings = settings::restore(self, contents.settings).await?;
+        Ok(Report { settings, accounts, users, choices, sessions, others: contents.others }.view())
     }
 }

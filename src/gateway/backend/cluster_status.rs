@@ -11,7 +11,7 @@ use super::NodeBackend;
 use crate::actor::node::last_takeover::Takeover;
 use crate::admin::{
     AdminCommand, Backend, ClusterView, Done, DrainedView, NodeView, NotDone, Readiness, RefusalView, SeenNode,
-    ServiceView, TakeoverView, TroubleView,
+    ServiceView, TakeoverView, TroubleView, missing_links,
 };
 use crate::directory::MemoryLimit;
 use crate::gateway::alerts::{correct_refusal_advice, users_differ};
@@ -120,7 +120,7 @@ fn service(node: &SeenNode) -> Option<&ServiceView> {
 }
 
 fn against_switchover(nodes: &[SeenNode]) -> Vec<String> {
-    let mut reasons = Vec::new();
+    let mut reasons: Vec<String> = missing_links(nodes).into_iter().map(|missing| missing.says).collect();
     let data: Vec<&SeenNode> = nodes.iter().filter(|node| node.role == "data").collect();
     if data.len() < 2 {
         reasons.push("there is one node only that serves users".to_owned());

@@ -11,6 +11,7 @@ use tracing::info;
 use super::NodeBackend;
 use crate::actor::peers::PeerReceiver;
 use crate::admin::{AdminCommand, Author, Backend, Done, NodeCommand, NotDone};
+use crate::config::site::KeyRing;
 use crate::gateway::phones::peer as phone_page;
 use crate::history::{Entry, Kind, Query, Span};
 use crate::logging::AUDIT;
@@ -29,8 +30,12 @@ const COMMAND_TIMEOUT: Duration = Duration::from_secs(120);
 pub(super) enum PeerRequest {
     /// Answered with a list of [`crate::history::Entry`].
     History(Query),
+    /// Renews the sender's certificate. Answered with a `Result` of its PEM text or `NotDone`.
+    Certify { public_key: String },
     /// Answered with a list of [`crate::history::Point`].
     Points { span: Span, now_ms: u64 },
+    /// The sender's keys. Answered with a report on the settings in use.
+    Settings { keys: KeyRing },
     /// Answered with a `Result<Done, NotDone>`.
     Execute { command: NodeCommand, author: Author },
 }
@@ -65,7 +70,11 @@ impl PeerHandler for PeerRequests {
                     let selected = tokio::task::spawn_blocking(move || node.history.select(&query)).await;
                     serde_json::to_vec(&selected.map_err(|error| error.to_string())??)
                 }
+                PeerRequest::Certify { public_key } => serde_json::to_vec(&backend.setup.certify(&from, &public_key)),
                 PeerRequest::Points { span, now_ms } => serde_json::to_vec(&backend.node.history.points(span, now_ms)),
+                PeerRequest::Settings { keys } => serde_json::to_vec(
+                    &backend.exchange_settings(&from, keys).await.map_err(|error| error.to_string())?,
+                ),
                 PeerRequest::Execute { command, author } => {
                     // In a task of its own: a command must not stop half-way if the connection is lost.
                     let executing = tokio::spawn(async move { backend.execute_for(command, author, &from).await });

@@ -1,4 +1,4 @@
-//! Refused sign-ins, each with the entry of the list that was probably meant.
+//! Refused sign-ins, each with its cause or the entry of the list that was probably meant.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -6,15 +6,23 @@ use std::sync::Arc;
 use parking_lot::Mutex;
 
 use super::NodeBackend;
-use crate::admin::{NearestView, RefusalView};
+use crate::actor::node::refusals::RefusedSignIn;
+use crate::admin::{NearestView, PageRefusal, PhoneBackend, RefusalView};
+use crate::clock::now_ms;
+use crate::directory::active_directory::LeftOutAccounts;
+use crate::machine::directory::{Directory, user_hash};
 use crate::machine::nearest::nearest;
 use crate::machine::refusal::Refusal;
+use crate::machine::user_list::Source;
 use crate::users::UserList;
 
 /// Entries looked for at a time, because each reads the whole list. The next request looks for more.
 const SEARCHES_MAX: usize = 16;
 /// Results that are kept.
 const CACHED_MAX: usize = 1_024;
+
+/// The reason for an account that Active Directory has, but that is no user.
+const LEFT_OUT: &str = "left_out";
 
 /// The remedy for `bad_request`.
 const NO_SIGN_IN: &str = "the request is no sign-in for remote call control. If it is a chat, a call or a conference, \
@@ -24,6 +32,38 @@ const NO_SIGN_IN: &str = "the request is no sign-in for remote call control. If 
 pub(super) fn hint_of(reason: &str) -> &'static str {
     let refusal = Refusal::ALL.into_iter().find(|refusal| refusal.name() == reason);
     refusal.map_or(NO_SIGN_IN, Refusal::remedy)
+}
+
+/// Whether a change of the user list can fix this refusal.
+fn depends_on_list(refusal: &RefusalView) -> bool {
+    refusal.reason == PageRefusal::NoPhone.name()
+        || Refusal::OF_USER_LIST.iter().any(|one| one.name() == refusal.reason)
+}
+
+/// Compares refusals with the present list. A user may be listed by now, or left out because of their domain account.
+fn explain(refusals: &mut [RefusalView], user_list: &Directory, left_out: &[LeftOutAccounts]) {
+    let accounts = left_out.iter().flat_map(|group| group.named.iter().map(move |user| (user, group)));
+    let accounts: BTreeMap<u64, _> = accounts.filter_map(|(user, group)| Some((user_hash(user)?, group))).collect();
+    for refusal in refusals.iter_mut().filter(|refusal| depends_on_list(refusal)) {
+        if user_list.appearances_of(&refusal.user).next().is_some() {
+            let line = Some(refusal.line.as_str()).filter(|line| !line.is_empty());
+            refusal.is_fixed =
+                refusal.reason == PageRefusal::NoPhone.name() || user_list.appearance(&refusal.user, line).is_ok();
+        } else if let Some(group) = user_hash(&refusal.user).and_then(|user| accounts.get(&user)) {
+            refusal.reason = LEFT_OUT.to_owned();
+            refusal.cause = format!("in Active Directory, {}", group.why);
+            refusal.remedy.clone_from(&group.remedy);
+        }
+    }
+}
+
+/// A refusal at the phone page is fixed if the person has signed in there since.
+fn note_sign_ins(refusals: &mut [RefusalView], page: &dyn PhoneBackend) {
+    for refusal in refusals.iter_mut().filter(|refusal| PageRefusal::named(&refusal.reason).is_some()) {
+        let phone = page.load(&refusal.user).unwrap_or_default();
+        let has_signed_in = phone.sign_ins(now_ms()).any(|sign_in| sign_in.began_ms > refusal.at_ms);
+        refusal.is_fixed |= has_signed_in;
+    }
 }
 
 /// The result for each refused user and line, so that repeated requests cost nothing.
@@ -40,13 +80,15 @@ struct Cache {
 impl NearestEntries {
     fn fill(&self, users: &UserList, refusals: &mut [RefusalView]) {
         let in_use = users.in_use();
+        explain(refusals, &in_use.directory, &users.head(Source::ActiveDirectory).unwrap_or_default().left_out);
         let book = users.phone_book_at_hand();
         let mut cache = self.0.lock();
         if cache.list != in_use.digest || cache.found.len() > CACHED_MAX {
             *cache = Cache { list: in_use.digest, found: BTreeMap::new() };
         }
         let mut searches = 0;
-        for refusal in refusals {
+        // For an account that is left out, a similar entry would only mislead.
+        for refusal in refusals.iter_mut().filter(|refusal| refusal.reason != LEFT_OUT) {
             let key = (refusal.user.clone(), refusal.line.clone());
             if !cache.found.contains_key(&key) {
                 if searches == SEARCHES_MAX {
@@ -64,21 +106,47 @@ impl NearestEntries {
                 });
                 cache.found.insert(key.clone(), view);
             }
-            refusal.nearest = cache.found.get(&key).cloned().flatten();
+            let is_relevant = |entry: &NearestView| {
+                refusal.cause.is_empty()
+                    || depends_on_list(refusal)
+                    || user_hash(&entry.user) == user_hash(&refusal.user)
+            };
+            refusal.nearest = cache.found.get(&key).cloned().flatten().filter(is_relevant);
         }
     }
 }
 
 impl NodeBackend {
+    pub(super) fn local_refusals(&self) -> Vec<RefusalView> {
+        let view = |refused: RefusedSignIn| {
+            let of_page = PageRefusal::named(refused.reason);
+            RefusalView {
+                at_ms: refused.at.0,
+                node: self.name.clone(),
+                user: refused.user,
+                line: refused.line,
+                reason: refused.reason.to_owned(),
+                cause: of_page.map_or("", PageRefusal::cause).to_owned(),
+                remedy: of_page.map_or(hint_of(refused.reason), PageRefusal::remedy).to_owned(),
+                client: refused.agent,
+                ..RefusalView::default()
+            }
+        };
+        self.node.refusals.latest().into_iter().map(view).collect()
+    }
+
     /// Searches on a thread that serves no session.
     pub(super) async fn with_nearest(&self, refusals: Vec<RefusalView>) -> Vec<RefusalView> {
         if refusals.is_empty() {
             return refusals;
         }
         let (entries, users): (Arc<NearestEntries>, Arc<UserList>) = (self.nearest.clone(), self.users.clone());
-        let mut filled = refusals.clone();
+        let (mut filled, page) = (refusals.clone(), self.phone_page.clone());
         let filling = tokio::task::spawn_blocking(move || {
             entries.fill(&users, &mut filled);
+            if let Some(page) = page {
+                note_sign_ins(&mut filled, &*page);
+            }
             filled
         });
         filling.await.unwrap_or(refusals)
@@ -89,15 +157,29 @@ impl NodeBackend {
 mod tests {
     use super::*;
     use crate::config::Config;
-    use crate::directory::{Appearance, Directory, FileUsers};
-    use crate::machine::user_list::{People, Person, Source};
+    use crate::directory::active_directory::{LeftOut, WhyLeftOut, by_reason};
+    use crate::directory::{Appearance, FileUsers};
+    use crate::machine::user_list::{People, Person};
     use crate::store::{MemoryStore, Records};
     use crate::users::FileRead;
 
     fn refusal(user: String, line: &str) -> RefusalView {
         let (node, client, reason) = ("node1".into(), String::new(), "line_unknown".into());
         let remedy = "give the line to a user here".into();
-        RefusalView { at_ms: 1, node, user, line: line.into(), reason, remedy, client, nearest: None }
+        RefusalView { at_ms: 1, node, user, line: line.into(), reason, remedy, client, ..RefusalView::default() }
+    }
+
+    #[test]
+    fn a_disabled_account_is_named_and_a_listed_user_is_fixed() {
+        let user_list = Directory::new([Appearance::new("sip:anna@contoso.com", "tel:5110", "5110")]).unwrap();
+        let left_out = by_reason(&[LeftOut { user: "sip:Dave@contoso.com".into(), why: WhyLeftOut::AccountDisabled }]);
+        let mut refusals = [("dave", "tel:5111"), ("anna", "tel:5110"), ("anna", "tel:5111")]
+            .map(|(user, line)| refusal(format!("sip:{user}@contoso.com"), line));
+        explain(&mut refusals, &user_list, &left_out);
+        assert_eq!(
+            refusals.each_ref().map(|one| (one.cause.as_str(), one.is_fixed)),
+            [("in Active Directory, the account is disabled", false), ("", true), ("", false)]
+        );
     }
 
     #[tokio::test]

@@ -66,7 +66,7 @@ impl NodeBackend {
                 let files: Vec<String> = files.map(|(count, noun)| counted(count, noun)).collect();
                 let files = if files.is_empty() { String::new() } else { files.join(", ") + " and " };
                 let done = format!("{files}the certificates are reloaded{}", newer.unwrap_or_default());
-                Ok(Done::new(done + ". Other changes to the configuration need a restart"))
+                Ok(Done::new(done + ". Other changes to the configuration file need a restart"))
             }
             Err(error) => {
                 Err(NotDone::Failed(format!("the certificates are rejected, the old ones stay in use: {error}")))

@@ -2,8 +2,10 @@
 
 use super::NodeBackend;
 use super::session_summary::{SessionSummary, session_summaries};
+use crate::actor::node::refused_phones::RefusedPhone;
 use crate::actor::record;
-use crate::admin::{CallView, SessionColumn, SessionView};
+use crate::admin::{CallView, RefusedPhoneView, RefusedPhonesView, SessionColumn, SessionView};
+use crate::directory::is_generated;
 use crate::gateway::phones;
 use crate::id::SessionId;
 use crate::machine::call::Call;
@@ -13,7 +15,22 @@ use crate::machine::session::Session;
 use crate::store::Loaded;
 use crate::trace::{masked, masked_head};
 
+/// Refused phones that the status names. The others are counted.
+const NAMED_MAX: usize = 3;
+
 impl NodeBackend {
+    pub(super) fn refused_phones(&self) -> RefusedPhonesView {
+        let all = self.node.refused_phones.all();
+        let book = self.users.phone_book_at_hand();
+        let name_of = |user: &str| book.name_of(user).filter(|_| is_generated(user)).unwrap_or(user).to_owned();
+        let named = all.iter().take(NAMED_MAX).map(|phone| RefusedPhoneView {
+            user: name_of(&phone.user),
+            link: phone.link.clone(),
+            problem: phone.problem(),
+        });
+        RefusedPhonesView { count: all.len(), named: named.collect() }
+    }
+
     pub(super) fn listed_sessions(
         &self,
         like: &str,
@@ -68,6 +85,7 @@ impl NodeBackend {
             client: phones::client_name(session).to_owned(),
             since_ms: Some(session.began.0).filter(|at| *at > 0),
             is_out_of_service: session.is_out_of_service,
+            problem: RefusedPhone::of(session).as_ref().map(RefusedPhone::problem),
             monitors: session.monitors.len(),
             calls: session.calls.0.iter().map(|(id, call)| call_view(session, id, call, book)).collect(),
         }

@@ -11,7 +11,7 @@ use tokio::time::{sleep, timeout};
 use super::cluster_status::{NodeStatusSource, node_view};
 use crate::admin::{
     AccountStore, AdminCommand, Backend, ClusterView, Done, LinkView, NodeView, NotDone, PhoneBackend, RefusalView,
-    ServiceView, SessionColumn, SessionView,
+    ServiceView, SessionColumn, SessionView, SettingsBackend, SetupBackend,
 };
 use crate::config::{Cluster, Config};
 use crate::machine::order::Order;
@@ -34,7 +34,9 @@ pub struct StartingBackend {
 
 impl StartingBackend {
     pub fn of(config: &Config) -> Arc<Self> {
-        let others = config.cluster.voter.iter().filter(|voter| voter.id != config.node.id);
+        // Err: the voter reports it when it starts.
+        let unlisted = config.unlisted_voters().unwrap_or_default();
+        let others = config.cluster.voter.iter().chain(&unlisted).filter(|voter| voter.id != config.node.id);
         Arc::new(Self {
             name: Cluster::voter_name(config.node.id),
             started_at: Instant::now(),
@@ -106,6 +108,14 @@ impl Backend for StartingBackend {
     }
 
     fn accounts(&self) -> Result<&dyn AccountStore, NotDone> {
+        self.not_yet()
+    }
+
+    fn setup(&self) -> Result<&dyn SetupBackend, NotDone> {
+        self.not_yet()
+    }
+
+    fn settings(&self) -> Result<&dyn SettingsBackend, NotDone> {
         self.not_yet()
     }
 

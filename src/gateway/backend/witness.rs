@@ -1,5 +1,6 @@
 //! The admin API's backend of a witness.
 
+use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -8,9 +9,10 @@ use futures_util::future::BoxFuture;
 use super::cluster_status::{self, NodeStatusSource, cluster_view, node_view};
 use super::history;
 use super::peer_requests::execute_at;
+use super::renewal::Renewal;
 use crate::admin::{
     AdminCommand, Author, Backend, ClusterView, Done, Figures, HistoryFiguresView, HistoryView, LinkView, NodeCommand,
-    NodeView, NotDone, RefusalView, SessionColumn, SessionView, TroubleSource,
+    NodeView, NotDone, RefusalView, SessionColumn, SessionView, TroubleSource, TroubleView,
 };
 use crate::config::Config;
 use crate::gateway::alerts::{Alerts, VOTER_CERTIFICATE, of_voter_certificate};
@@ -44,6 +46,14 @@ impl WitnessBackend {
 }
 
 impl WitnessBackend {
+    /// Renews the certificate of `lyncpin join` whenever it is due.
+    pub(crate) async fn renew(&self, config: &Config) -> Infallible {
+        match Renewal::of(config, Some(&self.pair)) {
+            Some(renewal) => renewal.run(&self.certificates, &self.alerts).await,
+            None => std::future::pending().await,
+        }
+    }
+
     async fn reload(&self) -> Result<Done, NotDone> {
         let pair = self.pair.clone();
         let reloading = tokio::task::spawn_blocking(move || pair.reload_certificates());
@@ -53,13 +63,14 @@ impl WitnessBackend {
         })?;
         self.certificates.cluster_reloaded();
         self.alerts.set_file(VOTER_CERTIFICATE, None);
-        Ok(Done::new("the certificates are reloaded. Other changes to the configuration need a restart"))
+        Ok(Done::new("the certificates are reloaded. Other changes to the configuration file need a restart"))
     }
 }
 
 impl Backend for WitnessBackend {
     fn node(&self) -> NodeView {
-        let alerts = self.alerts.of_witness();
+        let mut alerts = self.alerts.of_witness();
+        alerts.extend(self.certificates.expiries().into_iter().filter_map(TroubleView::of_expiry));
         NodeView { troubles: alerts, ..node_view(&self.pair.name(), self.started_at, Some(&self.pair), None) }
     }
 

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use tokio::sync::mpsc;
 
-use super::function::{ANSWER, SEE};
+use super::function::{ANSWER, DO_NOT_DISTURB, FORWARD, SEE, not_offered};
 use crate::admin::{FunctionView, Works};
 use crate::config::{Cti, SideEffect};
 use crate::cti::asterisk::{self, AsteriskDriver, Finding};
@@ -57,6 +57,16 @@ impl Findings {
             && problem.cause.ends_with("invalidDeviceID")
         {
             problem.remedy.push_str(" of PJSIP endpoints. Phones of chan_sip are not supported");
+        }
+        for function in
+            functions.iter_mut().filter(|function| [FORWARD, DO_NOT_DISTURB].contains(&function.name.as_str()))
+        {
+            if function.trouble == Some(not_offered()) {
+                function.trouble = Some(Trouble::new(
+                    "the link's `astdb` does not name where the dial plan stores it",
+                    "for FreePBX, set astdb = \"freepbx\"; with `lyncpin up`, add --cti-key astdb=freepbx",
+                ));
+            }
         }
         while let Ok(finding) = found.try_recv() {
             match (finding, functions.iter_mut().find(|function| function.name == ANSWER)) {

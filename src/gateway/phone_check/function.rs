@@ -12,6 +12,8 @@ pub const ANSWER: &str = "answer calls";
 pub const END: &str = "end calls";
 pub const HOLD: &str = "hold calls";
 pub const RESUME: &str = "resume calls";
+pub const FORWARD: &str = "forward calls";
+pub const DO_NOT_DISTURB: &str = "do not disturb";
 
 /// A phone system reports a phone that is not registered this long after its monitor has started.
 const OUT_OF_SERVICE_TIMEOUT: Duration = Duration::from_millis(300);
@@ -69,8 +71,8 @@ pub async fn functions(link: &mut Conversation, phone: &str, offered: Option<&Fe
     }));
     let device = phone.to_owned();
     for (name, service) in [
-        ("forward calls", Service::GetForwarding { device: device.clone() }),
-        ("do not disturb", Service::GetDoNotDisturb { device: device.clone() }),
+        (FORWARD, Service::GetForwarding { device: device.clone() }),
+        (DO_NOT_DISTURB, Service::GetDoNotDisturb { device: device.clone() }),
     ] {
         functions.push(match link.ask(service).await {
             Err(error) if error.is_not_supported() => {
@@ -82,7 +84,7 @@ pub async fn functions(link: &mut Conversation, phone: &str, offered: Option<&Fe
     functions
 }
 
-fn not_offered() -> Trouble {
+pub fn not_offered() -> Trouble {
     Trouble::new(
         "the phone system does not offer it",
         "PHONES.md lists what each phone system can do, and its settings",

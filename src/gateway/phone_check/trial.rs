@@ -54,10 +54,10 @@ async fn ring(
         Outcome::MakeCall { calling } => *placed = Some(calling),
         _ => return Err(Trouble::new("the answer to MakeCall names no call", "please report this")),
     }
-    let own = phone.to_owned();
+    let tested_phone = phone.to_owned();
     let is_ringing = move |event: &Event| match &event.body {
         EventBody::Delivered { connection, local: Some(LocalState::Alerting), .. } if event.xref == seen => {
-            Some(ConnectionId::new(connection.call.clone(), own.clone()))
+            Some(ConnectionId::new(connection.call.clone(), tested_phone.clone()))
         }
         _ => None,
     };

@@ -11,14 +11,14 @@ use serde::Deserialize;
 use tokio::sync::{oneshot, watch};
 
 use self::listing::{ListedPhone, Lister, Listing};
-use super::Phones;
+use super::{Phones, USER_AGENT};
 use crate::actor::link::phone_probe::{PhoneProbe, Registered};
 use crate::actor::node::links::LinkMail;
 use crate::actor::record;
 use crate::admin::{AppearanceView, DomainRefusal, Done, NotDone, PhoneBackend, PhoneChange, PhoneCommand, PhoneView};
-use crate::admin::{FoundAccount, NodeTime, OrderError, PhoneAction, PhoneOrder};
+use crate::admin::{FoundAccount, NodeTime, OrderError, PageRefusal, PhoneAction, PhoneOrder};
 use crate::config::Secret;
-use crate::directory::active_directory::{Person, Refusal};
+use crate::directory::active_directory::{LogOn, NotSignedIn, Person, Refusal};
 use crate::id::SessionId;
 use crate::machine::appearance::split_phone;
 use crate::machine::directory::Appearance;
@@ -38,7 +38,15 @@ impl PhoneBackend for Phones {
             Some(user) => Ok((person.account.id.clone(), user)),
             None => Err(Refusal::NoPhone { account: person.account.name.clone() }),
         };
-        Box::pin(async move { Some(self.domain.as_ref()?.sign_in_if((&name, &password), &[], admit).await) })
+        let note = |refusal: &Refusal| {
+            let (account, reason) = page_refusal(refusal);
+            self.note_refusal(&account.map(|account| format!("sip:{account}")).unwrap_or_default(), reason);
+        };
+        Box::pin(async move { Some(self.domain.as_ref()?.sign_in_if((&name, &password), &[], admit, note).await) })
+    }
+
+    fn note_refusal(&self, user: &str, reason: PageRefusal) {
+        self.node.refusals.add_of_page(self.node.clock.now(), user, reason.name(), USER_AGENT);
     }
 
     fn has_domain(&self) -> bool {
@@ -78,15 +86,15 @@ impl PhoneBackend for Phones {
     fn appearances(&self, user: String) -> BoxFuture<'_, Vec<AppearanceView>> {
         Box::pin(async move {
             let user_list = self.node.rules.load().directory.clone();
-            let own = user_list.appearances_of(&user).filter(|entry| entry.licensed).map(Appearance::from);
-            let own: Vec<Appearance> = own.take(PROBED_MAX).collect();
+            let licensed = user_list.appearances_of(&user).filter(|entry| entry.licensed).map(Appearance::from);
+            let licensed: Vec<Appearance> = licensed.take(PROBED_MAX).collect();
             let present = self.own_phone(&user).ok();
-            let listings = join_all(own.iter().map(|entry| self.listing(entry))).await;
+            let listings = join_all(licensed.iter().map(|entry| self.listing(entry))).await;
             let listings: Vec<Listing> = listings.into_iter().map(Option::unwrap_or_default).collect();
-            let unlisted = own.iter().zip(&listings).filter(|(_, listing)| listing.0.is_empty());
+            let unlisted = licensed.iter().zip(&listings).filter(|(_, listing)| listing.0.is_empty());
             let registered = self.registered(unlisted.map(|(entry, _)| entry.clone()).collect()).await;
             let mut views = Vec::new();
-            for (entry, listing) in own.iter().zip(&listings) {
+            for (entry, listing) in licensed.iter().zip(&listings) {
                 let present = present.as_ref().filter(|present| Choice::of(present).is(entry.borrowed()));
                 if listing.0.is_empty() {
                     let device = self.node.rules.load().device_id(entry);
@@ -151,6 +159,27 @@ impl PhoneBackend for Phones {
     fn order(&self, user: String, order: PhoneOrder) -> BoxFuture<'_, Result<Done, OrderError>> {
         Box::pin(async move { self.order_anywhere(&user, order).await })
     }
+}
+
+/// The log-on name of a refused domain account, if it was found, and the reason.
+fn page_refusal(refusal: &Refusal) -> (Option<&str>, PageRefusal) {
+    let (account, reason) = match refusal {
+        Refusal::NotSignedIn(NotSignedIn::Unknown) => return (None, PageRefusal::AccountUnknown),
+        Refusal::NotSignedIn(NotSignedIn::Down(_)) => return (None, PageRefusal::DomainDown),
+        Refusal::NotSignedIn(NotSignedIn::LogOn { account, why: reason }) => match reason {
+            LogOn::Wrong => (account, PageRefusal::WrongPassword),
+            LogOn::Disabled | LogOn::Expired => (account, PageRefusal::AccountDisabled),
+            LogOn::Locked => (account, PageRefusal::AccountLocked),
+            LogOn::PasswordExpired | LogOn::PasswordMustChange => (account, PageRefusal::PasswordExpired),
+            LogOn::Hours | LogOn::Machine => (account, PageRefusal::DomainRefuses),
+        },
+        Refusal::NoPhone { account } => (account, PageRefusal::NoPhone),
+        Refusal::NearLockOut { account } => (account, PageRefusal::AccountLocked),
+        Refusal::NotSignedIn(NotSignedIn::NoGroup { account })
+        | Refusal::OwnAccount { account }
+        | Refusal::Hidden { account, .. } => (account, PageRefusal::DomainRefuses),
+    };
+    (Some(account.as_str()), reason)
 }
 
 /// The only member of a session's record that is read.

@@ -1,6 +1,8 @@
 //! The client of one person: it signs in like Lync, follows the phone, and shows it to the person's pages.
 //! It signs in only on the home node. On the other node it holds the copy of the view.
 
+mod refused;
+
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, Weak};
 use std::time::Duration;
@@ -44,6 +46,8 @@ pub(super) struct PhoneClient {
 #[derive(Default)]
 struct State {
     session: Option<RccUser>,
+    /// Instead of `session`: one whose phone the phone system refuses to monitor.
+    refused: Option<RccUser>,
     /// The phone that the session controls.
     controlled: Option<Appearance>,
     /// The person's choice when the session began or last moved.
@@ -168,6 +172,10 @@ impl PhoneClient {
                 Err((status, problem)) => self.set_status(status, problem),
             }
             drop(phones);
+            if let Some((session, phone)) = self.state(|state| state.refused.clone().zip(state.controlled.clone())) {
+                self.wait_while_refused(&session, &phone).await;
+                self.end().await;
+            }
             // After a change, another client may need a moment to leave the phone.
             failures = failures.saturating_add(1);
             if timeout(RETRY.delay(failures), self.nudge.notified()).await.is_ok() {
@@ -179,7 +187,11 @@ impl PhoneClient {
     async fn sign_in(&self, phones: &Phones, appearance: &Appearance) -> Result<RccUser, SignInError> {
         let session = phones.session(&appearance.sip, &appearance.line);
         let chosen = phones.record(&self.user).chosen;
-        let signed_in = session.sign_in().await?;
+        let signed_in = session.sign_in().await;
+        if matches!(signed_in, Err(SignInError::Refused { service: "MonitorStart", .. })) {
+            self.state(|state| (state.refused, state.controlled) = (Some(session.clone()), Some(appearance.clone())));
+        }
+        let signed_in = signed_in?;
         self.state(|state| {
             (state.session, state.features) = (Some(session.clone()), signed_in.features);
             (state.controlled, state.chosen) = (Some(appearance.clone()), chosen);
@@ -380,7 +392,7 @@ impl PhoneClient {
 
     /// Ends the session, which frees the phone for others.
     pub async fn end(&self) {
-        if let Some(session) = self.state(|state| state.session.take()) {
+        if let Some(session) = self.state(|state| state.session.take().or(state.refused.take())) {
             // Err: the session ends by itself.
             let _ = session.sign_out().await;
         }

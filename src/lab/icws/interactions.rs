@@ -16,7 +16,7 @@ pub struct Interaction {
     /// The call in the PBX.
     pub call: u64,
     /// If it is another party of a conference: that party, and the id of the user's own interaction.
-    pub far: Option<String>,
+    pub remote: Option<String>,
     pub parent: Option<String>,
     pub state: LocalState,
     pub attributes: Attributes,
@@ -50,8 +50,8 @@ impl Interactions {
     }
 
     /// The user's former interactions are those of the other parties now, so the user gets a new one.
-    pub fn has_made_conference(&mut self, call: u64, user: &str, own: Option<&str>) {
-        self.ids.insert((call, user.to_owned()), own.map_or_else(|| format!("8{call}"), str::to_owned));
+    pub fn has_made_conference(&mut self, call: u64, user: &str, conference_id: Option<&str>) {
+        self.ids.insert((call, user.to_owned()), conference_id.map_or_else(|| format!("8{call}"), str::to_owned));
         self.makers.insert(call, user.to_owned());
     }
 
@@ -79,7 +79,7 @@ impl Interactions {
             let child = if maker == device { self.id(call.id, name) } else { format!("7{name}") };
             let one =
                 self.one(call, &Connection { state: other.state, ..local_connection.clone() }, Some(other), child);
-            Interaction { far: Some(name.to_string()), parent: Some(id.clone()), ..one }
+            Interaction { remote: Some(name.to_string()), parent: Some(id.clone()), ..one }
         };
         let mut all: Vec<Interaction> = others.iter().map(child).collect();
         all.push(self.one(call, local_connection, None, id));
@@ -114,6 +114,6 @@ impl Interactions {
         ] {
             attributes.insert(name.to_owned(), value.to_owned());
         }
-        Interaction { id, call: call.id, far: None, parent: None, state: local_connection.state, attributes }
+        Interaction { id, call: call.id, remote: None, parent: None, state: local_connection.state, attributes }
     }
 }

@@ -193,12 +193,12 @@ impl Centre {
         request.text("applicationName")?;
         let (user, password) = (request.text("userID")?, request.text("password")?);
         let is_agent = self.0.pbx.device(user.trim_end_matches(WITHOUT_LICENCE)).is_some();
-        let is_known = match &self.0.credentials {
-            Some((known, secret)) => secret == password && (is_agent || known == user),
+        let is_authenticated = match &self.0.credentials {
+            Some((account, secret)) => secret == password && (is_agent || account == user),
             None => true,
         };
         let failures = state.failures.entry(user.to_owned()).or_default();
-        if !is_known || *failures >= FAILURES_MAX {
+        if !is_authenticated || *failures >= FAILURES_MAX {
             *failures += 1;
             return Err(Answer::refused(
                 400,

@@ -35,8 +35,8 @@ impl Centre {
             return Err(Answer::refused(403, "error.request.forbidden", "the session has no station or no licence"));
         }
         let user = session.user.clone();
-        let own = state.interactions.of(&self.0.pbx, &user);
-        let of = |id: &str| own.iter().find(|one| one.id == id).ok_or_else(not_found);
+        let of_user = state.interactions.of(&self.0.pbx, &user);
+        let of = |id: &str| of_user.iter().find(|one| one.id == id).ok_or_else(not_found);
         match path {
             [] => self.create(state, &user, request),
             ["conferences"] => {
@@ -48,7 +48,7 @@ impl Centre {
                 let is_member = |one: &&Interaction| {
                     one.parent.is_none() && one.attributes.get("Eic_ConferenceId").is_some_and(|id| id == conference)
                 };
-                let member = own.iter().find(is_member).ok_or_else(not_found)?;
+                let member = of_user.iter().find(is_member).ok_or_else(not_found)?;
                 let added = request.body["interactions"][0].as_str().ok_or_else(not_found)?;
                 self.conference(state, &user, &[member, of(added)?], request)
             }
@@ -137,15 +137,16 @@ impl Centre {
             return Err(not_found());
         };
         state.interactions.moved(&connections);
-        let own = members.iter().find(|one| one.attributes.contains_key("Eic_ConferenceId")).map(|one| one.id.as_str());
-        state.interactions.has_made_conference(conference.call.parse().unwrap_or(0), user, own);
+        let conference_id =
+            members.iter().find(|one| one.attributes.contains_key("Eic_ConferenceId")).map(|one| one.id.as_str());
+        state.interactions.has_made_conference(conference.call.parse().unwrap_or(0), user, conference_id);
         Ok(Answer::new(201, json!({"conferenceId": format!("9{}", conference.call)})))
     }
 
     fn act(&self, state: &mut State, user: &str, one: &Interaction, action: &str, request: &ApiRequest) -> Answered {
         let call = ConnectionId::new(one.call.to_string(), user);
         // Another party of a conference, or the user. Every user has the right to hold or disconnect the others.
-        let party = ConnectionId::new(one.call.to_string(), one.far.as_deref().unwrap_or(user));
+        let party = ConnectionId::new(one.call.to_string(), one.remote.as_deref().unwrap_or(user));
         let is_alerting = one.state == crate::csta::LocalState::Alerting;
         let service = match action {
             "pickup" => Service::AnswerCall { call },

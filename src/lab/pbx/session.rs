@@ -129,12 +129,12 @@ impl Switch {
         let (link, peer, before) = (end.link, end.peer, end.session);
         let requested = start.login.as_ref().map_or("", |login| login.session.as_str());
         let resumed = self.resumable(link, requested);
-        let is_known = match (&self.options.credentials, &start.login) {
+        let is_authenticated = match (&self.options.credentials, &start.login) {
             (Some((user, password)), Some(login)) => *user == login.user && *password == login.password,
             _ => true,
         };
         let error = match () {
-            () if !is_known || (!requested.is_empty() && resumed.is_none()) => Some("invalidApplicationInfo"),
+            () if !is_authenticated || (!requested.is_empty() && resumed.is_none()) => Some("invalidApplicationInfo"),
             () if resumed.is_none() && self.sessions.len() >= self.options.sessions_max => Some("maxNumberSessions"),
             () => None,
         };

@@ -35,10 +35,10 @@ impl DeviceView {
             && snapshot.iter().all(|seen| {
                 let Some(call) = self.calls.get(&seen.connection.call) else { return false };
                 let mut remote = seen.states.get(1..).unwrap_or_default().to_vec();
-                let known = call.parties.values().flatten().all(|state| {
+                let are_listed = call.parties.values().flatten().all(|state| {
                     remote.iter().position(|seen| seen == state).map(|index| remote.swap_remove(index)).is_some()
                 });
-                known && seen.states.first() == Some(&call.own) && call.parties.len() < seen.states.len()
+                are_listed && seen.states.first() == Some(&call.own) && call.parties.len() < seen.states.len()
             })
     }
 
@@ -46,7 +46,7 @@ impl DeviceView {
         use LocalState::{Alerting, Connected, Fail, Hold};
         match event {
             EventBody::ServiceInitiated { connection, local, .. } | EventBody::Originated { connection, local, .. } => {
-                self.own(connection, *local);
+                self.set_local_state(connection, *local);
             }
             EventBody::Delivered { connection, calling, local, .. } => {
                 self.party(connection, Alerting, *local);
@@ -82,14 +82,14 @@ impl DeviceView {
         self.calls.entry(id.to_owned()).or_insert_with(nothing)
     }
 
-    fn own(&mut self, connection: &ConnectionId, local: Option<LocalState>) {
+    fn set_local_state(&mut self, connection: &ConnectionId, local: Option<LocalState>) {
         if let Some(local) = local {
             self.call(&connection.call).own = local;
         }
     }
 
     fn party(&mut self, connection: &ConnectionId, state: LocalState, local: Option<LocalState>) {
-        self.own(connection, local);
+        self.set_local_state(connection, local);
         if connection.device != self.device {
             self.call(&connection.call).parties.insert(connection.device.clone(), Some(state));
         }
@@ -107,7 +107,7 @@ impl DeviceView {
             self.calls.remove(&connection.call);
         } else if let Some(call) = self.calls.get_mut(&connection.call) {
             call.parties.remove(&connection.device);
-            self.own(connection, local);
+            self.set_local_state(connection, local);
         }
     }
 
@@ -128,8 +128,8 @@ impl DeviceView {
         let remote = remote.filter_map(|row| {
             let new = row.new.as_ref().filter(|new| new.device != self.device)?;
             let old = row.old.as_ref();
-            let known = old.and_then(|old| before.get(&old.call)?.parties.get(&old.device).copied().flatten());
-            Some((new.device.clone(), known))
+            let previous = old.and_then(|old| before.get(&old.call)?.parties.get(&old.device).copied().flatten());
+            Some((new.device.clone(), previous))
         });
         let parties = remote.collect();
         self.calls.insert(mine.call.clone(), CallView { own, parties });

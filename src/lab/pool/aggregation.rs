@@ -71,8 +71,8 @@ pub(super) fn aggregate(states: &[(u64, &Input)]) -> LyncPresence {
     let availability = visible().map(|(_, state)| state.availability).max().unwrap_or(OFFLINE);
     let activities = visible().flat_map(|(at, state)| state.activities.iter().map(move |activity| (*at, activity)));
     let in_range = activities.filter(|(_, activity)| (activity.min..=activity.max).contains(&availability));
-    let shown = in_range.max_by_key(|(at, activity)| (activity.min, *at));
-    let (text, token) = shown.map(|(_, activity)| (activity.text.clone(), activity.token.clone())).unwrap_or_default();
+    let winner = in_range.max_by_key(|(at, activity)| (activity.min, *at));
+    let (text, token) = winner.map(|(_, activity)| (activity.text.clone(), activity.token.clone())).unwrap_or_default();
     LyncPresence { availability, text, token }
 }
 
@@ -97,8 +97,8 @@ mod tests {
         };
         let all: String = states.split(' ').map(state).collect();
         let all = Input::all_in(format!("<publish><publications>{all}</publications></publish>").as_bytes());
-        let shown = aggregate(&(1..).zip(all.iter().flatten()).collect::<Vec<_>>());
-        format!("{} {}", shown.availability, shown.token).trim().to_owned()
+        let winner = aggregate(&(1..).zip(all.iter().flatten()).collect::<Vec<_>>());
+        format!("{} {}", winner.availability, winner.token).trim().to_owned()
     }
 
     /// MS-PRES 3.8.5.1.2.

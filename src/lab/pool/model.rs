@@ -113,7 +113,7 @@ impl Published {
     }
 
     /// The person's own view: all values of these categories in these containers.
-    pub fn own(&self, uri: &str, changed: &Changed) -> Categories {
+    pub fn self_categories(&self, uri: &str, changed: &Changed) -> Categories {
         let mut all = Vec::new();
         for (category, container) in changed {
             let from = (category.clone(), *container, 0);

@@ -176,7 +176,7 @@ impl Inside {
             held.person == caller.person && held.endpoint == caller.endpoint && held.topic == topic
         };
         let is_second = !is_within && self.subscriptions.values().any(|held| same(held) && held.flow == caller.flow);
-        if is_second && topic == Topic::Own {
+        if is_second && topic == Topic::RoamingSelf {
             self.record_fault(format!("an endpoint of {} has opened a second subscription to own data", caller.person));
         }
         self.subscriptions.retain(|_, held| !same(held));
@@ -220,10 +220,11 @@ impl Inside {
             }
         }
         let published = self.people.get(&caller.person).map(|person| &person.published);
-        let categories = published.map(|held| held.own(&caller.person, &held.everything())).unwrap_or_default();
+        let categories =
+            published.map(|held| held.self_categories(&caller.person, &held.everything())).unwrap_or_default();
         // Colleagues see the person, so clients have nothing to set up.
         let members = vec![(200, "sameEnterprise"), (100, "federated")];
-        Ok((Topic::Own, ROAMING_SELF_TYPE, RoamingData { categories, members }.write()))
+        Ok((Topic::RoamingSelf, ROAMING_SELF_TYPE, RoamingData { categories, members }.write()))
     }
 
     fn contact_list(&self) -> Vec<u8> {
@@ -317,7 +318,7 @@ impl Inside {
         };
         match published {
             Ok(changed) => {
-                let categories = person.published.own(&caller.person, &changed);
+                let categories = person.published.self_categories(&caller.person, &changed);
                 let mut answer = self.answer(request, 200);
                 answer.headers.push("Content-Type", ROAMING_SELF_TYPE);
                 answer.body = RoamingData { categories, members: Vec::new() }.write().into();
@@ -337,7 +338,8 @@ impl Inside {
     /// Notifies the person's endpoints and subscribers.
     pub fn notify(&mut self, person: &str, changed: &Changed) -> Outgoing {
         let Some(published) = self.people.get(person).map(|held| &held.published) else { return Vec::new() };
-        let own = RoamingData { categories: published.own(person, changed), members: Vec::new() }.write();
+        let roaming_self =
+            RoamingData { categories: published.self_categories(person, changed), members: Vec::new() }.write();
         let seen = published.seen(person).write();
         let is_seen = changed.iter().any(|(category, _)| category == "state");
         let mut outgoing = Vec::new();
@@ -346,7 +348,9 @@ impl Inside {
         }
         for (call_id, held) in &mut self.subscriptions {
             let (content_type, body) = match &held.topic {
-                Topic::Own if held.person == person && !changed.is_empty() => (ROAMING_SELF_TYPE, own.clone()),
+                Topic::RoamingSelf if held.person == person && !changed.is_empty() => {
+                    (ROAMING_SELF_TYPE, roaming_self.clone())
+                }
                 Topic::Presence(people) if is_seen && people.contains(person) => (CATEGORIES_TYPE, seen.clone()),
                 _ => continue,
             };

@@ -9,7 +9,7 @@ use crate::sip::{Message, NameAddr};
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Topic {
     /// The person's own data.
-    Own,
+    RoamingSelf,
     /// The presence of these people, in lower case.
     Presence(BTreeSet<String>),
     /// The person's contact list. It never changes.

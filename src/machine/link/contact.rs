@@ -3,6 +3,11 @@
 use super::{Effect, Link, State, Trouble};
 use crate::id::Moment;
 
+/// The status sends no heartbeat on a link that has been idle for less than this.
+const IDLE_MIN_MS: u64 = 2_500;
+/// The status shows a link as silent if a heartbeat has had no answer for this time.
+const OVERDUE_MS: u64 = 1_800;
+
 /// The signs of life of a link that is up.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Contact {
@@ -32,6 +37,21 @@ impl Link {
     pub(crate) fn probe(&mut self, now: Moment) -> Option<Effect> {
         let is_due = matches!(&self.state, State::Up { keep_alive, .. } if keep_alive.unanswered_since.is_none());
         if is_due { self.heartbeat(now) } else { None }
+    }
+
+    /// An early heartbeat for the status. Without an answer the link [is overdue](Self::is_overdue), but it is neither
+    /// closed nor handed over any sooner.
+    pub(crate) fn ping_if_idle(&mut self, now: Moment) -> Option<Effect> {
+        let State::Up { keep_alive, .. } = &self.state else { return None };
+        let is_idle = now.ms_from(keep_alive.received_at) >= IDLE_MIN_MS.max(self.timing.heartbeat_ms / 4);
+        if is_idle && keep_alive.awaited_since.is_none() { self.ping(now) } else { None }
+    }
+
+    /// Whether the link is up, and the answer to a heartbeat is late.
+    pub(crate) fn is_overdue(&self, now: Moment) -> bool {
+        let State::Up { keep_alive, .. } = &self.state else { return false };
+        let is_late = keep_alive.awaited_since.is_some_and(|since| now.ms_from(since) >= OVERDUE_MS);
+        is_late && (self.quirks.answers_heartbeat || keep_alive.is_unresponsive)
     }
 
     /// Whether the link is in a back-off after a fault of the network. An early attempt then locks no account.

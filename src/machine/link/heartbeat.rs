@@ -10,7 +10,7 @@ pub struct Heartbeat {
     interval_ms: u64,
     misses_max: u32,
     due: Moment,
-    asked: u32,
+    unanswered: u32,
     requested_at: Option<Moment>,
 }
 
@@ -31,14 +31,14 @@ impl Heartbeat {
             interval_ms,
             misses_max: misses_max.max(1),
             due: now.after_ms(interval_ms),
-            asked: 0,
+            unanswered: 0,
             requested_at: None,
         }
     }
 
     pub fn received(&mut self, now: Moment) {
         self.due = now.after_ms(self.interval_ms);
-        self.asked = 0;
+        self.unanswered = 0;
     }
 
     /// A heartbeat was answered. Returns the round-trip time in ms, if one was open.
@@ -55,10 +55,10 @@ impl Heartbeat {
         if now < self.due {
             return Beat::Quiet;
         }
-        if self.asked >= self.misses_max {
+        if self.unanswered >= self.misses_max {
             return Beat::Dead;
         }
-        self.asked += 1;
+        self.unanswered += 1;
         self.requested_at = Some(now);
         self.due = now.after_ms(self.interval_ms);
         Beat::Ask

@@ -16,6 +16,8 @@ pub(super) struct KeepAlive {
     pub(super) received_at: Moment,
     /// The first heartbeat since `received_at`.
     pub(super) unanswered_since: Option<Moment>,
+    /// The same, including the heartbeats that only serve the status.
+    pub(super) awaited_since: Option<Moment>,
 }
 
 impl KeepAlive {
@@ -28,6 +30,7 @@ impl KeepAlive {
             is_unresponsive: false,
             received_at: now,
             unanswered_since: None,
+            awaited_since: None,
         }
     }
 
@@ -40,7 +43,7 @@ impl KeepAlive {
     pub(super) fn received(&mut self, now: Moment) {
         self.heartbeat.received(now);
         self.is_unresponsive = false;
-        (self.received_at, self.unanswered_since) = (now, None);
+        (self.received_at, self.unanswered_since, self.awaited_since) = (now, None, None);
     }
 
     pub(super) fn deadline(&self) -> Moment {
@@ -129,12 +132,17 @@ impl Link {
         effects
     }
 
-    /// A request that this phone system answers: for its status, or else for a longer session.
     pub(super) fn heartbeat(&mut self, now: Moment) -> Option<Effect> {
+        self.keep_alive_mut()?.unanswered_since.get_or_insert(now);
+        self.ping(now)
+    }
+
+    /// A request that this phone system answers: for its status, or else for a longer session.
+    pub(super) fn ping(&mut self, now: Moment) -> Option<Effect> {
         let hides_status = self.quirks.answers_status == Some(false);
         let keep_alive = self.keep_alive_mut()?;
         keep_alive.heartbeat.asked(now);
-        keep_alive.unanswered_since.get_or_insert(now);
+        keep_alive.awaited_since.get_or_insert(now);
         Some(Effect::LinkRequest(if hides_status && keep_alive.duration_ms > 0 {
             LinkRequest::ResetTimer
         } else {

@@ -247,8 +247,8 @@ impl Sync {
         };
         let is_behind = std::mem::take(&mut self.is_behind);
         if !is_same(&before.id, &status.id) {
-            let own = self.being_set.iter().position(|one| is_same(&one.status, &status.id));
-            if let Some(at) = own.filter(|_| !mutant(Mutant::StatusEchoed)) {
+            let echo = self.being_set.iter().position(|one| is_same(&one.status, &status.id));
+            if let Some(at) = echo.filter(|_| !mutant(Mutant::StatusEchoed)) {
                 // Our own change. Earlier ones were overtaken by it.
                 self.being_set.drain(..=at);
                 if self.being_set.is_empty()

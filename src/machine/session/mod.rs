@@ -45,7 +45,7 @@ use super::outbox::Outbox;
 use super::profile::Profile;
 use super::rules::Rules;
 use super::transaction::{AnsweredRing, OpenRequest};
-use crate::csta::{ConnectionId, Service};
+use crate::csta::{ConnectionId, Failure, Service};
 use crate::id::{Moment, SessionId};
 use crate::machine::service_request::ServiceId;
 
@@ -92,6 +92,9 @@ pub struct Session {
     /// As the phone system has reported it since the user signed in.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_do_not_disturb: bool,
+    /// Why the phone system has refused the last MonitorStart, for the admin API.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) monitor_refusal: Option<Box<Failure>>,
     next_ask: u64,
     next_xref: u32,
     /// Keep-alives since the record was written.
@@ -196,6 +199,7 @@ impl Session {
             keepalive_at: None,
             is_out_of_service: false,
             is_do_not_disturb: false,
+            monitor_refusal: None,
             next_ask: 1,
             next_xref: 1,
             unrecorded: 0,

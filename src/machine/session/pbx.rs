@@ -277,7 +277,7 @@ impl Session {
         }
     }
 
-    pub(super) fn on_own_settled(
+    pub(super) fn on_internal_settled(
         &mut self,
         cx: Context<'_>,
         ask: ServiceId,
@@ -293,6 +293,7 @@ impl Session {
             (view, Err(LinkFailed::Lost)) => self.pbx.view = view,
             (View::Syncing(Sync::Monitor(_)), Ok(Outcome::MonitorStart { xref, .. })) => {
                 self.pbx.xref = Some(xref);
+                self.monitor_refusal = None;
                 self.grant_waiting_monitors(cx, effects);
                 self.request_snapshot(cx, effects);
                 if self.monitors.is_empty() {
@@ -304,7 +305,10 @@ impl Session {
             (View::Syncing(Sync::Monitor(_)), refused) => {
                 let is_silent = refused.is_err();
                 let failure = match refused {
-                    Ok(Outcome::Failed(failure)) => failure,
+                    Ok(Outcome::Failed(failure)) => {
+                        self.monitor_refusal = Some(Box::new(failure.clone()));
+                        failure
+                    }
                     _ => Failure::resource_out_of_service(),
                 };
                 self.refuse_waiting_monitors(cx, &failure, effects);

@@ -235,7 +235,7 @@ impl Session {
         }
         let intent = || Some(hex(&format!("{}-{}", self.id, ask.0)));
         let dial = |number: &str| cx.rules.numbers(&self.link).dialled(number);
-        let own = |device: &mut String| {
+        let to_pbx_id = |device: &mut String| {
             if self.is_own(cx, device) {
                 *device = cx.rules.device_id(&self.appearance);
                 Ok(())
@@ -245,7 +245,7 @@ impl Session {
         };
         match &mut service {
             Service::MakeCall { calling, called, correlator, .. } => {
-                own(calling).map_err(|_| Failure::invalid_calling_device_id())?;
+                to_pbx_id(calling).map_err(|_| Failure::invalid_calling_device_id())?;
                 *called = dial(called).map_err(|_: NumberError| Failure::invalid_called_device_id())?;
                 *correlator = intent();
             }
@@ -260,7 +260,7 @@ impl Session {
                 *join = dial(join).map_err(|_| Failure::invalid_destination())?;
             }
             Service::SetForwarding { device, to, .. } => {
-                own(device)?;
+                to_pbx_id(device)?;
                 if let Some(to) = to {
                     *to = dial(to).map_err(|_| Failure::invalid_forwarding_destination())?;
                 }
@@ -270,7 +270,7 @@ impl Session {
             | Service::GetDoNotDisturb { device }
             | Service::SnapshotDevice { device }
             | Service::SetMessageWaitingIndicator { device, .. }
-            | Service::GetMessageWaitingIndicator { device } => own(device)?,
+            | Service::GetMessageWaitingIndicator { device } => to_pbx_id(device)?,
             _ => {}
         }
         Ok(service)
@@ -286,7 +286,7 @@ impl Session {
     ) {
         self.pbx.is_silent |= result == Err(LinkFailed::TimedOut);
         if self.pbx.is_ours(ask) {
-            self.on_own_settled(cx, ask, result, effects);
+            self.on_internal_settled(cx, ask, result, effects);
             return self.pump(cx, effects);
         }
         let Some(at) = self.asked.iter().position(|pending| pending.ask == ask) else { return };
@@ -371,19 +371,19 @@ impl Session {
 
     /// Whether a device text in a request means this session's line: the same string, or another spelling of it.
     pub(super) fn is_own(&self, cx: Context<'_>, device: &str) -> bool {
-        let own = &self.appearance;
-        if device == self.line || device == own.device {
+        let entry = &self.appearance;
+        if device == self.line || device == entry.device {
             return true;
         }
         let tel = Tel::parse(device);
         let is_line = |line: &str| matches!((&tel, Tel::parse(line)), (Ok(a), Ok(b)) if a.is_same_line(&b));
         is_line(&self.line)
-            || is_line(&own.line)
+            || is_line(&entry.line)
             || cx
                 .rules
                 .directory
-                .appearance(&own.sip, Some(device))
-                .is_ok_and(|found| (&found.device, &found.partition) == (&own.device, &own.partition))
+                .appearance(&entry.sip, Some(device))
+                .is_ok_and(|found| (&found.device, &found.partition) == (&entry.device, &entry.partition))
     }
 
     /// The client's id for a call, given the PBX's id.

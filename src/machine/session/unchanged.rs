@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 
 use super::Session;
+use crate::csta::Failure;
 use crate::machine::call::Calls;
 use crate::machine::effect::Effect;
 use crate::machine::input::Input;
@@ -18,6 +19,7 @@ pub(super) struct Phone {
     pbx_call_ids: BTreeMap<String, String>,
     is_out_of_service: bool,
     is_do_not_disturb: bool,
+    monitor_refusal: Option<Box<Failure>>,
 }
 
 impl Session {
@@ -61,6 +63,7 @@ impl Session {
             pbx_call_ids: self.pbx_call_ids.clone(),
             is_out_of_service: self.is_out_of_service,
             is_do_not_disturb: self.is_do_not_disturb,
+            monitor_refusal: self.monitor_refusal.clone(),
         }
     }
 }

@@ -37,8 +37,8 @@ impl Trust {
         let is_in = |domain: &String| {
             host.strip_suffix(domain.as_str()).is_some_and(|start| start.is_empty() || start.ends_with('.'))
         };
-        let is_known = self.domains.iter().any(is_in) || self.names.iter().any(|name| name.admits(host));
-        host.parse::<Host>().is_ok() && (is_known || (self.is_local && host == "localhost"))
+        let is_listed = self.domains.iter().any(is_in) || self.names.iter().any(|name| name.admits(host));
+        host.parse::<Host>().is_ok() && (is_listed || (self.is_local && host == "localhost"))
     }
 }
 

@@ -13,7 +13,7 @@ fn a_person_who_crashes_restarts_and_the_others_notice_nothing() {
         plant("sync", "alice@contoso.com", 2);
         site.lync.choose(ALICE, 9_500);
         site.both_show("5101", ALICE, "Do Not disturb", "9500").await;
-        assert_eq!((site.sent(), site.lync.asked.borrow().len()), ((2, 1), 1), "no one has signed in again");
+        assert_eq!((site.sent(), site.lync.requested.borrow().len()), ((2, 1), 1), "no one has signed in again");
         sleep(Duration::from_secs(60)).await;
         site.lync.crashes.set(true);
         site.centre.choose("5101", "At Lunch");

@@ -47,7 +47,7 @@ impl Worker<'_> {
             return;
         }
         member.step = Some(Step { before, inputs, effects, states });
-        let writing = store(self.setup, address.clone(), (member.version, member.is_own), member.record.clone());
+        let writing = store(self.setup, address.clone(), (member.version, member.is_owner), member.record.clone());
         let address = address.clone();
         self.storing.push(Box::pin(async move { (address, writing.await) }));
     }
@@ -85,7 +85,7 @@ impl Worker<'_> {
         let at = self.pool_of(address);
         let Some(member) = self.people.get_mut(address).filter(|_| version > 0) else { return };
         let Some(Step { effects, states, .. }) = member.step.take() else { return };
-        (member.version, member.is_own, member.failed_commits) = (version, true, 0);
+        (member.version, member.is_owner, member.failed_commits) = (version, true, 0);
         let (sip, phone) = (member.record.sip.clone(), member.centre.as_ref().map(|(phone, ..)| phone.clone()));
         let entry = at.map(|at| &mut self.pool_entries[at]);
         let mut entry = entry.filter(|entry| entry.role_of(&sip) == Some(PoolRole::Followed));
@@ -132,7 +132,7 @@ impl Worker<'_> {
         self.homes.forget(address);
         if member.version > 0 {
             let (removing, address) =
-                (remove(self.setup, address.clone(), (member.version, member.is_own)), address.clone());
+                (remove(self.setup, address.clone(), (member.version, member.is_owner)), address.clone());
             // Version 0: there is no record any more.
             self.storing.push(Box::pin(async move { (address, removing.await.map(|_| 0)) }));
         }

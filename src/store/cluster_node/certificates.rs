@@ -2,7 +2,8 @@
 
 use std::path::PathBuf;
 
-use lyncpin_cluster::peer::{ReadPem, Security, node_name};
+pub(crate) use lyncpin_cluster::peer::node_name;
+use lyncpin_cluster::peer::{ReadPem, Security};
 
 use super::{ClusterNodeError, tls_files};
 use crate::config::{Cluster, LastGood, pem};

@@ -52,8 +52,8 @@ async fn tls_continues_behind_the_header() {
     let mut echo = echo(behind_a_balancer(), Some(rustls(options))).await;
     let mut socket = TcpStream::connect(echo.address).await.unwrap();
     socket.write_all(&header("192.0.2.7:40000")).await.unwrap();
-    let shown = authority.issue(&Wanted::named("fe01.contoso.com"));
-    let connector = raw_client(&authority, Some(shown), TlsVersion::Tls13);
+    let presented = authority.issue(&Wanted::named("fe01.contoso.com"));
+    let connector = raw_client(&authority, Some(presented), TlsVersion::Tls13);
     let mut stream = connector.connect("localhost".try_into().unwrap(), socket).await.unwrap();
     assert_eq!(echoed(&mut stream).await, b"INFO");
     let peer = echo.peers.recv().await.unwrap();
@@ -117,11 +117,11 @@ async fn a_balancers_own_connection_needs_its_own_place_on_the_list() {
 
     let mut options = behind_a_balancer();
     options.peers_allowed.push("127.0.0.1".parse().unwrap());
-    let mut known = echo(options, None).await;
-    let mut socket = TcpStream::connect(known.address).await.unwrap();
+    let mut trusting = echo(options, None).await;
+    let mut socket = TcpStream::connect(trusting.address).await.unwrap();
     socket.write_all(&local()).await.unwrap();
     assert_eq!(echoed(&mut socket).await, b"INFO");
-    let peer = known.peers.recv().await.unwrap();
+    let peer = trusting.peers.recv().await.unwrap();
     assert_eq!(peer.address, peer.via);
 }
 

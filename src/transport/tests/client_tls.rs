@@ -69,9 +69,9 @@ async fn a_server_that_signs_for_itself_is_known_by_its_certificate() {
         let params = CertificateParams::new(vec!["localhost".to_owned()]).unwrap();
         (params.self_signed(key).unwrap().pem(), key.serialize_pem())
     };
-    let shown = certificate(&itself);
-    let trusting = trusting(&shown.0);
-    let (good, _files) = server(shown, &authority).await;
+    let presented = certificate(&itself);
+    let trusting = trusting(&presented.0);
+    let (good, _files) = server(presented, &authority).await;
     assert_eq!(attempt(&good, options(&trusting)).await.unwrap(), b"INFO");
     let (bad, _files) = server(certificate(&impostor), &authority).await;
     assert!(attempt(&bad, options(&trusting)).await.is_err());

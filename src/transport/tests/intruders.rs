@@ -40,7 +40,7 @@ async fn intrude(
     other: &Authority,
 ) -> Vec<u8> {
     let fe = Wanted::named("fe01.contoso.com");
-    let shown = match kind {
+    let presented = match kind {
         Kind::NoCertificate => None,
         Kind::OtherAuthority => Some(other.issue(&fe)),
         Kind::Expired => Some(authority.issue(&Wanted { not_after_year: 2021, ..fe })),
@@ -63,7 +63,7 @@ async fn intrude(
         }
     };
     let socket = TcpStream::connect(address).await.unwrap();
-    match raw_client(authority, shown, version).connect("localhost".try_into().unwrap(), socket).await {
+    match raw_client(authority, presented, version).connect("localhost".try_into().unwrap(), socket).await {
         Ok(mut stream) => echoed(&mut stream).await,
         Err(_) => Vec::new(),
     }

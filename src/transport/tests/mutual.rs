@@ -36,8 +36,12 @@ async fn a_front_end_gets_in_over_both_versions_and_its_names_are_known() {
     let (_files, options) = gateway(&authority);
     let mut echo = echo(ListenOptions::default(), Some(rustls(options))).await;
     for version in VERSIONS {
-        let shown = authority.issue(&Wanted::named("FE01.contoso.com"));
-        assert_eq!(attempt(echo.address, &raw_client(&authority, Some(shown), version)).await, b"INFO", "{version:?}");
+        let presented = authority.issue(&Wanted::named("FE01.contoso.com"));
+        assert_eq!(
+            attempt(echo.address, &raw_client(&authority, Some(presented), version)).await,
+            b"INFO",
+            "{version:?}"
+        );
         let peer = echo.peers.recv().await.unwrap();
         assert_eq!((peer.names, peer.secure), (vec!["fe01.contoso.com".to_owned()], true));
         assert_eq!(peer.address, peer.via);
@@ -56,8 +60,8 @@ async fn a_client_without_a_certificate_is_refused() {
 async fn a_certificate_of_another_authority_is_refused() {
     let (authority, other) = (Authority::new("contoso"), Authority::new("contoso"));
     let (_files, options) = gateway(&authority);
-    let shown = other.issue(&Wanted::named("fe01.contoso.com"));
-    assert_refused(Some(shown), &authority, options, Refused::CertificateUnknownIssuer).await;
+    let presented = other.issue(&Wanted::named("fe01.contoso.com"));
+    assert_refused(Some(presented), &authority, options, Refused::CertificateUnknownIssuer).await;
 }
 
 #[tokio::test]
@@ -76,11 +80,11 @@ async fn a_name_that_is_not_allowed_is_refused() {
     let authority = Authority::new("contoso");
     let (files, options) = gateway(&authority);
     for name in ["fe01.fabrikam.com", "a.fe01.contoso.com", "contoso.com"] {
-        let shown = authority.issue(&Wanted::named(name));
-        assert_refused(Some(shown), &authority, options.clone(), Refused::CertificateNameNotAllowed).await;
+        let presented = authority.issue(&Wanted::named(name));
+        assert_refused(Some(presented), &authority, options.clone(), Refused::CertificateNameNotAllowed).await;
     }
-    let shown = authority.issue(&Wanted::named("fe01.contoso.com"));
-    assert_refused(Some(shown), &authority, files.options(&[]), Refused::CertificateNameNotAllowed).await;
+    let presented = authority.issue(&Wanted::named("fe01.contoso.com"));
+    assert_refused(Some(presented), &authority, files.options(&[]), Refused::CertificateNameNotAllowed).await;
 }
 
 #[tokio::test]
@@ -89,8 +93,8 @@ async fn a_certificate_for_servers_alone_gets_in_only_where_that_is_switched_on(
     let (_files, options) = gateway(&authority);
     let fe = Wanted::named("fe01.contoso.com");
     for purposes in [vec![Purpose::ServerAuth], vec![Purpose::CodeSigning], vec![]] {
-        let shown = authority.issue(&fe.clone().purposes(&purposes));
-        assert_refused(Some(shown), &authority, options.clone(), Refused::CertificateWrongPurpose).await;
+        let presented = authority.issue(&fe.clone().purposes(&purposes));
+        assert_refused(Some(presented), &authority, options.clone(), Refused::CertificateWrongPurpose).await;
     }
     let relaxed = TlsOptions { client_purpose: ClientPurpose::ClientOrServerAuth, ..options };
     let signer = authority.issue(&fe.clone().purposes(&[Purpose::CodeSigning]));
@@ -123,15 +127,15 @@ async fn an_intermediate_authority_narrows_what_is_below_it() {
     {
         let intermediate = authority.intermediate(&purposes);
         let (leaf, key) = intermediate.issue(&Wanted::named("fe01.contoso.com"));
-        let shown = (format!("{leaf}{}", intermediate.pem()), key);
+        let presented = (format!("{leaf}{}", intermediate.pem()), key);
         if admitted {
             for engine in engines(&options) {
                 let echo = echo(ListenOptions::default(), Some(engine)).await;
-                let connector = raw_client(&authority, Some(shown.clone()), TlsVersion::Tls13);
+                let connector = raw_client(&authority, Some(presented.clone()), TlsVersion::Tls13);
                 assert_eq!(attempt(echo.address, &connector).await, b"INFO");
             }
         } else {
-            assert_refused(Some(shown), &authority, options.clone(), Refused::CertificateWrongPurpose).await;
+            assert_refused(Some(presented), &authority, options.clone(), Refused::CertificateWrongPurpose).await;
         }
     }
 }
@@ -177,7 +181,7 @@ async fn a_version_below_the_minimum_is_refused() {
     let (_files, options) = gateway(&authority);
     let options = TlsOptions { version_min: TlsVersion::Tls13, ..options };
     let echo = echo(ListenOptions::default(), Some(rustls(options))).await;
-    let shown = authority.issue(&Wanted::named("fe01.contoso.com"));
-    assert_eq!(attempt(echo.address, &raw_client(&authority, Some(shown), TlsVersion::Tls12)).await, b"");
+    let presented = authority.issue(&Wanted::named("fe01.contoso.com"));
+    assert_eq!(attempt(echo.address, &raw_client(&authority, Some(presented), TlsVersion::Tls12)).await, b"");
     echo.until_refused(Refused::HandshakeFailed, 1).await;
 }

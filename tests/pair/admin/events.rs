@@ -104,6 +104,7 @@ fn session(id: &str, calls: &[&str]) -> SessionView {
         client: "lync".into(),
         since_ms: None,
         is_out_of_service: false,
+        problem: None,
         monitors: 1,
         calls: calls.iter().map(|state| call(state)).collect(),
     }
@@ -112,7 +113,16 @@ fn session(id: &str, calls: &[&str]) -> SessionView {
 fn refusal(at_ms: u64, user: &str) -> RefusalView {
     let (reason, remedy) = ("line_unknown".into(), "give the line to a user".into());
     let (node, line) = ("node1".into(), "tel:+xxxxxxxxx99".into());
-    RefusalView { at_ms, node, user: user.into(), line, reason, remedy, client: "UCCAPI".into(), nearest: None }
+    RefusalView {
+        at_ms,
+        node,
+        user: user.into(),
+        line,
+        reason,
+        remedy,
+        client: "UCCAPI".into(),
+        ..RefusalView::default()
+    }
 }
 
 struct Rig {
@@ -130,6 +140,8 @@ impl Rig {
         let service = Some(service());
         let node = NodeView { name: "node1".into(), version: "1".into(), service, ..NodeView::default() };
         let link = LinkView {
+            system: None,
+            is_silent: false,
             name: "cm1".into(),
             address: "csta://10.0.0.1:1234".into(),
             state: "up".into(),

@@ -5,9 +5,11 @@ mod backups;
 mod connections;
 mod events;
 mod openapi;
+mod people;
 mod promises;
 mod real;
 mod restore;
+mod settings;
 mod single_node;
 mod users;
 

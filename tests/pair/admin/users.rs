@@ -79,7 +79,7 @@ async fn an_import_is_previewed_then_entered_without_its_faulty_rows() {
     assert_eq!(counts(&preview), [&json!(false), &json!(1), &json!(1), &json!(0), &json!(0), &json!(1)]);
     assert_eq!(
         preview["changes"][0],
-        json!({ "change": "changed", "user": "sip:bob@contoso.com", "details": ["device: 5102 → SEP5102"] })
+        json!({ "change": "changed", "user": "sip:bob@contoso.com", "name": "Bob Ager", "details": ["device: 5102 → SEP5102"] })
     );
     assert_eq!((&preview["problems"][0]["line"], &preview["problems"][0]["field"]), (&json!(4), &json!("sip")));
     assert_eq!(names(&rig).len(), 4, "a preview changes nothing");

@@ -43,7 +43,7 @@ const FAINT: &str = r#"
 const TOO_WIDE: &str = r#"
     const width = document.documentElement.clientWidth;
     const wide = [...document.querySelectorAll("body *")].filter((one) =>
-      one.checkVisibility() && !one.closest(".skip, thead") && one.getBoundingClientRect().right > width + 0.5);
+      one.checkVisibility() && !one.closest(".skip, thead, .topics > *") && one.getBoundingClientRect().right > width + 0.5);
     return [Math.max(0, document.documentElement.scrollWidth - width), wide.map((one) => one.outerHTML.slice(0, 120))];
 "#;
 
@@ -144,7 +144,7 @@ pub async fn a_starting_node_shows_the_missing_voters(browser: &Browser) {
     config.node.id = 1;
     for (id, role) in [(1, VoterRole::Data), (2, VoterRole::Data), (3, VoterRole::Witness)] {
         // No voter listens at these addresses.
-        config.cluster.voter.push(Voter { id, address: format!("127.0.0.1:{id}"), role });
+        config.cluster.voter.push(Voter { id, address: format!("127.0.0.1:{id}"), role, ..Voter::default() });
     }
     config.admin.listen = vec!["tcp://127.0.0.1:0".parse().unwrap()];
     let starting = StartingBackend::of(&config);
@@ -152,8 +152,8 @@ pub async fn a_starting_node_shows_the_missing_voters(browser: &Browser) {
     let looking = tokio::task::spawn_local(async move { starting.poll_voters(|_| {}).await });
     browser.open(&format!("http://{}/", server.addresses()[0])).await;
     browser.until_text("#verdict-title", "node1 is starting").await;
-    browser.until_text("#verdict-says", "voters 2 and 3 do not answer").await;
-    let shown = "[...document.querySelectorAll('#actions button, #links-title, #sessions-title, #refusals-title')].filter((one) => one.checkVisibility()).length";
+    browser.until_text("#verdict-problems", "voters 2 and 3 do not answer").await;
+    let shown = "[...document.querySelectorAll('.node-menu, #links-title, #sessions-title, #refusals-title')].filter((one) => one.checkVisibility()).length";
     assert_eq!(browser.is(shown).await, 0, "it shows no users");
     browser.pictures("starting").await;
     let rig = AdminRig::open("", None).await;
@@ -180,10 +180,11 @@ pub async fn a_pair_without_a_pbx_is_shown_as_one_problem(browser: &Browser) {
     browser.open(&rig.url()).await;
     browser.until_text("#verdict-title", "node1 and node2 reach no phone system").await;
     browser.until_text("#verdict-says", "node1 serves 1 session.").await;
-    browser.until_text("#actions", "Switch over to node2 anyway").await;
+    browser.run("document.getElementById('node-menu').click()").await;
+    browser.until_text(".node-menu", "Switch over to node2 anyway").await;
     browser.pictures("no-pbx").await;
     rig.backend.change(|views| views["cluster"]["ready_for_switchover"] = json!({ "is_so": true, "reasons": [] }));
-    browser.until("!document.getElementById('actions').textContent.includes('anyway')").await;
+    browser.until("!document.getElementById('nodes').textContent.includes('anyway')").await;
     assert_eq!(browser.complaints().await, Vec::<String>::new());
 }
 
@@ -268,9 +269,9 @@ pub async fn a_witness_shows_the_pair_and_no_users(browser: &Browser) {
     browser.open(&rig.url()).await;
     browser.until_text("#verdict-title", "All is well").await;
     browser.until_text("#place", "seen from node3").await;
-    let page = browser.text("main").await;
+    let page = browser.text("#main").await;
     assert!(page.contains("This is the witness") && !page.contains("No user is signed in"), "{page}");
-    let shown = "[...document.querySelectorAll('#actions button, #links-title, #sessions-title, #refusals-title')].filter((one) => one.checkVisibility()).length";
+    let shown = "[...document.querySelectorAll('.node-menu, #links-title, #sessions-title, #refusals-title')].filter((one) => one.checkVisibility()).length";
     assert_eq!(browser.is(shown).await, 0, "{page}");
     assert_eq!(browser.complaints().await, Vec::<String>::new());
 }

@@ -118,6 +118,8 @@ impl Browser {
         let arguments = ["--no-sandbox", "--disable-gpu", "--disable-dev-shm-usage", "--hide-scrollbars"];
         let wanted = json!({ "capabilities": { "alwaysMatch": {
             "browserName": "chrome",
+            // Each `lyncpin init` creates an authority of its own.
+            "acceptInsecureCerts": true,
             "goog:chromeOptions": { "binary": BROWSER, "args": arguments },
             "goog:loggingPrefs": { "browser": "ALL", "performance": "ALL" },
         } } });
@@ -173,6 +175,32 @@ impl Browser {
     pub async fn disable_request_timeouts(&self) {
         let source = "AbortSignal.timeout = () => new AbortController().signal;";
         self.devtools("Page.addScriptToEvaluateOnNewDocument", json!({ "source": source })).await;
+    }
+
+    /// Waits until a person could use the element with this id, and runs a script with it as `it`.
+    async fn operate(&self, id: &str, script: &str) {
+        let is_usable = "it?.checkVisibility() && !it.matches(':disabled')";
+        let attempt = format!("(it) => {{ if ({is_usable}) {{ it.focus(); {script}; return true; }} }}");
+        self.until(&format!("({attempt})(document.getElementById({id:?}))")).await;
+    }
+
+    pub async fn click(&self, id: &str) {
+        self.operate(id, "it.click()").await;
+    }
+
+    /// Replaces the value of a field or a list.
+    pub async fn enter(&self, id: &str, value: &str) {
+        let notify = "for (const kind of ['input', 'change']) it.dispatchEvent(new Event(kind, { bubbles: true }))";
+        self.operate(id, &format!("it.value = {value:?}; {notify}")).await;
+    }
+
+    pub async fn upload(&self, id: &str, name: &str, content: &str) {
+        let choose = format!("const chosen = new DataTransfer(); chosen.items.add(new File([{content:?}], {name:?}))");
+        self.operate(id, &format!("{choose}; it.files = chosen.files; it.dispatchEvent(new Event('change'))")).await;
+    }
+
+    pub async fn value_of(&self, id: &str) -> Value {
+        self.is(&format!("document.getElementById({id:?})?.value")).await
     }
 
     /// Presses keys one after the other.

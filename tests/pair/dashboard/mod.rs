@@ -4,11 +4,13 @@ mod appearance;
 mod browser;
 mod directory;
 pub mod fake_node;
+mod guide;
 mod history;
 mod phone;
 mod phone_faults;
 pub mod phone_site;
 mod real;
+mod setting_forms;
 mod sign_in;
 pub mod stranger;
 mod token_prompt;
@@ -53,12 +55,18 @@ tests_with_a_fake_node! {
     token_prompt::the_token_is_asked_for_and_kept_in_the_tab,
     users::a_change_by_another_administrator_is_shown_and_not_overwritten,
     users::a_long_list_has_a_bounded_number_of_rows,
+    users::a_refused_user_has_one_row_and_is_added_from_it,
     users::a_user_is_added_with_the_keyboard_alone,
     users::a_user_is_found_and_the_card_has_all_details,
     users::an_account_of_active_directory_that_is_no_user_is_found_with_the_reason,
     users::an_import_shows_its_faulty_rows_before_it_changes_anything,
     users::lists_are_sorted_with_the_keyboard,
     users::texts_of_users_and_sources_stay_text,
+    users::the_columns_of_an_import_are_chosen,
+    setting_forms::a_draft_is_rebased_on_the_changes_of_others,
+    setting_forms::the_kinds_of_phone_systems_match_the_drivers,
+    views::a_narrow_screen_has_a_menu,
+    views::help_shows_every_guide_and_route,
     views::settings_show_certificates_before_they_expire,
     views::the_address_selects_the_view,
 }
@@ -117,4 +125,16 @@ fn the_page_leaves_a_frozen_node_and_its_command_is_carried_out_once() {
 #[ignore = "needs Chromium"]
 fn a_command_without_an_answer_is_reported_and_not_carried_out_by_a_node_that_wakes() {
     pair::run(phone_faults::a_command_without_an_answer_is_reported_and_not_carried_out_by_a_node_that_wakes());
+}
+
+#[test]
+#[ignore = "needs Chromium"]
+fn the_guide_leads_from_no_phone_system_to_a_first_call() {
+    pair::run(Browser::lend(guide::the_guide_leads_from_no_phone_system_to_a_first_call));
+}
+
+#[test]
+#[ignore = "needs Chromium"]
+fn forms_keep_their_input_until_it_is_in_use() {
+    pair::run(Browser::lend(setting_forms::forms_keep_their_input_until_it_is_in_use));
 }

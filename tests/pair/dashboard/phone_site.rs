@@ -22,7 +22,7 @@ pub fn line(extension: &str) -> String {
 }
 
 /// Leads each connection to the first node that accepts it, as browsers do with a name that has both addresses.
-async fn one_name(nodes: Vec<SocketAddr>) -> SocketAddr {
+pub async fn one_name(nodes: Vec<SocketAddr>) -> SocketAddr {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap();
     tokio::task::spawn_local(async move {

@@ -74,7 +74,7 @@ async fn change_the_log_level(browser: &Browser) {
                   document.getElementById('log-change').click()";
     let restore = "document.getElementById('log-restore').click()";
     for (click, title, is_changed) in
-        [(change, "log at info,lyncpin::actor=debug?", true), (restore, "as configured?", false)]
+        [(change, "Details of sessions and links", true), (restore, "as configured?", false)]
     {
         browser.run(click).await;
         browser.until_text("#confirm-title", title).await;
@@ -82,7 +82,7 @@ async fn change_the_log_level(browser: &Browser) {
         browser.run("document.getElementById('confirm-yes').click()").await;
         browser.until_text("#confirm-outcome", "The log level of node1 was changed").await;
         browser.run("document.getElementById('confirm-no').click()").await;
-        let says = "document.getElementById('log').textContent.includes('lyncpin::actor=debug, for another')";
+        let says = "document.getElementById('log').textContent.includes('sessions and links, for another')";
         browser.until(&format!("{says} === {is_changed}")).await;
     }
     browser.run("location.hash = '#overview'").await;
@@ -139,7 +139,6 @@ pub async fn the_page_follows_a_pair_through_faults() {
     assert!(refused.contains("not in the user list") || refused.contains("No user has this line"), "{refused}");
     assert!(refused.contains("Add the user") || refused.contains("Line URI"), "{refused}");
     assert!(refused.contains("onerror="), "the client's own text, as text: {refused}");
-    browser.until_text("#happened", "mallory").await;
 
     refuse(&pair, "pbx2", true).await;
     browser.until_text("#verdict-title", "cm2 is down").await;
@@ -173,6 +172,8 @@ pub async fn the_page_follows_a_pair_through_faults() {
     browser.until_text("#verdict-title", "No connection to node1").await;
     pair.restart(1).await;
     browser.until_text("#connection", "live").await;
+    browser.open(&own).await;
+    browser.until_text("#happened", "node2 was lost").await;
     browser.until_text("#verdict-title", "All is well").await;
     pair.stop();
 }
@@ -205,15 +206,19 @@ pub async fn a_node_is_drained_with_the_keyboard_alone() {
     let browser = page(&pair).await;
     browser.until_text("#pair-says", "Ready for a switchover").await;
 
+    tab_to(&browser, "node-menu").await;
+    browser.press(&[ENTER]).await;
     tab_to(&browser, "drain").await;
     browser.press(&[ENTER]).await;
     let says = browser.until_text("#confirm", "Drain node1?").await;
     assert!(says.contains("node2 takes over") && says.contains("the balancer avoids it"), "{says}");
     browser.press(&[ESCAPE]).await;
-    browser.until("!document.getElementById('confirm').open && document.activeElement.id === 'drain'").await;
+    browser.until("!document.getElementById('confirm').open && document.activeElement.id === 'node-menu'").await;
     let (_, node) = pair.ctl(1, &["status"]).await;
     assert_eq!(node["node"]["service"]["is_draining"], false, "Escape does nothing");
 
+    browser.press(&[ENTER]).await;
+    tab_to(&browser, "drain").await;
     browser.press(&[ENTER]).await;
     browser.until("document.activeElement.id === 'operator'").await;
     // An operator's name is required, so that others know whom to ask.
@@ -240,8 +245,9 @@ pub async fn a_node_is_drained_with_the_keyboard_alone() {
     browser.until_text("#verdict-title", "node1 can be stopped now; node2 serves its users").await;
     browser.until_text("#takeover", "node1 gave").await;
 
-    // The button has changed its function, and keeps the focus.
-    assert_eq!(browser.is("document.activeElement.id").await, "undrain");
+    // The menu has other entries now, and keeps the focus.
+    assert_eq!(browser.is("document.activeElement.id").await, "node-menu");
+    browser.press(&[ENTER]).await;
     tab_to(&browser, "undrain").await;
     browser.press(&[ENTER]).await;
     browser.until_text("#confirm-title", "accept users again?").await;

@@ -43,7 +43,7 @@ pub async fn a_viewer_is_offered_nothing_that_is_refused(browser: &Browser) {
     rig.add_account("help.desk", Role::Viewer).await;
     rig.add_account("grace", Role::Operator).await;
     sign_in(browser, &rig, "grace").await;
-    browser.until("document.getElementById('drain').checkVisibility()").await;
+    browser.until("document.getElementById('node-menu').checkVisibility()").await;
     // The account is the author of a change, so that no name is asked for.
     browser.run("document.getElementById('drain').click()").await;
     assert_eq!(browser.is("document.getElementById('operator').checkVisibility()").await, false);
@@ -54,7 +54,7 @@ pub async fn a_viewer_is_offered_nothing_that_is_refused(browser: &Browser) {
 
     sign_in(browser, &rig, "help.desk").await;
     browser.complaints().await;
-    assert_eq!(browser.is("document.getElementById('drain').checkVisibility()").await, false);
+    assert_eq!(browser.is("document.getElementById('node-menu').checkVisibility()").await, false);
     browser.run(PRESS_ALL).await;
     let refused = async || browser.complaints().await.iter().filter(|one| one.contains("403")).count();
     assert_eq!(refused().await, 0);

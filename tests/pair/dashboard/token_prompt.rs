@@ -48,10 +48,8 @@ pub async fn a_lost_node_is_shown_and_found_again(browser: &Browser) {
     rig.open_again().await;
     browser.until_text("#verdict-title", "All is well").await;
     browser.until_text("#connection", "live").await;
-    // The page follows events again: it reports that some were missed, and shows the next one.
-    browser.until_text("#happened", "missed").await;
     rig.backend.change(|views| views["cluster"]["leader"] = json!(2));
-    browser.until_text("#happened", "node2 is the leader").await;
+    browser.until_text("[data-node=node2]", "leader").await;
     browser.complaints().await;
 }
 

@@ -28,6 +28,15 @@ async fn write(browser: &Browser, id: &str, text: &str) {
         .await;
 }
 
+async fn choose_file(browser: &Browser, rows: &str) {
+    let script = format!(
+        "const all = new DataTransfer(); all.items.add(new File([{rows:?}], 'users.csv')); \
+         const file = document.getElementById('import-file'); file.files = all.files; \
+         file.dispatchEvent(new Event('change'));"
+    );
+    browser.run(&script).await;
+}
+
 /// Errors other than those of answers that the page expects.
 async fn no_complaints(browser: &Browser) {
     let is_expected = |one: &String| ["404", "409", "422"].iter().any(|status| one.contains(status));
@@ -88,10 +97,10 @@ pub async fn a_user_is_added_with_the_keyboard_alone(browser: &Browser) {
     open(browser, &rig, "#users").await;
     browser.run("sessionStorage.removeItem('lyncpin-operator'); document.getElementById('add-user').focus()").await;
     browser.press(&[ENTER]).await;
-    browser.until("document.activeElement.id === 'edit-user'").await;
-    browser.type_in("erin").await;
-    // In the order of the fields: name, line, phone. The name for the audit line comes last.
-    for text in ["=1+1<img src=x onerror=window.hit=1>", "tel:5105", "5105"] {
+    browser.until("document.activeElement.id === 'edit-name'").await;
+    browser.type_in("=1+1<img src=x onerror=window.hit=1>").await;
+    // In the order of the fields: extension, phone system, password. The name for the audit line comes last.
+    for text in ["5105", "The", "short"] {
         browser.press(&[TAB]).await;
         browser.type_in(text).await;
     }
@@ -100,13 +109,15 @@ pub async fn a_user_is_added_with_the_keyboard_alone(browser: &Browser) {
     browser.type_in("on call").await;
     browser.press(&[ENTER]).await;
     // The fault stands at its field, and the field has the focus.
-    browser.until_text("[id='edit-user-problem']", "SIP address").await;
+    browser.until_text("#edit-password-problem", "at least 12 characters").await;
     browser.until("document.activeElement.getAttribute('aria-invalid') === 'true'").await;
     is_legible_everywhere(browser, "a wrong field").await;
-    browser.type_in("@contoso.com").await;
+    browser.type_in(" no longer").await;
     browser.press(&[ENTER]).await;
-    browser.until_text("#card-title", "=1+1<img src=x").await;
-    browser.until_text("#users", "erin@contoso.com").await;
+    browser.until_text("#edit-outcome", "signs in to the phone page as 5105").await;
+    browser.press(&[ESCAPE]).await;
+    let users = browser.until_text("#users", "=1+1<img src=x").await;
+    assert!(!users.contains(".invalid"), "{users}");
     assert_eq!(browser.is("[window.hit ?? null, document.querySelectorAll('img').length]").await, json!([null, 0]));
     no_complaints(browser).await;
 }
@@ -144,12 +155,7 @@ pub async fn an_import_shows_its_faulty_rows_before_it_changes_anything(browser:
     let rig = AdminRig::open("", None).await;
     open(browser, &rig, "#users").await;
     click(browser, "#import-users").await;
-    let rows = "sip,line,device,name\\nerin@contoso.com,tel:5105,5105,<b>Erin</b>\\nbob,tel:5102,5102,Bob";
-    browser
-        .run(&format!(
-            "const all = new DataTransfer(); all.items.add(new File([\"{rows}\"], 'users.csv')); \
-             const file = document.getElementById('import-file'); file.files = all.files; file.dispatchEvent(new Event('change'));"
-        ))
+    choose_file(browser, "sip,line,device,name\nerin@contoso.com,tel:5105,5105,<b>Erin</b>\nbob,tel:5102,5102,Bob")
         .await;
     let preview = browser.until_text("#import-preview", "1 row cannot be used").await;
     assert!(preview.contains("Row 3, sip") && preview.contains("erin@contoso.com"), "{preview}");
@@ -160,6 +166,36 @@ pub async fn an_import_shows_its_faulty_rows_before_it_changes_anything(browser:
     browser.until_text("#import-outcome", "The users were imported").await;
     browser.press(&[ESCAPE]).await;
     browser.until_text("#users", "<b>Erin</b>").await;
+    no_complaints(browser).await;
+}
+
+pub async fn the_columns_of_an_import_are_chosen(browser: &Browser) {
+    let rig = AdminRig::open("", None).await;
+    open(browser, &rig, "#users").await;
+    click(browser, "#import-users").await;
+    choose_file(browser, "Who;Desk\nErin Ager;5105").await;
+    browser.until_text("#import-preview", "The column with the extensions was not found").await;
+    for (field, column) in [("name", "Who"), ("device", "Desk")] {
+        browser.run(&format!("document.getElementById('import-column-{field}').focus()")).await;
+        browser.type_in(column).await;
+    }
+    browser.until_text("#import-preview", "Erin Ager: tel:5105 at 5105").await;
+    click(browser, "#import-yes").await;
+    browser.until_text("#users", "Erin Ager").await;
+    no_complaints(browser).await;
+}
+
+pub async fn a_refused_user_has_one_row_and_is_added_from_it(browser: &Browser) {
+    let rig = AdminRig::open("", None).await;
+    let refusal = |user: &str, reason: &str| json!({ "at_ms": 1, "user": user, "line": "tel:+1425;ext=5105", "reason": reason, "remedy": "x", "client": "" });
+    let erin = refusal("sip:erin@contoso.com", "user_unknown");
+    rig.backend.change(|views| views["refusals"] = json!([erin, refusal("sip:gone@contoso.com", "left_out"), erin]));
+    open(browser, &rig, "#users").await;
+    browser.until_text("#refused", "Refused sign-ins of 2 users").await;
+    assert_eq!(browser.is("document.querySelectorAll('#refused button').length").await, 1);
+    click(browser, "#refused button").await;
+    click(browser, "#edit-yes").await;
+    assert!(browser.until_text("#users", "erin@contoso.com").await.contains("+1425, ext. 5105"));
     no_complaints(browser).await;
 }
 
@@ -207,7 +243,7 @@ pub async fn lists_are_sorted_with_the_keyboard(browser: &Browser) {
         browser.run("location.hash = '#history'").await;
         browser.until("document.getElementById('view-history').checkVisibility()").await;
         browser.run(&format!("location.hash = '#{list}'")).await;
-        browser.until(&format!("document.getElementById('{list}').checkVisibility()")).await;
+        browser.until(&format!("document.getElementById('{body}').checkVisibility()")).await;
         browser.until(&is_shown("Dave", "descending")).await;
     }
     no_complaints(browser).await;

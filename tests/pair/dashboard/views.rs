@@ -62,3 +62,41 @@ pub async fn settings_show_certificates_before_they_expire(browser: &Browser) {
     browser.pictures("settings").await;
     browser.complaints().await;
 }
+
+pub async fn a_narrow_screen_has_a_menu(browser: &Browser) {
+    let rig = AdminRig::open("", None).await;
+    browser.resize(375, 740).await;
+    browser.open(&rig.url()).await;
+    browser.until_text("#verdict-title", "All is well").await;
+    assert_eq!(browser.is("document.getElementById('verdict').offsetTop < innerHeight / 10").await, true);
+    browser.click("menu").await;
+    browser.click("users-link").await;
+    browser.until("document.activeElement.id === 'users-title'").await;
+    assert_eq!(browser.is("document.getElementById('views').checkVisibility()").await, false);
+}
+
+pub async fn help_shows_every_guide_and_route(browser: &Browser) {
+    let rig = AdminRig::open("", None).await;
+    browser.open(&format!("{}#api", rig.url())).await;
+    browser.until_text("#api-routes", "/api/v1/drain").await;
+    browser.run("location.hash = '#help/PHONES/1-create-the-manager-user'").await;
+    browser.until_text("#help-text", "Create the manager user").await;
+    assert_eq!(browser.is("scrollY > 0").await, true);
+    // Markdown that stays visible, and links from the forms to headings that do not exist.
+    let faults = r#"return (async () => {
+      const [{ markdown }, { SECTIONS }, { KINDS }] = await Promise.all(
+        ["markdown", "setting_labels", "link_address"].map((name) => import(`/page/${name}.js`)));
+      const [faults, places] = [[], []];
+      for (const { hash } of document.getElementById("help-guides").children) {
+        const [name, guide] = [hash.split("/")[1], document.createElement("div")];
+        guide.append(...markdown(await (await fetch(`/page/${name}.md`)).text(), () => null));
+        for (const { dataset } of guide.querySelectorAll("[data-anchor]")) places.push(name, `${name}/${dataset.anchor}`);
+        for (const code of guide.querySelectorAll("pre, code")) code.remove();
+        faults.push(...(guide.textContent.match(/.{0,30}(`|\*\*|\]\(|\|--|no such part).{0,30}/g) ?? []));
+      }
+      const kinds = Object.values(KINDS).map(({ guide }) => `PHONES/${guide}`);
+      const links = [...Object.values(SECTIONS).map(({ guide }) => guide), ...kinds];
+      return [...faults, ...links.filter((link) => !places.includes(link))];
+    })()"#;
+    assert_eq!(browser.run(faults).await, json!([]));
+}

@@ -9,5 +9,5 @@ mod kamailio;
 mod laboratory;
 mod last_resort;
 mod pair;
-mod part;
+pub mod part;
 mod scenario;

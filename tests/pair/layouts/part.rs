@@ -69,6 +69,11 @@ impl Part {
         Self { process, manager, folder }
     }
 
+    /// Ends it without time to stop in order.
+    pub fn kill(self) {
+        self.process.borrow_mut().kill().unwrap();
+    }
+
     pub fn folder(&self) -> &Path {
         self.folder.path()
     }

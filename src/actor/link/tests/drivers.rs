@@ -81,9 +81,9 @@ fn a_service_may_take_several_exchanges_and_end_by_a_timer() {
         pbx.write(b"ok\n").await;
         assert_eq!(pbx.raw().await, b"second\n");
         pbx.write(b"ok\n").await;
-        let asked = Instant::now();
+        let sent_at = Instant::now();
         assert_eq!(alice.next().await, settled(1, Ok(Outcome::AnswerCall)));
-        assert!(asked.elapsed() >= Duration::from_millis(SETTLES_MS), "{:?}", asked.elapsed());
+        assert!(sent_at.elapsed() >= Duration::from_millis(SETTLES_MS), "{:?}", sent_at.elapsed());
         // A service that the driver can answer by itself.
         rig.invoke("alice", 2, Service::GetDoNotDisturb { device: "5101".into() });
         assert_eq!(alice.next().await, settled(2, Ok(Outcome::GetDoNotDisturb { on: false })));
@@ -94,8 +94,8 @@ fn a_service_may_take_several_exchanges_and_end_by_a_timer() {
 fn a_node_without_a_lease_does_not_finish_an_open_service() {
     in_stopped_time(async {
         let may_act = Arc::new(AtomicBool::new(true));
-        let asked = may_act.clone();
-        let may = Arc::new(move || asked.load(Ordering::Relaxed));
+        let flag = may_act.clone();
+        let may = Arc::new(move || flag.load(Ordering::Relaxed));
         let mut rig = Rig::start_driver(fast(), Box::new(Lines::default()), may).await;
         let mut pbx = rig.accept().await;
         let mut alice = rig.bind_up("alice").await;
@@ -112,8 +112,8 @@ fn a_node_without_a_lease_does_not_finish_an_open_service() {
 fn a_request_without_a_session_also_needs_a_node_that_may_act() {
     in_stopped_time(async {
         let may_act = Arc::new(AtomicBool::new(true));
-        let asked = may_act.clone();
-        let may = Arc::new(move || asked.load(Ordering::Relaxed));
+        let flag = may_act.clone();
+        let may = Arc::new(move || flag.load(Ordering::Relaxed));
         let mut rig = Rig::start_driver(fast(), Box::new(Lines::default()), may).await;
         let mut pbx = rig.accept().await;
         let _alice = rig.bind_up("alice").await;

@@ -21,6 +21,7 @@ use crate::admin::auth::phone_holders::{begin, is_with_its_person, local_account
 use crate::admin::backend::NotDone;
 use crate::admin::backend::account_book::account_name;
 use crate::admin::backend::domain_check::DomainRefusal;
+use crate::admin::backend::page_refusal::PageRefusal;
 use crate::admin::http::Caller;
 use crate::admin::http::json_body::JsonBody;
 use crate::admin::http::response::{Problem, answer, problem};
@@ -94,7 +95,11 @@ impl PhoneState {
                 Checked::Right(Verified { user, account, password_set_ms: None })
             }
             (Verdict::LockedOut, _) => Checked::LockedOut,
-            _ => {
+            (_, account) => {
+                match account {
+                    Some((user, _)) => backend.note_refusal(&user, PageRefusal::WrongPassword),
+                    None => backend.note_refusal("", PageRefusal::AccountUnknown),
+                }
                 let reason = "name or password of an account of the gateway is wrong, or it names no user".to_owned();
                 Checked::Wrong { reason, is_down: false }
             }
@@ -106,6 +111,7 @@ impl PhoneState {
         let (node, Verified { user, account, password_set_ms }) = (self.backend(), verified);
         let (backend, book) = (node.phone()?, node.accounts()?.load()?);
         if !backend.has_phone(&user) {
+            backend.note_refusal(&user, PageRefusal::NoPhone);
             return Ok(None);
         }
         let person = match &account {
@@ -115,6 +121,7 @@ impl PhoneState {
                     account = name,
                     "this address has passed to another person; give the account its user again"
                 );
+                backend.note_refusal(&user, PageRefusal::AddressMoved);
                 return Ok(None);
             }
             PhoneAccount::Local { .. } => backend.listed_account(user.clone()).await,

@@ -3,10 +3,11 @@
 use std::collections::BTreeMap;
 use std::mem;
 
+use super::phones;
 use crate::admin::backend::Backend;
 use crate::admin::view::users::{ImportChangeView, ImportView, RowProblemView};
 use crate::config::Problem;
-use crate::directory::{Appearance, ImportedRow, ListSize, Loss, MemoryLimit, USERS_LOST};
+use crate::directory::{Appearance, ImportedRow, ListSize, Loss, MemoryLimit, USERS_LOST, is_generated};
 use crate::machine::directory::user_hash;
 use crate::machine::tel::Tel;
 use crate::machine::user_import::UserImport;
@@ -39,7 +40,9 @@ pub(crate) struct Terms<'v> {
 }
 
 impl Plan {
-    pub fn of(backend: &dyn Backend, rows: Vec<ImportedRow>, problems: Vec<Problem>, terms: Terms<'_>) -> Self {
+    pub fn of(backend: &dyn Backend, mut rows: Vec<ImportedRow>, mut problems: Vec<Problem>, terms: Terms<'_>) -> Self {
+        phones::identify(backend, &mut rows);
+        problems.extend(phones::shared(backend, &rows, terms.replace, REPORTED_MAX));
         let mut users: BTreeMap<u64, User> = BTreeMap::new();
         rows.iter().enumerate().for_each(|(at, row)| users.entry(key(&row.user)).or_default().rows.push(at));
         let mut comparison = Comparison::new(rows, problems);
@@ -257,6 +260,7 @@ impl Comparison {
             // A row may have several.
             faults: faults.chunk_by(|one, next| one.line == next.line).count(),
             problems: problems.take(REPORTED_MAX).map(row_problem).collect(),
+            ..ImportView::default()
         };
         Plan { users, view, entered_after, obstacle }
     }
@@ -265,6 +269,10 @@ impl Comparison {
 /// A column that the file does not have changes nothing.
 fn complete(row: &mut ImportedRow, before: &Appearance) {
     let appearance = &mut row.user.appearance;
+    // Lync sends the same line, whichever phone its user has.
+    if row.absent.line && (appearance.device == before.device || !is_generated(&before.sip)) {
+        appearance.line.clone_from(&before.line);
+    }
     if row.absent.licensed {
         appearance.licensed = before.licensed;
     }
@@ -285,7 +293,9 @@ fn is_same(row: &ImportedRow, entry: &Appearance) -> bool {
         && (absent.licensed || imported.licensed == entry.licensed)
         && (absent.partition || folded(&imported.partition) == folded(&entry.partition))
         && (absent.system || folded(&imported.system) == folded(&entry.system))
-        && (imported.line == entry.line || lines().is_some_and(|(imported, entry)| imported.is_same_line(&entry)))
+        && (absent.line
+            || imported.line == entry.line
+            || lines().is_some_and(|(imported, entry)| imported.is_same_line(&entry)))
 }
 
 fn skipped(rows: usize) -> Problem {
@@ -302,7 +312,12 @@ fn held_back(Loss { before, after }: Loss) -> Problem {
 }
 
 fn change(change: &str, user: &ListedUser, details: Vec<String>) -> ImportChangeView {
-    ImportChangeView { change: change.to_owned(), user: user.appearance.sip.clone(), details }
+    ImportChangeView {
+        change: change.to_owned(),
+        user: user.appearance.sip.clone(),
+        name: user.person.name.clone(),
+        details,
+    }
 }
 
 fn place(user: &ListedUser) -> Vec<String> {

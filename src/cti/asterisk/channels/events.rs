@@ -7,7 +7,7 @@ use super::{BridgeKind, Channels};
 use crate::cti::asterisk::block::Block;
 use crate::cti::asterisk::channel::{Channel, ChannelId, Dial, DialState, Presentation, Stage, given};
 use crate::cti::asterisk::number::{number, passed_to_line};
-use crate::cti::asterisk::own_channels::Purpose;
+use crate::cti::asterisk::originated::Purpose;
 use crate::cti::asterisk::route::{NO_CIRCUIT, Progress, Route, USER_BUSY, is_refusal};
 use crate::id::Moment;
 

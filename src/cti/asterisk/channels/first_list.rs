@@ -9,7 +9,7 @@ use super::{BridgeKind, Channels};
 use crate::cti::asterisk::block::Block;
 use crate::cti::asterisk::channel::{Channel, ChannelId, Dial, DialState, Presentation, Stage};
 use crate::cti::asterisk::number::passed_to_line;
-use crate::cti::asterisk::own_channels::Purpose;
+use crate::cti::asterisk::originated::Purpose;
 use crate::cti::asterisk::route::{Progress, Route, USER_BUSY, is_dialling};
 use crate::id::Moment;
 

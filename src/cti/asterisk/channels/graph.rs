@@ -12,7 +12,7 @@ use std::sync::Arc;
 
 use super::{BridgeKind, Channels};
 use crate::cti::asterisk::channel::{Channel, DialState};
-use crate::cti::asterisk::own_channels::Purpose;
+use crate::cti::asterisk::originated::Purpose;
 
 /// Most Local pairs between a caller and a called channel. Asterisk stops after 20 forwards.
 const HOPS_MAX: usize = 32;

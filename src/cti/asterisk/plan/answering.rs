@@ -9,7 +9,7 @@ use crate::cti::asterisk::block::Action;
 use crate::cti::asterisk::channel::{Channel, ChannelId, DialState, Stage};
 use crate::cti::asterisk::job::STEP_TIMEOUT_MS;
 use crate::cti::asterisk::modules::Module;
-use crate::cti::asterisk::own_channels::replacement_id;
+use crate::cti::asterisk::originated::replacement_id;
 use crate::cti::asterisk::view::{Leg, view};
 
 /// `event`: `talk` answers a ringing call and resumes a held one, `hold` holds it.

@@ -8,7 +8,7 @@ use crate::cti::asterisk::channel::{Channel, Stage};
 use crate::cti::asterisk::channels::End;
 use crate::cti::asterisk::dial_plan::local_pair;
 use crate::cti::asterisk::number::caller_id;
-use crate::cti::asterisk::own_channels::{call_id, hang_up_id, is_join_of};
+use crate::cti::asterisk::originated::{call_id, hang_up_id, is_join_of};
 use crate::cti::asterisk::route::USER_BUSY;
 
 /// How long the user's own phone rings before the call is given up.

@@ -15,10 +15,10 @@ const PRIORITIES_MAX: u32 = 8;
 impl<'a> Planner<'a> {
     /// The context in which the phone dials.
     pub(super) fn context(&self, device: &str) -> Planned<&'a str> {
-        self.link.context_for_all().map_or_else(|| self.own_context(device), Ok)
+        self.link.context_for_all().map_or_else(|| self.endpoint_context(device), Ok)
     }
 
-    pub fn own_context(&self, device: &str) -> Planned<&'a str> {
+    pub fn endpoint_context(&self, device: &str) -> Planned<&'a str> {
         self.loaded(Module::Endpoint)?;
         if !is_plain(device) {
             return Err(Failure::invalid_device_id().into());

@@ -62,7 +62,7 @@ impl<'a> Planner<'a> {
         let state = read(&format!("DEVICE_STATE(PJSIP/{device})"));
         let settings = ["context", "callerid", "mailboxes", "aors"].map(|name| setting(device, name));
         let state = self.request_all([state].into_iter().chain(settings).collect())?[0];
-        self.own_context(device)?;
+        self.endpoint_context(device)?;
         let (extension, mailboxes) = (self.extension(device)?.map(str::to_owned), self.mailboxes(device)?);
         Ok(Endpoint { extension, mailboxes, is_unavailable: Endpoint::is_unavailable(state) })
     }
@@ -133,8 +133,8 @@ impl<'a> Planner<'a> {
     /// `to`: `None` switches the forwarding off. The dial plan forwards with its own rights, so the phone must be
     /// allowed to call the number.
     pub(super) fn set_forwarding(&self, device: &str, kind: &str, to: Option<&str>) -> Plan {
-        let known = kinds(&self.link.astdb).find(|(known, ..)| *known == kind);
-        let (_, family, lamp) = known.ok_or_else(Failure::invalid_forwarding_type)?;
+        let supported = kinds(&self.link.astdb).find(|(candidate, ..)| *candidate == kind);
+        let (_, family, lamp) = supported.ok_or_else(Failure::invalid_forwarding_type)?;
         let extension = self.user(device)?;
         if let Some(to) = to
             && !self.leads_somewhere(self.context(device)?, to, None)?

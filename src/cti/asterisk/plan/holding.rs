@@ -13,7 +13,7 @@ use crate::cti::asterisk::channel::{Channel, ChannelId, Stage};
 use crate::cti::asterisk::channels::{BridgeKind, End};
 use crate::cti::asterisk::dial_plan::{entering, local_pair};
 use crate::cti::asterisk::modules::Module;
-use crate::cti::asterisk::own_channels::{hold_id, second_half};
+use crate::cti::asterisk::originated::{hold_id, second_half};
 use crate::cti::asterisk::party::named;
 use crate::cti::asterisk::view::Leg;
 

@@ -13,7 +13,7 @@ use crate::cti::asterisk::channel::{Channel, ChannelId, DialState};
 use crate::cti::asterisk::channels::BridgeKind;
 use crate::cti::asterisk::dial_plan::joining_pair;
 use crate::cti::asterisk::modules::Module;
-use crate::cti::asterisk::own_channels::{hold_id, join_id, second_half};
+use crate::cti::asterisk::originated::{hold_id, join_id, second_half};
 use crate::cti::asterisk::report::rows;
 use crate::cti::asterisk::route::ANSWERED_ELSEWHERE;
 use crate::cti::asterisk::view::Leg;
@@ -24,7 +24,7 @@ const FREE_AFTER_MS: u64 = 150;
 /// One of the two calls that are joined.
 struct Side<'a> {
     leg: Leg,
-    own: &'a Channel,
+    local: &'a Channel,
     /// The other channels in its bridge. Empty if it rings, waits, or is in a room.
     peers: Vec<&'a Channel>,
 }
@@ -37,16 +37,17 @@ impl<'a> Planner<'a> {
             return Err(failure().into());
         }
         self.settled(channel)?;
-        let (own_hold, is_call) = (hold_id(&channel.id), self.channels.bridge_kind(channel) == Some(BridgeKind::Call));
-        let peers = self.channels.bridged_with(channel).filter(|peer| is_call && *peer.id != own_hold).collect();
-        Ok(Side { leg, own: channel, peers })
+        let (hold_channel, is_call) =
+            (hold_id(&channel.id), self.channels.bridge_kind(channel) == Some(BridgeKind::Call));
+        let peers = self.channels.bridged_with(channel).filter(|peer| is_call && *peer.id != hold_channel).collect();
+        Ok(Side { leg, local: channel, peers })
     }
 
     /// Two calls that lead to each other cannot be joined: that would close a loop.
     fn sides(&self, held: &ConnectionId, active: &ConnectionId) -> Planned<(Side<'a>, Side<'a>)> {
         let first = self.side(held, Failure::invalid_held_connection_state)?;
         let second = self.side(active, Failure::invalid_active_connection_state)?;
-        if held.call == active.call || self.channels.are_connected(first.own, second.own) {
+        if held.call == active.call || self.channels.are_connected(first.local, second.local) {
             return Err(Failure::request_incompatible_with_connection().into());
         }
         Ok((first, second))
@@ -58,13 +59,13 @@ impl<'a> Planner<'a> {
             (_, []) => self.send_again(&first, &second, &held.device)?,
             ([], _) => self.send_again(&second, &first, &held.device)?,
             (one, other) => {
-                self.may_leave(first.own).and_then(|()| self.may_leave(second.own))?;
+                self.may_leave(first.local).and_then(|()| self.may_leave(second.local))?;
                 let join = if let ([one], [other]) = (one, other) {
                     connect(one, other)
                 } else {
-                    self.join(second.own, first.own)?
+                    self.join(second.local, first.local)?
                 };
-                [join, end([first.own, second.own], NORMAL_CLEARING)].concat()
+                [join, end([first.local, second.local], NORMAL_CLEARING)].concat()
             }
         };
         let parties: Vec<&str> =
@@ -78,13 +79,13 @@ impl<'a> Planner<'a> {
     /// the running `Dial` or `Queue`. So that call ends, and the caller is sent to the same number: ring time,
     /// voicemail and fallbacks apply as for any call.
     fn send_again(&self, caller: &Side<'a>, target: &Side<'a>, device: &str) -> Steps {
-        let number = target.own.route.as_ref().map(|route| &*route.number).filter(|number| !number.is_empty());
+        let number = target.local.route.as_ref().map(|route| &*route.number).filter(|number| !number.is_empty());
         let (Some(number), false) = (number, caller.peers.is_empty()) else {
             return Err(Failure::request_incompatible_with_connection().into());
         };
         let send = self.send_to(caller, self.context(device)?, number)?;
-        let mut steps = end([target.own], ANSWERED_ELSEWHERE);
-        let ringing = self.channels.ringing_for(target.own);
+        let mut steps = end([target.local], ANSWERED_ELSEWHERE);
+        let ringing = self.channels.ringing_for(target.local);
         steps.extend(ringing.iter().map(|phone| Step::Until(Goal::Ended(phone.id.clone()))));
         steps.extend((!ringing.is_empty()).then_some(Step::Pause(FREE_AFTER_MS)));
         Ok([steps, send].concat())
@@ -96,15 +97,16 @@ impl<'a> Planner<'a> {
             return Err(Failure::invalid_destination().into());
         }
         let transfer =
-            Action::new("BlindTransfer").with("Channel", &side.own.id).with("Context", context).with("Exten", number);
-        let sent = Step::Sent(side.own.call.to_string(), number.to_owned());
+            Action::new("BlindTransfer").with("Channel", &side.local.id).with("Context", context).with("Exten", number);
+        let sent = Step::Sent(side.local.call.to_string(), number.to_owned());
         // With the channel that plays the music, Asterisk would transfer the call as a conference.
-        Ok([self.release(side.own), vec![Step::Send(vec![transfer]), sent], end([side.own], NORMAL_CLEARING)].concat())
+        Ok([self.release(side.local), vec![Step::Send(vec![transfer]), sent], end([side.local], NORMAL_CLEARING)]
+            .concat())
     }
 
     pub(super) fn single_step_transfer(&self, active: &ConnectionId, to: &str) -> Plan {
         let side = self.side(active, Failure::invalid_active_connection_state)?;
-        let steps = self.send_to(&side, self.context_of_call(side.own, "TRANSFER_CONTEXT")?, to)?;
+        let steps = self.send_to(&side, self.context_of_call(side.local, "TRANSFER_CONTEXT")?, to)?;
         let transferred = ConnectionId::new(active.call.as_str(), to);
         let connections = rows(&active.call, side.leg.call.parties.keys().map(String::as_str).chain([to]));
         Ok((steps, Finish::Is(Outcome::SingleStepTransferCall { transferred, connections })))
@@ -141,13 +143,13 @@ impl<'a> Planner<'a> {
         if first.peers.is_empty() || second.peers.is_empty() {
             return Err(Failure::request_incompatible_with_connection().into());
         }
-        self.may_leave(first.own)?;
+        self.may_leave(first.local)?;
         let [ends, stays] =
-            self.ask([first.own, second.own].map(|channel| read_on(&channel.id, "MIXMONITOR_FILENAME")))?;
+            self.ask([first.local, second.local].map(|channel| read_on(&channel.id, "MIXMONITOR_FILENAME")))?;
         if !ends.is_empty() && stays.is_empty() {
             self.allowed(SideEffect::Transfer)?;
         }
-        let steps = [self.join(second.own, first.own)?, end([first.own], NORMAL_CLEARING)].concat();
+        let steps = [self.join(second.local, first.local)?, end([first.local], NORMAL_CLEARING)].concat();
         let parties = first.leg.call.parties.keys().chain(second.leg.call.parties.keys()).map(String::as_str);
         let connections = rows(&active.call, std::iter::once(&*active.device).chain(parties));
         Ok((steps, Finish::Is(Outcome::ConferenceCall { conference: active.clone(), connections })))

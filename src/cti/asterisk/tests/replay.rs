@@ -20,7 +20,7 @@ use super::*;
 
 const BEGAN: Moment = Moment(1_700_000_000_000);
 
-fn shown(output: &Output) -> String {
+fn describe(output: &Output) -> String {
     let mut text = match output {
         Output::Received(Received::Event(event)) => format!("told [{}] {:?}", event.xref, event.body),
         Output::Received(Received::Answer { ticket, outcome }) => format!("told #{} {outcome:?}", ticket.0),
@@ -46,7 +46,7 @@ fn replayed(recorded: &str) -> String {
     let mut text = String::new();
     let mut lines = recorded.lines().peekable();
     let tell = |text: &mut String, outputs: Vec<Output>| {
-        outputs.iter().for_each(|output| writeln!(text, "{}", shown(output)).unwrap());
+        outputs.iter().for_each(|output| writeln!(text, "{}", describe(output)).unwrap());
     };
     while let Some(line) = lines.next() {
         let (kind, rest) = line.split_once(' ').unwrap_or((line, ""));

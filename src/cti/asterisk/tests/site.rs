@@ -81,12 +81,12 @@ impl Site {
 
     fn response(&self, action: &Block) -> Option<String> {
         let (id, variable) = (action.get("ActionID"), action.get("Variable"));
-        let known = self.values.iter().rev().find(|(known, _)| variable.starts_with(*known));
+        let stored = self.values.iter().rev().find(|(stored, _)| variable.starts_with(*stored));
         let rest = match action.get("Action") {
             "Status" if id == login::STATUS => return None,
             "Getvar" if id.starts_with(watch::HOLDER) => return None,
             "Status" => format!("EventList: start\n\nEvent: Status\nActionID: {id}\nApplication: Dial\n"),
-            "Getvar" => format!("Value: {}\n", known.map_or("", |(_, value)| value)),
+            "Getvar" => format!("Value: {}\n", stored.map_or("", |(_, value)| value)),
             _ => String::new(),
         };
         Some(format!("Response: Success\nActionID: {id}\n{rest}\n"))

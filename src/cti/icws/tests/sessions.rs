@@ -46,7 +46,7 @@ fn state(state: u64) -> Value {
 
 fn is_quiet(talk: &mut Talk) {
     for _ in 0..10 {
-        assert_eq!((talk.tick(), &talk.asked[..]), (vec![], &[][..]));
+        assert_eq!((talk.tick(), &talk.requests[..]), (vec![], &[][..]));
     }
 }
 
@@ -85,7 +85,7 @@ fn a_session_that_is_opened_again_takes_no_station_from_its_user() {
         let elsewhere = json!({"stations": ["HomePhone"]});
         assert_eq!(talk.answer("5101", "GET /status/user-statuses/ann", 200, elsewhere), stays_out());
         talk.next("5101", "Delete /connection");
-        assert_eq!(talk.asked, []);
+        assert_eq!(talk.requests, []);
     }
 }
 

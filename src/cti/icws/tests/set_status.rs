@@ -46,13 +46,13 @@ fn the_last_status_is_sent_when_the_one_before_it_is_answered() {
         set(&mut talk, status);
     }
     let first = sets(&mut talk, "Do Not disturb");
-    assert!(talk.asked.is_empty(), "it could arrive first: {:?}", talk.asked);
+    assert!(talk.requests.is_empty(), "it could arrive first: {:?}", talk.requests);
     assert_eq!(talk.reply(first, accepted()), []);
     let last = sets(&mut talk, "In a Meeting");
     // It is set again because Ann's status has not been seen yet.
     set(&mut talk, "In a Meeting");
     assert_eq!(talk.reply(last, accepted()), []);
-    assert!(talk.asked.is_empty(), "Ann may have chosen something else: {:?}", talk.asked);
+    assert!(talk.requests.is_empty(), "Ann may have chosen something else: {:?}", talk.requests);
 }
 
 #[test]
@@ -68,7 +68,7 @@ fn a_status_does_not_wait_for_a_lost_answer() {
     let third = sets(&mut talk, "Available");
     set(&mut talk, "In a Meeting");
     assert_eq!(talk.reply(second, accepted()), []);
-    assert!(talk.asked.is_empty(), "the last request is still open: {:?}", talk.asked);
+    assert!(talk.requests.is_empty(), "the last request is still open: {:?}", talk.requests);
     assert_eq!(talk.reply(third, accepted()), []);
     sets(&mut talk, "In a Meeting");
 }

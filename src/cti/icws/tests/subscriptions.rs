@@ -19,7 +19,7 @@ fn following(count: usize) -> (Talk, u64) {
 /// Refuses each request with an unknown name. Returns the number of requests, and of the users in the last one.
 fn serve(talk: &mut Talk, is_unknown: impl Fn(&str) -> bool) -> (usize, usize) {
     let (mut requests, mut users) = (0, 0);
-    while !talk.asked.is_empty() {
+    while !talk.requests.is_empty() {
         let (id, body) = talk.next("", USERS);
         let names: Vec<&str> = body["userIds"].as_array().unwrap().iter().filter_map(Value::as_str).collect();
         (requests, users) = (requests + 1, names.len());
@@ -72,7 +72,7 @@ fn a_new_status_is_reported_with_its_text() {
     talk.tick();
     let list = json!({"statusMessageList": [{"statusId": "Training", "messageText": "Schulung"}]});
     let outputs = talk.answer("", LIST, 200, list);
-    let is_shown =
+    let is_reported =
         matches!(&outputs[..], [Output::Centre(CentreReport::Shown { status, .. })] if status.text == "Schulung");
-    assert!(is_shown, "{outputs:?}");
+    assert!(is_reported, "{outputs:?}");
 }

@@ -50,13 +50,13 @@ impl TypedName {
     /// The one account that it means. A short name alone is first looked for in the server's own domain.
     pub fn meant(&self, mut people: Vec<Person>, forest: &Forest) -> Option<Person> {
         let is_in = |person: &Person, domain: &str| person.short_name == self.short() && person.domain == domain;
-        let own = domain_of(&forest.own);
+        let local_domain = domain_of(&forest.local_domain);
         let rank = |person: &Person| match self {
-            Self::Short(_) if is_in(person, &own) => Some(0),
+            Self::Short(_) if is_in(person, &local_domain) => Some(0),
             Self::Short(short) => (person.short_name == *short).then_some(1),
             Self::OfDomain { domain, .. } => {
-                let known = forest.domains.iter().find(|known| known.is_named(domain));
-                is_in(person, known.map_or(domain, |known| &known.dns_name)).then_some(0)
+                let listed = forest.domains.iter().find(|listed| listed.is_named(domain));
+                is_in(person, listed.map_or(domain, |listed| &listed.dns_name)).then_some(0)
             }
             Self::Principal { short, suffix } if person.principal_name == Some(format!("{short}@{suffix}")) => Some(0),
             Self::Principal { suffix, .. } => is_in(person, suffix).then_some(1),
@@ -75,7 +75,7 @@ pub(super) fn may_mean(log_on: &str, person: &Person) -> bool {
     let first_part = person.distinguished_name.split(',').next().and_then(|part| part.split_once('='));
     let is_canonical = |(domain, path): (&str, &str)| {
         domain == person.domain
-            && first_part.is_some_and(|(_, own)| path.rsplit('/').next() == Some(&own.to_lowercase()))
+            && first_part.is_some_and(|(_, common_name)| path.rsplit('/').next() == Some(&common_name.to_lowercase()))
     };
     let is_typed = |name: TypedName| {
         let is_of_domain = !matches!(&name, TypedName::Principal { suffix, .. } if *suffix != person.domain);
@@ -106,7 +106,7 @@ mod tests {
     fn the_typed_domain_decides_which_account_is_meant() {
         let domain = |(netbios, name)| Domain::of(&Entry::of(9, &[("nCName", name), ("nETBIOSName", netbios)]));
         let domains = [("CORP", CONTOSO), ("EMEA", EMEA)].into_iter().filter_map(domain).collect();
-        let forest = Forest { own: CONTOSO.to_owned(), domains };
+        let forest = Forest { local_domain: CONTOSO.to_owned(), domains };
         let people = [
             person(1, "alice", "", EMEA),
             person(2, "alice", "a.smith@contoso.com", CONTOSO),
@@ -150,7 +150,7 @@ mod tests {
 
     #[test]
     fn the_own_account_is_recognised_however_it_is_configured() {
-        let own = person(1, "svc", "lyncpin@contoso.net", CONTOSO);
+        let service = person(1, "svc", "lyncpin@contoso.net", CONTOSO);
         for (log_on, is_it) in [
             ("Lyncpin@contoso.net", true),
             ("svc@contoso.com", true),
@@ -162,7 +162,7 @@ mod tests {
             ("lyncpin", false),
             ("", false),
         ] {
-            assert_eq!(may_mean(log_on, &own), is_it, "{log_on}");
+            assert_eq!(may_mean(log_on, &service), is_it, "{log_on}");
         }
     }
 }

@@ -43,7 +43,7 @@ struct Asking {
 #[derive(Debug, Default)]
 pub(super) struct Forest {
     /// The distinguished name of the server's own domain.
-    pub own: String,
+    pub local_domain: String,
     /// Empty: their names may not be read.
     pub domains: Vec<Domain>,
 }
@@ -65,7 +65,7 @@ impl Servers {
     /// The people who fit `condition`, and the server that has answered. An empty condition fits no person.
     pub async fn ask(&self, condition: &str, groups: &[String]) -> Result<(LdapAddress, Answer), NotRead> {
         let mut asking = self.asking.lock().await;
-        let Asking { connection, server: known, refused } = &mut *asking;
+        let Asking { connection, server: cached, refused } = &mut *asking;
         if let Some((until, reason)) = refused
             && *until > Instant::now()
             && !connection.has_new_password()
@@ -74,23 +74,23 @@ impl Servers {
         }
         *refused = None;
         // The domain controller may have closed a connection that was not used for long.
-        if let Some((server, forest)) = known.take()
+        if let Some((server, forest)) = cached.take()
             && let Ok(answer) = guarded(RESPONSE_TIMEOUT, answer(connection, &server, forest, condition, groups)).await
         {
-            *known = Some((server.clone(), answer.forest.clone()));
+            *cached = Some((server.clone(), answer.forest.clone()));
             return Ok((server, answer));
         }
         let mut tried = Vec::new();
         for server in &self.addresses {
             let is_last = tried.len() + 1 == self.addresses.len();
-            let asked = guarded(if is_last { LAST_RESPONSE_TIMEOUT } else { RESPONSE_TIMEOUT }, async {
+            let request = guarded(if is_last { LAST_RESPONSE_TIMEOUT } else { RESPONSE_TIMEOUT }, async {
                 connection.connect(server).await?;
                 let forest = Arc::new(forest(connection).await?);
                 answer(connection, server, forest, condition, groups).await
             });
-            let cause = match asked.await {
+            let cause = match request.await {
                 Ok(answer) => {
-                    *known = Some((server.clone(), answer.forest.clone()));
+                    *cached = Some((server.clone(), answer.forest.clone()));
                     return Ok((server.clone(), answer));
                 }
                 Err(cause) => cause,
@@ -122,8 +122,8 @@ pub(super) async fn guarded<T>(
 }
 
 async fn forest(connection: &mut Connection) -> Result<Forest, Cause> {
-    let own = connection.domain().await?;
-    Ok(Forest { own, domains: if_visible(connection.domains().await)? })
+    let local_domain = connection.domain().await?;
+    Ok(Forest { local_domain, domains: if_visible(connection.domains().await)? })
 }
 
 /// For objects that a hardened domain may hide, and without which no right is granted.
@@ -141,10 +141,11 @@ async fn answer(
     condition: &str,
     groups: &[String],
 ) -> Result<Answer, Cause> {
-    let root = connection.root(&forest.own);
+    let root = connection.root(&forest.local_domain);
     let now = ticks_of(since_epoch());
     // Also shows that the server answers, if there is nothing else to ask.
-    let policy = LockOutPolicy::of(&if_visible(connection.object(&forest.own, &LockOutPolicy::ATTRIBUTES).await)?);
+    let policy =
+        LockOutPolicy::of(&if_visible(connection.object(&forest.local_domain, &LockOutPolicy::ATTRIBUTES).await)?);
     let mut people = Vec::new();
     if !condition.is_empty() {
         let entries = connection.find(&root, &format!("(&{PEOPLE}{condition})"), &Person::ATTRIBUTES).await?;

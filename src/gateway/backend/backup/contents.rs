@@ -8,8 +8,10 @@ use super::store_mark;
 use crate::actor::personal_phone;
 use crate::admin::BackupParts;
 use crate::gateway::accounts;
+use crate::gateway::backend::settings::versions;
 use crate::machine::alone::RecordKind;
 use crate::machine::restore::{Skip, Tally};
+use crate::setup::issued_tokens;
 use crate::store::backup::{Reader, bytes_of};
 use crate::store::{Record, removals};
 use crate::users::UserList;
@@ -18,8 +20,8 @@ use crate::users::UserList;
 const SITE_BYTES_MAX: usize = 192 * 1024 * 1024;
 /// Memory for sessions and calls. Further ones are skipped: their clients sign in again.
 const DIALOGS_BYTES_MAX: usize = 64 * 1024 * 1024;
-/// State that the nodes build again by themselves.
-const REBUILT: [&str; 2] = ["site/presence/", "site/trunk/"];
+/// State that the nodes build again by themselves, and join tokens.
+const REBUILT: [&str; 5] = [issued_tokens::KEY, "site/mail/", "site/presence/", "site/settings/turn", "site/trunk/"];
 
 #[derive(Debug, thiserror::Error)]
 pub(super) enum ReadError {
@@ -38,6 +40,8 @@ pub(super) struct Contents {
     pub choices: Vec<Record>,
     pub removals: Vec<Record>,
     pub mark: Option<Record>,
+    /// The newest version.
+    pub settings: Option<Record>,
     pub dialogs: Dialogs,
     /// Records of a kind that this version does not have.
     pub others: Tally,
@@ -69,6 +73,9 @@ impl Contents {
         match &*key {
             accounts::KEY => self.accounts = Some(record),
             store_mark::KEY => self.mark = Some(record),
+            key if key.starts_with(versions::PREFIX) => {
+                self.settings = self.settings.take().filter(|newer| *newer.key > *key).or(Some(record));
+            }
             key if UserList::is_entered(key) => self.users.push(record),
             key if key.starts_with(personal_phone::PREFIX) => self.choices.push(record),
             key if key.starts_with(removals::PREFIX) => self.removals.push(record),

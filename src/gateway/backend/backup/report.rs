@@ -9,6 +9,7 @@ pub(super) struct Report {
     pub users: Tally,
     pub choices: Tally,
     pub sessions: Tally,
+    pub settings: Tally,
     pub others: Tally,
 }
 
@@ -19,16 +20,18 @@ impl Report {
             ("users", "entered user", &self.users),
             ("choices", "chosen phone", &self.choices),
             ("sessions", "session", &self.sessions),
+            ("settings", "configuration", &self.settings),
             ("records", "record", &self.others),
         ];
-        let restored: Vec<String> = parts[..4].iter().map(|(_, thing, tally)| counted(tally.restored, thing)).collect();
+        let named = &parts[..4 + self.settings.restored];
+        let restored: Vec<String> = named.iter().map(|(_, thing, tally)| counted(tally.restored, thing)).collect();
         let mut skipped = Vec::new();
         for (what, thing, tally) in parts {
             for (error, (count, names)) in &tally.skipped {
                 let ((reason, words), more) = (error.describe(), if *count > names.len() { ", ..." } else { "" });
                 let says = format!("{} ({}{more}): {words}", counted(*count, thing), names.join(", "));
                 let (what, reason, is_problem) =
-                    (what.to_owned(), reason.to_owned(), matches!(error, Skip::Limit | Skip::Unreadable));
+                    (what.to_owned(), reason.to_owned(), matches!(error, Skip::Limit | Skip::NoKey | Skip::Unreadable));
                 skipped.push(SkippedView { what, reason, count: *count, names: names.clone(), says, is_problem });
             }
         }

@@ -53,3 +53,15 @@ fn a_refused_login_is_not_tried_again_early() {
     rig.received(Received::LoginRefused(LoginRefusal::InvalidApplicationInfo));
     assert!(!rig.link.may_retry_early());
 }
+
+#[test]
+fn a_heartbeat_for_the_status_shows_silence_and_hastens_nothing() {
+    let mut rig = Rig::up();
+    let before = (rig.link.contact(), rig.link.deadline());
+    let sent = [12_499, 12_500, 12_501].map(|at| rig.link.ping_if_idle(Moment(at)));
+    assert_eq!(sent, [None, Some(Effect::LinkRequest(LinkRequest::AskStatus)), None]);
+    assert_eq!([14_299, 14_300].map(|at| rig.link.is_overdue(Moment(at))), [false, true]);
+    assert_eq!((rig.link.contact(), rig.link.deadline()), before);
+    rig.received(Received::Noise);
+    assert!(!rig.link.is_overdue(Moment(14_300)));
+}

@@ -51,7 +51,7 @@ impl Changes<'_> {
             return all;
         }
         // A newer state may hide the same choice. Published again, the choice hides that state.
-        let is_hidden = self.table.shown().is_some_and(|reported| !is_shown_as(presence, reported));
+        let is_hidden = self.table.aggregate().is_some_and(|reported| !is_shown_as(presence, reported));
         for container in CONTAINERS {
             let desired = user_state(presence, container);
             if is_hidden || self.table.state(container, USER_STATE) != desired.as_ref() {

@@ -228,16 +228,16 @@ impl FrontEnds {
         let contact = answer.headers.contact().ok().flatten().ok_or_else(unfollowed)?;
         let server = server_of(&contact.uri, self.settings.is_secure);
         let refused = |reason: &str| Verdict::Refused { reason: format!("the pool redirects to {server}, {reason}") };
-        let is_own_host = address.as_ref().is_some_and(|address| address.host == server.host);
+        let is_same_host = address.as_ref().is_some_and(|address| address.host == server.host);
         // Each pool has a watcher of its own, wherever that one is at home.
         let is_watcher = self.settings.watcher.as_deref().is_some_and(|watcher| watcher.eq_ignore_ascii_case(key));
-        if other_pools.contains(&server.host) && !is_own_host && !is_watcher {
+        if other_pools.contains(&server.host) && !is_same_host && !is_watcher {
             return Err(unfollowed());
         }
         if self.settings.is_secure && contact.uri.param("transport").is_some_and(|is| !is.eq_ignore_ascii_case("tls")) {
             return Err(refused("without TLS"));
         }
-        if server.port == 0 || !(is_own_host || is_trusted(&server.host)) {
+        if server.port == 0 || !(is_same_host || is_trusted(&server.host)) {
             return Err(refused("which is not trusted. If it is a front end, add it to server_names_allowed"));
         }
         let to = if address.as_ref() == Some(&server) { FrontEnd::First } else { FrontEnd::Home(server.clone()) };

@@ -263,18 +263,19 @@ impl OwnPresence {
 
     /// The person's presence in Lync, after its cause. `None`: it has been reported, or could still change.
     pub fn report(&mut self, sip: &Arc<str>, now: Moment) -> Option<[PoolEvent; 2]> {
-        let shown = self.unreported()?;
-        let is_certain = shown.is_own && !self.is_restored && self.lost.is_empty();
+        let current = self.unreported()?;
+        let is_certain = current.is_own && !self.is_restored && self.lost.is_empty();
         if !is_certain && (self.open.is_some() || now < self.settled_at) {
             return None;
         }
         let choice = self.table.choice(SELF);
-        let is_shown =
-            |choice: &Choice| class_of(choice.presence.availability) == class_of(shown.presence.availability);
-        let is_chosen = choice != self.reported_choice && choice.as_ref().is_none_or(is_shown);
-        let origin = shown.origin.unwrap_or(if is_chosen { Origin::Choice } else { Origin::Automatic });
-        let presence = PoolEvent::Presence { sip: sip.clone(), presence: shown.presence.clone(), is_own: shown.is_own };
-        (self.reported, self.reported_choice) = (Some(shown), choice);
+        let is_in_effect =
+            |choice: &Choice| class_of(choice.presence.availability) == class_of(current.presence.availability);
+        let is_chosen = choice != self.reported_choice && choice.as_ref().is_none_or(is_in_effect);
+        let origin = current.origin.unwrap_or(if is_chosen { Origin::Choice } else { Origin::Automatic });
+        let presence =
+            PoolEvent::Presence { sip: sip.clone(), presence: current.presence.clone(), is_own: current.is_own };
+        (self.reported, self.reported_choice) = (Some(current), choice);
         Some([PoolEvent::Origin { sip: sip.clone(), origin }, presence])
     }
 
@@ -284,7 +285,7 @@ impl OwnPresence {
     }
 
     fn unreported(&self) -> Option<Reported> {
-        let presence = self.table.shown()?.clone();
+        let presence = self.table.aggregate()?.clone();
         let sent = self.open.as_ref().and_then(|open| open.presence.as_ref());
         let is_our_choice = sent.into_iter().chain(&self.memory.published).any(|ours| is_shown_as(ours, &presence));
         let is_our_call = presence.token == CALL_TOKEN && self.changes().has_call();
@@ -295,6 +296,6 @@ impl OwnPresence {
         };
         // After our call is deleted, the server or the person's client can show it a little longer.
         let is_own = if presence.token == CALL_TOKEN { is_our_call } else { is_our_choice };
-        Some(Reported { presence, is_own, origin }).filter(|shown| self.reported.as_ref() != Some(shown))
+        Some(Reported { presence, is_own, origin }).filter(|current| self.reported.as_ref() != Some(current))
     }
 }

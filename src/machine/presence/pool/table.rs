@@ -139,26 +139,26 @@ impl Table {
         CONTAINERS.into_iter().filter_map(|container| self.choice(container)).collect()
     }
 
-    /// Which of the `known` choices the server has lost. `whole`: everything that it has of the person.
+    /// Which of the `remembered` choices the server has lost. `whole`: everything that it has of the person.
     ///
     /// A choice stays until it is replaced or taken back, in all containers at once. It was taken back if the
     /// server still has something older.
-    pub fn lost(&self, known: &[Choice], whole: &Categories) -> Vec<Choice> {
+    pub fn lost(&self, remembered: &[Choice], whole: &Categories) -> Vec<Choice> {
         let is_replaced =
             |choice: &Choice| self.choice(choice.container).is_some_and(|held| held.presence != choice.presence);
         let is_older = |category: &Category| {
             category.expire_type == Some(ExpireType::Static)
                 && !category.published_at.is_empty()
-                && known.iter().any(|choice| category.published_at < choice.published_at)
+                && remembered.iter().any(|choice| category.published_at < choice.published_at)
         };
-        let missing = known.iter().filter(|choice| !self.has_choice(choice.container));
+        let missing = remembered.iter().filter(|choice| !self.has_choice(choice.container));
         let missing: Vec<Choice> = missing.cloned().collect();
-        let is_taken_back = missing.len() == known.len() && whole.all.iter().any(is_older);
-        if is_taken_back || known.iter().any(is_replaced) { Vec::new() } else { missing }
+        let is_taken_back = missing.len() == remembered.len() && whole.all.iter().any(is_older);
+        if is_taken_back || remembered.iter().any(is_replaced) { Vec::new() } else { missing }
     }
 
     /// The person's presence as others see it.
-    pub fn shown(&self) -> Option<&LyncPresence> {
+    pub fn aggregate(&self) -> Option<&LyncPresence> {
         let states = self.entries.range((SELF, 0)..=(SELF, u32::MAX)).filter_map(|(_, entry)| entry.state.as_ref());
         let mut aggregate = states.filter(|state| state.kind == StateKind::Aggregate);
         aggregate.next().map(|state| &state.presence)

@@ -40,7 +40,7 @@ struct Watched {
     /// Where the subscription is: our own address, a pool's, or the person's.
     at: Arc<str>,
     membership: Membership,
-    shown: Option<LyncPresence>,
+    reported: Option<LyncPresence>,
 }
 
 /// ```text
@@ -51,7 +51,7 @@ struct Watched {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Membership {
     New,
-    Asked,
+    Requested,
     Active,
     Leaving,
 }
@@ -76,7 +76,8 @@ impl Watch {
         if self.people.len() >= PEOPLE_MAX && !self.people.contains_key(&key) {
             return false;
         }
-        let new = || Watched { sip: Arc::clone(sip), at: Arc::clone(home), membership: Membership::New, shown: None };
+        let new =
+            || Watched { sip: Arc::clone(sip), at: Arc::clone(home), membership: Membership::New, reported: None };
         let watched = self.people.entry(key).or_insert_with(new);
         if watched.membership == Membership::Leaving {
             watched.membership = Membership::Active;
@@ -138,7 +139,7 @@ impl Watch {
             self.people.retain(|_, held| held.at != *at || held.membership != Membership::Leaving);
         }
         let mut actions = Vec::new();
-        for (from, to) in [(Membership::New, Membership::Asked), (Membership::Leaving, Membership::Leaving)] {
+        for (from, to) in [(Membership::New, Membership::Requested), (Membership::Leaving, Membership::Leaving)] {
             let members = self.people.iter_mut().filter(|(_, held)| held.at == *at && held.membership == from);
             let members: Vec<_> = members.take(ADDED_MAX).collect();
             let people: Vec<_> = members.iter().map(|(_, watched)| watched.sip.to_string()).collect();
@@ -200,7 +201,7 @@ impl Watch {
                 }
                 let expires_s = expires_s(answer).filter(|seconds| *seconds > 0).unwrap_or(SUBSCRIPTION_S);
                 subscription.refresh_at = Some(connection.now.after_ms(expires_s.saturating_mul(750)));
-                let requested = members.filter(|watched| watched.membership == Membership::Asked);
+                let requested = members.filter(|watched| watched.membership == Membership::Requested);
                 requested.for_each(|watched| watched.membership = Membership::Active);
                 self.set_timer(at, connection);
                 return self.notified(answer, connection);
@@ -274,8 +275,8 @@ impl Watched {
         // An empty category: the person is no longer visible to us.
         let presence = category.state.as_ref().map(|state| state.presence.clone());
         let presence = presence.unwrap_or(LyncPresence { availability: OFFLINE, ..LyncPresence::default() });
-        if self.shown.as_ref() != Some(&presence) {
-            self.shown = Some(presence.clone());
+        if self.reported.as_ref() != Some(&presence) {
+            self.reported = Some(presence.clone());
             connection.report(PoolEvent::Presence { sip: Arc::clone(&self.sip), presence, is_own: false });
         }
     }

@@ -147,7 +147,7 @@ impl<'t> Reader<'t> {
 
     /// Reports parts that have no effect: unknown attributes, and unknown or repeated elements.
     fn check_parts(&mut self, element: Element<'_, '_>, allowed: &[&str]) {
-        let is_known = |name: &str| allowed.iter().any(|allowed| allowed.eq_ignore_ascii_case(name));
+        let is_allowed = |name: &str| allowed.iter().any(|allowed| allowed.eq_ignore_ascii_case(name));
         let near = |name: &str| {
             let (name, mut allowed) = (name.to_lowercase(), allowed.iter());
             allowed.find(|allowed| {
@@ -158,7 +158,7 @@ impl<'t> Reader<'t> {
         let mut seen = BTreeSet::new();
         for child in element.children() {
             let (name, parent) = (child.name(), element.name());
-            let problem = if !is_known(name) {
+            let problem = if !is_allowed(name) {
                 let hint = near(name)
                     .map_or("correct its name, or remove it".to_owned(), |near| format!("did you mean <{near}>?"));
                 Problem::warning("unknown_element", name)
@@ -176,7 +176,7 @@ impl<'t> Reader<'t> {
         // Attributes with a prefix, and the namespace, belong to XML itself.
         for name in element.attribute_names().iter().filter(|name| *name != "xmlns" && !name.contains(':')) {
             let key = format!("{}.{name}", element.name());
-            let problem = if !is_known(name) {
+            let problem = if !is_allowed(name) {
                 let hint = near(name).map_or("remove it".to_owned(), |near| format!("did you mean {near}?"));
                 Problem::warning("unknown_attribute", key).allowed("it has no effect").remedy(hint)
             } else if !seen.insert(name.to_ascii_lowercase()) {

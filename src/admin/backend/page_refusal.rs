@@ -1,0 +1,76 @@
+//! Why a sign-in to the phone page was refused. Administrators see the reason; the person who tried does not.
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum PageRefusal {
+    /// The typed name is not stored: it may be a password in the wrong field.
+    AccountUnknown,
+    WrongPassword,
+    NoPhone,
+    AddressMoved,
+    AccountDisabled,
+    AccountLocked,
+    PasswordExpired,
+    DomainRefuses,
+    DomainDown,
+}
+
+impl PageRefusal {
+    const ALL: [Self; 9] = [
+        Self::AccountUnknown,
+        Self::WrongPassword,
+        Self::NoPhone,
+        Self::AddressMoved,
+        Self::AccountDisabled,
+        Self::AccountLocked,
+        Self::PasswordExpired,
+        Self::DomainRefuses,
+        Self::DomainDown,
+    ];
+
+    pub fn named(name: &str) -> Option<Self> {
+        Self::ALL.into_iter().find(|refusal| refusal.name() == name)
+    }
+
+    /// The name in the API; it never changes.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::AccountUnknown => "account_unknown",
+            Self::WrongPassword => "wrong_password",
+            Self::NoPhone => "no_phone",
+            Self::AddressMoved => "address_moved",
+            Self::AccountDisabled => "account_disabled",
+            Self::AccountLocked => "account_locked",
+            Self::PasswordExpired => "password_expired",
+            Self::DomainRefuses => "domain_refuses",
+            Self::DomainDown => "domain_down",
+        }
+    }
+
+    pub fn cause(self) -> &'static str {
+        match self {
+            Self::AccountUnknown => "no account of the phone page has the name that was typed",
+            Self::WrongPassword => "the password is wrong",
+            Self::NoPhone => "the account has no phone in the user list",
+            Self::AddressMoved => "the account's address now belongs to another person",
+            Self::AccountDisabled => "the account is disabled or has expired in Active Directory",
+            Self::AccountLocked => "the domain account is locked, or one more wrong password would lock it",
+            Self::PasswordExpired => "the domain password must be changed first",
+            Self::DomainRefuses => "this domain account may not sign in here or now",
+            Self::DomainDown => "Active Directory does not answer",
+        }
+    }
+
+    pub fn remedy(self) -> &'static str {
+        match self {
+            Self::AccountUnknown => "check the name, or set a password for the person under Users",
+            Self::WrongPassword => "if the person has forgotten it, set a new one",
+            Self::NoPhone => "add the person with this address, or correct the user of the account",
+            Self::AddressMoved => "set the user of the account again, or remove the account",
+            Self::AccountDisabled => "enable it if this person still needs a phone",
+            Self::AccountLocked => "unlock it in Active Directory, or wait until the domain does",
+            Self::PasswordExpired => "let the person change it in Windows",
+            Self::DomainRefuses => "look for the audit line with the reason in the log of this node",
+            Self::DomainDown => "check the domain controllers",
+        }
+    }
+}

@@ -1,0 +1,154 @@
+// The set-up guide: from a new node to the first call, and then to a pair. `#setup/people` names a step.
+
+import { fetch_json, send } from "./api.js";
+import { note } from "./controls.js";
+import { by, el, fill, set_text } from "./dom.js";
+import { takeExtensions } from "./extensions.js";
+import { address, count, error_text, list, sentence } from "./labels.js";
+import * as machines from "./machines.js";
+import { addPerson } from "./person.js";
+import { SectionForm } from "./section_form.js";
+import { new_link } from "./setting_tables.js";
+import { is_administrator } from "./sign_in.js";
+import { read_settings } from "./site_settings.js";
+import * as views from "./views.js";
+
+/** @import { Cluster } from "./verdict.js" */
+
+const STEPS = /** @type {const} */ (["system", "people", "call", "pair", "balancer"]);
+/** Phones that are suggested for the first call. */
+const SUGGESTIONS_MAX = 50;
+const NAMES_MAX = 3;
+
+/** @typedef {typeof STEPS[number]} Step */
+
+/** @type {Step} */
+let step = "system";
+let is_first_status = true;
+
+/**
+ * Continues with the next step, unless the administrator has gone elsewhere meanwhile.
+ * @param {Step} done
+ */
+function leave(done) {
+  if (views.current() === "setup" && step === done) location.hash = by("guide-next").hash;
+}
+
+const system = new SectionForm("cti", { prefix: "guide", preset: [new_link([])], next: () => leave("system") });
+const directory = new SectionForm("active_directory", { prefix: "guide", next: () => leave("people") });
+
+/** @type {(step: Step, is_done: boolean) => void} */
+function mark(step, is_done) {
+  const link = by(`guide-step-${step}`);
+  link.toggleAttribute("data-done", is_done);
+  link.title = is_done ? "Done" : "";
+}
+
+async function read_people() {
+  // After a failure, the next status reads them again.
+  const found = await fetch_json("/api/v1/users", `?max=${SUGGESTIONS_MAX}`).catch(() => null);
+  if (!found) return;
+  const { total, users } = found;
+  const names = users.map(({ name, user }) => name || address(user));
+  const some = [...names.slice(0, NAMES_MAX), ...(total > NAMES_MAX ? [count(total - NAMES_MAX, "other")] : [])];
+  mark("people", total > 0);
+  fill(by("guide-people-state"), [total ? note("ok", el("p", {}, `${count(total, "user")}: ${list(some)}.`)) : null]);
+  fill(
+    by("guide-phones"),
+    users.map(({ device }, at) => el("option", { value: device }, names[at])),
+  );
+}
+
+/** Links to the phone page, which has this page's host and a port of its own. */
+async function find_phone_page() {
+  const settings = await read_settings().catch(() => null);
+  const sections = /** @type {{ phone_page?: { listen?: string[] } } | undefined} */ (settings?.sections);
+  const [listener] = sections?.phone_page?.listen ?? [];
+  by("guide-phone-page").hidden = !listener;
+  if (!listener) return;
+  const url = `${listener.startsWith("tcp:") ? "http" : "https"}://${location.hostname}:${listener.split(":").at(-1)}/`;
+  Object.assign(by("guide-phone-page-link"), { href: url, textContent: url });
+}
+
+async function call() {
+  const outcome = by("guide-call-outcome");
+  if (outcome.querySelector("[data-level=busy]")) return;
+  const [phone, number] = [by("guide-call-phone").value.trim(), by("guide-call-number").value.trim()];
+  fill(outcome, [note("busy", `Calling. If phone ${phone} rings, lift its handset …`)]);
+  try {
+    const path = `/api/v1/links/${encodeURIComponent(by("guide-call-link").value)}/call`;
+    const { done } = await send("POST", path, JSON.stringify({ phone, number }));
+    fill(outcome, [note("ok", sentence(done))]);
+    mark("call", true);
+  } catch (error) {
+    fill(outcome, [note("bad", error_text(error, "No call"))]);
+  }
+}
+
+/** @param {string} wanted */
+function open(wanted) {
+  if (!is_administrator() || by("guide-link").hidden) return location.replace("#overview");
+  step = STEPS.find((name) => name === wanted) ?? "system";
+  const [previous, next] = [-1, 1].map((offset) => STEPS[STEPS.indexOf(step) + offset]);
+  for (const name of STEPS) by(`guide-${name}`).hidden = name !== step;
+  views.mark_current(by("guide-steps"), `#setup/${step}`);
+  by("guide-back").hidden = !previous;
+  by("guide-back").href = `#setup/${previous}`;
+  by("guide-next").href = next ? `#setup/${next}` : "#overview";
+  set_text(by("guide-next"), next ? `Next: ${by(`guide-step-${next}`).textContent}` : "Finish");
+  if (step === "system") system.open();
+  if (step === "call") find_phone_page();
+  if (step === "pair") machines.open_joins(by("guide-pair"));
+  if (step === "balancer") machines.open_balancer(by("guide-balancer"));
+  by(`guide-${step}`).focus();
+  scrollTo(0, 0);
+  read_people();
+}
+
+/**
+ * Marks the steps that are done. If the site has no phone system, the guide replaces the first view.
+ * @param {Api.NodeView} node
+ * @param {Cluster} cluster
+ * @param {Api.LinkView[]} links
+ */
+export function show({ service }, cluster, links) {
+  if (!service || service.is_starting || !is_administrator()) return;
+  const is_new = service.links === 0 && !service.trunk;
+  if (is_first_status && is_new && !location.hash) location.replace("#setup");
+  is_first_status = false;
+  by("guide-offer").hidden = !is_new;
+  mark("system", service.links_up > 0);
+  mark("pair", cluster.nodes.length >= 3);
+  const down = links.filter(({ state, last_error }) => state !== "up" && last_error);
+  fill(
+    by("guide-links"),
+    down.map(({ name, last_error }) => note("warn", sentence(`Link ${name} is down: ${last_error}`))),
+  );
+  fill(
+    by("guide-call-link"),
+    links.map(({ name }) => el("option", { value: name }, name)),
+  );
+  by("guide-call-link")
+    .closest("label")
+    ?.toggleAttribute("hidden", links.length < 2);
+  by("guide-call-form").hidden = links.length === 0;
+  by("guide-no-link").hidden = links.length > 0;
+  if (views.current() === "setup") read_people();
+}
+
+export function begin() {
+  by("guide-system").append(system.element);
+  by("guide-directory").append(directory.element);
+  by("guide-from-directory").addEventListener("click", () => {
+    const is_open = !by("guide-directory").toggleAttribute("hidden");
+    by("guide-from-directory").ariaExpanded = `${is_open}`;
+    if (is_open) directory.open().then(() => by("guide-directory").scrollIntoView({ block: "nearest" }));
+  });
+  by("guide-from-extensions").addEventListener("click", () => takeExtensions().then(read_people));
+  by("guide-by-hand").addEventListener("click", () => addPerson().then(read_people));
+  by("guide-call-form").addEventListener("submit", (event) => {
+    event.preventDefault();
+    call();
+  });
+  views.on_open("setup", open);
+}

@@ -1,0 +1,82 @@
+// The sheet and the columns of an import: the node's guess, and the administrator's corrections.
+
+import { by, el, set_text } from "./dom.js";
+
+const FIELDS = {
+  name: "Name",
+  device: "Extension or phone",
+  mail: "E-mail",
+  department: "Department",
+  title: "Title",
+  sip: "Lync or domain address",
+  line: "Line URI or number",
+  system: "Phone system",
+  partition: "Partition",
+  licensed: "May sign in",
+};
+
+/**
+ * For each corrected field, the number of its column. Empty: none.
+ * @type {Map<string, string>}
+ */
+const corrections = new Map();
+let sheet = "";
+
+/** The parameters of the import. */
+export const query = () => ({
+  columns: [...corrections].map(([field, column]) => `${field}=${column}`).join(","),
+  ...(sheet ? { sheet } : {}),
+});
+
+function reset_columns() {
+  corrections.clear();
+  by("import-columns-part").hidden = true;
+}
+
+/** For another file. */
+export function reset() {
+  reset_columns();
+  sheet = "";
+  by("import-sheet-part").hidden = true;
+}
+
+/**
+ * Builds the lists once for each table, so that a correction keeps the focus.
+ * @param {Api.ImportView} view
+ */
+export function show({ columns, sheets, users }) {
+  if (by("import-sheet-part").hidden)
+    by("import-sheet").replaceChildren(...sheets.map((name) => new Option(name, name)));
+  by("import-sheet-part").hidden = by("import-sheet").length < 2;
+  const used = columns.filter((column) => column.fields.length).map((column) => column.name);
+  set_text(by("import-columns-says"), `Choose the columns (in use: ${used.join(", ") || "none"})`);
+  if (!by("import-columns-part").hidden || columns.length === 0) return;
+  const lists = Object.entries(FIELDS).map(([field, label]) => {
+    const id = `import-column-${field}`;
+    const options = columns.map(
+      ({ name, fields }, at) => new Option(name || `Column ${at + 1}`, `${at + 1}`, false, fields.includes(field)),
+    );
+    return el(
+      "p.field",
+      {},
+      el("label", { for: id }, label),
+      el("select", { id, "data-field": field }, new Option("–", ""), ...options),
+    );
+  });
+  by("import-columns").replaceChildren(...lists);
+  by("import-columns-part").hidden = false;
+  by("import-columns-part").toggleAttribute("open", users === 0);
+}
+
+/** @param {() => void} changed */
+export function begin(changed) {
+  by("import-columns").addEventListener("change", ({ target }) => {
+    if (target instanceof HTMLSelectElement) corrections.set(target.dataset.field ?? "", target.value);
+    changed();
+  });
+  by("import-sheet").addEventListener("change", () => {
+    sheet = by("import-sheet").value;
+    reset_columns();
+    changed();
+  });
+}

@@ -1,0 +1,281 @@
+// Titles and labels for the site's settings. The node's schema has the keys; one without a label here is still shown.
+
+/**
+ * @typedef {object} Section
+ * @property {string} title
+ * @property {string} about
+ * @property {string} guide its place in the help
+ */
+
+/** @type {Record<string, Section>} */
+export const SECTIONS = {
+  cti: {
+    title: "Phone systems",
+    about: "Add one link for each server of a phone system. New sessions are spread over the links that are up.",
+    guide: "PHONES",
+  },
+  dial_plan: {
+    title: "Dial plan",
+    about: "Translates between numbers such as +498912345 and the digits that your phone system expects.",
+    guide: "PHONES/numbers",
+  },
+  trunk: {
+    title: "Trunk",
+    about: "Connects calls between Lync's Mediation Servers and the phone systems.",
+    guide: "TRUNK",
+  },
+  active_directory: {
+    title: "Active Directory",
+    about: "Reads people and their phones from the domain. They sign in with their domain accounts.",
+    guide: "ACTIVE_DIRECTORY",
+  },
+  phone_page: {
+    title: "Phone page",
+    about: "The page on which people control their desk phones without Lync.",
+    guide: "MY_PHONE",
+  },
+  sip: { title: "Front ends", about: "How Lync's front ends connect to Lyncpin.", guide: "LYNC" },
+  presence: {
+    title: "Presence",
+    about: "Shows calls and statuses of the contact centre as presence in Lync.",
+    guide: "PRESENCE",
+  },
+  profile: {
+    title: "Client profiles",
+    about: "Adjusts the events for one kind of client. Most sites need no profile.",
+    guide: "REFERENCE/configuration",
+  },
+  mail: { title: "Mail alerts", about: "Sends a mail when a problem begins and when it ends.", guide: "RUNBOOK" },
+  history: { title: "History", about: "What the nodes record, and for how long.", guide: "REFERENCE/history" },
+  trace: { title: "Traces", about: "Copies of SIP messages, for troubleshooting.", guide: "REFERENCE/configuration" },
+};
+
+/**
+ * The fields that most sites need, in the order shown. All others are under "Advanced". A key is written without the
+ * numbers of list entries. Without a hint, the schema's description is shown.
+ * @type {Record<string, [label: string, hint?: string]>}
+ */
+const USUAL = {
+  "cti.address": ["Address"],
+  "cti.user": ["User", "The account that Lyncpin logs in with."],
+  "cti.password_file": ["Password"],
+  "cti.switch_name": ["Switch", "The name of the switch connection in the AES."],
+  "cti.accounts_file": ["Accounts of the users"],
+  "cti.tls_ca": ["Certificate authority", "The phone system's certificate, or the authority that signed it (PEM)."],
+  "cti.astdb": ["Forwarding and do not disturb", "Enter `freepbx` for FreePBX. With `none`, users cannot set them."],
+  "cti.name": ["Name of the link", "Shown in the status, the history and the log."],
+  "dial_plan.country_code": ["Country code", "Without +, such as 49 or 1. If empty, numbers are not changed."],
+  "dial_plan.area_code": ["Area code", "As written after the country code, such as 89."],
+  "dial_plan.outside_line": ["Outside line", "Dialled before every outside number, such as 0 or 9."],
+  "dial_plan.company_number": ["Company number", "Without an extension, such as +4989123."],
+  "dial_plan.extension_digits": ["Digits of an extension", ""],
+  "dial_plan.rule": ["Rules", "For numbers that the settings above do not cover. The first rule that matches applies."],
+  "dial_plan.rule.pattern": ["Pattern"],
+  "dial_plan.rule.translation": ["Translation"],
+  "dial_plan.rule.direction": ["Applies to", ""],
+  "dial_plan.rule.link": ["Only for this link", "The name of a link or a trunk peer. If empty, for all."],
+  "active_directory.servers": ["Domain controllers", "Such as `dc1.contoso.com`, the preferred one first."],
+  "active_directory.authorities": [
+    "Certificate authority",
+    "The authority of the domain controllers (PEM). Not needed if the nodes trust it.",
+  ],
+  "active_directory.user": ["Account", "Such as `lyncpin@contoso.com`. It only needs to read."],
+  "active_directory.password_file": ["Password"],
+  "active_directory.lync": [
+    "This site has Lync or Skype for Business",
+    "With Lync, the users are the accounts that are enabled for remote call control.",
+  ],
+  "active_directory.line": [
+    "Attribute with the number",
+    "Such as `telephoneNumber`. If empty, each account with a phone is a user.",
+  ],
+  "active_directory.device": [
+    "Attribute with the phone",
+    "Such as `ipPhone`. With `extension`, the phone is the extension of the number.",
+  ],
+  "active_directory.base": [
+    "Only this container",
+    "Such as `OU=Berlin,DC=contoso,DC=com`. If empty, the whole domain.",
+  ],
+  "phone_page.listen": [
+    "Listen on",
+    "Such as `tls://0.0.0.0:8443`. If empty, the page is off. Open pages do not follow to another port.",
+  ],
+  "phone_page.trusted_peers": ["Allowed networks", "Addresses and networks that may open the page."],
+  "phone_page.cert": ["Certificate", "With its chain (PEM). Without one, that of the admin page is used."],
+  "phone_page.key": ["Private key"],
+  "sip.fqdn": ["Host name of the pair", "The balancer's name in DNS. Browsers and Lync's static route use it."],
+  "sip.listen": ["Listen on", "Such as `mtls://0.0.0.0:5061` or `tcp://0.0.0.0:5060`."],
+  "sip.trusted_peers": ["Addresses of the front ends", "Addresses or networks. All others are refused."],
+  "sip.peer_names": ["Names of the front ends", "With `mtls://`, a front end's certificate must contain one of them."],
+  "sip.balancers": ["Addresses of the balancers", "Only needed for Lync. They must use PROXY protocol v2."],
+  "sip.tls": ["Certificates"],
+  "sip.tls.cert": ["Certificate"],
+  "sip.tls.key": ["Private key"],
+  "sip.tls.ca": ["Certificate authority"],
+  "presence.rules": ["Rules", "An XML file. Without one, the built-in rules apply."],
+  "presence.pools": ["Lync pools", "Each pool must have Lyncpin as a trusted application."],
+  "presence.pools.name": ["Name"],
+  "presence.pools.domain": ["SIP domain", "Such as `contoso.com`."],
+  "presence.pools.address": ["Front ends", "Such as `tls://pool01.contoso.com:5061`. If empty, they are found in DNS."],
+  "profile.user_agent": ["User agent"],
+  "profile.extra_clear_after_transfer": ["Clear the call after a transfer"],
+  "profile.service_initiated": ["Report a lifted handset"],
+  "profile.catch_up_events": ["Report existing calls at sign-in"],
+  "trunk.listen": ["Listen on", "Such as `tcp://0.0.0.0:5066`. If empty, the trunk is off."],
+  "trunk.emergency_numbers": ["Emergency numbers"],
+  "trunk.fqdn": ["Name in the Lync topology", "If empty, the host name of the pair."],
+  "trunk.peers": ["Peers", "Mediation Servers and trunks of phone systems. Only these may connect."],
+  "trunk.peers.name": ["Name"],
+  "trunk.peers.side": ["Kind", ""],
+  "trunk.peers.address": ["Address"],
+  "mail.server": ["Mail server", "Such as `mail.contoso.com`. If empty, no mail is sent."],
+  "mail.security": ["Encryption", ""],
+  "mail.user": ["Account", "Only if the server requires one."],
+  "mail.password_file": ["Password"],
+  "mail.from": ["Sender", "Such as `lyncpin@contoso.com`."],
+  "mail.to": ["Recipients", ""],
+  "history.days_max": ["Days to keep", "With 0, nothing is recorded."],
+  "history.calls": ["Calls", "Viewers always see masked numbers."],
+  "trace.hep": ["Homer collector"],
+  "trace.hep_shows_numbers": ["Send complete phone numbers", ""],
+};
+
+/**
+ * The labels of advanced fields, by the last part of their keys.
+ * @type {Record<string, string>}
+ */
+const ADVANCED = {
+  address_book_rules: "Address-book rules of Lync",
+  all_people: "All people in the phone book",
+  answer_timeout_ms: "Time-out until ringing",
+  attribute_file: "Attributes for the phone book",
+  authorities: "Certificate authority",
+  backoff_max_ms: "Longest retry delay",
+  backoff_min_ms: "First retry delay",
+  body_bytes_max: "Largest body",
+  bytes_max: "Disk space",
+  ca: "Certificate authority",
+  callers_have_outside_line: "Callers are reported with the outside line",
+  cert: "Certificate",
+  code: "Response codes",
+  cseq_tolerant: "Accept a lower CSeq",
+  dialog_transactions_max: "Most open requests of a dialog",
+  dns_servers: "DNS servers",
+  event_wait_ms: "Time-out of an event",
+  filter: "LDAP filter",
+  flows_max: "Most connections",
+  flows_per_peer_max: "Most connections from one address",
+  head_bytes_max: "Largest header section",
+  head_timeout_s: "Time-out of a message",
+  heartbeat_misses_max: "Most missed heartbeats",
+  keepalive_s: "Keep-alive interval",
+  key: "Private key",
+  leave_after_s: "Leave a lost link after",
+  legacy: "Allow old TLS versions",
+  licensed_attribute: "Attribute that allows sign-in",
+  licensed_group: "Group that may sign in",
+  min_se_s: "Shortest session timer",
+  min_version: "Oldest TLS version",
+  nodes: "Addresses at each node",
+  options_s: "Check peers every",
+  outstanding_max: "Most open requests",
+  password_env: "Password from the environment",
+  password_file: "Password",
+  password_without_tls: "Send the password unencrypted",
+  poll_s: "Read changes every",
+  read_names: "Read names for the phone book",
+  recovery_window: "Sessions that recover at once",
+  reload_s: "Check files every",
+  require_client_eku: "Require client authentication usage",
+  same_call_ms: "Window for calls answered in Lync",
+  session_expires_s: "Session timer",
+  side_effects: "Allowed side effects",
+  sign_in_grace_s: "Sign-ins without a domain controller last",
+  system: "Name of the phone system",
+  talk_events: "Remote control of phones",
+  tls_cert: "Client certificate",
+  tls_key: "Private key",
+  tls_legacy: "Allow old TLS versions",
+  tls_name: "Name in the certificate",
+  trying_timeout_ms: "Time-out of the first answer",
+  watcher: "SIP address of the application",
+  weak_certificates: "Accept weak certificates",
+};
+
+/** @type {Record<string, string>} */
+const ENTRIES = { cti: "link", pools: "pool", peers: "peer" };
+
+/** @type {Record<string, Record<string, string>>} */
+const CHOICES = {
+  direction: { dialled: "Numbers that users dial", shown: "Numbers that users see" },
+  security: { starttls: "STARTTLS", tls: "TLS", plain: "None" },
+  side: { lync: "Mediation Server", phones: "Phone system" },
+  calls: { off: "Do not record", masked: "Record with masked numbers", full: "Record names and numbers" },
+};
+
+/** @param {string} key such as `cti[0].name` */
+const without_entries = (key) => key.replace(/\[[^\]]*\]/g, "");
+/** @param {string} key */
+const last_part = (key) => without_entries(key).replace(/.*\./, "");
+
+/**
+ * The position among the usual fields; -1: it is advanced.
+ * @param {string} key
+ */
+export const rank_of = (key) => Object.keys(USUAL).indexOf(without_entries(key));
+
+/** @param {string} key */
+export function label_of(key) {
+  const name = last_part(key);
+  const words = name
+    .replace(/_m?s$/, "")
+    .replace(/(.*)_max$/, "most $1")
+    .replace("timeout", "time-out")
+    .replaceAll("_", " ");
+  const known = SECTIONS[without_entries(key)]?.title ?? USUAL[without_entries(key)]?.[0] ?? ADVANCED[name];
+  return known ?? words.charAt(0).toUpperCase() + words.slice(1);
+}
+
+/**
+ * "Phone systems › link 1 › Password".
+ * @param {string} key
+ */
+export function path_of(key) {
+  const parts = key.match(/[^.[]+(\[[^\]]*\])?/g) ?? [];
+  const labels = parts.flatMap((part, at) => {
+    const own = parts.slice(0, at + 1).join(".");
+    const entry = /\[(.*)\]/.exec(part)?.[1];
+    if (entry === undefined) return [label_of(own)];
+    return [label_of(own), /^\d+$/.test(entry) ? `${entry_word(own)} ${Number(entry) + 1}` : entry];
+  });
+  return labels.join(" › ");
+}
+
+/** @param {string} key */
+export function unit_of(key) {
+  if (key.endsWith("bytes_max")) return "bytes";
+  return key.endsWith("_ms") ? "milliseconds" : key.endsWith("_s") ? "seconds" : "";
+}
+
+/**
+ * @param {string} key
+ * @param {string} doc the schema's description, which is written for the file
+ */
+export const hint_of = (key, doc) =>
+  USUAL[without_entries(key)]?.[1] ??
+  doc
+    .replace(/\s+/g, " ")
+    .replace(/ \(\w+ only\)|\[\[cti\]\] (?=link)/g, "")
+    .replace(/\[?"([^"]+)"\]?|(?<= )'([^']+)'/g, "`$1$2`")
+    .replace("[[cti]]", "the links")
+    .replace("[sip.tls]", "Front ends");
+
+/**
+ * The word for one entry of a list of tables.
+ * @param {string} key
+ */
+export const entry_word = (key) => ENTRIES[last_part(key)] ?? last_part(key);
+
+/** @type {(key: string, choice: string) => string} */
+export const choice_label = (key, choice) => CHOICES[last_part(key)]?.[choice] ?? choice;

@@ -1,0 +1,86 @@
+// The Test buttons of the forms. Links and Active Directory are tested with the values as typed, before they are saved.
+
+import { send } from "./api.js";
+import { button, note } from "./controls.js";
+import { el, fill } from "./dom.js";
+import { count, sentence } from "./labels.js";
+import { labelled, text_control } from "./setting_fields.js";
+import { post } from "./site_settings.js";
+import { result } from "./systems.js";
+
+/** @import { Table } from "./setting_values.js" */
+
+/**
+ * What a test needs of its form.
+ * @typedef {object} TestedForm
+ * @property {(key: string) => string} id_of
+ * @property {() => object} change
+ * @property {() => boolean} is_changed
+ * @property {(error: unknown, consequence: string) => HTMLElement} explain
+ */
+
+/** @type {(form: TestedForm, link: Table, phone: string) => Promise<HTMLElement>} */
+async function test_link(form, link, phone) {
+  /** @type {Api.LinkTestView} */
+  const found = await post("/test-link", { change: form.change(), link: link.name ?? "", phone: phone || undefined });
+  const is_limited = found.phones.some(({ functions }) => functions.some((one) => one.is_needed && one.works === "no"));
+  return note(found.trouble ? "bad" : is_limited ? "warn" : "ok", el("div.test-found", {}, ...result(found)));
+}
+
+/** @param {TestedForm} form */
+async function test_directory(form) {
+  /** @type {Api.DirectoryTestView} */
+  const { users, left_out, trouble } = await post("/test-directory", form.change());
+  if (trouble) return note("bad", sentence(trouble.cause), sentence(trouble.remedy));
+  return note(
+    users ? "ok" : "warn",
+    `Connected. Found ${count(users, "user")}.`,
+    left_out ? `${count(left_out, "account")} left out. After you save, Users shows why.` : null,
+    users
+      ? null
+      : "Check the container and the filter. Without Lync, clear its box above and enter the attribute with the phone.",
+  );
+}
+
+/** @param {TestedForm} form */
+async function test_mail(form) {
+  if (form.is_changed()) return note("warn", "Save first. The test mail uses the saved settings.");
+  return note("ok", sentence((await send("POST", "/api/v1/mail/test")).done));
+}
+
+/**
+ * The test for the table at `key`, if it has one.
+ * @param {TestedForm} form
+ * @param {string} key
+ * @param {Table} table
+ */
+export function test_of(form, key, table) {
+  const id = form.id_of(`${key}.test`);
+  const found = el("div.test-result", { id: `${id}-result`, role: "status" });
+  /** @type {(label: string, test: () => Promise<HTMLElement>, field?: HTMLElement) => HTMLElement} */
+  const offer = (label, test, field) => {
+    async function run() {
+      if (found.querySelector("[data-level=busy]")) return;
+      fill(found, [note("busy", "Testing …")]);
+      fill(found, [await test().catch((error) => form.explain(error, "The test failed"))]);
+      if (document.activeElement?.id.startsWith(id)) found.scrollIntoView({ block: "nearest" });
+    }
+    field?.addEventListener("keydown", (event) => {
+      if (event.key !== "Enter") return;
+      // It would save the form.
+      event.preventDefault();
+      run();
+    });
+    return el("div.test", {}, field ?? null, button(id, run, label), found);
+  };
+  if (key === "active_directory") return offer("Test the connection", () => test_directory(form));
+  if (key === "mail") return offer("Send a test mail", () => test_mail(form));
+  if (!key.startsWith("cti[")) return null;
+  let phone = "";
+  const input = text_control("input", { id: `${id}-phone` }, phone, (typed) => (phone = typed.trim()));
+  return offer(
+    "Test the link",
+    () => test_link(form, table, phone),
+    labelled({ id: input.id, label: "Extension to test (optional)" }, input),
+  );
+}

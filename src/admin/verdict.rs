@@ -1,0 +1,139 @@
+//! Derives the [`Verdict`] from the reports of the nodes. The page, `lyncpin ctl` and mail all show this one result.
+//!
+//! It is a pure function of the views, so `lyncpin ctl` can also judge nodes of an older version.
+
+mod machines;
+pub(super) mod phones;
+#[cfg(test)]
+mod tests;
+
+use std::cmp::Reverse;
+
+use super::backend::Backend;
+use super::view::health::{Finding, Level, Verdict};
+use super::view::{CERTIFICATE_EXPIRED, ClusterView, DRAINING, NodeView, SeenNode, ServiceView, TroubleView};
+use crate::plural::{counted, listed};
+
+impl Verdict {
+    /// Asks all nodes for their reports.
+    pub(crate) async fn ask(backend: &dyn Backend) -> Self {
+        let cluster = backend.cluster().await;
+        Self::of(&backend.node(), cluster.as_ref())
+    }
+
+    /// `cluster` is `None` if the node is single or starting.
+    pub(crate) fn of(node: &NodeView, cluster: Option<&ClusterView>) -> Self {
+        match cluster {
+            Some(cluster) => Site(cluster).verdict(),
+            None => Site(&cluster_of_one(node)).verdict(),
+        }
+    }
+}
+
+fn cluster_of_one(node: &NodeView) -> ClusterView {
+    let (name, says) = (node.name.clone(), Some(node.clone()));
+    let local_node = SeenNode { id: 0, name, role: "data".to_owned(), address: String::new(), lag: Some(0), says };
+    ClusterView { leader: Some(local_node.id), nodes: vec![local_node], ..ClusterView::default() }
+}
+
+/// The nodes that answer and are not witnesses, by name.
+fn services(nodes: &[SeenNode]) -> impl Iterator<Item = (&str, &ServiceView)> {
+    nodes.iter().filter_map(|node| Some((node.name.as_str(), node.says.as_ref()?.service.as_ref()?)))
+}
+
+/// All machines of an installation.
+#[derive(Clone, Copy)]
+struct Site<'a>(&'a ClusterView);
+
+impl<'a> Site<'a> {
+    fn verdict(self) -> Verdict {
+        let mut problems = machines::findings(self);
+        problems.extend(phones::findings(self));
+        problems.extend(self.troubles());
+        problems.sort_by_key(|problem| Reverse(problem.level));
+        let sessions = self.services().map(|(_, service)| service.sessions).sum();
+        Verdict {
+            level: problems.first().map_or(Level::Ok, |gravest| gravest.level),
+            headline: problems.first().map_or_else(|| "All is well".to_owned(), Finding::to_string),
+            says: self.summary(sessions),
+            problems,
+            sessions,
+            calls: self.services().map(|(_, service)| service.calls).sum(),
+            node_to_upgrade: self.node_to_upgrade(),
+        }
+    }
+
+    fn services(self) -> impl Iterator<Item = (&'a str, &'a ServiceView)> {
+        services(&self.0.nodes)
+    }
+
+    fn nodes_where(self, is_so: impl Fn(&ServiceView) -> bool) -> Vec<&'a str> {
+        self.services().filter(|(_, service)| is_so(service)).map(|(name, _)| name).collect()
+    }
+
+    fn any(self, is_so: impl Fn(&ServiceView) -> bool) -> bool {
+        self.services().any(|(_, service)| is_so(service))
+    }
+
+    fn is_single(self) -> bool {
+        self.0.nodes.len() == 1
+    }
+
+    /// What the loss of a machine does if none is spare.
+    fn next_loss(self) -> &'static str {
+        match self.any(|service| service.may_serve_alone) {
+            true => "would leave a node to serve alone",
+            false => "would stop the pair",
+        }
+    }
+
+    /// The problems that the nodes have worded themselves. Serving alone has its own finding.
+    fn troubles(self) -> impl Iterator<Item = Finding> {
+        let finding = |node: Option<&String>, TroubleView { what, says, remedy }: &TroubleView| {
+            let level = if what == CERTIFICATE_EXPIRED { Level::Bad } else { Level::Warn };
+            // Without the node: jobs such as presence take their troubles along when they move.
+            Finding { node: node.cloned(), ..Finding::new(level, what, says, remedy) }
+        };
+        let reports = self.0.nodes.iter().filter_map(|node| node.says.as_ref());
+        let of_nodes = reports.flat_map(|node| node.troubles.iter().map(move |trouble| (Some(&node.name), trouble)));
+        let all = of_nodes.chain(self.0.troubles.iter().map(|trouble| (None, trouble)));
+        all.filter(|(_, trouble)| trouble.what != "serves_alone").map(move |(node, trouble)| finding(node, trouble))
+    }
+
+    fn summary(self, sessions: usize) -> String {
+        let sessions = counted(sessions, "session");
+        let ready = self.nodes_where(|service| service.is_ready);
+        if ready.is_empty() {
+            return match self.nodes_where(|service| service.serves_alone).first() {
+                Some(last) => {
+                    format!("{last} serves {sessions} without a quorum. If it fails, its users must sign in again.")
+                }
+                None => "Users cannot sign in.".to_owned(),
+            };
+        }
+        let busy = self.nodes_where(|service| service.sessions > 0);
+        let serving = if busy.is_empty() { ready } else { busy };
+        let serve = if serving.len() == 1 { "serves" } else { "serve" };
+        format!("{} {serve} {sessions}. {}", listed(&serving), self.outlook())
+    }
+
+    fn outlook(self) -> String {
+        if self.is_single() {
+            "There is no other node: if this one fails, its users must sign in again.".to_owned()
+        } else if self.0.spare_failures == 0 {
+            format!("The loss of a machine {}.", self.next_loss())
+        } else if self.nodes_where(|service| service.is_ready).len() < 2 {
+            "No other node is ready to take over.".to_owned()
+        } else if phones::depends_on_one_node(self) {
+            "After a takeover, some users could not telephone.".to_owned()
+        } else {
+            "The pair survives the loss of any one machine.".to_owned()
+        }
+    }
+
+    fn node_to_upgrade(self) -> Option<String> {
+        let name = &self.0.drained.as_ref()?.can_be_stopped;
+        let own_drain = format!("{name}: {DRAINING}");
+        self.0.ready_for_upgrade.reasons.iter().all(|reason| *reason == own_drain).then(|| name.clone())
+    }
+}

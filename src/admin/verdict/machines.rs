@@ -1,0 +1,98 @@
+//! Problems of the machines: one is missing or accepts no users, or none is spare.
+
+use super::Site;
+use crate::admin::view::health::Finding;
+use crate::admin::view::health::Level::{Bad, Warn};
+use crate::admin::view::{DrainedView, SeenNode, ServiceView};
+use crate::plural::listed;
+
+const RESTORE_QUORUM: &str = "start the missing machines, or check the network between them";
+
+pub(super) fn findings(site: Site<'_>) -> Vec<Finding> {
+    let of_machines = site.0.nodes.iter().filter_map(|node| of_machine(site, node));
+    let found: Vec<Finding> = outage(site).into_iter().chain(of_machines).collect();
+    if found.is_empty() { no_spare(site).into_iter().collect() } else { found }
+}
+
+fn serves(service: &ServiceView) -> bool {
+    service.is_ready || service.serves_alone
+}
+
+/// A single node's own finding states its outage.
+fn outage(site: Site<'_>) -> Option<Finding> {
+    let remedy = "fix the other problems; until then, sign-ins are refused";
+    (!site.any(serves) && !site.is_single()).then(|| Finding::new(Bad, "no_service", "no node accepts users", remedy))
+}
+
+fn of_machine(site: Site<'_>, node: &SeenNode) -> Option<Finding> {
+    let name = &node.name;
+    let Some(report) = &node.says else { return Some(missing(site, node)) };
+    let (kind, says, remedy) = match &report.service {
+        Some(service) if service.is_starting => {
+            let waits = service.not_ready.iter().find_map(|reason| reason.strip_prefix("starting: "));
+            let remedy = waits.map_or("wait a moment".to_owned(), |waits| format!("{waits}: {RESTORE_QUORUM}"));
+            ("starting", format!("{name} is starting"), remedy)
+        }
+        Some(service) if service.serves_alone => {
+            let remedy =
+                format!("{RESTORE_QUORUM}. Do not restart {name}: it rejoins by itself and keeps its sessions");
+            ("serves_alone", format!("{name} serves alone"), remedy)
+        }
+        _ if report.voter.as_ref().is_some_and(|voter| !voter.may_act) => {
+            ("no_quorum", format!("{name} does not reach a quorum"), RESTORE_QUORUM.to_owned())
+        }
+        Some(service) if !service.is_ready => {
+            if let Some(view) = site.0.drained.as_ref().filter(|view| view.can_be_stopped == *name) {
+                return Some(drained(site, view));
+            }
+            let remedy = match service.is_draining {
+                true => "wait until it is empty, or undrain it",
+                false => "see RUNBOOK.md, \"LyncpinNotReady\"",
+            };
+            ("not_ready", format!("{name} accepts no users: {}", listed(&service.not_ready)), remedy.to_owned())
+        }
+        _ => return None,
+    };
+    let level = if site.any(|service| service.is_ready) { Warn } else { Bad };
+    Some(Finding::new(level, format!("{kind}/{name}"), says, remedy))
+}
+
+fn missing(site: Site<'_>, SeenNode { name, role, .. }: &SeenNode) -> Finding {
+    let serving = site.nodes_where(serves);
+    let (unit, effect) = match role.as_str() {
+        "data" if !serving.is_empty() => ("lyncpin", format!("{} has taken over. ", listed(&serving))),
+        "data" => ("lyncpin", String::new()),
+        _ => ("lyncpin-witness", String::new()),
+    };
+    let remedy = format!("{effect}Check that {name} is running: `systemctl status {unit}`");
+    Finding::new(Warn, format!("no_answer/{name}"), format!("{name} does not answer"), remedy)
+}
+
+fn drained(site: Site<'_>, view: &DrainedView) -> Finding {
+    let DrainedView { can_be_stopped: name, served_by } = view;
+    let id = format!("drained/{name}");
+    if has_spare(site) {
+        let remedy = format!("do not stop {served_by}. If you do not stop {name}, undrain it");
+        return Finding::new(Warn, id, view.to_string(), remedy);
+    }
+    let message = format!("{name} is drained, but stopping it {}", site.next_loss());
+    Finding::new(Warn, id, message, "keep it running until three machines answer, or undrain it")
+}
+
+/// Two nodes without a witness never have a spare vote. They rely on serving alone.
+fn has_spare(site: Site<'_>) -> bool {
+    let may_serve_alone = site.nodes_where(|service| service.may_serve_alone);
+    site.0.spare_failures > 0 || (site.0.nodes.len() == 2 && may_serve_alone.len() == 2)
+}
+
+/// For a site whose machines all work.
+fn no_spare(site: Site<'_>) -> Option<Finding> {
+    let (says, remedy) = match (site.0.nodes.len(), site.services().count()) {
+        (1, _) => return None,
+        (_, 1) => ("there is no second node", "add one, as INSTALL.md describes"),
+        _ if has_spare(site) => return None,
+        (2, _) => ("the pair has no witness", "add one, as INSTALL.md describes"),
+        _ => ("one machine is far behind the others", "wait until it has caught up"),
+    };
+    Some(Finding::new(Warn, "no_spare", says, remedy))
+}

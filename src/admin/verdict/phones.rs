@@ -1,0 +1,148 @@
+//! Problems between the nodes and the phones: links that are missing, down or silent, and phones that are refused.
+
+use std::collections::BTreeSet;
+
+use super::{Site, services};
+use crate::admin::view::health::Level::{Bad, Warn};
+use crate::admin::view::health::{Finding, RefusedPhoneView};
+use crate::admin::view::{LinkView, SeenNode, ServiceView};
+use crate::plural::{counted, listed};
+
+const CHECK_SYSTEM: &str = "Check the phone system and the network to it";
+
+pub(super) fn findings(site: Site<'_>) -> Vec<Finding> {
+    let mut found = missing_links(&site.0.nodes);
+    found.extend(missing_systems(site));
+    found.extend(cut_off(site));
+    found.extend(links_down(site));
+    found.extend(silent_links(site));
+    found.extend(refused_phones(site));
+    found
+}
+
+/// Whether a phone system works at one node and not at another.
+pub(super) fn depends_on_one_node(site: Site<'_>) -> bool {
+    all_links(&site.0.nodes)
+        .any(|link| site.any(|service| reaches(service, link)) && site.any(|service| !reaches(service, link)))
+}
+
+fn links(service: &ServiceView) -> impl Iterator<Item = &LinkView> {
+    service.link_states.iter().flatten()
+}
+
+fn all_links(nodes: &[SeenNode]) -> impl Iterator<Item = &LinkView> {
+    services(nodes).flat_map(|(_, service)| links(service))
+}
+
+/// Whether any link to the phone system of `link` is up. An older node reports only the names of those that are down.
+fn reaches(service: &ServiceView, link: &LinkView) -> bool {
+    let is_up = |link: &LinkView| !service.links_down.contains(&link.name);
+    match &service.link_states {
+        Some(own) => own.iter().any(|own| own.system == link.system && is_up(own)),
+        None => service.links_up > 0 && is_up(link),
+    }
+}
+
+fn is_cut_off(service: &ServiceView) -> bool {
+    service.links > 0 && service.links_up == 0
+}
+
+/// Links to a phone system for which another node has no link at all.
+pub(crate) fn missing_links(nodes: &[SeenNode]) -> Vec<Finding> {
+    let mut found = Vec::new();
+    for (node, service) in services(nodes).filter(|(_, service)| service.link_states.is_some()) {
+        let missing = all_links(nodes).filter(|link| links(service).all(|own| own.system != link.system));
+        found.extend(missing.map(|LinkView { name, .. }| {
+            let remedy = format!(
+                "give both nodes the same [[cti]] settings. Until then, {node} cannot serve the users of {name}"
+            );
+            Finding::new(Warn, format!("link_missing/{name}"), format!("{name} is not configured at {node}"), remedy)
+        }));
+    }
+    found
+}
+
+/// Phone systems for which no node has a link. A site with a trunk and without users needs none.
+fn missing_systems(site: Site<'_>) -> Vec<Finding> {
+    let running: Vec<_> = site.services().map(|(_, service)| service).filter(|service| !service.is_starting).collect();
+    let Some(first) = running.first() else { return Vec::new() };
+    if running.iter().all(|service| service.links == 0 && service.trunk.is_none()) {
+        let remedy = "add one on the admin page, or as [[cti]] in the configuration";
+        return vec![Finding::new(Bad, "no_phone_system", "no phone system is configured", remedy)];
+    }
+    let is_missing = |system: &&String| running.iter().all(|service| service.unlinked_systems.contains(system));
+    let finding = |system: &String| {
+        let message = format!("the phone system \"{system}\" has users, but no link");
+        Finding::new(Warn, format!("system_unlinked/{system}"), message, "add a link, or correct these users")
+    };
+    first.unlinked_systems.iter().filter(is_missing).map(finding).collect()
+}
+
+/// Nodes whose links are all down.
+fn cut_off(site: Site<'_>) -> Option<Finding> {
+    let nodes = site.nodes_where(is_cut_off);
+    let reach = match nodes.len() {
+        0 => return None,
+        1 => "reaches",
+        _ => "reach",
+    };
+    let (level, effect) = match site.any(|service| service.is_ready && service.links_up > 0) {
+        true => (Warn, "Users move to the other node"),
+        false => (Bad, "Users cannot control their phones"),
+    };
+    let remedy = format!("{effect}. {CHECK_SYSTEM}{}", last_error(site, |_| true));
+    Some(Finding::new(level, "no_link", format!("{} {reach} no phone system", listed(&nodes)), remedy))
+}
+
+/// Links that are down at a node that has others.
+fn links_down(site: Site<'_>) -> Vec<Finding> {
+    let connected = site.services().filter(|(_, service)| !is_cut_off(service));
+    let names: BTreeSet<&String> = connected.flat_map(|(_, service)| &service.links_down).collect();
+    let finding = |name: &String| {
+        let nodes = site.nodes_where(|service| service.links_down.contains(name));
+        let (level, effect) = match all_links(&site.0.nodes).find(|link| link.name == *name) {
+            Some(link) if site.any(|service| reaches(service, link)) => (Warn, "Another link can serve its users. "),
+            Some(_) => (Bad, "Its users cannot control their phones. "),
+            None => (Warn, ""),
+        };
+        let remedy = format!("{effect}{CHECK_SYSTEM}{}", last_error(site, |link| link.name == *name));
+        Finding::new(level, format!("link_down/{name}"), format!("{name} is down at {}", listed(&nodes)), remedy)
+    };
+    names.into_iter().map(finding).collect()
+}
+
+/// " (pbx1: connection refused)", or nothing.
+fn last_error(site: Site<'_>, is_meant: impl Fn(&LinkView) -> bool) -> String {
+    let mut down = all_links(&site.0.nodes).filter(|link| link.state != "up" && is_meant(link));
+    down.find_map(|link| Some(format!(" ({}: {})", link.name, link.last_error.as_ref()?))).unwrap_or_default()
+}
+
+fn silent_links(site: Site<'_>) -> Vec<Finding> {
+    let silent = all_links(&site.0.nodes).filter(|link| link.is_silent);
+    let names: BTreeSet<&String> = silent.map(|link| &link.name).collect();
+    let finding = |name: &String| {
+        let nodes = site.nodes_where(|service| links(service).any(|link| link.is_silent && link.name == *name));
+        let remedy = format!("The connection is open, but a heartbeat has no answer. {CHECK_SYSTEM}");
+        Finding::new(Warn, format!("link_silent/{name}"), format!("{name} does not answer {}", listed(&nodes)), remedy)
+    };
+    names.into_iter().map(finding).collect()
+}
+
+fn refused_phones(site: Site<'_>) -> Vec<Finding> {
+    let reports = || site.services().map(|(_, service)| &service.refused_phones);
+    let finding = |RefusedPhoneView { user, link, problem }: &RefusedPhoneView| {
+        let message = format!("{} cannot telephone: {problem}", user.trim_start_matches("sip:"));
+        let remedy = "correct the user's phone, or set it up in the phone system. A Lync user then signs in again";
+        Finding::new(Warn, format!("phone_refused/{link}"), message, remedy)
+    };
+    let mut found: Vec<Finding> = reports().flat_map(|report| &report.named).map(finding).collect();
+    // A user may have a session at each node.
+    found.sort_by(|one, other| one.says.cmp(&other.says));
+    found.dedup();
+    let more: usize = reports().map(|report| report.count.saturating_sub(report.named.len())).sum();
+    if more > 0 {
+        let message = format!("the phones of another {} are refused", counted(more, "user"));
+        found.push(Finding::new(Warn, "phones_refused", message, "the list of sessions shows each of them"));
+    }
+    found
+}

@@ -1,0 +1,100 @@
+use super::*;
+use crate::admin::view::{DrainedView, LinkView, Readiness};
+
+/// Two nodes with a link to each of two phone systems, and a witness.
+fn pair() -> ClusterView {
+    let link = |name: &str| LinkView { name: name.into(), system: Some(name.into()), ..LinkView::default() };
+    let link_states = Some(vec![link("pbx1"), link("pbx2")]);
+    let service = ServiceView { is_ready: true, sessions: 2, links: 2, links_up: 2, link_states, ..Default::default() };
+    let node = |(id, role): (u64, &str)| {
+        let (name, service) = (format!("node{id}"), (role == "data").then(|| service.clone()));
+        let says = Some(NodeView { name: name.clone(), service, ..NodeView::default() });
+        SeenNode { id, name, role: role.into(), address: String::new(), lag: Some(0), says }
+    };
+    let nodes = [(1, "data"), (2, "data"), (3, "witness")].map(node).into();
+    ClusterView { nodes, spare_failures: 1, ..ClusterView::default() }
+}
+
+fn pair_with(ids: &[usize], change: impl Fn(&mut ServiceView)) -> ClusterView {
+    let mut cluster = pair();
+    for id in ids {
+        change(cluster.nodes[id - 1].says.as_mut().unwrap().service.as_mut().unwrap());
+    }
+    cluster
+}
+
+fn problems(cluster: &ClusterView) -> Vec<String> {
+    Site(cluster).verdict().problems.iter().map(|problem| format!("{} {problem}", problem.level.label())).collect()
+}
+
+#[test]
+fn a_healthy_pair_is_well_also_with_an_older_node() {
+    for cluster in [pair(), pair_with(&[2], |service| service.link_states = None)] {
+        let verdict = Site(&cluster).verdict();
+        assert_eq!((verdict.level, verdict.headline.as_str()), (Level::Ok, "All is well"));
+        assert_eq!(verdict.says, "node1 and node2 serve 4 sessions. The pair survives the loss of any one machine.");
+    }
+}
+
+#[test]
+fn a_lost_phone_system_is_critical_only_if_no_node_reaches_it() {
+    let lose = |service: &mut ServiceView| (service.links_up, service.links_down) = (1, vec!["pbx2".into()]);
+    assert_eq!(problems(&pair_with(&[2], lose)), ["WARNING pbx2 is down at node2"]);
+    assert_eq!(Site(&pair_with(&[2], lose)).outlook(), "After a takeover, some users could not telephone.");
+    assert_eq!(problems(&pair_with(&[1, 2], lose)), ["CRITICAL pbx2 is down at node1 and node2"]);
+}
+
+#[test]
+fn a_link_is_missing_only_if_the_node_has_no_other_one_to_its_phone_system() {
+    let renamed = pair_with(&[2], |service| service.link_states.as_mut().unwrap()[1].name = "other".into());
+    assert_eq!(problems(&renamed), [""; 0]);
+    let lacking = pair_with(&[2], |service| service.link_states.as_mut().unwrap().truncate(1));
+    assert_eq!(problems(&lacking), ["WARNING pbx2 is not configured at node2"]);
+}
+
+#[test]
+fn users_need_a_link_to_their_phone_system() {
+    let none = pair_with(&[1, 2], |service| *service = ServiceView { is_ready: true, ..ServiceView::default() });
+    assert_eq!(problems(&none), ["CRITICAL no phone system is configured"]);
+    let unlinked = pair_with(&[1, 2], |service| service.unlinked_systems = vec!["plant".into()]);
+    assert_eq!(problems(&unlinked), ["WARNING the phone system \"plant\" has users, but no link"]);
+}
+
+#[test]
+fn a_single_node_is_well_and_an_incomplete_pair_is_not() {
+    let only = |ids: &[u64]| {
+        let nodes = pair().nodes.into_iter().filter(|node| ids.contains(&node.id)).collect();
+        problems(&ClusterView { nodes, ..ClusterView::default() })
+    };
+    assert_eq!(only(&[1]), [""; 0]);
+    assert_eq!(only(&[1, 2]), ["WARNING the pair has no witness"]);
+    assert_eq!(only(&[1, 3]), ["WARNING there is no second node"]);
+}
+
+#[test]
+fn a_drained_node_may_be_stopped_only_while_the_witness_answers() {
+    let mut cluster = pair_with(&[1], |service| (service.is_ready, service.is_draining) = (false, true));
+    cluster.drained = Some(DrainedView { can_be_stopped: "node1".into(), served_by: "node2".into() });
+    cluster.ready_for_upgrade = Readiness::of(vec!["node1: it is draining".into()]);
+    assert_eq!(problems(&cluster), ["WARNING node1 can be stopped now; node2 serves its users"]);
+    assert_eq!(Site(&cluster).node_to_upgrade().as_deref(), Some("node1"));
+
+    (cluster.nodes[2].says, cluster.spare_failures) = (None, 0);
+    cluster.ready_for_upgrade.reasons.push("node3 does not answer".into());
+    let expected = ["WARNING node1 is drained, but stopping it would stop the pair", "WARNING node3 does not answer"];
+    assert_eq!(problems(&cluster), expected);
+    assert_eq!(Site(&cluster).node_to_upgrade(), None);
+}
+
+#[test]
+fn a_certificate_warns_two_weeks_before_it_is_critical() {
+    let mut cluster = pair();
+    let expiries = [("admin", 15 * 86_400), ("phone_page", 3 * 86_400 - 1), ("sip", -1)];
+    cluster.nodes[0].says.as_mut().unwrap().troubles =
+        expiries.into_iter().filter_map(TroubleView::of_expiry).collect();
+    let expected = [
+        "CRITICAL node1: the certificate of [sip] has expired",
+        "WARNING node1: the certificate of [phone_page] expires within 3 days",
+    ];
+    assert_eq!(problems(&cluster), expected);
+}

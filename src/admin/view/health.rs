@@ -1,0 +1,96 @@
+//! The verdict: whether users can telephone, and could after a takeover.
+
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+/// How grave a state is.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+#[schema(as = HealthLevel)]
+pub enum Level {
+    Ok,
+    /// Single users are affected, or the next failure would affect many.
+    Warn,
+    /// Many users cannot telephone, or there is no quorum.
+    Bad,
+}
+
+impl Level {
+    /// As monitoring systems name it.
+    pub fn label(self) -> &'static str {
+        match self {
+            Self::Ok => "OK",
+            Self::Warn => "WARNING",
+            Self::Bad => "CRITICAL",
+        }
+    }
+}
+
+/// The state of the whole pair, as one node sees it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
+pub struct Verdict {
+    pub level: Level,
+    /// "All is well", or the gravest problem.
+    pub headline: String,
+    /// Which nodes serve, and what the next failure would do.
+    pub says: String,
+    /// The gravest first.
+    pub problems: Vec<Finding>,
+    /// The sum of all nodes that answer.
+    pub sessions: usize,
+    /// The same for calls. A call between users of different nodes counts twice.
+    pub calls: usize,
+    /// The drained node, if nothing else stands against its upgrade.
+    #[schema(required)]
+    pub node_to_upgrade: Option<String>,
+}
+
+/// One problem of a verdict.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[schema(as = HealthProblem)]
+pub struct Finding {
+    /// Its kind and subject, such as `link_down/pbx1`. It does not change while the problem lasts. Related problems
+    /// share one.
+    pub id: String,
+    pub level: Level,
+    /// The node that reports it about itself. `None`: `says` names the nodes.
+    #[schema(required)]
+    pub node: Option<String>,
+    pub says: String,
+    pub remedy: String,
+}
+
+impl Finding {
+    pub fn new(level: Level, id: impl Into<String>, says: impl Into<String>, remedy: impl Into<String>) -> Self {
+        Self { id: id.into(), level, node: None, says: says.into(), remedy: remedy.into() }
+    }
+}
+
+impl fmt::Display for Finding {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match &self.node {
+            Some(node) => write!(f, "{node}: {}", self.says),
+            None => f.write_str(&self.says),
+        }
+    }
+}
+
+/// The signed-in users of a node whose phone system refuses to monitor their phone.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct RefusedPhonesView {
+    pub count: usize,
+    /// The first few, by address.
+    pub named: Vec<RefusedPhoneView>,
+}
+
+/// One of these users.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct RefusedPhoneView {
+    /// The SIP address, or the name of a person without Lync.
+    pub user: String,
+    pub link: String,
+    /// "phone 5107 does not exist at pbx1"
+    pub problem: String,
+}

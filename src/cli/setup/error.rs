@@ -1,0 +1,55 @@
+//! Why a machine was not set up.
+
+use std::io;
+use std::net::{IpAddr, SocketAddr};
+use std::path::PathBuf;
+
+use crate::cli::ctl::Failed;
+use crate::setup::authority::CertificateError;
+use crate::setup::token::MalformedToken;
+
+#[derive(Debug, thiserror::Error)]
+pub(super) enum SetupError {
+    #[error("{} cannot be written: {source}. Install the package and use sudo, or name a folder with --dir", .folder.display())]
+    NotWritable { folder: PathBuf, source: io::Error },
+    #[error(
+        "this machine is set up already: {} exists. To begin again, see UPGRADE.md, \"Replacing a machine\"",
+        .0.display()
+    )]
+    IsSetUp(PathBuf),
+    #[error("this machine's address cannot be determined: name it with --address")]
+    NoAddress,
+    #[error("{0} is not in a private network: name the networks of the machines and of their users with --allow")]
+    NotAllowed(IpAddr),
+    #[error("cannot listen on {address}: {source}. Stop the program that has this port, or correct --address")]
+    Listen { address: SocketAddr, source: io::Error },
+    #[error(transparent)]
+    Token(#[from] MalformedToken),
+    #[error("the machine at {0} does not belong to the token's pair; the token was not sent")]
+    Foreign(SocketAddr),
+    #[error(
+        "cannot reach the node at {node}: {source}. Check the firewall, both clocks, and that [admin] trusted_peers \
+         of that node includes this machine. Then repeat the command"
+    )]
+    Unreachable { node: SocketAddr, source: Box<ureq::Error> },
+    /// With the node's own text.
+    #[error("{reason}")]
+    Refused { reason: String },
+    #[error("the service does not start; see {log}, then repeat the command")]
+    NotStarted { log: String },
+    #[error(
+        "this machine does not vote yet; see {log}. All machines must reach each other on port 7400. \
+         Repeat the command to wait again"
+    )]
+    NotVoting { log: String },
+    #[error(transparent)]
+    Certificate(#[from] CertificateError),
+    #[error(transparent)]
+    Io(#[from] io::Error),
+}
+
+impl From<SetupError> for Failed {
+    fn from(error: SetupError) -> Self {
+        Self::Reason(error.to_string())
+    }
+}

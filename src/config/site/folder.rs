@@ -1,0 +1,101 @@
+//! A node's copy of the version that it uses, and the keys. With them it starts before it has a quorum.
+
+use std::fs::{self, DirBuilder, File};
+use std::io::{self, ErrorKind};
+use std::os::unix::fs::DirBuilderExt;
+use std::path::{Path, PathBuf};
+
+use parking_lot::Mutex;
+use serde::{Deserialize, Serialize};
+
+use super::key_ring::{Key, KeyRing};
+use super::sections::Sections;
+use super::version::Version;
+use crate::config::write_private;
+
+const CURRENT: &str = "current.json";
+
+#[derive(Clone, Debug)]
+pub struct SettingsFolder(PathBuf);
+
+/// The content of the folder, for a node that joins. A witness must not receive it.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub struct SettingsBundle {
+    version: Version,
+    keys: KeyRing,
+}
+
+impl SettingsFolder {
+    pub fn of(data_dir: &Path) -> Self {
+        Self(data_dir.join("settings"))
+    }
+
+    /// Version 0 if there is no copy, or if it belongs to another user.
+    pub fn current(&self) -> io::Result<Version> {
+        use ErrorKind::{NotADirectory, NotFound, PermissionDenied};
+        match fs::read(self.0.join(CURRENT)) {
+            Err(error) if matches!(error.kind(), NotFound | NotADirectory | PermissionDenied) => Ok(Version::default()),
+            read => Ok(serde_json::from_slice(&read?)?),
+        }
+    }
+
+    pub fn set_current(&self, version: &Version) -> io::Result<()> {
+        write(&self.0, CURRENT, &serde_json::to_vec_pretty(version)?)
+    }
+
+    /// Writes the first version of a new site. The node stores it at its start.
+    pub fn seed(&self, sections: Sections, author: &str, at_ms: u64) -> io::Result<()> {
+        self.sealing_key()?;
+        self.set_current(&Version { number: 1, author: author.to_owned(), at_ms, sections, ..Version::default() })
+    }
+
+    pub fn export(&self) -> io::Result<SettingsBundle> {
+        Ok(SettingsBundle { version: self.current()?, keys: self.keys() })
+    }
+
+    pub fn import(&self, bundle: SettingsBundle) -> io::Result<()> {
+        self.add_keys(bundle.keys)?;
+        self.set_current(&bundle.version)
+    }
+
+    pub fn keys_path(&self) -> PathBuf {
+        self.0.join("keys")
+    }
+
+    /// Read each time, so that keys from a backup need no restart. An unreadable key counts as missing.
+    pub fn keys(&self) -> KeyRing {
+        let paths = fs::read_dir(self.keys_path()).into_iter().flatten().flatten().map(|entry| entry.path());
+        let read = |path: PathBuf| {
+            let key = Key(fs::read_to_string(&path).ok()?.trim().to_owned());
+            // The name is a checksum: a damaged key must not encrypt anything.
+            path.ends_with(file_name(&key)).then_some(key)
+        };
+        KeyRing(paths.filter_map(read).collect())
+    }
+
+    pub fn add_keys(&self, keys: KeyRing) -> io::Result<()> {
+        let present = self.keys();
+        let mut missing = keys.0.difference(&present.0);
+        missing.try_for_each(|key| write(&self.keys_path(), &file_name(key), format!("{}\n", key.0).as_bytes()))
+    }
+
+    /// Creates a key if there is none.
+    pub(super) fn sealing_key(&self) -> io::Result<Key> {
+        let key = self.keys().0.pop_first().map_or_else(Key::generate, Ok)?;
+        self.add_keys(KeyRing([key.clone()].into()))?;
+        Ok(key)
+    }
+}
+
+fn file_name(key: &Key) -> String {
+    format!("{}.key", key.id())
+}
+
+fn write(folder: &Path, name: &str, bytes: &[u8]) -> io::Result<()> {
+    // Two tasks may receive the same key at once.
+    static WRITING: Mutex<()> = Mutex::new(());
+    let _only_one = WRITING.lock();
+    DirBuilder::new().recursive(true).mode(0o700).create(folder)?;
+    write_private(&folder.join(name), bytes)?;
+    File::open(folder)?.sync_all()
+}

@@ -1,0 +1,107 @@
+//! The site's settings at a running node.
+//!
+//! ```text
+//! change ─▶ merge and check ─▶ lock_out ─▶ store version n + 1
+//!                                                │ on each node, one at a time
+//!             rollout: take the turn ─▶ switchover ─▶ replace the gateway ─▶ pass the turn on
+//!                                                            │ it does not start
+//!                                          the previous gateway, and version n + 2 as a rollback
+//! ```
+//!
+//! A gateway never changes its configuration. Its successor continues from the records, as after a takeover.
+
+mod change;
+mod directory_test;
+mod lock_out;
+mod node_settings;
+mod peers;
+mod rollout;
+mod turn;
+pub(super) mod versions;
+
+pub(crate) use self::node_settings::NodeSettings;
+use super::NodeBackend;
+use crate::admin::settings::{
+    DirectoryTestView, NodeSettingsView, SettingsChange, SettingsChangedView, SettingsVersionView, SettingsView,
+};
+use crate::admin::{LinkTestView, NotDone, SettingsBackend, SettingsResult};
+use crate::config::site::{SECTIONS, Version};
+
+impl NodeBackend {
+    fn node_settings(&self) -> Result<&NodeSettings, NotDone> {
+        let no_file = || NotDone::Refused("this node runs without a configuration file, so it has no settings".into());
+        self.settings.as_deref().ok_or_else(no_file)
+    }
+}
+
+impl SettingsBackend for NodeBackend {
+    fn view(&self) -> SettingsResult<'_, SettingsView> {
+        Box::pin(async {
+            let settings = self.node_settings()?;
+            let (in_use, error) = (settings.in_use(), settings.error());
+            let mut nodes =
+                vec![NodeSettingsView { name: self.name.clone(), version: Some(in_use.version.number), error }];
+            nodes.extend(self.settings_of_peers(settings).await.into_iter().map(peers::node_view));
+            nodes.sort_by(|one, other| one.name.cmp(&other.name));
+            let newest = versions::newest(&self.node.records).unwrap_or_else(|| in_use.version.clone());
+            Ok(SettingsView {
+                version: newest.number,
+                sections: in_use.file.over(newest.sections),
+                in_file: in_use.file.overrides(),
+                nodes,
+                differences: settings.differences.lock().clone(),
+            })
+        })
+    }
+
+    fn versions(&self) -> Vec<SettingsVersionView> {
+        let (all, none) = (versions::all(&self.node.records), Version::default());
+        let view = |(n, version): (usize, &Version)| SettingsVersionView {
+            version: version.number,
+            author: version.author.clone(),
+            at_ms: version.at_ms,
+            comment: version.comment.clone(),
+            is_rollback: version.is_rollback,
+            changes: version.changes_since(all[..n].last().unwrap_or(&none)),
+        };
+        all.iter().enumerate().rev().map(view).collect()
+    }
+
+    fn check(&self, change: SettingsChange) -> SettingsResult<'_, SettingsChangedView> {
+        Box::pin(async move { Ok(self.draft(&change).await?.view()) })
+    }
+
+    fn change(&self, change: SettingsChange, author: String) -> SettingsResult<'_, SettingsChangedView> {
+        Box::pin(self.store_settings(change, author))
+    }
+
+    fn restore_version(&self, number: u64, force: bool, author: String) -> SettingsResult<'_, SettingsChangedView> {
+        Box::pin(async move {
+            let all = versions::all(&self.node.records);
+            let (Some(earlier), Some(newest)) = (all.iter().find(|one| one.number == number), all.last()) else {
+                return Err(NotDone::Refused(format!("there is no version {number} of the settings")).into());
+            };
+            let section = |name: &str| (name.to_owned(), earlier.sections.get(name).cloned().unwrap_or_default());
+            let (sections, comment) =
+                (SECTIONS.into_iter().map(section).collect(), format!("restored version {number}"));
+            let change = SettingsChange { base: newest.number, sections, comment, force, is_adoption: false };
+            self.store_settings(change, author).await
+        })
+    }
+
+    fn try_link(
+        &self,
+        change: SettingsChange,
+        link: String,
+        phone: Option<String>,
+    ) -> SettingsResult<'_, LinkTestView> {
+        Box::pin(async move {
+            let draft = self.draft(&change).await?;
+            Ok(self.link_tests.with_links_of(draft.merged.config()).run(&link, phone).await?)
+        })
+    }
+
+    fn try_directory(&self, change: SettingsChange) -> SettingsResult<'_, DirectoryTestView> {
+        Box::pin(async move { Ok(directory_test::run(self.draft(&change).await?.merged).await?) })
+    }
+}

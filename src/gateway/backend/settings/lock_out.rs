@@ -1,0 +1,144 @@
+//! Finds changes that are valid, and would still stop all links or lock everyone out.
+//!
+//! Only a part that works is protected, so a broken one can always be repaired.
+
+use std::net::IpAddr;
+use std::sync::Arc;
+
+use super::directory_test;
+use super::peers::Report;
+use crate::admin::NotDone;
+use crate::config::site::Merged;
+use crate::config::{Config, ListenAddress, PeerName, PhonePage, Problem, Security, Sip};
+use crate::gateway::backend::NodeBackend;
+use crate::machine::user_list::Source;
+
+impl NodeBackend {
+    /// `nodes`: all that answer, including this one.
+    pub(super) async fn lock_outs(
+        &self,
+        present: &Merged,
+        next: &Arc<Merged>,
+        nodes: &[Report],
+    ) -> Result<Vec<Problem>, NotDone> {
+        let (old, new) = (present.config(), next.config());
+        let front_ends: Vec<IpAddr> = nodes.iter().flat_map(|node| node.front_ends.clone()).collect();
+        let links_up: Vec<String> = nodes.iter().flat_map(|node| node.links_up.clone()).collect();
+        let found = [
+            of_front_ends(&old.sip, &new.sip, &front_ends)
+                .map(|key| fault(key, "no connected front end could connect again")),
+            of_phone_page(&old.phone_page, &new.phone_page)
+                .map(|key| fault(key, "its users could lose the phone page")),
+            self.of_links(old, new, &links_up).await?,
+            self.of_directory(old, next).await?,
+        ];
+        Ok(found.into_iter().flatten().collect())
+    }
+
+    async fn of_links(&self, old: &Config, new: &Config, links_up: &[String]) -> Result<Option<Problem>, NotDone> {
+        let one_stays = old.cti.iter().any(|link| links_up.contains(&link.name) && new.cti.contains(link));
+        if links_up.is_empty() || one_stays || old.cti == new.cti {
+            return Ok(None);
+        }
+        let (tests, mut reason) = (self.link_tests.with_links_of(new), "no phone system would be connected".to_owned());
+        for link in &new.cti {
+            let result = tests.run(&link.name, None).await?;
+            match result.trouble {
+                Some(trouble) if result.logged_in_ms.is_none() => {
+                    reason += &format!("; {}: {}", link.name, trouble.cause)
+                }
+                _ => return Ok(None),
+            }
+        }
+        Ok(Some(fault("cti", reason)))
+    }
+
+    async fn of_directory(&self, old: &Config, next: &Arc<Merged>) -> Result<Option<Problem>, NotDone> {
+        let head = self.users.head(Source::ActiveDirectory).filter(|head| head.trouble.is_none());
+        let (old, new) = (&old.active_directory, &next.config().active_directory);
+        let Some(head) = head.filter(|_| old.is_used() && old != new) else { return Ok(None) };
+        let result = directory_test::run(next.clone()).await?;
+        let (key, reason) = if head.count > 0 && result.users == 0 {
+            ("active_directory", "no user of Active Directory could sign in")
+        } else if old.administrator_group.is_some() && result.administrators == 0 {
+            ("active_directory.administrator_group", "no domain account would be an administrator")
+        } else {
+            return Ok(None);
+        };
+        Ok(Some(fault(key, result.trouble.map_or(reason.to_owned(), |trouble| format!("{reason}: {}", trouble.cause)))))
+    }
+}
+
+fn fault(key: &str, reason: impl Into<String>) -> Problem {
+    Problem::fault("stops_service", key)
+        .allowed(reason)
+        .remedy("correct it; if it is intended, save it anyway (--force)")
+}
+
+/// The key that excludes all `connected` front ends.
+fn of_front_ends(old: &Sip, new: &Sip, connected: &[IpAddr]) -> Option<&'static str> {
+    let is_trusted = |address: &IpAddr| new.trusted_peers.iter().any(|network| network.contains(*address));
+    let is_new_balancer = |address: &IpAddr| new.balancers.contains(address) && !old.balancers.contains(address);
+    let is_mutual = new.listen.iter().any(|address| address.security == Security::Mtls);
+    let accepts_any_name = new.peer_names.iter().any(PeerName::matches_any_name);
+    let excludes = [
+        ("sip.listen", no_listener_stays(&old.listen, &new.listen)),
+        ("sip.trusted_peers", old.trusted_peers != new.trusted_peers && !connected.iter().any(is_trusted)),
+        ("sip.balancers", none_stays(&old.balancers, &new.balancers) || connected.iter().all(is_new_balancer)),
+        ("sip.peer_names", is_mutual && !accepts_any_name && none_stays(&old.peer_names, &new.peer_names)),
+        ("sip.tls.ca", is_mutual && none_stays(&authorities(old), &authorities(new))),
+        ("sip.tls.require_client_eku", is_mutual && new.tls.require_client_eku && !old.tls.require_client_eku),
+    ];
+    excludes.into_iter().find(|(_, is_so)| *is_so && !connected.is_empty()).map(|(key, _)| key)
+}
+
+fn of_phone_page(old: &PhonePage, new: &PhonePage) -> Option<&'static str> {
+    let excludes = [
+        ("phone_page.listen", no_listener_stays(&old.listen, &new.listen)),
+        ("phone_page.trusted_peers", none_stays(&old.trusted_peers, &new.trusted_peers)),
+    ];
+    excludes.into_iter().find(|(_, is_so)| *is_so && old.is_on()).map(|(key, _)| key)
+}
+
+fn no_listener_stays(old: &[ListenAddress], new: &[ListenAddress]) -> bool {
+    let port = |address: &ListenAddress| (address.security, address.port, address.is_loopback());
+    none_stays(&Vec::from_iter(old.iter().map(port)), &Vec::from_iter(new.iter().map(port)))
+}
+
+fn none_stays<T: PartialEq>(old: &[T], new: &[T]) -> bool {
+    !old.is_empty() && !old.iter().any(|one| new.contains(one))
+}
+
+fn authorities(sip: &Sip) -> Vec<Vec<u8>> {
+    let file =
+        sip.tls.ca.as_ref().and_then(|path| std::fs::read(path).ok()).map(crate::config::pem).unwrap_or_default();
+    x509_parser::pem::Pem::iter_from_buffer(&file).map_while(Result::ok).map(|pem| pem.contents).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::config::examine;
+
+    #[test]
+    fn a_change_that_excludes_every_connected_front_end_names_its_key() {
+        const OLD: &str = r#"[sip]
+            listen = ["mtls://0.0.0.0:5065"]
+            trusted_peers = ["10.0.0.0/8"]
+            balancers = ["10.9.9.9"]
+            peer_names = ["fe.contoso.com"]"#;
+        for (from, to, expected) in [
+            ("5065", "5061", Some("sip.listen")),
+            ("mtls", "tcp", Some("sip.listen")),
+            ("10.0.0.0/8", "10.2.0.0/16", Some("sip.trusted_peers")),
+            ("10.0.0.0/8", "10.1.0.0/16", None),
+            ("10.9.9.9", "10.9.9.8", Some("sip.balancers")),
+            ("fe.contoso.com", "fe.fabrikam.com", Some("sip.peer_names")),
+            ("fe.contoso.com", "*", None),
+        ] {
+            let [old, new] = [OLD, &OLD.replace(from, to)].map(|text| examine(text).config.sip);
+            assert_eq!(of_front_ends(&old, &new, &[[10, 1, 0, 1].into()]), expected, "{to}");
+            assert_eq!(of_front_ends(&old, &new, &[]), None, "{to}");
+        }
+    }
+}

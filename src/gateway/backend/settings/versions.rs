@@ -1,0 +1,48 @@
+//! The versions in the record store. Each is a record that is created once, so two changes cannot get one number.
+
+use crate::admin::NotDone;
+use crate::config::site::Version;
+use crate::store::site::{Edit, EditError};
+use crate::store::{Record, RecordBody, Records, part_of};
+
+pub(crate) const PREFIX: &str = "site/settings/version/";
+/// Older ones are removed.
+const VERSIONS_MAX: usize = 50;
+
+impl RecordBody for Version {
+    const KIND: u8 = 70;
+}
+
+/// Oldest first.
+pub(super) fn all(records: &Records) -> Vec<Version> {
+    records.store().scan(PREFIX).iter().filter_map(decode).collect()
+}
+
+pub(crate) fn newest(records: &Records) -> Option<Version> {
+    decode(&newest_record(records)?)
+}
+
+pub(super) fn newest_record(records: &Records) -> Option<Record> {
+    records.store().scan(PREFIX).pop()
+}
+
+pub(crate) fn decode(record: &Record) -> Option<Version> {
+    part_of::<Version, Version>(record).ok()
+}
+
+/// False: another version has its number.
+pub(crate) async fn append(records: &Records, version: &Version) -> Result<bool, NotDone> {
+    let create = |present: Option<&Version>| present.map_or(Ok(Edit::Put(version.clone())), |_| Err("it exists"));
+    match records.edit(&format!("{PREFIX}{:012}", version.number), create).await {
+        Ok(()) => {}
+        Err(EditError::Rejected(_)) => return Ok(false),
+        Err(error) => return Err(NotDone::Failed(format!("the settings may not be stored; try again: {error}"))),
+    }
+    let stored = records.store().scan(PREFIX);
+    let oldest: Vec<_> = stored.iter().rev().skip(VERSIONS_MAX).map(|record| record.key.clone()).collect();
+    if !oldest.is_empty() {
+        // Err: the next change removes them.
+        let _ = records.edit_all(&oldest, |_, _: Option<&Version>| Ok::<_, ()>(Edit::Remove)).await;
+    }
+    Ok(true)
+}

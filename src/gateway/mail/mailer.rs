@@ -1,0 +1,130 @@
+//! One node's use of the mail server: one connection at a time, its last failure, and the back-off.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use parking_lot::Mutex;
+use tokio::sync::oneshot;
+use tokio::time::{Instant, timeout};
+use tracing::warn;
+
+use super::letter::Sender;
+use super::smtp::{self, MailError, Request};
+use crate::admin::{Done, NotDone, TroubleView};
+use crate::backoff::Backoff;
+use crate::clock::now_ms;
+use crate::config::{Cluster, Config, Mail};
+use crate::plural::listed;
+
+/// The name of the trouble.
+pub(super) const TROUBLE: &str = "mail";
+const RETRY: Backoff = Backoff { first_ms: 2_000, ceiling_ms: 120_000 };
+/// The pause after a 5xx reply. Faster attempts with a wrong password could lock the account.
+const REJECTED_PAUSE: Duration = Duration::from_secs(900);
+/// A server that fails must show before the first alert needs it.
+const PROBE_INTERVAL: Duration = Duration::from_secs(3_600);
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(60);
+const REASON_CHARS_MAX: usize = 300;
+
+pub(crate) struct Mailer {
+    pub(super) settings: Mail,
+    pub(super) sender: Sender,
+    /// `host:port`, for messages.
+    server: String,
+    /// Held by the thread of a connection, also after its time-out.
+    turn: Arc<tokio::sync::Mutex<()>>,
+    state: Mutex<State>,
+}
+
+struct State {
+    failure: Option<String>,
+    failures: u32,
+    /// The server has rejected a mail. Only another mail can show that this is over.
+    needs_mail: bool,
+    next_attempt: Instant,
+}
+
+impl State {
+    fn working(next_attempt: Instant) -> Self {
+        Self { failure: None, failures: 0, needs_mail: false, next_attempt }
+    }
+}
+
+impl Mailer {
+    /// `None`: no server is configured.
+    pub fn of(config: &Config) -> Option<Arc<Self>> {
+        Some(Arc::new(Self {
+            server: format!("{}:{}", config.mail.server.as_ref()?, config.mail.port()),
+            settings: config.mail.clone(),
+            sender: Sender { site: config.cluster.name.clone(), node: Cluster::voter_name(config.node.id) },
+            turn: Arc::default(),
+            state: Mutex::new(State::working(Instant::now())),
+        }))
+    }
+
+    pub fn trouble(&self) -> Option<TroubleView> {
+        Some(TroubleView {
+            what: TROUBLE.to_owned(),
+            says: self.state.lock().failure.clone()?,
+            remedy: "check the mail server and the settings of [mail], then run `lyncpin ctl test-mail` on this node"
+                .to_owned(),
+        })
+    }
+
+    /// Sends a test mail now, also during a back-off.
+    pub async fn test(&self) -> Result<Done, NotDone> {
+        match self.execute(Request::Test(self.sender.test(now_ms()))).await {
+            Ok(()) => {
+                Ok(Done::new(format!("{} has accepted a test mail to {}", self.server, listed(&self.settings.to))))
+            }
+            Err(error) => Err(NotDone::Failed(self.describe(&error))),
+        }
+    }
+
+    pub(super) fn may_send(&self) -> bool {
+        let state = self.state.lock();
+        state.failures == 0 || state.next_attempt <= Instant::now()
+    }
+
+    pub(super) fn is_probe_due(&self) -> bool {
+        let state = self.state.lock();
+        !state.needs_mail && state.next_attempt <= Instant::now()
+    }
+
+    /// Sets or clears the trouble. A failed test delays no alert.
+    pub(super) async fn execute(&self, request: Request) -> Result<(), MailError> {
+        let (is_probe, is_test) = (matches!(request, Request::Probe), matches!(request, Request::Test(_)));
+        let result = timeout(REQUEST_TIMEOUT, self.on_thread(request)).await.unwrap_or(Err(MailError::TimedOut));
+        let mut state = self.state.lock();
+        match &result {
+            Ok(()) => *state = State::working(Instant::now() + PROBE_INTERVAL),
+            Err(error) => {
+                warn!(reason = %error, "the mail server cannot be used; the node retries");
+                state.failure = Some(self.describe(error));
+                state.failures = state.failures.saturating_add(u32::from(!is_test));
+                state.needs_mail |= !is_probe && error.is_permanent();
+                let pause = if error.is_permanent() { REJECTED_PAUSE } else { RETRY.delay(state.failures.max(1)) };
+                state.next_attempt = Instant::now() + pause;
+            }
+        }
+        result
+    }
+
+    /// Not on the runtime's pool, which would wait for a silent server when the node stops.
+    async fn on_thread(&self, request: Request) -> Result<(), MailError> {
+        let (turn, settings) = (self.turn.clone().lock_owned().await, self.settings.clone());
+        let (reply, result) = oneshot::channel();
+        let work = move || {
+            // Err: the caller no longer waits.
+            let _ = reply.send(smtp::execute(&settings, request));
+            drop(turn);
+        };
+        std::thread::Builder::new().name("mail".into()).spawn(work).map_err(MailError::Thread)?;
+        result.await.unwrap_or(Err(MailError::TimedOut))
+    }
+
+    fn describe(&self, error: &MailError) -> String {
+        let reason: String = error.to_string().chars().take(REASON_CHARS_MAX).collect();
+        format!("mail cannot be sent through {}: {reason}", self.server)
+    }
+}

@@ -1,0 +1,64 @@
+//! The output of `lyncpin ctl balancer`, unchanged, in a real HAProxy.
+
+use std::fs;
+
+use serde_json::json;
+use ureq::Agent;
+use ureq::tls::{Certificate, RootCerts, TlsConfig};
+
+use super::machine::{Machine, POLL, tokens_in, unused_address};
+use super::{Callers, add_phones};
+use crate::layouts::part::Part;
+use crate::support::pair::answers;
+use crate::support::programs::{Program, require};
+use crate::support::voters::{PATIENCE, run};
+
+/// Waits until both pages load from `name`, with a certificate for it from `authority`.
+async fn pages_load(name: &str, authority: &str) {
+    let roots = RootCerts::new_with_certs(&[Certificate::from_pem(authority.as_bytes()).unwrap()]);
+    let config = Agent::config_builder().tls_config(TlsConfig::builder().root_certs(roots).build());
+    let agent: Agent = config.proxy(None).timeout_global(Some(PATIENCE)).build().into();
+    for port in [8480, 8443] {
+        let load = async || {
+            let request = agent.get(format!("https://{name}:{port}/"));
+            tokio::task::spawn_blocking(|| request.call().map(drop)).await.unwrap()
+        };
+        POLL.until_async(format!("the page on port {port} loads"), load).await;
+    }
+}
+
+#[test]
+#[ignore = "needs HAProxy"]
+fn one_address_serves_both_pages_and_sip_down_to_the_last_node() {
+    require(Program::Haproxy);
+    run(async {
+        let (mut first, welcome) = Machine::set_up(&["init"]).await;
+        let _phones = add_phones(&first).await;
+        let address = unused_address();
+        let (name, authority) = (address.to_string(), first.read("data/pair/authority.pem"));
+        let sip = json!({ "fqdn": name, "listen": ["tcp://0.0.0.0:5065"], "balancers": ["127.0.0.1"] });
+        first.configure(json!({ "sip": sip })).await;
+        let tokens = tokens_in(&welcome);
+        let (second, _) = Machine::set_up(&["join", &tokens[0]]).await;
+        let (mut witness, _) = Machine::set_up(&["join", &tokens[1]]).await;
+        first.until_redundant().await;
+
+        let file = second.path("haproxy.cfg");
+        fs::write(&file, second.operate(&["ctl", "balancer"]).await).unwrap();
+        let arguments = ["-db", "-n", "100", "-f", file.to_str().unwrap()].map(str::to_owned);
+        let _haproxy = Part::start("haproxy", tempfile::tempdir().unwrap(), |_| arguments.to_vec());
+        pages_load(&name, &authority).await;
+        POLL.until_async("SIP is answered", async || answers((address, 5065).into()).await).await;
+        let callers = Callers::sign_in(address).await;
+
+        first.kill();
+        pages_load(&name, &authority).await;
+        callers.continue_at(address).await;
+
+        witness.kill();
+        second.until("/api/v1/node", |node| node["service"]["serves_alone"] == true).await;
+        pages_load(&name, &authority).await;
+        let signs_in = async || callers.users[0].sign_in().await.map(drop);
+        callers.at(address, POLL.until_async("a user signs in at the last node", signs_in)).await;
+    });
+}

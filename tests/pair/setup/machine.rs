@@ -1,0 +1,137 @@
+//! A machine of `lyncpin init` or `lyncpin join`: a folder, and a loopback address of its own.
+
+use std::fs;
+use std::net::{IpAddr, SocketAddr};
+use std::path::PathBuf;
+
+use lyncpin::lab::ports::free_address;
+use serde_json::{Value, json};
+use tempfile::TempDir;
+
+use crate::layouts::part::Part;
+use crate::support::http::Request;
+use crate::support::voters::PROGRAM;
+use crate::support::wait::{WAIT, Wait, accept_if};
+
+pub const POLL: Wait = WAIT.every_ms(100).at_most_s(120);
+
+/// The ports are fixed, so the address is made from a port number that no other test has.
+pub fn unused_address() -> IpAddr {
+    let [high, low] = free_address().unwrap().port().to_be_bytes();
+    IpAddr::from([127, high, low, 1])
+}
+
+/// The tokens in the output of a command.
+pub fn tokens_in(output: &str) -> Vec<String> {
+    output.lines().filter_map(|line| line.trim().strip_prefix("lyncpin join ")).map(str::to_owned).collect()
+}
+
+/// Returns the output, or the error message.
+async fn lyncpin(arguments: &[&str], more: &[&str]) -> Result<String, String> {
+    let output = tokio::process::Command::new(PROGRAM).args(arguments).args(more).output().await.unwrap();
+    let text = |bytes| String::from_utf8(bytes).unwrap();
+    if output.status.success() { Ok(text(output.stdout)) } else { Err(text(output.stderr)) }
+}
+
+pub struct Machine {
+    pub address: IpAddr,
+    service: Option<Part>,
+    folder: TempDir,
+}
+
+impl Machine {
+    pub fn new() -> Self {
+        Self { address: unused_address(), service: None, folder: tempfile::tempdir().unwrap() }
+    }
+
+    /// Runs `init` or `join` with the test as service manager. Returns the command's output, too.
+    pub async fn set_up(command: &[&str]) -> (Self, String) {
+        let mut machine = Self::new();
+        machine.run(&[command, &["--no-start"]].concat()).await.unwrap();
+        // For a busy machine. The others inherit it from the first.
+        let config = fs::read_to_string(machine.config()).unwrap();
+        fs::write(machine.config(), config.replace("pace = \"default\"", "pace = \"wan\"")).unwrap();
+        machine.start();
+        machine.until("/api/v1/node", |_| true).await;
+        let output = machine.run(command).await.unwrap();
+        (machine, output)
+    }
+
+    /// Runs `init` or `join`.
+    pub async fn run(&self, command: &[&str]) -> Result<String, String> {
+        lyncpin(command, &["--dir", self.folder.path().to_str().unwrap(), "--address", &self.address.to_string()]).await
+    }
+
+    /// Repeats a command that takes `--config` until it succeeds.
+    pub async fn operate(&self, command: &[&str]) -> String {
+        let config = self.config();
+        POLL.until_async(command.join(" "), async || lyncpin(command, &["--config", config.to_str().unwrap()]).await)
+            .await
+    }
+
+    pub async fn token(&self, role: &str, length: &str) -> String {
+        tokens_in(&self.operate(&["ctl", "join-token", role, "--for", length]).await).remove(0)
+    }
+
+    pub fn path(&self, name: &str) -> PathBuf {
+        self.folder.path().join(name)
+    }
+
+    pub fn read(&self, name: &str) -> String {
+        fs::read_to_string(self.path(name)).unwrap()
+    }
+
+    pub fn config(&self) -> PathBuf {
+        Some(self.path("witness.toml")).filter(|path| path.exists()).unwrap_or_else(|| self.path("lyncpin.toml"))
+    }
+
+    pub fn start(&mut self) {
+        let config = self.config();
+        let command = if config.ends_with("witness.toml") { "witness" } else { "serve" };
+        let arguments = [command, "--until-input-ends", "--config", config.to_str().unwrap()].map(str::to_owned);
+        self.service = Some(Part::start(PROGRAM, tempfile::tempdir().unwrap(), |_| arguments.to_vec()));
+    }
+
+    pub fn kill(&mut self) {
+        if let Some(service) = self.service.take() {
+            service.kill();
+        }
+    }
+
+    /// Waits until a route of the admin API answers as wanted.
+    pub async fn until(&self, path: &str, is_wanted: impl Fn(&Value) -> bool) -> Value {
+        self.insist("GET", path, &Value::Null, is_wanted).await
+    }
+
+    /// Waits until the three machines vote.
+    pub async fn until_redundant(&self) -> Value {
+        let is_ready = |node: &&Value| node["says"]["service"]["is_ready"] == true;
+        let ready = |cluster: &Value| cluster["nodes"].as_array().unwrap().iter().filter(is_ready).count();
+        self.until("/api/v1/cluster", |cluster| cluster["spare_failures"] == 1 && ready(cluster) == 2).await
+    }
+
+    /// Stores sections of the site's settings, and waits until all nodes use them.
+    pub async fn configure(&self, sections: Value) {
+        const PATH: &str = "/api/v1/settings";
+        let present = self.until(PATH, |settings| settings["version"] != 0).await;
+        let change = json!({ "base": present["version"], "sections": sections });
+        let saved = self.insist("POST", PATH, &change, |_| true).await;
+        let uses_it = |node: &Value| node["version"] == saved["version"];
+        self.until(PATH, |settings| settings["nodes"].as_array().unwrap().iter().all(uses_it)).await;
+    }
+
+    async fn insist(&self, method: &str, path: &str, body: &Value, is_wanted: impl Fn(&Value) -> bool) -> Value {
+        let attempt = async || {
+            let request = Request::new(SocketAddr::new(self.address, 8481), method, path).operator("test");
+            let response = request.token(&self.read("admin-token")).json(body).send_async().await?;
+            anyhow::Ok(accept_if(response.status_and_json(), |(status, body)| *status == 200 && is_wanted(body))?.1)
+        };
+        POLL.until_async(format!("{method} {path} at {}", self.address), attempt).await
+    }
+}
+
+impl Drop for Machine {
+    fn drop(&mut self) {
+        self.kill();
+    }
+}

@@ -1,0 +1,88 @@
+"""Chromium, driven over WebDriver. It verifies certificates as it does for people."""
+
+import json
+import os
+import shutil
+import subprocess
+import time
+import urllib.error
+import urllib.request
+from collections.abc import Callable
+from pathlib import Path
+from typing import Any
+
+PATIENCE = 90.0
+DRIVER_PORT = 9515
+
+
+class NotYet(Exception):
+    """The page or the site is not in the expected state."""
+
+
+def until(what: str, is_so: Callable[[], object]) -> None:
+    """No check asserts speed: the time-out only ends a wait that would never end."""
+    end, seen = time.monotonic() + PATIENCE, ""
+    while time.monotonic() < end:
+        try:
+            if is_so():
+                return
+        except (NotYet, OSError) as error:
+            seen = str(error)
+        time.sleep(0.2)
+    raise SystemExit(f"expected that {what}. {seen}")
+
+
+def ask(path: str, body: object = None) -> Any:
+    data = None if body is None else json.dumps(body).encode()
+    opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+    try:
+        with opener.open(f"http://127.0.0.1:{DRIVER_PORT}{path}", data, PATIENCE) as response:
+            return json.load(response)["value"]
+    except urllib.error.HTTPError as error:
+        raise NotYet(json.load(error)["value"]["message"]) from error
+
+
+def start_driver(home: Path, authority: Path) -> None:
+    """Its browsers trust this authority, as after a group policy."""
+    trusted = home / ".pki/nssdb"
+    trusted.mkdir(parents=True)
+    for arguments in (["-N", "--empty-password"], ["-A", "-n", "pair", "-t", "C,,", "-i", str(authority)]):
+        subprocess.run(["certutil", "-d", f"sql:{trusted}", *arguments], check=True)
+    environment = os.environ | {"HOME": str(home), "TMPDIR": str(home)}
+    subprocess.Popen(["chromedriver", f"--port={DRIVER_PORT}", "--silent"], env=environment)
+    until("the driver starts", lambda: ask("/status")["ready"])
+
+
+class Browser:
+    def __init__(self, name: str, address: str) -> None:
+        """`name` resolves to `address`."""
+        arguments = ["--headless", "--no-sandbox", "--disable-gpu", "--no-proxy-server", "--window-size=1280,2400"]
+        arguments.append(f"--host-resolver-rules=MAP {name} {address}")
+        options = {"binary": shutil.which("chromium-headless-shell"), "args": arguments}
+        self.session = "/session/" + ask("/session", {"capabilities": {"alwaysMatch": {"goog:chromeOptions": options}}})["sessionId"]
+
+    def open(self, url: str) -> None:
+        until(f"{url} loads", lambda: ask(f"{self.session}/url", {"url": url}) is None)
+
+    def act(self, selector: str, action: str, body: object = None) -> Any:
+        """`selector`: CSS, or XPath if it begins with a slash."""
+        using = "xpath" if selector.startswith("/") else "css selector"
+        [element] = ask(f"{self.session}/element", {"using": using, "value": selector}).values()
+        return ask(f"{self.session}/element/{element}/{action}", body)
+
+    def click(self, selector: str) -> None:
+        until(f"{selector} can be clicked", lambda: self.act(selector, "enabled") and self.act(selector, "click", {}) is None)
+
+    def type(self, selector: str, text: str) -> None:
+        until(f"{selector} takes text", lambda: self.act(selector, "value", {"text": text}) is None)
+
+    def sees(self, selector: str, words: str) -> str:
+        """Waits until the element shows these words. Returns all of its text."""
+
+        def is_shown() -> bool:
+            if words not in self.act(selector, "text"):
+                raise NotYet(f"The page shows:\n{self.act('body', 'text')}")
+            return True
+
+        until(f"{selector} shows {words!r}", is_shown)
+        return str(self.act(selector, "property/textContent"))

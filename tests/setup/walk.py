@@ -1,0 +1,146 @@
+"""Follows deploy/INSTALL.md, then changes the dial plan and kills a node during a call. .ci/setup.sh runs it."""
+
+import re
+import sys
+import time
+from contextlib import closing
+from pathlib import Path
+
+from browser import Browser, start_driver, until
+from company import ADDRESS, Company
+
+COMMANDS_MAX = 6
+NAME = "phone.contoso.test"
+INSTALL = "apt-get install --yes /root/lyncpin.deb"
+DOMAIN_PASSWORD = "Reader-Passw0rd"
+
+
+class Walk:
+    def __init__(self, company: Company) -> None:
+        self.company, self.asterisk = company, company.asterisk
+        company.run("n1", INSTALL)
+        self.welcome = company.run("n1", f"lyncpin init --name {NAME}")
+        print(self.welcome)
+        start_driver(company.work / "home", company.work / "n1/root/var/lib/lyncpin/pair/authority.pem")
+        self.admin, self.bert = Browser(NAME, ADDRESS), Browser(NAME, ADDRESS)
+        self.sign_in(self.printed("Admin page"))
+
+    def printed(self, label: str) -> str:
+        [value] = re.findall(rf"^  {label} +(\S+)$", self.welcome, re.MULTILINE)
+        return str(value)
+
+    def sign_in(self, url: str) -> None:
+        self.admin.open(url)
+        self.admin.type("#sign-in-form input", self.printed("Name"))
+        self.admin.type("#sign-in-form [type=password]", self.printed("Password"))
+        self.admin.click("#enter")
+
+    def sign_bert_in(self, url: str) -> None:
+        self.bert.open(url)
+        self.bert.type("#phone-account", "bert")
+        self.bert.type("#phone-password", DOMAIN_PASSWORD)
+        self.bert.click("#phone-enter")
+        self.bert.sees("#own-status[data-status=ready]", "5102")
+
+    def phone_is(self, phone: str, *states: str) -> None:
+        until(f"the calls of {phone} are {states}", lambda: tuple(self.asterisk.ask("states")[phone]) == states)
+
+    def bert_presses(self, label: str) -> None:
+        self.bert.click(f"//*[@id='calls']//button[contains(., '{label}')]")
+
+    def connect_the_phone_system(self) -> None:
+        for key, value in {"host": "pbx.contoso.test", "user": "lyncpin", "password_file": "lab", "test-phone": "5102"}.items():
+            self.admin.type(f"#guide-cti-0-{key}", value)
+        self.admin.click("#guide-cti-0-test")
+        self.admin.sees("#guide-cti-0-test-result [data-level=ok]", "5102")
+        self.admin.click("#guide-cti-save")
+
+    def read_the_people(self) -> None:
+        form = "#guide-active_directory"
+        self.admin.click("#guide-from-directory")
+        self.admin.click(f"{form}-lync")
+        fields = {"servers": "dc1.contoso.test", "user": "reader@contoso.test", "password_file": DOMAIN_PASSWORD}
+        for key, value in (fields | {"line": "telephoneNumber", "authorities": str(self.company.domain_authority)}).items():
+            self.admin.type(f"{form}-{key}", value)
+        self.admin.sees(f"{form}-form", "ca.pem")
+        self.admin.click(f"{form}-test")
+        self.admin.sees(f"{form}-test-result", "Connected")
+        self.admin.click(f"{form}-save")
+
+    def make_the_first_call(self) -> None:
+        self.admin.type("#guide-call-phone", "5102")
+        self.admin.type("#guide-call-number", "5101")
+        self.admin.click("#guide-call-form [type=submit]")
+        self.phone_is("5101", "ringing")
+        self.asterisk.ask("5101 answer")
+        self.admin.sees("#guide-call-outcome", "The call was placed")
+
+    def join_during_that_call(self) -> None:
+        self.sign_bert_in(self.printed("Phone page"))
+        self.bert.sees("#calls", "5101")
+        for machine, command in zip(["n2", "w"], re.findall(r"lyncpin join \S+", self.welcome), strict=True):
+            self.company.run(machine, INSTALL)
+            print(self.company.run(machine, command))
+        self.bert_presses("Hang up")
+        self.phone_is("5101")
+        self.admin.click("a[data-icon=overview]")
+        self.admin.sees("#verdict-title", "All is well")
+
+    def use_the_balancer(self) -> None:
+        self.admin.click("#guide-link")
+        self.admin.click("#guide-step-balancer")
+        self.company.start_haproxy("balancer", self.admin.sees("#balancer-text", "server node2"))
+        self.sign_in(self.admin.sees("#balancer-address", NAME))
+        self.sign_bert_in(f"https://{NAME}:8443/")
+
+    def change_the_dial_plan(self) -> None:
+        self.admin.click("a[data-icon=settings]")
+        self.admin.click("#topic-dial_plan")
+        self.admin.type("#set-dial_plan-country_code", "49")
+        self.admin.type("#set-dial_plan-outside_line", "0")
+        self.admin.click("#set-dial_plan-save")
+        self.admin.sees("#set-dial_plan-outcome [data-level=ok]", "")
+        # In the lab, an outside number that ends in 0 or 8 answers.
+        self.dial_outside("+49301230", "00301230")
+
+    def dial_outside(self, typed: str, dialled: str) -> None:
+        self.bert.sees("#own-status[data-status=ready]", "5102")
+        self.bert.type("#dial-text", typed)
+        self.bert.click("#dial-call")
+        until(f"Asterisk dials {dialled} once", lambda: self.asterisk.ask("dialled").get(dialled) == 1)
+        self.bert.sees("#calls", "Hold")
+
+    def kill_the_first_node(self) -> None:
+        """Both pages stay open, and neither signs in again."""
+        self.admin.click("a[data-icon=overview]")
+        self.admin.sees("#verdict-title", "All is well")
+        self.company.kill("n1")
+        self.admin.sees("#verdict", "node1 does not answer")
+        self.bert.sees("#own-status[data-status=ready]", "5102")
+        self.bert_presses("Hang up")
+        self.phone_is("5102")
+        self.dial_outside("+49305678", "00305678")
+
+
+def main() -> None:
+    with closing(Company(Path(sys.argv[1]))) as company:
+        began = time.monotonic()
+        walk = Walk(company)
+        for step in (
+            walk.connect_the_phone_system,
+            walk.read_the_people,
+            walk.make_the_first_call,
+            walk.join_during_that_call,
+            walk.use_the_balancer,
+            walk.change_the_dial_plan,
+            walk.kill_the_first_node,
+        ):
+            step()
+            print(f"{time.monotonic() - began:4.0f} s  done: {step.__name__.replace('_', ' ')}", flush=True)
+        print(f"{company.commands} commands on the three machines, no edited file, {time.monotonic() - began:.0f} s in all")
+        if company.commands > COMMANDS_MAX:
+            raise SystemExit(f"more than {COMMANDS_MAX} commands")
+
+
+if __name__ == "__main__":
+    main()
