@@ -3,6 +3,7 @@
 use std::fs;
 use std::net::{IpAddr, SocketAddr};
 use std::path::PathBuf;
+use std::process::ExitStatus;
 
 use lyncpin::lab::ports::free_address;
 use serde_json::{Value, json};
@@ -26,11 +27,23 @@ pub fn tokens_in(output: &str) -> Vec<String> {
     output.lines().filter_map(|line| line.trim().strip_prefix("lyncpin join ")).map(str::to_owned).collect()
 }
 
-/// Returns the output, or the error message.
-async fn lyncpin(arguments: &[&str], more: &[&str]) -> Result<String, String> {
+/// A command has exited with an error.
+#[derive(Debug, thiserror::Error)]
+#[error("{status}: {stderr}")]
+pub struct CommandError {
+    status: ExitStatus,
+    pub stderr: String,
+}
+
+/// Returns the output.
+async fn lyncpin(arguments: &[&str], more: &[&str]) -> Result<String, CommandError> {
     let output = tokio::process::Command::new(PROGRAM).args(arguments).args(more).output().await.unwrap();
     let text = |bytes| String::from_utf8(bytes).unwrap();
-    if output.status.success() { Ok(text(output.stdout)) } else { Err(text(output.stderr)) }
+    if output.status.success() {
+        Ok(text(output.stdout))
+    } else {
+        Err(CommandError { status: output.status, stderr: text(output.stderr) })
+    }
 }
 
 pub struct Machine {
@@ -58,7 +71,7 @@ impl Machine {
     }
 
     /// Runs `init` or `join`.
-    pub async fn run(&self, command: &[&str]) -> Result<String, String> {
+    pub async fn run(&self, command: &[&str]) -> Result<String, CommandError> {
         lyncpin(command, &["--dir", self.folder.path().to_str().unwrap(), "--address", &self.address.to_string()]).await
     }
 

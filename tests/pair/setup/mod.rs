@@ -100,7 +100,7 @@ fn a_node_grows_into_a_pair_and_is_replaced_while_its_users_stay_signed_in() {
         assert!(!witness.path("data/pair/authority.key").exists() && !witness.path("data/settings").exists());
 
         let token = second.token("node", "1h").await;
-        let refusal = Machine::new().run(&["join", &token, "--no-start"]).await.unwrap_err();
+        let refusal = Machine::new().run(&["join", &token, "--no-start"]).await.unwrap_err().stderr;
         assert!(refusal.contains("needs no further node"), "{refusal}");
         first.kill();
         callers.continue_at(second.address).await;

@@ -13,7 +13,7 @@ use crate::support::voters::run;
 
 async fn assert_refused(token: &str, reason: &str) {
     let machine = Machine::new();
-    let error = machine.run(&["join", token, "--no-start"]).await.unwrap_err();
+    let error = machine.run(&["join", token, "--no-start"]).await.unwrap_err().stderr;
     assert!(error.contains(reason), "{error}");
     assert!(!machine.config().exists() && !machine.path("data/pair/authority.key").exists());
 }
@@ -47,7 +47,9 @@ fn expired_used_changed_and_foreign_tokens_are_refused() {
         first.start();
         let of_other_pair = first.token("node", "1h").await;
         assert_refused(&for_witness, "the token was not sent").await;
-        assert!(second.run(&["join", &of_other_pair, "--no-start"]).await.unwrap_err().contains("set up already"));
+        assert!(
+            second.run(&["join", &of_other_pair, "--no-start"]).await.unwrap_err().stderr.contains("set up already")
+        );
     });
 }
 
@@ -65,17 +67,17 @@ fn init_starts_a_node_without_systemd_and_overwrites_nothing() {
     run(async {
         let machine = Machine::new();
         fs::write(machine.config(), "# by hand\n").unwrap();
-        assert!(machine.run(&["init"]).await.unwrap_err().contains("set up already"));
+        assert!(machine.run(&["init"]).await.unwrap_err().stderr.contains("set up already"));
         assert_eq!(machine.read("lyncpin.toml"), "# by hand\n");
         fs::remove_file(machine.config()).unwrap();
         let taken = TcpListener::bind((machine.address, 8443)).unwrap();
-        assert!(machine.run(&["init"]).await.unwrap_err().contains(":8443"));
+        assert!(machine.run(&["init"]).await.unwrap_err().stderr.contains(":8443"));
         drop(taken);
 
         let welcome = machine.run(&["init"]).await.unwrap();
         let after = |word: &str| welcome.split_whitespace().skip_while(|one| *one != word).nth(1).unwrap();
         let _process = Detached(after("process").parse().unwrap());
-        assert!(machine.run(&["init"]).await.unwrap_err().contains("set up already"));
+        assert!(machine.run(&["init"]).await.unwrap_err().stderr.contains("set up already"));
         let credentials = json!({ "name": after("Name"), "password": after("Password") });
         let (status, me) =
             ask(SocketAddr::new(machine.address, 8481), "", "POST", "/api/v1/sign-in", credentials).await;
