@@ -168,8 +168,7 @@ pub(super) fn content(
     if length > bytes_max as u64 {
         return Err(vec![too_long(path, key, bytes_max, "")]);
     }
-    room.check(length).map_err(|reason| no_room(path, key, reason))?;
-    let mut bytes = Vec::with_capacity(length as usize);
+    let mut bytes = room.buffer(length).map_err(|reason| no_room(path, key, reason))?;
     let opened = std::fs::File::open(path);
     if let Err(error) = opened.and_then(|file| file.take(bytes_max as u64 + 1).read_to_end(&mut bytes)) {
         let reason = match error.kind() {

@@ -150,6 +150,15 @@ impl Room {
         }
     }
 
+    /// An empty buffer for a file. The allocation can fail after the check: a limit of the process also counts pages
+    /// that are not in use, and another file may be read at the same time.
+    pub(super) fn buffer(self, length: u64) -> Result<Vec<u8>, NoRoom> {
+        self.check(length)?;
+        let mut buffer = Vec::new();
+        buffer.try_reserve_exact(length as usize).map_err(|_| NoRoom { needed_mb: length.div_ceil(MB), free_mb: 0 })?;
+        Ok(buffer)
+    }
+
     /// Checks that this file and its rows fit, before they are parsed.
     pub fn check_rows(self, file: &[u8], rows_max: usize) -> Result<(), NoRoom> {
         let lines = [b'\n', b'\r'].map(|end| memchr::memchr_iter(end, file).count());
