@@ -7,6 +7,7 @@ mod accounts;
 mod active_directory;
 mod alerts;
 mod backend;
+mod calls;
 mod certificates;
 mod children;
 mod contacts;
@@ -19,17 +20,21 @@ mod listeners;
 mod mail;
 mod membership;
 mod phone_check;
+mod phone_states;
 mod phones;
 mod presence;
 mod settings;
 mod setup;
 mod start_error;
 mod stopping;
+mod teams;
 #[cfg(test)]
 mod tests;
 mod tls;
 mod trunk;
 mod user_list;
+mod watches;
+mod webhooks;
 mod worker_threads;
 
 use std::net::SocketAddr;
@@ -54,6 +59,7 @@ use self::backend::renewal::Renewal;
 pub(crate) use self::backend::settings::NodeSettings;
 pub use self::backend::starting::StartingBackend;
 pub use self::backend::witness::WitnessBackend;
+use self::calls::calls_child;
 use self::certificates::Certificates;
 use self::children::{certificates_child, reload_child, takeover_child};
 use self::contacts::{Contacts, contacts_child};
@@ -75,17 +81,20 @@ pub use self::settings::rules;
 use self::settings::{collector, flow_options};
 use self::setup::Setup;
 pub use self::start_error::StartError;
+use self::teams::teams_child;
 use self::tls::Engines;
 pub use self::tls::check_certificates;
 use self::trunk::Trunk;
 pub use self::trunk::check_trunk_certificates;
 use self::user_list::user_list_child;
+use self::webhooks::Webhooks;
 use self::worker_threads::WorkerThreads;
 use crate::actor::failover::takeover::{take_over, take_over_soon};
 use crate::actor::node::links::Links;
 use crate::actor::node::{Connect, Node};
 use crate::actor::peers::PeerReceiver;
 use crate::actor::session;
+use crate::calls::CallFeed;
 use crate::clock::Clock;
 use crate::config::{Cluster, Config, WithoutQuorum};
 use crate::cti::centre::CentreBoard;
@@ -176,7 +185,10 @@ impl Gateway {
         let connect = inner.reachable(&records, connect);
         let rules = Arc::new(rules(&config, users.in_use().directory.clone(), plan, bound_port));
         let links = Links::new(config.cti.iter().map(|link| (link.name.clone(), config.system_of(link))))?;
+        let call_feed = CallFeed::new(records.clone(), Clock::start(), &config);
+        call_feed.read_all().await;
         let node = Arc::new(Node {
+            call_feed,
             tap: Arc::new(Tap::new(config.trace.traces_max, collector(&config)?)),
             flow_options: flow_options(&config),
             sessions_max: config.sip.sessions_max,
@@ -203,6 +215,7 @@ impl Gateway {
         plan = plan.child(reload_child(&config, users_file.clone(), node.clone(), users.clone()));
         plan = plan.child(user_list_child(node.clone(), users.clone()));
         plan = plan.child(history_child(node.clone()));
+        plan = plan.child(calls_child(&config, node.clone(), alerts.clone()));
         if let Some(renewal) = Renewal::of(&config, node.pair.as_ref()) {
             plan = plan.child(renewal.child(certificates.clone(), alerts.clone()));
         }
@@ -221,6 +234,9 @@ impl Gateway {
         let presence = Presence::of(&config, users_file.copies());
         if let Some(presence) = presence.clone() {
             plan = plan.child(presence_child(&Arc::new(config.clone()), node.clone(), presence, engines.client()));
+        }
+        if config.teams.is_on() {
+            plan = plan.child(teams_child(config.teams.clone(), node.clone(), alerts.clone()));
         }
         let install = |listeners| Trunk::install(&config, &node, listeners, phone_page.clone());
         let trunk = trunk_listeners.as_ref().map(install);
@@ -251,7 +267,7 @@ impl Gateway {
             backups,
             restoring: Default::default(),
             domain,
-            phones: Default::default(),
+            phones: phone_page.as_ref().map(|page| page.states.clone()).unwrap_or_default(),
             nearest: Default::default(),
             link_report: Default::default(),
             mailer: Mailer::of(&config),
@@ -259,8 +275,10 @@ impl Gateway {
             phone_page,
             presence,
             trunk: trunk.clone(),
+            webhooks: Webhooks::of(&config, &node),
         });
         plan = plan.child(link_report_child(backend.clone()));
+        plan = plan.child(backend.webhooks.clone().child());
         if let Some(mailer) = backend.mailer.clone() {
             let data_dir = backend.users_file.copies().map(|_| config.node.data_dir.clone());
             plan = plan.child(mail_child(mailer, node.clone(), backend.clone(), data_dir));

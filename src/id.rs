@@ -7,6 +7,8 @@ use serde::{Deserialize, Serialize};
 
 /// Prefix of the keys of calls' records.
 pub(crate) const CALL_PREFIX: &str = "trunk/";
+/// Begins the id of a watch.
+pub(crate) const WATCH_PREFIX: &str = "watch-";
 
 /// Names one session: one SIP dialog controlling one line appearance. 16 hex digits, random, never used twice; it is
 /// also our tag in the dialog and the key of the session's record.
@@ -14,6 +16,11 @@ pub(crate) const CALL_PREFIX: &str = "trunk/";
 pub struct SessionId(Arc<str>);
 
 impl SessionId {
+    /// Whether the session has no client, and only watches a phone.
+    pub(crate) fn is_watch(&self) -> bool {
+        self.as_str().starts_with(WATCH_PREFIX)
+    }
+
     pub fn new(text: impl Into<Arc<str>>) -> Self {
         Self(text.into())
     }

@@ -11,8 +11,10 @@
 //! | 2 | [`transport`], [`cti`], [`directory`], [`store`], [`history`] | connections, files and records |
 //! | 2 | [`supervision`], [`runtime`] | restarts, tasks |
 //! | 2 | [`telemetry`], [`trace`], [`logging`] | counters, traces, log |
+//! | 3 | `calls` | the replicated calls of all phones |
 //! | 3 | [`client`] | signs in like Lync, for the phone page and for tests |
 //! | 3 | `setup` | join tokens, the pair's authority, the balancer's configuration |
+//! | 3 | `teams` | the client for Microsoft Graph |
 //! | 4 | [`actor`], [`admin`] | carry out the decisions; contain no rules of their own |
 //! | 4 | [`users`] | the list of users that all nodes share |
 //! | 4 | [`presence`] | statuses of the contact centre, calls and Lync's presence |
@@ -46,9 +48,11 @@ pub mod supervision;
 pub mod telemetry;
 pub mod trace;
 pub mod transport;
-// layer 3: a Lync client, and the set-up of machines
+// layer 3: the calls of all phones, a Lync client, and the set-up of machines
+pub(crate) mod calls;
 pub mod client;
 pub(crate) mod setup;
+pub(crate) mod teams;
 // layer 4: actors and services
 pub mod actor;
 pub mod admin;

@@ -5,6 +5,7 @@ use std::process::ExitCode;
 
 use clap::{Parser, Subcommand};
 
+use crate::goals::Goals;
 use crate::history::{History, OpenError};
 use crate::live::{self, BalancerPart, Doctor, Live, Load, ObserverPart, Phones};
 use crate::report;
@@ -32,6 +33,7 @@ Examples:
   chaos replay 7                         the run of seed 7 again, with the same options
   chaos report chaos-runs/kill-7         the page about a run, made again from its history
   chaos load --users 200 --json          services a second, latencies, takeover, memory
+  chaos goals                            the goals for speed, beside the last release
   chaos phones                           1,000 phones on a real Asterisk: a burst of calls, and what a call costs";
 
 #[derive(Debug, Subcommand)]
@@ -53,6 +55,7 @@ pub enum Command {
     Live(Box<Live>),
     Load(Load),
     Phones(Phones),
+    Goals(Goals),
     #[command(name = "night")]
     Soak(Soak),
     /// Add up the results of all runs below these folders.
@@ -110,6 +113,7 @@ pub fn run(cli: Cli) -> ExitCode {
         Command::Live(live) => live::run(&live),
         Command::Load(load) => load.run(),
         Command::Phones(phones) => phones.run(),
+        Command::Goals(goals) => or_two("goals", goals.run()),
         Command::Soak(soak) => or_two("night", soak.run()),
         Command::Tally { folders, json } => {
             or_two("tally", Tally::of(&folders).and_then(|tally| tally.print(json)).map(ExitCode::from))

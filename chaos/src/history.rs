@@ -6,7 +6,9 @@ mod faults;
 mod message;
 mod page;
 mod presence;
+mod store;
 mod trunk;
+mod watched;
 
 use std::collections::BTreeMap;
 use std::io::{self, BufRead, Write};
@@ -19,7 +21,9 @@ pub use self::faults::FaultSeen;
 pub use self::message::Message;
 pub use self::page::{PAGE_CALL, PageSeen};
 pub use self::presence::PresenceSeen;
+pub use self::store::{StoreOp, StoreResult};
 pub use self::trunk::TrunkSeen;
+pub use self::watched::{WATCHED_PREFIX, WatchedSeen};
 use crate::fault::Kind;
 
 /// A whole run. Entries are in order of time.
@@ -191,6 +195,7 @@ pub enum What {
         answers: u64,
     },
     Page(PageSeen),
+    Watched(WatchedSeen),
     /// Contact centre and Lync pool: what they show of a person.
     Presence(PresenceSeen),
     /// Mediation Server and phone system: what became of a call between them.
@@ -315,30 +320,6 @@ pub struct Difference {
     /// The states of the calls in the operator's view; `None`: nothing read it, or the node did not answer.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub operator: Option<Vec<String>>,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum StoreOp {
-    /// By this incarnation, replacing this version. Each value is written once.
-    Write {
-        writer: u64,
-        expected: u64,
-        value: u64,
-    },
-    Read,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum StoreResult {
-    /// The new version.
-    Version(u64),
-    /// Version and value, as read; `None`: there was no record.
-    Found(Option<(u64, u64)>),
-    /// Definitely not done.
-    Refused,
-    Unknown,
 }
 
 /// The last line of the file.

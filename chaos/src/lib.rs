@@ -3,9 +3,10 @@
 //! | module | content |
 //! |---|---|
 //! | [`history`] | the recorded observations of a run, sealed |
-//! | [`check`] | the invariants I1 to I27: pure functions over a history |
+//! | [`check`] | the invariants I1 to I28: pure functions over a history |
 //! | [`live`] | a pair on this machine, broken while users make calls |
 //! | `sim` (feature `sim`) | consensus, records and sessions on simulated time, network and disks; a seed is a run |
+//! | `goals` | speed and size, beside a released version |
 //! | [`report`] | one HTML file about a run |
 //! | [`soak`] | repeats all of it for hours |
 //! | [`tally`] | adds up runs |
@@ -14,6 +15,7 @@
 pub mod check;
 pub mod cli;
 pub mod fault;
+mod goals;
 pub mod history;
 pub mod live;
 #[cfg(feature = "mutants")]
@@ -24,6 +26,7 @@ pub mod sim;
 pub mod soak;
 pub mod tally;
 mod trunk;
+mod usage;
 pub mod verdict;
 
 pub use lyncpin::lab::random;

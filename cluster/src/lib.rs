@@ -29,6 +29,7 @@ pub mod records;
 pub mod recover;
 pub mod removed;
 pub mod replica;
+mod replication;
 pub mod runtime;
 pub mod snapshot_format;
 pub mod snapshot_store;

@@ -63,8 +63,10 @@ impl Records {
 
     /// Replaces all records by another node's snapshot.
     pub fn install(&self, snapshot: Snapshot) {
+        // Built before the lock is taken. The former records are dropped after it is released.
+        let mut other = Machine::restore(snapshot);
         let mut machine = self.machine.write();
-        *machine = Machine::restore(snapshot);
+        std::mem::swap(&mut *machine, &mut other);
         let _ = self.notices.send(Notice::Replaced);
     }
 

@@ -31,6 +31,7 @@ use crate::mutant::{Mutant, mutant};
 use crate::raft::{self, Role, Types};
 use crate::record::{Limit, Record, Refusal};
 use crate::records::Records;
+use crate::replication::Replication;
 use crate::runtime;
 use crate::snapshot_store::SnapshotStore;
 use crate::snapshot_transfer::SnapshotTransfer;
@@ -132,10 +133,12 @@ impl Replica {
             Some(log) => Some(log.reserve_terms(votes::recover(id, &log, &mut network, timers).await).await?),
             None => None,
         };
+        let network = Replication::new(network, progress.clone());
+        let queue = Mutex::new(Queue::new(network.distance.clone()));
         let raft = Raft::build(id, config, network, log, applier).await.map_err(io::Error::other)?;
         let lease = Lease::new(timers.lease());
         let (in_flight, changing, rounds) = (AtomicUsize::new(0), Default::default(), Rounds::default());
-        let (queue, log) = (Mutex::default(), progress);
+        let log = progress;
         let inner =
             Inner { id, role, timers, raft, records, peers, runtime, lease, in_flight, changing, rounds, queue, log };
         Ok(Self(Arc::new(inner)))

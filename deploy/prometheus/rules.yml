@@ -93,6 +93,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} does not reach {{ $labels.peer }}, a peer of the trunk"
           runbook: RUNBOOK.md#lyncpintrunkpeerdown
+      - alert: LyncpinWebhookFails
+        expr: min by (job, receiver) (lyncpin_webhook_up) == 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "the webhook receiver {{ $labels.receiver }} fails or is behind"
+          runbook: RUNBOOK.md#lyncpinwebhookfails
       - alert: LyncpinTakeover
         expr: increase(lyncpin_takeovers_total[10m]) > 0
         labels: { severity: info }

@@ -638,6 +638,19 @@ tests:
       - eval_time: 4m
         alertname: LyncpinUsersDiffer
         exp_alerts: []
+  - name: a receiver of webhooks is down
+    interval: 15s
+    input_series:
+      - series: 'lyncpin_webhook_up{job="lyncpin", instance="n1", receiver="crm"}'
+        values: '0x100'
+    alert_rule_test:
+      - eval_time: 10m
+        alertname: LyncpinWebhookFails
+        exp_alerts:
+          - exp_labels: {severity: warning, job: lyncpin, receiver: crm}
+            exp_annotations:
+              summary: "the webhook receiver crm fails or is behind"
+              runbook: "RUNBOOK.md#lyncpinwebhookfails"
   - name: descriptors run out
     interval: 15s
     input_series:

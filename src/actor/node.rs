@@ -34,6 +34,7 @@ use self::refusals::Refusals;
 use self::refused_phones::RefusedPhones;
 use self::routes::Routes;
 use self::takeovers::Takeovers;
+use crate::calls::CallFeed;
 use crate::clock::Clock;
 use crate::config;
 use crate::cti::centre::CentreBoard;
@@ -93,6 +94,7 @@ pub struct Node {
     pub refusals: Refusals,
     pub refused_phones: RefusedPhones,
     pub calls: LiveCalls,
+    pub call_feed: Arc<CallFeed>,
     pub last_takeover: LastTakeover,
     pub takeovers: Takeovers,
     pub history: History,
@@ -108,6 +110,7 @@ impl Node {
             rules: ArcSwap::new(rules),
             clock,
             flows: Flows::starting_at(records.incarnation().0 << FLOWS_BITS),
+            call_feed: CallFeed::new(records.clone(), clock, &config::Config::default()),
             records,
             routes: Routes::default(),
             call_routes: Routes::default(),

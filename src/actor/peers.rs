@@ -53,8 +53,10 @@ impl PeerHandler for PeerReceiver {
                 PeerMessage::Outgoing { flow } => {
                     let flow = FlowId(flow);
                     let now = node.clock.now();
-                    let is_wanted =
-                        Message::parse(&text).is_ok_and(|answer| node.routes.may_answer(now, flow, &answer));
+                    let is_wanted = Message::parse(&text).is_ok_and(|answer| {
+                        node.far_flows.forget_sign_in(flow, &answer);
+                        node.routes.may_answer(now, flow, &answer)
+                    });
                     match !is_wanted || node.flows.send(flow, text) {
                         true => PeerReply::Taken,
                         false => PeerReply::NotMine,

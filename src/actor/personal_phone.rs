@@ -39,13 +39,19 @@ pub fn choice(records: &Records, sip: &str) -> Option<Choice> {
     }
 }
 
+/// The phones that users have chosen, each with the key of the user's record.
+pub(crate) fn choices(records: &Records) -> impl Iterator<Item = (String, Choice)> {
+    let people = records.load_partial::<PersonalPhone, PersonalPhone>(PREFIX).flatten();
+    people.filter_map(|person| Some((person.key.to_string(), person.value.chosen?)))
+}
+
 /// Moves the sessions of this node to the phones that their users choose, at whichever node. Ends with the store.
 /// `on_change` is called with the key of each changed record; `None`: any of them.
 pub async fn follow_choices(node: &Arc<Node>, on_change: impl Fn(Option<&str>)) {
     let mut watch = node.records.store().watch();
     while let Some(watched) = watch.next().await {
         match watched {
-            Watched::Notice(Notice::Put { key, .. }) => {
+            Watched::Notice(Notice::Put { key, .. } | Notice::Deleted { key, .. }) => {
                 if key.starts_with(PREFIX) {
                     node.routes.phone_chosen(Some(&key));
                     on_change(Some(&key));

@@ -2,8 +2,11 @@
 
 pub mod resolve;
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use serde::Deserialize;
+use serde::de::IgnoredAny;
 use tracing::warn;
 
 use crate::actor::node::Node;
@@ -12,10 +15,12 @@ use crate::id::{CALL_PREFIX, SessionId};
 use crate::machine::effect::Effect;
 use crate::machine::session::Session;
 use crate::machine::trunk::Call;
-use crate::store::{Claims, Commit, RecordBody, Records};
+use crate::store::{Claims, Commit, RecordBody, Records, part_of};
 
 /// Prefix of the keys of session records.
 pub const PREFIX: &str = "session/";
+/// Prefix of the keys of those sessions that are watches.
+pub(crate) const WATCHES: &str = "session/watch-";
 
 impl RecordBody for Session {
     const KIND: u8 = 1;
@@ -40,6 +45,17 @@ pub fn key(id: &SessionId) -> String {
 /// The inverse of [`key`]. `None`: the record is of another kind.
 pub(crate) fn id_of(key: &str) -> Option<SessionId> {
     key.strip_prefix(PREFIX).or_else(|| key.starts_with(CALL_PREFIX).then_some(key)).map(SessionId::new)
+}
+
+/// The ids of the calls in a session's record.
+#[derive(Deserialize)]
+pub(crate) struct CallIds {
+    pub calls: BTreeMap<String, IgnoredAny>,
+}
+
+pub(crate) fn has_call(records: &Records, session: &SessionId, call: &str) -> bool {
+    let ids = records.store().read(&key(session)).and_then(|record| part_of::<Session, CallIds>(&record).ok());
+    ids.is_some_and(|ids| ids.calls.contains_key(call))
 }
 
 pub fn claims(session: &Session) -> Claims {

@@ -34,6 +34,9 @@ use crate::store::Incarnation;
 
 /// Interval between two attempts to deliver queued messages.
 const TICK: Duration = Duration::from_millis(20);
+/// The interval is one [`TICK`] longer for each multiple of this number of waiting sessions. An attempt visits all of
+/// them under the router's lock, which they need to start. A session that has started gets its messages at once.
+const WAITING_PER_TICK: usize = 512;
 
 impl View for Node {
     fn now(&self) -> Moment {
@@ -230,7 +233,8 @@ fn tick_until_idle(node: &Arc<Node>, family: Family) {
     tasks::spawn("timer of queued messages", async move {
         let routes = node.routes_in(family);
         loop {
-            tokio::time::sleep(TICK).await;
+            let ticks = 1 + routes.read().router.waiting_count() / WAITING_PER_TICK;
+            tokio::time::sleep(TICK * ticks as u32).await;
             has_panicked("messages that wait", async {
                 let effects = routes.write().router.tick(&*node);
                 execute(&node, family, effects);

@@ -6,18 +6,19 @@ mod call_log;
 mod chosen;
 mod counts;
 mod handlers;
+mod mail;
 mod start;
 pub mod supervisor;
 
 use std::collections::VecDeque;
 use std::sync::Arc;
-use std::time::Duration;
 
 use actix::{Actor, ActorContext, ActorFutureExt, Addr, AsyncContext, Context, SpawnHandle, WrapFuture};
 use tracing::{error, info};
 
 use self::answers::Answers;
 use self::call_log::CallLog;
+use self::mail::Mail;
 use crate::actor::messages::{Bind, HasCalls, Invoke, Recovered, Unbind};
 use crate::actor::node::Node;
 use crate::actor::node::links::LinkMail;
@@ -34,7 +35,7 @@ use crate::id::Moment;
 use crate::machine::directory::Appearance;
 use crate::machine::effect::{Effect, EndReason};
 use crate::machine::input::{FlowId, Input};
-use crate::machine::session::{OpenQuestions, Session};
+use crate::machine::session::{Batch, OpenQuestions, Session};
 use crate::mutant::{Mutant, mutant};
 use crate::sip;
 use crate::store::CommitRefused;
@@ -65,7 +66,14 @@ pub struct SessionActor {
     /// Duration of the last commit that sent a request. Timers are this much later: the wait for the client's answer
     /// was measured from before the commit.
     send_delay_ms: u64,
+    /// Duration of the last commit.
+    commit_ms: u64,
+    /// Inputs that effects have caused. They precede the mail.
     inputs: VecDeque<Input>,
+    mail: VecDeque<Mail>,
+    is_work_spawned: bool,
+    /// The steps that are not yet being committed.
+    batch: Batch,
     /// Needed in addition to `ctx.wait`, which does not hold back a timer that is due in the same turn as a
     /// message.
     is_committing: bool,
@@ -117,7 +125,11 @@ impl SessionActor {
             link: None,
             timer: None,
             send_delay_ms: 0,
+            commit_ms: 0,
             inputs: VecDeque::new(),
+            mail: VecDeque::new(),
+            is_work_spawned: false,
+            batch: Batch::default(),
             is_committing: false,
             at_work: None,
             open_questions: OpenQuestions::default(),
@@ -142,41 +154,11 @@ impl SessionActor {
         self.node.clock.now()
     }
 
-    /// Bypasses the queue while it is empty: a queue that was used once keeps its memory, 800 bytes per
-    /// session.
-    fn take(&mut self, input: Input, ctx: &mut Context<Self>) {
-        if self.is_committing {
-            return self.inputs.push_back(input);
-        }
-        if !self.inputs.is_empty() {
-            self.inputs.push_back(input);
-        } else if !self.work_on(input, ctx) {
-            return;
-        }
-        self.work(ctx);
-    }
-
-    /// Handles one input at a time: step, commit the record, execute the effects. During a commit the mailbox
-    /// waits.
-    fn work(&mut self, ctx: &mut Context<Self>) {
-        while let Some(input) = self.inputs.pop_front() {
-            if !self.work_on(input, ctx) {
-                return;
-            }
-        }
-        self.inputs = VecDeque::new();
-        self.arm(ctx);
-    }
-
-    /// False: the session has ended, or the commit continues later.
-    fn work_on(&mut self, input: Input, ctx: &mut Context<Self>) -> bool {
-        if self.is_over {
-            return false;
-        }
+    /// Adds a step to the batch, and commits that if no further step may follow.
+    fn step(&mut self, input: Input, ctx: &mut Context<Self>) {
         let print = input.fingerprint();
         if self.supervised.parked.contains(&print) {
-            self.refuse_input(&input);
-            return true;
+            return self.refuse_input(&input);
         }
         self.supervised.child.begin_input(print);
         self.at_work = match &input {
@@ -184,16 +166,16 @@ impl SessionActor {
             _ => None,
         };
         self.count(&input);
+        let is_timeout = matches!(input, Input::Tick | Input::Settled { result: Err(_), .. });
+        let link = is_timeout.then(|| self.node.links.by_name(&self.session.link)).flatten();
+        let is_silent = link.is_some_and(|link| link.misses_heartbeat(self.now()));
+        self.session.set_link_silent(is_silent);
         let rules = self.node.rules.load();
         let cx = crate::machine::session::Context { rules: &rules, now: self.now() };
-        let effects = self.session.step(cx, input);
-        if self.session.needs_lease_only() && self.node.may_act() {
-            self.execute_all(self.version, effects, ctx);
-        } else if !self.commit(effects, ctx) {
-            return false;
+        self.batch.step(&mut self.session, cx, input, self.commit_ms);
+        if self.batch.is_closed() {
+            self.commit(ctx);
         }
-        self.supervised.child.end_input();
-        true
     }
 
     /// Answers an input that has crashed this session three times with an error.
@@ -211,43 +193,41 @@ impl SessionActor {
         }
     }
 
-    /// Commits the record and executes the effects. False: this continues later, under `ctx.wait`.
-    fn commit(&mut self, mut effects: Vec<Effect>, ctx: &mut Context<Self>) -> bool {
-        let commit = record::write(&self.node.records, &self.session, self.version, &effects);
+    /// Commits the record and executes the batch's effects. If that takes time, it continues under `ctx.wait`.
+    fn commit(&mut self, ctx: &mut Context<Self>) {
+        let mut batch = std::mem::take(&mut self.batch);
+        if self.session.needs_lease_only() && self.node.may_act() {
+            return self.execute_all(self.version, batch, ctx);
+        }
+        let commit = record::write(&self.node.records, &self.session, self.version, &batch.effects);
         if mutant(Mutant::AnswerBeforeCommit) {
-            effects.drain(..).for_each(|effect| self.execute(effect, ctx));
+            batch.effects.drain(..).for_each(|effect| self.execute(effect, ctx));
         }
         match commit.now() {
-            Ok(done) => self.committed(done, effects, ctx),
+            Ok(done) => self.committed(done, batch, ctx),
             Err(commit) => {
                 self.is_committing = true;
                 let started_at = self.now();
-                let wait = commit.into_actor(self).map(move |done, this, ctx| {
-                    if effects.iter().any(|effect| matches!(effect, Effect::Send { .. })) {
-                        this.send_delay_ms = this.now().ms_from(started_at).min(SEND_DELAY_MAX_MS);
+                ctx.wait(commit.into_actor(self).map(move |done, this, ctx| {
+                    this.commit_ms = this.now().ms_from(started_at);
+                    if batch.effects.iter().any(|effect| matches!(effect, Effect::Send { .. })) {
+                        this.send_delay_ms = this.commit_ms.min(SEND_DELAY_MAX_MS);
                     }
-                    if this.committed(done, effects, ctx) {
-                        this.go_on(ctx);
-                    }
-                });
-                ctx.wait(wait);
-                false
+                    this.committed(done, batch, ctx);
+                    this.go_on(ctx);
+                }));
             }
         }
     }
 
-    /// False: this continues later, under `ctx.wait`.
-    fn committed(&mut self, done: Result<u64, CommitRefused>, effects: Vec<Effect>, ctx: &mut Context<Self>) -> bool {
+    fn committed(&mut self, done: Result<u64, CommitRefused>, batch: Batch, ctx: &mut Context<Self>) {
         let reason = match done {
-            Ok(version) if self.node.may_act() => {
-                self.execute_all(version, effects, ctx);
-                return true;
-            }
+            Ok(version) if self.node.may_act() => return self.execute_all(version, batch, ctx),
             // For example, the process was frozen during the commit.
             Ok(_) => "the lease has run out".to_owned(),
             Err(refused) => refused.to_string(),
         };
-        let expected = match effects.iter().any(|effect| matches!(effect, Effect::End(_))) {
+        let expected = match batch.effects.iter().any(|effect| matches!(effect, Effect::End(_))) {
             true => Expected::Removed,
             false if self.session.is_to_be_recorded() => Expected::written(&self.session),
             false => Expected::Unchanged(self.version),
@@ -256,31 +236,33 @@ impl SessionActor {
         let found = record::resolve::is_committed(self.node.clone(), self.session.id.clone(), expected);
         ctx.wait(found.into_actor(self).map(move |found, this, ctx| {
             match found {
-                Some(version) => this.execute_all(version, effects, ctx),
+                Some(version) => this.execute_all(version, batch, ctx),
                 None => this.stop_here(&reason, ctx),
             }
             this.go_on(ctx);
         }));
-        false
     }
 
     fn go_on(&mut self, ctx: &mut Context<Self>) {
-        self.is_committing = false;
-        self.supervised.child.end_input();
-        self.work(ctx);
+        if !self.is_committing {
+            self.arm(ctx);
+            self.work_after_mailbox(ctx);
+        }
     }
 
-    fn execute_all(&mut self, version: u64, effects: Vec<Effect>, ctx: &mut Context<Self>) {
+    fn execute_all(&mut self, version: u64, mut batch: Batch, ctx: &mut Context<Self>) {
+        self.is_committing = false;
         self.version = version;
         self.open_questions.update(&self.session, self.at_work.take());
         self.follow_refusal();
-        let begun = self.count_calls();
+        let begun = self.count_calls(&mut batch);
         if begun > 0 {
             self.node.history.count(Figure::Call, begun);
         }
-        for effect in effects {
+        for effect in batch.effects {
             self.execute(effect, ctx);
         }
+        self.supervised.child.end_input();
     }
 
     /// Another node owns the record, or the record is not the intended one. No effect may be executed without
@@ -341,9 +323,11 @@ impl SessionActor {
     }
 
     fn end(&mut self, reason: EndReason, ctx: &mut Context<Self>) {
-        info!(session = %self.session.id, user = %self.session.appearance.sip, reason = reason.name(), "session closed");
-        self.node.counters.count("session_end", reason.name());
-        self.node.record_session_end(&self.session, reason);
+        if !self.session.is_watch() {
+            info!(session = %self.session.id, user = %self.session.appearance.sip, reason = reason.name(), "session closed");
+            self.node.counters.count("session_end", reason.name());
+            self.node.record_session_end(&self.session, reason);
+        }
         if reason != EndReason::Superseded {
             self.call_log.end(&self.node, &self.session);
         }
@@ -364,37 +348,6 @@ impl SessionActor {
             self.session.awaits_its_turn(crate::machine::session::Context { rules: &rules, now: self.now() });
         }
     }
-
-    fn deadline(&self) -> Moment {
-        self.session.deadline().after_ms(self.send_delay_ms)
-    }
-
-    /// One timer per session, for the earliest deadline. If it fires too early, it is only armed again.
-    fn arm(&mut self, ctx: &mut Context<Self>) {
-        if self.is_over {
-            return;
-        }
-        let deadline = self.deadline();
-        match self.timer {
-            Some((armed, _)) if armed <= deadline => return,
-            Some((_, handle)) => {
-                ctx.cancel_future(handle);
-            }
-            None => {}
-        }
-        let delay = Duration::from_millis(deadline.ms_from(self.now()).max(1));
-        let handle = ctx.run_later(delay, |this, ctx| {
-            this.timer = None;
-            this.check_link();
-            this.check_flows(ctx);
-            if this.deadline() <= this.now() {
-                this.take(Input::Tick, ctx);
-            } else {
-                this.arm(ctx);
-            }
-        });
-        self.timer = Some((deadline, handle));
-    }
 }
 
 impl Actor for SessionActor {
@@ -405,7 +358,7 @@ impl Actor for SessionActor {
         let Appearance { sip, device, .. } = &self.session.appearance;
         self.node.tap.meets(&self.session.id, sip, device);
         // These calls began earlier, perhaps at another node.
-        let _ = self.count_calls();
+        let _ = self.count_calls(&mut Batch::default());
         self.bind(ctx);
         for effect in std::mem::take(&mut self.first) {
             self.execute(effect, ctx);

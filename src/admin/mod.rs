@@ -31,18 +31,20 @@ mod verdict;
 mod view;
 
 pub use self::auth::password::hash_of;
-pub(crate) use self::auth::phone_holders::may_control;
+pub(crate) use self::auth::phone_holders::{may_control, may_use};
 pub use self::backend::account_book::{Account, AccountBook, SignIn};
 pub use self::backend::account_store::{AccountStore, AccountsChange};
 pub(crate) use self::backend::domain_check::FoundAccount;
 pub use self::backend::domain_check::{DomainCheck, DomainRefusal, DomainRole, DomainSignIn};
 pub(crate) use self::backend::page_refusal::PageRefusal;
+pub(crate) use self::backend::phone::{PeopleChanges, TokensChange};
 pub use self::backend::phone::{PhoneBackend, PhoneChange};
-pub(crate) use self::backend::phone_order::{NodeTime, OrderError, PhoneAction, PhoneOrder};
+pub(crate) use self::backend::phone_order::{DialKey, NodeTime, OrderError, PhoneAction, PhoneOrder};
 pub(crate) use self::backend::phone_systems::PhoneSystems;
 pub use self::backend::restore::BackupParts;
 pub(crate) use self::backend::settings::{SettingsBackend, SettingsError, SettingsResult};
 pub(crate) use self::backend::setup::SetupBackend;
+pub(crate) use self::backend::webhooks::WebhookBackend;
 pub use self::backend::{
     AdminCommand, Author, Backend, NodeCommand, NotDone, TRACE_S_MAX, TraceRequest, TroubleSource,
 };
@@ -64,17 +66,23 @@ pub use self::view::phone::{
     AppearanceView, MissedCallView, PhoneCallState, PhoneCallView, PhoneCommand, PhoneSignedInView, PhoneStatus,
     PhoneView,
 };
+pub(crate) use self::view::phone::{
+    CallFailure, ColleagueView, FailedCallView, PeopleView, RecentCallView, RecentResult,
+};
 pub use self::view::phone_book::{Availability, DirectoryColumn, DirectoryEntryView, PhoneState, ShownPresenceView};
+pub(crate) use self::view::phone_problem::PhoneProblem;
 pub(crate) use self::view::phone_systems::{ExtensionView, PhoneSystemView};
 pub use self::view::presence::{PresencePoolView, PresenceView};
 pub use self::view::role::Role;
 pub(crate) use self::view::settings;
 pub(crate) use self::view::setup::{BalancerView, JoinTokenView};
+pub(crate) use self::view::token::{CreatedTokenView, TokenView};
 pub use self::view::trunk::{TrunkPeerView, TrunkView};
 pub(crate) use self::view::users::users_csv;
 pub use self::view::users::{
     EnteredUser, ImportChangeView, ImportView, ListedUserView, RowProblemView, UserColumn, UserSourceView,
 };
+pub(crate) use self::view::webhooks::ReceiverView;
 pub use self::view::{
     CallView, ClusterView, Done, DrainEndedView, DrainedView, LinkView, NearestView, NodeView, Readiness, RefusalView,
     SeenNode, ServiceView, SessionColumn, SessionView, TakeoverView, TroubleView, UsersFileView, UsersView, VoterView,

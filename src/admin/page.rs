@@ -28,9 +28,13 @@ const PARTS: &[(&str, &str, &str)] = &[
     ("systems.css", CSS, include_str!("page/systems.css")),
     ("phone.css", CSS, include_str!("page/phone.css")),
     ("phone_calls.css", CSS, include_str!("page/phone_calls.css")),
+    ("phone_dialogs.css", CSS, include_str!("page/phone_dialogs.css")),
+    ("phone_lists.css", CSS, include_str!("page/phone_lists.css")),
+    ("phone.webmanifest", "application/manifest+json", include_str!("page/phone.webmanifest")),
     ("icon.svg", "image/svg+xml", include_str!("page/icon.svg")),
     ("main.js", JS, include_str!("page/main.js")),
     ("accounts.js", JS, include_str!("page/accounts.js")),
+    ("crm_tokens.js", JS, include_str!("page/crm_tokens.js")),
     ("actions.js", JS, include_str!("page/actions.js")),
     ("api.js", JS, include_str!("page/api.js")),
     ("phone_book.js", JS, include_str!("page/phone_book.js")),
@@ -49,6 +53,25 @@ const PARTS: &[(&str, &str, &str)] = &[
     ("phone_events.js", JS, include_str!("page/phone_events.js")),
     ("phone_password.js", JS, include_str!("page/phone_password.js")),
     ("phone_people.js", JS, include_str!("page/phone_people.js")),
+    ("phone_actions.js", JS, include_str!("page/phone_actions.js")),
+    ("phone_choice.js", JS, include_str!("page/phone_choice.js")),
+    ("phone_keyboard.js", JS, include_str!("page/phone_keyboard.js")),
+    ("phone_keypad.js", JS, include_str!("page/phone_keypad.js")),
+    ("phone_language.js", JS, include_str!("page/phone_language.js")),
+    ("phone_link.js", JS, include_str!("page/phone_link.js")),
+    ("phone_lists.js", JS, include_str!("page/phone_lists.js")),
+    ("phone_notifications.js", JS, include_str!("page/phone_notifications.js")),
+    ("phone_prompt.js", JS, include_str!("page/phone_prompt.js")),
+    ("phone_recent.js", JS, include_str!("page/phone_recent.js")),
+    ("phone_search.js", JS, include_str!("page/phone_search.js")),
+    ("phone_settings.js", JS, include_str!("page/phone_settings.js")),
+    ("phone_sign_in.js", JS, include_str!("page/phone_sign_in.js")),
+    ("phone_tabs.js", JS, include_str!("page/phone_tabs.js")),
+    ("phone_texts_de.js", JS, include_str!("page/phone_texts_de.js")),
+    ("phone_texts_en.js", JS, include_str!("page/phone_texts_en.js")),
+    ("phone_texts_ja.js", JS, include_str!("page/phone_texts_ja.js")),
+    ("phone_tokens.js", JS, include_str!("page/phone_tokens.js")),
+    ("phone_worker.js", JS, include_str!("page/phone_worker.js")),
     ("sessions.js", JS, include_str!("page/sessions.js")),
     ("settings.js", JS, include_str!("page/settings.js")),
     ("help.js", JS, include_str!("page/help.js")),
@@ -84,6 +107,7 @@ const PARTS: &[(&str, &str, &str)] = &[
     ("users.js", JS, include_str!("page/users.js")),
     ("verdict.js", JS, include_str!("page/verdict.js")),
     ("views.js", JS, include_str!("page/views.js")),
+    ("webhooks.js", JS, include_str!("page/webhooks.js")),
     ("labels.js", JS, include_str!("page/labels.js")),
 ];
 
@@ -97,10 +121,15 @@ const GUIDES: &[(&str, &str, &str)] = &[
     ("ACTIVE_DIRECTORY.md", MARKDOWN, include_str!("../../deploy/ACTIVE_DIRECTORY.md")),
     ("LYNC.md", MARKDOWN, include_str!("../../deploy/LYNC.md")),
     ("MY_PHONE.md", MARKDOWN, include_str!("../../deploy/MY_PHONE.md")),
-    ("USER_GUIDE.md", MARKDOWN, include_str!("../../deploy/USER_GUIDE.md")),
+    ("CALLS.md", MARKDOWN, include_str!("../../deploy/CALLS.md")),
+    ("CRM.md", MARKDOWN, include_str!("../../deploy/CRM.md")),
+    ("PHONE_GUIDE.md", MARKDOWN, include_str!("../../deploy/PHONE_GUIDE.md")),
     ("PRESENCE.md", MARKDOWN, include_str!("../../deploy/PRESENCE.md")),
+    ("TEAMS.md", MARKDOWN, include_str!("../../deploy/TEAMS.md")),
     ("TRUNK.md", MARKDOWN, include_str!("../../deploy/TRUNK.md")),
+    ("WEBHOOKS.md", MARKDOWN, include_str!("../../deploy/WEBHOOKS.md")),
     ("RUNBOOK.md", MARKDOWN, include_str!("../../deploy/RUNBOOK.md")),
+    ("SIZING.md", MARKDOWN, include_str!("../../deploy/SIZING.md")),
     ("UPGRADE.md", MARKDOWN, include_str!("../../deploy/UPGRADE.md")),
     ("SECURITY.md", MARKDOWN, include_str!("../../deploy/SECURITY.md")),
     ("REFERENCE.md", MARKDOWN, include_str!("../../deploy/REFERENCE.md")),
@@ -108,8 +137,13 @@ const GUIDES: &[(&str, &str, &str)] = &[
 ];
 
 /// Released names of files, each with its present name.
-const ALIASES: [(&str, &str); 4] =
-    [("told.js", "recent.js"), ("words.js", "labels.js"), ("happened.js", "history_row.js"), ("order.js", "sort.js")];
+const ALIASES: [(&str, &str); 5] = [
+    ("told.js", "recent.js"),
+    ("words.js", "labels.js"),
+    ("happened.js", "history_row.js"),
+    ("order.js", "sort.js"),
+    ("USER_GUIDE.md", "PHONE_GUIDE.md"),
+];
 
 /// No external and no inline content, no conversion of text to markup (Trusted Types), and no embedding in
 /// frames.
@@ -117,9 +151,14 @@ const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; i
                       base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'; \
                       trusted-types 'none'";
 
-/// For the listeners of the phone page.
+/// The same with a manifest, and with one Trusted Types policy for the address of the service worker.
+const PHONE_POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; \
+                            manifest-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; \
+                            require-trusted-types-for 'script'; trusted-types phone-worker";
+
+/// For the listeners of the phone page. The installed app opens `/phone`, which the admin port has too.
 pub fn phone_routes() -> Router {
-    Router::new().route("/", get(phone)).route("/page/{part}", get(part))
+    Router::new().route("/", get(phone)).route("/phone", get(phone)).route("/page/{part}", get(part))
 }
 
 /// The phone page, also on the listeners of [phone_page].
@@ -135,7 +174,9 @@ pub fn phone_routes() -> Router {
     ),
 )]
 pub(super) async fn phone() -> Response {
-    served("text/html; charset=utf-8", include_str!("page/phone.html"))
+    let mut response = served("text/html; charset=utf-8", include_str!("page/phone.html"));
+    response.headers_mut().insert(header::CONTENT_SECURITY_POLICY, HeaderValue::from_static(PHONE_POLICY));
+    response
 }
 
 /// The operator's page.
@@ -163,9 +204,9 @@ pub(super) async fn index() -> Response {
             status = 200,
             content(
                 (String = "text/css"), (String = "text/javascript"), (String = "image/svg+xml"),
-                (String = "text/markdown"),
+                (String = "text/markdown"), (String = "application/manifest+json"),
             ),
-            description = "A style sheet, script, icon or guide.",
+            description = "A style sheet, script, icon, guide or manifest.",
         ),
         (status = 404, body = String, description = "The page has no such part."),
     ),
@@ -253,5 +294,6 @@ mod tests {
             assert!(!away.contains("http://") && !away.contains("https://") && !away.contains("url("), "{name}");
         }
         assert!(!POLICY.contains("unsafe"));
+        assert_eq!(PHONE_POLICY.replace("manifest-src 'self'; ", "").replace("phone-worker", "'none'"), POLICY);
     }
 }

@@ -41,7 +41,7 @@ It reads with the settings in [active_directory], also while a node runs with th
 Exit status: 0 when all was read; 1 when something must be fixed.";
 
 /// Problems that make the whole file unreadable.
-const UNREADABLE: [&str; 3] = ["unreadable", "syntax", "too_long"];
+pub(super) const UNREADABLE: [&str; 3] = ["unreadable", "syntax", "too_long"];
 
 impl CheckDirectory {
     pub fn run(&self, out: &mut impl Write, err: &mut impl Write) -> io::Result<ExitCode> {

@@ -4,6 +4,7 @@ mod account;
 mod call;
 mod check;
 mod config;
+mod crm_token;
 mod history;
 mod recover;
 mod restore;
@@ -24,6 +25,7 @@ use self::account::Account;
 pub(super) use self::call::{Call, Method, NodeOptions, escaped};
 use self::check::Check;
 use self::config::ConfigCommand;
+use self::crm_token::CrmToken;
 use self::history::History;
 use self::recover::Recover;
 use self::setup::NewJoinToken;
@@ -133,6 +135,9 @@ pub enum What {
     /// List, add, change or remove the accounts that may sign in to the admin page and API.
     #[command(subcommand)]
     Account(Account),
+    /// List, add or revoke the tokens with which a CRM dials or reads call events.
+    #[command(subcommand)]
+    CrmToken(CrmToken),
     /// Print the Argon2 hash of a token from standard input, for [admin] secret_file.
     Hash,
     /// Continue alone on a stopped node after all other voters are lost permanently.
@@ -227,6 +232,7 @@ impl Ctl {
             }
             What::Restore { file, also_removed } => restore::run(&call, file, *also_removed, self.json, out)?,
             What::Config(command) => command.run(self, &call, out)?,
+            What::CrmToken(token) => token.run(self, &call, out)?,
             What::Account(account) => account.run(self, &call, out)?,
             What::Check(_) | What::Hash | What::Recover(_) => {}
         }

@@ -6,6 +6,7 @@ pub mod certs;
 pub mod check_config;
 pub mod check_directory;
 pub mod check_phones;
+mod check_teams;
 pub mod completions;
 pub mod ctl;
 pub mod dial_plan;
@@ -57,6 +58,7 @@ Examples:
   lyncpin check-config --reference > lyncpin.toml  every key, its meaning and its default
   lyncpin check-directory lyncpin.toml             which users Active Directory adds, and who is left out
   lyncpin check-phones lyncpin.toml --phone 5101   log in to the phone system, and test a phone
+  lyncpin check-teams --user alice@contoso.com     test a person's status in Microsoft Teams
   lyncpin dial-plan test +498912345                what the phone system gets, and by which setting
   lyncpin certs --fqdn rccgw.contoso.com           certificates for a laboratory
   lyncpin lab directory --count 20000 > users.csv  a users file for trials
@@ -84,6 +86,8 @@ pub enum Command {
     CheckDirectory(check_directory::CheckDirectory),
     /// Log in to each phone system, name missing permissions, and list what users will be able to do with a phone.
     CheckPhones(check_phones::CheckPhones),
+    /// Check the tenant, the permissions and one person for "In a call" in Microsoft Teams.
+    CheckTeams(check_teams::CheckTeams),
     /// Show how numbers are translated between Lync and the phone system.
     #[command(subcommand)]
     DialPlan(dial_plan::DialPlanCommand),
@@ -140,6 +144,7 @@ pub fn run(cli: Cli) -> std::io::Result<ExitCode> {
         Command::CheckConfig(command) => command.run(&mut out, &mut err),
         Command::CheckDirectory(command) => command.run(&mut out, &mut err),
         Command::CheckPhones(command) => command.run(&mut out, &mut err),
+        Command::CheckTeams(command) => command.run(&mut out, &mut err),
         Command::DialPlan(command) => command.run(&mut out, &mut err),
         Command::Certs(command) => command.run(&mut out, &mut err),
         Command::Lab(command) => command.run(&mut out, &mut err),
@@ -179,6 +184,7 @@ mod tests {
             "check-config",
             "check-directory",
             "check-phones",
+            "check-teams",
             "dial-plan",
             "certs",
             "lab",

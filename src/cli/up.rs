@@ -1,8 +1,10 @@
 //! `lyncpin up`: runs a whole pair on one machine, to explore it and to test failures.
 
 mod commands;
+mod crm;
 mod demo;
 mod drill;
+mod first_calls;
 mod kills;
 mod own_phones;
 mod report;
@@ -82,8 +84,9 @@ pub struct Up {
 }
 
 const MORE: &str = "\
-It prints the addresses of the admin page and the phone page, each with a sign-in. Two nodes, a witness, the phone system, a \
-balancer and the users are separate processes. If you kill one, it is started again. Ctrl-C stops all of them.
+It prints the addresses of the admin page and the phone page, each with a sign-in, and those of a simulated CRM, webhook \
+receiver and Teams. Two nodes, a witness, the phone system, a balancer and the users are separate processes. \
+If you kill one, it is started again. Ctrl-C stops all of them.
 
 Your own phones: `lyncpin up --cti ami://lyncpin@pbx.contoso.com --phone 5101 --phone 5102` signs a simulated Lync user in for each \
 phone. You then make, answer, hold and end calls from this terminal.

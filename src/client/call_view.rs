@@ -22,6 +22,10 @@ pub struct CallView {
     missed: VecDeque<Missed>,
     /// Active forwarding: (type, destination).
     pub forwarding: Option<(String, Option<String>)>,
+    /// Where calls go always, if the phone is busy, and if it is not answered.
+    pub(crate) forwarded_to: [Option<String>; 3],
+    /// The last outgoing call that has failed, as it was then.
+    pub(crate) last_failed: Option<Box<Call>>,
     pub do_not_disturb: bool,
     pub message_waiting: bool,
     pub is_in_service: bool,
@@ -110,6 +114,8 @@ impl CallView {
             ended: VecDeque::new(),
             missed: VecDeque::new(),
             forwarding: None,
+            forwarded_to: Default::default(),
+            last_failed: None,
             do_not_disturb: false,
             message_waiting: false,
             is_in_service: true,
@@ -143,6 +149,15 @@ impl CallView {
         self.missed.iter()
     }
 
+    pub(super) fn set_forwarding(&mut self, kind: &str, is_on: bool, to: Option<&str>) {
+        let to = to.filter(|_| is_on).map(str::to_owned);
+        // Each kind also exists for internal and for external callers alone.
+        if let Some(at) = ["forwardImm", "forwardBusy", "forwardNoAns"].iter().position(|one| kind.starts_with(one)) {
+            self.forwarded_to[at].clone_from(&to);
+        }
+        self.forwarding = is_on.then(|| (kind.to_owned(), to));
+    }
+
     /// Applies one event. The same view and event always give the same view and surprises.
     pub fn apply(&mut self, event: &Event) -> Vec<Surprise> {
         let mut unexpected = Vec::new();
@@ -150,7 +165,7 @@ impl CallView {
         let name = body.name();
         match body {
             EventBody::Forwarding { forwarding_type, on, to, .. } => {
-                self.forwarding = on.then(|| (forwarding_type.clone(), to.clone()));
+                self.set_forwarding(forwarding_type, *on, to.as_deref());
                 return unexpected;
             }
             EventBody::DoNotDisturb { on, .. } => {
@@ -274,6 +289,9 @@ impl CallView {
                 call.failed = Some(cause.clone());
                 if !is_local {
                     call.set_party(&connection.device, LocalState::Fail);
+                }
+                if call.is_outgoing || calling.as_device() == Some(&*line) {
+                    self.last_failed = Some(Box::new(call.clone()));
                 }
             }
             EventBody::Queued { calling, called, .. } => {

@@ -171,10 +171,16 @@ impl Core {
         }
     }
 
+    /// Stops using a lost flow. Returns whether requests are open on it.
+    pub fn leave_flow(&mut self, flow: FlowId) -> bool {
+        self.flow.take_if(|used| *used == flow);
+        self.open.iter().any(|open| open.flow == Some(flow))
+    }
+
     /// Ends the requests that were sent on a lost flow: they get no answer there.
     pub fn flow_lost(&mut self, flow: FlowId) {
-        if self.flow == Some(flow) {
-            self.flow = None;
+        if !self.leave_flow(flow) {
+            return;
         }
         let (lost, open) = std::mem::take(&mut self.open).into_iter().partition(|o: &Open| o.flow == Some(flow));
         self.open = open;
@@ -382,12 +388,16 @@ impl Core {
                 self.view.do_not_disturb = *on;
             }
             (Outcome::GetForwarding { list }, _) => {
-                let active = list.iter().find(|item| item.on);
-                self.view.forwarding = active.map(|item| (item.forwarding_type.clone(), item.to.clone()));
+                (self.view.forwarding, self.view.forwarded_to) = Default::default();
+                // The first active one counts.
+                for item in list.iter().rev().filter(|item| item.on) {
+                    self.view.set_forwarding(&item.forwarding_type, true, item.to.as_deref());
+                }
             }
             (Outcome::SetForwarding, Service::SetForwarding { forwarding_type, activate, to, .. }) => {
-                self.view.forwarding = activate.then(|| (forwarding_type.clone(), to.clone()));
+                self.view.set_forwarding(forwarding_type, *activate, to.as_deref());
             }
+            (Outcome::GetMessageWaitingIndicator { on: Some(on) }, _) => self.view.message_waiting = *on,
             (Outcome::MakeCall { calling: call }, Service::MakeCall { called: number, .. })
             | (Outcome::ConsultationCall { initiated: call }, Service::ConsultationCall { consulted: number, .. }) => {
                 if call.device != self.options.line {
@@ -410,5 +420,9 @@ impl Core {
             _ => {}
         }
         Some(outcome)
+    }
+
+    pub fn number_dialled(&self, call: &str) -> Option<String> {
+        self.placed.iter().rfind(|placed| placed.call == call).map(|placed| placed.number.clone())
     }
 }

@@ -423,6 +423,7 @@ impl Shared {
             tracing::debug!(flow = id.0, %end, "connection to the gateway ended");
         }
         let mut users: Vec<Arc<UserState>> = self.users().values().filter_map(Weak::upgrade).collect();
+        users.retain(|state| state.core().leave_flow(id));
         // In the order of names, so that a simulated run can be repeated exactly.
         users.sort_by(|one, other| one.name.cmp(&other.name));
         users.iter().for_each(|state| state.flow_lost(id));

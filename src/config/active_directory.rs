@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 
 use super::Config;
+use super::address::is_host;
 use super::ldap_address::LdapAddress;
 use super::problem::Problem;
 use super::reader::{Lines, settings};
@@ -36,6 +37,8 @@ settings! {
         base: Option<String> = None;
         /// Only accounts that this LDAP filter matches: "(company=Contoso)".
         filter: Option<String> = None;
+        /// Only users whose Line Server URI has this host: "rccgw2.contoso.com". For sites with several pairs (SIZING.md).
+        line_server: Option<String> = None;
         /// false: the site has no Lync, and its attributes are not read. A forest without Lync's schema is treated so
         /// in any case.
         lync: bool = true;
@@ -124,6 +127,14 @@ pub(super) fn check(config: &Config, lines: &Lines, found: &mut Vec<Problem>) {
                 .value(format!("{base:?}"))
                 .allowed("allowed is the distinguished name of a container: \"OU=Berlin,DC=contoso,DC=com\"")
                 .remedy("copy distinguishedName from the attribute editor, or leave the key out"),
+        );
+    }
+    if let Some(host) = settings.line_server.as_ref().filter(|host| !is_host(host) || !settings.lync) {
+        found.push(
+            Problem::fault("form", key("line_server"))
+                .value(format!("{host:?}"))
+                .allowed("allowed is the host of a Line Server URI in Lync: \"rccgw2.contoso.com\"")
+                .remedy("write only the part after the @; without Lync, divide the users by base or filter"),
         );
     }
     if !is_attribute(&settings.device) {

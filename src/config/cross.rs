@@ -25,7 +25,9 @@ pub(super) fn check(config: &Config, lines: &Lines, reported: &[Problem]) -> Vec
     super::phone_page::check(config, &mut found);
     super::mail::check(&config.mail, &mut found);
     super::presence::check(config, &mut found);
+    super::teams::check(config, &mut found);
     super::trunk::check(config, &mut found);
+    super::webhooks::check(config, &mut found);
     trunk_sides(config, &mut found);
     bounds(config, &mut found);
     profiles(config, &mut found);

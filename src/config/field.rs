@@ -42,7 +42,7 @@ impl Field {
     }
 
     pub(super) fn named(self, name: &'static str) -> Self {
-        Self { name, kind: if name == "password_file" { Kind::Password } else { self.kind }, ..self }
+        Self { name, kind: if name.ends_with("password_file") { Kind::Password } else { self.kind }, ..self }
     }
 
     /// Adds the documentation to the fields of this table, whose keys begin with `prefix`.

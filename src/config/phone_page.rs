@@ -6,6 +6,7 @@ use std::path::PathBuf;
 use super::Config;
 use super::address::{ListenAddress, Network, Security, is_loopback};
 use super::admin::Admin;
+use super::crm_url::CrmUrl;
 use super::problem::Problem;
 use super::reader::settings;
 
@@ -30,6 +31,9 @@ settings! {
         key: Option<PathBuf> = None;
         /// Most connections at a time. An open page needs one or two.
         connections_max: usize = 4096, 8 to 65536;
+        /// The link from a call to its record in a CRM, such as "https://crm.contoso.com/find?phone={number}". CRM.md
+        /// lists the placeholders.
+        crm_url: Option<String> = None;
     }
 }
 
@@ -80,6 +84,13 @@ pub(super) fn check(config: &Config, found: &mut Vec<Problem>) {
                 .value(format!("{node:?}"))
                 .allowed("https://, a host name or IPv4 address, and a port; no path")
                 .remedy("write it as \"https://phone1.contoso.com:8443\""),
+        );
+    }
+    if let Some(Err(error)) = page.crm_url.as_deref().map(CrmUrl::parse) {
+        found.push(
+            Problem::fault("form", "phone_page.crm_url")
+                .allowed(error.to_string())
+                .remedy("write it as \"https://crm.contoso.com/find?phone={number}\""),
         );
     }
     let secure = page.listen.iter().find(|address| address.security.is_secure());

@@ -197,14 +197,16 @@ impl<'i> Input<'i> {
     }
 }
 
-/// `dmcc://user:secret@host` as `dmcc://user:***@host`.
+/// `dmcc://user:secret@host` as `dmcc://user:***@host`. A URL's query is left out, too.
 fn without_password(text: &str) -> Cow<'_, str> {
     let found = text.split_once("://").and_then(|(scheme, rest)| {
         let (login, host) = rest.rsplit_once('@')?;
         let (user, _) = login.split_once(':')?;
         Some(format!("{scheme}://{user}:***@{host}"))
     });
-    found.map_or(Cow::Borrowed(text), Cow::Owned)
+    let text = found.map_or(Cow::Borrowed(text), Cow::Owned);
+    let url = text.split_once('?').filter(|(url, _)| url.contains('/')).map(|(url, _)| format!("{url}?***"));
+    url.map_or(text, Cow::Owned)
 }
 
 /// A table that is being read. [`Reader::finish`] reports every key that was not requested as unknown.

@@ -6,6 +6,7 @@ use super::active_directory::ActiveDirectory;
 use super::address::HepAddress;
 use super::admin::Admin;
 use super::backup::Backup;
+use super::calls::Calls;
 use super::cluster::{Cluster, VoterRole};
 use super::cti::Cti;
 use super::dial_plan::DialPlan;
@@ -16,8 +17,10 @@ use super::presence::Presence;
 use super::profile::Profile;
 use super::reader::settings;
 use super::sip::Sip;
+use super::teams::Teams;
 use super::trunk::Trunk;
 use super::value::choice;
+use super::webhooks::Webhooks;
 
 settings! {
     /// The configuration of one node: everything a file may hold, checked.
@@ -33,8 +36,11 @@ settings! {
         profile: Vec<Profile> = Vec::new();
         admin: Admin = Admin::default();
         phone_page: PhonePage = PhonePage::default();
+        calls: Calls = Calls::default();
         presence: Presence = Presence::default();
+        teams: Teams = Teams::default();
         trunk: Trunk = Trunk::default();
+        webhooks: Webhooks = Webhooks::default();
         log: Log = Log::default();
         trace: Trace = Trace::default();
         history: History = History::default();
@@ -224,6 +230,7 @@ impl Config {
         let of_admin = [&mut admin.cert, &mut admin.key, &mut admin.secret_file];
         let optional = paths.into_iter().chain(of_admin).chain([&mut voter.cert, &mut voter.key, &mut voter.ca]);
         let optional = optional.chain([&mut self.dial_plan.address_book_rules]);
+        let optional = optional.chain(self.teams.paths());
         let domain = &mut self.active_directory;
         let optional = optional.chain([&mut domain.password_file, &mut domain.authorities, &mut domain.attribute_file]);
         let optional = optional.chain([&mut self.phone_page.cert, &mut self.phone_page.key, &mut self.backup.folder]);
@@ -233,7 +240,8 @@ impl Config {
             let tls = [&mut link.tls_ca, &mut link.tls_cert, &mut link.tls_key];
             tls.into_iter().chain([&mut link.password_file, &mut link.accounts_file])
         });
-        for path in optional.chain(of_links).flatten().chain(self.presence.paths()).chain(self.trunk.paths()) {
+        let of_sections = self.presence.paths().chain(self.trunk.paths()).chain(self.webhooks.paths());
+        for path in optional.chain(of_links).flatten().chain(of_sections) {
             *path = folder.join(&*path);
         }
         self.node.data_dir = folder.join(&self.node.data_dir);

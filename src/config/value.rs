@@ -9,6 +9,7 @@ use toml::de::DeValue;
 use super::address::{CtiAddress, HepAddress, Host, ListenAddress, Network, PeerName};
 use super::astdb::AstDb;
 use super::field::{Field, Kind};
+use super::http_url::HttpUrl;
 use super::ldap_address::LdapAddress;
 use super::pool_address::PoolAddress;
 use super::reader::{Input, Key, Setting};
@@ -81,6 +82,7 @@ texts! {
     AstDb => AstDb::FORMS,
     LdapAddress => LdapAddress::FORMS,
     PoolAddress => PoolAddress::FORMS,
+    HttpUrl => HttpUrl::FORMS,
     HepAddress => "\"udp://host:port\"",
     IpAddr => "an IP address",
     SocketAddr => "an IP address with a port, such as \"10.1.0.53:53\"",

@@ -35,7 +35,6 @@ use self::cluster_status::{cluster_view, ms, takeover_view};
 use self::drain::DrainState;
 use self::links::LinkReport;
 use self::peer_requests::execute_at;
-use self::phone_book::PhoneStates;
 use self::refusals::NearestEntries;
 use self::settings::NodeSettings;
 use self::trace_target::follow;
@@ -46,17 +45,19 @@ use super::contacts::Contacts;
 use super::domain_groups::DomainGroups;
 use super::mail::Mailer;
 use super::phone_check::LinkTests;
+use super::phone_states::PhoneStates;
 use super::phones::Phones;
 use super::presence::{Presence, centre_alerts};
 use super::setup::Setup;
 use super::trunk::Trunk;
+use super::webhooks::Webhooks;
 use crate::actor::node::Node;
 use crate::admin::{
     AccountStore, AdminCommand, Author, Backend, BackupParts, ClusterView, DRAINING, DirectoryColumn,
     DirectoryEntryView, DomainCheck, Done, Figures, HistoryFiguresView, HistoryView, LinkTestView, LinkView,
     ListedUserView, NodeCommand, NodeView, NotDone, PhoneBackend, PhoneSystems, RefusalView, RestoredView,
     SERVES_ALONE, ServiceView, SessionColumn, SessionView, SettingsBackend, SetupBackend, TraceRequest, TroubleSource,
-    TroubleView, UserColumn, UserSourceView,
+    TroubleView, UserColumn, UserSourceView, WebhookBackend,
 };
 use crate::config::Users;
 use crate::directory::{DirectoryWatch, MemoryLimit};
@@ -96,7 +97,7 @@ pub struct NodeBackend {
     /// Locked during a restore, which holds the records of a backup in memory.
     pub(super) restoring: tokio::sync::Mutex<()>,
     pub(super) domain: Option<Arc<DomainGroups>>,
-    pub(super) phones: PhoneStates,
+    pub(super) phones: Arc<PhoneStates>,
     pub(super) nearest: Arc<NearestEntries>,
     pub(super) link_tests: LinkTests,
     pub(super) link_report: parking_lot::Mutex<LinkReport>,
@@ -108,6 +109,7 @@ pub struct NodeBackend {
     pub(super) presence: Option<Presence>,
     /// `None`: no trunk is configured.
     pub(super) trunk: Option<Trunk>,
+    pub(super) webhooks: Arc<Webhooks>,
 }
 
 impl NodeBackend {
@@ -201,6 +203,7 @@ impl Backend for NodeBackend {
         alerts.extend(centre_alerts(node));
         alerts.extend(self.presence.iter().flat_map(Presence::alerts));
         alerts.extend(self.trunk.iter().flat_map(Trunk::alerts));
+        alerts.extend(self.webhooks.alerts());
         NodeView {
             troubles: alerts,
             ..cluster_status::node_view(&self.name, self.started_at, node.pair.as_ref(), Some(service))
@@ -351,6 +354,10 @@ impl Backend for NodeBackend {
     fn test_mail(&self) -> BoxFuture<'_, Result<Done, NotDone>> {
         let off = || NotDone::Refused("no mail server is configured; set [mail] server".to_owned());
         Box::pin(async move { self.mailer.as_ref().ok_or_else(off)?.test().await })
+    }
+
+    fn webhooks(&self) -> Result<&dyn WebhookBackend, NotDone> {
+        Ok(&*self.webhooks)
     }
 
     fn phone_systems(&self) -> Result<&dyn PhoneSystems, NotDone> {

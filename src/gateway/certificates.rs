@@ -8,14 +8,14 @@ use crate::admin::seconds_until;
 use crate::config::Config;
 use crate::transport::{CertificateFacts, KeptEngine};
 
-/// The certificates of one process by purpose: `sip`, `cluster`, `phone_page`. The admin API reports its own.
+/// The certificates of one process by purpose: `sip`, `cluster`, `phone_page`, `teams`. The admin API reports its own.
 pub(super) struct Certificates {
     /// Reloaded when its files change.
     sip: Option<Arc<KeptEngine>>,
     /// Reloaded on request only: its file, and its expiry in seconds since 1970.
     cluster: Option<(PathBuf, AtomicI64)>,
-    /// Its listener reloads this file within seconds.
-    phone_page: Option<PathBuf>,
+    /// Files whose users read them again by themselves.
+    files: [(&'static str, Option<PathBuf>); 2],
 }
 
 impl Certificates {
@@ -26,7 +26,11 @@ impl Certificates {
             let facts = CertificateFacts::of_file(path).ok()?;
             Some((path.clone(), AtomicI64::new(facts.not_after_unix_s)))
         });
-        Self { sip, cluster, phone_page: config.phone_page.cert.clone().filter(|_| config.phone_page.is_on()) }
+        let files = [
+            ("phone_page", config.phone_page.cert.clone().filter(|_| config.phone_page.is_on())),
+            ("teams", config.teams.cert.clone().filter(|_| config.teams.is_on())),
+        ];
+        Self { sip, cluster, files }
     }
 
     /// Updates the expiry after the certificate between voters was reloaded.
@@ -42,8 +46,10 @@ impl Certificates {
     pub(super) fn expiries(&self) -> Vec<(&'static str, i64)> {
         let sip = self.sip.iter().filter_map(|engine| Some(("sip", engine.facts()?.not_after_unix_s)));
         let cluster = self.cluster.iter().map(|(_, not_after)| ("cluster", not_after.load(Ordering::Relaxed)));
-        let phone_page = self.phone_page.iter().filter_map(|path| CertificateFacts::of_file(path).ok());
-        let all = sip.chain(cluster).chain(phone_page.map(|facts| ("phone_page", facts.not_after_unix_s)));
+        let files = self.files.iter().filter_map(|(what_for, path)| {
+            Some((*what_for, CertificateFacts::of_file(path.as_ref()?).ok()?.not_after_unix_s))
+        });
+        let all = sip.chain(cluster).chain(files);
         all.map(|(what_for, at)| (what_for, seconds_until(at))).collect()
     }
 }

@@ -4,12 +4,17 @@ mod backend;
 mod client;
 mod closed_pages;
 mod closing;
+pub(super) mod dialling;
+mod feed;
 mod holders;
 mod home;
 mod inner;
 mod mirror;
 mod orders;
 pub(super) mod peer;
+mod people;
+mod recent;
+pub(super) mod tokens;
 mod view;
 
 use std::collections::HashMap;
@@ -17,6 +22,7 @@ use std::sync::{Arc, Weak};
 
 use parking_lot::{Mutex, MutexGuard};
 use tokio::runtime::Handle;
+use tokio::sync::watch;
 use tokio::task::AbortHandle;
 use tracing::warn;
 
@@ -27,18 +33,23 @@ pub(super) use self::inner::InnerFrontEnd;
 use self::mirror::Mirror;
 use super::accounts::SiteAccounts;
 use super::domain_sign_ins::DomainSignIns;
+use super::phone_states::PhoneStates;
 use super::worker_threads::WorkerThreads;
 use crate::actor::node::Node;
 use crate::actor::personal_phone::{choice, key};
-use crate::admin::{AccountStore, NotDone, PhoneStatus, may_control};
+use crate::admin::{AccountStore, NotDone, PhoneProblem, PhoneStatus, may_control, may_use};
 use crate::client::{RccUser, SignInError};
 use crate::clock::now_ms;
-use crate::config::Config;
+use crate::config::crm_url::CrmUrl;
+use crate::config::{CallRecords, Config};
+use crate::machine::api_token::TokenScope;
 use crate::machine::directory::Appearance;
+use crate::machine::personal_phone::call_marks::{HandledCall, last_digits};
 use crate::machine::personal_phone::{AnsweredElsewhere, DismissedCall, MissedCall, PersonalPhone};
 use crate::machine::profile::is_phone_page;
 use crate::machine::refusal::Refusal;
 use crate::machine::session::Session;
+use crate::store::RecordBody;
 use crate::store::site::{Edit, EditError};
 use crate::users::UserList;
 
@@ -62,6 +73,23 @@ pub(super) struct Phones {
     /// Runs the requests of the other node.
     runtime: Handle,
     itself: Weak<Self>,
+    pub states: Arc<PhoneStates>,
+    crm_url: Option<CrmUrl>,
+    /// Every phone has call events, also without a client here.
+    watches_all: bool,
+    /// By their names. `None`: the default one.
+    systems: HashMap<Option<String>, System>,
+    /// The clients queue here to poll their phones.
+    polling: tokio::sync::Mutex<()>,
+    is_closed: watch::Sender<bool>,
+}
+
+/// A phone system.
+struct System {
+    /// One of its links, for the dial plan.
+    link: String,
+    /// Its driver answers GetCSTAFeatures for a single phone.
+    has_features_by_phone: bool,
 }
 
 struct Running {
@@ -71,7 +99,14 @@ struct Running {
 
 /// The kind of client that a session has.
 pub(super) fn client_name(session: &Session) -> &str {
+    if session.is_watch() {
+        return "watch";
+    }
     if is_phone_page(&session.dialog.user_agent) { "phone_page" } else { session.profile.name() }
+}
+
+fn not_stored(reason: impl ToString) -> NotDone {
+    NotDone::Failed(PhoneProblem::NotStored.text_with(&reason.to_string()))
 }
 
 impl Phones {
@@ -88,11 +123,28 @@ impl Phones {
         if !config.phone_page.is_on() {
             return None;
         }
-        let (node, threads, users) = (node.clone(), threads.for_others(), users.clone());
-        Some(Arc::new_cyclic(|itself| {
-            let (clients, itself) = (Mutex::default(), itself.clone());
-            let (home, mirror, runtime) = (Arc::new(Home::new()), Mirror::default(), Handle::current());
-            Self { node, threads, users, inner, accounts, domain, clients, home, mirror, runtime, itself }
+        let systems = config.cti.iter().rev().map(|link| {
+            let has_features_by_phone = link.address.system.facts().scheme == "ami";
+            (config.system_of(link), System { link: link.name.clone(), has_features_by_phone })
+        });
+        Some(Arc::new_cyclic(|itself| Self {
+            node: node.clone(),
+            threads: threads.for_others(),
+            users: users.clone(),
+            inner,
+            accounts,
+            domain,
+            clients: Mutex::default(),
+            home: Arc::new(Home::new()),
+            mirror: Mirror::default(),
+            runtime: Handle::current(),
+            itself: itself.clone(),
+            states: Arc::default(),
+            crm_url: config.phone_page.crm_url.as_deref().and_then(|text| CrmUrl::parse(text).ok()),
+            watches_all: config.calls.watch,
+            systems: systems.collect(),
+            polling: tokio::sync::Mutex::default(),
+            is_closed: watch::Sender::default(),
         }))
     }
 
@@ -108,7 +160,7 @@ impl Phones {
             return Ok(running.client.clone());
         }
         if clients.len() >= self.node.sessions_max {
-            return Err(NotDone::Failed("too many phones are in use; try again later".to_owned()));
+            return Err(PhoneProblem::TooManyPhones.failed());
         }
         let client = PhoneClient::new(user, self.itself.clone());
         let run = tokio::spawn(client.clone().run());
@@ -149,33 +201,58 @@ impl Phones {
         }
     }
 
-    /// Whether a sign-in in this record of `user` is valid.
+    /// Whether this record of `user` has a valid sign-in, or a token whose call events need the client.
     fn is_signed_in(&self, user: &str, phone: &PersonalPhone) -> bool {
         let Ok(book) = self.accounts.load() else { return false };
+        let mut readers =
+            phone.tokens.all.iter().filter(|token| token.scope == TokenScope::Events && !self.watches_all);
         phone.sign_ins(now_ms()).any(|sign_in| may_control(self, &book, user, phone, sign_in))
+            || readers.any(|token| may_use(self, &book, user, phone, token))
     }
 
-    async fn change_record(&self, user: &str, change: impl Fn(&mut PersonalPhone)) -> Result<(), NotDone> {
-        let edit = |stored: Option<&PersonalPhone>| {
-            let mut phone = stored.cloned().unwrap_or_default();
-            change(&mut phone);
-            let is_needed = stored.is_some() || phone != PersonalPhone::default();
-            Ok::<_, std::convert::Infallible>(if is_needed { Edit::Put(phone) } else { Edit::Keep })
+    async fn change_record(&self, user: &str, change: impl Fn(&mut PersonalPhone) + Sync) -> Result<(), NotDone> {
+        let change = |phone: &mut PersonalPhone| {
+            change(phone);
+            Ok(())
         };
-        self.node.records.edit(&key(user), edit).await.map_err(|error| match error {
-            EditError::Rejected(never) => match never {},
-            error => NotDone::Failed(format!("this cannot be stored now: {error}")),
+        self.edit(&key(user), &change).await
+    }
+
+    /// Changes a record, unless `change` refuses. An empty record is not stored.
+    async fn edit<T>(&self, key: &str, change: &(dyn Fn(&mut T) -> Result<(), NotDone> + Sync)) -> Result<(), NotDone>
+    where
+        T: RecordBody + Clone + Default + PartialEq,
+    {
+        let edit = |stored: Option<&T>| {
+            let mut value = stored.cloned().unwrap_or_default();
+            change(&mut value).map(|()| if value == T::default() { Edit::Remove } else { Edit::Put(value) })
+        };
+        self.node.records.edit(key, edit).await.map_err(|error| match error {
+            EditError::Rejected(refusal) => refusal,
+            error => not_stored(error),
         })
     }
 
     fn missed(&self, user: &str, call: MissedCall) {
-        self.change_soon(user, move |phone| phone.add_missed(call.clone()));
+        // A client also runs for a program, which lists no missed calls.
+        if self.record(user).sign_ins(now_ms()).next().is_some() {
+            self.change_soon(user, move |phone| phone.add_missed(call.clone()));
+        }
     }
 
     /// The person's client at the other node learns from the record that this call is not missed.
-    fn dismissed(&self, user: &str, call: &str) {
+    fn dismissed(&self, user: &str, call: &str, mark: HandledCall) {
+        let mark = self.is_listing().then_some(mark);
         let call = DismissedCall { id: call.to_owned(), at_ms: now_ms() };
-        self.change_soon(user, move |phone| phone.dismiss(call.clone()));
+        self.change_soon(user, move |phone| {
+            phone.dismiss(call.clone());
+            mark.iter().for_each(|mark| phone.marks.add_handled(mark));
+        });
+    }
+
+    /// Whether people have recent calls besides their missed ones.
+    fn is_listing(&self) -> bool {
+        self.node.call_feed.list() != CallRecords::Off
     }
 
     /// A call was answered in Lync. The desk phone with the called number, which may have rung too, has not missed it.
@@ -185,12 +262,17 @@ impl Phones {
         let (numbers, user_list) = (rules.numbers(link), &rules.directory);
         let Some(device) = user_list.device_of_number(called, numbers.system) else { return };
         let number = if caller.is_empty() { String::new() } else { numbers.shown(caller) };
+        let mark =
+            HandledCall { last_digits: last_digits(&number), at_ms: now_ms(), within_ms, is_answered_elsewhere: true };
         let answered = AnsweredElsewhere { number, at_ms: now_ms(), within_ms };
         for user in user_list.entries_of_device(device, numbers.system).map(|entry| entry.sip) {
-            // Missed calls are noted for people who are signed in to the phone page.
-            if self.record(user).sign_ins(now_ms()).next().is_some() {
-                let answered = answered.clone();
-                self.change_soon(user, move |phone| phone.answer_elsewhere(answered.clone()));
+            // A person who has signed out still has recent calls. One who has never used the page gets no record.
+            if self.record(user) != PersonalPhone::default() {
+                let (answered, mark) = (answered.clone(), self.is_listing().then(|| mark.clone()));
+                self.change_soon(user, move |phone| {
+                    phone.answer_elsewhere(answered.clone());
+                    mark.iter().for_each(|mark| phone.marks.add_handled(mark));
+                });
             }
         }
     }
@@ -212,19 +294,9 @@ impl Phones {
         let chosen = choice(&self.node.records, user);
         user_list.chosen_appearance(user, None, chosen.as_ref()).map_err(|refusal| match refusal {
             Refusal::UserAmbiguous => (PhoneStatus::NotChosen, None),
-            Refusal::NoClientLicense => {
-                (PhoneStatus::Refused, Some("you may not control your phone; please ask your administrator".to_owned()))
-            }
-            _ => (PhoneStatus::Refused, Some("you have no phone here any more".to_owned())),
+            Refusal::NoClientLicense => (PhoneStatus::Refused, Some(PhoneProblem::NoLicence.text().to_owned())),
+            _ => (PhoneStatus::Refused, Some(PhoneProblem::NoPhone.text().to_owned())),
         })
-    }
-
-    /// As [`Self::own_phone`], while the person is signed in. The first page may be faster than its sign-in's record.
-    fn phone_to_control(&self, user: &str) -> Result<Appearance, (PhoneStatus, Option<String>)> {
-        match self.is_signed_in(user, &self.record(user)) {
-            true => self.own_phone(user),
-            false => Err((PhoneStatus::Connecting, None)),
-        }
     }
 
     /// Why a sign-in failed, for the person.
@@ -234,18 +306,14 @@ impl Phones {
             .iter()
             .find(|refused| refused.user.eq_ignore_ascii_case(user))
             .is_some_and(|refused| refused.reason == Refusal::StationInUseByAnotherUser.name());
-        let text = match error {
-            SignInError::Invite(_) if is_taken => "another person is signed in at this phone",
-            SignInError::NotNormal { .. } => "the phone system cannot be reached now",
-            SignInError::Refused { failure, .. } if failure.means_no_such_device() => {
-                return format!("phone {device} was not found. Please tell your administrator");
-            }
-            SignInError::Refused { .. } => {
-                return format!("the phone system refuses control of phone {device}. Please tell your administrator");
-            }
-            SignInError::Invite(_) | SignInError::Service { .. } => "your phone cannot be reached now",
+        let problem = match error {
+            SignInError::Invite(_) if is_taken => PhoneProblem::PhoneTaken,
+            SignInError::NotNormal { .. } => PhoneProblem::SystemUnreachable,
+            SignInError::Refused { failure, .. } if failure.means_no_such_device() => PhoneProblem::PhoneNotFound,
+            SignInError::Refused { .. } => PhoneProblem::PhoneRefused,
+            SignInError::Invite(_) | SignInError::Service { .. } => PhoneProblem::PhoneUnreachable,
         };
-        text.to_owned()
+        problem.text_with(device)
     }
 
     /// Callers are shown by name. If the list of users is the same, this costs nothing.
@@ -253,6 +321,14 @@ impl Phones {
         let users = self.users.clone();
         // Err: it has panicked. The former names stay in use.
         let _ = tokio::task::spawn_blocking(move || drop(users.phone_book())).await;
+    }
+
+    /// A number that this person has typed, as the phone system would report it.
+    fn shown_number(&self, user: &str, typed: &str) -> Option<String> {
+        let rules = self.node.rules.load();
+        let system = rules.directory.appearances_of(user).next()?.system.map(str::to_owned);
+        let numbers = rules.numbers(&self.systems.get(&system)?.link);
+        Some(numbers.shown(&numbers.dialled(typed).ok()?))
     }
 
     /// The name in the phone book. Empty: not known.

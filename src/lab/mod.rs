@@ -3,6 +3,8 @@
 pub mod accounts;
 pub mod balancer;
 pub mod embedded;
+#[doc(hidden)]
+pub mod graph;
 pub mod icws;
 pub mod lines;
 pub mod load_generator;
@@ -16,6 +18,8 @@ pub mod random;
 pub mod trunk;
 pub mod users;
 pub mod views;
+#[doc(hidden)]
+pub mod webhook_receiver;
 pub mod workload;
 
 #[doc(hidden)]

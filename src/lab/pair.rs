@@ -54,7 +54,7 @@ pub struct Settings<'a> {
     pub scheme: &'a str,
     /// Keys of `[sip]`.
     pub sip: String,
-    /// The sections after these, for each voter.
+    /// The sections after these, for each voter. A node's text may begin with further keys of `[users]`.
     pub sections: Box<dyn Fn(u32) -> String + 'a>,
 }
 

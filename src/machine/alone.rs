@@ -113,7 +113,7 @@ pub(crate) enum RecordKind {
     Session,
     /// A call of the trunk.
     Call,
-    /// Who is signed in to the admin page or the phone page, and a person's chosen phone and missed calls.
+    /// Who is signed in to the admin page or the phone page, a person's chosen phone, and the calls of all phones.
     SignIns,
     /// Users and contacts from files and from Active Directory.
     Imported,
@@ -123,10 +123,11 @@ pub(crate) enum RecordKind {
 
 impl RecordKind {
     pub fn of(key: &str) -> Self {
-        const PREFIXES: [(&str, RecordKind); 6] = [
+        const PREFIXES: [(&str, RecordKind); 7] = [
             ("session/", RecordKind::Session),
             ("trunk/", RecordKind::Call),
             ("site/accounts/", RecordKind::SignIns),
+            ("site/calls/", RecordKind::SignIns),
             ("site/phones/", RecordKind::SignIns),
             ("site/users/entered/", RecordKind::ReadOnly),
             ("site/users/", RecordKind::Imported),

@@ -6,8 +6,10 @@
 //! the counterpart for the connection to the PBX.
 
 pub mod alone;
+pub(crate) mod api_token;
 pub(crate) mod appearance;
 pub mod call;
+pub(crate) mod call_journal;
 pub(crate) mod deadline;
 pub mod device;
 pub mod dial_plan;
@@ -39,12 +41,15 @@ pub mod service_request;
 pub mod session;
 pub mod session_timer;
 pub mod sign_in;
+pub(crate) mod teams;
 pub mod tel;
 pub mod text_rows;
 pub mod transaction;
 pub mod trunk;
 pub mod user_import;
 pub mod user_list;
+pub(crate) mod watches;
+pub(crate) mod webhook;
 
 #[doc(hidden)]
 pub use crate::old_paths::machine::*;

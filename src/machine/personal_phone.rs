@@ -1,11 +1,14 @@
-//! The record of a person who uses the phone page: the chosen phone, missed calls, and sign-ins to the page.
+//! The record of a person who uses the phone page: the chosen phone, missed calls, favourites, sign-ins and tokens.
 
+pub(crate) mod call_marks;
 mod holders;
 
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use self::call_marks::CallMarks;
 use self::holders::Holders;
+use super::api_token::Tokens;
 use super::appearance::{Appearance, AppearanceRef, split_phone};
 
 /// Missed calls in the record. Of more, the oldest are removed.
@@ -18,6 +21,7 @@ const DISMISSED_MAX: usize = 8;
 const DISMISS_TIMEOUT_MS: u64 = 10 * 60_000;
 /// Ids of commands that dial. A copy of a command arrives within seconds.
 const DIALLED_MAX: usize = 8;
+const FAVOURITES_MAX: usize = 40;
 
 /// A sign-in ends after this time without a request.
 const IDLE_MAX_MS: u64 = 3 * 24 * 3_600_000;
@@ -47,6 +51,13 @@ pub struct PersonalPhone {
     dialled: Vec<String>,
     #[serde(default, skip_serializing_if = "Holders::is_empty")]
     holders: Holders,
+    /// SIP addresses and numbers, in the order in which they were added.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) favourites: Vec<String>,
+    #[serde(default, skip_serializing_if = "CallMarks::is_empty")]
+    pub(crate) marks: CallMarks,
+    #[serde(default, skip_serializing_if = "Tokens::is_empty")]
+    pub(crate) tokens: Tokens,
 }
 
 /// The line appearance that its user has chosen to control.
@@ -180,6 +191,9 @@ impl PersonalPhone {
 
     pub fn begin(&mut self, sign_in: PhoneSignIn) {
         let now_ms = sign_in.began_ms;
+        if std::mem::take(&mut self.marks.is_of_former_holder) {
+            self.marks.cleared_ms = now_ms;
+        }
         self.sign_ins.retain(|other| other.is_valid(now_ms));
         while self.sign_ins.len() >= SIGN_INS_MAX {
             let longest_unused = self.sign_ins.iter().enumerate().min_by_key(|(_, other)| other.used_ms);
@@ -237,6 +251,13 @@ impl PersonalPhone {
             self.dialled.truncate(DIALLED_MAX);
         }
         is_first
+    }
+
+    /// Has no effect if the list is full.
+    pub(crate) fn add_favourite(&mut self, favourite: &str) {
+        if self.favourites.len() < FAVOURITES_MAX && self.favourites.iter().all(|other| other != favourite) {
+            self.favourites.push(favourite.to_owned());
+        }
     }
 
     pub fn see_missed(&mut self) {

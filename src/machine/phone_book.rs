@@ -47,6 +47,8 @@ pub struct PhoneBook {
     folded: TextRows,
     /// Hashes of numbers and addresses, with the rows that have them. Sorted.
     keys: Box<[(u64, u32)]>,
+    /// The rows with a SIP address, in order of departments and then of names.
+    users: Box<[u32]>,
 }
 
 impl PhoneBook {
@@ -69,6 +71,9 @@ impl PhoneBook {
         keys.dedup();
         let sharers = keys.chunk_by(|(one, _), (other, _)| one == other);
         book.keys = sharers.flat_map(|sharers| callers(sharers, |row| people[row as usize].is_phone())).collect();
+        let rows = (0_u32..).zip(&people).filter(|(_, contact)| !contact.sip.is_empty());
+        book.users = rows.map(|(row, _)| row).collect();
+        book.users.sort_by_key(|row| &people[*row as usize].person.department);
         book
     }
 
@@ -82,7 +87,7 @@ impl PhoneBook {
 
     /// Bytes on the heap.
     pub fn heap_bytes(&self) -> usize {
-        self.people.heap_bytes() + self.folded.heap_bytes() + size_of_val(&*self.keys)
+        self.people.heap_bytes() + self.folded.heap_bytes() + size_of_val(&*self.keys) + size_of_val(&*self.users)
     }
 
     /// The people whose names, departments, addresses or numbers have every word of `search`: at most `max`, and the
@@ -121,11 +126,28 @@ impl PhoneBook {
     /// The name that belongs to a number or SIP address. `None`: it is unknown, or several people have it.
     pub fn name_of(&self, number_or_address: &str) -> Option<&str> {
         let key = number_key(number_or_address).or_else(|| address_key(number_or_address))?;
-        let hash = hash_of(&key);
+        self.people.fields(self.row_of(&key)?).next().filter(|name| !name.is_empty())
+    }
+
+    /// The person with this SIP address or number. `None`: as for [`Self::name_of`].
+    pub(crate) fn contact_of(&self, address_or_number: &str) -> Option<Contact> {
+        let by = |key: fn(&str) -> Option<String>| self.row_of(&key(address_or_number)?);
+        Some(self.contact(by(address_key).or_else(|| by(number_key))?))
+    }
+
+    /// All people with a SIP address, beginning with those of this department.
+    pub(crate) fn users_from(&self, department: &str) -> impl Iterator<Item = Contact> {
+        let is_before = |row: &u32| self.contact(*row as usize).person.department.as_str() < department;
+        let (before, from) = self.users.split_at(self.users.partition_point(is_before));
+        from.iter().chain(before).map(|row| self.contact(*row as usize))
+    }
+
+    fn row_of(&self, key: &str) -> Option<usize> {
+        let hash = hash_of(key);
         let from = self.keys.partition_point(|(candidate, _)| *candidate < hash);
         let mut rows = self.keys[from..].iter().take_while(|(candidate, _)| *candidate == hash);
         let (Some((_, row)), None) = (rows.next(), rows.next()) else { return None };
-        self.people.fields(*row as usize).next().filter(|name| !name.is_empty())
+        Some(*row as usize)
     }
 
     fn contact(&self, row: usize) -> Contact {

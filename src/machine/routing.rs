@@ -170,6 +170,11 @@ impl<H: Clone> Router<H> {
         !self.queues.is_empty()
     }
 
+    /// The number of sessions that have one.
+    pub(crate) fn waiting_count(&self) -> usize {
+        self.queues.sessions_count()
+    }
+
     pub fn location(&self, view: &dyn View, session: &SessionId) -> Location<H> {
         if self.sign_ins.is_committing(session) {
             return Location::SigningIn;

@@ -136,8 +136,11 @@ fn user_of(invite: &Message) -> String {
 
 impl Session {
     /// The claims of this session: its dialog, which no other session may have, and its station, which the same
-    /// user may claim several times.
+    /// user may claim several times. A watch only excludes other watches.
     pub fn claims(&self) -> Vec<(String, String)> {
+        if self.is_watch() {
+            return vec![(format!("watch/{:016x}", self.appearance.phone_hash()), self.id.to_string())];
+        }
         let Appearance { device, partition, system, .. } = &self.appearance;
         let station = match (partition, system) {
             (None, None) => format!("station/{device}"),

@@ -1,9 +1,13 @@
 //! Telephone numbers as clients, administrators and PBXs write them (RFC 3966, RFC 3261 §19.1.6).
 
+use std::borrow::Cow;
+
 /// Digits a number may hold. E.164 stops at 15; dial strings with service codes and account numbers are longer.
 pub const DIGITS_MAX: usize = 64;
 /// Longest text accepted; a longer one is rejected unread.
 pub const TEXT_BYTES_MAX: usize = 1024;
+/// The parameters that are read.
+const PARAMETERS: [&str; 4] = ["ext", "phone-context", "device", "partition"];
 
 /// Why a text is no number. The session answers a command with `operation/invalidCalledDeviceID`.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -61,7 +65,8 @@ impl Tel {
         for param in params.split(';') {
             let (name, value) = param.split_once('=').unwrap_or((param, ""));
             let value = unescape(value.trim());
-            let slot = match name.trim().to_ascii_lowercase().as_str() {
+            let known = PARAMETERS.into_iter().find(|known| known.eq_ignore_ascii_case(name.trim()));
+            let slot = match known.unwrap_or_default() {
                 "ext" => {
                     tel.ext = Some(value.chars().filter(|&c| !is_separator(c)).collect());
                     continue;
@@ -75,7 +80,7 @@ impl Tel {
                 "partition" => &mut tel.partition,
                 _ => continue,
             };
-            *slot = Some(value);
+            *slot = Some(value.into_owned());
         }
         for slot in [&mut tel.ext, &mut tel.phone_context, &mut tel.device, &mut tel.partition] {
             if slot.as_deref() == Some("") {
@@ -151,7 +156,7 @@ fn split_scheme(text: &str) -> (Option<&'static str>, &str) {
 
 /// `5555551234v:41234`: the part after `v:` is an address book's private note.
 fn cut_v_tail(number: &str) -> &str {
-    match number.to_ascii_lowercase().find("v:") {
+    match number.as_bytes().windows(2).position(|two| two.eq_ignore_ascii_case(b"v:")) {
         Some(at) => &number[..at],
         None => number,
     }
@@ -186,7 +191,7 @@ fn trunk_zero(text: &str) -> Option<usize> {
 
 /// `at` in errors counts characters of the text from 1, `offset` characters stand before the number.
 fn digits(text: &str, offset: usize) -> Result<String, NumberError> {
-    let mut number = String::new();
+    let mut number = String::with_capacity(text.len());
     let left_out = trunk_zero(text);
     for (at, (byte, found)) in text.char_indices().enumerate().map(|(at, c)| (offset + at + 1, c)) {
         match found {
@@ -207,7 +212,10 @@ fn digits(text: &str, offset: usize) -> Result<String, NumberError> {
 }
 
 /// Decodes percent escapes (RFC 3986 §2.1). A text with an invalid escape or invalid UTF-8 stays as written.
-fn unescape(text: &str) -> String {
+fn unescape(text: &str) -> Cow<'_, str> {
+    if !text.as_bytes().contains(&b'%') {
+        return Cow::Borrowed(text);
+    }
     let mut bytes = Vec::with_capacity(text.len());
     let mut rest = text.as_bytes();
     while let [first, tail @ ..] = rest {
@@ -226,7 +234,7 @@ fn unescape(text: &str) -> String {
             }
         }
     }
-    String::from_utf8(bytes).unwrap_or_else(|_| text.to_owned())
+    String::from_utf8(bytes).map_or(Cow::Borrowed(text), Cow::Owned)
 }
 
 fn hex(digit: u8) -> Option<u8> {

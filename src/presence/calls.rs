@@ -8,11 +8,17 @@ use serde::de::IgnoredAny;
 
 use super::person::address_of;
 use crate::csta::LocalState;
+use crate::id::WATCH_PREFIX;
 use crate::machine::session::Session;
 use crate::store::{Notice, Records, Watched, part_of};
 
 /// Prefix of the keys of session records.
 const SESSIONS: &str = "session/";
+
+/// Whether this is the key of a session, and not of a watch.
+fn has_client(key: &str) -> bool {
+    key.strip_prefix(SESSIONS).is_some_and(|id| !id.starts_with(WATCH_PREFIX))
+}
 
 /// The members of a session that show the state of its phone.
 #[derive(Deserialize)]
@@ -68,7 +74,7 @@ impl Calls {
     pub fn read_all(&mut self, records: &Records) -> Vec<Arc<str>> {
         let mut changed: Vec<Arc<str>> = std::mem::take(&mut self.people).into_keys().collect();
         self.sessions.clear();
-        for record in records.store().scan(SESSIONS) {
+        for record in records.store().scan(SESSIONS).into_iter().filter(|record| has_client(&record.key)) {
             if let Ok(outline) = part_of::<Session, Outline>(&record) {
                 changed.extend(self.set(&record.key, Some(outline.signed_in())));
             }
@@ -81,7 +87,7 @@ impl Calls {
     /// Reads what a change in the store concerns. Returns the people whose calls or sessions have changed.
     pub fn noticed(&mut self, noticed: &Watched, records: &Records) -> Vec<Arc<str>> {
         match noticed {
-            Watched::Notice(Notice::Put { key, .. }) if key.starts_with(SESSIONS) => {
+            Watched::Notice(Notice::Put { key, .. }) if has_client(key) => {
                 let outline = records.store().read(key).map(|record| part_of::<Session, Outline>(&record));
                 match outline {
                     Some(Ok(outline)) => self.set(key, Some(outline.signed_in())),

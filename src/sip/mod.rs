@@ -1,7 +1,7 @@
 //! SIP messages as data (RFC 3261 §7, §19, §20, §25), byte for byte and without decisions.
 //!
 //! The crate `rsip` does not fit: it truncates Lync's GRUUs, rejects SERVICE, BENOTIFY and NEGOTIATE, and
-//! supports neither compact nor folded headers. A benchmark compares both.
+//! supports neither compact nor folded headers.
 //!
 //! A message is checked twice. [`Message::parse`] rejects syntax that two parsers could read differently.
 //! [`Message::check`] requires the headers that every response needs. A [`stream::Framer`] only returns messages that

@@ -7,7 +7,9 @@
 //! |---|---|
 //! | reading Active Directory; the phone page's clients | all members |
 //! | presence | the holder of the one seat in a [`Roster`]; it leaves the seat when it is drained |
+//! | Microsoft Teams | each node in a [`Roster`]: those that can sign in and are not drained |
 //! | alerts by mail | each node in a [`Roster`]: those that have a mail server |
+//! | webhooks | each node in a [`Roster`]: those that have receivers |
 //! | calls of the trunk | each node in a [`Roster`]. They share the job, so none is chosen |
 
 use std::convert::Infallible;

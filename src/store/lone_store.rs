@@ -18,8 +18,8 @@ use crate::config::write_private_with;
 /// Longest file that is read. The limits of users and accounts keep it far below.
 const FILE_BYTES_MAX: u64 = 1024 * 1024 * 1024;
 
-/// Records that change often, and are saved later: both sides are compared after a restart, so an older copy does no harm.
-const SAVED_LATER: &str = "site/presence/people/";
+/// Records that change often, and are saved later. After a restart they are compared with Lync and the phone systems.
+const SAVED_LATER: [&str; 2] = ["site/presence/people/", "site/calls/"];
 const SAVE_DELAY: Duration = Duration::from_secs(1);
 /// After a late save, the next one waits this many times as long as it took.
 const SAVE_DELAY_FACTOR: u32 = 20;
@@ -129,7 +129,7 @@ impl FencedStore for LoneStore {
         let (is_of_site, can_wait) = match &command {
             Command::Batch { changes } => (
                 changes.iter().any(|change| change.key().starts_with(SITE)),
-                changes.iter().all(|change| change.key().starts_with(SAVED_LATER)),
+                changes.iter().all(|change| SAVED_LATER.iter().any(|prefix| change.key().starts_with(prefix))),
             ),
             _ => (false, false),
         };

@@ -63,6 +63,23 @@ impl Records {
     where
         T: RecordBody + PartialEq,
     {
+        self.edit_with(keys, |key, value, _| decide(key, value)).await
+    }
+
+    /// The change that creates a record, for [`Records::edit_with`]. `None`: it exists.
+    pub(crate) fn creation<T: RecordBody>(&self, key: &str, value: &T) -> Result<Option<Change>, CommitRefused> {
+        self.store().read(key).is_none().then(|| self.put(key.into(), 0, value)).transpose()
+    }
+
+    /// As [`Records::edit_all`]. If `decide` changes its record, it may add changes of other ones to the same commit.
+    pub(crate) async fn edit_with<T, E>(
+        &self,
+        keys: &[Arc<str>],
+        mut decide: impl FnMut(&str, Option<&T>, &mut Vec<Change>) -> Result<Edit<T>, E>,
+    ) -> Result<(), EditError<E>>
+    where
+        T: RecordBody + PartialEq,
+    {
         // The plan whose outcome is uncertain.
         let mut uncertain: Option<Vec<Plan<T>>> = None;
         let mut reason = CommitRefused::from(CommitError::NoQuorum);
@@ -77,11 +94,12 @@ impl Records {
             {
                 return Ok(());
             }
-            let mut plans = self.plan(keys, &mut decide)?;
+            let mut others = Vec::new();
+            let mut plans = self.plan(keys, &mut |key: &str, value: Option<&T>| decide(key, value, &mut others))?;
             if plans.is_empty() {
                 return Ok(());
             }
-            match self.execute(&mut plans).await {
+            match self.execute(&mut plans, others).await {
                 Ok(()) => return Ok(()),
                 Err(error) if !error.is_definite() => (uncertain, reason) = (Some(plans), error),
                 Err(error @ CommitRefused::Refused(Refusal::Stale { .. } | Refusal::NotOwner { .. })) => reason = error,
@@ -128,7 +146,7 @@ impl Records {
         Ok(true)
     }
 
-    async fn execute<T: RecordBody>(&self, plans: &mut [Plan<T>]) -> Result<(), CommitRefused> {
+    async fn execute<T: RecordBody>(&self, plans: &mut [Plan<T>], others: Vec<Change>) -> Result<(), CommitRefused> {
         let writer = self.incarnation();
         let foreign = || plans.iter().filter(|plan| !plan.is_own);
         let take = |plan: &Plan<T>| Change::Take { writer, key: plan.key.clone(), expected: plan.version };
@@ -139,7 +157,11 @@ impl Records {
                 (plan.version, plan.is_own) = (version, true);
             }
         }
-        let changes = plans.iter().map(|plan| self.change_of(plan)).collect::<Result<_, _>>()?;
+        let changes = plans
+            .iter()
+            .map(|plan| self.change_of(plan))
+            .chain(others.into_iter().map(Ok))
+            .collect::<Result<_, _>>()?;
         self.apply(changes).await.map(drop)
     }
 
@@ -149,8 +171,12 @@ impl Records {
             self.unknown().remove(&key);
             return Ok(Change::Delete { writer, key, expected });
         };
+        self.put(key, expected, value)
+    }
+
+    fn put<T: RecordBody>(&self, key: Arc<str>, expected: u64, value: &T) -> Result<Change, CommitRefused> {
         let body = self.body_of(&key, value).map_err(CommitRefused::Unwritable)?.into();
-        Ok(Change::Put { writer, key, expected, claims: Claims::default(), body })
+        Ok(Change::Put { writer: self.incarnation(), key, expected, claims: Claims::default(), body })
     }
 }
 

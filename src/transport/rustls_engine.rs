@@ -182,7 +182,7 @@ impl Material for Configs {
     }
 }
 
-fn key_error(error: rustls::Error) -> TlsError {
+pub(super) fn key_error(error: rustls::Error) -> TlsError {
     match error {
         rustls::Error::InconsistentKeys(InconsistentKeys::KeyMismatch) => TlsError::KeyMismatch,
         other => TlsError::Rustls(other),

@@ -216,7 +216,9 @@ fn the_guides_name_only_existing_commands_and_files() {
         "USERS.md",
         "GLOSSARY.md",
         "TRUNK.md",
+        "WEBHOOKS.md",
         "PRESENCE.md",
+        "TEAMS.md",
         "REFERENCE.md",
     ];
     for guide in guides {

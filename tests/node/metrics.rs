@@ -33,6 +33,7 @@ fn everything(folder: &Path) -> &'static str {
          [cluster]\npace = \"wan\"\n[[cluster.voter]]\nid = 1\naddress = \"{voter}\"\n\
          [cluster.tls]\ncert = {node}\nkey = {node_key}\nca = {ca}\n\
          [[presence.pools]]\nname = \"pool01\"\naddress = \"tcp://{pool}\"\ndomain = \"contoso.com\"\n\
+         [[webhooks.receivers]]\nname = \"crm\"\nurl = \"http://{pool}\"\npassword_file = \"unused\"\n\
          [trunk]\nlisten = [\"tcp://127.0.0.1:0\"]\noptions_s = 0\n\
          [[trunk.peers]]\nname = \"med01\"\nside = \"lync\"\naddress = \"tcp://127.0.0.2:5068\"\n\
          [[trunk.peers]]\nname = \"pbx1\"\naddress = \"tcp://127.0.0.3:5060\"\n",

@@ -10,4 +10,7 @@ mod setup;
 #[path = "../support/mod.rs"]
 mod support;
 mod takeover;
+mod teams;
 mod up;
+mod watches;
+mod webhooks;

@@ -15,6 +15,8 @@ use crate::support::{asterisk, signal};
 const WAIT_FOR_PARTS: Wait = WAIT.every_ms(20).at_most_s(180);
 /// Slower than the rate limit of the API.
 const WAIT_FOR_PAGE: Wait = WAIT_FOR_PARTS.every_ms(200);
+const PHONE: &str = "/api/v1/phone";
+const COMMAND: &str = "/api/v1/phone/command";
 
 /// `lyncpin up` with a separate temporary folder.
 struct Up {
@@ -121,15 +123,19 @@ struct Page {
 }
 
 impl Page {
+    /// The server of the first address in this text, without a sign-in.
+    fn at(text: &str) -> Self {
+        Self { address: text.split('/').nth(2).unwrap().parse().unwrap(), token: String::new() }
+    }
+
     /// `line`: "Admin page  URL  name: NAME  password: PASSWORD". `path`: of its sign-in.
     fn sign_in(line: &str, path: &str) -> Self {
         let [_, "page", url, "name:", name, "password:", password] = line.split_whitespace().collect::<Vec<_>>()[..]
         else {
             panic!("{line}")
         };
-        let address = url.strip_prefix("http://").unwrap().trim_end_matches('/').parse().unwrap();
-        let page = Self { address, token: String::new() };
-        page.until("/", "the page is served", |html| html.as_str().unwrap().starts_with("<!doctype html>"));
+        let page = Self::at(url);
+        page.until_text("/", "<!doctype html>");
         let signed_in = page.until_accepted(path, &json!({ "name": name, "password": password }));
         Self { token: signed_in["token"].as_str().unwrap().to_owned(), ..page }
     }
@@ -149,6 +155,10 @@ impl Page {
         WAIT_FOR_PAGE.block_until(path, || self.post(path, body))
     }
 
+    fn until_text(&self, path: &str, text: &str) {
+        self.until(path, text, |html| html.as_str().unwrap().contains(text));
+    }
+
     /// Polls until the response is as expected, and returns it.
     fn until(&self, path: &str, what: &str, is_expected: impl Fn(&Value) -> bool) -> Value {
         WAIT_FOR_PAGE.block_until(what, || {
@@ -165,25 +175,29 @@ fn runs(pid: &u32) -> bool {
 }
 
 #[test]
-fn the_printed_sign_ins_work_and_a_call_survives_the_printed_kill() {
-    const PHONE: &str = "/api/v1/phone";
-    const COMMAND: &str = "/api/v1/phone/command";
+fn the_printed_pages_work_and_a_call_survives_the_printed_kill() {
     let mut up = Up::start("--users 4 --calls 1");
     let (admin, phone) = (up.until("Admin page"), up.until("Phone page"));
     assert_eq!(up.text, format!("{admin}{phone}"), "they are the first lines");
-    let (admin, phone) = (Page::sign_in(&admin, "/api/v1/sign-in"), Page::sign_in(&phone, "/api/v1/phone/sign-in"));
+    let [crm, webhooks, teams] = ["CRM", "Webhooks", "Teams"].map(|name| Page::at(&up.until(name)));
+    let admin = Page::sign_in(&admin, "/api/v1/sign-in");
     let me = admin.until("/api/v1/me", "the account is named", |me| me["name"] == "admin");
     assert_eq!((&me["role"], &me["proof"]), (&json!("administrator"), &json!("password")));
     let pid: u32 = up.until("kill -9 ").split_whitespace().last().unwrap().parse().unwrap();
     up.until("Ctrl-C stops");
     assert_eq!(pid, up.parts()[0]);
 
-    phone.until(PHONE, "the phone is ready", |phone| phone["status"] == "ready");
+    // The last of Alice's first calls. Her page is still closed.
+    webhooks.until_text("/", "+12065550111");
+    let phone = Page::sign_in(&phone, "/api/v1/phone/sign-in");
+    explore(&phone, &crm);
     let found = phone.until("/api/v1/phone/directory?search=Carol", "Carol is found", |found| found["total"] == 1);
     phone.until_accepted(COMMAND, &json!({ "do": "call", "number": found["entries"][0]["numbers"][0] }));
     let is_in =
         |state: &'static str| move |phone: &Value| phone["status"] == "ready" && phone["calls"][0]["state"] == state;
     let before = phone.until(PHONE, "Carol answers", is_in("talking"));
+    let has_alice = |people: &Value| people.as_array().unwrap().contains(&json!("sip:alice@contoso.com"));
+    teams.until("/in-call", "Teams shows Alice in a call", has_alice);
 
     signal(pid, "KILL");
     up.until("Started node1 again");
@@ -201,6 +215,35 @@ fn the_printed_sign_ins_work_and_a_call_survives_the_printed_kill() {
         }
         is_held
     });
+    up.ask("pbx", r#"{"op":"hangup","device":"100005"}"#).expect("an answer");
+    teams.until("/in-call", "her status is cleared", |people| !has_alice(people));
+}
+
+/// Looks at Alice's recent calls and colleagues, and uses the CRM. Leaves no call behind.
+fn explore(phone: &Page, crm: &Page) {
+    let view =
+        phone.until(PHONE, "three calls are listed", |view| view["status"] == "ready" && view["recent"][2].is_object());
+    let recent = [0, 1, 2].map(|n| [&view["recent"][n]["name"], &view["recent"][n]["result"]]);
+    assert_eq!(recent, [["Erin Ellis", "missed"], ["Frank Förster", "answered"], ["Yuki Tanaka", "answered"]]);
+    phone.until("/api/v1/phone/people", "colleagues are free and busy", |people| {
+        let has = |state: &str| people["colleagues"].as_array().unwrap().iter().any(|person| person["state"] == state);
+        has("idle") && has("in_call") && has("do_not_disturb")
+    });
+
+    for button in ["voicemail", "ring", "forward"] {
+        crm.post(&format!("/simulate/{button}"), &Value::Null).unwrap();
+    }
+    let view = phone.until(PHONE, "all three are shown", |view| {
+        view["has_voicemail"] == true
+            && view["calls"][0]["name"] == "Erin Ellis"
+            && view.to_string().contains("5550199")
+    });
+    let link = view["calls"][0]["crm_url"].as_str().unwrap();
+    let record = link.strip_prefix(&format!("http://{}", crm.address)).unwrap();
+    crm.until_text(record, "<h1>Erin Ellis</h1>");
+    crm.until_text(record, &format!("http://{}/#dial=%2B12065550111", phone.address));
+    phone.until_accepted(COMMAND, &json!({ "do": "end", "call": view["calls"][0]["id"] }));
+    phone.until(PHONE, "the call is declined", |view| view["calls"] == json!([]));
 }
 
 #[test]

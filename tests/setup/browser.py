@@ -42,23 +42,24 @@ def ask(path: str, body: object = None) -> Any:
         raise NotYet(json.load(error)["value"]["message"]) from error
 
 
-def start_driver(home: Path, authority: Path) -> None:
+def start_driver(home: Path, authority: Path | None = None) -> None:
     """Its browsers trust this authority, as after a group policy."""
-    trusted = home / ".pki/nssdb"
-    trusted.mkdir(parents=True)
-    for arguments in (["-N", "--empty-password"], ["-A", "-n", "pair", "-t", "C,,", "-i", str(authority)]):
-        subprocess.run(["certutil", "-d", f"sql:{trusted}", *arguments], check=True)
+    if authority:
+        trusted = home / ".pki/nssdb"
+        trusted.mkdir(parents=True)
+        for arguments in (["-N", "--empty-password"], ["-A", "-n", "pair", "-t", "C,,", "-i", str(authority)]):
+            subprocess.run(["certutil", "-d", f"sql:{trusted}", *arguments], check=True)
     environment = os.environ | {"HOME": str(home), "TMPDIR": str(home)}
     subprocess.Popen(["chromedriver", f"--port={DRIVER_PORT}", "--silent"], env=environment)
     until("the driver starts", lambda: ask("/status")["ready"])
 
 
 class Browser:
-    def __init__(self, name: str, address: str) -> None:
+    def __init__(self, name: str, address: str, program: str = "chromium-headless-shell", *flags: str) -> None:
         """`name` resolves to `address`."""
         arguments = ["--headless", "--no-sandbox", "--disable-gpu", "--no-proxy-server", "--window-size=1280,2400"]
-        arguments.append(f"--host-resolver-rules=MAP {name} {address}")
-        options = {"binary": shutil.which("chromium-headless-shell"), "args": arguments}
+        arguments += [f"--host-resolver-rules=MAP {name} {address}", *flags]
+        options = {"binary": shutil.which(program), "args": arguments}
         self.session = "/session/" + ask("/session", {"capabilities": {"alwaysMatch": {"goog:chromeOptions": options}}})["sessionId"]
 
     def open(self, url: str) -> None:

@@ -219,12 +219,6 @@ impl Voters {
         self.pair.pid(id).unwrap()
     }
 
-    pub fn resident_bytes(&self, id: u32) -> u64 {
-        let status = std::fs::read_to_string(format!("/proc/{}/status", self.pid(id))).unwrap();
-        let kib = status.lines().find_map(|line| line.strip_prefix("VmRSS:")).unwrap();
-        kib.trim().trim_end_matches(" kB").parse::<u64>().unwrap() * 1024
-    }
-
     pub fn has_ended(&self, id: u32) -> bool {
         self.pair.voter(id, Process::exit_status).is_some()
     }

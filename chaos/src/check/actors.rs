@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{Breach, Checked};
+use super::{Breach, Checked, watched};
 use crate::fault::Kind;
 use crate::history::{Entry, FaultSeen, History, StoreOp, StoreResult, What};
 
@@ -18,6 +18,9 @@ const ON_ITS_WAY_US: u64 = 100_000;
 const AFTER_SWITCHOVER_US: u64 = 2_000_000;
 /// A link may need this long to return after its fault.
 const BACK_OFF_US: u64 = 15_000_000;
+
+/// The services of a watch. It is a second session at its phone, with an owner of its own.
+const OF_WATCHES: [&str; 2] = ["MonitorStart", "SnapshotDevice"];
 
 /// Whether `node` has a reason to get sessions back at this time: from a handover, or from a takeover after it has
 /// given them away.
@@ -49,8 +52,11 @@ pub fn check(history: &History) -> Checked {
     let mut sessions: BTreeMap<(&str, Option<&str>), BTreeMap<Actor, Acts>> = BTreeMap::new();
     let (mut observed, mut breaches) = check_writers(history);
     let faults = history.faults();
+    let has_watches = watched::observations(history).next().is_some();
     for &Entry { at_us, ref what } in &history.entries {
         let asked = match what {
+            // The PBX's record does not show which of the two sessions has sent it.
+            What::Asked(asked) if has_watches && OF_WATCHES.contains(&asked.service.as_str()) => continue,
             What::Asked(asked) => asked,
             // A new session may start at any node.
             What::SignedIn { user, .. } | What::SignedOut { user } => {

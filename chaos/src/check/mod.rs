@@ -22,6 +22,7 @@ mod repeats;
 mod sessions;
 mod slow_disks;
 pub(crate) mod trunk;
+pub(crate) mod watched;
 
 #[cfg(test)]
 pub(crate) mod golden;
@@ -36,7 +37,7 @@ use crate::history::{History, What};
 /// The result of checking one invariant.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Finding {
-    /// `I1` to `I27`.
+    /// `I1` to `I28`.
     pub id: String,
     pub title: String,
     /// Number of observations checked; 0: this run does not test the invariant.
@@ -90,6 +91,7 @@ const CHECKS: &[Check] = &[
     ("I25", "a node that is alone changes no replicated record", alone::no_record_changes),
     ("I26", "when the quorum is back, each client has exactly one session", alone::each_has_one_session),
     ("I27", "the phone page has one session, leaves a lost node within 5 s, dials nothing after 10 s", page::check),
+    ("I28", "a watched call is listed once, ends at the receiver under one id, is cleared in Teams", watched::check),
 ];
 
 /// How long the machine itself was stalled between these two times. A stall is recorded at its end.

@@ -17,7 +17,7 @@ use super::site::{Site, SiteOptions};
 use super::stalls::Stalls;
 use super::watch::Watch;
 use super::workload::Workload;
-use super::{LiveError, alone, observer, shell, upgrade};
+use super::{LiveError, alone, observer, shell, upgrade, watched};
 use crate::fault::Kind;
 use crate::history::{Bounds, DIGEST_START, OPERATOR, Phase, Run, What, digest};
 use crate::random::Rng;
@@ -71,6 +71,7 @@ impl Conductor {
             has_trunk: scenario.has_trunk(),
             has_default_heartbeat: scenario.tests_handover(),
             has_page: scenario.has_page(),
+            watched_stretch: scenario.has_watches().then(|| plan.length_ms / scenario.length_min_ms()),
             needs_shim: plan.has(&[Kind::DiskSlow, Kind::DisksSlow, Kind::DisksCrawl, Kind::FsyncLies]),
             needs_clock: plan.has(&[Kind::ClockJump, Kind::ClockRate]),
             head_timeout_s,
@@ -152,6 +153,9 @@ impl Conductor {
     ) -> Result<(), LiveError> {
         let recorder = self.site.recorder.clone();
         recorder.phase(Phase::SignIn);
+        if self.site.watched.is_some() {
+            self.prepare_watched_phones().await?;
+        }
         self.during("sign-in", population.sign_in()).await??;
         match self.site.addresses.serves_alone {
             true => workload.sign_in_again_after_481(self.site.addresses.pair.sip),
@@ -163,7 +167,9 @@ impl Conductor {
         if let Some(lab) = &self.site.trunk {
             workload.use_trunk(lab, self.rng.draw());
         }
-        if let Some(way) = self.site.page.as_ref().map(|lab| lab.way.clone()) {
+        if let Some(lab) = &self.site.watched {
+            workload.use_watched_phones(lab, &self.site.pbx_control()?, self.rng.draw());
+        } else if let Some(way) = self.site.page.as_ref().map(|lab| lab.way.clone()) {
             self.open_pages(way, workload).await?;
         }
         recorder.phase(Phase::Calm);
@@ -195,15 +201,36 @@ impl Conductor {
         }
         self.during("all must work", workload.prove()).await?;
         self.until_agreed(population).await?;
+        if let Some(lab) = self.site.watched.clone() {
+            self.during("call lists, webhooks and Teams are read", lab.account()).await??;
+        }
         self.until_both_serve().await
+    }
+
+    async fn add_account(&mut self, extension: usize) -> Result<(), LiveError> {
+        let ctl = upgrade::ctl(&self.site, 1, &[])?;
+        let adding = tokio::task::spawn_blocking(move || page::add_account(ctl, extension));
+        self.during("accounts", adding).await?.map_err(std::io::Error::other)?
+    }
+
+    /// Adds the people's accounts, and waits for the watches. If one does not start, its calls are missing in the verdict.
+    async fn prepare_watched_phones(&mut self) -> Result<(), LiveError> {
+        for extension in watched::PHONES {
+            self.add_account(extension).await?;
+        }
+        let deadline = Instant::now() + AGREE_WITHIN;
+        for extension in watched::PHONES {
+            while !self.site.pbx_history.is_served(extension) && Instant::now() < deadline {
+                self.tick("the phones must be watched", None).await?;
+            }
+        }
+        Ok(())
     }
 
     async fn open_pages(&mut self, way: PageWay, workload: &mut Workload) -> Result<(), LiveError> {
         let mut people = Vec::new();
         for extension in page::PEOPLE {
-            let ctl = upgrade::ctl(&self.site, 1, &[])?;
-            let adding = tokio::task::spawn_blocking(move || page::add_account(ctl, extension));
-            self.during("accounts", adding).await?.map_err(std::io::Error::other)??;
+            self.add_account(extension).await?;
             let signing_in = PageUser::sign_in(way.clone(), extension, self.site.recorder.clone());
             let person = self.during("sign-in to the page", tokio::time::timeout(AGREE_WITHIN, signing_in)).await?;
             people.push(person.map_err(std::io::Error::from)?);

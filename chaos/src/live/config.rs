@@ -11,7 +11,7 @@ use lyncpin::lab::pair::{self, Settings, csta_links};
 use lyncpin::lab::workload::Mix;
 use rcgen::{BasicConstraints, CertificateParams, ExtendedKeyUsagePurpose, IsCa, Issuer, KeyPair, date_time_ymd};
 
-use super::{LiveError, page, presence};
+use super::{LiveError, page, presence, watched};
 
 /// The first user's extension and device.
 pub const FIRST: usize = 10_001;
@@ -55,6 +55,8 @@ pub struct Addresses {
     /// The section of each data node for the trunk.
     pub trunk: Vec<String>,
     pub has_page: bool,
+    /// The sections of both nodes for watched phones, the webhook receiver and Teams.
+    pub watched: Option<String>,
     pub needs_tls: bool,
     pub has_witness: bool,
     pub serves_alone: bool,
@@ -94,6 +96,7 @@ pub fn write(folder: &Path, users: usize, addresses: &Addresses) -> Result<(), L
             };
             text += &addresses.asterisk.as_deref().map(branch_link).unwrap_or_default();
             text += addresses.presence.as_deref().unwrap_or_default();
+            text += addresses.watched.as_deref().unwrap_or_default();
             text += if addresses.has_page { page::SECTION } else { "" };
             text += addresses.trunk.get(node as usize - 1).map_or("", String::as_str);
         }
@@ -129,7 +132,8 @@ fn branch_link(host: &str) -> String {
 fn all_users(users: usize, addresses: &Addresses) -> String {
     let main = FIRST..FIRST + users;
     if addresses.has_page {
-        return page::PEOPLE.fold(users_csv(main), |csv, extension| csv + &row(extension, &extension.to_string()));
+        let people = if addresses.watched.is_some() { watched::PHONES } else { page::PEOPLE };
+        return people.fold(users_csv(main), |csv, extension| csv + &row(extension, &extension.to_string()));
     }
     if addresses.asterisk.is_none() && addresses.presence.is_none() {
         return users_csv(main);

@@ -47,6 +47,7 @@ mod trunk;
 mod undo;
 mod upgrade;
 mod watch;
+mod watched;
 mod workload;
 
 pub use balancer::BalancerPart;

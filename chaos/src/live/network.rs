@@ -25,6 +25,8 @@ pub const CENTRE: [Ipv4Addr; 2] = [Ipv4Addr::new(10, 77, 0, 104), Ipv4Addr::new(
 pub const POOL: Ipv4Addr = Ipv4Addr::new(10, 77, 0, 106);
 /// The Mediation Server, and the phone system's side of the trunk.
 pub const TRUNK: [Ipv4Addr; 2] = [Ipv4Addr::new(10, 77, 0, 107), Ipv4Addr::new(10, 77, 0, 108)];
+/// The webhook receiver and Teams.
+pub const CLOUD: Ipv4Addr = Ipv4Addr::new(10, 77, 0, 109);
 
 /// All addresses to which a CTI link may lead.
 pub fn phone_systems() -> Vec<Ipv4Addr> {
@@ -59,7 +61,7 @@ impl Network {
             ports.push(device);
             run(&format!("ip link set lp{port} address 02:4c:50:00:00:{port:02x}"))?;
         }
-        for address in [CLIENTS, BALANCER, INTRUDER, POOL].into_iter().chain(TRUNK).chain(phone_systems()) {
+        for address in [CLIENTS, BALANCER, INTRUDER, POOL, CLOUD].into_iter().chain(TRUNK).chain(phone_systems()) {
             run(&format!("ip addr add {address}/24 dev lp0"))?;
         }
         drop(inside);

@@ -105,6 +105,12 @@ impl PageWay {
         let status = head.split(' ').nth(1).and_then(|status| status.parse().ok());
         Ok((status.ok_or(io::ErrorKind::UnexpectedEof)?, stream))
     }
+
+    /// As [`PageWay::send`]. Returns the body of a response with status 200.
+    pub async fn json(&self, line: &str, headers: &str, body: &str) -> Option<Value> {
+        let Ok((200, body)) = self.send(line, headers, body).await else { return None };
+        serde_json::from_str(&body.lines().next_line().await.ok()??).ok()
+    }
 }
 
 /// Adds a person's account, whose name is the extension. `ctl`: `lyncpin ctl` without a command.

@@ -40,10 +40,9 @@ impl PageUser {
     pub async fn sign_in(way: PageWay, extension: usize, recorder: Arc<Recorder>) -> Self {
         let credentials = json!({ "name": format!("u{extension}"), "password": PASSWORD }).to_string();
         loop {
-            if let Ok((200, body)) =
-                way.send("POST /api/v1/phone/sign-in", "lyncpin-operator: chaos\r\n", &credentials).await
-                && let Ok(Some(text)) = body.lines().next_line().await
-                && let Some(token) = serde_json::from_str::<Value>(&text).unwrap_or_default()["token"].as_str()
+            if let Some(answer) =
+                way.json("POST /api/v1/phone/sign-in", "lyncpin-operator: chaos\r\n", &credentials).await
+                && let Some(token) = answer["token"].as_str()
             {
                 let (authorization, served_us) =
                     (format!("Authorization: Bearer {token}\r\n"), watch::Sender::default());
@@ -77,6 +76,30 @@ impl PageUser {
         tokio::select! {
             () = following => {}
             () = calling => self.is_served(),
+        }
+    }
+
+    /// Keeps the page open for this time, or until its node fails. Then signs out.
+    pub async fn visit(self, time: Duration) {
+        let reading = async {
+            let (_, mut events) = self.way.send("GET /api/v1/phone/events", &self.authorization, "").await?;
+            tokio::io::copy(&mut events, &mut tokio::io::sink()).await
+        };
+        let _ = timeout(time, reading).await;
+        // Err: the person stays signed in, with the page closed.
+        let _ = timeout(SILENCE, self.way.send("DELETE /api/v1/phone/sign-in", &self.authorization, "")).await;
+    }
+
+    /// The numbers of the recent calls. Tries until the phone is ready.
+    pub async fn recent_numbers(&self) -> Vec<String> {
+        loop {
+            if let Some(phone) = self.way.json("GET /api/v1/phone", &self.authorization, "").await
+                && phone["status"] == "ready"
+            {
+                let calls = phone["recent"].as_array().into_iter().flatten();
+                return calls.map(|call| call["number"].as_str().unwrap_or_default().replace("tel:", "")).collect();
+            }
+            sleep(RETRY).await;
         }
     }
 

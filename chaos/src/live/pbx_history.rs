@@ -8,7 +8,7 @@ use std::time::Instant;
 use lyncpin::lab::pbx::{Did, Entry, Occurrence, PbxLab, Reply, Request, SessionTurn};
 
 use super::recorder::Recorder;
-use crate::history::{Asked, What};
+use crate::history::{Asked, WATCHED_PREFIX, WatchedSeen, What};
 
 const PAGE: usize = 10_000;
 
@@ -67,6 +67,11 @@ impl PbxHistory {
         users.into_iter().max_by_key(|(_, users)| *users).map_or(1, |(node, _)| node)
     }
 
+    /// Whether a node has sent a service for this phone.
+    pub fn is_served(&self, extension: usize) -> bool {
+        self.acting.contains_key(&extension.to_string())
+    }
+
     fn note(&mut self, entry: Entry, incarnation: &impl Fn(u32) -> u32) {
         let at_us = self.recorder.at_us(self.pbx_began) + entry.ms * 1000;
         match entry.what {
@@ -89,6 +94,12 @@ impl PbxHistory {
             }
             Occurrence::Event { device, event } => {
                 self.recorder.add_at(at_us, What::pbx_event(&device, &event));
+            }
+            Occurrence::Phone {
+                request: Request::Ring { device, from: Some(number) } | Request::Dial { device, to: number },
+                did: Did::Call(_),
+            } if number.starts_with(WATCHED_PREFIX) => {
+                self.recorder.add_at(at_us, What::Watched(WatchedSeen::Call { user: device, number }));
             }
             _ => {}
         }

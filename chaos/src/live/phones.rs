@@ -26,8 +26,6 @@ const FRONT_ENDS: usize = 10;
 const SIGN_INS_AT_ONCE: usize = 50;
 const SERVES_WITHIN: Duration = Duration::from_secs(60);
 const PATIENCE: Duration = Duration::from_secs(60);
-/// Clock ticks in `/proc/PID/stat`.
-const TICK_US: u64 = 10_000;
 const FIRST: usize = 5_000;
 const AMI_PORT: u16 = 5038;
 const CSTA: &str = "csta";
@@ -314,11 +312,8 @@ impl Phones {
 
 impl Gateway {
     fn cpu_us(&self) -> Result<u64, LiveError> {
-        let stat = std::fs::read_to_string(format!("/proc/{}/stat", self.child.id()))?;
-        // The program's name may contain any character, so count after it: state is the third field, utime
-        // and stime are 14 and 15.
-        let fields = stat.rsplit(')').next().unwrap_or_default().split_whitespace();
-        Ok(fields.skip(11).take(2).filter_map(|ticks| ticks.parse::<u64>().ok()).sum::<u64>() * TICK_US)
+        let used_s = crate::usage::processor_s(self.child.id());
+        Ok((used_s.ok_or_else(|| std::io::Error::other("the gateway has exited"))? * 1e6) as u64)
     }
 }
 

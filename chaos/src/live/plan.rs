@@ -104,6 +104,8 @@ scenarios! {
     "slow-reader", "one front end reads slowly, another one only after it has written 10 MB", [(SlowReader, NoNode)];
     "phone-page", "six people dial on the phone page, behind the example HAProxy; the owner is killed, frozen and stopped", [
         (Kill, Owner), (Pause, Owner), (Switchover, Owner)];
+    "watched-phones", "over 1,000 calls at watched phones, with call lists, webhooks and Teams; the owner is killed and frozen, three times each", [
+        (Kill, Owner), (Pause, Owner), (Kill, Owner), (Pause, Owner), (Kill, Owner), (Pause, Owner)];
     "asterisk", "twenty calls on a real Asterisk, some held, some ringing; the owner is killed, frozen, switched over and cut off from it", [
         (Kill, Owner), (Pause, Owner), (Switchover, Owner), (CutPbx, Owner)];
     "presence", "fifty people change their status in the contact centre and in Lync; the node that synchronises them, both systems and the connections fail", [
@@ -219,7 +221,12 @@ impl Scenario {
 
     /// Whether people also use the phone page.
     pub fn has_page(&self) -> bool {
-        self.name == "phone-page"
+        self.name == "phone-page" || self.has_watches()
+    }
+
+    /// Whether the pair watches all phones, and reports their calls to a webhook receiver and to Teams.
+    pub(super) fn has_watches(&self) -> bool {
+        self.name == "watched-phones"
     }
 
     /// Whether the pair also has a trunk between a Mediation Server and a phone system.
@@ -244,6 +251,8 @@ impl Plan {
         let step = |(n, (kind, target)): (usize, (Kind, Target))| {
             let lasts_ms = match kind {
                 Kind::FsyncLies => length_ms,
+                // The node must be back before the other one is killed.
+                Kind::Pause if scenario.has_watches() => share_ms * 30 / 100,
                 Kind::Pause if scenario.has_page() => share_ms * 80 / 100,
                 Kind::Pause => rng.between(PAUSE_MS.0, PAUSE_MS.1.min(share_ms * 60 / 100)),
                 Kind::Reset | Kind::Switchover | Kind::CertRotated => 200,

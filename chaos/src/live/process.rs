@@ -12,6 +12,7 @@ use lyncpin::lab::process::{Launch, state_in, state_of};
 
 use super::LiveError;
 use super::shell;
+use crate::usage::{memory_bytes, number};
 
 /// Without enough processor time, a node alternately runs and is stopped for these times.
 pub const RUNS_MS: u64 = 20;
@@ -120,11 +121,7 @@ pub fn tight_limit(pid: u32, what: &str) -> Option<u64> {
     if what == "nofile" {
         return uses(pid).map(|(_, files, _)| files + 1);
     }
-    Some(number(&fs::read_to_string(format!("/proc/{pid}/status")).ok()?, "VmData:")? * 1024)
-}
-
-fn number(status: &str, name: &str) -> Option<u64> {
-    status.lines().find_map(|line| line.strip_prefix(name)?.split_whitespace().next()?.parse().ok())
+    memory_bytes(pid, "VmData:")
 }
 
 /// Stops a process most of the time, until this is dropped. Counts how often it was found stopped.

@@ -24,6 +24,7 @@ use super::pbx_history::PbxHistory;
 use super::presence::PresenceLab;
 use super::process::{Process, Products, Version, Voter, ended_how};
 use super::recorder::Recorder;
+use super::watched::{self, WatchedLab};
 use super::{LiveError, preload, shell};
 use crate::history::{ProcessTurn, What};
 use crate::trunk::TrunkLab;
@@ -54,6 +55,9 @@ pub struct SiteOptions {
     pub has_default_heartbeat: bool,
     /// Include the phone page, with a balancer of its own.
     pub has_page: bool,
+    /// The people of the page have watched phones. Include a webhook receiver and Teams. The value is a factor for
+    /// the length of their calls.
+    pub watched_stretch: Option<u64>,
     /// Preload an fsync that can lie or be slow.
     pub needs_shim: bool,
     /// Preload a clock that can be changed.
@@ -70,6 +74,7 @@ pub struct Site {
     pub presence: Option<Arc<PresenceLab>>,
     pub trunk: Option<Arc<TrunkLab>>,
     pub page: Option<PageLab>,
+    pub watched: Option<Arc<WatchedLab>>,
     pub balancer: BalancerProcess,
     /// Checks the health of the nodes. No client uses it.
     pub doctor: Balancer,
@@ -110,8 +115,13 @@ impl Site {
             ..PbxOptions::default()
         };
         let page = options.has_page.then(|| PageLab::start(&folder, has_network)).transpose()?;
-        let people = DeviceRange { first: page::PEOPLE.start.to_string(), count: page::PEOPLE.len() };
-        pbx.devices.extend(page.as_ref().map(|_| people));
+        let (watched, people) = match page.as_ref().zip(options.watched_stretch) {
+            Some((page, stretch)) => {
+                (Some(Arc::new(WatchedLab::start(page.way.clone(), stretch, recorder.clone()).await?)), watched::PHONES)
+            }
+            None => (None, page::PEOPLE),
+        };
+        pbx.devices.extend(page.as_ref().map(|_| DeviceRange { first: people.start.to_string(), count: people.len() }));
         pbx.model.ring_timeout_ms = None;
         pbx.model.outside_answer_after_ms = Some(40);
         let pbx = PbxLab::start(pbx).await?;
@@ -143,6 +153,7 @@ impl Site {
             presence: presence.as_ref().map(|lab| lab.sections(&folder)).transpose()?,
             trunk: trunk.iter().flat_map(|lab| [0, 1].map(|node| lab.sides.section(node))).collect(),
             has_page: page.is_some(),
+            watched: watched.as_ref().map(|lab| lab.sections(&folder)).transpose()?,
             needs_tls: has_network,
             has_witness: options.has_witness,
             serves_alone: options.serves_alone,
@@ -185,6 +196,7 @@ impl Site {
             presence,
             trunk,
             page,
+            watched,
             balancer,
             doctor,
             network,

@@ -20,6 +20,7 @@ use super::population::{Population, sign_in};
 use super::presence::{PEOPLE, PresenceLab};
 use super::recorder::{Recorder, device_of};
 use super::statuses::StatusUser;
+use super::watched::WatchedLab;
 use crate::random::Rng;
 use crate::trunk::{CALLERS, TrunkCaller, TrunkLab};
 
@@ -104,6 +105,11 @@ impl Workload {
             self.tasks.spawn(person.go_on(self.callers.shift.clone()));
         }
         self.tasks.spawn(count_sessions(lists, self.recorder.clone(), self.callers.shift.clone()));
+    }
+
+    /// People use watched phones, until the workload stops.
+    pub fn use_watched_phones(&mut self, lab: &Arc<WatchedLab>, pbx: &PbxControl, seed: u64) {
+        lab.begin(pbx, seed, &self.callers.shift, &mut self.tasks);
     }
 
     /// Users start nothing new. Waits for requests in progress, at most for `STOPS_WITHIN`.

@@ -13,7 +13,7 @@ use super::host::voter;
 use super::pbx::Way;
 use super::plan::{ALL, DATA, Fault, Planned};
 use super::random;
-use super::run::World;
+use super::run::{CONVERGENCE_MS, World};
 use super::run_log::log_line;
 use crate::fault::Kind;
 use crate::history::{FaultTurn, What};
@@ -68,6 +68,10 @@ impl World {
         note(FaultTurn::Began);
         self.clone().break_and_repair(fault, lasts).await;
         note(FaultTurn::Healed);
+        // A switchover can outlast the healing. I4 counts from its end, so it needs a comparison after that.
+        if self.run_log.now_ms() > self.plan.faults_until_ms {
+            self.compare(Duration::from_millis(CONVERGENCE_MS)).await;
+        }
     }
 
     async fn break_and_repair(self: Rc<Self>, fault: Fault, lasts: Duration) {

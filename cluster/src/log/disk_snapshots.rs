@@ -105,12 +105,15 @@ impl DiskSnapshots {
         receiver.await.map_err(|_| gone())?
     }
 
-    /// Writes the new chunks under a new number, makes them the current snapshot, then removes the old chunks.
+    /// Writes the new chunks under a new number, makes them the current snapshot, then queues the old ones for removal.
     async fn replace(&self, meta: SnapshotMeta, image: SnapshotImage) -> io::Result<()> {
         let mut held = self.chunks.lock().await;
         let previous = Current::read(&*self.disk)?.map_or(0, |current| current.snapshot);
         // Chunks of an abandoned save.
-        self.remove_others(&mut held, previous).await?;
+        for writes in removals_of_others(&held, previous) {
+            self.write(writes).await?;
+        }
+        held.retain(|(name, _)| is_chunk_of(*name, previous));
         let snapshot = previous.wrapping_add(1);
         let mut chunks = 0;
         for chunk in image.chunks() {
@@ -124,18 +127,22 @@ impl DiskSnapshots {
         put(&mut writes, Name::Snapshot, &codec::encode(&Current { snapshot, chunks, meta })?);
         self.write(writes).await?;
         *self.membership.lock() = membership;
-        self.remove_others(&mut held, snapshot).await
-    }
-
-    async fn remove_others(&self, held: &mut Vec<(Name, u16)>, snapshot: u32) -> io::Result<()> {
-        let (kept, gone): (Vec<_>, Vec<_>) =
-            held.iter().partition(|(name, _)| matches!(name, Name::Chunk(of, _) if *of == snapshot));
-        for writes in removals(&gone) {
-            self.write(writes).await?;
-        }
-        *held = kept;
+        // Not awaited: a returning voter serves only after this save. If the removal is interrupted, the next open ends it.
+        let job = |writes| Job { writes, acknowledged: None, done: Done::Nothing };
+        let removals = removals_of_others(&held, snapshot).into_iter().map(job).collect();
+        self.queue.push(Job { done: Done::Then(removals), ..job(Vec::new()) });
+        held.retain(|(name, _)| is_chunk_of(*name, snapshot));
         Ok(())
     }
+}
+
+fn is_chunk_of(name: Name, snapshot: u32) -> bool {
+    matches!(name, Name::Chunk(of, _) if of == snapshot)
+}
+
+/// The batches that remove the chunks of all other snapshots.
+fn removals_of_others(held: &[(Name, u16)], snapshot: u32) -> Vec<Vec<Write>> {
+    removals(&held.iter().copied().filter(|(name, _)| !is_chunk_of(*name, snapshot)).collect::<Vec<_>>())
 }
 
 impl SnapshotStore for DiskSnapshots {

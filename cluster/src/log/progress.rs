@@ -32,7 +32,7 @@ struct State {
 }
 
 impl LogProgress {
-    pub(super) fn new(synced_index: Option<u64>) -> Self {
+    pub(crate) fn new(synced_index: Option<u64>) -> Self {
         Self(Arc::new(Shared { state: Mutex::new(State { synced_index, ..State::default() }), changed: Notify::new() }))
     }
 
@@ -58,6 +58,17 @@ impl LogProgress {
     /// The index of the last durable entry.
     pub(crate) fn synced_index(&self) -> Option<u64> {
         self.0.state.lock().synced_index
+    }
+
+    /// Resolves when an entry after this one is durable.
+    pub(crate) async fn synced_beyond(&self, index: Option<u64>) {
+        loop {
+            let changed = self.0.changed.notified();
+            if self.synced_index() > index {
+                return;
+            }
+            changed.await;
+        }
     }
 
     /// Whether entries from before the last vote are not durable yet. Then no entry may be acknowledged to a leader.

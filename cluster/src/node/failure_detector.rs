@@ -11,7 +11,7 @@ use openraft::async_runtime::WatchReceiver;
 use openraft::raft::TransferLeaderRequest;
 use openraft::{Instant as _, ServerState};
 use tokio::sync::mpsc;
-use tokio::time::{Instant, timeout};
+use tokio::time::{Instant, sleep_until, timeout};
 
 use super::LocalNode;
 use crate::machine::{Command, Reply};
@@ -59,11 +59,21 @@ pub async fn watch(local: Arc<LocalNode>, mut stop_notices: mpsc::Receiver<(u64,
         campaigned: None,
     };
     let mut tick = tokio::time::interval(Duration::from_millis(TICK_MS));
+    let mut states = detector.local.replica().raft().server_metrics();
+    // A new leader may fence after this time. A takeover waits for no tick at its start or at its end.
+    let wait = detector.local.replica().timers().lease() / FENCE_MARGIN + Duration::from_millis(1);
     loop {
+        let may_fence_at = detector.leads_since.map(|since| since + wait).filter(|at| *at > Instant::now());
         tokio::select! {
             biased;
             Some((id, stop_notice)) = stop_notices.recv() => detector.left(id, stop_notice).await,
             _ = tick.tick() => {}
+            Ok(()) = states.changed() => {
+                if states.borrow_watched().state != ServerState::Leader {
+                    continue;
+                }
+            }
+            () = sleep_until(may_fence_at.unwrap_or_else(Instant::now)), if may_fence_at.is_some() => {}
         }
         detector.look().await;
     }

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::io;
 use std::sync::Arc;
 
+use futures_util::FutureExt;
 use futures_util::future::BoxFuture;
 use openraft::errors::RaftError;
 use tokio::io::AsyncWrite;
@@ -68,12 +69,17 @@ impl Answering {
         }
         let place = self.room.clone().acquire_owned().await.map_err(io::Error::other)?;
         let (service, from) = (self.service.clone(), self.from);
-        self.work.spawn(async move {
+        let is_append = Kind::of(frame.kind) == Some(Kind::Append);
+        let mut answering = Box::pin(async move {
             let answer = answer(&service, from, frame).await;
             // Err: the connection has ended meanwhile.
             let _ = outbox.send(answer).await;
             drop(place);
         });
+        // Tasks start in any order, and an append that overtakes another is rejected. So it reaches consensus from here.
+        if !is_append || answering.as_mut().now_or_never().is_none() {
+            self.work.spawn(answering);
+        }
         Ok(())
     }
 }

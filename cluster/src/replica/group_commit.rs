@@ -1,9 +1,10 @@
 //! Group commit at the leader: changes of many callers share an entry of the log, and each caller gets its own reply.
 //!
-//! An entry costs every voter more than its content does. So while [`ENTRIES_MAX`] entries are being committed,
-//! further batches wait. The next entry takes them all.
+//! An entry costs every voter more than its content does. So while enough entries are being committed, further
+//! batches wait. The next entry takes them all. With a near voter two are enough; a longer round trip needs more.
 
 use std::collections::VecDeque;
+use std::sync::Arc;
 
 use openraft::errors::{ClientWriteError, RaftError};
 use parking_lot::MutexGuard;
@@ -12,14 +13,14 @@ use tokio::sync::oneshot;
 use super::{Proposed, Replica};
 use crate::machine::{Command, Reply};
 use crate::mutant::{Mutant, mutant};
+use crate::raft::Role;
 use crate::record::Change;
+use crate::replication::Distance;
 use crate::runtime;
 use crate::store::CommitError;
 
 /// The feature level that introduced [`Command::Group`].
 const GROUPS_SINCE: u32 = 3;
-/// Entries with groups in progress at once: one is stored while the next one is sent.
-const ENTRIES_MAX: usize = 2;
 /// An entry of this size takes no further batch. A voter that lags gets up to 512 entries in one message, which a slow
 /// line must carry within its time limit.
 const ENTRY_BYTES: usize = 16 * 1024;
@@ -30,6 +31,7 @@ pub(super) struct Queue {
     waiting: VecDeque<Waiting>,
     /// Tasks that write entries until nothing waits.
     writers: usize,
+    distance: Arc<Distance>,
 }
 
 struct Waiting {
@@ -38,6 +40,15 @@ struct Waiting {
 }
 
 impl Queue {
+    pub(super) fn new(distance: Arc<Distance>) -> Self {
+        Self { distance, ..Self::default() }
+    }
+
+    /// Entries with groups in progress at once: one is stored while the others are sent.
+    fn writers_max(&self) -> usize {
+        self.distance.window() + 1
+    }
+
     /// True: the caller must start another writer.
     fn push(&mut self, one: Waiting) -> bool {
         // While there is no quorum, the writers wait and callers give up. Their batches must not pile up.
@@ -47,15 +58,17 @@ impl Queue {
             self.waiting.reserve(self.waiting.len());
         }
         self.waiting.push_back(one);
-        let has_room = self.writers < ENTRIES_MAX;
+        let has_room = self.writers < self.writers_max();
         self.writers += usize::from(has_room);
         has_room
     }
 
-    /// The batches of the next entry. Empty: nothing waits, and the writer that asks must end.
+    /// The batches of the next entry. Empty: nothing waits, or there are too many writers. The one that asks must end.
     fn next_group(&mut self) -> Vec<Waiting> {
         let (mut group, mut bytes) = (Vec::new(), 0);
-        while bytes < ENTRY_BYTES
+        let is_needed = self.writers <= self.writers_max();
+        while is_needed
+            && bytes < ENTRY_BYTES
             && let Some(one) = self.waiting.pop_front()
         {
             // A caller that has given up decides by what it reads. Its changes must not follow after that.
@@ -70,10 +83,14 @@ impl Queue {
 }
 
 impl Replica {
-    /// Commits a command if this node leads.
+    /// Commits a command if this node leads. A witness accepts no changes of records.
     pub async fn propose_here(&self, command: Command) -> Proposed {
         let has_groups = self.0.records.machine().feature_level() >= GROUPS_SINCE;
         match command {
+            // It hands over when a data node has all of its log. Busy writers would always add to that.
+            Command::Batch { .. } if self.0.role == Role::Witness => {
+                Proposed::Elsewhere { leader: self.leader().filter(|leader| *leader != self.0.id) }
+            }
             Command::Batch { changes } if has_groups => self.write_together(changes).await,
             command => self.write(command).await,
         }

@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use crate::rig::platter::Platter;
 use crate::rig::{batch, disk_in, entries, fresh, fresh_at, image, log_id, no_sync, reopened};
+use futures_util::FutureExt;
 use lyncpin_cluster::Machine;
 use lyncpin_cluster::apply::Applier;
 use lyncpin_cluster::log::disk::{Disk, Visitor, Write};
@@ -102,6 +103,27 @@ async fn a_snapshot_takes_the_place_of_the_former_and_outlives_the_log() {
     drop((log, snapshots));
     let log = reopened(folder.path(), &identity).unwrap();
     assert_eq!(log.snapshots().load().await.unwrap(), Some(image(3_000)));
+}
+
+#[tokio::test]
+async fn a_snapshot_is_saved_before_the_former_is_removed() {
+    for is_interrupted in [false, true] {
+        let disk = Arc::new(MemoryDisk::default());
+        let log = Log::open(disk.clone(), None, Mode::Turns).unwrap();
+        for (meta, image) in [image(1_000), image(1)] {
+            let mut saving = log.snapshots().save(meta, image);
+            while saving.as_mut().now_or_never().map(Result::unwrap).is_none() {
+                log.write_waiting();
+            }
+        }
+        assert!(disk.bytes() > 1_000_000);
+        while !is_interrupted && !log.is_written() {
+            log.write_waiting();
+        }
+        let log = if is_interrupted { Log::open(disk.clone(), None, Mode::Inline).unwrap() } else { log };
+        assert!(disk.bytes() < 10_000);
+        assert_eq!(log.snapshots().load().await.unwrap(), Some(image(1)));
+    }
 }
 
 /// Appends many batches and cuts the power after each acknowledgement. Returns how many cuts lost something.

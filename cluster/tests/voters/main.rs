@@ -9,5 +9,6 @@ mod lab;
 mod linearizable;
 mod membership;
 mod peer;
+mod round_trips;
 mod slow_disks;
 mod upgrade;

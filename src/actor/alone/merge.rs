@@ -11,6 +11,7 @@ use crate::actor::node::Node;
 use crate::actor::record;
 use crate::id::SessionId;
 use crate::machine::alone::{Contender, RecordKind, superseded};
+use crate::machine::profile::is_phone_page;
 use crate::machine::session::Session;
 use crate::mutant::{Mutant, mutant};
 use crate::runtime;
@@ -136,7 +137,7 @@ impl Merge {
 
 /// The clients of the phone page run in the node. They stop with it, and new ones sign in.
 fn outlives_node(session: &Session) -> bool {
-    !session.dialog.user_agent.starts_with("Lyncpin-phone-page/")
+    !is_phone_page(&session.dialog.user_agent)
 }
 
 /// A refused change does not hold back the others.

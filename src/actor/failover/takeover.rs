@@ -8,8 +8,6 @@ use std::time::Duration;
 
 use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
-use serde::Deserialize;
-use serde::de::IgnoredAny;
 use tokio::time::Instant;
 use tracing::{info, warn};
 
@@ -24,7 +22,7 @@ use crate::machine::session::Session;
 use crate::machine::trunk::Call;
 use crate::runtime;
 use crate::store::peers::Peers;
-use crate::store::{Incarnation, Notice, Records, Watch, Watched};
+use crate::store::{Incarnation, Notice, Records, Watch, Watched, part_of};
 
 /// Sessions that start together. The next ones follow when these are served. So a session that starts at once,
 /// because its user has sent a request, never waits behind more than these.
@@ -121,31 +119,27 @@ async fn record_when_served(node: &Node, peers: &dyn Peers, lost: Lost, unserved
     });
 }
 
-/// The part of a session's record that decides which sessions start first.
-#[derive(Deserialize)]
-struct Outline {
-    calls: BTreeMap<String, IgnoredAny>,
-}
-
 /// Sessions and calls that this node owns and no actor serves, with whether they are idle. Idle ones come last.
 fn unserved(records: &Records, is_served: impl Fn(&SessionId) -> bool) -> Vec<(bool, SessionId)> {
-    let sessions = records.load_partial::<Session, Outline>(record::PREFIX);
-    let sessions = sessions.map(|found| found.map(|found| (found.key, found.owner, found.value.calls.is_empty())));
-    let calls = records.load_all::<Call>(CALL_PREFIX);
-    let calls = calls.map(|found| found.map(|found| (found.key, found.owner, found.value.has_ended())));
     let mut unserved = Vec::new();
-    for found in sessions.chain(calls) {
-        match found {
-            Ok((key, owner, is_idle)) if owner == records.incarnation() => {
-                unserved.extend(record::id_of(&key).filter(|id| !is_served(id)).map(|id| (is_idle, id)));
-            }
-            Ok(_) => {}
+    for stored in [record::PREFIX, CALL_PREFIX].into_iter().flat_map(|prefix| records.store().scan(prefix)) {
+        // Decoding takes most of the time. After a start or a short loss of the lease, few records need it.
+        if stored.owner != records.incarnation() {
+            continue;
+        }
+        let Some(id) = record::id_of(&stored.key).filter(|id| !is_served(id)) else { continue };
+        let is_idle = match id.call() {
+            None => part_of::<Session, record::CallIds>(&stored).map(|session| session.calls.is_empty()),
+            Some(_) => records.load::<Call>(&stored.key).map(|call| call.is_none_or(|call| call.value.has_ended())),
+        };
+        match is_idle {
+            Ok(is_idle) => unserved.push((is_idle, id)),
             Err(error) => {
                 warn!(key = %error.key, reason = %error, "a session or call cannot be read and is not served")
             }
         }
     }
-    unserved.sort();
+    unserved.sort_unstable();
     unserved
 }
 
@@ -276,7 +270,7 @@ pub(crate) mod planted {
 
 #[cfg(test)]
 mod tests {
-    use serde::Serialize;
+    use serde::{Deserialize, Serialize};
 
     use super::*;
     use crate::store::{Claims, MemoryStore, RecordBody};

@@ -3,9 +3,15 @@
 use std::collections::{BTreeMap, HashSet};
 
 use parking_lot::{Mutex, MutexGuard};
+use tokio::sync::oneshot;
 
 use super::flows::{FlowHandle, Flows};
 use crate::machine::input::FlowId;
+use crate::machine::transaction::client_branch;
+use crate::sip::Message;
+
+/// Relayed sign-ins whose answers are awaited. Further ones are relayed, but not repeated.
+const SIGN_INS_MAX: usize = 4_096;
 
 /// Flows between a client at one node and its session at another.
 #[derive(Default)]
@@ -14,6 +20,8 @@ pub struct FarFlows {
     remote: Mutex<BTreeMap<(String, u64), FlowHandle>>,
     /// Flows of this node that other nodes have seen.
     relayed: Mutex<HashSet<FlowId>>,
+    /// Relayed sign-ins without an answer, by flow and branch.
+    sign_ins: Mutex<BTreeMap<(FlowId, u64), oneshot::Sender<()>>>,
 }
 
 impl FarFlows {
@@ -23,6 +31,24 @@ impl FarFlows {
 
     pub(in crate::actor) fn relayed(&self) -> MutexGuard<'_, HashSet<FlowId>> {
         self.relayed.lock()
+    }
+
+    /// The receiver is closed by [`FarFlows::forget_sign_in`], which must follow.
+    pub(in crate::actor) fn await_sign_in(&self, flow: FlowId, invite: &Message) -> oneshot::Receiver<()> {
+        let (sender, answered) = oneshot::channel();
+        let mut sign_ins = self.sign_ins.lock();
+        if sign_ins.len() < SIGN_INS_MAX {
+            sign_ins.insert((flow, client_branch(invite)), sender);
+        }
+        answered
+    }
+
+    /// `message`: the INVITE or its response.
+    pub(in crate::actor) fn forget_sign_in(&self, flow: FlowId, message: &Message) {
+        let mut sign_ins = self.sign_ins.lock();
+        if !sign_ins.is_empty() {
+            sign_ins.remove(&(flow, client_branch(message)));
+        }
     }
 
     /// Closes all flows of a failed node. Returns those that sessions here have used.

@@ -79,6 +79,11 @@ impl LinkEntry {
         self.contact.lock().filter(|_| self.is_up())
     }
 
+    /// Whether a phone system that answers heartbeats has left one unanswered. Known only in a pair.
+    pub(crate) fn misses_heartbeat(&self, now: Moment) -> bool {
+        self.contact().is_some_and(|contact| contact.misses_heartbeat(now))
+    }
+
     pub(crate) fn set_contact(&self, contact: Option<Contact>) {
         *self.contact.lock() = contact;
     }

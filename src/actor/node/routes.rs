@@ -174,7 +174,8 @@ impl Routes {
     /// `key`: of the record of a phone page's user. `None`: any user may have chosen another phone.
     pub fn phone_chosen(&self, key: Option<&str>) {
         let key: Option<Arc<str>> = key.map(Arc::from);
-        for session in self.read().router.running().values() {
+        // A watch stays at its phone.
+        for (_, session) in self.read().router.running().iter().filter(|(id, _)| !id.is_watch()) {
             session.notify(SessionNotice::PhoneChosen { key: key.clone() });
         }
     }

@@ -4,6 +4,7 @@
 
 use std::net::SocketAddr;
 use std::sync::Arc;
+use std::time::Duration;
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
@@ -18,6 +19,9 @@ use crate::machine::deadline;
 use crate::machine::effect::NextHop;
 use crate::machine::input::FlowId;
 use crate::sip::Message;
+
+/// How long the answer to a relayed sign-in is awaited. A node that cannot commit is fenced sooner.
+const SIGN_IN_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Messages between nodes. The fields have names, so that a later version can add some.
 #[derive(Debug, Serialize, Deserialize)]
@@ -155,7 +159,8 @@ pub(crate) async fn is_taken(node: &Arc<Node>, to: &str, peer_message: Vec<u8>) 
     }
 }
 
-/// Relays a sign-in to another node, because this one cannot serve the user. True: as in [`relay_to`].
+/// Relays a sign-in to another node, because this one cannot serve the user. False: that node has refused it, or was
+/// fenced before it answered. The caller must then answer, because over TCP the client does not repeat its INVITE.
 pub async fn bring_sign_in(node: &Arc<Node>, to: &str, flow: FlowId, invite: &Message) -> bool {
     let Some((peer, secure)) = node.flows.peer_of(flow) else { return true };
     node.far_flows.relayed().insert(flow);
@@ -163,7 +168,15 @@ pub async fn bring_sign_in(node: &Arc<Node>, to: &str, flow: FlowId, invite: &Me
         return false;
     };
     node.counters.count("relay", "sign_in");
-    matches!(send(node, to, bytes).await, Ok(PeerReply::Taken))
+    let answered = node.far_flows.await_sign_in(flow, invite);
+    let is_served = matches!(send(node, to, bytes).await, Ok(PeerReply::Taken))
+        && tokio::select! {
+            biased;
+            _ = tokio::time::timeout(SIGN_IN_TIMEOUT, answered) => true,
+            () = node.fenced(to) => node.flows.if_open(flow) == FlowId::GONE,
+        };
+    node.far_flows.forget_sign_in(flow, invite);
+    is_served
 }
 
 /// Asks the other nodes to send a request over one of their flows to this hop. True: a node has sent it.

@@ -37,6 +37,12 @@ pub(super) struct Answers {
     behind: VecDeque<(Message, NextHop)>,
 }
 
+impl Answers {
+    pub(super) fn forget_old(&mut self, now: Moment) {
+        self.recent.take_if(|(since, ..)| since.after_ms(RECENT_MS) <= now);
+    }
+}
+
 struct Rerouted {
     answer: Bytes,
     /// Hops that have not been tried.
@@ -196,7 +202,7 @@ impl SessionActor {
     pub(super) fn on_delivery(&mut self, status: DeliveryStatus, ctx: &mut Context<Self>) {
         match status {
             DeliveryStatus::Sent { cseq: Some(_), flow, .. } => self.last_flows.set_requested(flow),
-            DeliveryStatus::Undelivered { cseq: Some(cseq), .. } => self.take(Input::Undeliverable { cseq }, ctx),
+            DeliveryStatus::Undelivered { cseq: Some(cseq), .. } => self.step(Input::Undeliverable { cseq }, ctx),
             DeliveryStatus::Sent { cseq: None, message, flow } => self.answer_sent(&message, flow, ctx),
             DeliveryStatus::Undelivered { cseq: None, message } => {
                 let at = self.answers.in_flight.iter().position(|rerouted| rerouted.answer == message);
@@ -209,7 +215,7 @@ impl SessionActor {
                     self.answer_elsewhere(answer, ctx);
                 }
                 if self.session.is_held_back() {
-                    self.take(Input::Reachable, ctx);
+                    self.step(Input::Reachable, ctx);
                 }
             }
         }
@@ -225,21 +231,20 @@ impl SessionActor {
             self.answer_elsewhere(answer, ctx);
         }
         if self.last_flows.requested() == flow && self.session.has_unanswered() {
-            self.take(Input::FlowLost, ctx);
+            self.step(Input::FlowLost, ctx);
         }
     }
 
     /// Runs before a deadline is checked. If the client does not answer an event and now uses another
     /// connection, the event's connection counts as lost.
-    pub(super) fn check_flows(&mut self, ctx: &mut Context<Self>) {
-        let now = self.now();
-        self.answers.recent.take_if(|(since, ..)| since.after_ms(RECENT_MS) <= now);
+    pub(super) fn has_left_flow(&mut self, now: Moment) -> bool {
         let received_on = self.last_flows.received();
         let has_moved =
             received_on != self.last_flows.requested() && self.node.flows.if_open(received_on) != FlowId::GONE;
-        if has_moved && self.session.is_event_overdue(now) {
+        let is_lost = has_moved && self.session.is_event_overdue(now);
+        if is_lost {
             self.last_flows.set_sent(received_on);
-            self.take(Input::FlowLost, ctx);
         }
+        is_lost
     }
 }

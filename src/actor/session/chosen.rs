@@ -18,7 +18,7 @@ impl SessionActor {
             return;
         }
         if let Some((appearance, link)) = self.chosen_phone() {
-            self.take(Input::Chosen { appearance: Box::new(appearance), link }, ctx);
+            self.step(Input::Chosen { appearance: Box::new(appearance), link }, ctx);
         }
     }
 

@@ -10,15 +10,19 @@ use crate::csta::Outcome;
 use crate::cti::LinkFailed;
 use crate::machine::effect::Note;
 use crate::machine::input::Input;
+use crate::machine::session::Batch;
 use crate::trace::masked;
 
 impl SessionActor {
     /// Updates the node's calls. Returns how many of this session's calls are new to the node.
-    pub(super) fn count_calls(&mut self) -> usize {
-        let pbx_call_ids = &self.session.pbx_call_ids;
-        let ids = self.session.calls.0.keys().map(|id| pbx_call_ids.get(id).unwrap_or(id).as_str());
-        self.call_log.follow(&self.node, &self.session);
-        self.node.calls.replace(&mut self.calls, ids)
+    pub(super) fn count_calls(&mut self, batch: &mut Batch) -> usize {
+        let mut begun = 0;
+        batch.for_each_state(&mut self.session, |session| {
+            let ids = session.calls.0.keys().map(|id| session.pbx_call_ids.get(id).unwrap_or(id).as_str());
+            self.call_log.follow(&self.node, session, self.version);
+            begun += self.node.calls.replace(&mut self.calls, ids);
+        });
+        begun
     }
 
     /// Updates the node's list of refused phones. Only a new refusal is logged, not each retry.

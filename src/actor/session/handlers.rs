@@ -1,9 +1,11 @@
 //! The messages a session actor handles.
 
-use actix::{ActorContext, Context, Handler};
+use actix::{ActorContext, Context, Handler, ResponseFuture};
+use tokio::sync::oneshot;
 use tracing::info;
 
 use super::SessionActor;
+use super::mail::Mail;
 use crate::actor::messages::{FromLink, SessionNotice, StopForSwitchover, StopOutcome, Unbind};
 use crate::actor::node::hops::DeliveryStatus;
 use crate::actor::node::session_handle::Inbound;
@@ -16,8 +18,14 @@ impl Handler<SessionNotice> for SessionActor {
     type Result = ();
 
     fn handle(&mut self, notice: SessionNotice, ctx: &mut Self::Context) {
+        self.receive(Mail::Notice(notice), ctx);
+    }
+}
+
+impl SessionActor {
+    pub(super) fn on_notice(&mut self, notice: SessionNotice, ctx: &mut Context<Self>) {
         match notice {
-            SessionNotice::End(reason) => self.take(Input::Retire { why: reason }, ctx),
+            SessionNotice::End(reason) => self.step(Input::Retire { why: reason }, ctx),
             SessionNotice::BindAgain { link } if *link == *self.session.link => self.bind(ctx),
             SessionNotice::LeaveLink { link } if *link == *self.session.link => self.leave_link(ctx),
             SessionNotice::BindAgain { .. } | SessionNotice::LeaveLink { .. } => {}
@@ -25,13 +33,8 @@ impl Handler<SessionNotice> for SessionActor {
             SessionNotice::FlowClosed { flow, is_broken } => self.flow_closed(flow, is_broken, ctx),
         }
     }
-}
 
-impl SessionActor {
     fn leave_link(&mut self, ctx: &mut Context<Self>) {
-        if self.is_over {
-            return;
-        }
         let system = self.session.appearance.system.as_deref();
         let Some(other) = self.node.links.instead_of(&self.session.link, system) else { return };
         info!(session = %self.session.id, was = %self.session.link, link = %other.name, "the session moves to another link of its phone system");
@@ -48,10 +51,13 @@ impl SessionActor {
 impl Handler<Inbound> for SessionActor {
     type Result = ();
 
-    fn handle(&mut self, mut inbound: Inbound, ctx: &mut Self::Context) {
-        if self.is_over {
-            return;
-        }
+    fn handle(&mut self, inbound: Inbound, ctx: &mut Self::Context) {
+        self.receive(Mail::Sip(inbound), ctx);
+    }
+}
+
+impl SessionActor {
+    pub(super) fn on_sip(&mut self, mut inbound: Inbound, ctx: &mut Context<Self>) {
         let Some(message) = inbound.message.take() else { return };
         let is_request = message.method().is_some();
         // If the message has waited for a restart of this session, its flow may have closed meanwhile.
@@ -71,7 +77,7 @@ impl Handler<Inbound> for SessionActor {
         }
         let next_attempt = self.session.dialog.is_given_up_by(&message).then(|| message.clone());
         let input = if is_request { Input::Request { flow, message } } else { Input::Response { message } };
-        self.take(input, ctx);
+        self.step(input, ctx);
         if let Some(invite) = next_attempt {
             // The INVITE has ended this session. Now it begins another one.
             router::send_to(&self.node, &self.session.id, flow, invite);
@@ -83,22 +89,25 @@ impl Handler<DeliveryStatus> for SessionActor {
     type Result = ();
 
     fn handle(&mut self, status: DeliveryStatus, ctx: &mut Self::Context) {
-        self.on_delivery(status, ctx);
+        self.receive(Mail::Delivery(status), ctx);
     }
 }
 
 impl Handler<StopForSwitchover> for SessionActor {
-    type Result = StopOutcome;
+    type Result = ResponseFuture<StopOutcome>;
 
-    fn handle(&mut self, give: StopForSwitchover, ctx: &mut Self::Context) -> StopOutcome {
-        if self.is_over {
-            return StopOutcome::Gone;
-        }
+    fn handle(&mut self, stop: StopForSwitchover, ctx: &mut Self::Context) -> Self::Result {
+        let (reply, outcome) = oneshot::channel();
+        self.receive(Mail::Switchover(stop, reply), ctx);
+        // Err: the actor has exited.
+        Box::pin(async { outcome.await.unwrap_or(StopOutcome::Gone) })
+    }
+}
+
+impl SessionActor {
+    pub(super) fn stop_for_switchover(&mut self, at_once: bool, ctx: &mut Context<Self>) -> StopOutcome {
         let owes = |pending: &Asked| !pending.is_unsettled;
-        if self.is_committing {
-            return StopOutcome::Busy;
-        }
-        if !give.at_once && self.session.asked.iter().any(owes) {
+        if !at_once && self.session.asked.iter().any(owes) {
             return StopOutcome::Busy;
         }
         self.is_over = true;
@@ -127,7 +136,7 @@ impl Handler<FromLink> for SessionActor {
             FromLink::Event(event) => Input::PbxEvent { event },
             FromLink::Missed => Input::Missed,
         };
-        self.take(input, ctx);
+        self.receive(Mail::FromLink(input), ctx);
     }
 }
 
@@ -136,10 +145,7 @@ impl Handler<Order> for SessionActor {
 
     fn handle(&mut self, order: Order, ctx: &mut Self::Context) {
         match order {
-            Order::Stop => {
-                self.is_over = true;
-                ctx.stop();
-            }
+            Order::Stop => self.receive(Mail::Stop, ctx),
             Order::Probe(_) => {}
         }
     }

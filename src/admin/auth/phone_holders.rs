@@ -7,6 +7,7 @@ use super::identity::hashed_token;
 use crate::admin::backend::account_book::{Account, AccountBook};
 use crate::admin::backend::phone::PhoneBackend;
 use crate::admin::backend::{Backend, NotDone};
+use crate::machine::api_token::{ApiToken, TokenHolder};
 use crate::machine::directory::user_hash;
 use crate::machine::personal_phone::{PersonalPhone, PhoneAccount, PhoneSignIn};
 
@@ -36,13 +37,36 @@ pub(crate) fn may_control(
     phone: &PersonalPhone,
     sign_in: &PhoneSignIn,
 ) -> bool {
-    match &sign_in.account {
+    is_current(book, user, &sign_in.account, sign_in.next_account.as_ref())
+        && has_address(backend, user, phone, &sign_in.account)
+}
+
+/// The same for a token in that record.
+pub(crate) fn may_use(
+    backend: &dyn PhoneBackend,
+    book: &AccountBook,
+    user: &str,
+    phone: &PersonalPhone,
+    token: &ApiToken,
+) -> bool {
+    let is_active = |holder: &TokenHolder| !holder.is_suspended && has_address(backend, user, phone, &holder.account);
+    !has_ended(book, user, token) && token.holder.as_ref().is_some_and(is_active)
+}
+
+/// Whether a person's token has ended with its account of the gateway, or with that account's password.
+pub(crate) fn has_ended(book: &AccountBook, user: &str, token: &ApiToken) -> bool {
+    token.holder.as_ref().is_none_or(|holder| !is_current(book, user, &holder.account, holder.next_account.as_ref()))
+}
+
+fn is_current(book: &AccountBook, user: &str, account: &PhoneAccount, next: Option<&PhoneAccount>) -> bool {
+    let PhoneAccount::Local { name, .. } = account else { return true };
+    account_naming(book, name, user).map(local_account).is_some_and(|now| *account == now || next == Some(&now))
+}
+
+fn has_address(backend: &dyn PhoneBackend, user: &str, phone: &PersonalPhone, account: &PhoneAccount) -> bool {
+    match account {
         PhoneAccount::Domain(id) => backend.is_address_of(user, id),
-        PhoneAccount::Local { name, .. } => {
-            let is_same = |present| sign_in.account == present || sign_in.next_account == Some(present);
-            account_naming(book, name, user).map(local_account).is_some_and(is_same)
-                && is_with_its_person(backend, user, phone, name)
-        }
+        PhoneAccount::Local { name, .. } => is_with_its_person(backend, user, phone, name),
     }
 }
 

@@ -10,6 +10,7 @@ pub(super) mod phone_systems;
 pub(super) mod restore;
 pub(super) mod settings;
 pub(super) mod setup;
+pub(super) mod webhooks;
 
 use std::sync::Arc;
 
@@ -24,6 +25,7 @@ use self::phone_systems::PhoneSystems;
 use self::restore::{BackupParts, restore_whole};
 use self::settings::SettingsBackend;
 use self::setup::SetupBackend;
+use self::webhooks::WebhookBackend;
 use super::metrics::Figures;
 use super::view::backup::RestoredView;
 use super::view::history::{HistoryFiguresView, HistoryView};
@@ -309,6 +311,11 @@ pub trait Backend: Send + Sync + 'static {
     /// Err: this machine serves no users, or not yet.
     fn phone_systems(&self) -> Result<&dyn PhoneSystems, NotDone> {
         Err(NotDone::Refused("this machine has no phone systems, or is still starting".into()))
+    }
+
+    /// Err: this machine serves no users, or not yet.
+    fn webhooks(&self) -> Result<&dyn WebhookBackend, NotDone> {
+        Err(NotDone::Refused("only a running node sends webhooks".into()))
     }
 
     /// Named counters: group, name, value.

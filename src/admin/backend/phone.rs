@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use futures_util::future::BoxFuture;
+use futures_util::stream::{self, BoxStream};
 use tokio::sync::watch;
 
 use super::NotDone;
@@ -10,14 +11,32 @@ use super::domain_check::{DomainRefusal, FoundAccount};
 use super::page_refusal::PageRefusal;
 use super::phone_order::{NodeTime, OrderError, PhoneAction, PhoneOrder};
 use crate::admin::view::Done;
-use crate::admin::view::phone::{AppearanceView, PhoneCommand, PhoneView};
+use crate::admin::view::phone::{AppearanceView, PeopleView, PhoneCommand, PhoneView};
+use crate::admin::view::phone_problem::PhoneProblem;
 use crate::config::Secret;
+use crate::machine::api_token::Tokens;
 use crate::machine::personal_phone::{Choice, PersonalPhone};
 
 /// A change of a person's record. It is called again if another node has changed the record meanwhile.
 pub type PhoneChange = Box<dyn Fn(&mut PersonalPhone) + Send + Sync>;
 
-/// `user` is always the SIP address of the person who has signed in.
+/// As [`PhoneChange`], for tokens. Err: the change is refused.
+pub type TokensChange = Box<dyn Fn(&mut Tokens) -> Result<(), NotDone> + Send + Sync>;
+
+/// Returns a person's favourites and colleagues at its first call, and whenever they have changed since the last one.
+pub type PeopleChanges = Box<dyn FnMut() -> Option<PeopleView> + Send>;
+
+impl PhoneProblem {
+    pub(crate) fn refused(self) -> NotDone {
+        NotDone::Refused(self.text().to_owned())
+    }
+
+    pub(crate) fn failed(self) -> NotDone {
+        NotDone::Failed(self.text().to_owned())
+    }
+}
+
+/// `user` is the SIP address of the person who has signed in, or for whom a token is used.
 pub trait PhoneBackend: Send + Sync {
     /// Checks a domain account. Returns its objectGUID and its user. `None`: there is no Active Directory.
     fn check_domain_account(
@@ -66,6 +85,25 @@ pub trait PhoneBackend: Send + Sync {
 
     fn execute(&self, user: String, command: PhoneCommand) -> BoxFuture<'_, Result<Done, NotDone>>;
 
+    fn people(&self, _user: &str) -> PeopleChanges {
+        Box::new(|| None)
+    }
+
+    /// The id and the payload of each call event from now on. `user`: `None` for all people. The stream ends if its
+    /// reader is too slow.
+    fn call_events(&self, _user: Option<&str>) -> BoxStream<'static, (String, serde_json::Value)> {
+        Box::pin(stream::empty())
+    }
+
+    fn site_tokens(&self) -> Result<Tokens, NotDone> {
+        Ok(Tokens::default())
+    }
+
+    /// Changes the tokens of a person, or without one those of the site. No restore brings a removed token back.
+    fn change_tokens(&self, _user: Option<String>, _change: TokensChange) -> BoxFuture<'_, Result<(), NotDone>> {
+        Box::pin(async { Err(PhoneProblem::NotSupported.refused()) })
+    }
+
     /// A recent time of the node that carries commands out. `None`: pages should use another node.
     fn time(&self) -> Option<NodeTime> {
         Some(NodeTime::default())
@@ -82,6 +120,8 @@ pub trait PhoneBackend: Send + Sync {
         let doing = match order.action {
             PhoneAction::Command(command) => self.execute(user, command),
             PhoneAction::Choose(choice) => self.choose(user, choice),
+            PhoneAction::Dial { number, .. } => self.execute(user, PhoneCommand::Call { number }),
+            PhoneAction::Poll => self.execute(user, PhoneCommand::Refresh),
         };
         Box::pin(async { Ok(doing.await?) })
     }

@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use super::NotDone;
 use crate::admin::view::phone::PhoneCommand;
+use crate::admin::view::phone_problem::PhoneProblem;
 use crate::id::Moment;
 use crate::machine::personal_phone::Choice;
 
@@ -49,6 +50,22 @@ pub struct PhoneOrder {
 pub enum PhoneAction {
     Command(PhoneCommand),
     Choose(Choice),
+    /// A program dials. The person need not be signed in.
+    Dial {
+        number: String,
+        key: Option<DialKey>,
+    },
+    /// As [`PhoneCommand::Refresh`], when it is this phone's turn.
+    Poll,
+}
+
+/// An `Idempotency-Key`, in a form that does not reveal the number.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct DialKey {
+    /// The hash of the key.
+    pub id: u64,
+    /// The hash of key and number.
+    pub request: u64,
 }
 
 /// Why an order has no success.
@@ -57,9 +74,9 @@ pub enum OrderError {
     #[error(transparent)]
     NotDone(#[from] NotDone),
     /// Definite for this copy. Also if the deadline is a time of a node that no longer carries commands out.
-    #[error("this could not be done in time, and will not be done later")]
+    #[error("{}", PhoneProblem::Late.text())]
     Late,
     /// Unsettled. A copy with the same id may be sent.
-    #[error("the other node did not answer; look at your phone")]
+    #[error("{}", PhoneProblem::NodeSilent.text())]
     Unanswered,
 }

@@ -8,16 +8,22 @@ use utoipa::ToSchema;
 
 use crate::admin::backend::NotDone;
 use crate::admin::view::Done;
+use crate::admin::view::phone_problem::PhoneProblem;
 
 /// The JSON body of an error.
 #[derive(Debug, Serialize, ToSchema)]
 pub(crate) struct Problem {
     /// The fault and its remedy, as text.
     error: String,
+    /// Only for the problems that the phone page shows.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = PhoneProblem, required = false)]
+    code: Option<PhoneProblem>,
 }
 
 pub(crate) fn problem(status: StatusCode, error: impl Into<String>) -> Response {
-    (status, Json(Problem { error: error.into() })).into_response()
+    let error = error.into();
+    (status, Json(Problem { code: PhoneProblem::of_text(&error), error })).into_response()
 }
 
 /// The user whom a request concerned. Its handler adds it to the response, because the address has only an id.

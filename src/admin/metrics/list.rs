@@ -406,6 +406,8 @@ const INPUTS: &[&str] = &[
     "history",
     "backup",
     "presence_rules",
+    "teams",
+    "phones_unwatched",
     "settings_differ",
     "settings_unusable",
     "restart_needed",

@@ -2,10 +2,13 @@
 //! it.
 
 mod list;
+mod teams;
 mod trunk;
+mod webhooks;
 
 use std::fmt::Write;
 
+use super::view::webhooks::ReceiverView;
 use super::view::{ClusterView, LinkView, NodeView};
 pub use crate::clock::seconds_until;
 use crate::transport::OpenFiles;
@@ -15,6 +18,7 @@ pub struct Scrape {
     pub node: NodeView,
     pub cluster: Option<ClusterView>,
     pub links: Vec<LinkView>,
+    pub receivers: Vec<ReceiverView>,
     pub counters: Vec<(&'static str, &'static str, u64)>,
     pub figures: Figures,
     pub is_ready: bool,
@@ -51,7 +55,7 @@ pub fn names() -> impl Iterator<Item = &'static str> {
 }
 
 fn all() -> impl Iterator<Item = &'static Metric> {
-    list::LIST.iter().chain(trunk::LIST)
+    list::LIST.iter().chain(trunk::LIST).chain(teams::LIST).chain(webhooks::LIST)
 }
 
 #[derive(Clone, Copy)]
@@ -148,7 +152,7 @@ mod tests {
     fn alone(service: Option<ServiceView>) -> Scrape {
         let node = NodeView { name: "node1".into(), version: "0.1.0".into(), service, ..NodeView::default() };
         let (counters, figures) = (Vec::new(), Figures::default());
-        Scrape { node, cluster: None, links: Vec::new(), counters, figures, is_ready: true }
+        Scrape { node, cluster: None, links: Vec::new(), receivers: Vec::new(), counters, figures, is_ready: true }
     }
 
     fn serving() -> Option<ServiceView> {

@@ -1,6 +1,7 @@
 // Builds the page: reads the current state, follows changes, and shows when the connection to the node is lost.
 
 import * as accounts from "./accounts.js";
+import * as crm_tokens from "./crm_tokens.js";
 import * as actions from "./actions.js";
 import { Unauthorized, fetch_json, follow } from "./api.js";
 import * as phone_book from "./phone_book.js";
@@ -24,6 +25,7 @@ import * as refused from "./refusals.js";
 import * as users from "./users.js";
 import * as verdict from "./verdict.js";
 import * as views from "./views.js";
+import * as webhooks from "./webhooks.js";
 import { duration, moment } from "./labels.js";
 
 /** @import { Cluster } from "./verdict.js" */
@@ -131,6 +133,7 @@ function show(seen) {
   fill(by("refusals"), recent.refusals(refused.by_user(seen.refusals)));
   setting_topics.show(cluster);
   machines.show(cluster);
+  webhooks.refresh();
 }
 
 /** @param {"live" | "lost"} state */
@@ -194,6 +197,7 @@ guide.begin();
 machines.begin();
 setting_topics.begin();
 accounts.begin();
+crm_tokens.begin();
 own_password.begin();
 sign_in.begin(begin, () => prompt_sign_in(""));
 actions.begin(() => read_soon(0));

@@ -1,14 +1,14 @@
 // Requests of the phone page to its node. The token is stored in this tab, or in the browser if the person wants to stay
 // signed in.
 
-import { fetch_without_credentials, refusal_of } from "./http.js";
+import { Refused, fetch_without_credentials, refusal_of } from "./http.js";
 
 const TOKEN = "lyncpin-phone";
 /** Time-out of a request that is no command. */
 const TIMEOUT_MS = 8000;
 
 /** The person is not signed in, or not any more. */
-export class SignedOut extends Error {}
+export class SignedOut extends Refused {}
 
 /**
  * Where requests go. `present`: the node that sends the events; empty for the address of this page. `others`: the address of
@@ -17,9 +17,13 @@ export class SignedOut extends Error {}
  */
 export const nodes = { present: "", others: [] };
 
-const token = () => sessionStorage.getItem(TOKEN) ?? localStorage.getItem(TOKEN);
+export const token = () => sessionStorage.getItem(TOKEN) ?? localStorage.getItem(TOKEN);
 
-export const is_known = () => token() !== null;
+/**
+ * @param {string} token
+ * @param {boolean} stays after the browser was closed
+ */
+export const remember = (token, stays) => (stays ? localStorage : sessionStorage).setItem(TOKEN, token);
 
 export function forget() {
   sessionStorage.removeItem(TOKEN);
@@ -40,7 +44,7 @@ export async function request(url, options) {
   nodes.others = response.headers.get("lyncpin-nodes")?.split(" ") ?? nodes.others;
   if (response.ok) return response;
   const refusal = await refusal_of(response);
-  throw response.status === 401 ? new SignedOut(refusal.message) : refusal;
+  throw response.status === 401 ? new SignedOut(refusal.status, refusal.body) : refusal;
 }
 
 /**
@@ -55,21 +59,19 @@ export async function fetch_json(path, query = "") {
 }
 
 /**
- * @param {string} old
- * @param {string} next
- * @returns {Promise<string>} the node's confirmation
+ * Sends a change that is no command of the phone, and returns the answer.
+ * @param {string} method
+ * @param {string} path
+ * @param {object} [body]
  */
-export async function change_password(old, next) {
-  const options = { method: "PUT", body: JSON.stringify({ old, new: next }), signal: AbortSignal.timeout(TIMEOUT_MS) };
-  return (await (await request(`${nodes.present}/api/v1/phone/password`, options)).json()).done;
+export async function send(method, path, body) {
+  const options = { method, body: JSON.stringify(body), signal: AbortSignal.timeout(TIMEOUT_MS) };
+  return (await request(`${nodes.present}${path}`, options)).json();
 }
 
 export async function sign_out() {
   // Err: the node does not answer. The sign-in ends by itself.
-  await request(`${nodes.present}/api/v1/phone/sign-in`, {
-    method: "DELETE",
-    signal: AbortSignal.timeout(TIMEOUT_MS),
-  }).catch(() => {});
+  await send("DELETE", "/api/v1/phone/sign-in").catch(() => {});
   forget();
 }
 
@@ -82,5 +84,5 @@ export async function sign_in(name, password, stays) {
   forget();
   const [headers, body] = [{ "lyncpin-operator": "phone page" }, JSON.stringify({ name, password })];
   const response = await request("/api/v1/phone/sign-in", { method: "POST", headers, body });
-  (stays ? localStorage : sessionStorage).setItem(TOKEN, (await response.json()).token);
+  remember((await response.json()).token, stays);
 }

@@ -1,40 +1,38 @@
 // The calls, each with what can be done with it.
 
-import { el, fill, set_text, shape } from "./dom.js";
+import { by, el, set_text } from "./dom.js";
+import { icon } from "./icons.js";
+import { can, execute, shown } from "./phone_actions.js";
 import { now_ms } from "./phone_events.js";
-import { initials, plain_number } from "./phone_people.js";
+import { shortcut_of } from "./phone_keyboard.js";
+import { open_keypad } from "./phone_keypad.js";
+import { t } from "./phone_language.js";
+import { on_button, update } from "./phone_lists.js";
+import { act_on_row, crm_link, dotted, face, plain_number, who } from "./phone_people.js";
+import { prompt_number } from "./phone_prompt.js";
 
-/** @type {Record<Api.PhoneCallState, string>} */
-const STATES = {
-  incoming: "is calling",
-  dialling: "dialling …",
-  ringing: "ringing …",
-  talking: "talking",
-  held: "on hold",
-  failed: "not reached",
-};
+/** @import { Way } from "./phone_prompt.js" */
 
-/** Shapes of the buttons: what, word, path. @type {Record<string, [string, string]>} */
+const ICONS = /** @type {const} */ ({
+  answer: "handset",
+  end: "handset",
+  hold: "pause",
+  resume: "play",
+  transfer: "onward",
+  invite: "users",
+  digits: "keypad",
+});
+/** Commands for a held and an active call together. */
+const FOR_PAIR = /** @type {const} */ (["connect", "conference", "swap", "reconnect"]);
+
+/** The buttons in each state. Calls are listed in this order. @type {Record<Api.PhoneCallState, Array<keyof typeof ICONS>>} */
 const BUTTONS = {
-  answer: [
-    "Answer",
-    "M6.6 10.8a15 15 0 0 0 6.6 6.6l2.2-2.2a1 1 0 0 1 1-.25 11.4 11.4 0 0 0 3.6.57 1 1 0 0 1 1 1V20a1 1 0 0 1-1 1A17 17 0 0 1 3 4a1 1 0 0 1 1-1h3.5a1 1 0 0 1 1 1c0 1.25.2 2.45.57 3.57a1 1 0 0 1-.25 1z",
-  ],
-  end: [
-    "Hang up",
-    "M12 9c-1.6 0-3.1.25-4.5.7v3.1a1 1 0 0 1-.6.9c-1 .5-1.9 1.1-2.6 1.8a1 1 0 0 1-1.4 0L.4 13a1 1 0 0 1 0-1.4A16.9 16.9 0 0 1 12 7c4.5 0 8.6 1.8 11.6 4.6a1 1 0 0 1 0 1.4l-2.5 2.5a1 1 0 0 1-1.4 0 11 11 0 0 0-2.6-1.8 1 1 0 0 1-.6-.9V9.7A15 15 0 0 0 12 9z",
-  ],
-  hold: ["Hold", "M7 5h3v14H7zM14 5h3v14h-3z"],
-  resume: ["Resume", "M8 5v14l11-7z"],
-  transfer: ["Transfer", "M4 11h11.2l-3.6-3.6L13 6l6 6-6 6-1.4-1.4 3.6-3.6H4z"],
-  connect: [
-    "Complete transfer",
-    "M7 7a5 5 0 0 0 0 10h3v-2H7a3 3 0 0 1 0-6h3V7zm7 0v2h3a3 3 0 0 1 0 6h-3v2h3a5 5 0 0 0 0-10zM8 11v2h8v-2z",
-  ],
-  keys: [
-    "Keypad",
-    "M6 4h3v3H6zM10.5 4h3v3h-3zM15 4h3v3h-3zM6 9h3v3H6zM10.5 9h3v3h-3zM15 9h3v3h-3zM6 14h3v3H6zM10.5 14h3v3h-3zM15 14h3v3h-3zM10.5 18.5h3v3h-3z",
-  ],
+  incoming: ["answer", "transfer", "end"],
+  talking: ["hold", "transfer", "invite", "digits", "end"],
+  ringing: ["end"],
+  dialling: ["end"],
+  failed: ["end"],
+  held: ["resume", "end"],
 };
 
 /** When each call was first shown: a node that has taken over has seen it later. @type {Map<string, number>} */
@@ -48,92 +46,109 @@ function clock(since_ms) {
   return hours ? `${hours}:${two(minutes)}:${two(seconds % 60)}` : `${minutes}:${two(seconds % 60)}`;
 }
 
-/**
- * The actions for a call, the most likely first.
- * @param {Api.PhoneCallView} call
- * @param {Api.PhoneView} phone
- */
-function possible(call, phone) {
-  const is_pair = phone.calls.length === 2 && phone.calls.some(({ state }) => state === "held");
-  /** @type {Record<Api.PhoneCallState, string[]>} */
-  const by_state = {
-    incoming: ["answer", "transfer", "end"],
-    dialling: ["end"],
-    ringing: [...(is_pair ? ["connect"] : []), "end"],
-    talking: ["hold", is_pair ? "connect" : "transfer", "keys", "end"],
-    held: ["resume", "end"],
-    failed: ["end"],
-  };
-  const needed = (/** @type {string} */ what) => (what === "keys" ? "digits" : what);
-  return by_state[call.state].filter((what) => phone.can.includes(needed(what)));
+/** One held call and one other, as during a consultation. A waiting call does not count. */
+function pair() {
+  const calls = shown.phone?.calls.filter(({ state }) => state !== "incoming") ?? [];
+  const [held, active] = [calls.find(({ state }) => state === "held"), calls.find(({ state }) => state !== "held")];
+  return calls.length === 2 && held && active ? { held: held.id, active: active.id } : null;
+}
+
+/** A phone without consultation holds the present call when it dials. @type {(call: string) => Way["command"]} */
+const second_call = (call) => (number) => (can("consult") ? { do: "consult", call, number } : { do: "call", number });
+
+/** @param {Api.PhoneCallView} call */
+function ways_to_transfer({ id, state, others }) {
+  /** @type {Way[]} */
+  const ways = [];
+  if (state === "talking" && others > 1) return ways;
+  if (state === "talking" && can("connect") && !pair()) ways.push({ label: "do_consult", command: second_call(id) });
+  if (can(state === "incoming" ? "deflect" : "transfer"))
+    ways.push({ label: "transfer_now", command: (number) => ({ do: "transfer", call: id, number }) });
+  return ways;
 }
 
 /**
+ * @param {keyof typeof ICONS | (typeof FOR_PAIR)[number]} what
  * @param {Api.PhoneCallView} call
- * @param {Api.PhoneView} phone
  */
-function card(call, phone) {
-  const number = plain_number(call.number);
-  const who = call.name || number || "Unknown number";
-  const others = call.others > 1 ? ` and ${call.others - 1} more` : "";
-  const since = began.get(call.id) ?? call.since_ms;
+function is_possible(what, call) {
+  if (what === "transfer") return ways_to_transfer(call).length > 0;
+  if (what === "invite") return can("conference") && !pair();
+  if (what === "resume") return can(what) && !(pair() && can("swap"));
+  if (what === "connect") return can(what) && ["talking", "ringing"].includes(call.state);
+  if (what === "conference" || what === "swap") return can(what) && call.state === "talking";
+  return can(what);
+}
+
+/**
+ * @param {keyof typeof ICONS} what
+ * @param {Api.PhoneCallView} call
+ */
+function round_button(what, call) {
+  const word = t(what === "end" && call.state === "incoming" ? "do_decline" : `do_${what}`);
+  // Hold and Resume are one button, which keeps the focus.
+  const data = { "data-key": what === "resume" ? "hold" : what, "data-do": what, "data-call": call.id };
+  const keys = shortcut_of(what);
+  const names = { "aria-label": `${word}, ${who(call)}`, "aria-keyshortcuts": keys, title: keys };
+  return el("button.act", { type: "button", ...data, ...names }, el("span.round", {}, icon(ICONS[what])), word);
+}
+
+/** @param {Api.PhoneCallView} call */
+function card(call) {
+  const { id, name, number, state, failure, others } = call;
+  const is_conference = others > 1 && ["talking", "held"].includes(state);
+  const title = is_conference ? t("conference_of", { count: others + 1 }) : who(call);
+  const detail = is_conference ? who(call) : name && plain_number(number);
+  const about = dotted(t(failure ? `failure_${failure}` : `call_${state}`), detail);
+  const since = began.get(id) ?? call.since_ms;
+  const buttons = BUTTONS[state].filter((what) => is_possible(what, call)).map((what) => round_button(what, call));
+  const for_pair = FOR_PAIR.filter((what) => pair()?.active === id && is_possible(what, call)).map((what) =>
+    el("button.soft-button", { type: "button", "data-key": what, "data-do": what, "data-call": id }, t(`do_${what}`)),
+  );
   return el(
     "li.call-card",
-    { "data-call": call.id, "data-state": call.state },
-    el("span.face", { "aria-hidden": "true" }, initials(call.name)),
-    el(
-      "div.who",
-      {},
-      el("h2", {}, who + others),
-      el("p", {}, STATES[call.state], call.name && number ? ` · ${number}` : ""),
-    ),
+    { "data-key": id, "data-state": state, "data-outgoing": call.is_outgoing },
+    is_conference ? el("span.face", {}, icon("users")) : face(name),
+    el("div.who", {}, el("h2", {}, title), el("p", {}, about), crm_link(call)),
     el("time.clock", { "data-since": String(since), "aria-hidden": "true" }, clock(since)),
-    el(
-      "div.call-actions",
-      {},
-      ...possible(call, phone).map((what) => {
-        const [name, path] = BUTTONS[what];
-        const word = what === "end" && call.state === "incoming" ? "Decline" : name;
-        const round = el("span.round", { "data-what": what });
-        round.append(shape(path));
-        return el(
-          "button.act",
-          { type: "button", "data-do": what, "aria-label": `${word}, ${who}` },
-          round,
-          el("span", { "aria-hidden": "true" }, word),
-        );
-      }),
-    ),
+    el("div.call-actions", {}, ...buttons),
+    el("div.pair-actions", {}, ...for_pair),
   );
 }
 
-/**
- * Keeps the focus on the same button, or on another one of the same call.
- * @param {HTMLElement} list
- * @param {Api.PhoneView} phone
- */
-export function show(list, phone) {
-  for (const id of began.keys()) if (!phone.calls.some((call) => call.id === id)) began.delete(id);
-  for (const { id, since_ms } of phone.calls) began.set(id, Math.min(began.get(id) ?? since_ms, since_ms));
-  const focused =
-    document.activeElement instanceof HTMLElement && list.contains(document.activeElement)
-      ? document.activeElement
-      : null;
-  const [what, id] = [focused?.dataset.do, focused?.closest("li")?.dataset.call];
-  const place = (/** @type {Api.PhoneCallView} */ { state }) =>
-    ["incoming", "talking", "ringing", "dialling", "failed", "held"].indexOf(state);
-  const sorted = [...phone.calls].sort((one, other) => place(one) - place(other));
-  fill(
-    list,
-    sorted.map((call) => card(call, phone)),
-  );
-  if (!focused || focused.isConnected) return;
-  const same = [...list.querySelectorAll("li")].find((one) => one.dataset.call === id);
-  const buttons = same ? [...same.querySelectorAll("button")] : [];
-  (buttons.find((button) => button.dataset.do === what) ?? buttons[0])?.focus();
+/** @param {Api.FailedCallView} call */
+const failure_note = (call) => [
+  el("span.lines", {}, el("b", {}, t(`failure_${call.reason}`)), who(call)),
+  el("button.soft-button", { type: "button", "data-number": call.number, hidden: !call.number }, t("call_again")),
+];
+
+/** @param {Api.PhoneView} phone */
+export function show({ calls, failed }) {
+  const has_new = calls.some(({ id }) => !began.has(id));
+  for (const id of began.keys()) if (!calls.some((call) => call.id === id)) began.delete(id);
+  for (const { id, since_ms } of calls) began.set(id, Math.min(began.get(id) ?? since_ms, since_ms));
+  for (const dialog of document.querySelectorAll("dialog"))
+    if (dialog.dataset.call && !began.has(dialog.dataset.call)) dialog.close();
+  const sorted = Object.keys(BUTTONS).flatMap((state) => calls.filter((call) => call.state === state));
+  update(by("calls"), sorted.map(card));
+  update(by("call-failed"), failed && calls.every(({ state }) => state === "held") ? failure_note(failed) : []);
+  set_text(by("calls-spoken"), sorted.map((call) => `${who(call)} ${t(`call_${call.state}`)}`).join(", "));
+  if (has_new) by("calls").scrollIntoView({ block: "nearest" });
 }
 
-/** @param {HTMLElement} list */
-export function tick(list) {
-  for (const time of list.querySelectorAll("time")) set_text(time, clock(Number(time.dataset.since)));
-}
+on_button(by("call-failed"), act_on_row);
+on_button(by("calls"), ({ do: what, call: id }) => {
+  const call = shown.phone?.calls.find((one) => one.id === id);
+  if (!call) return;
+  const [both, for_both] = [pair(), FOR_PAIR.find((one) => one === what)];
+  if (both && for_both) void execute({ do: for_both, ...both });
+  if (what === "transfer") prompt_number("transfer_title", ways_to_transfer(call), id);
+  if (what === "invite") prompt_number("invite_title", [{ label: "do_call", command: second_call(call.id) }], id);
+  if (what === "digits") open_keypad(call.id);
+  if (what === "answer" || what === "end" || what === "hold" || what === "resume")
+    void execute({ do: what, call: call.id });
+});
+
+setInterval(() => {
+  for (const time of by("calls").querySelectorAll("time")) set_text(time, clock(Number(time.dataset.since)));
+}, 1000);

@@ -3,6 +3,7 @@
 import { Refused, sleep } from "./http.js";
 import { SignedOut, request } from "./phone_api.js";
 import { connection } from "./phone_events.js";
+import { t } from "./phone_language.js";
 
 /** A node sends a command to the phone system within this time after the click, or never. */
 const SENT_WITHIN_MS = 9000;
@@ -11,21 +12,6 @@ const REPORTED_AFTER_MS = 10000;
 const RETRY_MS = 200;
 /** Statuses after which a copy may be sent. */
 const NOT_NOW = [412, 502];
-
-/** @type {Record<Api.PhoneCommand["do"], string>} */
-const NAMES = {
-  call: "Call",
-  answer: "Answer",
-  hold: "Hold",
-  resume: "Resume",
-  end: "Hang up",
-  transfer: "Transfer",
-  connect: "Complete transfer",
-  digits: "Keypad",
-  forward: "Forward calls",
-  do_not_disturb: "Do not disturb",
-  see_missed: "Missed calls",
-};
 
 /** Measures the time from now on. One of the two clocks may stand still while the computer sleeps. */
 function stopwatch() {
@@ -69,14 +55,12 @@ export async function send_with_retries(method, path, body, name, may_repeat = t
       });
       return;
     } catch (error) {
-      if (error instanceof SignedOut || (error instanceof Refused && !NOT_NOW.includes(error.status))) throw error;
+      if (error instanceof Refused && !NOT_NOW.includes(error.status)) throw error;
       // Version 0.2.0 would carry out each copy.
       may_send = to.time !== null && may_repeat;
     }
   }
-  throw new Error(
-    `No answer within 10 seconds. “${name}” will not be carried out later. Check your phone, then try again.`,
-  );
+  throw new Error(t("error_timeout", { name }));
 }
 
 /**
@@ -87,6 +71,8 @@ export async function send_with_retries(method, path, body, name, may_repeat = t
 function is_fulfilled(what, phone) {
   if (phone?.status !== "ready") return false;
   const state = "call" in what ? phone.calls.find(({ id }) => id === what.call)?.state : undefined;
+  if (what.do === "swap" || what.do === "reconnect")
+    return phone.calls.some((call) => call.id === what.held && call.state === "talking");
   if (what.do === "hold") return state === "held";
   if (what.do === "answer" || what.do === "resume") return state === "talking";
   return what.do === "end" && state === undefined;
@@ -99,7 +85,7 @@ function is_fulfilled(what, phone) {
 export async function command(what, phone) {
   try {
     // The next node cannot know whether digits were sent.
-    await send_with_retries("POST", "/api/v1/phone/command", what, NAMES[what.do], what.do !== "digits");
+    await send_with_retries("POST", "/api/v1/phone/command", what, t(`do_${what.do}`), what.do !== "digits");
   } catch (error) {
     // A copy is refused if a lost node has carried out the first one.
     if (error instanceof SignedOut || !is_fulfilled(what, phone())) throw error;

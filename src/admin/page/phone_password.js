@@ -1,14 +1,14 @@
 // The dialog in which people change the password of their Lyncpin account, on the phone page.
 
 import { by, set_text } from "./dom.js";
-import { error_text, sentence } from "./labels.js";
-import { change_password, fetch_json } from "./phone_api.js";
+import { fetch_json, send } from "./phone_api.js";
+import { explain, t } from "./phone_language.js";
 
 /** Offers the dialog, unless the person has signed in with a domain account. */
 export async function offer_password() {
   // Err: the node does not answer, or has an older version.
   const me = await fetch_json("/api/v1/phone/me").catch(() => null);
-  by("change-password").hidden = me?.proof !== "password";
+  by("password-part").hidden = me?.proof !== "password";
   by("password-name").value = me?.name ?? "";
 }
 
@@ -17,7 +17,6 @@ by("change-password").addEventListener("click", () => {
   by("password-dialog").showModal();
   by("password-old").focus();
 });
-by("password-close").addEventListener("click", () => by("password-dialog").close());
 by("password-dialog").addEventListener("close", () => {
   for (const field of [by("password-old"), by("password-new")]) field.value = "";
 });
@@ -26,13 +25,11 @@ by("password-form").addEventListener("submit", async (event) => {
   event.preventDefault();
   by("password-yes").disabled = true;
   try {
-    set_text(
-      by("password-changed"),
-      sentence(await change_password(by("password-old").value, by("password-new").value)),
-    );
+    await send("PUT", "/api/v1/phone/password", { old: by("password-old").value, new: by("password-new").value });
+    set_text(by("password-changed"), t("password_changed"));
     by("password-dialog").close();
   } catch (error) {
-    set_text(by("password-problem"), error_text(error));
+    set_text(by("password-problem"), explain(error));
     by("password-old").focus();
     by("password-old").select();
   }

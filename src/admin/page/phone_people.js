@@ -1,19 +1,15 @@
-// Finds colleagues while the user types a name or number.
+// People as the phone page shows them, and the lists of favourites and colleagues.
 
-import { el, fill } from "./dom.js";
-import { fetch_json } from "./phone_api.js";
-import { presence_words } from "./labels.js";
+import { by, el } from "./dom.js";
+import { icon } from "./icons.js";
+import { can, execute, shown } from "./phone_actions.js";
+import { t } from "./phone_language.js";
+import { on_button, update } from "./phone_lists.js";
 
-const PAUSE_MS = 150;
+/** @typedef {{ name: string, number: string }} Party */
+/** @typedef {Api.ColleagueView & { department?: string, presence?: Api.ShownPresenceView | null }} Person */
 
-/** @type {Record<Api.PhoneState, string>} */
-const STATES = {
-  unknown: "",
-  idle: "free",
-  do_not_disturb: "do not disturb",
-  ringing: "ringing",
-  in_call: "in a call",
-};
+const TINTS = 5;
 
 /**
  * A number as people dial it: the extension, or else the digits.
@@ -25,58 +21,87 @@ export function plain_number(uri) {
   return extension ? extension.slice("ext=".length) : number;
 }
 
-/** @param {string} name */
-export function initials(name) {
-  const words = name
-    .replace(/[^\p{L}\s]/gu, " ")
-    .trim()
-    .split(/\s+/u);
-  const letters = [words[0], words.length > 1 ? words[words.length - 1] : ""].map((word) => [...word][0] ?? "");
-  return letters.join("").toUpperCase() || "#";
-}
+/** @param {Party} party */
+export const who = ({ name, number }) => name || plain_number(number) || t("unknown_number");
 
-/** @param {Api.DirectoryEntryView} person */
-function row(person) {
-  const [number = person.user] = person.numbers;
-  const about = [person.department, plain_number(number), STATES[person.state], presence_words(person.presence)]
-    .filter(Boolean)
-    .join(" · ");
-  return el(
-    "li",
-    {},
-    el(
-      "button.person",
-      { type: "button", "data-number": number, "data-name": person.name },
-      el("span.face", { "aria-hidden": "true", "data-state": person.state }, initials(person.name)),
-      el("span", {}, el("b", {}, person.name || plain_number(number)), el("span.quiet", {}, about)),
-    ),
-  );
+/** @param {Array<string | false | null | undefined>} parts */
+export const dotted = (...parts) => parts.filter(Boolean).join(" · ");
+
+/**
+ * A circle with the initials. Its colour follows from the name.
+ * @param {string} name
+ * @param {Api.PhoneState} [state]
+ */
+export function face(name, state) {
+  const [first = "", ...more] = name.toUpperCase().match(/(?<=^|\s)\p{L}/gu) ?? [];
+  const tint = [...name].reduce((sum, letter) => sum + letter.charCodeAt(0), 0) % TINTS;
+  const attributes = { "aria-hidden": "true", "data-tint": String(tint), "data-lamp": state };
+  return el("span.face", attributes, first + (more.at(-1) ?? "") || icon("person"));
 }
 
 /**
- * Lists colleagues below a field. `picked` gets the number of the one that is chosen.
- * @param {HTMLInputElement} field
- * @param {HTMLElement} list
- * @param {(number: string, name: string) => void} picked
+ * The main part of a row. It is a button if there is a number that the phone can call.
+ * @param {string} number
+ * @param {Element[]} content
  */
-export function suggest(field, list, picked) {
-  /** @type {number | undefined} */
-  let waiting;
-  let latest = 0;
-  const search = async () => {
-    const [text, own] = [field.value.trim(), ++latest];
-    const found = text
-      ? await fetch_json("/api/v1/phone/directory", `?search=${encodeURIComponent(text)}`).catch(() => null)
-      : null;
-    // An answer to an older text may come later.
-    if (own === latest) fill(list, found?.entries.slice(0, 6).map(row) ?? []);
-  };
-  field.addEventListener("input", () => {
-    clearTimeout(waiting);
-    waiting = setTimeout(search, PAUSE_MS);
-  });
-  list.addEventListener("click", (event) => {
-    const button = event.target instanceof Element && event.target.closest("button");
-    if (button) picked(button.dataset.number ?? "", button.dataset.name ?? "");
-  });
+export function callable(number, content) {
+  if (!number || !can("call")) return el("div.person", {}, ...content);
+  const attributes = { type: "button", "data-key": "call", "data-number": number, title: t("do_call") };
+  return el("button.person", attributes, ...content, icon("handset"));
 }
+
+/**
+ * The button that adds or removes a favourite.
+ * @param {Party & { id?: string }} party
+ */
+export function star(party) {
+  const is_same = (/** @type {Person} */ one) => one.id === party.id || one.number === party.number;
+  const favourite = shown.people.favourites.find(is_same);
+  const id = (favourite ?? shown.people.colleagues.find(is_same) ?? party).id ?? party.number;
+  const what = favourite ? "remove_favourite" : "add_favourite";
+  const names = { title: t(`do_${what}`), "aria-label": `${t(`do_${what}`)}, ${who(party)}` };
+  return el("button.icon-button", { type: "button", "data-do": what, "data-id": id, ...names }, icon("star"));
+}
+
+/**
+ * The link to a party's record, if the site has a CRM.
+ * @param {Party & { crm_url: string | null }} party
+ */
+export function crm_link(party) {
+  if (!party.crm_url) return null;
+  const names = { title: t("crm"), "aria-label": `${t("crm")}, ${who(party)}` };
+  const attributes = { href: party.crm_url, target: "_blank", rel: "noopener noreferrer", ...names };
+  return el("a.crm", attributes, icon("outside"), el("span", {}, t("crm")));
+}
+
+/** @param {Person} person */
+export function portrait(person) {
+  const { name, number, state, department, presence } = person;
+  const in_lync = presence && (presence.text || t(`presence_${presence.availability}`));
+  const about = dotted(department, name && plain_number(number), state !== "unknown" && t(`state_${state}`), in_lync);
+  return [face(name, state), el("span.lines", {}, el("b", {}, who(person)), el("span.quiet", {}, about))];
+}
+
+/** @param {Person} person */
+export const person_row = (person) =>
+  el("li", { "data-key": person.id }, callable(person.number, portrait(person)), star(person));
+
+/** @param {DOMStringMap} button of a row */
+export function act_on_row({ number, id, do: what }) {
+  if (number) void execute({ do: "call", number });
+  if (id && (what === "add_favourite" || what === "remove_favourite")) void execute({ do: what, number: id });
+}
+
+export function show() {
+  const { favourites, colleagues } = shown.people;
+  const starred = document.activeElement?.closest("#people-part [data-id]")?.getAttribute("data-id");
+  update(by("favourites"), favourites.map(person_row));
+  update(by("colleagues"), colleagues.map(person_row));
+  by("favourites-none").hidden = favourites.length > 0;
+  by("colleagues-title").hidden = colleagues.length === 0;
+  // The focus follows a person from one list to the other.
+  for (const button of by("people-part").querySelectorAll("button"))
+    if (starred && button.dataset.id === starred) button.focus({ preventScroll: true });
+}
+
+on_button(by("people-part"), act_on_row);

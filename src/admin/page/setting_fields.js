@@ -1,6 +1,6 @@
 // The control for one setting, by its kind in the schema. A control writes each input into its table at once.
 
-import { button } from "./controls.js";
+import { button, copyable } from "./controls.js";
 import { el, with_code } from "./dom.js";
 import { choice_label, hint_of, label_of, unit_of } from "./setting_labels.js";
 
@@ -26,6 +26,12 @@ const FILE_BYTES_MAX = 240 * 1024;
  * @type {WeakMap<object, string>}
  */
 const file_names = new WeakMap();
+
+/**
+ * The secrets that this page has generated.
+ * @type {Set<string>}
+ */
+const generated = new Set();
 
 /**
  * The defaults in the schema are TOML, and of that only what is also JSON.
@@ -190,6 +196,25 @@ function password(setting, id) {
   return el("div.joined", {}, input, stored ? remove_button(setting, id) : null);
 }
 
+/**
+ * A password that the page can generate. It is shown until it is saved, because the receiver needs it too.
+ * @type {Control}
+ */
+function signing_secret(setting, id) {
+  const { form, key, field, table } = setting;
+  const generate = () => {
+    const secret = { text: `whsec_${btoa(String.fromCharCode(...crypto.getRandomValues(new Uint8Array(32))))}` };
+    generated.add(secret.text);
+    table[field.name] = secret;
+    form.redraw(`${id}-new-copy`);
+  };
+  const { text } = Object(table[field.name]);
+  const [row, shown] = [password(setting, id), generated.has(text) ? copyable(`${id}-new`, text) : null];
+  row.append(button(`${id}-generate`, generate, "Generate", el("span.skip", {}, ` ${label_of(key)}`)));
+  row.addEventListener("input", () => shown?.remove());
+  return el("div.stack", {}, row, shown);
+}
+
 /** @type {Control} */
 function upload(setting, id) {
   const { form, field, table } = setting;
@@ -221,6 +246,7 @@ function control_of({ form, key, field }) {
   if (field.is_list) return lines;
   // In a node's file, passwords and files are paths.
   if (form.is_in_file(key)) return line;
+  if (field.kind === "password" && key.startsWith("webhooks.")) return signing_secret;
   return field.kind === "password" ? password : field.kind === "file" ? upload : line;
 }
 
@@ -229,7 +255,8 @@ export function setting_field(setting) {
   const { form, key, field } = setting;
   const [id, unit, draw] = [form.id_of(key), unit_of(key), control_of(setting)];
   const hints = [
-    draw === password ? "Stored encrypted, and never shown again." : hint_of(key, field.doc),
+    draw === signing_secret ? "Copy it into the receiver before you save." : "",
+    [password, signing_secret].includes(draw) ? "Stored encrypted, and never shown again." : hint_of(key, field.doc),
     draw === lines ? "One per line." : "",
     form.is_in_file(key) && !form.is_in_file(key.split(/[.[]/)[0]) ? "Set in this node's file." : "",
   ];

@@ -7,6 +7,7 @@ import { count, sentence } from "./labels.js";
 import { labelled, text_control } from "./setting_fields.js";
 import { post } from "./site_settings.js";
 import { result } from "./systems.js";
+import { test_receiver } from "./webhooks.js";
 
 /** @import { Table } from "./setting_values.js" */
 
@@ -48,6 +49,12 @@ async function test_mail(form) {
   return note("ok", sentence((await send("POST", "/api/v1/mail/test")).done));
 }
 
+/** @type {(form: TestedForm, receiver: Table) => Promise<HTMLElement>} */
+async function test_webhook(form, receiver) {
+  if (form.is_changed() || !receiver.name) return note("warn", "Save first. The test uses the saved settings.");
+  return test_receiver(`${receiver.name}`);
+}
+
 /**
  * The test for the table at `key`, if it has one.
  * @param {TestedForm} form
@@ -75,6 +82,7 @@ export function test_of(form, key, table) {
   };
   if (key === "active_directory") return offer("Test the connection", () => test_directory(form));
   if (key === "mail") return offer("Send a test mail", () => test_mail(form));
+  if (key.startsWith("webhooks.receivers[")) return offer("Send a test event", () => test_webhook(form, table));
   if (!key.startsWith("cti[")) return null;
   let phone = "";
   const input = text_control("input", { id: `${id}-phone` }, phone, (typed) => (phone = typed.trim()));

@@ -13,8 +13,8 @@ import * as views from "./views.js";
 /** @import { Cluster } from "./verdict.js" */
 
 const GROUPS = {
-  Telephony: ["cti", "dial_plan", "trunk"],
-  People: ["active_directory", "phone_page"],
+  Telephony: ["cti", "dial_plan", "trunk", "webhooks"],
+  People: ["active_directory", "phone_page", "calls", "teams"],
   Lync: ["sip", "presence", "profile"],
   Operation: ["mail", "history", "trace"],
 };

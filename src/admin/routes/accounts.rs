@@ -18,6 +18,7 @@ use crate::admin::backend::{Backend, NotDone};
 use crate::admin::http::json_body::{JsonBody, RequestBody};
 use crate::admin::http::response::answer;
 use crate::admin::view::Done;
+use crate::admin::view::phone_problem::PhoneProblem;
 use crate::admin::view::role::Role;
 use crate::clock::now_ms;
 use crate::machine::directory::{address_of_record, user_hash};
@@ -115,9 +116,8 @@ async fn unknown_user(state: &AdminState, user: Option<String>) -> Option<String
 /// Off the thread that answers health checks, because it is slow on purpose.
 pub(super) async fn hashed(password: String) -> Result<String, NotDone> {
     if password.chars().count() < PASSWORD_CHARS_MIN || password.len() > PASSWORD_BYTES_MAX {
-        let reason =
-            format!("a password has at least {PASSWORD_CHARS_MIN} characters, and at most {PASSWORD_BYTES_MAX} bytes");
-        return Err(NotDone::Refused(reason));
+        let limits = format!("{PASSWORD_CHARS_MIN} characters, and at most {PASSWORD_BYTES_MAX} bytes");
+        return Err(NotDone::Refused(PhoneProblem::WeakPassword.text_with(&limits)));
     }
     let hashing = tokio::task::spawn_blocking(move || hash_of(&password)).await;
     hashing.ok().flatten().ok_or_else(|| NotDone::Failed("there is no randomness".to_owned()))

@@ -43,6 +43,7 @@ pub async fn guard(
     let Policy { access, audit } = policies.of(&request).unwrap_or(Policy::UNDECLARED);
     let identity = match access {
         Access::Public | Access::SignIn => None,
+        Access::Token(_) => return problem(StatusCode::FORBIDDEN, "tokens for a CRM have no role here"),
         Access::Role(least) => {
             match identify(state.backend(), &state.authenticator, from.ip(), request.headers()).await {
                 Ok(identity) if identity.role < least => {

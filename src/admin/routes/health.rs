@@ -93,6 +93,7 @@ async fn metrics(State(state): Shared) -> Response {
         cluster: state.backend().cluster().await,
         links: state.backend().links().await,
         counters: state.backend().counters(),
+        receivers: state.backend().webhooks().map(|webhooks| webhooks.receivers()).unwrap_or_default(),
         figures,
         is_ready: state.backend().readiness().await.is_ok(),
     };

@@ -29,9 +29,11 @@ pub(super) mod sign_in;
 pub(super) mod state;
 mod status;
 mod table;
+mod tokens;
 mod trace;
 mod user_import;
 mod users;
+mod webhooks;
 
 use std::sync::{Arc, LazyLock};
 
@@ -65,6 +67,7 @@ fn table() -> RouteTable<AdminState> {
     sign_in::declare(&mut table);
     own_password::declare(&mut table);
     accounts::declare(&mut table);
+    tokens::declare(&mut table);
     commands::declare(&mut table);
     nodes::declare(&mut table);
     setup::declare(&mut table);
@@ -78,6 +81,7 @@ fn table() -> RouteTable<AdminState> {
     trace::declare(&mut table);
     history::declare(&mut table);
     link_test::declare(&mut table);
+    webhooks::declare(&mut table);
     log_level::declare(&mut table);
     table
 }

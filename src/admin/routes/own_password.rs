@@ -16,13 +16,13 @@ use super::table::RouteTable;
 use crate::admin::auth::guesses::{Guesser, Page, locked_out};
 use crate::admin::auth::identity::{Identity, Proof};
 use crate::admin::auth::password::Verdict;
-use crate::admin::backend::NotDone;
 use crate::admin::backend::account_book::{Account, AccountBook};
 use crate::admin::backend_slot::BackendSlot;
 use crate::admin::http::Caller;
 use crate::admin::http::json_body::{JsonBody, RequestBody};
 use crate::admin::http::response::{answer, problem};
 use crate::admin::view::Done;
+use crate::admin::view::phone_problem::PhoneProblem;
 use crate::admin::view::role::Role;
 
 pub(super) fn declare(table: &mut RouteTable<AdminState>) {
@@ -42,7 +42,7 @@ impl RequestBody for OwnPassword {
 }
 
 /// The answer to a domain account.
-pub(super) const IS_OF_DOMAIN: &str = "this is a domain account; change its password as you do for Windows";
+pub(super) const IS_OF_DOMAIN: &str = PhoneProblem::DomainPassword.text();
 pub(super) const CHANGED: &str = "you have a new password; other pages must sign in again";
 
 impl OwnPassword {
@@ -60,7 +60,7 @@ impl OwnPassword {
         match (slot.guesses.check_local(by, name, account, self.old).await, account) {
             (Verdict::Granted, Some(account)) => Ok((account.clone(), hashed(self.new).await.map_err(refused)?)),
             (Verdict::LockedOut, _) => Err(locked_out()),
-            _ => Err(refused(NotDone::Refused("the old password is wrong".to_owned()))),
+            _ => Err(refused(PhoneProblem::WrongOldPassword.refused())),
         }
     }
 }

@@ -14,6 +14,7 @@ use utoipa_axum::router::{OpenApiRouter, UtoipaMethodRouter};
 use super::audit::Audit;
 use super::responses;
 use crate::admin::view::role::Role;
+use crate::machine::api_token::TokenScope;
 
 /// The clients that may use a route.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -25,6 +26,8 @@ pub(super) enum Access {
     /// This role or a higher one. For a viewer, numbers are masked in JSON and events only. So a route that returns
     /// numbers in another format requires an operator.
     Role(Role),
+    /// A sign-in to the phone page, or a token with this scope.
+    Token(TokenScope),
 }
 
 impl From<Role> for Access {
@@ -105,13 +108,14 @@ fn operations(item: &mut PathItem) -> impl Iterator<Item = (Method, &mut Operati
 fn document_access(operation: &mut Operation, method: &Method, access: Access) {
     match access {
         Access::Public | Access::SignIn => operation.security = Some(Vec::new()),
+        Access::Token(_) => return document_token(operation, method),
         Access::Role(role) => {
             operation.extensions = Some(ExtensionsBuilder::new().add("x-lyncpin-role", role.name()).build());
         }
     }
     let responses = match access {
         Access::Public => return,
-        Access::Role(Role::User) => responses::of_phone_guard(),
+        Access::Role(Role::User) | Access::Token(_) => responses::of_phone_guard(),
         Access::SignIn | Access::Role(_) => {
             if !method.is_safe() {
                 let operator = RefOr::Ref(Ref::new("#/components/parameters/Operator"));
@@ -121,6 +125,12 @@ fn document_access(operation: &mut Operation, method: &Method, access: Access) {
         }
     };
     add_missing(operation, responses);
+}
+
+fn document_token(operation: &mut Operation, method: &Method) {
+    document_access(operation, method, Role::User.into());
+    let forbidden = responses::problem_response("The token has another scope, or is another person's.");
+    add_missing(operation, [("403".to_owned(), forbidden.into())].into());
 }
 
 /// Adds what the extractors of a query and of a JSON body answer.

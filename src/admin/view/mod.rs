@@ -6,14 +6,18 @@ pub mod history;
 pub mod link_test;
 pub mod phone;
 pub mod phone_book;
+pub mod phone_problem;
 pub mod phone_systems;
 pub mod presence;
 pub mod role;
 pub(super) mod schema;
 pub(crate) mod settings;
 pub(super) mod setup;
+pub mod token;
+mod trouble;
 pub mod trunk;
 pub mod users;
+pub(super) mod webhooks;
 
 use std::fmt;
 
@@ -23,9 +27,10 @@ use utoipa::ToSchema;
 use self::backup::BackupView;
 use self::health::RefusedPhonesView;
 use self::presence::PresenceView;
+pub use self::trouble::TroubleView;
+pub(crate) use self::trouble::{CERTIFICATE_EXPIRED, EXPIRES_SOON_S};
 use self::trunk::TrunkView;
 use crate::machine::user_list::Source;
-use crate::plural::counted;
 pub use crate::store::cluster_node::Status as VoterView;
 
 /// One node, as reported by itself.
@@ -50,35 +55,6 @@ pub struct NodeView {
     #[serde(default)]
     #[schema(required)]
     pub troubles: Vec<TroubleView>,
-}
-
-/// A problem that a node or a pair works around until an administrator has fixed it.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-pub struct TroubleView {
-    /// A stable name, e.g. `users_file` or `users_differ`.
-    pub what: String,
-    pub says: String,
-    /// How to fix it.
-    pub remedy: String,
-}
-
-pub(super) const CERTIFICATE_EXPIRED: &str = "certificate_expired";
-/// Warn this long before a certificate expires. An authority may need some days to renew it.
-pub(crate) const EXPIRES_SOON_S: i64 = 14 * 86_400;
-
-impl TroubleView {
-    /// For the section of a certificate and the seconds until it expires. `None`: that is not soon.
-    pub(crate) fn of_expiry((section, left_s): (&str, i64)) -> Option<Self> {
-        let (what, when) = match left_s {
-            ..0 => (CERTIFICATE_EXPIRED, "has expired".to_owned()),
-            0..EXPIRES_SOON_S => {
-                ("certificate_expires", format!("expires within {}", counted(left_s / 86_400 + 1, "day")))
-            }
-            _ => return None,
-        };
-        let remedy = "replace its files, then run `lyncpin ctl reload`".to_owned();
-        Some(Self { what: what.to_owned(), says: format!("the certificate of [{section}] {when}"), remedy })
-    }
 }
 
 /// Why a node is not ready during and after a drain.

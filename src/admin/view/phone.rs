@@ -3,6 +3,8 @@
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use super::phone_book::PhoneState;
+use super::phone_problem::PhoneProblem;
 use crate::machine::personal_phone::Choice;
 
 /// A person's phone and its calls.
@@ -16,19 +18,39 @@ pub struct PhoneView {
     /// Why the phone cannot be controlled, for its user.
     #[schema(required)]
     pub problem: Option<String>,
+    #[schema(required)]
+    pub problem_code: Option<PhoneProblem>,
     /// The line that is controlled: `tel:+14255550101;ext=5101`. Empty: none.
     pub line: String,
     /// The phone's name in the phone system.
     pub device: String,
     pub calls: Vec<PhoneCallView>,
     pub is_do_not_disturb: bool,
-    /// Where calls are forwarded to.
+    /// Where all calls are forwarded to.
     #[schema(required)]
     pub forwarded_to: Option<String>,
-    /// The commands that the phone system supports: the names of `PhoneCommand`.
+    #[schema(required)]
+    pub forwarded_if_busy: Option<String>,
+    #[schema(required)]
+    pub forwarded_if_no_answer: Option<String>,
+    #[serde(default)]
+    #[schema(required)]
+    pub has_voicemail: bool,
+    /// The commands that this phone supports: names of `PhoneCommand`, and `deflect` for the transfer of a ringing call.
     pub can: Vec<String>,
     /// Newest first.
     pub missed: Vec<MissedCallView>,
+    /// Newest first, including the missed calls.
+    #[serde(default)]
+    #[schema(required)]
+    pub recent: Vec<RecentCallView>,
+    /// The setting `[calls] list`: `off`, `masked` or `full`.
+    #[serde(default)]
+    #[schema(required)]
+    pub recent_list: String,
+    /// The last outgoing call, for ten seconds after it has failed.
+    #[schema(required)]
+    pub failed: Option<FailedCallView>,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -57,6 +79,85 @@ pub struct PhoneCallView {
     pub others: usize,
     /// When this node first saw the call, in milliseconds since 1970.
     pub since_ms: u64,
+    #[schema(required)]
+    pub failure: Option<CallFailure>,
+    /// The other party in the CRM.
+    #[schema(required)]
+    pub crm_url: Option<String>,
+}
+
+/// Why a call was not connected.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum CallFailure {
+    Busy,
+    NoAnswer,
+    Declined,
+    InvalidNumber,
+    NotAllowed,
+    Congestion,
+    Unreachable,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct FailedCallView {
+    pub id: String,
+    /// As it was typed.
+    pub number: String,
+    pub name: String,
+    pub reason: CallFailure,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct RecentCallView {
+    pub id: String,
+    pub number: String,
+    pub name: String,
+    pub is_outgoing: bool,
+    pub result: RecentResult,
+    /// When it began, in milliseconds since 1970.
+    pub at_ms: u64,
+    /// From the answer to the end.
+    pub duration_s: u64,
+    /// It was missed, and the person has not talked to this number since.
+    pub is_pending: bool,
+    /// It is pending, and has not been looked at.
+    pub is_new: bool,
+    /// False: the number is masked or not known.
+    pub can_redial: bool,
+    #[schema(required)]
+    pub crm_url: Option<String>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum RecentResult {
+    Answered,
+    Missed,
+    /// Declined or sent elsewhere on the page.
+    Declined,
+    /// Answered in Lync.
+    AnsweredElsewhere,
+    /// The called party did not answer.
+    NoAnswer,
+    Failed,
+}
+
+/// The people whose phones a person sees.
+#[derive(Clone, Debug, Default, Serialize, ToSchema)]
+pub struct PeopleView {
+    pub favourites: Vec<ColleagueView>,
+    /// At most 40, beginning with the person's department.
+    pub colleagues: Vec<ColleagueView>,
+}
+
+#[derive(Clone, Debug, Serialize, ToSchema)]
+pub struct ColleagueView {
+    /// A SIP address or a number, for `add_favourite` and `remove_favourite`.
+    pub id: String,
+    pub name: String,
+    pub number: String,
+    pub state: PhoneState,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -144,4 +245,35 @@ pub enum PhoneCommand {
     },
     /// The missed calls have been looked at.
     SeeMissed,
+    /// Holds a call, and calls a number to ask first.
+    Consult {
+        call: String,
+        number: String,
+    },
+    /// Joins two calls, with this phone in them.
+    Conference {
+        held: String,
+        active: String,
+    },
+    /// Holds the active call, and resumes the held one.
+    Swap {
+        held: String,
+        active: String,
+    },
+    /// Ends the active call, and resumes the held one.
+    Reconnect {
+        held: String,
+        active: String,
+    },
+    /// Empties the person's list of recent and missed calls.
+    ClearRecent,
+    /// A number, or a colleague's SIP address.
+    AddFavourite {
+        number: String,
+    },
+    RemoveFavourite {
+        number: String,
+    },
+    /// Reads forwarding, do-not-disturb, voicemail and the supported commands again. Changes follow as events.
+    Refresh,
 }

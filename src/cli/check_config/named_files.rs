@@ -12,6 +12,8 @@ use crate::admin::EXPIRES_SOON_S;
 use crate::clock::seconds_until;
 use crate::config::{ActiveDirectory, Config, Cti, ListenAddress, Problem, SecretError, SecretSource};
 use crate::cti::icws::{Accounts, AccountsError};
+use crate::machine::webhook::SigningKey;
+use crate::teams::{GraphError, Step, signing_key};
 use crate::transport::{CertificateFacts, TlsError, TlsFiles, library_tls};
 use crate::{admin, gateway, store};
 
@@ -28,6 +30,11 @@ pub(super) fn check(config: &Config) -> Vec<Problem> {
     problems.extend(authorities("mail.authorities", config.mail.authorities.as_deref(), "mail server"));
     problems.extend(pool_certificates(config));
     problems.extend(trunk_certificates(config));
+    problems.extend(authorities("teams.authorities", config.teams.authorities.as_deref(), "proxy"));
+    problems.extend(teams_certificate(config));
+    problems.extend(config.webhooks.receivers.iter().enumerate().filter_map(|(n, receiver)| {
+        authorities(&format!("webhooks.receivers[{n}].authorities"), receiver.authorities.as_deref(), "receiver")
+    }));
     problems.extend(secrets(config));
     problems.extend(accounts(config));
     problems.extend(data_dir(config));
@@ -159,7 +166,7 @@ fn link_certificates(config: &Config) -> Vec<Problem> {
     config.cti.iter().enumerate().filter_map(check).collect()
 }
 
-/// Checks the authorities for domain controllers or for the mail server.
+/// Checks the authorities for a server that the node connects to.
 fn authorities(key: &str, path: Option<&Path>, whose: &str) -> Option<Problem> {
     let path = path?;
     match library_tls(Some(path)).err()? {
@@ -188,17 +195,34 @@ fn trunk_certificates(config: &Config) -> Option<Problem> {
     Some(problem.remedy("check that cert, key and ca name PEM files that belong together"))
 }
 
+fn teams_certificate(config: &Config) -> Option<Problem> {
+    Some(match signing_key(&config.teams).err()? {
+        GraphError::File(TlsError::Read { path, source }) => {
+            let key = if config.teams.cert.as_ref() == Some(&path) { "teams.cert" } else { "teams.key" };
+            unreadable(key.to_owned(), &path, source.kind())
+        }
+        error => {
+            let problem = Problem::fault("certificate_unusable", "teams.cert");
+            problem.allowed(error.to_string()).remedy(error.remedy(Step::SignIn))
+        }
+    })
+}
+
 fn secrets(config: &Config) -> Vec<Problem> {
     let mut problems = Vec::new();
     let links = config.cti.iter().enumerate();
     let passwords = links.map(|(n, link)| (format!("cti[{n}].password"), link.password()));
     let peers = config.trunk.peers.iter().enumerate();
     let passwords = passwords.chain(peers.map(|(n, peer)| (format!("trunk.peers[{n}].password"), peer.password())));
+    let passwords = passwords.chain(config.webhooks.receivers.iter().enumerate().flat_map(|(n, receiver)| {
+        receiver.secrets().map(move |(key, source)| (format!("webhooks.receivers[{n}].{key}"), Some(source)))
+    }));
     let domain = Some(&config.active_directory).filter(|domain| domain.is_used()).and_then(ActiveDirectory::password);
     let others = [
         ("admin.secret".to_owned(), config.admin.secret()),
         ("active_directory.password".to_owned(), domain),
         ("mail.password".to_owned(), config.mail.password()),
+        ("teams.password".to_owned(), config.teams.password()),
     ];
     for (name, source) in passwords.chain(others) {
         let Some(source) = source else { continue };
@@ -207,6 +231,10 @@ fn secrets(config: &Config) -> Vec<Problem> {
             SecretSource::Environment(_) => format!("{name}_env"),
         };
         problems.extend(match source.load() {
+            Ok(secret) if name.starts_with("webhooks.") => SigningKey::of(&secret).err().map(|error| {
+                let problem = Problem::fault("secret_unfit", key).allowed(error.to_string());
+                problem.remedy("generate one on the admin page, or with `echo whsec_$(openssl rand -base64 32)`")
+            }),
             Ok(secret) if secret.reveal().trim() != secret.reveal() => Some(
                 Problem::warning("secret_blank", key)
                     .allowed("the secret begins or ends with a blank; `echo secret > file` on Windows leaves one")

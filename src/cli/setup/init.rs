@@ -90,7 +90,8 @@ impl Init {
         let name = self.name.as_ref().map_or_else(|| address.to_string(), ToString::to_string);
         let sip = json!({ "fqdn": name, "listen": listen("tcp", SIP_PORT) });
         let phone_page = json!({ "listen": listen("tls", PHONE_PAGE_PORT), "trusted_peers": trusted_peers });
-        Map::from_iter([("sip".to_owned(), sip), ("phone_page".to_owned(), phone_page)])
+        let sections = [("sip", sip), ("phone_page", phone_page), ("calls", json!({ "list": "full" }))];
+        Map::from_iter(sections.map(|(name, section)| (name.to_owned(), section)))
     }
 }
 

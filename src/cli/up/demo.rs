@@ -1,20 +1,27 @@
-//! The parts of `lyncpin up` that a person uses: the two pages, their accounts, and colleagues who answer calls.
+//! The parts of `lyncpin up` that a person uses: the two pages, their accounts, colleagues who answer calls, and a
+//! simulated CRM, webhook receiver and Teams. These three run in this process.
 
+use std::fs;
 use std::io::{self, Write};
 use std::net::SocketAddr;
 use std::ops::Range;
+use std::path::Path;
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use serde_json::json;
 
+use super::{crm, first_calls};
 use crate::admin::{AccountView, Role};
 use crate::cli::ctl::{Call, Failed, Method, NodeOptions, read};
 use crate::csta::LocalState;
 use crate::lab::accounts::{account, line_of};
+use crate::lab::graph::Graph;
 use crate::lab::pair::Pair;
 use crate::lab::pbx::{CallSeen, PartySeen, Request};
 use crate::lab::pbx_control::PbxControl;
 use crate::lab::ports::free_address;
+use crate::lab::webhook_receiver::{Receiver, SECRET};
 
 /// Of every account. It is no secret: the pair listens on loopback only, and its phones are simulated.
 const PASSWORD: &str = "lyncpin-demo";
@@ -30,10 +37,12 @@ struct Person {
     has_account: bool,
 }
 
-const PEOPLE: [Person; 3] = [
+/// The first one is the visitor. The last one has do-not-disturb on, so that a call can fail.
+const PEOPLE: [Person; 4] = [
     Person { login: "alice", name: "Alice Ager", has_account: true },
     Person { login: "bob", name: "Bob Baker", has_account: true },
     Person { login: "carol", name: "Carol Clark", has_account: false },
+    Person { login: "dave", name: "Dave Davis", has_account: false },
 ];
 
 /// For the names of the Lync users. The two lengths have no common factor, so every combination occurs.
@@ -58,14 +67,24 @@ pub struct Demo {
     lync_users: Range<usize>,
     admin_pages: [SocketAddr; 2],
     phone_pages: [SocketAddr; 2],
+    pbx: PbxControl,
+    crm: SocketAddr,
+    receiver: Arc<Receiver>,
+    teams: Graph,
 }
 
 impl Demo {
     /// Phones beside those of the Lync users.
     pub const PHONES: usize = PEOPLE.len();
 
-    pub fn new(lync_users: Range<usize>, admin_pages: [SocketAddr; 2]) -> io::Result<Self> {
-        Ok(Self { lync_users, admin_pages, phone_pages: [free_address()?, free_address()?] })
+    pub async fn start(lync_users: Range<usize>, admin_pages: [SocketAddr; 2], pbx: PbxControl) -> io::Result<Self> {
+        let phone_pages = [free_address()?, free_address()?];
+        let crm = crm::start(pbx.clone(), &lync_users.end.to_string(), phone_pages[0]).await?;
+        let receiver = Arc::new(Receiver::start(free_address()?, SECRET).await?);
+        let teams = Graph::start(free_address()?).await?;
+        lync_users.clone().for_each(|extension| teams.add_user(&account(extension).user));
+        PEOPLE.iter().for_each(|person| teams.add_user(&person.sip_address()));
+        Ok(Self { lync_users, admin_pages, phone_pages, pbx, crm, receiver, teams })
     }
 
     fn people(&self) -> impl Iterator<Item = (usize, &'static Person)> {
@@ -76,20 +95,36 @@ impl Demo {
     pub fn users_csv(&self) -> String {
         let lync_users = self.lync_users.clone().enumerate().map(|(n, extension)| {
             let name = format!("{} {}", FIRST_NAMES[n % FIRST_NAMES.len()], LAST_NAMES[n % LAST_NAMES.len()]);
-            (extension, account(extension).user, name)
+            (extension, account(extension).user, name, DEPARTMENTS[n % DEPARTMENTS.len()])
         });
-        let people = self.people().map(|(extension, person)| (extension, person.sip_address(), person.name.to_owned()));
-        let rows = lync_users.chain(people).map(|(extension, user, name)| {
-            let department = DEPARTMENTS[extension % DEPARTMENTS.len()];
+        let people = self
+            .people()
+            .map(|(extension, person)| (extension, person.sip_address(), person.name.to_owned(), DEPARTMENTS[0]));
+        let rows = lync_users.chain(people).map(|(extension, user, name, department)| {
             format!("{user},{},{extension},{name},{department}\n", line_of(extension))
         });
         rows.fold("sip,line,device,displayname,department\n".to_owned(), |csv, row| csv + &row)
     }
 
-    /// For the configuration of node 1 or 2. With `nodes`, an open page continues at the other node.
-    pub fn section(&self, node: u32) -> String {
-        let (local, [one, two]) = (self.phone_pages[node as usize - 1], self.phone_pages);
-        format!("[phone_page]\nlisten = [\"tcp://{local}\"]\nnodes = [\"http://{one}\", \"http://{two}\"]\n")
+    /// Writes contacts and secrets. Returns the part of each node's configuration that follows `[users]`.
+    pub fn settings(&self, folder: &Path) -> io::Result<[String; 2]> {
+        fs::write(folder.join("contacts.csv"), crm::contacts_csv())?;
+        let (crm, [one, two]) = (self.crm, self.phone_pages);
+        let (webhooks, teams) = (self.receiver.settings(folder)?, self.teams.settings(folder)?);
+        Ok(self.phone_pages.map(|local| {
+            format!(
+                r#"contacts_file = "contacts.csv"
+[phone_page]
+listen = ["tcp://{local}"]
+nodes = ["http://{one}", "http://{two}"]
+crm_url = "http://{crm}/customers/{{digits}}"
+[calls]
+watch = true
+watch_contact_centre = true
+list = "full"
+{webhooks}{teams}"#
+            )
+        }))
     }
 
     /// Returns when both nodes accept the accounts. Restarts parts that end meanwhile.
@@ -112,31 +147,42 @@ impl Demo {
     /// Prints the pages with their sign-ins, and how to try a failure. The admin page is that of node 2, which stays up.
     pub fn print_invitation(&self, node1_pid: u32, out: &mut dyn Write) -> io::Result<()> {
         let ([_, admin], [phone, _]) = (self.admin_pages, self.phone_pages);
+        let (crm, receiver, teams) = (self.crm, self.receiver.address(), self.teams.address());
         writeln!(
             out,
             "\
 Admin page  http://{admin}/  name: admin  password: {PASSWORD}
 Phone page  http://{phone}/  name: alice  password: {PASSWORD}
+CRM         http://{crm}/  simulated: call a customer, or be called
+Webhooks    http://{receiver}/  simulated: the events that a CRM receives
+Teams       http://{teams}/  simulated: who is \"In a call\"
 
 Try a failure:
   1. On the phone page, call Carol. Simulated colleagues answer by themselves.
   2. In another terminal, kill node1, which serves that page: kill -9 {node1_pid}
   3. The call stays on the page, and Hold still works. No user is signed out.
      The admin page shows the takeover, and node1 is started again.
-To receive a call, sign in as bob in a second tab, and call Alice.
+A call to Dave fails, and the page shows why. Bob can sign in, too, as bob.
 "
         )
     }
 
+    /// Sets the phones of [`PEOPLE`] up. Alice's first calls continue in the background.
+    pub async fn begin(&self) -> io::Result<()> {
+        let (alice, dave) = (self.lync_users.end, self.lync_users.end + PEOPLE.len() - 1);
+        tokio::spawn(first_calls::make(alice.to_string(), self.pbx.clone(), self.receiver.clone()));
+        self.pbx.ask(&Request::Dnd { device: dave.to_string(), on: true }).await.map(drop)
+    }
+
     /// Answers each call from a phone page to a simulated colleague.
-    pub async fn answer_calls(&self, calls: &[CallSeen], pbx: &PbxControl) {
+    pub async fn answer_calls(&self, calls: &[CallSeen]) {
         let with_account = self.people().filter(|(_, person)| person.has_account);
         let page_phones: Vec<String> = with_account.map(|(extension, _)| extension.to_string()).collect();
         let has_page = |party: &PartySeen| page_phones.contains(&party.party);
         for call in calls.iter().filter(|call| call.parties.iter().any(has_page)) {
             if call.parties.iter().any(|party| party.state == LocalState::Alerting && !has_page(party)) {
                 // Err: the phone system restarts, and its calls are gone.
-                let _ = pbx.ask(&Request::Answer { device: None, call: Some(call.call.clone()) }).await;
+                let _ = self.pbx.ask(&Request::Answer { device: None, call: Some(call.call.clone()) }).await;
             }
         }
     }

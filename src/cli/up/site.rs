@@ -66,8 +66,9 @@ impl Site {
     pub async fn start(options: &Up, out: &mut Screen<'_>) -> io::Result<Self> {
         let folder = RunFolder::create(options.dir.as_deref())?;
         let (links, addresses, users) = (links(options.icws)?, addresses(options.page_port)?, options.users as usize);
+        let pbx_control = PbxControl::at(free_address()?);
         let demo = match addresses.admin.filter(|_| !options.is_trial()) {
-            Some([one, two, _]) => Some(Demo::new(FIRST..FIRST + users, [one, two])?),
+            Some([one, two, _]) => Some(Demo::start(FIRST..FIRST + users, [one, two], pbx_control.clone()).await?),
             None => None,
         };
         let phones = users + demo.as_ref().map_or(0, |_| Demo::PHONES);
@@ -82,17 +83,19 @@ impl Site {
             );
         }
         let trunk = if options.trunk { Some(Trunk::start().await?) } else { None };
-        let sections = |node| {
-            let optional =
-                [trunk.as_ref().map(|trunk| trunk.section(node)), demo.as_ref().map(|demo| demo.section(node))];
-            optional.into_iter().flatten().fold(cti.clone(), |all, section| all + &section)
+        let of_demo = demo.as_ref().map(|demo| demo.settings(&folder)).transpose()?.unwrap_or_default();
+        let sections = |node: u32| {
+            let of_trunk = trunk.as_ref().map(|trunk| trunk.section(node)).unwrap_or_default();
+            format!("{}{cti}{of_trunk}", of_demo[node as usize - 1])
         };
         let csv = demo.as_ref().map_or_else(|| users_csv(FIRST..FIRST + users), Demo::users_csv);
-        configure_with(&folder, &csv, phones, &addresses, sections, &options.pace)?;
+        // A watch is a session, too.
+        let sessions = if demo.is_some() { users + phones } else { users };
+        configure_with(&folder, &csv, sessions, &addresses, sections, &options.pace)?;
         let mut site = Self {
             pair: Pair::start(&std::env::current_exe()?, &folder, addresses)?,
             folder,
-            pbx_control: PbxControl::at(free_address()?),
+            pbx_control,
             users: Users::at(free_address()?),
             users_count: users,
             front: free_address()?,
@@ -153,6 +156,9 @@ impl Site {
         self.until_signed_in(out).await?;
         self.trunk.iter_mut().for_each(Trunk::begin);
         let calls = counted(self.pbx_control.calls().await?.len(), "call");
+        if let Some(demo) = &self.demo {
+            demo.begin().await?;
+        }
         out.clear()?;
         writeln!(out, "{users} users are signed in, {calls}.")?;
         out.flush()
@@ -229,7 +235,7 @@ impl Site {
     /// Lets simulated colleagues answer those of these calls that come from a phone page.
     pub async fn answer_calls(&self, calls: &[CallSeen]) {
         if let Some(demo) = &self.demo {
-            demo.answer_calls(calls, &self.pbx_control).await;
+            demo.answer_calls(calls).await;
         }
     }
 
@@ -289,12 +295,12 @@ fn contact_centre(folder: &Path, users: usize, server: SocketAddr) -> io::Result
     ))
 }
 
-/// Writes the files of the voters. `csv` is the users file, `users` the number of its users. `sections`: the links of
+/// Writes the files of the voters. `csv` is the users file, `sessions` the number of sessions. `sections`: the links of
 /// each node, and what else it connects to.
 pub fn configure_with(
     folder: &Path,
     csv: &str,
-    users: usize,
+    sessions: usize,
     addresses: &Addresses,
     sections: impl Fn(u32) -> String,
     pace: &str,
@@ -304,10 +310,10 @@ pub fn configure_with(
         node: "stop_linger_s = 1".to_owned(),
         cluster: format!("pace = \"{pace}\""),
         // A user who signs in again has two sessions for a moment.
-        sip: format!("sessions_max = {}", 2 * users),
+        sip: format!("sessions_max = {}", 2 * sessions),
         sections: Box::new(|id| {
             let node_sections = if id == WITNESS { String::new() } else { sections(id) };
-            format!("[log]\nformat = \"human\"\n{node_sections}")
+            format!("{node_sections}\n[log]\nformat = \"human\"\n")
         }),
         ..Settings::default()
     };

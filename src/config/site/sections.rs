@@ -18,15 +18,18 @@ pub type Sections = Map<String, Value>;
 pub type Values = BTreeMap<String, String>;
 
 /// The sections of the site. All others belong to one machine.
-pub const SECTIONS: [&str; 11] = [
+pub const SECTIONS: [&str; 14] = [
     "cti",
     "dial_plan",
     "active_directory",
     "sip",
     "profile",
     "phone_page",
+    "calls",
     "presence",
+    "teams",
     "trunk",
+    "webhooks",
     "mail",
     "history",
     "trace",

@@ -275,7 +275,7 @@ impl Driver for AsteriskDriver {
             Service::RequestSystemStatus { .. } => {
                 answer(Outcome::RequestSystemStatus { system_status: "normal".to_owned() })
             }
-            Service::GetCstaFeatures { .. } => {
+            Service::GetCstaFeatures { line: None } => {
                 answer(Outcome::GetCstaFeatures { features: plan::offered(&self.link.astdb) })
             }
             Service::MonitorStop { xref } => answer(match self.monitors.stop(xref) {

@@ -106,6 +106,7 @@ impl<'a> Planner<'a> {
             Service::SetDoNotDisturb { device, on } => self.set_do_not_disturb(device, *on),
             Service::GetDoNotDisturb { device } => self.do_not_disturb(device),
             Service::GetMessageWaitingIndicator { device } => self.messages(device),
+            Service::GetCstaFeatures { line: Some(device) } => self.features(device),
             _ => Err(Failure::service_not_supported().into()),
         }
     }

@@ -140,7 +140,9 @@ impl Cause {
             Self::Filter => "correct it, or remove the line: filter = \"(company=Contoso)\"",
             Self::NoGroup { .. } => "write the group's name as in Active Directory",
             Self::ManyGroups { .. } => "write the group's distinguishedName, or in a forest 'CONTOSO\\Name'",
-            Self::TooMany { .. } => "read a part of them with base or filter, and the others with another pair",
+            Self::TooMany { .. } => {
+                "read a part of them with line_server, base or filter, and the others with another pair"
+            }
             Self::Refused { .. } | Self::Unreadable => {
                 "check that servers names domain controllers of Active Directory"
             }

@@ -1,4 +1,12 @@
-//! The administrator's own LDAP filter.
+//! The LDAP filters that an administrator's settings add.
+
+/// Users whose Line Server URI has this host, with or without a user, a port or parameters.
+pub(super) fn of_line_server(host: &str) -> String {
+    let host = ldap3::ldap_escape(host);
+    let forms =
+        ["*@", "sip:"].map(|start| ["", ":*", ";*"].map(|end| format!("(msRTCSIP-LineServer={start}{host}{end})")));
+    format!("(|{})", forms.concat().concat())
+}
 
 /// Rewrites the forms that Microsoft's tools accept to that of RFC 4515: a filter without its outer brackets,
 /// `(!company=Contoso)`, and spaces between the parts. A value contains no bracket, so none is changed.

@@ -21,7 +21,7 @@ pub(crate) use self::survey::Survey;
 use super::account::{Account, FLAGS, LeftOut, Mapping, SIP};
 use super::cause::{Cause, LogOn, NotRead};
 use super::entry::{Entry, Guid};
-use super::filter::standard_form;
+use super::filter::{of_line_server, standard_form};
 use super::forest::{Domain, SchemaAttribute, domain_of};
 use super::gap::Gap;
 use crate::config::{self, Config, LastGood, LdapAddress};
@@ -307,8 +307,9 @@ impl<C: Controller> Reader<C> {
     /// The filter for the accounts that are meant to control a phone and also fit `more`. `None`: no account is.
     fn wanted(&self, more: &str) -> Option<String> {
         let custom = self.custom_filter();
+        let of_pair = self.settings.line_server.as_deref().map(of_line_server).unwrap_or_default();
         match self.mapping.has_lync {
-            true => Some(format!("(&{PERSONS}{CONTROLLED}{custom}{more})")),
+            true => Some(format!("(&{PERSONS}{CONTROLLED}{of_pair}{custom}{more})")),
             false => self.mapping.phone_attribute().map(|phone| format!("(&{PEOPLE}({phone}=*){custom}{more})")),
         }
     }

@@ -5,7 +5,8 @@
 //! | in the backup | restored |
 //! |---|---|
 //! | accounts, entered users | if they are missing, and were not removed after the backup |
-//! | chosen phones, missed calls | if the person has none here |
+//! | chosen phones, missed calls, favourites | if the person has none here |
+//! | tokens of people and of the site | if they are missing, and were not revoked after the backup |
 //! | sessions of Lync clients, calls of the trunk | once, into a pair that has lost its store |
 //! | the site's settings | the newest version, if this site is not set up yet and has its key |
 //! | sign-ins at the pages | never |
@@ -19,6 +20,7 @@ mod report;
 mod sessions;
 mod settings;
 mod store_mark;
+mod tokens;
 
 use std::sync::Arc;
 
@@ -90,21 +92,26 @@ impl NodeBackend {
         let saved_users = if_they_fit(self.users.clone(), contents.users, self.memory_limits().await).await?;
         let saved_removals = Arc::new(Removals::of(&contents.removals).map_err(|error| refused(&error))?);
         let removals = Removals::of(&records.store().scan(removals::PREFIX)).map_err(|error| refused(&error))?;
-        let is_removed = {
+        let is_revoked = {
             let (removals, saved) = (Arc::new(removals), saved_removals.clone());
-            move |right: &str| !also_removed && removals.has_since(&saved, right)
+            move |right: &str| removals.has_since(&saved, right)
+        };
+        let is_removed = {
+            let is_revoked = is_revoked.clone();
+            move |right: &str| !also_removed && is_revoked(right)
         };
 
         records.add_removals(&saved_removals).await.map_err(interrupted)?;
         let accounts = accounts::restore(&self.accounts, contents.accounts, is_removed.clone()).await?;
         // Before the users: a client that signs in as soon as its user is back must find the chosen phone.
-        let choices = choices::restore(records, contents.choices).await.map_err(interrupted)?;
+        let choices = choices::restore(records, contents.choices, &is_revoked).await.map_err(interrupted)?;
+        let tokens = tokens::restore(records, contents.tokens, &is_revoked).await.map_err(interrupted)?;
         let users = self.users.restore(saved_users, is_removed).await.map_err(interrupted)?;
         self.users.rebuild().await;
         use_list(&self.node, &self.users);
         let sessions = sessions::restore(&self.node, contents.dialogs, contents.mark).await?;
         // Last, because a new gateway replaces this one then.
         let settings = settings::restore(self, contents.settings).await?;
-        Ok(Report { settings, accounts, users, choices, sessions, others: contents.others }.view())
+        Ok(Report { settings, accounts, users, choices, sessions, tokens, others: contents.others }.view())
     }
 }

@@ -143,10 +143,15 @@ fn against_switchover(nodes: &[SeenNode]) -> Vec<String> {
     reasons
 }
 
+/// Alerts that a restart of a node does not make worse, or that may be intended.
+const NO_OBSTACLES: &[&str] =
+    &["phones_unwatched", "settings_differ", "teams", "teams_certificate", "webhook", "webhook_dropped"];
+
 fn against_upgrade(nodes: &[SeenNode], alerts: &[TroubleView], spare_failures: usize) -> Vec<String> {
     let mut reasons = against_switchover(nodes);
     for node in nodes {
         let local = node.says.iter().flat_map(|status| &status.troubles);
+        let local = local.filter(|alert| !NO_OBSTACLES.contains(&alert.what.as_str()));
         reasons.extend(local.map(|alert| format!("{}: {}", node.name, alert.says)));
     }
     reasons.extend(alerts.iter().map(|alert| alert.says.clone()));
@@ -331,115 +336,4 @@ pub(super) fn ms(took: Duration) -> u64 {
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn node(id: u64, role: &str, lag: Option<u64>, not_ready: &[&str]) -> SeenNode {
-        let service = (role == "data").then(|| ServiceView {
-            is_ready: not_ready.is_empty(),
-            not_ready: not_ready.iter().map(ToString::to_string).collect(),
-            links_up: 1,
-            links: 1,
-            ..ServiceView::default()
-        });
-        let says = lag.map(|_| NodeView { name: format!("node{id}"), service, ..NodeView::default() });
-        SeenNode { id, name: format!("node{id}"), role: role.into(), address: String::new(), lag, says }
-    }
-
-    #[test]
-    fn a_healthy_cluster_is_redundant_and_ready_for_switchover_and_upgrade() {
-        let nodes = [node(1, "data", Some(0), &[]), node(2, "data", Some(3), &[]), node(3, "witness", Some(9), &[])];
-        assert_eq!(spare_failures(&nodes, &BTreeSet::from([1, 2, 3])), 1);
-        let voting = BTreeSet::from([1, 2]);
-        assert_eq!(spare_failures(&nodes, &voting), 0, "one that is being taken in has no vote yet");
-        assert_eq!((against_switchover(&nodes), against_upgrade(&nodes, &[], 1)), (vec![], vec![]));
-    }
-
-    #[test]
-    fn a_successor_without_a_quorum_for_a_moment_is_waited_for() {
-        let seen = |other: SeenNode| ClusterView {
-            nodes: vec![node(1, "data", Some(0), &[]), other, node(3, "witness", Some(0), &[])],
-            ..ClusterView::default()
-        };
-        let without_quorum = seen(node(2, "data", Some(0), &["no quorum"]));
-        assert!(successor(&without_quorum, "node1").is_err());
-        assert!(may_have_successor_soon(&without_quorum, "node1", false));
-        assert!(!may_have_successor_soon(&seen(node(2, "data", None, &[])), "node1", false), "it is gone");
-        let mut starting = seen(node(2, "data", Some(0), &["starting"]));
-        let service = starting.nodes[1].says.as_mut().and_then(|status| status.service.as_mut()).unwrap();
-        (service.is_starting, service.links_up) = (true, 0);
-        assert!(may_have_successor_soon(&starting, "node1", false));
-        assert_eq!(
-            successor(&starting, "node1").unwrap_err().to_string(),
-            "no other node can take the users: node2 is not ready: starting"
-        );
-        let mut draining = seen(node(2, "data", Some(0), &["it is draining"]));
-        let service = draining.nodes[1].says.as_mut().and_then(|status| status.service.as_mut()).unwrap();
-        service.is_draining = true;
-        assert!(!may_have_successor_soon(&draining, "node1", false), "an operator has drained it");
-        assert!(may_have_successor_soon(&draining, "node1", true), "it takes users again when this one is stopped");
-        assert!(successor(&draining, "node1").unwrap_err().to_string().contains("`lyncpin ctl undrain` at node2"));
-        let service = draining.nodes[1].says.as_mut().and_then(|status| status.service.as_mut()).unwrap();
-        service.is_stopping = true;
-        assert!(!may_have_successor_soon(&draining, "node1", true), "both are being stopped");
-    }
-
-    #[test]
-    fn the_machine_that_may_be_stopped_is_named_and_so_is_the_one_that_may_not() {
-        let mut nodes = [node(1, "data", Some(0), &[]), node(2, "data", Some(0), &["it is draining"])];
-        assert_eq!(drained(&nodes), None, "it is not ready for another reason");
-        let is = |node: &mut SeenNode, change: fn(&mut ServiceView)| {
-            change(node.says.as_mut().and_then(|status| status.service.as_mut()).unwrap());
-        };
-        is(&mut nodes[1], |service| service.is_draining = true);
-        let text = drained(&nodes).map(|drained| drained.to_string());
-        assert_eq!(text.as_deref(), Some("node2 can be stopped now; node1 serves its users"));
-        is(&mut nodes[1], |service| service.sessions = 1);
-        assert_eq!(drained(&nodes), None, "a user is still there");
-        is(&mut nodes[1], |service| service.sessions = 0);
-        is(&mut nodes[0], |service| service.is_ready = false);
-        assert_eq!(drained(&nodes), None, "no other node serves");
-    }
-
-    #[test]
-    fn a_silent_witness_leaves_the_switchover_and_forbids_the_upgrade() {
-        let nodes = [node(1, "data", Some(0), &[]), node(2, "data", Some(0), &[]), node(3, "witness", None, &[])];
-        assert_eq!(spare_failures(&nodes, &BTreeSet::from([1, 2, 3])), 0);
-        assert_eq!(against_switchover(&nodes), Vec::<String>::new());
-        let reasons = against_upgrade(&nodes, &[], 0);
-        assert_eq!(reasons.len(), 2, "{reasons:?}");
-        assert!(reasons[0].contains("node3 does not answer"), "{reasons:?}");
-    }
-
-    #[test]
-    fn two_machines_are_ready_for_an_upgrade_if_both_may_serve_alone() {
-        let mut nodes = [node(1, "data", Some(0), &[]), node(2, "data", Some(0), &[])];
-        for at in 0..2 {
-            assert_eq!(against_upgrade(&nodes, &[], 0).len(), 1);
-            nodes[at].says.as_mut().and_then(|status| status.service.as_mut()).unwrap().may_serve_alone = true;
-        }
-        assert_eq!(against_upgrade(&nodes, &[], 0), [""; 0]);
-    }
-
-    #[test]
-    fn troubles_and_differing_user_lists_forbid_an_upgrade() {
-        let mut nodes = [node(1, "data", Some(0), &[]), node(2, "data", Some(0), &[])];
-        let alert = |message: &str| TroubleView { what: String::new(), says: message.into(), remedy: String::new() };
-        nodes[1].says.as_mut().unwrap().troubles = vec![alert("the users file is rejected")];
-        let reasons = against_upgrade(&nodes, &[alert("they differ")], 1);
-        assert_eq!(reasons, ["node2: the users file is rejected", "they differ"]);
-        assert_eq!(against_switchover(&nodes), [""; 0], "both serve");
-    }
-
-    #[test]
-    fn each_reason_against_a_switchover_is_listed() {
-        let nodes = [
-            node(1, "data", Some(0), &[]),
-            node(2, "data", Some(LAG_MAX + 1), &["it is draining"]),
-            node(3, "witness", Some(0), &[]),
-        ];
-        let reasons = against_switchover(&nodes);
-        assert_eq!(reasons, ["node2: it is draining", "node2 is 10001 entries behind"]);
-        assert_eq!(spare_failures(&nodes, &BTreeSet::from([1, 2, 3])), 0, "one that far behind could not go on");
-    }
-}
+mod tests;

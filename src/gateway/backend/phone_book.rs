@@ -1,82 +1,12 @@
 //! The phone book, with the state of each phone.
 
-use std::collections::BTreeMap;
-
-use parking_lot::Mutex;
-use serde::Deserialize;
-use serde::de::IgnoredAny;
-
 use super::NodeBackend;
-use crate::actor::record;
 use crate::admin::{Availability, DirectoryColumn, DirectoryEntryView, PhoneState, ShownPresenceView};
-use crate::csta::LocalState;
-use crate::machine::directory::address_of_record;
+use crate::machine::directory::{address_of_record, user_hash};
 use crate::machine::order::Order;
 use crate::machine::phone_book::{Contact, sort_key};
 use crate::machine::presence::LyncPresence;
 use crate::machine::presence::document::class_of;
-use crate::machine::session::Session;
-use crate::presence::LyncPresences;
-use crate::store::{Parts, Records};
-
-/// The phone states of signed-in users, on any node, and people's presence in Lync.
-#[derive(Default)]
-pub(crate) struct PhoneStates {
-    sessions: Mutex<Parts<Session, PhoneSummary>>,
-    presences: LyncPresences,
-}
-
-/// The members of a session that show the state of its phone.
-#[derive(Deserialize)]
-struct PhoneSummary {
-    appearance: UserSummary,
-    monitors: Vec<IgnoredAny>,
-    is_out_of_service: bool,
-    #[serde(default)]
-    is_do_not_disturb: bool,
-    calls: BTreeMap<String, CallSummary>,
-}
-
-#[derive(Deserialize)]
-struct UserSummary {
-    sip: String,
-}
-
-#[derive(Deserialize)]
-struct CallSummary {
-    local: LocalState,
-}
-
-impl PhoneSummary {
-    fn state(&self) -> PhoneState {
-        // Without a monitor, the phone system reports no calls.
-        if self.is_out_of_service || self.monitors.is_empty() {
-            return PhoneState::Unknown;
-        }
-        let of_call = |call: &CallSummary| match call.local {
-            LocalState::Alerting => PhoneState::Ringing,
-            _ => PhoneState::InCall,
-        };
-        let without_calls = if self.is_do_not_disturb { PhoneState::DoNotDisturb } else { PhoneState::Idle };
-        self.calls.values().map(of_call).max().unwrap_or(without_calls)
-    }
-}
-
-impl PhoneStates {
-    /// The state of all signed-in users. Reads every session that has changed since the last call.
-    fn all(&self, records: &Records) -> BTreeMap<String, PhoneState> {
-        let mut sessions = self.sessions.lock();
-        sessions.refresh(records, record::PREFIX);
-        let mut all: BTreeMap<String, PhoneState> = BTreeMap::new();
-        for session in sessions.iter() {
-            if let Some(user) = user_key(&session.appearance.sip) {
-                let state = all.entry(user).or_default();
-                *state = session.state().max(*state);
-            }
-        }
-        all
-    }
-}
 
 fn user_key(sip: &str) -> Option<String> {
     address_of_record(sip).map(|(user, host)| format!("{user}@{host}").to_lowercase())
@@ -133,11 +63,9 @@ impl NodeBackend {
         order: Option<Order<DirectoryColumn>>,
         limit: usize,
     ) -> (Vec<DirectoryEntryView>, usize) {
-        let (book, states) = (self.users.phone_book(), self.phones.all(&self.node.records));
-        let state = |contact: &Contact| {
-            let user = user_key(&contact.sip);
-            user.and_then(|user| states.get(&user).copied()).unwrap_or_default()
-        };
+        self.phones.refresh(&self.node.records);
+        let book = self.users.phone_book();
+        let state = |contact: &Contact| self.phones.of(user_hash(&contact.sip));
         let (found, total) = match order {
             Some(order) => {
                 let place = |contact: &Contact| order.place(key(contact, order.column, state));
@@ -169,26 +97,5 @@ mod tests {
         assert_eq!(displayed(7_500, ""), Some((Availability::Busy, String::new())));
         assert_eq!(displayed(15_500, "At Lunch"), Some((Availability::Away, "At Lunch".to_owned())));
         assert_eq!(displayed(0, ""), None);
-    }
-
-    #[test]
-    fn a_phone_is_as_busy_as_its_busiest_call() {
-        let state = |calls: &[&str], rest: &str| {
-            let calls: Vec<String> =
-                calls.iter().enumerate().map(|(n, local)| format!("\"{n}\":{{\"local\":\"{local}\"}}")).collect();
-            let json = format!("{{\"appearance\":{{\"sip\":\"sip:a@b\"}},\"calls\":{{{}}},{rest}}}", calls.join(","));
-            serde_json::from_str::<PhoneSummary>(&json).unwrap().state()
-        };
-        let well = "\"monitors\":[1],\"is_out_of_service\":false";
-        assert_eq!(state(&[], well), PhoneState::Idle);
-        assert_eq!(state(&["alerting"], well), PhoneState::Ringing);
-        assert_eq!(state(&["alerting", "hold"], well), PhoneState::InCall);
-        let undisturbed = format!("{well},\"is_do_not_disturb\":true");
-        assert_eq!(
-            (state(&[], &undisturbed), state(&["hold"], &undisturbed)),
-            (PhoneState::DoNotDisturb, PhoneState::InCall)
-        );
-        assert_eq!(state(&[], "\"monitors\":[],\"is_out_of_service\":false"), PhoneState::Unknown);
-        assert_eq!(state(&["connected"], "\"monitors\":[1],\"is_out_of_service\":true"), PhoneState::Unknown);
     }
 }

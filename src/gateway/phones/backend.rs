@@ -1,25 +1,31 @@
 //! Carries out the requests of the phone page.
 
 mod listing;
+mod question;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use actix::{Actor, Context};
 use futures_util::future::{BoxFuture, join_all};
+use futures_util::stream::BoxStream;
 use serde::Deserialize;
 use tokio::sync::{oneshot, watch};
 
-use self::listing::{ListedPhone, Lister, Listing};
+use self::listing::{ListedPhone, Listing};
+use self::question::Question;
 use super::{Phones, USER_AGENT};
 use crate::actor::link::phone_probe::{PhoneProbe, Registered};
 use crate::actor::node::links::LinkMail;
 use crate::actor::record;
 use crate::admin::{AppearanceView, DomainRefusal, Done, NotDone, PhoneBackend, PhoneChange, PhoneCommand, PhoneView};
 use crate::admin::{FoundAccount, NodeTime, OrderError, PageRefusal, PhoneAction, PhoneOrder};
+use crate::admin::{PeopleChanges, PhoneProblem, TokensChange};
 use crate::config::Secret;
+use crate::csta::{Features, Outcome, Service};
 use crate::directory::active_directory::{LogOn, NotSignedIn, Person, Refusal};
 use crate::id::SessionId;
+use crate::machine::api_token::Tokens;
 use crate::machine::appearance::split_phone;
 use crate::machine::directory::Appearance;
 use crate::machine::personal_phone::{Choice, PersonalPhone};
@@ -118,12 +124,12 @@ impl PhoneBackend for Phones {
 
     fn choose(&self, user: String, choice: Choice) -> BoxFuture<'_, Result<Done, NotDone>> {
         Box::pin(async move {
-            let not_yours = || NotDone::Refused("this phone is not one of yours".to_owned());
+            let not_yours = || PhoneProblem::NotYourPhone.refused();
             let user_list = self.node.rules.load().directory.clone();
             let appearance = user_list.entry_of(&user, &choice).ok_or_else(not_yours)?;
             let (entry, phone) = (appearance.without_phone(), split_phone(&appearance.device).1);
             let listing = match (self.listing(&entry).await, phone) {
-                (None, Some(_)) => return Err(NotDone::Failed("the phone system cannot be reached now".to_owned())),
+                (None, Some(_)) => return Err(PhoneProblem::SystemUnreachable.failed()),
                 (Some(listing), Some(phone)) if !listing.has(phone) => return Err(not_yours()),
                 (listing, _) => listing.unwrap_or_default(),
             };
@@ -131,7 +137,7 @@ impl PhoneBackend for Phones {
             let is_default = phone.is_some_and(|phone| listing.is_default(phone));
             let stored = Choice::of(if is_default { &entry } else { &appearance });
             if self.is_taken(&user, &appearance, listing).await {
-                return Err(NotDone::Refused("another person is signed in at this phone".to_owned()));
+                return Err(PhoneProblem::PhoneTaken.refused());
             }
             self.change_record(&user, |record| record.chosen = Some(stored.clone())).await?;
             Ok(Done::new(format!("you control {} now", phone.unwrap_or(&choice.device))))
@@ -146,6 +152,22 @@ impl PhoneBackend for Phones {
                 error => NotDone::Failed(error.to_string()),
             })
         })
+    }
+
+    fn people(&self, user: &str) -> PeopleChanges {
+        self.people_of(user)
+    }
+
+    fn call_events(&self, user: Option<&str>) -> BoxStream<'static, (String, serde_json::Value)> {
+        self.events_of(user)
+    }
+
+    fn site_tokens(&self) -> Result<Tokens, NotDone> {
+        self.tokens_of(None)
+    }
+
+    fn change_tokens(&self, user: Option<String>, change: TokensChange) -> BoxFuture<'_, Result<(), NotDone>> {
+        Box::pin(async move { self.edit_tokens(user.as_deref(), change).await })
     }
 
     fn time(&self) -> Option<NodeTime> {
@@ -200,7 +222,9 @@ impl Phones {
             let mut sessions = records.load_partial::<Session, Controlled>(record::PREFIX).filter_map(Result::ok);
             sessions.any(|session| {
                 let controlled = session.value.appearance;
-                is_same_phone(&controlled) && !controlled.sip.eq_ignore_ascii_case(&user)
+                !session.key.starts_with(record::WATCHES)
+                    && is_same_phone(&controlled)
+                    && !controlled.sip.eq_ignore_ascii_case(&user)
             })
         });
         // Err: it has panicked. The sign-in checks it again.
@@ -232,13 +256,25 @@ impl Phones {
             return Some(Listing::default());
         }
         let device = rules.device_id(&entry.at_phone("*"));
-        self.ask_link(entry.system.as_deref(), |id, link_handle, answer| Lister {
-            id,
-            link_handle,
-            device,
-            answer: Some(answer),
+        Some(match self.ask_about(entry, Service::SnapshotDevice { device }).await? {
+            Outcome::SnapshotDevice { calls, .. } => Listing::read(calls),
+            _ => Listing::default(),
         })
-        .await
+    }
+
+    /// `None`: all phones of its system have the same features, or the system does not answer now.
+    pub(super) async fn features_of(&self, phone: &Appearance) -> Option<Features> {
+        self.systems.get(&phone.system).filter(|system| system.has_features_by_phone)?;
+        let line = Some(self.node.rules.load().device_id(phone));
+        match self.ask_about(phone, Service::GetCstaFeatures { line }).await? {
+            Outcome::GetCstaFeatures { features } => Some(features),
+            _ => None,
+        }
+    }
+
+    async fn ask_about(&self, phone: &Appearance, service: Service) -> Option<Outcome> {
+        let question = |id, link_handle, answer| Question { id, link_handle, service, answer: Some(answer) };
+        self.ask_link(phone.system.as_deref(), question).await
     }
 
     /// Starts an actor that uses a link of this phone system as a session does, and waits for its answer.

@@ -2,6 +2,8 @@
 //! It signs in only on the home node. On the other node it holds the copy of the view.
 
 mod refused;
+mod settings;
+mod showing;
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, Weak};
@@ -13,12 +15,14 @@ use tokio::time::{Instant, sleep, timeout};
 use tracing::debug;
 
 use super::Phones;
-use crate::actor::personal_phone::key;
+use super::recent::SAME_END_MS;
+use super::view::other_party;
 use crate::admin::{Done, NotDone, OrderError, PhoneStatus, PhoneView};
 use crate::backoff::Backoff;
 use crate::client::{CallView, Missed, Phase, RccUser, Reply, SignInError, Unanswered};
-use crate::csta::{DeviceRef, Features};
+use crate::csta::Features;
 use crate::machine::directory::Appearance;
+use crate::machine::personal_phone::call_marks::{HandledCall, last_digits};
 use crate::machine::personal_phone::{Choice, MissedCall};
 
 /// The session is refreshed this often at least, which also shows that it still exists.
@@ -28,6 +32,8 @@ const RETRY: Backoff = Backoff { first_ms: 250, ceiling_ms: 20_000 };
 const DISMISSED_MAX: usize = 8;
 /// Limit of [`State::results`].
 const RESULTS_MAX: usize = 32;
+/// After a program has dialled, the client needs no sign-in for this long.
+const LENT_FOR: Duration = Duration::from_secs(60);
 
 /// The result of an order, which its copies wait for.
 type SharedResult = Arc<OnceCell<Result<Done, OrderError>>>;
@@ -41,6 +47,12 @@ pub(super) struct PhoneClient {
     nudge: Notify,
     /// When a page or a command last needed this client.
     used: Mutex<Instant>,
+    /// The phone's settings must be read now.
+    pub refresh: Notify,
+    /// The same, when it is this phone's turn.
+    pub poll: Notify,
+    /// Locked while a program dials.
+    pub dialling: tokio::sync::Mutex<()>,
 }
 
 #[derive(Default)]
@@ -53,14 +65,26 @@ struct State {
     /// The person's choice when the session began or last moved.
     chosen: Option<Choice>,
     features: Features,
+    /// The features of this phone, if its phone system reports them.
+    phone_features: Option<Features>,
+    /// See [`LENT_FOR`].
+    lent_until: Option<Instant>,
+    /// The last failed call is shown until then.
+    failure_until: Option<Instant>,
     status: PhoneStatus,
     problem: Option<String>,
     /// When each call was first seen, in milliseconds since 1970.
     started_at: BTreeMap<String, u64>,
     /// Calls that the person has declined or sent elsewhere on the page: they are not missed.
-    dismissed: VecDeque<String>,
+    dismissed: VecDeque<(String, HandledCall)>,
     /// The last orders, by id.
     results: VecDeque<(String, SharedResult)>,
+}
+
+impl State {
+    fn can(&self, leaf: &str) -> bool {
+        self.features.offers(leaf) && self.phone_features.as_ref().is_none_or(|features| features.offers(leaf))
+    }
 }
 
 impl PhoneClient {
@@ -72,6 +96,9 @@ impl PhoneClient {
             state: Mutex::default(),
             nudge: Notify::new(),
             used: Mutex::new(Instant::now()),
+            refresh: Notify::new(),
+            poll: Notify::new(),
+            dialling: tokio::sync::Mutex::default(),
         })
     }
 
@@ -107,10 +134,26 @@ impl PhoneClient {
         self.nudge.notify_one();
     }
 
+    /// A program with a valid token needs the phone.
+    pub fn lend_to_program(&self) {
+        self.state(|state| state.lent_until = Some(Instant::now() + LENT_FOR));
+        self.check_phone();
+    }
+
+    /// As [`Phones::own_phone`], while the person is signed in or a program dials. The first page may be faster than its
+    /// sign-in's record.
+    fn phone_to_control(&self, phones: &Phones) -> Result<Appearance, (PhoneStatus, Option<String>)> {
+        let is_lent = self.state(|state| state.lent_until > Some(Instant::now()));
+        match is_lent || phones.is_signed_in(&self.user, &phones.record(&self.user)) {
+            true => phones.own_phone(&self.user),
+            false => Err((PhoneStatus::Connecting, None)),
+        }
+    }
+
     /// Whether the session controls the phone that the person has now.
     fn is_on_own_phone(&self) -> bool {
         let Some(phones) = self.phones.upgrade() else { return false };
-        let Ok(own) = phones.phone_to_control(&self.user) else { return false };
+        let Ok(own) = self.phone_to_control(&phones) else { return false };
         let Some(controlled) = self.state(|state| state.controlled.clone()) else { return false };
         if own == controlled {
             return true;
@@ -122,6 +165,7 @@ impl PhoneClient {
             && self.state(|state| state.chosen != Some(Choice::of(&own)));
         if is_choice {
             self.state(|state| (state.chosen, state.controlled) = (Some(Choice::of(&own)), Some(own)));
+            self.refresh.notify_one();
         }
         is_choice
     }
@@ -148,13 +192,14 @@ impl PhoneClient {
         }
         loop {
             let Some(phones) = self.phones.upgrade() else { return };
-            match phones.phone_to_control(&self.user) {
+            match self.phone_to_control(&phones) {
                 Ok(appearance) => match self.sign_in(&phones, &appearance).await {
                     Ok(session) => {
                         drop(phones);
                         failures = 0;
                         tokio::select! {
                             () = self.serve(&session) => {}
+                            () = self.follow_settings(&session) => {}
                             () = self.until_outdated() => self.end().await,
                         }
                         self.set_status(PhoneStatus::Connecting, None);
@@ -193,16 +238,10 @@ impl PhoneClient {
         }
         let signed_in = signed_in?;
         self.state(|state| {
-            (state.session, state.features) = (Some(session.clone()), signed_in.features);
+            (state.session, state.features, state.phone_features) = (Some(session.clone()), signed_in.features, None);
             (state.controlled, state.chosen) = (Some(appearance.clone()), chosen);
         });
-        // Their outcomes are part of the session's view. Refused: the phone system does not have them.
-        if self.can("getDoNotDisturb") {
-            let _ = session.do_not_disturb().await;
-        }
-        if self.can("getForwarding") {
-            let _ = session.forwarding().await;
-        }
+        self.read_settings(&session).await;
         self.set_status(PhoneStatus::Ready, None);
         Ok(session)
     }
@@ -211,13 +250,16 @@ impl PhoneClient {
     async fn serve(&self, session: &RccUser) {
         let mut seen = session.view();
         // Calls may have ended before the sign-in was complete.
-        self.note_missed(&CallView::new(""), &seen);
+        self.note_changes(&CallView::new(""), &seen);
         while session.is_signed_in() {
             let due = session.refresh_in().unwrap_or_default().min(REFRESH_MAX);
-            let changed = session.until(due, |view| (*view != seen).then(|| view.clone())).await;
+            let changed = tokio::select! {
+                changed = session.until(due, |view| (*view != seen).then(|| view.clone())) => changed,
+                () = self.until_failure_is_old() => Some(seen.clone()),
+            };
             match changed {
                 Some(now) => {
-                    self.note_missed(&seen, &now);
+                    self.note_changes(&seen, &now);
                     seen = now;
                     self.show();
                 }
@@ -262,7 +304,7 @@ impl PhoneClient {
     fn note_missed(&self, before: &CallView, now: &CallView) {
         let is_new = |call: &&Missed| before.missed().all(|existing| existing.id != call.id);
         for call in now.missed().filter(is_new) {
-            if self.state(|state| state.dismissed.iter().any(|dismissed| **dismissed == *call.id)) {
+            if self.state(|state| state.dismissed.iter().any(|(dismissed, _)| **dismissed == *call.id)) {
                 continue;
             }
             let number = call.calling.as_device().unwrap_or_default().to_owned();
@@ -281,43 +323,6 @@ impl PhoneClient {
             }
         });
         self.show();
-    }
-
-    /// Sends the present state to the pages, if it is another one. Has no effect while the view is a copy.
-    pub fn show(&self) {
-        if self.phones.upgrade().is_some_and(|phones| phones.home.is_here()) {
-            self.show_own();
-        }
-    }
-
-    /// Sends this node's own state to the pages.
-    pub fn show_own(&self) {
-        let Some(phones) = self.phones.upgrade() else { return };
-        let view = self.state(|state| {
-            let calls = state.session.as_ref().map(RccUser::view);
-            let now_ms = super::now_ms();
-            if let Some(calls) = &calls {
-                state.started_at.retain(|id, _| calls.call(id).is_some());
-                for call in calls.calls() {
-                    state.started_at.entry(call.id.clone()).or_insert(now_ms);
-                }
-            }
-            let status = match &calls {
-                Some(calls) if !calls.is_in_service => PhoneStatus::OutOfService,
-                _ => state.status,
-            };
-            let can = super::view::commands(&state.features);
-            // Without a session, the phone that the next one will control.
-            let controlled = state.controlled.clone().filter(|_| state.session.is_some());
-            let phone = controlled.or_else(|| phones.own_phone(&self.user).ok());
-            let (line, device) =
-                phone.map(|phone| (phone.line.clone(), phone.without_phone().device)).unwrap_or_default();
-            let view = PhoneView { status, problem: state.problem.clone(), line, device, can, ..PhoneView::default() };
-            phones.view(&self.user, view, calls.as_ref(), &state.started_at)
-        });
-        if self.publish(view) {
-            phones.mirror.changed(key(&self.user));
-        }
     }
 
     /// False: the pages have this view already.
@@ -343,9 +348,12 @@ impl PhoneClient {
         if session.with_view(|view| view.phase(call).is_some_and(|phase| phase != Phase::Alerting)) {
             return command.await;
         }
+        let last_digits = session.with_view(|view| last_digits(view.call(call).map_or("", other_party)));
+        let mark =
+            HandledCall { last_digits, at_ms: super::now_ms(), within_ms: SAME_END_MS, is_answered_elsewhere: false };
         // Its end may be reported before the answer.
         self.state(|state| {
-            state.dismissed.push_back(call.to_owned());
+            state.dismissed.push_back((call.to_owned(), mark.clone()));
             if state.dismissed.len() > DISMISSED_MAX {
                 state.dismissed.pop_front();
             }
@@ -356,15 +364,15 @@ impl PhoneClient {
             Err(error) => error.is_definite(),
         };
         if has_no_effect && !session.with_view(|view| view.has_ended(call)) {
-            self.state(|state| state.dismissed.retain(|dismissed| dismissed != call));
+            self.state(|state| state.dismissed.retain(|(dismissed, _)| dismissed != call));
         } else if let Some(phones) = self.phones.upgrade() {
-            phones.dismissed(&self.user, call);
+            phones.dismissed(&self.user, call, mark);
         }
         reply
     }
 
     pub fn can(&self, leaf: &str) -> bool {
-        self.state(|state| state.features.offers(leaf))
+        self.state(|state| state.can(leaf))
     }
 
     /// The signed-in session. Right after a takeover or a change of the person's entry, a command waits for it.
@@ -396,35 +404,5 @@ impl PhoneClient {
             // Err: the session ends by itself.
             let _ = session.sign_out().await;
         }
-    }
-}
-
-/// The other party of a call, as the phone system names it.
-pub(super) fn other_party(call: &crate::client::Call) -> &str {
-    let party = call.parties.iter().map(|party| party.device.as_str()).find(|device| !device.is_empty());
-    let named = if call.is_outgoing { &call.called } else { &call.calling };
-    party.or_else(|| DeviceRef::as_device(named)).unwrap_or_default()
-}
-
-/// The message to the person about the result of a command.
-pub(super) fn outcome(reply: Result<Reply, Unanswered>) -> Result<(), NotDone> {
-    let refused = |reason: &str| Err(NotDone::Refused(reason.to_owned()));
-    match reply {
-        Ok(reply) => {
-            let Some(failure) = reply.refusal() else { return Ok(()) };
-            match failure.value().unwrap_or_default() {
-                reason if reason.contains("Called") || reason.contains("estination") => {
-                    refused("this number cannot be dialled")
-                }
-                reason if reason.contains("OutOfService") => refused("the phone is not connected"),
-                reason if reason.starts_with("noCall") || reason.contains("onnection") => {
-                    refused("this call has ended")
-                }
-                "serviceNotSupported" => refused("your phone system cannot do this"),
-                _ => refused("the phone system refuses this now"),
-            }
-        }
-        Err(reason) if reason.is_definite() => Err(NotDone::Failed("this could not be done now; try again".to_owned())),
-        Err(_) => Err(NotDone::Failed("the phone system did not answer; look at your phone".to_owned())),
     }
 }

@@ -25,6 +25,7 @@ const START_DELAY: Duration = Duration::from_millis(5);
 const ACCOUNTS_DELAY_FACTOR: u32 = 20;
 /// Interval between two looks for another list of users, or other accounts.
 const RIGHTS_EVERY: Duration = Duration::from_millis(250);
+const EXPIRE_KEYS_EVERY: Duration = Duration::from_secs(3_600);
 
 /// Follows the phones that people choose, and their sign-ins.
 pub(in crate::gateway) fn phones_child(
@@ -43,7 +44,15 @@ pub(in crate::gateway) fn phones_child(
                     match &phones {
                         Some(phones) => {
                             let (home, rights) = (phones.follow_home(), phones.follow_rights());
-                            tokio::join!(inner.stay_reachable(&node), home, rights, phones.keep_watch(period))
+                            let (calls, states) = (phones.follow_calls(), phones.follow_states());
+                            tokio::join!(
+                                inner.stay_reachable(&node),
+                                home,
+                                rights,
+                                calls,
+                                states,
+                                phones.keep_watch(period)
+                            )
                         }
                         None => std::future::pending().await,
                     }
@@ -62,7 +71,7 @@ pub(in crate::gateway) fn phones_child(
 
 impl Phones {
     /// Records have changed; `None`: any of them.
-    fn changed(&self, key: Option<&str>) {
+    pub(super) fn changed(&self, key: Option<&str>) {
         let clients = self.clients();
         match key {
             Some(key) => clients.get(key).into_iter().for_each(|running| running.client.record_changed()),
@@ -86,6 +95,7 @@ impl Phones {
 
     async fn keep_watch(&self, period: Duration) {
         let (mut next_check, mut is_home) = (Instant::now(), false);
+        let mut next_expiry = Instant::now();
         loop {
             // Err: time for the next round. Ok: the home node has changed.
             let _ = timeout(period, self.home.until_here(!is_home)).await;
@@ -107,6 +117,10 @@ impl Phones {
                 }
             }
             self.end_unused(&signed_in).await;
+            if is_home && next_expiry <= Instant::now() {
+                self.expire_keys().await;
+                next_expiry = Instant::now() + EXPIRE_KEYS_EVERY;
+            }
             if (is_oldest || is_home) && next_check <= Instant::now() {
                 let started_at = Instant::now();
                 self.check_accounts(&records).await;

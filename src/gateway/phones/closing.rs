@@ -3,8 +3,9 @@
 use super::Phones;
 
 impl Phones {
-    /// Ends the event stream of each open page. The page then connects again.
+    /// Ends the event stream of each open page and program, which then connects again.
     pub(in crate::gateway) fn close(&self) {
+        self.is_closed.send_replace(true);
         for (_, running) in self.clients().drain() {
             running.task.abort();
         }

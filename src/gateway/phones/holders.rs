@@ -9,12 +9,18 @@ use crate::actor::personal_phone::key;
 use crate::admin::{AccountStore, NotDone, PhoneBackend};
 use crate::directory::active_directory::Person;
 use crate::gateway::domain_sign_ins::{Check, Review};
+use crate::machine::api_token::ApiToken;
 use crate::machine::personal_phone::{PersonalPhone, PhoneAccount, PhoneSignIn};
 
 /// The domain accounts that have something to lose at this address.
 fn holders_of(phone: &PersonalPhone) -> impl Iterator<Item = &str> {
+    phone.domain_holder().filter(|_| phone.has_belongings()).into_iter().chain(with_access(phone))
+}
+
+/// The domain accounts that have a sign-in or a token.
+fn with_access(phone: &PersonalPhone) -> impl Iterator<Item = &str> {
     let signed_in = phone.sign_ins(now_ms()).filter_map(|sign_in| sign_in.account.domain());
-    phone.domain_holder().filter(|_| phone.has_belongings()).into_iter().chain(signed_in)
+    signed_in.chain(phone.tokens.all.iter().filter_map(ApiToken::domain))
 }
 
 /// All domain accounts that a record depends on.
@@ -32,8 +38,7 @@ impl Phones {
     pub(super) async fn check_accounts(&self, records: &[(String, PersonalPhone)]) {
         let ids: BTreeSet<&str> = records.iter().flat_map(|(_, phone)| accounts_of(phone)).collect();
         let ids: Vec<String> = ids.into_iter().map(str::to_owned).collect();
-        let mut sign_ins = records.iter().flat_map(|(_, phone)| phone.sign_ins(now_ms()));
-        let is_anybody_signed_in = sign_ins.any(|sign_in| sign_in.account.domain().is_some());
+        let is_anybody_signed_in = records.iter().any(|(_, phone)| with_access(phone).next().is_some());
         let review = match &self.domain {
             Some(domain) => domain.review(Check::PhoneAccounts, &ids, &[], is_anybody_signed_in).await,
             None => Review::of_no_domain(),
@@ -46,6 +51,7 @@ impl Phones {
                     self.follow_accounts(user, phone, &review).await?;
                     self.pass_belongings_on(user, &ids, &review).await?;
                 }
+                self.suspend_tokens(user, phone, &review).await?;
                 self.end_sign_ins(user, phone, &review).await
             };
             if let Err(error) = checked.await {
@@ -112,6 +118,22 @@ impl Phones {
             }
         };
         self.change_record(user, adopt).await
+    }
+
+    /// A token pauses where a sign-in would end, because nobody is there to sign in again. A new password keeps it.
+    async fn suspend_tokens(&self, user: &str, phone: &PersonalPhone, review: &Review) -> Result<(), NotDone> {
+        for token in &phone.tokens.all {
+            let (Some(holder), Some(id)) = (&token.holder, token.domain()) else { continue };
+            let is_suspended = !review.keeps(id, token.created_ms, Some(u64::MAX));
+            if is_suspended != holder.is_suspended && (is_suspended || review.is_answered()) {
+                let change = |phone: &mut PersonalPhone| {
+                    let stored = phone.tokens.all.iter_mut().filter(|stored| stored.id == token.id);
+                    stored.flat_map(|stored| &mut stored.holder).for_each(|holder| holder.is_suspended = is_suspended);
+                };
+                self.change_record(user, change).await?;
+            }
+        }
+        Ok(())
     }
 
     async fn end_sign_ins(&self, user: &str, phone: &PersonalPhone, review: &Review) -> Result<(), NotDone> {

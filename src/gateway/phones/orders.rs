@@ -5,15 +5,16 @@ use std::time::Duration;
 use tokio::time::{sleep, timeout};
 
 use super::Phones;
-use super::client::{PhoneClient, outcome};
+use super::client::PhoneClient;
 use super::home::Location;
 use super::peer::{PeerError, Request};
 use crate::actor::personal_phone::key;
+use crate::admin::PhoneProblem;
 use crate::admin::{Done, NodeTime, NotDone, OrderError, PhoneAction, PhoneBackend, PhoneCommand, PhoneOrder};
 use crate::client::{Phase, RccUser, Reply, Unanswered};
+use crate::clock::now_ms;
 use crate::id::Moment;
 use crate::machine::personal_phone::PersonalPhone;
-use crate::store::site::{Edit, EditError};
 
 /// A command is sent to the phone system within this time, or never. The page reports it one second later.
 const SEND_TIMEOUT_MS: u64 = 9_000;
@@ -23,10 +24,10 @@ const RETRY_AFTER: Duration = Duration::from_millis(100);
 /// Longest number, address or digits in a command.
 const TEXT_BYTES_MAX: usize = 256;
 
-fn checked(text: &str) -> Result<&str, NotDone> {
+pub(super) fn checked(text: &str) -> Result<&str, NotDone> {
     match text.trim() {
-        "" => Err(NotDone::Refused("enter a number or a name".to_owned())),
-        text if text.len() > TEXT_BYTES_MAX => Err(NotDone::Refused("this is too long for a number".to_owned())),
+        "" => Err(PhoneProblem::NumberMissing.refused()),
+        text if text.len() > TEXT_BYTES_MAX => Err(PhoneProblem::NumberTooLong.refused()),
         text => Ok(text),
     }
 }
@@ -84,6 +85,13 @@ impl Phones {
         let client = self.client(user)?;
         let carrying_out = async || match action {
             PhoneAction::Choose(choice) => Ok(self.choose(user.to_owned(), choice).await?),
+            PhoneAction::Dial { number, key } => {
+                self.dial(&client, &number, key, id.as_deref(), deadline).await.map(|()| Done::new("dialled"))
+            }
+            PhoneAction::Poll => {
+                client.poll.notify_one();
+                Ok(Done::new("done"))
+            }
             PhoneAction::Command(command) => {
                 self.execute(&client, &command, id.as_deref(), deadline).await.map(|()| Done::new("done"))
             }
@@ -91,18 +99,43 @@ impl Phones {
         client.result_of(id.as_deref()).get_or_init(carrying_out).await.clone()
     }
 
-    async fn execute(
+    pub(super) async fn execute(
         &self,
         client: &PhoneClient,
         command: &PhoneCommand,
         id: Option<&str>,
         deadline: Moment,
     ) -> Result<(), OrderError> {
-        if *command == PhoneCommand::SeeMissed {
-            return Ok(self.change_record(&client.user, PersonalPhone::see_missed).await?);
-        }
+        let user = &client.user;
+        let see = |phone: &mut PersonalPhone| {
+            phone.see_missed();
+            phone.marks.seen_ms = now_ms();
+        };
+        Ok(match command {
+            PhoneCommand::SeeMissed => self.change_record(user, see).await,
+            PhoneCommand::ClearRecent => self.change_record(user, |phone| phone.clear_recent(now_ms())).await,
+            PhoneCommand::AddFavourite { number } => self.add_favourite(user, checked(number)?).await,
+            PhoneCommand::RemoveFavourite { number } => {
+                self.change_record(user, |phone| phone.favourites.retain(|one| one != number.trim())).await
+            }
+            PhoneCommand::Refresh => {
+                client.refresh.notify_one();
+                Ok(())
+            }
+            _ => return self.execute_at_phone(client, command, id, deadline).await,
+        }?)
+    }
+
+    async fn execute_at_phone(
+        &self,
+        client: &PhoneClient,
+        command: &PhoneCommand,
+        id: Option<&str>,
+        deadline: Moment,
+    ) -> Result<(), OrderError> {
         let left = |grace_ms| Duration::from_millis(deadline.after_ms(grace_ms).ms_from(self.node.clock.now()));
-        let mut unrecorded_call = id.filter(|_| matches!(command, PhoneCommand::Call { .. }));
+        let mut unrecorded_call =
+            id.filter(|_| matches!(command, PhoneCommand::Call { .. } | PhoneCommand::Consult { .. }));
         while !left(0).is_zero() {
             let session = client.session(left(0)).await?.with_deadline(deadline);
             if let Some(id) = unrecorded_call.take() {
@@ -126,16 +159,30 @@ impl Phones {
     /// Stores the id of a command that dials, so that the next home node does not dial for a copy of it. Other commands
     /// name the state that they want, so a copy does no harm. Digits are never sent again.
     async fn record_call(&self, user: &str, id: &str) -> Result<(), NotDone> {
-        let edit = |phone: Option<&PersonalPhone>| {
-            let mut phone = phone.cloned().unwrap_or_default();
-            if phone.begin_dialling(id) { Ok(Edit::Put(phone)) } else { Err(()) }
+        let begin = |phone: &mut PersonalPhone| {
+            phone.begin_dialling(id).then_some(()).ok_or_else(|| PhoneProblem::MaybeDialled.failed())
         };
-        let failed = |reason: &str| NotDone::Failed(reason.to_owned());
-        self.node.records.edit(&key(user), edit).await.map_err(|reason| match reason {
-            EditError::Rejected(()) => failed("this number may have been dialled; look at your phone"),
-            _ => failed("this number could not be dialled now; try again"),
-        })
+        self.edit(&key(user), &begin).await
     }
+}
+
+/// The result of a command, for the person.
+fn outcome(reply: Result<Reply, Unanswered>) -> Result<(), NotDone> {
+    let reply = reply.map_err(|error| match error.is_definite() {
+        true => PhoneProblem::TryAgain.failed(),
+        false => PhoneProblem::NoResponse.failed(),
+    })?;
+    let Some(failure) = reply.refusal() else { return Ok(()) };
+    let problem = match failure.value().unwrap_or_default() {
+        reason if reason.contains("Called") || reason.contains("estination") => PhoneProblem::InvalidNumber,
+        reason if reason.contains("OutOfService") => PhoneProblem::PhoneNotConnected,
+        "serviceNotSupported" | "requestIncompatibleWithDevice" => PhoneProblem::NotSupported,
+        // The call exists, but it still rings, for example.
+        reason if reason.ends_with("State") || reason.starts_with("requestIncompatible") => PhoneProblem::Refused,
+        reason if reason.starts_with("noCall") || reason.contains("onnection") => PhoneProblem::CallEnded,
+        _ => PhoneProblem::Refused,
+    };
+    Err(problem.refused())
 }
 
 /// Err: the command is invalid, and nothing was sent.
@@ -172,6 +219,14 @@ async fn send(
         PhoneCommand::Digits { call, digits } => session.send_digits(call, checked(digits)?).await,
         PhoneCommand::Forward { number } => session.forward(number.as_deref().map(checked).transpose()?).await,
         PhoneCommand::DoNotDisturb { is_on } => session.set_do_not_disturb(*is_on).await,
-        PhoneCommand::SeeMissed => return Err(NotDone::Refused("this is no command for a phone".to_owned())),
+        PhoneCommand::Consult { call, number } => session.consult(call, checked(number)?).await,
+        PhoneCommand::Conference { held, active } => session.conference(held, active).await,
+        PhoneCommand::Swap { held, active } => session.alternate(held, active).await,
+        PhoneCommand::Reconnect { held, active } => session.reconnect(active, held).await,
+        PhoneCommand::SeeMissed
+        | PhoneCommand::ClearRecent
+        | PhoneCommand::AddFavourite { .. }
+        | PhoneCommand::RemoveFavourite { .. }
+        | PhoneCommand::Refresh => return Err(PhoneProblem::Internal.failed()),
     })
 }

@@ -1,15 +1,14 @@
 //! The content of a person's pages.
 
-use std::collections::BTreeMap;
-
-use super::Phones;
-use super::client::other_party;
-use crate::admin::{MissedCallView, PhoneCallState, PhoneCallView, PhoneView};
-use crate::client::{Call, CallView, Phase};
-use crate::csta::Features;
+use super::{Phones, recent};
+use crate::admin::{CallFailure, FailedCallView, MissedCallView, PhoneCallState, PhoneCallView, PhoneView};
+use crate::client::{Call, Phase};
+use crate::csta::DeviceRef;
+use crate::machine::personal_phone::{MissedCall, PersonalPhone};
+use crate::machine::tel::Tel;
 
 /// The commands of the page, each with the service that it needs.
-const COMMANDS: [(&str, &str); 10] = [
+const COMMANDS: [(&str, &str); 15] = [
     ("call", "makeCall"),
     ("answer", "answerCall"),
     ("hold", "holdCall"),
@@ -20,49 +19,92 @@ const COMMANDS: [(&str, &str); 10] = [
     ("digits", "generateDigits"),
     ("forward", "setForwarding"),
     ("do_not_disturb", "setDoNotDisturb"),
+    ("deflect", "deflectCall"),
+    ("consult", "consultationCall"),
+    ("conference", "conferenceCall"),
+    ("swap", "alternateCall"),
+    ("reconnect", "reconnectCall"),
 ];
 
-pub(super) fn commands(features: &Features) -> Vec<String> {
-    COMMANDS.iter().filter(|(_, leaf)| features.offers(leaf)).map(|(name, _)| (*name).to_owned()).collect()
+pub(super) fn commands(can: impl Fn(&str) -> bool) -> Vec<String> {
+    COMMANDS.iter().filter(|(_, leaf)| can(leaf)).map(|(name, _)| (*name).to_owned()).collect()
+}
+
+/// The other party of a call, as the phone system names it.
+pub(super) fn other_party(call: &Call) -> &str {
+    let party = call.parties.iter().map(|party| party.device.as_str()).find(|device| !device.is_empty());
+    let named = if call.is_outgoing { &call.called } else { &call.calling };
+    party.or_else(|| DeviceRef::as_device(named)).unwrap_or_default()
 }
 
 impl Phones {
-    /// Completes the view of a client: `started_at` has the time when each call was first seen.
-    pub(super) fn view(
-        &self,
-        user: &str,
-        view: PhoneView,
-        calls: Option<&CallView>,
-        started_at: &BTreeMap<String, u64>,
-    ) -> PhoneView {
-        let record = self.record(user);
-        let call = |call: &Call| {
-            let number = other_party(call).to_owned();
-            PhoneCallView {
-                id: call.id.clone(),
-                state: state(call.phase()),
-                is_outgoing: call.is_outgoing,
-                name: self.name_of(&number),
-                number,
-                others: call.parties.len(),
-                since_ms: started_at.get(&call.id).copied().unwrap_or_default(),
-            }
-        };
-        let missed = |call: &crate::machine::personal_phone::MissedCall| MissedCallView {
+    /// The part of the view that needs no session.
+    pub(super) fn stored_view(&self, user: &str, record: &PersonalPhone) -> PhoneView {
+        let missed = |call: &MissedCall| MissedCallView {
             number: call.number.clone(),
             name: self.name_of(&call.number),
             at_ms: call.at_ms,
             is_seen: call.is_seen,
         };
+        let mut recent = recent::merged(self.node.call_feed.recent(user), record);
+        for call in recent.iter_mut().filter(|call| Tel::parse(&call.number).is_ok()) {
+            if call.name.is_empty() {
+                call.name = self.name_of(&call.number);
+            }
+            (call.can_redial, call.crm_url) = (true, self.crm_link(user, &call.number, &call.name));
+        }
         PhoneView {
             user: user.to_owned(),
             name: self.name_of(user),
-            calls: calls.iter().flat_map(|calls| calls.calls()).map(call).collect(),
-            is_do_not_disturb: calls.is_some_and(|calls| calls.do_not_disturb),
-            forwarded_to: calls.and_then(|calls| calls.forwarding.clone()).and_then(|(_, to)| to),
             missed: record.missed.iter().map(missed).collect(),
-            ..view
+            recent,
+            recent_list: self.node.call_feed.list().keyword().to_owned(),
+            ..PhoneView::default()
         }
+    }
+
+    /// `typed`: the number, if the call was placed here.
+    pub(super) fn call_view(&self, user: &str, call: &Call, typed: Option<String>, since_ms: u64) -> PhoneCallView {
+        let (number, name) = match (other_party(call), typed) {
+            ("", Some(typed)) => (typed.clone(), self.name_of(&self.shown_number(user, &typed).unwrap_or(typed))),
+            (number, _) => (number.to_owned(), self.name_of(number)),
+        };
+        PhoneCallView {
+            id: call.id.clone(),
+            state: state(call.phase()),
+            is_outgoing: call.is_outgoing,
+            crm_url: self.crm_link(user, other_party(call), &name),
+            name,
+            number,
+            others: call.parties.len(),
+            since_ms,
+            failure: (call.phase() == Phase::Failed).then(|| failure(call)),
+        }
+    }
+
+    pub(super) fn failed_view(&self, user: &str, call: &Call, typed: Option<String>) -> FailedCallView {
+        let PhoneCallView { id, number, name, .. } = self.call_view(user, call, typed.clone(), 0);
+        FailedCallView { id, number: typed.unwrap_or(number), name, reason: failure(call) }
+    }
+
+    fn crm_link(&self, user: &str, number: &str, name: &str) -> Option<String> {
+        let user = user.trim_start_matches("sip:").to_lowercase();
+        Some(self.crm_url.as_ref()?.filled(&Tel::parse(number).ok()?.number, name, &user))
+    }
+}
+
+/// From the cause of the Failed event (ECMA-269, EventCause).
+fn failure(call: &Call) -> CallFailure {
+    match call.failed.as_deref().unwrap_or_default() {
+        "busy" | "busyOverflow" | "aCDBusy" => CallFailure::Busy,
+        "callNotAnswered" | "alertTimeExpired" | "timeout" => CallFailure::NoAnswer,
+        "doNotDisturb" | "blocked" => CallFailure::Declined,
+        "destNotObtainable" | "invalidNumberFormat" | "numberUnallocated" | "numberChanged" => {
+            CallFailure::InvalidNumber
+        }
+        "invalidAccountCode" | "unauthorisedBearerService" | "lockout" => CallFailure::NotAllowed,
+        "trunksBusy" | "selectedTrunkBusy" | "networkCongestion" | "resourcesNotAvailable" => CallFailure::Congestion,
+        _ => CallFailure::Unreachable,
     }
 }
 

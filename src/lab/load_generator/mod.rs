@@ -8,6 +8,7 @@ mod traffic;
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::net::{Ipv4Addr, SocketAddr};
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
@@ -86,6 +87,8 @@ struct LoadGenerator {
     members: Arc<[Member]>,
     pbx: PbxControl,
     traffic: Arc<TrafficCounter>,
+    /// Users whose first sign-in is done.
+    arrived: Arc<AtomicUsize>,
     opened: Arc<OnceLock<Result<(), StartError>>>,
     load: Arc<Mutex<Option<Load>>>,
 }
@@ -147,18 +150,31 @@ impl LoadGenerator {
             Member::new(front_ends[n % front_ends.len()].user(account(extension)), extension.to_string())
         };
         let members = (0..options.users).map(member).collect();
-        Ok(Self { members, pbx: PbxControl::at(options.pbx), traffic, opened: Arc::default(), load: Arc::default() })
+        Ok(Self {
+            members,
+            pbx: PbxControl::at(options.pbx),
+            traffic,
+            arrived: Arc::default(),
+            opened: Arc::default(),
+            load: Arc::default(),
+        })
     }
 
     async fn open(self, calls: usize) {
         let all = stream::iter(self.members.iter()).map(Ok);
-        let signed_in = all.try_for_each_concurrent(OPEN_MAX, Member::sign_in).await;
+        let signed_in = all.try_for_each_concurrent(OPEN_MAX, |member| self.sign_in(member)).await;
         let opened = match signed_in {
             Ok(()) => self.place_calls(calls).await,
             Err(error) => Err(StartError::SignIn(error)),
         };
         // Cannot fail: it is set only here.
         let _ = self.opened.set(opened);
+    }
+
+    async fn sign_in(&self, member: &Member) -> Result<(), SignInError> {
+        member.sign_in().await?;
+        self.arrived.fetch_add(1, Ordering::Relaxed);
+        Ok(())
     }
 
     /// Places calls between pairs of users, spread over all users. If a call exists from before a restart of
@@ -193,7 +209,11 @@ impl LoadGenerator {
     fn status(&self) -> LoadGeneratorStatus {
         let opened = self.opened.get();
         LoadGeneratorStatus {
-            signed_in: self.members.iter().filter(|member| member.user.is_signed_in()).count(),
+            signed_in: match opened {
+                // The status is polled often meanwhile, and a count locks every user.
+                None => self.arrived.load(Ordering::Relaxed),
+                Some(_) => self.members.iter().filter(|member| member.user.is_signed_in()).count(),
+            },
             is_open: matches!(opened, Some(Ok(()))),
             failed: opened.and_then(|opened| opened.as_ref().err()).map(ToString::to_string),
             wire: self.traffic.counts(),

@@ -17,6 +17,12 @@ pub(crate) struct Contact {
     pub unanswered_since: Option<Moment>,
 }
 
+impl Contact {
+    pub(crate) fn misses_heartbeat(self, now: Moment) -> bool {
+        self.received.is_some() && self.unanswered_since.is_some_and(|since| now.ms_from(since) >= OVERDUE_MS)
+    }
+}
+
 impl Link {
     /// `None`: the link is not up.
     pub(crate) fn contact(&self) -> Option<Contact> {

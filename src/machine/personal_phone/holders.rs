@@ -14,7 +14,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use super::{Choice, MISSED_MAX, MissedCall, PersonalPhone, PhoneAccount};
+use super::{CallMarks, Choice, MISSED_MAX, MissedCall, PersonalPhone, PhoneAccount};
 
 /// Former holders of one address whose belongings wait. Of more, the oldest are removed.
 const SET_ASIDE_MAX: usize = 2;
@@ -45,6 +45,8 @@ pub(crate) struct Belongings {
     pub id: String,
     chosen: Option<Choice>,
     missed: Vec<MissedCall>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    favourites: Vec<String>,
 }
 
 impl PersonalPhone {
@@ -66,7 +68,7 @@ impl PersonalPhone {
     }
 
     pub(crate) fn has_belongings(&self) -> bool {
-        self.chosen.is_some() || !self.missed.is_empty()
+        self.chosen.is_some() || !self.missed.is_empty() || !self.favourites.is_empty()
     }
 
     /// The address is this domain account's. Every other one loses it.
@@ -88,28 +90,34 @@ impl PersonalPhone {
         *existing = existing.take().or(person.map(str::to_owned));
     }
 
-    /// This domain account no longer has the address. Its sign-ins end, and its belongings are set aside.
+    /// This domain account no longer has the address. Its sign-ins and tokens end, and its belongings are set aside.
     pub(crate) fn release_domain(&mut self, id: &str) {
         let was_signed_in = self.sign_ins.iter().any(|sign_in| sign_in.account.domain() == Some(id));
         self.end(|sign_in| sign_in.account.domain() == Some(id));
+        self.tokens.all.retain(|token| token.domain() != Some(id));
         if self.domain_holder() == Some(id) {
-            self.holders.domain = None;
+            (self.holders.domain, self.marks) = (None, CallMarks::of_former_holder());
             if self.has_belongings() {
                 let (chosen, missed) = (self.chosen.take(), std::mem::take(&mut self.missed));
-                self.put_aside(Belongings { id: id.to_owned(), chosen, missed });
+                let favourites = std::mem::take(&mut self.favourites);
+                self.put_aside(Belongings { id: id.to_owned(), chosen, missed, favourites });
             }
         } else if was_signed_in && self.holders.domain.is_none() {
             // An older version has not noted whose calls these are. A choice shows nothing and grants nothing.
             self.missed.clear();
+            self.marks = CallMarks::of_former_holder();
         }
     }
 
     /// This account of the gateway was removed, or names another user. The belongings end with the last holder.
     pub(crate) fn release_local(&mut self, name: &str) {
-        self.end(|sign_in| matches!(&sign_in.account, PhoneAccount::Local { name: existing, .. } if existing == name));
+        let is_it = |account: &PhoneAccount| matches!(account, PhoneAccount::Local { name: own, .. } if own == name);
+        self.end(|sign_in| is_it(&sign_in.account));
+        self.tokens.all.retain(|token| token.holder.as_ref().is_none_or(|holder| !is_it(&holder.account)));
         self.holders.local.remove(name);
         if self.holders.domain.is_none() && self.holders.local.is_empty() && self.sign_ins.is_empty() {
-            (self.chosen, self.missed) = (None, Vec::new());
+            (self.chosen, self.missed, self.favourites) = (None, Vec::new(), Vec::new());
+            self.marks = CallMarks::of_former_holder();
         }
     }
 
@@ -117,6 +125,7 @@ impl PersonalPhone {
     pub(crate) fn receive(&mut self, belongings: &Belongings) {
         self.hold_for_domain(&belongings.id);
         self.chosen = self.chosen.take().or_else(|| belongings.chosen.clone());
+        belongings.favourites.iter().for_each(|favourite| self.add_favourite(favourite));
         let is_new = |call: &&MissedCall| {
             self.missed.iter().all(|existing| (&existing.id, existing.at_ms) != (&call.id, call.at_ms))
         };
@@ -134,8 +143,8 @@ impl PersonalPhone {
         let local = &saved.holders.local;
         match (saved.domain_holder().or_else(signed_in), self.domain_holder()) {
             (Some(previous), Some(present)) if previous != present => {
-                let (chosen, missed) = (saved.chosen.clone(), saved.missed.clone());
-                self.put_aside(Belongings { id: previous.to_owned(), chosen, missed });
+                let Self { chosen, missed, favourites, .. } = saved.clone();
+                self.put_aside(Belongings { id: previous.to_owned(), chosen, missed, favourites });
                 return false;
             }
             (Some(previous), _) => self.holders.domain = Some(previous.to_owned()),
@@ -172,6 +181,7 @@ mod tests {
     fn signed_in(id: &str) -> PersonalPhone {
         let chosen = Some(Choice { line: format!("tel:{id}"), device: id.to_owned(), partition: None, system: None });
         let mut phone = PersonalPhone { chosen, missed: vec![missed(id)], ..PersonalPhone::default() };
+        phone.add_favourite(id);
         phone.begin(PhoneSignIn::new(id.to_owned(), PhoneAccount::Domain(id.to_owned()), 0));
         phone
     }
@@ -192,7 +202,7 @@ mod tests {
         one.receive(&other.set_aside()[0]);
         one.forget_set_aside("1");
         other.forget_set_aside("2");
-        let signed_out = |id| PersonalPhone { sign_ins: Vec::new(), ..held(id) };
+        let signed_out = |id| PersonalPhone { sign_ins: Vec::new(), marks: CallMarks::of_former_holder(), ..held(id) };
         assert_eq!((one, other), (signed_out("2"), signed_out("1")));
     }
 
@@ -226,7 +236,7 @@ mod tests {
         phone.release_local("anna");
         assert!(phone.has_belongings());
         phone.release_local("assistant");
-        assert_eq!(phone, PersonalPhone::default());
+        assert_eq!(phone, PersonalPhone { marks: CallMarks::of_former_holder(), ..PersonalPhone::default() });
     }
 
     #[test]

@@ -55,6 +55,10 @@ impl Queues {
         self.by_session.contains_key(session)
     }
 
+    pub fn sessions_count(&self) -> usize {
+        self.by_session.len()
+    }
+
     pub fn sessions(&self) -> Vec<SessionId> {
         self.by_session.keys().cloned().collect()
     }

@@ -13,6 +13,7 @@
 //! After a restart or a takeover, it calls [`Session::resume`], which decides from the record alone. Questions are not
 //! in the record: see [`OpenQuestions`].
 
+mod batch;
 mod hops;
 mod keepalive;
 mod pbx;
@@ -26,11 +27,14 @@ mod service;
 mod settle;
 mod snapshot;
 mod unchanged;
+mod watch;
 
 use std::collections::{BTreeMap, VecDeque};
 
 use serde::{Deserialize, Serialize};
 
+#[doc(hidden)]
+pub use self::batch::Batch;
 pub use self::keepalive::UNRECORDED_MAX;
 pub use self::pbx::Pbx;
 pub use self::question::OpenQuestions;
@@ -288,7 +292,7 @@ impl Session {
 
     /// The deadline without the keep-alive.
     fn deadline_of_others(&self) -> Moment {
-        let mut first = self.dialog.expires_at;
+        let mut first = self.expires_at();
         let mut consider = |moment: Moment| first = first.min(moment);
         self.outbox.deadline().map(&mut consider);
         self.asked.iter().for_each(|pending| consider(pending.answer_by));
@@ -306,9 +310,13 @@ impl Session {
     /// binds to the link, and [`Input::LinkUp`] starts the monitor again.
     pub fn resume(&mut self, cx: Context<'_>) -> Vec<Effect> {
         let mut effects = Vec::new();
+        if self.is_watch() {
+            return effects;
+        }
         for pending in &mut self.asked {
             pending.is_unsettled = true;
         }
+        self.pbx.inherited = self.calls.0.keys().cloned().collect();
         self.resume_keepalive(cx);
         #[cfg(feature = "mutants")]
         self.plant_bugs(cx, &mut effects);
@@ -317,7 +325,7 @@ impl Session {
     }
 
     fn on_tick(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
-        if cx.now >= self.dialog.expires_at {
+        if cx.now >= self.expires_at() {
             self.bye(cx, EndReason::Expired, effects);
             return;
         }

@@ -21,7 +21,7 @@ use self::events::{Early, Since};
 use super::{Context, MONITORS_MAX, Session};
 use crate::csta::{CallInSnapshot, DeviceRef, EventBody, Failure, Features, MonitorObject, Outcome, Service};
 use crate::id::Moment;
-use crate::machine::call::{CALLS_MAX, Calls};
+use crate::machine::call::Calls;
 use crate::machine::effect::{Effect, Note};
 use crate::machine::reconcile::reconcile;
 use crate::machine::service_request::{LinkFailed, ServiceId};
@@ -63,6 +63,12 @@ pub struct Pbx {
     is_first_sync: bool,
     /// A service has timed out on this link, and no snapshot was answered completely since.
     pub(super) is_silent: bool,
+    /// The PBX answers no heartbeats either. So its silence shows nothing about a call.
+    pub(super) is_link_silent: bool,
+    /// The calls in the record that this session has resumed, until its first synchronisation ends.
+    pub(super) inherited: Vec<String>,
+    /// The last calls whose end the session has reported without an event of the PBX.
+    ended: VecDeque<String>,
     last_service_id: u64,
 }
 
@@ -149,16 +155,6 @@ impl Pbx {
     /// Requests the next snapshot at this time at the latest.
     pub(super) fn request_snapshot_by(&mut self, at: Moment) {
         self.retry_at = Some(self.retry_at.map_or(at, |set| set.min(at)));
-    }
-}
-
-impl Pbx {
-    /// An answer has begun a call. The pending snapshot may be older than that call.
-    pub(super) fn on_call_begin(&mut self, call: &str) {
-        let is_looking = matches!(self.view, View::Syncing(Sync::Snapshot(_) | Sync::Calls { .. }));
-        if is_looking && self.begun.len() < CALLS_MAX {
-            self.begun.push(call.to_owned());
-        }
     }
 }
 
@@ -367,6 +363,7 @@ impl Session {
     fn sync_done(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
         self.pbx.view = View::Up;
         self.pbx.again = false;
+        self.pbx.inherited = Vec::new();
         self.replay_synced(cx, effects);
         effects.push(Effect::Recovered);
         if self.pbx.is_monitored() {

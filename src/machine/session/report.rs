@@ -79,7 +79,7 @@ impl Session {
     pub(super) fn enqueue(&mut self, cx: Context<'_>, event: EventBody, effects: &mut Vec<Effect>) {
         let is_hidden = matches!(event, EventBody::ServiceInitiated { .. })
             && !cx.rules.switches(&self.dialog.user_agent).service_initiated;
-        if is_hidden {
+        if is_hidden || self.is_watch() {
             return;
         }
         let mut fits = true;

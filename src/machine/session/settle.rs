@@ -63,6 +63,12 @@ impl Asked {
 }
 
 impl Session {
+    /// Before a step: whether the link is up, but its heartbeats are not answered.
+    #[doc(hidden)]
+    pub fn set_link_silent(&mut self, is_silent: bool) {
+        self.pbx.is_link_silent = is_silent;
+    }
+
     /// Whether a MakeCall or ConsultationCall has no answer yet. The client does not have the id of its call then.
     pub(super) fn is_placing_call(&self) -> bool {
         self.asked.iter().any(|pending| pending.number().is_some())
@@ -165,14 +171,14 @@ impl Session {
 
     /// The call that this command was to clear, if the client still has it. A PBX without this call cannot
     /// confirm that it has ended, and the client could never remove it. If the call still exists, its next
-    /// event adds it again.
+    /// event adds it again. `None` while the whole link is silent: the command may not have reached the PBX.
     fn cleared_unseen(&self, pending: &Asked) -> Option<String> {
         let (Service::ClearConnection { connection, .. } | Service::ClearCall { call: connection }) = &pending.service
         else {
             return None;
         };
         let call = self.name_of(&connection.call);
-        (!self.monitors.is_empty() && self.calls.contains(&call)).then_some(call)
+        (!self.pbx.is_link_silent && !self.monitors.is_empty() && self.calls.contains(&call)).then_some(call)
     }
 
     /// Answers that the call is cleared, then reports its end.
@@ -183,6 +189,7 @@ impl Session {
         };
         effects.push(Effect::Note(Note::Settled { service: pending.service.name(), verdict: "done" }));
         self.answer_service(cx, &pending.open, &pending.namespace, outcome, effects);
+        self.pbx.on_call_end(call);
         let event = cleared(call, &self.line, &self.line, LocalState::Null);
         self.report(cx, event, effects);
     }

@@ -18,4 +18,5 @@ mod replicas;
 mod servers;
 mod sign_in;
 mod site;
+mod two_pairs;
 mod without_lync;

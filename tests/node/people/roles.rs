@@ -1,10 +1,10 @@
 //! A sign-in with a domain account ends with its right, and when the right cannot be checked.
 
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::domain::Domain;
 use super::relay::{Relay, Way};
-use super::site::{OTHER_PASSWORD, PASSWORD, Site, WAIT_FOR_API};
+use super::site::{OTHER_PASSWORD, PASSWORD, Site, WAIT_FOR_API, ask};
 use crate::support::voters::run;
 
 async fn until_signed_out(site: &Site, token: &str) {
@@ -98,15 +98,24 @@ fn a_new_password_in_the_domain_ends_the_sign_ins_at_both_pages() {
     run(async {
         let mut domain = Domain::part("Passwords").await;
         let (site, phone, admin) = at_both_pages(&mut domain, "robbed", "").await;
+        let request = json!({ "name": "CRM", "scope": "dial" });
+        let created = ask(site.page, &phone, "POST", "phone/tokens", request).await.1;
+        // 403: it is valid, but not for this route.
+        let token_status = async || site.phone(created["token"].as_str().unwrap()).await.0;
         domain.set_password("robbed", OTHER_PASSWORD).await;
         let new = site.sign_in("robbed", OTHER_PASSWORD).await.1["token"].as_str().unwrap().to_owned();
         site.until_signed_out(&phone).await;
         until_signed_out(&site, &admin).await;
-        assert_eq!(site.phone(&new).await.0, 200);
+        assert_eq!((site.phone(&new).await.0, token_status().await), (200, 403));
 
         // "User must change password at next logon".
         domain.set("robbed", &[("pwdLastSet", "0")]).await;
         site.until_signed_out(&new).await;
+        assert_eq!(token_status().await, 401);
+        domain.set("robbed", &[("pwdLastSet", "-1")]).await;
+        WAIT_FOR_API.until_async("the token continues", async || token_status().await == 403).await;
+        domain.set("robbed", &[("userAccountControl", "514")]).await;
+        WAIT_FOR_API.until_async("the token pauses", async || token_status().await == 401).await;
     });
 }
 

@@ -3,8 +3,10 @@
 mod accounts;
 mod backups;
 mod connections;
+mod crm;
 mod events;
 mod openapi;
+mod own_phone;
 mod people;
 mod promises;
 mod real;

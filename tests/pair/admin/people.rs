@@ -12,7 +12,7 @@ const PEOPLE: &str = "/api/v1/people";
 const PHONE_SIGN_IN: &str = "/api/v1/phone/sign-in";
 
 /// These members of each object, joined by blanks.
-fn rows(list: &Value, members: &[&str]) -> Vec<String> {
+pub fn rows(list: &Value, members: &[&str]) -> Vec<String> {
     let text = |value: &Value| value.as_str().map_or_else(|| value.to_string(), str::to_owned);
     let row = |one: &Value| members.iter().map(|member| text(&one[member])).collect::<Vec<_>>().join(" ");
     list.as_array().unwrap_or_else(|| panic!("{list} is no list")).iter().map(row).collect()

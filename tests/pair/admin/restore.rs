@@ -22,7 +22,7 @@ fn commands_of_the_guide() -> Vec<Vec<&'static str>> {
 }
 
 /// Runs `lyncpin ctl` at node 2, with a password as its input.
-async fn ctl(pair: &Pair, arguments: &[&str]) -> Value {
+pub async fn ctl(pair: &Pair, arguments: &[&str]) -> Value {
     let mut command = pair.ctl_command(2);
     command.arg("--json").args(arguments).current_dir(pair.folder()).stdin(Stdio::piped()).stdout(Stdio::piped());
     let mut child = command.spawn().unwrap();
@@ -34,7 +34,7 @@ async fn ctl(pair: &Pair, arguments: &[&str]) -> Value {
     output
 }
 
-async fn lose_all_disks(pair: &Pair) {
+pub async fn lose_all_disks(pair: &Pair) {
     for id in 1..=3 {
         pair.kill(id);
         pair.wipe(id);

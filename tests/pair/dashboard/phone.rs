@@ -89,8 +89,9 @@ pub async fn a_person_chooses_a_phone_and_uses_it_while_its_node_is_killed() {
     site.ask_pbx(Request::Dial { device: "10003".into(), to: SECOND_PHONE.into() }).await;
     browser.until_text("#calls", "Linus <b>Bold</b>").await;
     site.ask_pbx(Request::Hangup { device: "10003".into(), call: None }).await;
-    let missed = browser.until_text("#missed", "Linus <b>Bold</b>").await;
-    assert!(!missed.contains("0199"), "an answered call is not missed: {missed}");
+    browser.until_text("#recent-calls [data-result=missed]", "Linus <b>Bold</b>").await;
+    let missed = browser.is("document.querySelectorAll('[data-result=missed]').length").await;
+    assert_eq!(missed, 1, "an answered call is not missed");
     browser.run("document.getElementById('quiet').click()").await;
     browser.until("document.getElementById('quiet').checked").await;
     browser.pictures("phone-missed").await;
@@ -115,13 +116,14 @@ pub async fn a_person_changes_the_own_password() {
     };
     fill_in("zoe", PASSWORD).await;
     browser.until_text("#own-status", "10002").await;
+    browser.click("own-settings").await;
     browser.until("document.getElementById('change-password')?.checkVisibility()").await;
     browser.run("document.getElementById('change-password').focus()").await;
     browser.press(&[ENTER]).await;
     browser.until("document.activeElement.id === 'password-old'").await;
     let new = "another long password";
     fill_in("not her password", new).await;
-    browser.until_text("#password-problem", "old password is wrong").await;
+    browser.until_text("#password-problem", "current password is wrong").await;
     browser.pictures("phone-password").await;
     is_legible_everywhere(&browser, "a wrong old password").await;
     browser.type_in(PASSWORD).await;

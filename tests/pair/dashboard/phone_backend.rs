@@ -27,6 +27,8 @@ impl Default for OnePhone {
             name: "Bob Ager".into(),
             others: 1,
             since_ms: 1_700_000_000_000,
+            failure: None,
+            crm_url: None,
         };
         let missed = MissedCallView { number: String::new(), name: String::new(), at_ms: 1, is_seen: false };
         let phone = PhoneView {

@@ -67,8 +67,8 @@ impl Site {
     }
 
     /// The node that has Zoë's session before any page is open, and the other node.
-    async fn home_and_other(&self) -> (u32, u32) {
-        self.until_session(PHONE, |session| session["monitors"] == 1).await;
+    pub async fn home_and_other(&self) -> (u32, u32) {
+        self.until_session(PHONE, |session| session["monitors"] == 1 && session["client"] == "phone_page").await;
         if self.sessions(1).await[0]["node"] == "node1" { (1, 2) } else { (2, 1) }
     }
 

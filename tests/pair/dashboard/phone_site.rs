@@ -53,20 +53,21 @@ pub struct Site {
 impl Site {
     /// Four phones. Grace has two of them.
     pub async fn open() -> Self {
-        Self::start(false).await
+        Self::start(false, "").await
     }
 
     /// The same, and the page has the address of each node.
     pub async fn open_with_nodes() -> Self {
-        Self::start(true).await
+        Self::start(true, "").await
     }
 
-    async fn start(has_nodes: bool) -> Self {
+    /// `more`: further keys of `[phone_page]`, then further sections.
+    pub async fn start(has_nodes: bool, more: &str) -> Self {
         let pages: BTreeMap<u32, SocketAddr> = (1..=2).map(|id| (id, free_address().unwrap())).collect();
         let nodes: Vec<String> = pages.values().map(|address| format!("http://{address}")).collect();
         let nodes = if has_nodes { format!("nodes = {nodes:?}\n") } else { String::new() };
         let section = |address: &SocketAddr| {
-            format!("[phone_page]\nlisten = [\"tcp://{address}\"]\n{nodes}[active_directory]\npoll_s = 1\n")
+            format!("[phone_page]\nlisten = [\"tcp://{address}\"]\n{nodes}{more}\n[active_directory]\npoll_s = 1\n")
         };
         let links = pages.iter().map(|(id, address)| (*id, section(address))).collect();
         let pair = Pair::start_beside("wan", 4, false, None, Beside { links, ..Beside::default() }).await;

@@ -3,6 +3,8 @@
 use std::net::TcpListener;
 
 use lyncpin::config::PhoneSystem;
+use lyncpin::lab::ports::free_address;
+use lyncpin::lab::webhook_receiver::{Behaviour, Receiver};
 use serde_json::{Value, json};
 
 use super::appearance::is_legible_everywhere;
@@ -56,6 +58,7 @@ pub async fn forms_keep_their_input_until_it_is_in_use(browser: &Browser) {
     a_password_is_kept_and_not_shown(browser, &pair).await;
     a_rollback_is_reported(browser).await;
     a_version_is_restored(browser, &pair).await;
+    a_receiver_gets_a_generated_secret_and_is_tested(browser).await;
     the_last_link_is_only_removed_on_purpose(browser, &pair).await;
     input_survives_the_loss_of_its_node(browser, &pair).await;
     pair.stop();
@@ -110,6 +113,29 @@ async fn a_password_is_kept_and_not_shown(browser: &Browser, pair: &Pair) {
     browser.enter("set-mail-user", "lyncpin").await;
     save(browser, "mail", IN_USE).await;
     assert_eq!(settings(pair).await["sections"]["mail"], json!({ "user": "lyncpin", "password_file": stored }));
+}
+
+async fn a_receiver_gets_a_generated_secret_and_is_tested(browser: &Browser) {
+    let (address, id) = (free_address().unwrap(), |key: &str| format!("set-webhooks-receivers-0-{key}"));
+    browser.click("topic-webhooks").await;
+    browser.click("set-webhooks-receivers-add").await;
+    for (key, value) in [("name", "crm"), ("url", &format!("http://{address}/hook")), ("password_file", "too short")] {
+        browser.enter(&id(key), value).await;
+    }
+    save(browser, "webhooks", "Correct the marked fields").await;
+    browser.click(&id("password_file-generate")).await;
+    let receiver =
+        Receiver::start(address, &browser.text(&format!("#{}", id("password_file-new"))).await).await.unwrap();
+    save(browser, "webhooks", IN_USE).await;
+    assert!(!browser.text("#set-webhooks-form").await.contains("whsec_"));
+    browser.run("location.hash = 'webhooks'").await;
+    browser.until_text("#receivers", "Working").await;
+    for (behaviour, result) in [(Behaviour::Refusing(500), "answered 500"), (Behaviour::Working, "has accepted")] {
+        receiver.set(behaviour);
+        browser.click("receiver-crm-test").await;
+        browser.until_text("#receivers", result).await;
+    }
+    browser.run("location.hash = 'settings'").await;
 }
 
 async fn a_rollback_is_reported(browser: &Browser) {

@@ -20,6 +20,7 @@
 //! > stopped         the PBX stops its monitor
 //! > lost | silent | unsent   the oldest open service: lost with its link | without a response in time | never sent
 //! > link ahead      the link is up, but this session has not been notified yet
+//! > link silent     the link is up, but its heartbeats are not answered
 //! > link up [few] | link down | missed | undeliverable | retire closed | retire superseded
 //! > flow lost       the connection that carried our last requests has ended
 //! > wait MS         time passes; every deadline on the way fires
@@ -27,6 +28,7 @@
 //! > restart         the actor restarts on its node, which also routes the requests of open questions again
 //! > views           whether the client's view matches the phone system
 //! > recorded        whether the last step must be written to the record
+//! > batches MS      until `resume`, steps share commits that take this long   > commit   no further input arrives
 //! > profile         the product that the session takes its client for
 //! ```
 //!

@@ -15,7 +15,7 @@ use lyncpin::machine::directory::{Appearance, Directory};
 use lyncpin::machine::effect::Effect;
 use lyncpin::machine::input::{FlowId, Input, Retire};
 use lyncpin::machine::rules::Rules;
-use lyncpin::machine::session::{Context, OpenQuestions, Session};
+use lyncpin::machine::session::{Batch, Context, OpenQuestions, Session};
 use lyncpin::machine::sign_in::{SignIn, sign_in};
 use lyncpin::machine::transaction::OpenRequest;
 use lyncpin::sip::{Message, StartLine};
@@ -103,6 +103,8 @@ pub struct Rig {
     generation: u32,
     /// The link is up, but the session has not been notified yet.
     is_link_ahead: bool,
+    /// `Some`: steps share commits, which take this many milliseconds.
+    batching: Option<(Batch, u64)>,
     pub transcript: String,
 }
 
@@ -127,6 +129,7 @@ impl Rig {
             failed: None,
             generation: 0,
             is_link_ahead: false,
+            batching: None,
             transcript: String::new(),
         }
     }
@@ -199,7 +202,9 @@ impl Rig {
             }
             "link" if rest == "down" => self.step(Input::LinkDown),
             "link" if rest == "ahead" => self.is_link_ahead = true,
+            "link" if rest == "silent" => self.session.as_mut().expect("signed in").set_link_silent(true),
             "link" => {
+                self.session.iter_mut().for_each(|session| session.set_link_silent(false));
                 self.open.clear();
                 self.is_link_ahead = false;
                 let few = || Features {
@@ -233,6 +238,8 @@ impl Rig {
                     self.step(Input::Request { flow, message });
                 }
             }
+            "batches" => self.batching = Some((Batch::default(), rest.parse().expect("milliseconds"))),
+            "commit" => self.commit(),
             "views" => self.views(),
             "recorded" => {
                 let is_recorded = self.session.as_ref().expect("signed in").is_to_be_recorded();
@@ -427,6 +434,13 @@ impl Rig {
 
     fn step(&mut self, input: Input) {
         let Some(session) = &mut self.session else { return };
+        if let Some((batch, commit_ms)) = &mut self.batching {
+            batch.step(session, Context { rules: &self.rules, now: self.now }, input, *commit_ms);
+            if batch.is_closed() {
+                self.commit();
+            }
+            return;
+        }
         let before = serde_json::to_value(&*session).expect("a record is JSON");
         let is_keepalive = matches!(input, Input::Tick | Input::Response { .. });
         let request = match &input {
@@ -443,6 +457,20 @@ impl Rig {
             false => assert!(is_keepalive || record == before, "a change that is not recorded"),
         }
         self.add_effects(effects);
+    }
+
+    fn commit(&mut self) {
+        let mut batch = std::mem::take(&mut self.batching.as_mut().expect("after `batches`").0);
+        let session = self.session.as_mut().expect("signed in");
+        if session.is_to_be_recorded() {
+            self.record = serde_json::to_vec(&*session).expect("JSON");
+            let mut states = Vec::new();
+            batch.for_each_state(session, |session| states.push(calls_of(session)));
+            states.dedup();
+            let delay_ms = if batch.is_closed() { 0 } else { batch.due().expect("it has a step").ms_from(self.now) };
+            self.add_line(&format!("commit after {delay_ms} ms: {}", states.join(", ")));
+        }
+        self.add_effects(batch.effects);
     }
 
     fn wait(&mut self, ms: u64) {
@@ -465,6 +493,7 @@ impl Rig {
     fn resume(&mut self) {
         let mut session: Session = serde_json::from_slice(&self.record).expect("and reads back");
         self.open.clear();
+        self.batching = None;
         self.open_questions = OpenQuestions::default();
         let effects = session.resume(Context { rules: &self.rules, now: self.now });
         self.session = Some(session);
@@ -473,13 +502,9 @@ impl Rig {
 
     fn views(&mut self) {
         let session = self.session.as_ref().expect("signed in");
-        let calls: Vec<String> =
-            session.calls.0.iter().map(|(id, call)| format!("{id}={}", call.local.as_str())).collect();
         let agree = if session.calls == session.reported_calls { "agree" } else { "differ" };
-        self.add_line(&format!(
-            "views {agree}: {}",
-            if calls.is_empty() { "no call".to_owned() } else { calls.join(" ") }
-        ));
+        let line = format!("views {agree}: {}", calls_of(session));
+        self.add_line(&line);
     }
 
     fn add_line(&mut self, line: &str) {
@@ -561,6 +586,11 @@ impl Rig {
         }
         line
     }
+}
+
+fn calls_of(session: &Session) -> String {
+    let calls: Vec<String> = session.calls.0.iter().map(|(id, call)| format!("{id}={}", call.local.as_str())).collect();
+    if calls.is_empty() { "no call".to_owned() } else { calls.join(" ") }
 }
 
 fn is_refresh_only(name: &str) -> bool {

@@ -1,4 +1,5 @@
 //! Three voters on tokio's paused clock, with disks whose syncs take as long as the test wants.
+//! The witness can be far away.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -30,13 +31,14 @@ use tokio::time::{Instant, sleep, timeout};
 use super::voter;
 
 pub const ALL: [u64; 3] = [1, 2, 3];
+pub const WITNESS: u64 = 3;
 const STEP: Duration = Duration::from_millis(1);
 const PATIENCE: Duration = Duration::from_secs(120);
 
 /// Voters 1 and 2 have joined and own a record each. Voter 1 leads.
-#[derive(Default)]
 pub struct Simulated {
     network: Network,
+    timers: Timers,
     nodes: BTreeMap<u64, Arc<LocalNode>>,
     syncs: Arc<Mutex<BTreeMap<u64, Duration>>>,
     keys: AtomicU64,
@@ -46,7 +48,12 @@ pub struct Simulated {
 
 impl Simulated {
     pub async fn start() -> Self {
-        let mut lab = Self::default();
+        Self::start_with(Timers::DEFAULT).await
+    }
+
+    pub async fn start_with(timers: Timers) -> Self {
+        let (network, nodes, syncs, keys, disks, tasks) = Default::default();
+        let mut lab = Self { network, timers, nodes, syncs, keys, disks, tasks };
         lab.slow(&ALL, STEP);
         for id in ALL {
             lab.boot(id).await;
@@ -75,9 +82,10 @@ impl Simulated {
                 writer.write_waiting();
             }
         });
-        let (snapshots, peers) = (Arc::new(log.snapshots()), Arc::new(self.network.clone()));
-        let (timers, runtime) = (Timers::DEFAULT, tokio::runtime::Handle::current());
-        let parts = Parts { id, role, timers, log, network: self.network.clone(), snapshots, peers, runtime };
+        let network = Network { from: id, ..self.network.clone() };
+        let (snapshots, peers) = (Arc::new(log.snapshots()), Arc::new(network.clone()));
+        let (timers, runtime) = (self.timers, tokio::runtime::Handle::current());
+        let parts = Parts { id, role, timers, log, network, snapshots, peers, runtime };
         let replica = Replica::build(parts).await.unwrap();
         replica.run();
         let local = Arc::new(LocalNode::new(replica, name));
@@ -111,6 +119,16 @@ impl Simulated {
 
     pub fn slow(&self, ids: &[u64], sync: Duration) {
         self.syncs.lock().unwrap().extend(ids.iter().map(|id| (*id, sync)));
+    }
+
+    /// Sets the round trip between the witness and each data node.
+    pub fn move_witness(&self, round_trip: Duration) {
+        *self.network.to_witness.lock().unwrap() = round_trip / 2 - STEP;
+    }
+
+    /// The appends and heartbeats that were sent to this voter.
+    pub fn appends_to(&self, id: u64) -> usize {
+        self.network.appends.lock().unwrap()[&id]
     }
 
     /// The voter loses its power, and all writes that are not synced.
@@ -196,20 +214,28 @@ impl Drop for Simulated {
 #[derive(Clone, Default)]
 struct Network {
     voters: Arc<Mutex<BTreeMap<u64, Replica>>>,
+    /// Added to each way to and from the witness.
+    to_witness: Arc<Mutex<Duration>>,
+    appends: Arc<Mutex<BTreeMap<u64, usize>>>,
+    from: u64,
     to: u64,
 }
 
 impl Network {
+    fn distance(&self, to: u64) -> Duration {
+        if [self.from, to].contains(&WITNESS) { *self.to_witness.lock().unwrap() } else { Duration::ZERO }
+    }
+
     /// The request is answered, even if its sender stops waiting.
     async fn ask<T: Send + 'static, F>(&self, answer: impl FnOnce(Replica) -> F) -> Result<T, RPCError<Types>>
     where
         F: Future<Output = Option<T>> + Send + 'static,
     {
-        sleep(STEP).await;
+        sleep(STEP + self.distance(self.to)).await;
         let gone = || RPCError::Unreachable(Unreachable::new(&io::Error::from(io::ErrorKind::NotConnected)));
         let replica = self.voters.lock().unwrap().get(&self.to).cloned().ok_or_else(gone)?;
         let answered = timeout(Duration::from_secs(2), tokio::spawn(answer(replica))).await;
-        sleep(STEP).await;
+        sleep(STEP + self.distance(self.to)).await;
         answered.ok().and_then(Result::unwrap).ok_or_else(gone)
     }
 }
@@ -217,11 +243,13 @@ impl Network {
 impl Peers for Network {
     fn propose(&self, to: u64, command: Command) -> BoxFuture<'static, Proposed> {
         let leader = self.voters.lock().unwrap().get(&to).cloned();
+        let distance = self.distance(to);
         Box::pin(async move {
-            match leader {
-                Some(leader) => leader.propose_here(command).await,
-                None => Proposed::Failed(CommitError::NoQuorum),
-            }
+            let Some(leader) = leader else { return Proposed::Failed(CommitError::NoQuorum) };
+            sleep(distance).await;
+            let proposed = leader.propose_here(command).await;
+            sleep(distance).await;
+            proposed
         })
     }
 
@@ -247,6 +275,7 @@ impl RaftNetworkV2<Types> for Network {
         request: AppendEntriesRequest<Types>,
         _: RPCOption,
     ) -> Result<AppendEntriesResponse<Types>, RPCError<Types>> {
+        *self.appends.lock().unwrap().entry(self.to).or_default() += 1;
         self.ask(|voter| async move { voter.answer_append(request).await.ok() }).await
     }
 

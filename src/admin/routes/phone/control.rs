@@ -13,15 +13,15 @@ use utoipa_axum::routes;
 use super::identity::Owner;
 use super::order::{OrderErrors, OrderHeaders};
 use super::state::{PhoneState, Shared};
-use crate::admin::backend::NotDone;
 use crate::admin::backend::phone_order::{PhoneAction, PhoneOrder};
 use crate::admin::http::json_body::{JsonBody, RequestBody};
 use crate::admin::http::response::{answer, problem};
 use crate::admin::routes::audit::Audit;
 use crate::admin::routes::responses::Executed;
 use crate::admin::routes::table::RouteTable;
-use crate::admin::view::phone::{AppearanceView, PhoneCommand, PhoneView};
+use crate::admin::view::phone::{AppearanceView, PeopleView, PhoneCommand, PhoneView};
 use crate::admin::view::phone_book::DirectoryEntryView;
+use crate::admin::view::phone_problem::PhoneProblem;
 use crate::admin::view::role::Role;
 use crate::machine::personal_phone::Choice;
 
@@ -33,6 +33,7 @@ pub(super) fn declare(table: &mut RouteTable<PhoneState>) {
     table.add(routes!(appearances), Role::User, Audit::None);
     table.add(routes!(choose), Role::User, Audit::None);
     table.add(routes!(command), Role::User, Audit::None);
+    table.add(routes!(people), Role::User, Audit::None);
     table.add(routes!(phone_book), Role::User, Audit::None);
 }
 
@@ -80,7 +81,7 @@ async fn choose(
     headers: HeaderMap,
     JsonBody(choice): JsonBody<Choice>,
 ) -> Response {
-    order(state, owner, &headers, PhoneAction::Choose(choice)).await
+    order(state, owner.user.clone(), &headers, PhoneAction::Choose(choice)).await
 }
 
 impl RequestBody for PhoneCommand {
@@ -100,21 +101,33 @@ async fn command(
     headers: HeaderMap,
     JsonBody(command): JsonBody<PhoneCommand>,
 ) -> Response {
-    order(state, owner, &headers, PhoneAction::Command(command)).await
+    order(state, owner.user.clone(), &headers, PhoneAction::Command(command)).await
 }
 
-async fn order(state: Arc<PhoneState>, owner: Arc<Owner>, headers: &HeaderMap, action: PhoneAction) -> Response {
+pub(super) async fn order(state: Arc<PhoneState>, user: String, headers: &HeaderMap, action: PhoneAction) -> Response {
     let order = match PhoneOrder::read(action, headers) {
         Ok(order) => order,
         Err(error) => return problem(StatusCode::BAD_REQUEST, error.to_string()),
     };
     let has_deadline = order.deadline.is_some();
     // In a task of its own: if the page is closed, a command must not stop half-way.
-    let done = tokio::spawn(async move { state.backend().phone()?.order(owner.user.clone(), order).await });
+    let done = tokio::spawn(async move { state.backend().phone()?.order(user, order).await });
     match done.await {
         Ok(Ok(done)) => answer(Ok(done)),
         Ok(Err(error)) => error.response(has_deadline),
-        Err(_) => answer(Err(NotDone::Failed("internal error; please report it to your administrator".to_owned()))),
+        Err(_) => answer(Err(PhoneProblem::Internal.failed())),
+    }
+}
+
+/// The person's favourites and colleagues, with the state of their phones.
+#[utoipa::path(
+    get, path = "/api/v1/phone/people", operation_id = "phonePeople", tag = "Phone",
+    responses((status = 200, body = PeopleView, description = "Both lists.")),
+)]
+async fn people(State(state): Shared, Extension(owner): Extension<Arc<Owner>>) -> Response {
+    match state.backend().phone() {
+        Ok(backend) => Json(backend.people(&owner.user)().unwrap_or_default()).into_response(),
+        Err(error) => answer(Err(error)),
     }
 }
 

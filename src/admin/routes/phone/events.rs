@@ -9,27 +9,34 @@ use std::time::Duration;
 
 use axum::Extension;
 use axum::body::Body;
-use axum::extract::State;
+use axum::extract::{Query, State};
 use axum::response::Response;
 use futures_util::stream::unfold;
+use serde::Deserialize;
 use tokio::sync::watch;
-use tokio::time::timeout;
+use tokio::time::{Instant, timeout};
+use utoipa::IntoParams;
 use utoipa_axum::routes;
 
 use super::identity::Owner;
 use super::state::{PhoneState, Shared};
+use crate::admin::backend::phone::PeopleChanges;
+use crate::admin::backend::phone_order::{NodeTime, PhoneAction, PhoneOrder};
 use crate::admin::http::response::answer;
 use crate::admin::http::stream::{event_stream, too_many};
 use crate::admin::http::stream_limit::{Reader, StreamLimit};
 use crate::admin::routes::audit::Audit;
 use crate::admin::routes::table::RouteTable;
-use crate::admin::view::phone::PhoneView;
+use crate::admin::view::phone::{PhoneCommand, PhoneView};
 use crate::admin::view::role::Role;
 
 /// Sent after this time without a change, so that a page notices a frozen node.
 const SILENCE: Duration = Duration::from_secs(1);
 /// The same while this node does not serve, which usually ends within a second.
 const SILENCE_NOT_SERVING: Duration = Duration::from_millis(250);
+/// While a page is open, the settings that can be changed at the phone are read this often.
+const POLL_EVERY: Duration = Duration::from_secs(30);
+const POLL_TIMEOUT_MS: u64 = 5_000;
 
 pub(super) fn declare(table: &mut RouteTable<PhoneState>) {
     table.add(routes!(events), Role::User, Audit::None);
@@ -41,9 +48,33 @@ struct Following {
     phone: watch::Receiver<Arc<PhoneView>>,
     /// `None`: nothing was sent yet.
     silence: Option<Duration>,
+    /// `None`: they are not requested.
+    people: Option<PeopleChanges>,
+    polled: Option<Instant>,
+}
+
+#[derive(Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+struct Parameters {
+    /// Also send events of the type `people`, each with a `PeopleView`.
+    #[serde(default)]
+    people: bool,
 }
 
 impl Following {
+    fn poll_if_due(&mut self, time: NodeTime) {
+        let action = match self.polled {
+            None => PhoneAction::Command(PhoneCommand::Refresh),
+            Some(at) if at.elapsed() >= POLL_EVERY => PhoneAction::Poll,
+            Some(_) => return,
+        };
+        self.polled = Some(Instant::now());
+        let deadline = Some(NodeTime { at: time.at.after_ms(POLL_TIMEOUT_MS), ..time });
+        let (node, user) = (self.state.backend(), self.owner.user.clone());
+        // Err: the next poll reads them.
+        tokio::spawn(async move { node.phone()?.order(user, PhoneOrder { action, id: None, deadline }).await });
+    }
+
     /// `None`: the person is signed out, or the node stops.
     async fn next(mut self) -> Option<(Result<String, Infallible>, Self)> {
         let changed = match self.silence {
@@ -54,7 +85,7 @@ impl Following {
         if !self.state.is_valid(&self.owner).unwrap_or(false) {
             return None;
         }
-        let event = match changed {
+        let mut event = match changed {
             Ok(Ok(())) => {
                 let view = self.phone.borrow_and_update().clone();
                 format!("data: {}\n\n", serde_json::to_string(&*view).unwrap_or_default())
@@ -62,8 +93,14 @@ impl Following {
             Ok(Err(_)) => return None,
             Err(_) => String::new(),
         };
+        if let Some(people) = self.people.as_mut().and_then(|changes| changes()) {
+            event += &format!("event: people\ndata: {}\n\n", serde_json::to_string(&people).unwrap_or_default());
+        }
         let (text, silence) = match self.state.time() {
-            Some(time) => (format!(": time {time}\n\n{event}"), SILENCE),
+            Some(time) => {
+                self.poll_if_due(time);
+                (format!(": time {time}\n\n{event}"), SILENCE)
+            }
             None => (format!(": not serving\n\n{event}"), SILENCE_NOT_SERVING),
         };
         let is_first = self.silence.replace(silence).is_none();
@@ -81,6 +118,7 @@ impl Following {
 /// spaces.
 #[utoipa::path(
     get, path = "/api/v1/phone/events", operation_id = "phoneEvents", tag = "Phone",
+    params(Parameters),
     responses(
         (
             status = 200,
@@ -94,6 +132,7 @@ async fn events(
     State(state): Shared,
     Extension(owner): Extension<Arc<Owner>>,
     Extension(streams): Extension<Arc<StreamLimit>>,
+    Query(wanted): Query<Parameters>,
 ) -> Response {
     let open = match streams.open(Reader::Person(owner.user.to_lowercase())) {
         Ok(open) => open,
@@ -103,6 +142,7 @@ async fn events(
         Ok(phone) => phone,
         Err(error) => return answer(Err(error)),
     };
-    let following = Following { state, owner, phone, silence: None };
+    let people = state.backend().phone().ok().filter(|_| wanted.people).map(|backend| backend.people(&owner.user));
+    let following = Following { state, owner, phone, silence: None, people, polled: None };
     event_stream(Body::from_stream(unfold(following, Following::next)), open)
 }

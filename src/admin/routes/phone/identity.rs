@@ -1,28 +1,13 @@
 //! Who uses the phone page. The token of a sign-in names the person, whose record has the sign-in.
 
-use std::sync::Arc;
-
-use axum::extract::{ConnectInfo, Request, State};
-use axum::http::{HeaderMap, StatusCode, header};
-use axum::middleware::Next;
-use axum::response::Response;
-use base64::Engine;
-use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-
-use super::order::DEADLINE_HEADER;
 use super::state::PhoneState;
-use crate::admin::auth::identity::{hashed_token, random_text};
+use crate::admin::auth::api_token::{self, token_naming};
+use crate::admin::auth::identity::hashed_token;
 use crate::admin::auth::phone_holders::may_control;
 use crate::admin::backend::NotDone;
-use crate::admin::backend::phone_order::OrderError;
-use crate::admin::http::rate_limit::too_fast;
-use crate::admin::http::response::{answer, problem};
-use crate::admin::http::{Caller, OPERATOR_HEADER};
-use crate::admin::routes::table::{Access, Policies};
-use crate::admin::view::role::Role;
+use crate::admin::view::phone_problem::PhoneProblem;
 use crate::clock::now_ms;
 use crate::machine::personal_phone::PhoneAccount;
-use crate::machine::transaction::fingerprint;
 
 const TOKEN_PREFIX: &str = "lyncpin-phone-";
 
@@ -37,14 +22,13 @@ pub(super) struct Owner {
 
 /// A new token for this user, and the id of its sign-in. `None`: the kernel provides no random numbers.
 pub(crate) fn new_token(user: &str) -> Option<(String, String)> {
-    let token = format!("{TOKEN_PREFIX}{}.{}", URL_SAFE_NO_PAD.encode(user), random_text()?);
+    let token = token_naming(TOKEN_PREFIX, user)?;
     let id = hashed_token(&token);
     Some((token, id))
 }
 
-fn user_of(token: &str) -> Option<String> {
-    let (user, _) = token.strip_prefix(TOKEN_PREFIX)?.split_once('.')?;
-    String::from_utf8(URL_SAFE_NO_PAD.decode(user).ok()?).ok()
+pub(super) fn user_of(token: &str) -> Option<String> {
+    api_token::user_of(TOKEN_PREFIX, token)
 }
 
 impl PhoneState {
@@ -52,7 +36,7 @@ impl PhoneState {
     pub(super) fn account_of(&self, owner: &Owner) -> Result<PhoneAccount, NotDone> {
         let phone = self.backend().phone()?.load(&owner.user)?;
         let account = phone.sign_in(&owner.sign_in, now_ms()).map(|sign_in| sign_in.account.clone());
-        account.ok_or_else(|| NotDone::Refused("this sign-in has ended; sign in again".to_owned()))
+        account.ok_or_else(|| PhoneProblem::SignedOut.refused())
     }
 
     /// Whether this person is still signed in and has a phone. Err: the node cannot check it now.
@@ -72,56 +56,6 @@ impl PhoneState {
             });
         }
         Ok(backend.has_phone(&owner.user))
-    }
-
-    /// Err: the answer to a request that is not let in.
-    fn identify(&self, headers: &HeaderMap) -> Result<Owner, Box<Response>> {
-        let ended = || Box::new(problem(StatusCode::UNAUTHORIZED, "you are not signed in here; sign in again"));
-        let authorization = headers.get(header::AUTHORIZATION).and_then(|value| value.to_str().ok());
-        let token = authorization.and_then(|value| value.strip_prefix("Bearer ")).ok_or_else(ended)?;
-        let owner = Owner { user: user_of(token).ok_or_else(ended)?, sign_in: hashed_token(token) };
-        match self.is_valid(&owner) {
-            Ok(true) => Ok(owner),
-            Ok(false) => Err(ended()),
-            // For example, this node is starting. The page sends its command again.
-            Err(_) if headers.contains_key(DEADLINE_HEADER) => Err(Box::new(OrderError::Late.response(true))),
-            Err(error) => Err(Box::new(answer(Err(error)))),
-        }
-    }
-}
-
-/// The checks before each request. A page of another site can neither send the token nor the header that signing in
-/// requires.
-pub(super) async fn guard(
-    State((state, policies)): State<(Arc<PhoneState>, Arc<Policies>)>,
-    ConnectInfo(Caller(from)): ConnectInfo<Caller>,
-    mut request: Request,
-    next: Next,
-) -> Response {
-    let access = policies.of(&request).map(|policy| policy.access);
-    if let Some(Access::Role(least)) = access
-        && least > Role::User
-    {
-        return problem(StatusCode::FORBIDDEN, format!("this requires the role {least}"));
-    }
-    if access == Some(Access::SignIn) {
-        if let Some(refused) = too_fast(&state.rate_limit, from.ip()) {
-            return refused;
-        }
-        return match request.headers().contains_key(OPERATOR_HEADER) {
-            true => next.run(request).await,
-            false => problem(StatusCode::FORBIDDEN, format!("signing in requires the header {OPERATOR_HEADER}")),
-        };
-    }
-    match state.identify(request.headers()) {
-        Ok(owner) => {
-            if let Some(refused) = too_fast(&state.sign_in_rate_limit, fingerprint(owner.sign_in.as_bytes())) {
-                return refused;
-            }
-            request.extensions_mut().insert(Arc::new(owner));
-            next.run(request).await
-        }
-        Err(refused) => too_fast(&state.rate_limit, from.ip()).unwrap_or(*refused),
     }
 }
 

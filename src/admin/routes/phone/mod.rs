@@ -1,16 +1,21 @@
 //! The phone page: people choose and control their own phone. Its routes are also on the admin port, and
 //! `[phone_page] listen` gives it listeners that have no other routes.
 //!
-//! No route takes the name of a user: each one is about the person who has signed in.
+//! Each route is about the person who has signed in. Only a token of the site may name another user.
 //! The handlers write their own audit lines.
 
+mod bearer;
+mod call_events;
 mod control;
+mod dial;
 mod events;
+mod guard;
 mod identity;
 pub(crate) mod order;
 mod own_password;
 mod sign_in;
 pub(crate) mod state;
+mod tokens;
 
 use std::sync::Arc;
 
@@ -28,12 +33,15 @@ pub(super) fn table() -> RouteTable<PhoneState> {
     own_password::declare(&mut table);
     control::declare(&mut table);
     events::declare(&mut table);
+    tokens::declare(&mut table);
+    dial::declare(&mut table);
+    call_events::declare(&mut table);
     table
 }
 
 pub(crate) fn router(state: Arc<PhoneState>) -> Router {
     let router = table().into_router(|guarded, policies| {
-        let guard = middleware::from_fn_with_state((state.clone(), policies), identity::guard);
+        let guard = middleware::from_fn_with_state((state.clone(), policies), guard::guard);
         guarded.layer(DefaultBodyLimit::max(BODY_BYTES_MAX)).route_layer(guard)
     });
     router.with_state(state)

@@ -70,8 +70,11 @@ async fn store(state: &PhoneState, owner: &Owner, checked: Account, hash: String
     let node = state.backend();
     let (backend, next) = (node.phone()?, local_account(&Account { password: hash.clone(), ..checked.clone() }));
     let announce = {
-        let (id, next) = (owner.sign_in.clone(), next.clone());
-        move |phone: &mut PersonalPhone| phone.change_sign_in(&id, |stored| stored.next_account = Some(next.clone()))
+        let (id, present, next) = (owner.sign_in.clone(), local_account(&checked), next.clone());
+        move |phone: &mut PersonalPhone| {
+            phone.change_sign_in(&id, |stored| stored.next_account = Some(next.clone()));
+            phone.tokens.announce_password(&present, &next);
+        }
     };
     backend.change(owner.user.clone(), Box::new(announce)).await?;
 

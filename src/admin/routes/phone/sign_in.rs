@@ -31,6 +31,7 @@ use crate::admin::routes::sign_in::{Credentials, MeView, REFUSED_AFTER, run_deta
 use crate::admin::routes::table::{Access, RouteTable};
 use crate::admin::view::Done;
 use crate::admin::view::phone::PhoneSignedInView;
+use crate::admin::view::phone_problem::PhoneProblem;
 use crate::admin::view::role::Role;
 use crate::clock::now_ms;
 use crate::config::Secret;
@@ -39,7 +40,7 @@ use crate::machine::personal_phone::{PersonalPhone, PhoneAccount, PhoneSignIn};
 
 /// The password of an account without a phone is not tried. So it gets the answer of a wrong one, which also does not
 /// show that the account exists.
-const WRONG: &str = "name or password is wrong, or you have no phone here";
+const WRONG: &str = PhoneProblem::WrongPassword.text();
 
 pub(super) fn declare(table: &mut RouteTable<PhoneState>) {
     table.add(routes!(sign_in), Access::SignIn, Audit::None);
@@ -170,8 +171,7 @@ async fn sign_in(
         Ok(Checked::Wrong { reason, is_down }) => {
             info!(target: AUDIT, reason, peer = %from, "audit: a sign-in to the phone page was refused");
             if is_down {
-                let error =
-                    "passwords cannot be checked now, because Active Directory does not answer; try again later";
+                let error = PhoneProblem::DirectoryDown.text();
                 return problem(StatusCode::SERVICE_UNAVAILABLE, error);
             }
             tokio::time::sleep_until((started_at + REFUSED_AFTER).into()).await;
@@ -187,7 +187,7 @@ async fn sign_in(
         }
         Ok(None) => {
             info!(target: AUDIT, user, peer = %from, "audit: a person without a phone tried to sign in to the phone page");
-            problem(StatusCode::FORBIDDEN, "you have no phone here yet; ask your telephony administrator for one")
+            problem(StatusCode::FORBIDDEN, PhoneProblem::NoPhoneYet.text())
         }
         Err(error) => answer(Err(error)),
     }

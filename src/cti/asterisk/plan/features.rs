@@ -2,10 +2,11 @@
 //! and stores them in Asterisk's database under the extension of the user.
 
 use super::{Finish, Plan, Planned, Planner, Step, is_plain, setting};
-use crate::config::AstDb;
+use crate::config::{AstDb, SideEffect};
 use crate::csta::{FORWARDING_TYPES, Failure, Features, ForwardItem, Outcome};
 use crate::cti::asterisk::actions::{read, read_database};
 use crate::cti::asterisk::block::Action;
+use crate::cti::asterisk::modules::Module;
 use crate::cti::asterisk::monitors::Endpoint;
 use crate::cti::asterisk::number::{caller_id, is_extension};
 
@@ -53,6 +54,23 @@ fn store(family: &str, key: &str, value: &str) -> Step {
 impl<'a> Planner<'a> {
     fn is_freepbx(&self) -> bool {
         self.link.astdb == AstDb::freepbx()
+    }
+
+    /// The features of the link, without those that would be refused for every call of this phone.
+    pub(super) fn features(&self, device: &str) -> Plan {
+        if !is_plain(device) {
+            return Err(Failure::invalid_device_id().into());
+        }
+        let obeys = self.contacts(device)?.first().is_none_or(|phone| self.contact_obeys(device, phone.user_agent));
+        let needs = [
+            ("answerCall", obeys || self.allowed(SideEffect::Answer).and(self.loaded(Module::Pickup)).is_ok()),
+            ("holdCall consultationCall alternateCall", obeys || self.loaded(Module::Mute).is_ok()),
+            ("conferenceCall", self.loaded(Module::BridgeAdd).is_ok()),
+            ("setForwarding setDoNotDisturb", self.extension(device)?.is_some()),
+        ];
+        let missing: Vec<&str> = needs.into_iter().filter(|(_, is_met)| !is_met).map(|(leaves, _)| leaves).collect();
+        let features = offered(&self.link.astdb).without(&missing.join(" "));
+        Ok((Vec::new(), Finish::Is(Outcome::GetCstaFeatures { features })))
     }
 
     pub(super) fn endpoint(&self, device: &str) -> Planned<Endpoint> {

@@ -1,9 +1,10 @@
-//! Restores the phones that people have chosen and their missed calls, without their sign-ins to the phone page.
+//! Restores the phones that people have chosen, their missed calls, favourites and tokens, but not their sign-ins.
 
 use std::collections::BTreeMap;
 use std::convert::Infallible;
 use std::sync::Arc;
 
+use super::tokens::{self, IsRevoked};
 use crate::actor::personal_phone::PREFIX;
 use crate::machine::personal_phone::PersonalPhone;
 use crate::machine::restore::{Skip, Tally};
@@ -13,7 +14,11 @@ use crate::store::{Record, Records, part_of};
 /// Records in one change.
 const BATCH: usize = 64;
 
-pub(super) async fn restore(records: &Records, saved: Vec<Record>) -> Result<Tally, EditError<Infallible>> {
+pub(super) async fn restore(
+    records: &Records,
+    saved: Vec<Record>,
+    is_revoked: &IsRevoked,
+) -> Result<Tally, EditError<Infallible>> {
     let mut tally = Tally::default();
     for some in saved.chunks(BATCH) {
         let mut phones: BTreeMap<Arc<str>, PersonalPhone> = BTreeMap::new();
@@ -27,7 +32,7 @@ pub(super) async fn restore(records: &Records, saved: Vec<Record>) -> Result<Tal
         // The change may be repeated. Its last outcome counts.
         let mut skipped: BTreeMap<String, Option<Skip>> = BTreeMap::new();
         let decide = |key: &str, present: Option<&PersonalPhone>| {
-            let merged = merged(present, &phones[key]);
+            let merged = merged(present, &phones[key], is_revoked);
             skipped.insert(key.to_owned(), merged.as_ref().err().copied());
             Ok(merged.map_or(Edit::Keep, Edit::Put))
         };
@@ -44,11 +49,16 @@ pub(super) async fn restore(records: &Records, saved: Vec<Record>) -> Result<Tal
 }
 
 /// The person may have signed in to the page again, and has a record without a choice then.
-fn merged(present: Option<&PersonalPhone>, saved: &PersonalPhone) -> Result<PersonalPhone, Skip> {
+fn merged(
+    present: Option<&PersonalPhone>,
+    saved: &PersonalPhone,
+    is_revoked: &IsRevoked,
+) -> Result<PersonalPhone, Skip> {
     let Some(present) = present else {
         let mut phone = saved.clone();
         phone.admit(saved);
         phone.end(|_| true);
+        phone.tokens.all.retain(|token| !is_revoked(&token.right()));
         return Ok(phone);
     };
     let mut phone = present.clone();
@@ -59,6 +69,10 @@ fn merged(present: Option<&PersonalPhone>, saved: &PersonalPhone) -> Result<Pers
     if phone.missed.is_empty() {
         phone.missed = saved.missed.clone();
     }
+    if phone.favourites.is_empty() {
+        phone.favourites = saved.favourites.clone();
+    }
+    tokens::merge(&mut phone.tokens, &saved.tokens, is_revoked);
     match (phone != *present, saved.chosen.is_none() || phone.chosen == saved.chosen) {
         (true, _) => Ok(phone),
         (false, true) => Err(Skip::Present),

@@ -5,10 +5,11 @@ use std::io;
 use futures_util::TryStreamExt;
 
 use super::store_mark;
-use crate::actor::personal_phone;
+use crate::actor::{personal_phone, record};
 use crate::admin::BackupParts;
 use crate::gateway::accounts;
 use crate::gateway::backend::settings::versions;
+use crate::gateway::phones::{dialling, tokens};
 use crate::machine::alone::RecordKind;
 use crate::machine::restore::{Skip, Tally};
 use crate::setup::issued_tokens;
@@ -20,8 +21,16 @@ use crate::users::UserList;
 const SITE_BYTES_MAX: usize = 192 * 1024 * 1024;
 /// Memory for sessions and calls. Further ones are skipped: their clients sign in again.
 const DIALOGS_BYTES_MAX: usize = 64 * 1024 * 1024;
-/// State that the nodes build again by themselves, and join tokens.
-const REBUILT: [&str; 5] = [issued_tokens::KEY, "site/mail/", "site/presence/", "site/settings/turn", "site/trunk/"];
+/// State that the nodes build again by themselves, idempotency keys, join tokens, and past calls.
+const REBUILT: [&str; 7] = [
+    dialling::PREFIX,
+    issued_tokens::KEY,
+    "site/calls/",
+    "site/mail/",
+    "site/presence/",
+    "site/settings/turn",
+    "site/trunk/",
+];
 
 #[derive(Debug, thiserror::Error)]
 pub(super) enum ReadError {
@@ -36,6 +45,7 @@ pub(super) enum ReadError {
 #[derive(Default)]
 pub(super) struct Contents {
     pub accounts: Option<Record>,
+    pub tokens: Option<Record>,
     pub users: Vec<Record>,
     pub choices: Vec<Record>,
     pub removals: Vec<Record>,
@@ -72,6 +82,7 @@ impl Contents {
         let (key, bytes) = (record.key.clone(), bytes_of(&record));
         match &*key {
             accounts::KEY => self.accounts = Some(record),
+            tokens::KEY => self.tokens = Some(record),
             store_mark::KEY => self.mark = Some(record),
             key if key.starts_with(versions::PREFIX) => {
                 self.settings = self.settings.take().filter(|newer| *newer.key > *key).or(Some(record));
@@ -79,6 +90,7 @@ impl Contents {
             key if UserList::is_entered(key) => self.users.push(record),
             key if key.starts_with(personal_phone::PREFIX) => self.choices.push(record),
             key if key.starts_with(removals::PREFIX) => self.removals.push(record),
+            key if key.starts_with(record::WATCHES) => return Ok(()),
             key => {
                 match RecordKind::of(key) {
                     RecordKind::Session | RecordKind::Call => self.dialogs.add(record, bytes),

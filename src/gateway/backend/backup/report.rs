@@ -10,6 +10,7 @@ pub(super) struct Report {
     pub choices: Tally,
     pub sessions: Tally,
     pub settings: Tally,
+    pub tokens: Tally,
     pub others: Tally,
 }
 
@@ -21,10 +22,11 @@ impl Report {
             ("choices", "chosen phone", &self.choices),
             ("sessions", "session", &self.sessions),
             ("settings", "configuration", &self.settings),
+            ("records", "CRM token", &self.tokens),
             ("records", "record", &self.others),
         ];
-        let named = &parts[..4 + self.settings.restored];
-        let restored: Vec<String> = named.iter().map(|(_, thing, tally)| counted(tally.restored, thing)).collect();
+        let named = parts[..4].iter().chain(parts[4..].iter().filter(|(.., tally)| tally.restored > 0));
+        let restored: Vec<String> = named.map(|(_, thing, tally)| counted(tally.restored, thing)).collect();
         let mut skipped = Vec::new();
         for (what, thing, tally) in parts {
             for (error, (count, names)) in &tally.skipped {

@@ -3,21 +3,10 @@
 //! The bridge answers SnapshotDevice for `5101;phone=*` with one connection without a call for each phone. An older
 //! bridge ignores the parameter and returns calls or a refusal, which gives an empty list.
 
-use std::sync::Arc;
-use std::time::Duration;
-
-use actix::{Actor, ActorContext, AsyncContext, Context, Handler};
-use tokio::sync::oneshot;
-
-use crate::actor::messages::{Bind, FromLink, Invoke, Recovered, Unbind};
-use crate::actor::node::links::LinkMail;
-use crate::csta::{CallInSnapshot, LocalState, Outcome, Service};
-use crate::cti::ServiceId;
-use crate::id::SessionId;
+use crate::csta::{CallInSnapshot, LocalState};
 use crate::machine::appearance::{Appearance, is_phone_name, split_phone};
 use crate::machine::device::{DeviceId, is_same_device};
 
-const ANSWER_TIMEOUT: Duration = Duration::from_secs(3);
 /// Phones of one number that are offered.
 const PHONES_MAX: usize = 64;
 
@@ -32,7 +21,7 @@ pub(super) struct ListedPhone {
 pub(super) struct Listing(pub Vec<ListedPhone>);
 
 impl Listing {
-    fn read(connections: Vec<CallInSnapshot>) -> Self {
+    pub fn read(connections: Vec<CallInSnapshot>) -> Self {
         let is_phone = |one: &CallInSnapshot| one.connection.call.is_empty() && is_phone_name(&one.connection.device);
         let phone = |one: CallInSnapshot| ListedPhone {
             is_registered: one.states.first() == Some(&LocalState::Connected),
@@ -63,61 +52,6 @@ impl Listing {
         let is_number =
             one.system == two.system && is_same_device(&one.device_in_partition(), &two.device_in_partition());
         is_number && self.phone_of(own) == self.phone_of(other)
-    }
-}
-
-/// Requests one listing from a link, and ends. It drops `answer` if the link does not answer.
-pub(super) struct Lister {
-    /// One that no session has.
-    pub id: SessionId,
-    pub link_handle: Arc<LinkMail>,
-    /// With `;phone=*`.
-    pub device: String,
-    pub answer: Option<oneshot::Sender<Listing>>,
-}
-
-impl Actor for Lister {
-    type Context = Context<Self>;
-
-    fn started(&mut self, ctx: &mut Self::Context) {
-        let inbox = ctx.address().recipient();
-        // Ignores the mailbox's bound: sent once per listing.
-        self.link_handle.bind.do_send(Bind { session: self.id.clone(), inbox, has_calls: false });
-        ctx.run_later(ANSWER_TIMEOUT, |_, ctx| ctx.stop());
-    }
-
-    fn stopped(&mut self, _: &mut Self::Context) {
-        // Ignores the mailbox's bound: sent once per listing.
-        self.link_handle.unbind.do_send(Unbind { session: self.id.clone() });
-    }
-}
-
-impl Handler<FromLink> for Lister {
-    type Result = ();
-
-    fn handle(&mut self, message: FromLink, ctx: &mut Self::Context) {
-        match message {
-            FromLink::Up { .. } => {
-                let service = Service::SnapshotDevice { device: self.device.clone() };
-                let (session, deadline_ms) = (self.id.clone(), ANSWER_TIMEOUT.as_millis() as u64);
-                // Err: the link's mailbox is full, and the listing times out.
-                let _ = self.link_handle.invoke.try_send(Invoke { session, ask: ServiceId(0), service, deadline_ms });
-                let _ = self.link_handle.recovered.try_send(Recovered { session: self.id.clone() });
-            }
-            FromLink::Settled { result: Ok(outcome), .. } => {
-                let listing = match outcome {
-                    Outcome::SnapshotDevice { calls, .. } => Listing::read(calls),
-                    _ => Listing::default(),
-                };
-                if let Some(answer) = self.answer.take() {
-                    // Err: the user no longer waits.
-                    let _ = answer.send(listing);
-                }
-                ctx.stop();
-            }
-            FromLink::Settled { result: Err(_), .. } | FromLink::Down => ctx.stop(),
-            FromLink::Event(_) | FromLink::Missed => {}
-        }
     }
 }
 

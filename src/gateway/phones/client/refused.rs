@@ -15,7 +15,7 @@ impl PhoneClient {
         for attempt in 1..u32::MAX {
             // Err: nothing has changed here, but the phone may exist by now.
             let _ = timeout(RETRY.delay(attempt), self.nudge.notified()).await;
-            let controlled = self.phones.upgrade().and_then(|phones| phones.phone_to_control(&self.user).ok());
+            let controlled = self.phones.upgrade().and_then(|phones| self.phone_to_control(&phones).ok());
             if controlled.as_ref() != Some(phone) {
                 return;
             }

@@ -2,8 +2,9 @@
 //! their call.
 
 use super::super::{Asked, Context, Session};
-use super::{EARLY_MAX, Pbx, View};
+use super::{EARLY_MAX, Pbx, Sync, View};
 use crate::csta::{ConnectionId, DeviceRef, Event, EventBody, LocalState, Service};
+use crate::machine::call::CALLS_MAX;
 use crate::machine::device::is_same_device;
 use crate::machine::effect::Effect;
 
@@ -28,7 +29,14 @@ impl Pbx {
     pub(super) fn forget_events(&mut self) {
         self.early.clear();
         self.since.clear();
+        self.ended.clear();
         self.has_hidden = false;
+    }
+
+    /// The session reports the end of this call. The PBX's own event may still follow.
+    pub(in crate::machine::session) fn on_call_end(&mut self, call: &str) {
+        self.ended.truncate(CALLS_MAX - 1);
+        self.ended.push_front(call.to_owned());
     }
 
     pub(in crate::machine::session) fn has_early(&self) -> bool {
@@ -74,7 +82,7 @@ impl Session {
     /// Only an event that does not follow from the client's view waits for the snapshot.
     fn report_now(&mut self, cx: Context<'_>, event: EventBody, effects: &mut Vec<Effect>) {
         if matches!(self.pbx.view, View::Syncing(_)) {
-            let is_reported = self.follows(&event);
+            let is_reported = self.follows(&event) && !self.is_reported_by_former_owner(&event);
             if self.pbx.since.len() < EARLY_MAX {
                 self.pbx.since.push_back(Since { event: event.clone(), is_reported });
             } else {
@@ -84,7 +92,37 @@ impl Session {
                 return;
             }
         }
-        self.report(cx, event, effects);
+        if !self.is_second_end(&event) {
+            self.report(cx, event, effects);
+        }
+    }
+
+    fn is_second_end(&self, event: &EventBody) -> bool {
+        let has_ended = |call: &str| !self.calls.contains(call) && self.pbx.ended.iter().any(|ended| ended == call);
+        matches!(event, EventBody::ConnectionCleared { .. } | EventBody::CallCleared { .. })
+            && event.call().is_some_and(has_ended)
+    }
+
+    /// During a switchover both nodes monitor the phone, and the new owner may receive its copy of an event later. Such
+    /// a copy precedes the answer to SnapshotDevice.
+    fn is_reported_by_former_owner(&self, event: &EventBody) -> bool {
+        let is_stateless = matches!(
+            event,
+            EventBody::Bridged { .. }
+                | EventBody::CallInformation { .. }
+                | EventBody::DigitsDialed { .. }
+                | EventBody::DigitsGenerated { .. }
+        );
+        matches!(self.pbx.view, View::Syncing(Sync::Snapshot(_)))
+            && self.pbx.inherited.iter().any(|call| event.call() == Some(call.as_str()))
+            && !is_stateless
+            && !self.changes_calls(event)
+    }
+
+    pub(super) fn changes_calls(&self, event: &EventBody) -> bool {
+        let mut after = self.calls.clone();
+        after.apply(&self.line, event);
+        after != self.calls
     }
 
     /// Whether an event follows from the client's view of its call. After a gap it may not: the client would be

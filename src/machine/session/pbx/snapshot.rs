@@ -2,11 +2,21 @@
 
 use super::super::{Context, Session};
 use super::events::Early;
-use super::{SNAPSHOT_RETRY_MS, Snapshot, Sync, View};
+use super::{Pbx, SNAPSHOT_RETRY_MS, Snapshot, Sync, View};
 use crate::csta::{CallInSnapshot, ConnectionId, DeviceRef, EventBody, Failure, LocalState, Outcome, Service};
 use crate::machine::call::{CALLS_MAX, Call, Calls};
 use crate::machine::effect::{Effect, Note};
 use crate::machine::reconcile::reconcile;
+
+impl Pbx {
+    /// An answer has begun a call. The pending snapshot may be older than that call.
+    pub(in crate::machine::session) fn on_call_begin(&mut self, call: &str) {
+        let is_looking = matches!(self.view, View::Syncing(Sync::Snapshot(_) | Sync::Calls { .. }));
+        if is_looking && self.begun.len() < CALLS_MAX {
+            self.begun.push(call.to_owned());
+        }
+    }
+}
 
 impl Session {
     pub(super) fn request_calls(&mut self, cx: Context<'_>, calls: Vec<CallInSnapshot>, effects: &mut Vec<Effect>) {
@@ -140,6 +150,7 @@ impl Session {
             self.calls = snapshot.clone();
             self.reported_calls = snapshot;
         } else {
+            self.calls.0.keys().filter(|call| !snapshot.contains(call)).for_each(|call| self.pbx.on_call_end(call));
             let events = reconcile(&self.line, &self.calls, &snapshot);
             if !events.is_empty() {
                 effects.push(Effect::Note(Note::Reconciled { events: events.len() }));
@@ -187,9 +198,7 @@ impl Session {
 
     /// Reports an event only if it changes something, because the snapshot may include it already.
     pub(super) fn replay(&mut self, cx: Context<'_>, event: EventBody, effects: &mut Vec<Effect>) {
-        let mut after = self.calls.clone();
-        after.apply(&self.line, &event);
-        if after != self.calls || event.call().is_none() {
+        if self.changes_calls(&event) || event.call().is_none() {
             self.report(cx, event, effects);
         }
     }

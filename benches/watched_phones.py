@@ -1,0 +1,277 @@
+#!/usr/bin/env python3
+"""What watched phones cost a pair, and the delay from ringing to the notification in Chromium.
+
+Three pairs run in turn, with the same users and the same calls: one without sessions, one with a Lync client for each phone,
+and one that watches all phones. The gateway must be built already; LYNCPIN names another program than the release build.
+"""
+
+import argparse
+import itertools
+import json
+import math
+import os
+import shutil
+import socket
+import subprocess
+import sys
+import tempfile
+import threading
+import time
+from collections import deque
+from collections.abc import Callable, Iterator
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack, contextmanager
+from pathlib import Path
+from typing import Any
+
+from chromium import Chromium
+
+PROGRAM = Path(os.environ.get("LYNCPIN", Path(__file__).parent.parent / "target/release/lyncpin")).resolve()
+FIRST = 100_001
+PASSWORD = "correct horse battery staple"
+HOST = "127.0.0.1"
+# A voter's port is one of these plus its id. Each node has its own link, so the phone system's history names the node.
+CLUSTER, ADMIN, SIP, LINK, PAGE = range(28900, 28950, 10)
+PBX_CONTROL, USERS_CONTROL = 28950, 28951
+WITNESS = 3
+NO_SESSIONS, LYNC, WATCHED = "no sessions", "Lync users", "watched"
+SETTLE_S, IDLE_S, CALLS_S = 4, 8, 12
+GIVES_UP_AFTER_S = 120
+
+# Notes when the browser has accepted a notification.
+STOPWATCH = """
+const show = ServiceWorkerRegistration.prototype.showNotification;
+ServiceWorkerRegistration.prototype.showNotification = async function (...given) {
+  await show.apply(this, given);
+  window.on_shown?.(Date.now());
+};
+"""
+
+
+def until(what: str, is_so: Callable[[], object], every_s: float = 0.2) -> None:
+    end = time.monotonic() + GIVES_UP_AFTER_S
+    while time.monotonic() < end:
+        try:
+            if is_so():
+                return
+        except ConnectionRefusedError:
+            pass  # The process still starts.
+        time.sleep(every_s)
+    raise SystemExit(f"expected that {what}")
+
+
+def control(port: int, op: str, **members: object) -> Any:
+    """One request to the simulated phone system, or to the simulated Lync users."""
+    with socket.create_connection((HOST, port), GIVES_UP_AFTER_S) as stream, stream.makefile() as lines:
+        stream.sendall(json.dumps({"op": op, **members}).encode() + b"\n")
+        return json.loads(lines.readline())
+
+
+def at_phone(op: str, phone: int, **members: object) -> None:
+    reply = control(PBX_CONTROL, op, device=str(phone), **members)
+    if not reply["ok"]:
+        raise SystemExit(f"{op} at phone {phone}: {reply}")
+
+
+def ring(phone: int) -> None:
+    at_phone("ring", phone, **{"from": "+12065550111"})
+
+
+def configuration(voter: int, phones: int, kind: str) -> str:
+    text = f'[node]\nid = {voter}\ndata_dir = "data{voter}"\n[admin]\nlisten = ["tcp://{HOST}:{ADMIN + voter}"]\n'
+    for other, role in enumerate(("data", "data", "witness"), 1):
+        text += f'[[cluster.voter]]\nid = {other}\naddress = "{HOST}:{CLUSTER + other}"\nrole = "{role}"\n'
+    if voter == WITNESS:
+        return text
+    return text + (
+        f'[sip]\nlisten = ["tcp://{HOST}:{SIP + voter}"]\nsessions_max = {2 * phones}\n[users]\nfile = "users.csv"\n'
+        f'[[cti]]\nname = "cm1"\naddress = "csta://{HOST}:{LINK + voter}"\n'
+        f'[phone_page]\nlisten = ["tcp://{HOST}:{PAGE + voter}"]\n[calls]\nwatch = {json.dumps(kind == WATCHED)}\nlist = "full"\n'
+    )
+
+
+class Pair:
+    """Two nodes, a witness and a simulated phone system. They end with `stack`."""
+
+    def __init__(self, stack: ExitStack, phones: int, kind: str) -> None:
+        self.stack, self.phones = stack, phones
+        self.folder = Path(stack.enter_context(tempfile.TemporaryDirectory()))
+        rows = (f"sip:user{n}@contoso.com,tel:+1425555{n};ext={n},{n}\n" for n in range(FIRST, FIRST + phones))
+        (self.folder / "users.csv").write_text("sip,line,device\n" + "".join(rows))
+        links = f"--listen {HOST}:{LINK + 1} --listen {HOST}:{LINK + 2}"
+        self.start("pbx", f"lab pbx {links} --control {HOST}:{PBX_CONTROL} --first-extension {FIRST} --phones {phones}")
+        self.voters = {}
+        for voter, command in enumerate(("serve", "serve", "witness"), 1):
+            (self.folder / f"{voter}.toml").write_text(configuration(voter, phones, kind))
+            self.voters[voter] = self.start(str(voter), f"{command} --config {voter}.toml")
+        until("the pair stores an account", self.add_account)
+        if kind == LYNC:
+            ports = f"--gateway {HOST}:{SIP + 1} --node {HOST}:{SIP + 1} --pbx {HOST}:{PBX_CONTROL} --control {HOST}:{USERS_CONTROL}"
+            self.start("users", f"lab office {ports} --users {phones} --first-extension {FIRST}")
+            until("all users sign in", lambda: control(USERS_CONTROL, "status")["Ok"]["is_open"])
+        self.working = 1 if kind == NO_SESSIONS else int(self.last_of_all("MonitorStart", 0)["link"].removeprefix("pbx"))
+        self.standby = 3 - self.working
+
+    def start(self, name: str, arguments: str) -> subprocess.Popen[bytes]:
+        # The allocator is set as in the units.
+        command, environment = [str(PROGRAM), *arguments.split(), "--until-input-ends"], os.environ | {"MALLOC_ARENA_MAX": "2"}
+        with (self.folder / f"{name}.log").open("w") as log:
+            process = subprocess.Popen(command, cwd=self.folder, env=environment, stdin=subprocess.PIPE, stdout=log, stderr=log)
+        self.stack.callback(self.stack.enter_context(process).kill)
+        return process
+
+    def expect_voters(self) -> None:
+        for voter, process in self.voters.items():
+            if process.poll() is not None:
+                raise SystemExit(f"voter {voter} has exited:\n" + (self.folder / f"{voter}.log").read_text()[-2000:])
+
+    def add_account(self) -> bool:
+        self.expect_voters()
+        line = f"ctl --admin http://{HOST}:{ADMIN + 1} account add alice --role user --user sip:user{FIRST}@contoso.com"
+        return subprocess.run([PROGRAM, *line.split()], input=PASSWORD, text=True, capture_output=True, check=False).returncode == 0
+
+    def last_of_all(self, service: str, after: int) -> Any:
+        """Waits until the phone system has received this service for each phone. Returns the last phone's entry of its history."""
+        entries: dict[str, Any] = {}
+
+        def has_all() -> bool:
+            nonlocal after
+            for entry in control(PBX_CONTROL, "history", after=after, max=10_000)["entries"]:
+                after = entry["seq"]
+                if service in entry.get("service", ()):
+                    request = entry["service"][service]
+                    entries.setdefault(request.get("device") or request["object"]["Device"], entry)
+            return len(entries) == self.phones
+
+        until(f"each phone gets {service}", has_all, every_s=1)
+        return list(entries.values())[-1]
+
+    def processor_per_cent(self, seconds: int) -> float:
+        """Of one core, for all voters during the next seconds."""
+
+        def used_s() -> float:
+            stats = (Path(f"/proc/{voter.pid}/stat").read_text().rsplit(")")[-1].split() for voter in self.voters.values())
+            return sum(int(stat[11]) + int(stat[12]) for stat in stats) / os.sysconf("SC_CLK_TCK")
+
+        before = used_s()
+        time.sleep(seconds)
+        self.expect_voters()
+        return 100 * (used_s() - before) / seconds
+
+    def memory_mb(self) -> str:
+        files = (Path(f"/proc/{self.voters[voter].pid}/statm") for voter in (self.working, self.standby, WITNESS))
+        return " / ".join(f"{int(file.read_text().split()[1]) * os.sysconf('SC_PAGE_SIZE') / 1e6:.0f}" for file in files)
+
+    def takeover_ms(self) -> int:
+        """Kills the working node. Returns the time until the other one has asked for the calls of each monitored phone."""
+        self.expect_voters()
+        # Both nodes may have begun watches.
+        for order in ("drain", "undrain"):
+            subprocess.run([PROGRAM, "ctl", "--admin", f"http://{HOST}:{ADMIN + self.standby}", order], capture_output=True, check=True)
+        time.sleep(SETTLE_S)
+        after = control(PBX_CONTROL, "history", max=1)["last_seq"]
+        # It changes nothing, but its entry has the time on the phone system's clock.
+        control(PBX_CONTROL, "heal")
+        self.voters[self.working].kill()
+        mark = next(entry for entry in control(PBX_CONTROL, "history", after=after)["entries"] if entry["kind"] == "fault")
+        return int(self.last_of_all("SnapshotDevice", mark["seq"])["ms"] - mark["ms"])
+
+
+@contextmanager
+def calls(phones: int, per_second: int) -> Iterator[None]:
+    """Meanwhile all phones but the first are called in turn. Each rings for half a second, and talks as long."""
+    is_over = threading.Event()
+
+    def go_on() -> None:
+        began, busy = time.monotonic(), deque[int]()
+        for nth, phone in enumerate(itertools.cycle(range(FIRST + 1, FIRST + phones))):
+            if is_over.wait(began + nth / per_second - time.monotonic()):
+                break
+            ring(phone)
+            busy.appendleft(phone)
+            if len(busy) > per_second // 2:
+                at_phone("answer", busy[per_second // 2])
+            if len(busy) > per_second:
+                at_phone("hangup", busy.pop())
+        for phone in busy:
+            at_phone("hangup", phone)
+
+    with ThreadPoolExecutor() as threads:
+        calling = threads.submit(go_on)
+        try:
+            time.sleep(1)
+            yield
+        finally:
+            is_over.set()
+            calling.result()
+
+
+def open_page(pair: Pair) -> Chromium:
+    """At the standby, from where the way to the phone's session is longer."""
+    origin = f"http://{HOST}:{PAGE + pair.standby}"
+    browser = pair.stack.enter_context(Chromium(pair.folder / "chromium"))
+    browser.send("Browser.grantPermissions", origin=origin, permissions=["notifications"])
+    browser.send("Page.addScriptToEvaluateOnNewDocument", source=STOPWATCH)
+    browser.open(origin)
+    browser.evaluate(f"import('/page/phone_api.js').then((api) => api.sign_in('alice', '{PASSWORD}', true))")
+    browser.open(origin)
+    return browser
+
+
+def notification_ms(browser: Chromium) -> float:
+    """One call: from the request that lets the phone ring, until the browser has accepted the notification."""
+    browser.evaluate("void (window.shown = new Promise((resolve) => { window.on_shown = resolve; }))")
+    rang_ms = time.time() * 1000
+    ring(FIRST)
+    shown_ms = browser.evaluate("shown")
+    at_phone("hangup", FIRST)
+    is_gone = "navigator.serviceWorker.getRegistrations().then(([worker]) => worker.getNotifications()).then((all) => !all.length)"
+    until("the notification goes", lambda: browser.evaluate(is_gone), every_s=0.03)
+    return float(shown_ms - rang_ms)
+
+
+def measure(pair: Pair, kind: str, rate: int, rings: int) -> Iterator[tuple[str, str]]:
+    time.sleep(SETTLE_S)
+    idle = pair.processor_per_cent(IDLE_S)
+    yield "memory of working node / standby / witness, MB", pair.memory_mb()
+    yield "processor time of all voters, idle, % of a core", f"{idle:.1f}"
+    with calls(pair.phones, rate):
+        yield f"the same with {rate} calls a second", f"{pair.processor_per_cent(CALLS_S):.1f}"
+    yield "memory after these calls, MB", pair.memory_mb()
+    if kind == WATCHED and rings:
+        browser = open_page(pair)
+        # The first call also waits for the page to load.
+        notification_ms(browser)
+        with calls(pair.phones, rate):
+            delays = sorted(notification_ms(browser) for _ in range(rings))
+        shares = (delays[math.ceil(rings * share) - 1] for share in (0.5, 0.99, 1))
+        yield f"ringing to notification during such calls, {rings} times: p50 / p99 / longest, ms", " / ".join(f"{ms:.0f}" for ms in shares)
+    yield "monitors at the phone system", str(control(PBX_CONTROL, "stats")["monitors"])
+    if kind != NO_SESSIONS:
+        yield "all are monitored again after `kill -9`, ms", str(pair.takeover_ms())
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("phones", type=int, nargs="?", default=10_000)
+    parser.add_argument("--rate", type=int, default=30, help="calls a second; the default is 11 an hour at each of 10,000 phones")
+    parser.add_argument("--rings", type=int, default=300, help="notifications to measure; 0 needs no browser")
+    wanted = parser.parse_args()
+    if not 0 < wanted.rate < wanted.phones - 1 or wanted.rings < 0:
+        parser.error("--rate must be from 1 to the number of phones minus 2, and --rings at least 0")
+    if wanted.rings and not shutil.which("chromium"):
+        parser.error("install chromium, or add --rings 0")
+    kinds = (NO_SESSIONS, LYNC, WATCHED)
+    rows: dict[str, dict[str, str]] = {}
+    for kind in kinds:
+        with ExitStack() as stack:
+            for name, value in measure(Pair(stack, wanted.phones, kind), kind, wanted.rate, wanted.rings):
+                print(f"{kind}: {name}: {value}", file=sys.stderr)
+                rows.setdefault(name, {})[kind] = value
+    print(f"| {wanted.phones:,} phones | {' | '.join(kinds)} |\n|---|---|---|---|")
+    for name, values in rows.items():
+        print(f"| {name} | {' | '.join(values.get(kind, '') for kind in kinds)} |")
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,135 @@
+//! Decides when the leader sends its entries. It wraps any network, real or simulated, and changes no message.
+
+mod distance;
+mod pipeline;
+
+use std::sync::Arc;
+
+use futures_util::future::{BoxFuture, ready};
+use futures_util::stream::{self, BoxStream};
+use futures_util::{Stream, StreamExt};
+use openraft::errors::{RPCError, ReplicationClosed, StreamingError};
+use openraft::network::{
+    Backoff, NetBackoff, NetSnapshot, NetStreamAppend, NetTransferLeader, NetVote, RPCOption, RaftNetworkFactory,
+};
+use openraft::raft::{SnapshotResponse, TransferLeaderRequest, TransferLeaderResponse, VoteRequest, VoteResponse};
+use openraft::type_config::alias::SnapshotOf;
+use parking_lot::Mutex;
+use tokio::time::Instant;
+
+pub(crate) use self::distance::Distance;
+use self::distance::WINDOW_MAX;
+use self::pipeline::{Outcome, Pipeline, Request, Route};
+use crate::log::LogProgress;
+use crate::raft::{Types, Vote, Voter};
+
+/// A network whose appends go through a [`Pipeline`].
+pub(crate) struct Replication<N> {
+    network: N,
+    pub distance: Arc<Distance>,
+    prompt_at: Arc<Mutex<Option<Instant>>>,
+    log: Option<LogProgress>,
+}
+
+/// The way to one voter.
+pub(crate) struct Client<C> {
+    /// At least one. Each carries one request at a time.
+    lanes: Vec<C>,
+    route: Route,
+}
+
+impl<N> Replication<N> {
+    pub fn new(network: N, log: Option<LogProgress>) -> Self {
+        Self { network, distance: Arc::default(), prompt_at: Arc::default(), log }
+    }
+
+    fn client<C>(&self, lanes: Vec<C>, voter: &Voter) -> Client<C> {
+        let (distance, prompt_at) = (self.distance.clone(), self.prompt_at.clone());
+        Client { lanes, route: Route { role: voter.role, distance, prompt_at, log: self.log.clone() } }
+    }
+}
+
+impl<N: RaftNetworkFactory<Types>> RaftNetworkFactory<Types> for Replication<N> {
+    type Network = Client<N::Network>;
+
+    async fn new_client(&mut self, target: u64, voter: &Voter) -> Self::Network {
+        let mut lanes = Vec::with_capacity(WINDOW_MAX);
+        for _ in 0..WINDOW_MAX {
+            lanes.push(self.network.new_client(target, voter).await);
+        }
+        self.client(lanes, voter)
+    }
+
+    async fn new_heartbeat_client(&mut self, target: u64, voter: &Voter) -> Self::Network {
+        let lane = self.network.new_heartbeat_client(target, voter).await;
+        self.client(vec![lane], voter)
+    }
+
+    async fn new_snapshot_client(&mut self, target: u64, voter: &Voter) -> Self::Network {
+        let lane = self.network.new_snapshot_client(target, voter).await;
+        self.client(vec![lane], voter)
+    }
+}
+
+impl<C: NetStreamAppend<Types>> NetStreamAppend<Types> for Client<C> {
+    fn stream_append<'s, S>(
+        &'s mut self,
+        requests: S,
+        option: RPCOption,
+    ) -> BoxFuture<'s, Result<BoxStream<'s, Outcome>, RPCError<Types>>>
+    where
+        S: Stream<Item = Request> + Send + Unpin + 'static,
+    {
+        let pipeline = Pipeline::new(&mut self.lanes, &self.route, requests.boxed(), option);
+        let outcomes = stream::unfold(pipeline, |mut pipeline| async { Some((pipeline.next().await?, pipeline)) });
+        Box::pin(ready(Ok(outcomes.boxed())))
+    }
+}
+
+impl<C: NetVote<Types>> NetVote<Types> for Client<C> {
+    async fn vote(
+        &mut self,
+        request: VoteRequest<Types>,
+        option: RPCOption,
+    ) -> Result<VoteResponse<Types>, RPCError<Types>> {
+        self.lanes[0].vote(request, option).await
+    }
+
+    async fn pre_vote(
+        &mut self,
+        request: VoteRequest<Types>,
+        option: RPCOption,
+    ) -> Result<VoteResponse<Types>, RPCError<Types>> {
+        self.lanes[0].pre_vote(request, option).await
+    }
+}
+
+impl<C: NetSnapshot<Types>> NetSnapshot<Types> for Client<C> {
+    type SnapshotData = C::SnapshotData;
+
+    async fn full_snapshot(
+        &mut self,
+        vote: Vote,
+        snapshot: SnapshotOf<Types, Self::SnapshotData>,
+        cancel: impl Future<Output = ReplicationClosed> + Send + 'static,
+        option: RPCOption,
+    ) -> Result<SnapshotResponse<Types>, StreamingError<Types>> {
+        self.lanes[0].full_snapshot(vote, snapshot, cancel, option).await
+    }
+}
+
+impl<C: NetTransferLeader<Types>> NetTransferLeader<Types> for Client<C> {
+    async fn transfer_leader(
+        &mut self,
+        request: TransferLeaderRequest<Types>,
+        option: RPCOption,
+    ) -> Result<TransferLeaderResponse<Types>, RPCError<Types>> {
+        self.lanes[0].transfer_leader(request, option).await
+    }
+}
+
+impl<C: NetBackoff<Types>> NetBackoff<Types> for Client<C> {
+    fn backoff(&self) -> Option<Backoff> {
+        self.lanes[0].backoff()
+    }
+}

@@ -1,0 +1,259 @@
+//! Appends to one voter. If it is far away, the next one does not wait for the answer to the previous one.
+//!
+//! Raft tolerates any order of arrival. Two rules keep openraft's bookkeeping true:
+//!
+//! * An append that overtakes the previous one is rejected. That is no conflict of the logs, and is not reported.
+//! * openraft counts the lease from the *last* request that an acknowledged entry covers. That may be a later one
+//!   without entries, which the voter never receives. So such an acknowledgement waits for that request's answer.
+//!
+//! A witness serves no user. So it gets the commit index only with entries and heartbeats. And while the data nodes
+//! commit without it, its entries are collected for [`WITNESS_PAUSE`]. To Raft that is a slower network.
+//!
+//! When a pipeline ends, openraft starts the next one after the last acknowledged entry.
+
+use std::collections::VecDeque;
+use std::future::pending;
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures_util::StreamExt;
+use futures_util::future::BoxFuture;
+use futures_util::stream::{self, BoxStream, Fuse, FuturesOrdered};
+use openraft::errors::RPCError;
+use openraft::network::{NetStreamAppend, RPCOption};
+use openraft::raft::{AppendEntriesRequest, StreamAppendError, StreamAppendResult};
+use parking_lot::Mutex;
+use tokio::time::{Instant, sleep};
+
+use super::distance::Distance;
+use crate::log::LogProgress;
+use crate::raft::{LogId, Role, Types};
+
+/// If a data node or its disk stalls, a commit waits this much longer for the witness.
+const WITNESS_PAUSE: Duration = Duration::from_millis(5);
+
+pub(super) type Request = AppendEntriesRequest<Types>;
+pub(super) type Outcome = Result<StreamAppendResult<Types>, RPCError<Types>>;
+
+/// The facts that decide when a voter gets its next append.
+pub(super) struct Route {
+    pub role: Role,
+    pub distance: Arc<Distance>,
+    /// When a data node last stored entries within [`WITNESS_PAUSE`]. All routes share it.
+    pub prompt_at: Arc<Mutex<Option<Instant>>>,
+    /// The leader's own log. `None`: each append waits for the previous answer.
+    pub log: Option<LogProgress>,
+}
+
+pub(super) struct Pipeline<'a, C> {
+    route: &'a Route,
+    option: RPCOption,
+    requests: Fuse<BoxStream<'static, Request>>,
+    idle_lanes: Vec<&'a mut C>,
+    /// In the order of `answers`.
+    unanswered: VecDeque<Sent>,
+    answers: FuturesOrdered<BoxFuture<'a, (&'a mut C, Option<Outcome>)>>,
+    /// Whether the last request had an entry that was committed without this voter. `None`: there was no request.
+    was_bypassed: Option<bool>,
+    has_ended: bool,
+}
+
+struct Sent {
+    at: Instant,
+    entries: usize,
+    last: Option<LogId>,
+    may_overtake: bool,
+}
+
+impl<'a, C: NetStreamAppend<Types>> Pipeline<'a, C> {
+    pub fn new(lanes: &'a mut [C], route: &'a Route, requests: BoxStream<'static, Request>, option: RPCOption) -> Self {
+        Self {
+            route,
+            option,
+            requests: requests.fuse(),
+            idle_lanes: lanes.iter_mut().collect(),
+            unanswered: VecDeque::new(),
+            answers: FuturesOrdered::new(),
+            was_bypassed: None,
+            has_ended: false,
+        }
+    }
+
+    /// The next outcome for openraft. `None`: this pipeline has ended.
+    pub async fn next(&mut self) -> Option<Outcome> {
+        while !self.has_ended {
+            let Some(newest) = self.unanswered.back().map(|sent| sent.last) else {
+                let request = self.next_when_idle().await?;
+                self.send(request);
+                continue;
+            };
+            let log = self.route.log.as_ref().filter(|_| self.has_room());
+            let requests = &mut self.requests;
+            let further = async move {
+                // Asked earlier, openraft would return a request without entries for each commit.
+                match log {
+                    Some(log) => log.synced_beyond(newest.map(|id| id.index())).await,
+                    None => pending().await,
+                }
+                requests.next().await
+            };
+            tokio::select! {
+                biased;
+                answer = self.answers.next() => {
+                    let (lane, outcome) = answer?;
+                    self.idle_lanes.push(lane);
+                    if let Some(outcome) = self.settle(outcome?) {
+                        return Some(outcome);
+                    }
+                }
+                Some(request) = further => self.send(request),
+            }
+        }
+        None
+    }
+
+    /// The next request, when all earlier ones are answered.
+    async fn next_when_idle(&mut self) -> Option<Request> {
+        // Heartbeats and probes are the first request of their pipeline.
+        let may_wait =
+            self.route.role == Role::Witness && self.was_bypassed.is_some() && self.route.distance.window() == 1;
+        let has_prompt_node = self.route.prompt_at.lock().is_some_and(|at| at.elapsed() < WITNESS_PAUSE);
+        if may_wait && (has_prompt_node || self.was_bypassed == Some(true)) {
+            sleep(WITNESS_PAUSE).await;
+        }
+        loop {
+            let request = self.requests.next().await?;
+            // The next answer also covers a skipped request. It is to a later one, so the lease stays true.
+            if !may_wait || !request.entries.is_empty() {
+                return Some(request);
+            }
+        }
+    }
+
+    fn has_room(&self) -> bool {
+        let entries: usize = self.unanswered.iter().map(|sent| sent.entries.max(1)).sum();
+        !self.idle_lanes.is_empty() && entries < self.route.distance.window()
+    }
+
+    fn send(&mut self, request: Request) {
+        let lane = self.idle_lanes.pop().expect("a request is taken only while a lane is idle");
+        self.was_bypassed = Some(request.leader_commit > request.prev_log_id);
+        self.unanswered.push_back(Sent {
+            at: Instant::now(),
+            entries: request.entries.len(),
+            last: request.entries.last().map(|entry| entry.log_id).or(request.prev_log_id),
+            may_overtake: !self.unanswered.is_empty(),
+        });
+        let option = self.option.clone();
+        self.answers.push_back(Box::pin(async move {
+            let outcome = match lane.stream_append(stream::iter([request]), option).await {
+                Ok(mut outcomes) => outcomes.next().await,
+                Err(error) => Some(Err(error)),
+            };
+            (lane, outcome)
+        }));
+    }
+
+    /// Takes the outcome of the oldest request. `None`: it is not reported.
+    fn settle(&mut self, outcome: Outcome) -> Option<Outcome> {
+        let sent = self.unanswered.pop_front()?;
+        if outcome.is_ok() {
+            self.route.distance.record_answer(sent.at);
+        }
+        self.has_ended = !matches!(outcome, Ok(Ok(durable)) if durable == sent.last);
+        if self.route.role == Role::Data && !self.has_ended && sent.entries > 0 && sent.at.elapsed() < WITNESS_PAUSE {
+            *self.route.prompt_at.lock() = Some(Instant::now());
+        }
+        let is_withheld = match &outcome {
+            Ok(Ok(durable)) => self.unanswered.front().is_some_and(|next| next.last <= *durable),
+            Ok(Err(StreamAppendError::Conflict(_))) => sent.may_overtake,
+            _ => false,
+        };
+        (!is_withheld).then_some(outcome)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::ops::Range;
+
+    use openraft::entry::RaftEntry;
+    use openraft::raft::AppendEntriesResponse::{self, Conflict, PartialSuccess, Success};
+
+    use super::*;
+    use crate::raft::{Entry, Vote};
+
+    /// Answers after this many milliseconds.
+    #[derive(Clone)]
+    struct Lane(fn(&Request) -> (u64, AppendEntriesResponse<Types>));
+
+    impl NetStreamAppend<Types> for Lane {
+        fn stream_append<'s, S: stream::Stream<Item = Request> + Send + Unpin + 'static>(
+            &'s mut self,
+            mut requests: S,
+            _: RPCOption,
+        ) -> BoxFuture<'s, Result<BoxStream<'s, Outcome>, RPCError<Types>>> {
+            Box::pin(async move {
+                let request = requests.next().await.unwrap();
+                let (ms, response) = self.0(&request);
+                sleep(Duration::from_millis(ms)).await;
+                let last = request.entries.last().map(|entry| entry.log_id).or(request.prev_log_id);
+                Ok(stream::iter([Ok(response.into_stream_result(request.prev_log_id, last))]).boxed())
+            })
+        }
+    }
+
+    fn id(index: u64) -> LogId {
+        LogId::new(Vote::new(1, 1).leader_id, index)
+    }
+
+    /// When each outcome of these appends is reported, and the entry that it acknowledges.
+    async fn reported(round_trip_ms: u64, appends: [Range<u64>; 3], lane: Lane) -> Vec<(u128, Option<u64>)> {
+        let (distance, prompt_at) = Default::default();
+        let route = Route { role: Role::Data, distance, prompt_at, log: Some(LogProgress::new(Some(1_000))) };
+        for _ in 0..2 {
+            sleep(Duration::from_secs(1)).await;
+            route.distance.record_answer(Instant::now() - Duration::from_millis(round_trip_ms));
+        }
+        let requests = appends.map(|indexes| Request {
+            vote: Vote::new(1, 1),
+            prev_log_id: Some(id(indexes.start - 1)),
+            entries: indexes.map(|index| Entry::new_blank(id(index))).collect(),
+            leader_commit: None,
+        });
+        let (mut lanes, option) = (vec![lane; 3], RPCOption::new(Duration::from_secs(1)));
+        let mut pipeline = Pipeline::new(&mut lanes, &route, stream::iter(requests).boxed(), option);
+        let (began, mut outcomes) = (Instant::now(), Vec::new());
+        while let Some(outcome) = pipeline.next().await {
+            outcomes.push((began.elapsed().as_millis(), outcome.unwrap().ok().flatten().map(|id| id.index())));
+        }
+        outcomes
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn only_small_appends_to_a_distant_voter_overlap() {
+        let lane = || Lane(|_| (80, Success));
+        assert_eq!(reported(80, [1..2, 2..3, 3..4], lane()).await, [(80, Some(1)), (80, Some(2)), (80, Some(3))]);
+        assert_eq!(reported(1, [1..2, 2..3, 3..4], lane()).await, [(80, Some(1)), (160, Some(2)), (240, Some(3))]);
+        assert_eq!(reported(80, [1..2, 2..50, 50..51], lane()).await, [(80, Some(1)), (80, Some(49)), (160, Some(50))]);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn an_answer_renews_no_lease_for_a_later_request() {
+        let lane = Lane(|request| (if request.entries.is_empty() { 500 } else { 80 }, Success));
+        assert_eq!(reported(80, [1..2, 2..3, 3..3], lane).await, [(80, Some(1)), (500, Some(2))]);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn an_append_that_has_overtaken_is_no_conflict() {
+        let lane = || Lane(|request| if request.prev_log_id == Some(id(1)) { (70, Conflict) } else { (80, Success) });
+        assert_eq!(reported(80, [1..2, 2..3, 3..4], lane()).await, [(80, Some(1))]);
+        assert_eq!(reported(80, [2..3, 3..4, 4..5], lane()).await, [(70, None)], "the first one overtakes none");
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_partial_answer_ends_the_pipeline() {
+        let lane = Lane(|_| (80, PartialSuccess(Some(id(1)))));
+        assert_eq!(reported(80, [1..3, 3..4, 4..5], lane).await, [(80, Some(1))]);
+    }
+}

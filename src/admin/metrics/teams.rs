@@ -1,0 +1,26 @@
+//! The metrics of "In a call" in Microsoft Teams.
+
+use super::Kind::Counter;
+use super::Metric;
+use super::list::counted;
+
+pub(super) const LIST: &[Metric] = &[
+    Metric {
+        name: "lyncpin_teams_requests_total",
+        kind: Counter,
+        help: "Requests to Microsoft, by kind and outcome.",
+        samples: |scrape| {
+            let of_kind = |kind: &'static str| {
+                let samples = counted(scrape, &format!("teams_{kind}"), "outcome", &["ok", "throttled", "failed"]);
+                samples.into_iter().map(move |sample| sample.and("kind", kind))
+            };
+            ["sign_in", "lookup", "presence"].into_iter().flat_map(of_kind).collect()
+        },
+    },
+    Metric {
+        name: "lyncpin_teams_skipped_total",
+        kind: Counter,
+        help: "Times that a user was left out for an hour.",
+        samples: |scrape| counted(scrape, "teams", "reason", &["no_account"]),
+    },
+];

@@ -1,0 +1,64 @@
+// Carries out what a person asks of the phone, and shows that it is under way or has failed.
+
+import { by, el, set_text } from "./dom.js";
+import { command } from "./phone_commands.js";
+import { explain } from "./phone_language.js";
+
+/** What the page shows at present. @type {{ phone: Api.PhoneView | null, people: Api.PeopleView }} */
+export const shown = { phone: null, people: { favourites: [], colleagues: [] } };
+
+/** The commands that have no result yet. @type {Set<Api.PhoneCommand>} */
+const under_way = new Set();
+
+/** @param {string} name of a command */
+export const can = (name) => shown.phone?.status === "ready" && shown.phone.can.includes(name);
+
+/** Marks the controls whose command has no result yet. */
+export function show_busy() {
+  const all = [...under_way];
+  /** @type {(control: Element, is_its: (what: Api.PhoneCommand) => boolean) => void} */
+  const mark = (control, is_its) => void (control.ariaBusy = all.some(is_its) ? "true" : null);
+  for (const button of by("calls").querySelectorAll("button"))
+    mark(button, (what) => what.do === button.dataset.do && Object.values(what).includes(button.dataset.call ?? ""));
+  mark(by("dial-call"), (what) => what.do === "call" || what.do === "consult");
+  mark(by("forward"), (what) => what.do === "forward");
+  mark(by("quiet"), (what) => what.do === "do_not_disturb");
+  if (!by("quiet").ariaBusy) by("quiet").checked = shown.phone?.is_do_not_disturb ?? false;
+}
+
+/**
+ * Adds a failure to those that are shown: several commands may fail together.
+ * @param {string} text
+ */
+export function report(text) {
+  const is_shown = [...by("phone-outcome").children].some((line) => line.textContent === text);
+  if (!is_shown) by("phone-outcome").append(el("span", {}, text));
+  by("phone-outcome").scrollIntoView({ block: "nearest" });
+}
+
+/**
+ * @param {Api.PhoneCommand} what
+ * @returns {Promise<string | null>} the failure, which the page shows already
+ */
+export async function execute(what) {
+  // A person who sees no effect presses again. That must not dial twice.
+  const is_repeated = [...under_way].some((other) => JSON.stringify(other) === JSON.stringify(what));
+  if (is_repeated && what.do !== "digits") return null;
+  const is_silent = what.do === "see_missed" || what.do === "refresh";
+  if (!is_silent) set_text(by("phone-outcome"), "");
+  under_way.add(what);
+  show_busy();
+  try {
+    await command(what, () => shown.phone);
+    // The event with the new state may arrive a moment after the answer.
+    if (what.do === "do_not_disturb" && shown.phone) shown.phone.is_do_not_disturb = what.is_on;
+    return null;
+  } catch (error) {
+    const failure = explain(error, shown.phone?.device);
+    if (!is_silent) report(failure);
+    return failure;
+  } finally {
+    under_way.delete(what);
+    show_busy();
+  }
+}

@@ -1,0 +1,106 @@
+// A notification for each ringing call. Only those of a service worker can have buttons.
+
+import { by, set_text } from "./dom.js";
+import { can, execute, shown } from "./phone_actions.js";
+import { t } from "./phone_language.js";
+import { dotted, plain_number, who } from "./phone_people.js";
+import { is_leading } from "./phone_tabs.js";
+
+/** @typedef {{ user?: string, page: string, call?: string, crm_url?: string | null }} NotificationData */
+
+const WORKER = "/page/phone_worker.js";
+
+/** Null: the browser has no workers or notifications, or does not trust the certificate. */
+const worker = start_worker().catch(() => null);
+/** @type {Api.PhoneCallView[]} */
+let ringing = [];
+/** What was shown for each ringing call. So a notification that the person has closed stays closed. @type {Map<string, string>} */
+const announced = new Map();
+/** @type {Notification[]} */
+let open = [];
+let is_outdated = false;
+let is_updating = false;
+
+async function start_worker() {
+  if (!("Notification" in window)) return null;
+  // The page's only Trusted Types policy. It can return no other address.
+  const policy = Reflect.get(window, "trustedTypes")?.createPolicy("phone-worker", { createScriptURL: () => WORKER });
+  const registration = await navigator.serviceWorker.register(policy?.createScriptURL("") ?? WORKER);
+  const starting = registration.installing ?? registration.waiting;
+  while (!registration.active)
+    await new Promise((resolve) => starting?.addEventListener("statechange", resolve, { once: true }));
+  return registration;
+}
+
+/** @param {Api.PhoneCallView} call */
+function options_of({ id, name, number, crm_url }) {
+  const buttons = [
+    { action: "answer", title: t("do_answer") },
+    { action: "end", title: t("do_decline") },
+  ];
+  // In a browser without buttons, a click must lead to those of the page.
+  const link = "maxActions" in Notification ? crm_url : null;
+  return {
+    tag: `${shown.phone?.user} ${id}`,
+    body: dotted(name && plain_number(number), link && t("notification_crm")),
+    lang: document.documentElement.lang,
+    requireInteraction: true,
+    actions: buttons.filter(({ action }) => can(action)),
+    /** @type {NotificationData} */
+    data: { user: shown.phone?.user, page: location.pathname, call: id, crm_url: link },
+  };
+}
+
+async function update() {
+  const registration = await worker;
+  if (!registration || Notification.permission !== "granted") return;
+  for (const call of ringing) {
+    const [title, options] = [t("is_calling", { who: who(call) }), options_of(call)];
+    const content = JSON.stringify([title, options]);
+    if (announced.get(call.id) !== content) await registration.showNotification(title, options);
+    announced.set(call.id, content);
+  }
+  open = (await registration.getNotifications()).filter(({ data }) => data.call && data.user === shown.phone?.user);
+  for (const id of announced.keys()) if (!ringing.some((call) => call.id === id)) announced.delete(id);
+  for (const one of open) if (!announced.has(one.data.call)) one.close();
+}
+
+/**
+ * Shows these calls and no others. One update runs at a time, so that closing cannot overtake showing.
+ * @param {Api.PhoneCallView[]} calls
+ */
+export async function show(calls) {
+  [ringing, is_outdated] = [calls, true];
+  if (is_updating || !is_leading()) return;
+  is_updating = true;
+  while (is_outdated) {
+    is_outdated = false;
+    await update().catch(reportError);
+  }
+  is_updating = false;
+}
+
+async function show_permission() {
+  const permission = (await worker) ? Notification.permission : "unavailable";
+  by("notify-part").hidden = permission !== "default";
+  set_text(by("notify-says"), t(`notifications_${permission}`));
+}
+
+by("notify").addEventListener("click", async () => {
+  await Notification.requestPermission();
+  by("calls-part").focus();
+  await Promise.all([show_permission(), show(ringing)]);
+});
+
+navigator.serviceWorker?.addEventListener("message", async ({ data: { action, call, user } }) => {
+  if (!is_leading() || user !== shown.phone?.user) return;
+  // A late click on Decline must not end a call that was answered at the phone.
+  if (!ringing.some(({ id }) => id === call)) return;
+  const failure = await execute({ do: action, call });
+  // The person is looking at another window.
+  if (failure) await (await worker)?.showNotification(failure, { tag: "failure", data: { page: location.pathname } });
+});
+
+addEventListener("pagehide", () => open.forEach((one) => one.close()));
+addEventListener("focus", show_permission);
+void show_permission();

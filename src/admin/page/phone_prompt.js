@@ -1,0 +1,60 @@
+// The dialog that asks where a call goes: for a transfer, a conference or forwarding.
+
+import { by, el, fill, set_text } from "./dom.js";
+import { execute, shown } from "./phone_actions.js";
+import { t } from "./phone_language.js";
+import { on_button } from "./phone_lists.js";
+import { portrait } from "./phone_people.js";
+import { Search } from "./phone_search.js";
+
+/** @import { TextKey } from "./phone_language.js" */
+/** @typedef {{ label: TextKey, command: (number: string) => Api.PhoneCommand }} Way */
+
+/** @type {Way[]} */
+let ways = [];
+/** The number of the colleague who is marked in the list. */
+let picked = "";
+
+/** @param {import("./phone_people.js").Person} person */
+function row(person) {
+  const attributes = { type: "button", "data-number": person.number, "aria-pressed": String(person.number === picked) };
+  return el("li", { "data-key": person.id }, el("button.person", attributes, ...portrait(person)));
+}
+
+const proposals = () => [...shown.people.favourites, ...shown.people.colleagues];
+export const search = new Search(by("number-text"), by("number-found"), row, proposals);
+
+/**
+ * @param {TextKey} title
+ * @param {Way[]} offered one button each; Enter takes the first
+ * @param {string} call the dialog closes when this call ends
+ */
+export function prompt_number(title, offered, call = "") {
+  [ways, picked] = [offered, ""];
+  set_text(by("number-title"), t(title));
+  fill(
+    by("number-ways"),
+    ways.map(({ label }, at) => el(at ? "button.soft-button" : "button.call-button", { value: label }, t(label))),
+  );
+  search.clear();
+  by("number-dialog").dataset.call = call;
+  by("number-dialog").showModal();
+}
+
+by("number-text").addEventListener("input", () => (picked = ""));
+
+on_button(by("number-found"), ({ number = "" }) => {
+  picked = number;
+  search.show();
+  if (ways.length === 1) by("number-form").requestSubmit();
+  else by("number-ways").querySelector("button")?.focus();
+});
+
+by("number-form").addEventListener("submit", async (event) => {
+  event.preventDefault();
+  const way = ways.find(({ label }) => label === event.submitter?.getAttribute("value")) ?? ways[0];
+  const number = picked || (await search.number());
+  if (!number || !by("number-dialog").open) return by("number-text").focus();
+  by("number-dialog").close();
+  void execute(way.command(number));
+});

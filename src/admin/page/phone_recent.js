@@ -1,0 +1,71 @@
+// The list of recent calls.
+
+import { by, el, set_text } from "./dom.js";
+import { icon } from "./icons.js";
+import { execute, shown } from "./phone_actions.js";
+import { day_text, duration_text, t, time_text } from "./phone_language.js";
+import { on_button, update } from "./phone_lists.js";
+import { act_on_row, callable, crm_link, dotted, plain_number, star, who } from "./phone_people.js";
+
+/** A node of an older version sends only missed calls. @type {(call: Api.MissedCallView) => Api.RecentCallView} */
+const from_missed = (call) => ({
+  ...call,
+  id: String(call.at_ms),
+  is_outgoing: false,
+  result: "missed",
+  duration_s: 0,
+  is_pending: !call.is_seen,
+  is_new: !call.is_seen,
+  can_redial: call.number !== "",
+  crm_url: null,
+});
+
+const recent = () => shown.phone?.recent ?? shown.phone?.missed.map(from_missed) ?? [];
+
+/** The number of missed calls that the person has not looked at. */
+export const unseen = () => recent().filter(({ is_new }) => is_new).length;
+
+/** @param {Api.RecentCallView} call */
+function row(call) {
+  const { name, number, result, can_redial } = call;
+  const direction = call.is_outgoing ? "outgoing" : "incoming";
+  const outcome = result === "answered" ? duration_text(call.duration_s ?? 0) : t(`result_${result}`);
+  const about = dotted(time_text(call.at_ms), outcome, name && plain_number(number));
+  return el(
+    "li",
+    { "data-key": call.id, "data-result": result, "data-pending": call.is_pending },
+    callable(can_redial ? number : "", [
+      el("span.face", { role: "img", "aria-label": t(direction) }, icon(result === "missed" ? result : direction)),
+      el("span.lines", {}, el("b", {}, who(call)), el("span.quiet", {}, about)),
+    ]),
+    crm_link(call),
+    can_redial ? star({ name, number }) : null,
+  );
+}
+
+export function show() {
+  const calls = recent();
+  const days = calls.map(({ at_ms }) => day_text(at_ms));
+  const heading = (/** @type {string} */ day) => el("li.day", { "data-key": day }, el("h3", {}, day));
+  update(
+    by("recent-calls"),
+    calls.flatMap((call, at) => (days[at] === days[at - 1] ? [row(call)] : [heading(days[at]), row(call)])),
+  );
+  by("recent-none").hidden = calls.length > 0;
+  by("recent-clear").hidden = calls.length === 0;
+  const kept = shown.phone?.recent_list;
+  set_text(by("recent-privacy"), kept === "off" || kept === "masked" ? t(`recent_${kept}`) : "");
+  for (const badge of document.querySelectorAll(".badge")) set_text(badge, String(unseen() || ""));
+}
+
+on_button(by("recent-calls"), act_on_row);
+// Missed calls count as seen when the pointer or the keyboard reaches them.
+for (const kind of ["pointermove", "pointerdown", "keyup"])
+  by("recent-part").addEventListener(kind, () => unseen() && execute({ do: "see_missed" }));
+
+by("recent-clear").addEventListener("click", () => by("clear-dialog").showModal());
+by("clear-yes").addEventListener("click", () => {
+  by("clear-dialog").close();
+  by("recent-part").focus();
+  void execute({ do: "clear_recent" });
+});

@@ -1,0 +1,70 @@
+// The receivers of webhooks: their state, their queues and their last failures.
+
+import { fetch_json, send } from "./api.js";
+import { button, note } from "./controls.js";
+import { by, el, fill } from "./dom.js";
+import { error_text, moment, sentence } from "./labels.js";
+
+/** @type {Record<Api.ReceiverView["state"], [level: string, label: string]>} */
+const STATES = {
+  working: ["ok", "Working"],
+  behind: ["warn", "More than five minutes behind"],
+  failing: ["bad", "Failing. Ended calls wait, and are retried"],
+  gone: ["bad", "Turned off by its answer 410. A successful test turns it on"],
+};
+
+/**
+ * By name. A card outlasts its figures, so that the focus and the result of a test stay.
+ * @type {Map<string, { card: HTMLElement, details: HTMLElement }>}
+ */
+const cards = new Map();
+
+/** @param {string} name */
+export async function test_receiver(name) {
+  return note("ok", sentence((await send("POST", `/api/v1/webhooks/${encodeURIComponent(name)}/test`)).done));
+}
+
+/** @param {string} name */
+function new_card(name) {
+  const [details, result] = [el("div"), el("div.test-result", { role: "status" })];
+  async function test() {
+    if (result.querySelector("[data-level=busy]")) return;
+    fill(result, [note("busy", "Testing …")]);
+    fill(result, [await test_receiver(name).catch((error) => note("bad", error_text(error, "The test failed")))]);
+  }
+  const tester = button(`receiver-${name}-test`, test, "Test", el("span.skip", {}, ` ${name}`));
+  tester.dataset.least = "operator";
+  const heading = el("div.heading", {}, el("h2", {}, name), tester);
+  return { card: el("section.panel.receiver", { "aria-label": name }, heading, details, result), details };
+}
+
+/** @param {Api.ReceiverView} receiver */
+function draw({ name, address, state, queued, delivered, late, dropped, failures }) {
+  const made = cards.get(name) ?? new_card(name);
+  cards.set(name, made);
+  const [level, label] = STATES[state];
+  const figures = Object.entries({ waiting: queued, delivered, "skipped as late": late, "ended calls lost": dropped });
+  const reasons = failures.map((one) =>
+    el("div", {}, el("dt", {}, moment(one.at_ms)), el("dd", {}, sentence(one.says))),
+  );
+  fill(made.details, [
+    el("p.mark", { "data-level": level }, el("span.dot", { "aria-hidden": "true" }), label),
+    el("p.quiet", {}, address),
+    el(
+      "div.figures",
+      {},
+      ...figures.map(([what, count]) => el("p.figure", {}, el("b", {}, count.toLocaleString("en")), ` ${what}`)),
+    ),
+    ...(reasons.length ? [el("h3", {}, "Last failures"), el("dl.facts", {}, ...reasons)] : []),
+  ]);
+  return made.card;
+}
+
+/** Reads the receivers. Without any, the navigation has no link to them. */
+export async function refresh() {
+  // The header shows a lost connection, and an older node lacks the route.
+  const receivers = await fetch_json("/api/v1/webhooks").catch(() => null);
+  if (!receivers) return;
+  by("webhooks-link").hidden = receivers.length === 0;
+  fill(by("receivers"), receivers.length ? receivers.map(draw) : [el("p.quiet", {}, "There are no receivers.")]);
+}

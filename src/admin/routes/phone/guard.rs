@@ -1,0 +1,73 @@
+//! Admits requests to the routes of the phone page.
+
+use std::sync::Arc;
+
+use axum::extract::{ConnectInfo, Request, State};
+use axum::http::{HeaderMap, StatusCode};
+use axum::middleware::Next;
+use axum::response::Response;
+
+use super::bearer::Bearer;
+use super::order::DEADLINE_HEADER;
+use super::state::PhoneState;
+use crate::admin::backend::phone_order::OrderError;
+use crate::admin::http::rate_limit::too_fast;
+use crate::admin::http::response::{answer, problem};
+use crate::admin::http::{Caller, OPERATOR_HEADER};
+use crate::admin::routes::table::{Access, Policies};
+use crate::admin::view::phone_problem::PhoneProblem;
+use crate::admin::view::role::Role;
+use crate::machine::transaction::fingerprint;
+
+/// The checks before each request. A page of another site can neither send the token nor the header that signing in
+/// requires.
+pub(super) async fn guard(
+    State((state, policies)): State<(Arc<PhoneState>, Arc<Policies>)>,
+    ConnectInfo(Caller(from)): ConnectInfo<Caller>,
+    mut request: Request,
+    next: Next,
+) -> Response {
+    let access = policies.of(&request).map(|policy| policy.access);
+    if let Some(Access::Role(least)) = access
+        && least > Role::User
+    {
+        return problem(StatusCode::FORBIDDEN, format!("this requires the role {least}"));
+    }
+    if access == Some(Access::SignIn) {
+        if let Some(refused) = too_fast(&state.rate_limit, from.ip()) {
+            return refused;
+        }
+        return match request.headers().contains_key(OPERATOR_HEADER) {
+            true => next.run(request).await,
+            false => problem(StatusCode::FORBIDDEN, format!("signing in requires the header {OPERATOR_HEADER}")),
+        };
+    }
+    let bearer = match identify(&state, request.headers(), access) {
+        Ok(bearer) => bearer,
+        Err(refused) => return too_fast(&state.rate_limit, from.ip()).unwrap_or(*refused),
+    };
+    if let Some(refused) = too_fast(&state.sign_in_rate_limit, fingerprint(bearer.id().as_bytes())) {
+        return refused;
+    }
+    if let Bearer::SignIn(owner) = &bearer {
+        request.extensions_mut().insert(owner.clone());
+    }
+    request.extensions_mut().insert(bearer);
+    next.run(request).await
+}
+
+/// Err: the answer to a request that is not let in.
+fn identify(state: &PhoneState, headers: &HeaderMap, access: Option<Access>) -> Result<Bearer, Box<Response>> {
+    let Some(bearer) = Bearer::of(headers) else {
+        return Err(Box::new(problem(StatusCode::UNAUTHORIZED, PhoneProblem::SignedOut.text())));
+    };
+    let scope = if let Some(Access::Token(scope)) = access { Some(scope) } else { None };
+    Err(Box::new(match bearer.refusal(state, scope) {
+        Ok(None) => return Ok(bearer),
+        Ok(Some(refusal @ PhoneProblem::TokenScope)) => problem(StatusCode::FORBIDDEN, refusal.text()),
+        Ok(Some(refusal)) => problem(StatusCode::UNAUTHORIZED, refusal.text()),
+        // For example, this node is starting. The page sends its command again.
+        Err(_) if headers.contains_key(DEADLINE_HEADER) => OrderError::Late.response(true),
+        Err(error) => answer(Err(error)),
+    }))
+}

@@ -1,0 +1,38 @@
+//! `/api/v1/webhooks`: shows and tests the receivers. They are entered as settings.
+
+use axum::Json;
+use axum::extract::{Path, State};
+use axum::response::Response;
+use utoipa_axum::routes;
+
+use super::audit::Audit;
+use super::responses::{Executed, Failed, Refused};
+use super::state::{AdminState, Shared};
+use super::table::RouteTable;
+use crate::admin::http::response::answer;
+use crate::admin::view::role::Role;
+use crate::admin::view::webhooks::ReceiverView;
+
+pub(super) fn declare(table: &mut RouteTable<AdminState>) {
+    table.add(routes!(receivers), Role::Viewer, Audit::None);
+    table.add(routes!(test_receiver), Role::Operator, Audit::Change("tested the webhook receiver"));
+}
+
+/// The receivers of webhooks, with their queues and last failures.
+#[utoipa::path(
+    get, path = "/api/v1/webhooks", operation_id = "webhooks", tag = "Look",
+    responses((status = 200, body = Vec<ReceiverView>, description = "Empty at a witness, and while a node starts.")),
+)]
+async fn receivers(State(state): Shared) -> Json<Vec<ReceiverView>> {
+    Json(state.backend().webhooks().map(|webhooks| webhooks.receivers()).unwrap_or_default())
+}
+
+/// Send a test event from this node. If the receiver accepts it, its waiting events follow at once.
+#[utoipa::path(
+    post, path = "/api/v1/webhooks/{name}/test", operation_id = "testWebhook", tag = "Act",
+    params(("name" = String, Path, description = "The receiver.")), responses(Executed, Refused, Failed),
+)]
+async fn test_receiver(State(state): Shared, Path(name): Path<String>) -> Response {
+    let backend = state.backend();
+    answer(async { backend.webhooks()?.test(name).await }.await)
+}

@@ -1,0 +1,98 @@
+//! The problems that the phone page shows, each with a stable code for its translations.
+//!
+//! Nodes of all versions send each other a problem as its text. So the code is found by the text, at the node that
+//! answers the request.
+
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+macro_rules! problems {
+    ($($code:ident = $text:literal,)*) => {
+        /// The stable name of a problem. Later versions may add names.
+        #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+        #[serde(rename_all = "snake_case")]
+        pub enum PhoneProblem {
+            $($code,)*
+        }
+
+        impl PhoneProblem {
+            const ALL: &[Self] = &[$(Self::$code,)*];
+
+            /// In English. `{}` stands for a detail.
+            pub(crate) const fn text(self) -> &'static str {
+                match self {
+                    $(Self::$code => $text,)*
+                }
+            }
+        }
+    };
+}
+
+problems! {
+    NoLicence = "you may not control your phone; please ask your administrator",
+    NoPhone = "you have no phone here any more",
+    PhoneNotChosen = "this person has several phones, and must first choose one on the phone page",
+    PhoneTaken = "another person is signed in at this phone",
+    SystemUnreachable = "the phone system cannot be reached now",
+    PhoneNotFound = "phone {} was not found. Please tell your administrator",
+    PhoneRefused = "the phone system refuses control of phone {}. Please tell your administrator",
+    PhoneUnreachable = "your phone cannot be reached now",
+    TooManyPhones = "too many phones are in use; try again later",
+    NumberMissing = "enter a number or a name",
+    NumberTooLong = "this is too long for a number",
+    InvalidNumber = "this number cannot be dialled",
+    PhoneNotConnected = "the phone is not connected",
+    CallEnded = "this call has ended",
+    NotSupported = "your phone system cannot do this",
+    Refused = "the phone system refuses this now",
+    TryAgain = "this could not be done now; try again",
+    NoResponse = "the phone system did not answer; look at your phone",
+    MaybeDialled = "this number may have been dialled; look at your phone",
+    Late = "this could not be done in time, and will not be done later",
+    NodeSilent = "the other node did not answer; look at your phone",
+    NotYourPhone = "this phone is not one of yours",
+    NotStored = "this cannot be stored now: {}",
+    TooManyFavourites = "the list of favourites is full; remove one first",
+    Internal = "internal error; please report it to your administrator",
+    WrongPassword = "name or password is wrong, or you have no phone here",
+    NoPhoneYet = "you have no phone here yet; ask your telephony administrator for one",
+    DirectoryDown = "passwords cannot be checked now, because Active Directory does not answer; try again later",
+    LockedOut = "too many wrong passwords; try again in a minute",
+    SignedOut = "you are not signed in here; sign in again",
+    WrongOldPassword = "the old password is wrong",
+    WeakPassword = "a password has at least {}",
+    DomainPassword = "this is a domain account; change its password as you do for Windows",
+    TokenName = "a token's name has 1 to 64 characters",
+    TokenNameTaken = "there is a token with this name already",
+    TooManyTokens = "there are too many tokens; revoke one first",
+    TokenInvalid = "this token is unknown or revoked, or its account has ended",
+    TokenScope = "this token does not permit this request",
+    UnknownUser = "`user` must be the SIP address of a person in the user list",
+    KeyReused = "this Idempotency-Key was used for another number",
+    TooManyKeys = "this person has too many calls with an Idempotency-Key in one day; try again later",
+}
+
+impl PhoneProblem {
+    pub(crate) fn text_with(self, detail: &str) -> String {
+        self.text().replace("{}", detail)
+    }
+
+    pub(crate) fn of_text(text: &str) -> Option<Self> {
+        Self::ALL.iter().copied().find(|problem| match problem.text().split_once("{}") {
+            Some((before, after)) => text.starts_with(before) && text.ends_with(after),
+            None => text == problem.text(),
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_text_leads_back_to_its_code() {
+        for problem in PhoneProblem::ALL {
+            assert_eq!(PhoneProblem::of_text(&problem.text_with("5101")), Some(*problem));
+        }
+    }
+}

@@ -1,0 +1,40 @@
+//! Problems that a node words itself.
+
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use crate::plural::counted;
+
+/// A problem that a node or a pair works around until an administrator has fixed it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct TroubleView {
+    /// A stable name, e.g. `users_file` or `users_differ`.
+    pub what: String,
+    pub says: String,
+    /// How to fix it.
+    pub remedy: String,
+}
+
+pub(crate) const CERTIFICATE_EXPIRED: &str = "certificate_expired";
+/// Warn this long before a certificate expires. An authority may need some days to renew it.
+pub(crate) const EXPIRES_SOON_S: i64 = 14 * 86_400;
+
+impl TroubleView {
+    /// For the section of a certificate and the seconds until it expires. `None`: that is not soon.
+    pub(crate) fn of_expiry((section, left_s): (&str, i64)) -> Option<Self> {
+        let (what, when) = match left_s {
+            ..0 => (CERTIFICATE_EXPIRED, "has expired".to_owned()),
+            0..EXPIRES_SOON_S => {
+                ("certificate_expires", format!("expires within {}", counted(left_s / 86_400 + 1, "day")))
+            }
+            _ => return None,
+        };
+        let (what, remedy) = match section {
+            // No call depends on it, so it is never critical.
+            "teams" => ("teams_certificate", "upload a new one to Entra ID, then replace cert and key in [teams]"),
+            _ => (what, "replace its files, then run `lyncpin ctl reload`"),
+        };
+        let says = format!("the certificate of [{section}] {when}");
+        Some(Self { what: what.to_owned(), says, remedy: remedy.to_owned() })
+    }
+}

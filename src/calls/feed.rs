@@ -1,0 +1,214 @@
+//! The journals as one node reads them: who is in a call, recent calls, and the events between two versions.
+
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::sync::Arc;
+
+use parking_lot::Mutex;
+use serde::Deserialize;
+use tokio::sync::broadcast;
+
+use super::privacy::Privacy;
+use super::writer::Queue;
+use super::{CallEvent, JOURNALS, PhoneCall, Stage};
+use crate::clock::Clock;
+use crate::config::{CallRecords, Config};
+use crate::machine::call_journal::{Journal, OpenCall, RECENT_MAX};
+use crate::machine::directory::user_hash;
+use crate::runtime;
+use crate::store::{Notice, Records, Watched, part_of};
+
+/// Events that a subscriber may be behind.
+const UNREAD_MAX: usize = 4_096;
+
+/// A node's access to the calls of all phones.
+pub struct CallFeed {
+    pub(super) records: Records,
+    pub(super) clock: Clock,
+    pub(super) privacy: Privacy,
+    pub(super) has_outbox: bool,
+    pub(super) queue: Queue,
+    index: Mutex<Index>,
+    events: broadcast::Sender<Arc<CallEvent>>,
+}
+
+#[derive(Default)]
+struct Index {
+    /// By the key of the journal.
+    phones: BTreeMap<Arc<str>, Outline>,
+    /// The journals that name a user, by [`user_hash`].
+    users: HashMap<u64, Vec<Arc<str>>>,
+}
+
+/// A journal without its recent calls.
+#[derive(Clone, Default, Deserialize)]
+struct Outline {
+    #[serde(skip)]
+    version: u64,
+    users: Vec<String>,
+    ended: u64,
+    open: Vec<OpenCall>,
+}
+
+impl Outline {
+    fn user_hashes(&self) -> BTreeSet<u64> {
+        self.open
+            .iter()
+            .flat_map(|open| &open.call.users)
+            .chain(&self.users)
+            .filter_map(|user| user_hash(user))
+            .collect()
+    }
+
+    fn talking(&self) -> impl Iterator<Item = &String> {
+        self.open.iter().filter(|open| open.call.answered_ms.is_some()).flat_map(|open| &open.call.users)
+    }
+
+    fn call(&self, id: &str) -> Option<&PhoneCall> {
+        self.open.iter().map(|open| &open.call).find(|call| call.id == id)
+    }
+}
+
+impl Index {
+    /// Returns the previous outline. `None`: the journal is deleted.
+    fn replace(&mut self, key: &Arc<str>, outline: Option<Outline>) -> Outline {
+        let previous = self.phones.remove(key).unwrap_or_default();
+        for user in previous.user_hashes() {
+            let mut keys = self.users.remove(&user).unwrap_or_default();
+            keys.retain(|other| other != key);
+            self.users.extend((!keys.is_empty()).then_some((user, keys)));
+        }
+        if let Some(outline) = outline {
+            outline.user_hashes().into_iter().for_each(|user| self.users.entry(user).or_default().push(key.clone()));
+            self.phones.insert(key.clone(), outline);
+        }
+        previous
+    }
+
+    fn keys_of(&self, user: Option<u64>) -> &[Arc<str>] {
+        user.and_then(|user| self.users.get(&user)).map_or(&[], Vec::as_slice)
+    }
+}
+
+impl CallFeed {
+    /// A feed that has read no journal yet.
+    pub(crate) fn new(records: Records, clock: Clock, config: &Config) -> Arc<Self> {
+        let (privacy, has_outbox, events) =
+            (Privacy::of(config), config.has_webhooks(), broadcast::Sender::new(UNREAD_MAX));
+        Arc::new(Self { records, clock, privacy, has_outbox, queue: Queue::default(), index: Mutex::default(), events })
+    }
+
+    /// The events of all phones, from now on.
+    pub(crate) fn subscribe(&self) -> broadcast::Receiver<Arc<CallEvent>> {
+        self.events.subscribe()
+    }
+
+    /// Whether this user has an answered call.
+    pub(crate) fn is_in_call(&self, user: &str) -> bool {
+        let (index, user) = (self.index.lock(), user_hash(user));
+        let phones = index.keys_of(user).iter().filter_map(|key| index.phones.get(key));
+        phones.flat_map(Outline::talking).any(|other| user_hash(other) == user)
+    }
+
+    pub(crate) fn users_in_call(&self) -> Vec<String> {
+        let users: BTreeSet<String> = self.index.lock().phones.values().flat_map(Outline::talking).cloned().collect();
+        users.into_iter().collect()
+    }
+
+    /// A user's ended calls, newest first.
+    pub(crate) fn recent(&self, user: &str) -> Vec<PhoneCall> {
+        let (user, now) = (user_hash(user), self.clock.now());
+        let keys = self.index.lock().keys_of(user).to_vec();
+        let journals = keys.iter().filter_map(|key| part_of::<Journal, Journal>(&self.records.store().read(key)?).ok());
+        let mut calls: Vec<PhoneCall> = journals.flat_map(|journal| journal.recent).collect();
+        calls
+            .retain_mut(|call| call.users.iter().any(|other| user_hash(other) == user) && self.privacy.keep(call, now));
+        calls.sort_by_key(|call| Reverse(call.started_ms));
+        calls.truncate(RECENT_MAX);
+        calls
+    }
+
+    /// The detail of [`Self::recent`].
+    pub(crate) fn list(&self) -> CallRecords {
+        self.privacy.list
+    }
+
+    /// Each with the key of its journal.
+    pub(super) fn open_calls(&self) -> Vec<(Arc<str>, OpenCall)> {
+        let index = self.index.lock();
+        index.phones.iter().flat_map(|(key, phone)| phone.open.iter().map(|open| (key.clone(), open.clone()))).collect()
+    }
+
+    /// Reads the journals that have changed.
+    pub(crate) async fn read_all(self: &Arc<Self>) {
+        let feed = self.clone();
+        let reading = runtime::blocking(move || {
+            let mut keys: BTreeSet<Arc<str>> = feed.index.lock().phones.keys().cloned().collect();
+            keys.extend(feed.records.store().scan(JOURNALS).into_iter().map(|record| record.key));
+            keys.iter().for_each(|key| feed.read(key));
+        });
+        reading.await.expect("a panic there is one here, too");
+    }
+
+    /// Follows the journals until the store is closed.
+    pub(crate) async fn follow(self: &Arc<Self>) {
+        let mut notices = self.records.store().watch();
+        self.read_all().await;
+        while let Some(watched) = notices.next().await {
+            match watched {
+                Watched::Notice(Notice::Put { key, .. } | Notice::Deleted { key, .. }) if key.starts_with(JOURNALS) => {
+                    self.read(&key);
+                }
+                Watched::Notice(Notice::Replaced) | Watched::Missed(_) => self.read_all().await,
+                Watched::Notice(_) => {}
+            }
+        }
+    }
+
+    fn read(&self, key: &Arc<str>) {
+        let record = self.records.store().read(key);
+        if record.as_ref().map(|record| record.version) == self.index.lock().phones.get(key).map(|known| known.version)
+        {
+            return;
+        }
+        let outline = record
+            .as_ref()
+            .and_then(|record| Some(Outline { version: record.version, ..part_of::<Journal, Outline>(record).ok()? }));
+        let (before, now) = (self.index.lock().replace(key, outline.clone()), outline.unwrap_or_default());
+        if self.events.receiver_count() == 0 {
+            return;
+        }
+        let count = now.ended.saturating_sub(before.ended) as usize;
+        let journal = record.filter(|_| count > 0).and_then(|record| part_of::<Journal, Journal>(&record).ok());
+        let mut recent = journal.unwrap_or_default().recent;
+        let ended = recent.split_off(recent.len().saturating_sub(count));
+        for event in events_between(&before, &now, ended, self.clock.now().0) {
+            // Err: the last subscriber has just left.
+            let _ = self.events.send(Arc::new(event));
+        }
+    }
+}
+
+/// `ended`: the calls that were added to the list in between. The site's privacy may have masked or deleted them.
+fn events_between(before: &Outline, now: &Outline, mut ended: Vec<PhoneCall>, now_ms: u64) -> Vec<CallEvent> {
+    for gone in before.open.iter().map(|open| &open.call).filter(|call| now.call(&call.id).is_none()) {
+        match ended.iter_mut().find(|call| call.id == gone.id) {
+            Some(call) => (call.number, call.name) = (gone.number.clone(), gone.name.clone()),
+            None => ended.push(PhoneCall { ended_ms: Some(now_ms), ..gone.clone() }),
+        }
+    }
+    let has_reached = |call: &PhoneCall, stage: Stage| match stage {
+        Stage::Ringing => true,
+        Stage::Answered => call.answered_ms.is_some(),
+        Stage::Ended => call.ended_ms.is_some(),
+    };
+    let mut events = Vec::new();
+    for call in ended.iter().chain(now.open.iter().map(|open| &open.call)) {
+        for stage in [Stage::Ringing, Stage::Answered, Stage::Ended] {
+            if has_reached(call, stage) && !before.call(&call.id).is_some_and(|known| has_reached(known, stage)) {
+                events.push(CallEvent::of(stage, call));
+            }
+        }
+    }
+    events
+}

@@ -1,0 +1,75 @@
+//! A call event as other programs receive it. CALLS.md describes the members.
+
+use serde_json::{Value, json};
+
+use super::{CallEvent, PhoneCall};
+use crate::clock::utc;
+use crate::machine::tel::Tel;
+
+impl CallEvent {
+    pub fn payload(&self) -> Value {
+        let call = &self.call;
+        let talked_s = |ended: u64| ended.saturating_sub(call.answered_ms.unwrap_or(ended)) / 1_000;
+        json!({
+            "type": format!("call.{}", self.stage.name()),
+            "timestamp": timestamp(self.at_ms()),
+            "data": {
+                "id": call.id,
+                "users": call.users,
+                "line": call.line,
+                "direction": if call.is_outgoing { "outgoing" } else { "incoming" },
+                "number": plain(&call.number),
+                "name": call.name,
+                "started_at": timestamp(call.started_ms),
+                "answered_at": call.answered_ms.map(timestamp),
+                "ended_at": call.ended_ms.map(timestamp),
+                "duration_s": call.ended_ms.map(talked_s),
+                "result": call.ended_ms.map(|_| result(call)),
+            },
+        })
+    }
+}
+
+/// A number as a CRM stores it, without `tel:` and parameters.
+fn plain(party: &str) -> &str {
+    let number = party.strip_prefix("tel:").filter(|_| Tel::parse(party).is_ok());
+    number.and_then(|number| number.split(';').next()).unwrap_or(party)
+}
+
+fn result(call: &PhoneCall) -> &'static str {
+    match call {
+        PhoneCall { answered_ms: Some(_), .. } => "answered",
+        PhoneCall { is_outgoing: false, .. } => "missed",
+        PhoneCall { has_failed: true, .. } => "failed",
+        _ => "no_answer",
+    }
+}
+
+/// RFC 3339.
+fn timestamp(at_ms: u64) -> String {
+    format!("{}.{:03}Z", utc(at_ms).replace(' ', "T"), at_ms % 1_000)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::calls::Stage;
+
+    #[test]
+    fn the_example_in_the_guide_is_true() {
+        let call = PhoneCall {
+            id: "1a3185c50009c41e07b52d8f3a6".to_owned(),
+            users: vec!["sip:alice@contoso.com".to_owned()],
+            line: "tel:+14255550101;ext=5101".to_owned(),
+            number: "tel:+14255550102;ext=5102".to_owned(),
+            name: "Bob Ager".to_owned(),
+            started_ms: 1_800_000_000_000,
+            answered_ms: Some(1_800_000_004_020),
+            ended_ms: Some(1_800_000_064_500),
+            ..PhoneCall::default()
+        };
+        let example = include_str!("../../deploy/CALLS.md").split("```").find_map(|part| part.strip_prefix("json"));
+        let example: Value = serde_json::from_str(example.unwrap()).unwrap();
+        assert_eq!(CallEvent::of(Stage::Ended, &call).payload(), example);
+    }
+}

@@ -1,0 +1,119 @@
+//! Writes the reports of this node's sessions to the journals. A session never waits for it.
+
+use std::collections::{BTreeSet, VecDeque};
+use std::convert::Infallible;
+use std::sync::Arc;
+
+use parking_lot::Mutex;
+use tokio::sync::Notify;
+use tokio::time::sleep;
+use tracing::warn;
+
+use super::{CallFeed, JOURNALS, QueuedEvent};
+use crate::backoff::Backoff;
+use crate::id::Moment;
+use crate::machine::call_journal::{Journal, OpenCall, Report};
+use crate::machine::directory::Appearance;
+use crate::store::site::{Edit, EditError};
+use crate::store::{Change, CommitRefused};
+
+/// Updates that wait. Each report follows a commit of its session, so none arrives while the store is down.
+const QUEUED_MAX: usize = 65_536;
+/// Updates in one commit.
+pub(super) const AT_ONCE: usize = 64;
+const RETRY: Backoff = Backoff { first_ms: 20, ceiling_ms: 500 };
+
+/// A reason to change a journal. Repeating it is harmless.
+pub(super) enum Update {
+    Report(Report),
+    /// No session has had this call since then.
+    Abandoned(OpenCall, Moment),
+    /// Calls have become too old, or the site keeps less than it did.
+    Tidy,
+}
+
+/// With the key of the journal.
+pub(super) type KeyedUpdate = (Arc<str>, Update);
+
+#[derive(Default)]
+pub(super) struct Queue {
+    updates: Mutex<VecDeque<KeyedUpdate>>,
+    filled: Notify,
+}
+
+impl CallFeed {
+    /// False: the queue is full.
+    pub(crate) fn report(&self, phone: &Appearance, report: Report) -> bool {
+        let mut updates = self.queue.updates.lock();
+        let has_room = updates.len() < QUEUED_MAX;
+        if has_room {
+            updates.push_back((format!("{JOURNALS}{:016x}", phone.phone_hash()).into(), Update::Report(report)));
+            self.queue.filled.notify_one();
+        }
+        has_room
+    }
+
+    pub(crate) async fn write_reports(&self) -> Infallible {
+        loop {
+            let next: Vec<KeyedUpdate> =
+                std::iter::from_fn(|| self.queue.updates.lock().pop_front()).take(AT_ONCE).collect();
+            match next.is_empty() {
+                true => self.queue.filled.notified().await,
+                false => self.write(&next).await,
+            }
+            // A store in memory never waits.
+            tokio::task::yield_now().await;
+        }
+    }
+
+    /// A journal that cannot be written does not hold back the others.
+    pub(super) async fn write(&self, updates: &[KeyedUpdate]) {
+        if self.commit(updates).await.is_err() {
+            for update in updates {
+                if let Err(error) = self.commit(std::slice::from_ref(update)).await {
+                    warn!(key = &*update.0, reason = %error, "a call cannot be entered in its phone's journal");
+                }
+            }
+        }
+    }
+
+    /// Retries while there is no quorum.
+    async fn commit(&self, updates: &[KeyedUpdate]) -> Result<(), EditError<CommitRefused>> {
+        let keys = Vec::from_iter(updates.iter().map(|(key, _)| key.clone()).collect::<BTreeSet<_>>());
+        let mut failures = 0_u32;
+        loop {
+            let decide = |key: &str, stored: Option<&Journal>, outbox: &mut Vec<Change>| {
+                self.decide(stored, updates.iter().filter(|(of, _)| **of == *key).map(|(_, update)| update), outbox)
+            };
+            match self.records.edit_with(&keys, decide).await {
+                Err(EditError::Store(CommitRefused::Failed(_))) => failures = failures.saturating_add(1),
+                done => return done,
+            }
+            sleep(RETRY.delay(failures)).await;
+        }
+    }
+
+    fn decide<'a>(
+        &self,
+        stored: Option<&Journal>,
+        updates: impl Iterator<Item = &'a Update>,
+        outbox: &mut Vec<Change>,
+    ) -> Result<Edit<Journal>, CommitRefused> {
+        let (mut journal, mut events, mut may_remove) = (stored.cloned().unwrap_or_default(), Vec::new(), false);
+        for update in updates {
+            match update {
+                Update::Report(report) => events.extend(journal.apply(report)),
+                Update::Abandoned(open, since) => events.extend(journal.end_abandoned(open, *since)),
+                Update::Tidy => may_remove = true,
+            }
+        }
+        let now = self.clock.now();
+        journal.tidy(&|call| self.privacy.keep(call, now));
+        for event in events.into_iter().filter(|_| self.has_outbox) {
+            let queued = QueuedEvent { event, done: Vec::new() };
+            outbox.extend(self.records.creation(&queued.key(), &queued)?);
+        }
+        let is_empty = journal.open.is_empty() && journal.recent.is_empty();
+        Ok(if may_remove && is_empty { Edit::Remove } else { Edit::Put(journal) })
+    }
+}

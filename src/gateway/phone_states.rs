@@ -1,0 +1,158 @@
+//! The state of each user's phone, from the sessions of all nodes. Only changed sessions are read again.
+
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::sync::Arc;
+
+use futures_util::FutureExt;
+use parking_lot::{Mutex, RwLock};
+use serde::Deserialize;
+use serde::de::IgnoredAny;
+
+use crate::actor::record::PREFIX;
+use crate::admin::PhoneState;
+use crate::csta::LocalState;
+use crate::machine::directory::user_hash;
+use crate::machine::session::Session;
+use crate::presence::LyncPresences;
+use crate::store::{Notice, Records, Watch, Watched, part_of};
+
+/// The states of phones that have a session, and people's presence in Lync.
+#[derive(Default)]
+pub(crate) struct PhoneStates {
+    progress: Mutex<Progress>,
+    /// By [`user_hash`], and by a serial number, because a user can have several sessions.
+    states: RwLock<BTreeMap<(u64, u64), PhoneState>>,
+    pub presences: LyncPresences,
+}
+
+#[derive(Default)]
+struct Progress {
+    /// `None`: nothing was read yet.
+    notices: Option<Watch>,
+    /// By the key of the record.
+    sessions: HashMap<Arc<str>, Seen>,
+    count: u64,
+}
+
+struct Seen {
+    version: u64,
+    /// Its key in [`PhoneStates::states`].
+    entry: (u64, u64),
+}
+
+/// The members of a session that show the state of its phone.
+#[derive(Deserialize)]
+struct PhoneSummary {
+    appearance: UserSummary,
+    monitors: Vec<IgnoredAny>,
+    is_out_of_service: bool,
+    #[serde(default)]
+    is_do_not_disturb: bool,
+    calls: BTreeMap<String, CallSummary>,
+}
+
+#[derive(Deserialize)]
+struct UserSummary {
+    sip: String,
+}
+
+#[derive(Deserialize)]
+struct CallSummary {
+    local: LocalState,
+}
+
+impl PhoneSummary {
+    fn state(&self) -> PhoneState {
+        // Without a monitor, the phone system reports no calls.
+        if self.is_out_of_service || self.monitors.is_empty() {
+            return PhoneState::Unknown;
+        }
+        let of_call = |call: &CallSummary| match call.local {
+            LocalState::Alerting => PhoneState::Ringing,
+            _ => PhoneState::InCall,
+        };
+        let without_calls = if self.is_do_not_disturb { PhoneState::DoNotDisturb } else { PhoneState::Idle };
+        self.calls.values().map(of_call).max().unwrap_or(without_calls)
+    }
+}
+
+impl Progress {
+    /// The keys of the sessions that may have changed since the last call.
+    fn changed(&mut self, records: &Records) -> BTreeSet<Arc<str>> {
+        let (mut keys, mut is_complete) = (BTreeSet::new(), self.notices.is_some());
+        let notices = self.notices.get_or_insert_with(|| records.store().watch());
+        while let Some(Some(watched)) = notices.next().now_or_never() {
+            match watched {
+                Watched::Notice(Notice::Put { key, .. } | Notice::Deleted { key, .. }) if key.starts_with(PREFIX) => {
+                    keys.insert(key);
+                }
+                Watched::Notice(Notice::Replaced) | Watched::Missed(_) => is_complete = false,
+                Watched::Notice(_) => {}
+            }
+        }
+        if !is_complete {
+            keys.extend(self.sessions.keys().cloned());
+            keys.extend(records.store().scan(PREFIX).into_iter().map(|record| record.key));
+        }
+        keys
+    }
+}
+
+impl PhoneStates {
+    /// Call it on a thread that may block.
+    pub fn refresh(&self, records: &Records) {
+        let mut progress = self.progress.lock();
+        for key in progress.changed(records) {
+            let record = records.store().read(&key);
+            if record.as_ref().map(|record| record.version) == progress.sessions.get(&key).map(|seen| seen.version) {
+                continue;
+            }
+            progress.count += 1;
+            let present = record.and_then(|record| {
+                let phone = part_of::<Session, PhoneSummary>(&record).ok()?;
+                let entry = (user_hash(&phone.appearance.sip)?, progress.count);
+                Some((Seen { version: record.version, entry }, phone.state()))
+            });
+            let mut states = self.states.write();
+            if let Some(former) = progress.sessions.remove(&key) {
+                states.remove(&former.entry);
+            }
+            if let Some((seen, state)) = present {
+                states.insert(seen.entry, state);
+                progress.sessions.insert(key, seen);
+            }
+        }
+    }
+
+    /// The state at the last refresh. `user`: from [`user_hash`].
+    pub fn of(&self, user: Option<u64>) -> PhoneState {
+        let busiest = |user| self.states.read().range((user, 0)..=(user, u64::MAX)).map(|(_, state)| *state).max();
+        user.and_then(busiest).unwrap_or_default()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_phone_is_as_busy_as_its_busiest_call() {
+        let state = |calls: &[&str], rest: &str| {
+            let calls: Vec<String> =
+                calls.iter().enumerate().map(|(n, local)| format!("\"{n}\":{{\"local\":\"{local}\"}}")).collect();
+            let json = format!("{{\"appearance\":{{\"sip\":\"sip:a@b\"}},\"calls\":{{{}}},{rest}}}", calls.join(","));
+            serde_json::from_str::<PhoneSummary>(&json).unwrap().state()
+        };
+        let well = "\"monitors\":[1],\"is_out_of_service\":false";
+        assert_eq!(state(&[], well), PhoneState::Idle);
+        assert_eq!(state(&["alerting"], well), PhoneState::Ringing);
+        assert_eq!(state(&["alerting", "hold"], well), PhoneState::InCall);
+        let undisturbed = format!("{well},\"is_do_not_disturb\":true");
+        assert_eq!(
+            (state(&[], &undisturbed), state(&["hold"], &undisturbed)),
+            (PhoneState::DoNotDisturb, PhoneState::InCall)
+        );
+        assert_eq!(state(&[], "\"monitors\":[],\"is_out_of_service\":false"), PhoneState::Unknown);
+        assert_eq!(state(&["connected"], "\"monitors\":[1],\"is_out_of_service\":true"), PhoneState::Unknown);
+    }
+}

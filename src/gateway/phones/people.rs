@@ -1,0 +1,92 @@
+//! Favourites and colleagues with their state. Each node makes the lists of its own pages from its copy of the store.
+//! While nothing changes, a page costs one look-up for each listed person, however many sessions there are.
+
+use std::convert::Infallible;
+use std::sync::{Arc, Weak};
+use std::time::Duration;
+
+use super::Phones;
+use crate::actor::personal_phone::key;
+use crate::admin::{ColleagueView, NotDone, PeopleChanges, PeopleView, PhoneProblem, PhoneState};
+use crate::machine::directory::user_hash;
+use crate::machine::personal_phone::PersonalPhone;
+use crate::machine::phone_book::{Contact, PhoneBook};
+use crate::machine::tel::Tel;
+
+const COLLEAGUES_MAX: usize = 40;
+const REFRESH_EVERY: Duration = Duration::from_millis(250);
+
+/// The lists of one page.
+#[derive(Default)]
+struct Lists {
+    view: PeopleView,
+    /// The [`user_hash`] of each favourite, then of each colleague.
+    users: Vec<Option<u64>>,
+    /// The phone book and the version of the person's record, from which they were made.
+    book: Weak<PhoneBook>,
+    version: Option<u64>,
+}
+
+impl Lists {
+    fn make(&mut self, phones: &Phones, user: &str, book: &PhoneBook) {
+        let row = |id, name, number| ColleagueView { id, name, number, state: PhoneState::Unknown };
+        for id in phones.record(user).favourites {
+            let contact = book.contact_of(&id).or_else(|| book.contact_of(&phones.shown_number(user, &id)?));
+            let Contact { person, sip, numbers, .. } = contact.unwrap_or_default();
+            let number = numbers.into_iter().next().filter(|_| id.contains('@')).unwrap_or_else(|| id.clone());
+            self.users.push(user_hash(&sip));
+            self.view.favourites.push(row(id, person.name, number));
+        }
+        let department = book.contact_of(user).unwrap_or_default().person.department;
+        let left_out = [&self.users[..], &[user_hash(user)]].concat();
+        let others = book.users_from(&department).filter(|contact| !left_out.contains(&user_hash(&contact.sip)));
+        for Contact { person, sip, numbers, .. } in others.take(COLLEAGUES_MAX) {
+            let number = numbers.into_iter().next().unwrap_or_else(|| sip.clone());
+            self.users.push(user_hash(&sip));
+            self.view.colleagues.push(row(sip, person.name, number));
+        }
+    }
+
+    fn changes(&mut self, phones: &Phones, user: &str) -> Option<PeopleView> {
+        let book = phones.users.phone_book_at_hand();
+        let version = phones.node.records.store().read(&key(user)).map(|record| record.version);
+        let mut has_changed = version != self.version || !self.book.ptr_eq(&Arc::downgrade(&book));
+        if has_changed {
+            *self = Self { book: Arc::downgrade(&book), version, ..Self::default() };
+            self.make(phones, user, &book);
+        }
+        for (row, user) in self.view.favourites.iter_mut().chain(&mut self.view.colleagues).zip(&self.users) {
+            let state = phones.states.of(*user);
+            has_changed |= std::mem::replace(&mut row.state, state) != state;
+        }
+        has_changed.then(|| self.view.clone())
+    }
+}
+
+impl Phones {
+    pub(super) fn people_of(&self, user: &str) -> PeopleChanges {
+        let (itself, user, mut lists) = (self.itself.clone(), user.to_owned(), Lists::default());
+        Box::new(move || lists.changes(&*itself.upgrade()?, &user))
+    }
+
+    pub(super) async fn follow_states(&self) -> Infallible {
+        loop {
+            let (states, records) = (self.states.clone(), self.node.records.clone());
+            // Err: it has panicked. The former states stay in use.
+            let _ = tokio::task::spawn_blocking(move || states.refresh(&records)).await;
+            tokio::time::sleep(REFRESH_EVERY).await;
+        }
+    }
+
+    pub(super) async fn add_favourite(&self, user: &str, favourite: &str) -> Result<(), NotDone> {
+        if Tel::parse(favourite).is_err() && user_hash(favourite).is_none() {
+            return Err(PhoneProblem::InvalidNumber.refused());
+        }
+        let add = |phone: &mut PersonalPhone| {
+            phone.add_favourite(favourite);
+            let is_added = phone.favourites.iter().any(|one| one == favourite);
+            is_added.then_some(()).ok_or_else(|| PhoneProblem::TooManyFavourites.refused())
+        };
+        self.edit(&key(user), &add).await
+    }
+}

@@ -1,0 +1,99 @@
+//! Webhooks. One of the nodes that have receivers sends the outbox to them. Every node shows and tests them.
+//!
+//! An event leaves the outbox after its receivers have accepted it: a failure in between repeats it, and never loses it.
+
+mod endpoint;
+mod job;
+mod outbox;
+mod sender;
+mod status;
+#[cfg(test)]
+mod tests;
+
+use std::sync::Arc;
+
+use futures_util::future::BoxFuture;
+use serde_json::{Value, json};
+
+use self::endpoint::Endpoint;
+use self::sender::Network;
+use self::status::Status;
+use crate::actor::node::Node;
+use crate::admin::{Done, NotDone, ReceiverView, TroubleView, WebhookBackend};
+use crate::clock::{now_ms, since_epoch, utc};
+use crate::config::{self, Config};
+use crate::machine::webhook::Attempt;
+use crate::supervision::child::Exit;
+use crate::supervision::spec::ChildSpec;
+
+pub(crate) struct Webhooks {
+    node: Arc<Node>,
+    settings: config::Webhooks,
+    /// In the order of the receivers.
+    endpoints: Vec<Arc<Endpoint>>,
+}
+
+impl Webhooks {
+    pub fn of(config: &Config, node: &Arc<Node>) -> Arc<Self> {
+        let settings = config.webhooks.clone();
+        let endpoints = settings.receivers.iter().map(|receiver| Endpoint::new(receiver, node.gate())).collect();
+        Arc::new(Self { node: node.clone(), settings, endpoints })
+    }
+
+    /// It also runs without receivers, to remove the events of former ones.
+    pub fn child(self: Arc<Self>) -> ChildSpec {
+        ChildSpec::new("webhooks", move |starter| {
+            let this = self.clone();
+            async move {
+                starter.local_task(move |mut stop, _| async move {
+                    tokio::select! {
+                        () = stop.stopped() => Exit::Normal,
+                        never = job::run(&this.settings, &this.node.records, this.node.clock, &*this) => match never {},
+                    }
+                });
+                Ok(())
+            }
+        })
+    }
+
+    /// Only the sending node reports them, so that the verdict has each once.
+    pub fn alerts(&self) -> Vec<TroubleView> {
+        let (records, now) = (&self.node.records, self.node.clock.now());
+        let receivers = self.settings.receivers.iter().filter(|_| job::is_sender(records));
+        receivers.flat_map(|receiver| Status::load(records, receiver).alerts(&receiver.name, now)).collect()
+    }
+}
+
+impl Network for Webhooks {
+    fn may_act(&self) -> bool {
+        self.node.may_act()
+    }
+
+    fn post(&self, receiver: usize, id: String, payload: Value) -> BoxFuture<'_, Attempt> {
+        Box::pin(self.endpoints[receiver].post(id, payload))
+    }
+}
+
+impl WebhookBackend for Webhooks {
+    fn receivers(&self) -> Vec<ReceiverView> {
+        self.settings.receivers.iter().map(|one| Status::load(&self.node.records, one).view(one)).collect()
+    }
+
+    fn test(&self, name: String) -> BoxFuture<'_, Result<Done, NotDone>> {
+        Box::pin(async move {
+            let found = self.settings.receivers.iter().enumerate().find(|(_, receiver)| receiver.name == name);
+            let (at, receiver) = found.ok_or_else(|| NotDone::Refused(format!("there is no receiver {name}")))?;
+            let timestamp = utc(now_ms()).replace(' ', "T") + "Z";
+            let payload = json!({ "type": "webhook.test", "timestamp": timestamp, "data": { "receiver": name } });
+            let attempt = self.post(at, format!("test_{:x}", since_epoch().as_nanos()), payload).await;
+            if attempt != Attempt::Accepted {
+                return Err(NotDone::Failed(format!("the receiver {name} did not accept the test event: {attempt}")));
+            }
+            let passed = format!("the receiver {name} has accepted a test event");
+            match Status::edit(&self.node.records, receiver, &|status| status.tests_passed += 1).await {
+                Ok(()) => Ok(Done::new(passed)),
+                Err(error) => Err(NotDone::Failed(format!("{passed}, but its queue was not resumed: {error}"))),
+            }
+        })
+    }
+}

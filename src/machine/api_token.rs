@@ -1,0 +1,110 @@
+//! Tokens with which a program, such as a CRM, dials or reads call events.
+
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use super::personal_phone::PhoneAccount;
+
+const OF_PERSON_MAX: usize = 10;
+const OF_SITE_MAX: usize = 100;
+const NAME_CHARS_MAX: usize = 64;
+
+/// The one thing that a token permits.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum TokenScope {
+    Dial,
+    Events,
+}
+
+impl TokenScope {
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Dial => "dial",
+            Self::Events => "events",
+        }
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ApiToken {
+    /// The hash of the token.
+    pub id: String,
+    pub name: String,
+    pub scope: TokenScope,
+    pub created_ms: u64,
+    /// `None`: it is a token of the site.
+    pub holder: Option<TokenHolder>,
+}
+
+/// The account with which a person has created a token.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct TokenHolder {
+    pub account: PhoneAccount,
+    /// `account` after its person has changed the password. A password from an administrator ends the token.
+    pub next_account: Option<PhoneAccount>,
+    /// The domain account is disabled, or cannot be checked.
+    pub is_suspended: bool,
+}
+
+impl ApiToken {
+    /// The objectGUID, if a domain account holds it.
+    pub fn domain(&self) -> Option<&str> {
+        self.holder.as_ref()?.account.domain()
+    }
+
+    /// Its name among the removed rights, which a restore does not bring back.
+    pub fn right(&self) -> String {
+        format!("token\n{}", self.id)
+    }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum TokenRefusal {
+    Name,
+    NameTaken,
+    Limit,
+}
+
+/// The tokens of one person, or of the site. Oldest first.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Tokens {
+    pub all: Vec<ApiToken>,
+}
+
+impl Tokens {
+    pub fn is_empty(&self) -> bool {
+        self.all.is_empty()
+    }
+
+    pub fn find(&self, id: &str) -> Option<&ApiToken> {
+        self.all.iter().find(|token| token.id == id)
+    }
+
+    /// Adding the same token twice changes nothing.
+    pub fn add(&mut self, token: &ApiToken) -> Result<(), TokenRefusal> {
+        if self.find(&token.id).is_some() {
+            return Ok(());
+        }
+        if !(1..=NAME_CHARS_MAX).contains(&token.name.chars().count()) || token.name.contains(char::is_control) {
+            return Err(TokenRefusal::Name);
+        }
+        if self.all.iter().any(|other| other.name == token.name) {
+            return Err(TokenRefusal::NameTaken);
+        }
+        if self.all.len() >= if token.holder.is_some() { OF_PERSON_MAX } else { OF_SITE_MAX } {
+            return Err(TokenRefusal::Limit);
+        }
+        self.all.push(token.clone());
+        Ok(())
+    }
+
+    /// Keeps the tokens of `present` valid both before and after its password changes.
+    pub fn announce_password(&mut self, present: &PhoneAccount, next: &PhoneAccount) {
+        for holder in self.all.iter_mut().filter_map(|token| token.holder.as_mut()) {
+            if holder.account == *present || holder.next_account.as_ref() == Some(present) {
+                (holder.account, holder.next_account) = (present.clone(), Some(next.clone()));
+            }
+        }
+    }
+}

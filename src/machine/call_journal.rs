@@ -1,0 +1,242 @@
+//! The journal of one phone: its open and its recent calls.
+//!
+//! Sessions report their whole view, not events, and the journal derives the events. So a session that has moved to
+//! another node repeats its view, and no call is entered twice. Two sessions report together while one replaces the other.
+//!
+//! ```text
+//!  in a report ──▶ ringing ──▶ answered ──┬── missing in the report of a session that had it ──▶ ended
+//!                     └───────────────────┴── in no session's record for some time ───────────▶ ended
+//! ```
+
+pub(crate) mod sighting;
+#[cfg(test)]
+mod tests;
+
+use std::collections::BTreeSet;
+
+use serde::{Deserialize, Serialize};
+
+use self::sighting::Sighting;
+use super::call::CALLS_MAX;
+use super::transaction::fingerprint;
+use crate::id::{Moment, SessionId};
+
+/// Ended calls that are kept for each phone, and shown to each person.
+pub(crate) const RECENT_MAX: usize = 50;
+/// Sessions whose last report is remembered.
+const REPORTERS_MAX: usize = 3;
+/// For this time, an ended call in another session's report is taken as outdated. Later it is a new call: a queue
+/// offers one call several times, and phone systems reuse their ids.
+const OUTDATED_MS: u64 = 10_000;
+
+/// A call at one phone. Times are milliseconds since 1970.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct PhoneCall {
+    /// The same on every node. Each phone in a call has another one.
+    pub id: String,
+    /// SIP addresses. Several if the phone is shared.
+    pub users: Vec<String>,
+    pub line: String,
+    pub is_outgoing: bool,
+    /// The other party: a `tel:` URI or what the phone system shows. Empty: not known.
+    pub number: String,
+    /// From the phone book. Empty: not known.
+    pub name: String,
+    pub started_ms: u64,
+    pub answered_ms: Option<u64>,
+    pub ended_ms: Option<u64>,
+    pub has_failed: bool,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum Stage {
+    /// The call has begun: this phone rings, or has dialled.
+    Ringing,
+    Answered,
+    Ended,
+}
+
+impl Stage {
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Ringing => "ringing",
+            Self::Answered => "answered",
+            Self::Ended => "ended",
+        }
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct CallEvent {
+    pub stage: Stage,
+    pub call: PhoneCall,
+}
+
+impl CallEvent {
+    /// The call as it was at this stage.
+    pub fn of(stage: Stage, call: &PhoneCall) -> Self {
+        let answered_ms = call.answered_ms.filter(|_| stage >= Stage::Answered);
+        let ended_ms = call.ended_ms.filter(|_| stage == Stage::Ended);
+        Self { stage, call: PhoneCall { answered_ms, ended_ms, ..call.clone() } }
+    }
+
+    /// The same on every node and in every attempt.
+    pub fn id(&self) -> String {
+        format!("{}_{}", self.call.id, self.stage.name())
+    }
+
+    pub fn at_ms(&self) -> u64 {
+        self.call.ended_ms.or(self.call.answered_ms).unwrap_or(self.call.started_ms)
+    }
+}
+
+/// All calls of one session, as its record has them.
+#[derive(Clone, Debug)]
+pub(crate) struct Report {
+    pub session: SessionId,
+    /// The version of the session's record, which orders the reports of two nodes, and a number that orders those of one.
+    pub version: (u64, u64),
+    pub at: Moment,
+    pub users: Vec<String>,
+    pub line: String,
+    pub calls: Vec<ReportedCall>,
+}
+
+#[derive(Clone, Debug)]
+pub(crate) struct ReportedCall {
+    pub seen: Sighting,
+    pub pbx_id: String,
+    /// Of the other party.
+    pub name: String,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct OpenCall {
+    pub call: PhoneCall,
+    pbx_id: String,
+    /// The last sessions that have reported it, each with its id for the call.
+    pub seen_by: Vec<(SessionId, String)>,
+}
+
+/// A call that another session may still report.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+struct JustEnded {
+    pbx_id: String,
+    by: SessionId,
+    at: Moment,
+}
+
+/// The record of a phone.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct Journal {
+    /// Oldest first.
+    pub recent: Vec<PhoneCall>,
+    /// The users in `recent`, so that an index need not read it.
+    pub users: BTreeSet<String>,
+    /// Calls that have ever ended here.
+    pub ended: u64,
+    pub open: Vec<OpenCall>,
+    just_ended: Vec<JustEnded>,
+    /// The version of each session's last report.
+    reporters: Vec<(SessionId, (u64, u64))>,
+}
+
+impl Journal {
+    /// A repeated or overtaken report changes nothing.
+    pub fn apply(&mut self, report: &Report) -> Vec<CallEvent> {
+        let mut events = Vec::new();
+        if self.reporters.iter().any(|(session, version)| *session == report.session && *version >= report.version) {
+            return events;
+        }
+        remember(&mut self.reporters, &report.session, report.version);
+        self.just_ended.retain(|ended| report.at.ms_from(ended.at) < OUTDATED_MS);
+        let present: Vec<String> =
+            report.calls.iter().filter_map(|call| self.enter(report, call, &mut events)).collect();
+        let is_gone = |open: &mut OpenCall| {
+            !present.contains(&open.call.id) && open.seen_by.iter().any(|(session, _)| *session == report.session)
+        };
+        for OpenCall { call, pbx_id, .. } in self.open.extract_if(.., is_gone).collect::<Vec<_>>() {
+            self.just_ended.push(JustEnded { pbx_id, by: report.session.clone(), at: report.at });
+            events.push(self.end(call, report.at));
+        }
+        keep_last(&mut self.just_ended, CALLS_MAX);
+        events
+    }
+
+    /// Ends a call that no session follows, unless one has reported it since.
+    pub fn end_abandoned(&mut self, abandoned: &OpenCall, at: Moment) -> Option<CallEvent> {
+        let open = self.open.remove(self.open.iter().position(|open| open == abandoned)?);
+        Some(self.end(open.call, at))
+    }
+
+    /// Applies the limit, and the site's rule for privacy: `keep` may shorten a call, and returns false to delete it.
+    pub fn tidy(&mut self, keep: &dyn Fn(&mut PhoneCall) -> bool) {
+        keep_last(&mut self.recent, RECENT_MAX);
+        self.recent.retain_mut(keep);
+        self.users = self.recent.iter().flat_map(|call| &call.users).cloned().collect();
+    }
+
+    /// Returns the id of the call, if it is open.
+    fn enter(&mut self, report: &Report, reported: &ReportedCall, events: &mut Vec<CallEvent>) -> Option<String> {
+        let ReportedCall { seen, pbx_id, name } = reported;
+        let witness = (report.session.clone(), seen.id.clone());
+        let known = self.open.iter().position(|open| open.pbx_id == *pbx_id || open.seen_by.contains(&witness));
+        let at = known.or_else(|| self.begin(report, reported))?;
+        let open = &mut self.open[at];
+        open.pbx_id.clone_from(pbx_id);
+        remember(&mut open.seen_by, &report.session, witness.1);
+        let call = &mut open.call;
+        if !seen.with.is_empty() && (call.number != seen.with || call.name.is_empty()) {
+            (call.number, call.name) = (seen.with.clone(), name.clone());
+        }
+        if known.is_none() {
+            events.push(CallEvent::of(Stage::Ringing, call));
+        }
+        if let (None, Some(answered)) = (call.answered_ms, seen.answered) {
+            // The clocks of two nodes may differ.
+            (call.answered_ms, call.has_failed) = (Some(answered.0.max(call.started_ms)), false);
+            events.push(CallEvent::of(Stage::Answered, call));
+        }
+        call.has_failed |= seen.has_failed && call.answered_ms.is_none();
+        Some(call.id.clone())
+    }
+
+    /// Returns the place of the new call.
+    fn begin(&mut self, report: &Report, ReportedCall { seen, pbx_id, .. }: &ReportedCall) -> Option<usize> {
+        let is_outdated = self.just_ended.iter().any(|ended| ended.pbx_id == *pbx_id && ended.by != report.session);
+        if is_outdated || seen.is_only_off_hook() || self.open.len() >= CALLS_MAX {
+            return None;
+        }
+        let hash = fingerprint(format!("{}\n{}", seen.id, report.session).as_bytes());
+        let call = PhoneCall {
+            id: format!("{:011x}{hash:016x}", seen.started_at.0),
+            users: report.users.clone(),
+            line: report.line.clone(),
+            is_outgoing: seen.is_outgoing,
+            started_ms: seen.started_at.0,
+            ..PhoneCall::default()
+        };
+        self.open.push(OpenCall { call, pbx_id: pbx_id.clone(), seen_by: Vec::new() });
+        Some(self.open.len() - 1)
+    }
+
+    fn end(&mut self, mut call: PhoneCall, at: Moment) -> CallEvent {
+        call.ended_ms = Some(at.0.max(call.answered_ms.unwrap_or(call.started_ms)));
+        self.ended += 1;
+        self.recent.push(call.clone());
+        CallEvent { stage: Stage::Ended, call }
+    }
+}
+
+fn remember<T>(by_session: &mut Vec<(SessionId, T)>, session: &SessionId, value: T) {
+    by_session.retain(|(other, _)| other != session);
+    by_session.push((session.clone(), value));
+    keep_last(by_session, REPORTERS_MAX);
+}
+
+fn keep_last<T>(list: &mut Vec<T>, max: usize) {
+    list.drain(..list.len().saturating_sub(max));
+}

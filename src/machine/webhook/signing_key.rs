@@ -1,0 +1,25 @@
+//! The symmetric signature of Standard Webhooks.
+
+use base64::prelude::{BASE64_STANDARD, Engine};
+use ring::hmac;
+
+use crate::config::Secret;
+
+#[derive(Debug, thiserror::Error)]
+#[error("a signing secret is \"whsec_\" and 24 to 64 random bytes in base64")]
+pub(crate) struct MalformedSecret;
+
+pub(crate) struct SigningKey(hmac::Key);
+
+impl SigningKey {
+    pub fn of(secret: &Secret) -> Result<Self, MalformedSecret> {
+        let bytes = secret.reveal().trim().strip_prefix("whsec_").and_then(|text| BASE64_STANDARD.decode(text).ok());
+        let bytes = bytes.filter(|bytes| (24..=64).contains(&bytes.len())).ok_or(MalformedSecret)?;
+        Ok(Self(hmac::Key::new(hmac::HMAC_SHA256, &bytes)))
+    }
+
+    /// One entry of the header `webhook-signature`.
+    pub fn sign(&self, id: &str, unix_s: u64, body: &str) -> String {
+        format!("v1,{}", BASE64_STANDARD.encode(hmac::sign(&self.0, format!("{id}.{unix_s}.{body}").as_bytes())))
+    }
+}

@@ -1,0 +1,89 @@
+//! Phones that are watched without a client.
+
+use std::net::SocketAddr;
+
+use lyncpin::lab::accounts::line_of;
+use lyncpin::lab::pbx::{Reply, Request};
+use lyncpin::lab::ports::free_address;
+use serde_json::{Value, json};
+
+use crate::dashboard::fake_node::PASSWORD;
+use crate::support::http::ask;
+use crate::support::pair::{Beside, Pair, device, run};
+use crate::support::retry::sign_in;
+use crate::support::wait::{WAIT, Wait, accept_if};
+
+const SLOWLY: Wait = WAIT.every_ms(100).at_most_s(90);
+
+/// Waits until the sessions of the pair have these clients and numbers of calls, in the order of their phones.
+async fn until_sessions(pair: &Pair, id: u32, wanted: &[(&str, usize)]) {
+    let read = async || {
+        let list = ask(pair.admin_address(id), "", "GET", "/api/v1/sessions?sort=device", Value::Null).await.1;
+        let outline = |session: &Value| json!([session["client"], session["calls"].as_array().map(Vec::len)]);
+        Value::from_iter(list["sessions"].as_array().into_iter().flatten().map(outline))
+    };
+    SLOWLY.until_async("the sessions", async || accept_if(read().await, |found| *found == json!(wanted))).await;
+}
+
+async fn until_monitors(pair: &Pair, count: usize) {
+    let has_them = |reply: &Reply| matches!(reply, Reply::Stats(stats) if stats.monitors == count);
+    SLOWLY.until_async("the monitors", async || accept_if(pair.ask_pbx(Request::Stats).await, has_them)).await;
+}
+
+async fn open_page(page: SocketAddr, name: &str) -> String {
+    let credentials = json!({ "name": name, "password": PASSWORD });
+    let sign_in = async || ask(page, "", "POST", "/api/v1/phone/sign-in", credentials.clone()).await.1;
+    SLOWLY.until_async("the sign-in", async || sign_in().await["token"].as_str().map(str::to_owned)).await
+}
+
+async fn until_recent(page: SocketAddr, token: &str, results: &[&str]) {
+    let has_them = |phone: &Value| {
+        phone["recent"].as_array().is_some_and(|calls| calls.iter().map(|call| &call["result"]).eq(results))
+    };
+    let read = async || ask(page, token, "GET", "/api/v1/phone", Value::Null).await.1;
+    SLOWLY.until_async("the recent calls", async || accept_if(read().await, has_them)).await;
+}
+
+#[test]
+fn a_phone_has_one_monitor_and_its_call_is_listed_once_whoever_follows_it() {
+    run(async {
+        let pages = [free_address().unwrap(), free_address().unwrap()];
+        let section =
+            |page| format!("[phone_page]\nlisten = [\"tcp://{page}\"]\n[calls]\nwatch = true\nlist = \"full\"\n");
+        // Ada shares the second phone.
+        let users = format!("sip:ada@contoso.com,{},{},\n", line_of(10_002), device(1));
+        let beside = Beside { links: (1..).zip(pages.map(section)).collect(), users, ..Beside::default() };
+        let mut pair = Pair::start_beside("wan", 2, false, None, beside).await;
+        for name in ["user10001", "user10002"] {
+            let account = json!({ "name": name, "role": "user", "password": PASSWORD, "user": format!("sip:{name}@contoso.com") });
+            assert_eq!(ask(pair.admin_address(1), "", "POST", "/api/v1/accounts", account).await.0, 200);
+        }
+        until_monitors(&pair, 2).await;
+        let lync = pair.users(2, 1).await.remove(1);
+        sign_in(&lync).await;
+        lync.sign_out().await.unwrap();
+        for n in 0..2 {
+            pair.ask_pbx(Request::Ring { device: device(n), from: None }).await;
+        }
+        pair.ask_pbx(Request::Answer { device: Some(device(0)), call: None }).await;
+        until_sessions(&pair, 1, &[("watch", 1), ("watch", 1)]).await;
+
+        let token = open_page(pages[0], "user10001").await;
+        until_recent(pages[0], &token, &[]).await;
+        until_sessions(&pair, 1, &[("phone_page", 1), ("watch", 1)]).await;
+        until_monitors(&pair, 2).await;
+        ask(pages[0], &token, "DELETE", "/api/v1/phone/sign-in", Value::Null).await;
+        until_sessions(&pair, 1, &[("watch", 1), ("watch", 1)]).await;
+
+        pair.order(2, "drain").await;
+        pair.order(2, "undrain").await;
+        pair.kill(1);
+        for n in 0..2 {
+            pair.ask_pbx(Request::Hangup { device: device(n), call: None }).await;
+        }
+        until_sessions(&pair, 2, &[("watch", 0), ("watch", 0)]).await;
+        for (name, result) in [("user10001", "answered"), ("user10002", "missed")] {
+            until_recent(pages[1], &open_page(pages[1], name).await, &[result]).await;
+        }
+    });
+}

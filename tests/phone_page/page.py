@@ -1,0 +1,138 @@
+"""The phone page in the full Chromium, used with real key presses or real clicks."""
+
+import base64
+import json
+import os
+from pathlib import Path
+from typing import Any
+
+from browser import Browser, NotYet, ask, until
+
+TAB, ENTER, SHIFT, ALT, ESCAPE, UP, DOWN = "\ue004", "\ue007", "\ue008", "\ue00a", "\ue00c", "\ue013", "\ue015"
+AXE = Path("target/axe/node_modules/axe-core/axe.min.js")
+KEY_PRESSES_MAX = 40
+
+# The key that brings the focus closer to an element.
+NEXT_KEY = f"""
+    const [from, to] = [document.activeElement, document.querySelector(arguments[0])];
+    if (from === to) return "";
+    const is_later = from.compareDocumentPosition(to) & Node.DOCUMENT_POSITION_FOLLOWING;
+    if (to.closest(".rows")?.contains(from) && !to.closest("li").contains(from)) return is_later ? "{DOWN}" : "{UP}";
+    return is_later ? "{TAB}" : "{SHIFT}{TAB}";
+"""
+FINDINGS = """
+    const rules = { "target-size": { enabled: true }, "label-content-name-mismatch": { enabled: true } };
+    const { violations } = await axe.run({ rules, resultTypes: ["violations"], preload: false });
+    const wide = [...document.querySelectorAll("html, dialog, section, .telephone")].filter((one) => one.scrollWidth > one.clientWidth);
+    return [...violations.map(({ id, nodes }) => [id, nodes[0].html, nodes[0].failureSummary]), ...wide.map(({ id }) => ["too wide", id])];
+"""
+NOTIFICATIONS = "(await (await navigator.serviceWorker.getRegistration('/page/')).getNotifications())"
+
+
+class Page(Browser):
+    is_at_desk = True
+
+    def __init__(self) -> None:
+        # Apps can be installed only over the pipe. A kiosk has no toolbar, which would take much processor time.
+        super().__init__("localhost", "127.0.0.1", "chromium", "--remote-debugging-pipe", "--kiosk", "--window-size=1280,760")
+        self.first_tab = ask(f"{self.session}/window")
+
+    def run(self, script: str, *arguments: object) -> Any:
+        return ask(f"{self.session}/execute/sync", {"script": script, "args": arguments})
+
+    def devtools(self, command: str, **parameters: object) -> Any:
+        return ask(f"{self.session}/goog/cdp/execute", {"cmd": command, "params": parameters})
+
+    def has(self, expression: str, wanted: object = True) -> None:
+        def is_so() -> bool:
+            if (found := self.run(f"return {expression}")) != wanted:
+                raise NotYet(f"It is {found!r}. The page shows:\n{self.act('body', 'text')}")
+            return True
+
+        until(f"{expression} is {wanted!r}", is_so)
+
+    def shows(self, selector: str, words: str = "") -> None:
+        matches = f"[...document.querySelectorAll({selector!r})]"
+        self.has(f"{matches}.some((one) => one.checkVisibility() && one.innerText.includes({words!r}))")
+
+    def lacks(self, selector: str) -> None:
+        self.has(f"!document.querySelector({selector!r})?.checkVisibility()")
+
+    def set_screen(self, is_at_desk: bool) -> None:
+        """A desk has a light screen and only a keyboard. A phone has a dark screen and a pointer."""
+        self.is_at_desk = is_at_desk
+        width, scheme = (1280, "light") if is_at_desk else (375, "dark")
+        self.devtools("Emulation.setDeviceMetricsOverride", width=width, height=760, deviceScaleFactor=1, mobile=not is_at_desk)
+        media = {"prefers-color-scheme": scheme, "prefers-reduced-motion": "reduce"}
+        self.devtools("Emulation.setEmulatedMedia", features=[{"name": name, "value": value} for name, value in media.items()])
+
+    def press(self, *chords: str) -> None:
+        actions = [{"type": kind, "value": key} for chord in chords for kind in ("keyDown", "keyUp") for key in chord]
+        ask(f"{self.session}/actions", {"actions": [{"type": "key", "id": "keys", "actions": actions}]})
+
+    def reach(self, selector: str) -> None:
+        self.shows(selector)
+        for _ in range(KEY_PRESSES_MAX):
+            if not (key := self.run(NEXT_KEY, selector)):
+                return
+            self.press(key)
+        raise SystemExit(f"the keyboard does not reach {selector}")
+
+    def use(self, selector: str, key: str = ENTER) -> None:
+        """With Alt, `key` is a shortcut and needs no focus."""
+        self.shows(f"{selector}:not([aria-busy])")
+        if not self.is_at_desk:
+            return self.click(selector)
+        if not key.startswith(ALT):
+            self.reach(selector)
+        return self.press(key)
+
+    def paste(self, text: str, *then: str) -> None:
+        self.devtools("Input.insertText", text=text)
+        self.press(*then)
+
+    def choose_list(self, name: str) -> None:
+        if not self.is_at_desk:
+            self.click(f"#show-{name}")
+
+    def check(self, name: str) -> None:
+        """Fails if axe-core finds anything, or the page scrolls sideways."""
+        if folder := os.environ.get("LYNCPIN_SCREENSHOTS"):
+            picture = base64.b64decode(self.devtools("Page.captureScreenshot")["data"])
+            Path(folder, f"{name}-{'desk' if self.is_at_desk else 'phone'}.png").write_bytes(picture)
+        if self.run("return !window.axe"):
+            self.devtools("Runtime.evaluate", expression=AXE.read_text())
+        findings = self.run(FINDINGS)
+        assert findings == [], f"{name}: {findings}"
+
+    def notifies(self, *wanted: list[str]) -> None:
+        """Waits for exactly these notifications: each with its title, and those of its buttons."""
+        self.has(f"{NOTIFICATIONS}.map((one) => [one, ...one.actions].map(({{ title }}) => title))", list(wanted))
+
+    def click_notification(self, action: str) -> None:
+        """There is no desktop to click on, so the worker gets the event from a script. It may then open no window: the
+        address is put into the page's `opened` instead."""
+        self.run("(window.windows = new BroadcastChannel('windows')).onmessage = ({ data }) => (window.opened = data)")
+        script = f"""
+            clients.openWindow = async (url) => new BroadcastChannel("windows").postMessage(url);
+            registration.getNotifications().then(([notification]) =>
+              dispatchEvent(new NotificationEvent("notificationclick", {{ notification, action: {action!r} }})));
+        """
+        # A message starts a worker that the browser has stopped.
+        self.run("(await navigator.serviceWorker.getRegistration('/page/')).active.postMessage('')")
+        worker = self.devtools("Target.attachToTarget", targetId=self.target("phone_worker.js"))
+        message = {"id": 1, "method": "Runtime.evaluate", "params": {"expression": script}}
+        self.devtools("Target.sendMessageToTarget", message=json.dumps(message), **worker)
+
+    def target(self, address_end: str) -> str:
+        """Waits for a tab or worker."""
+
+        def found() -> list[str]:
+            return [one["targetId"] for one in self.devtools("Target.getTargets")["targetInfos"] if one["url"].endswith(address_end)]
+
+        until(f"{address_end} is open", found)
+        return found()[0]
+
+    def switch_to(self, tab: str) -> None:
+        until("the tab is in front", lambda: ask(f"{self.session}/window", {"handle": tab}) is None)
+        self.set_screen(self.is_at_desk)

@@ -1,0 +1,427 @@
+"""Every function of the phone page: at a desk with the keyboard alone, then at a phone's width with clicks.
+
+To save processor time, each step runs at one width, and those that load many pages do not run. LYNCPIN_LONG=1 runs all.
+"""
+
+import os
+import re
+import sys
+import tempfile
+from contextlib import closing
+from pathlib import Path
+from urllib.parse import quote
+
+from browser import start_driver, until
+from office import (
+    CRM,
+    GRACE,
+    KENJI,
+    MARKED,
+    MARKUP,
+    PAGE,
+    PASSWORD,
+    WITHOUT_REMOTE_CONTROL,
+    ZOE,
+    Office,
+    post,
+)
+from page import ALT, ENTER, ESCAPE, TAB, Page
+
+ZOE_CALLS = ["Zoë Weiß is calling", "Answer", "Decline"]
+NEWEST_CALL = "#recent-calls > :nth-child(2)"
+
+
+class Steps:
+    """Each step begins and ends with Grace signed in, and without calls."""
+
+    def __init__(self, office: Office, page: Page) -> None:
+        self.office, self.page = office, page
+        page.set_screen(is_at_desk=True)
+        page.open(PAGE)
+        self.sign_in(GRACE)
+        page.shows("#notify")
+        page.check("first")
+        page.devtools("Browser.grantPermissions", permissions=["notifications"])
+        page.use("#notify")
+        page.lacks("#notify")
+
+    def sign_in(self, phone: str) -> None:
+        self.page.has("document.activeElement.id", "phone-account")
+        self.page.paste(phone, TAB)
+        self.page.paste(PASSWORD, ENTER)
+        self.page.shows("#own-status[data-status=ready]", phone)
+
+    def sign_out(self) -> None:
+        self.page.use("#own-settings")
+        self.page.use("#phone-sign-out")
+        self.page.shows("#phone-sign-in")
+
+    def dial(self, text: str) -> None:
+        self.page.press("/")
+        self.page.paste(text, ENTER)
+
+    def talk_to_zoe(self) -> None:
+        self.office.ask(f"{ZOE} dial {GRACE}")
+        self.page.use("[data-do=answer]", ALT + "a")
+        self.page.has("document.querySelector('.who p').innerText", f"talking · {ZOE}")
+
+    def ask_kenji(self, button: str, key: str) -> None:
+        self.page.use(f"[data-do={button}]", ALT + key)
+        self.page.paste("sato", ENTER)
+        self.office.picks_up(KENJI)
+        self.page.shows("[data-state=talking]", "Kenji Sato")
+
+    def hang_up(self, *phones: str) -> None:
+        """At these phones. No call may be left anywhere, and no command may have failed."""
+        for phone in phones:
+            self.office.ask(f"{phone} hangup")
+        until("all phones are free", lambda: not any(self.office.ask("states").values()))
+        self.page.lacks("#calls li, #phone-outcome span")
+
+    def notifications(self) -> None:
+        office, page = self.office, self.page
+        office.ask(f"{ZOE} dial {GRACE}")
+        page.notifies(ZOE_CALLS)
+        page.has("document.title", ZOE_CALLS[0])
+        page.click_notification("answer")
+        office.phone_is(ZOE, "up")
+        self.hang_up(ZOE)
+        office.ask(f"{ZOE} dial {GRACE}")
+        page.notifies(ZOE_CALLS)
+        page.click_notification("end")
+        self.hang_up()
+
+    def crm_and_missed_call(self) -> None:
+        office, page = self.office, self.page
+        record = f"{CRM}?phone={MARKED}&name={quote(MARKUP)}"
+        office.ask(f"{MARKED} dial {GRACE}")
+        page.notifies([f"{MARKUP} is calling", "Answer", "Decline"])
+        page.shows("#calls h2", MARKUP)
+        page.check("incoming")
+        page.click_notification("")
+        page.has("window.opened", record)
+        page.use("#calls .crm")
+        page.devtools("Target.closeTarget", targetId=page.target(record))
+        page.switch_to(page.first_tab)
+        self.hang_up(MARKED)
+        page.notifies()
+        page.has("document.title", "(1) Grace Hopper")
+        page.shows(f"{NEWEST_CALL}[data-pending]:has([href='{record}'])", MARKUP)
+        page.has("document.querySelectorAll('#phone-main img').length", 0)
+        page.check("missed")
+        page.use(f"{NEWEST_CALL} .person")
+        office.picks_up(MARKED)
+        page.shows("[data-state=talking]")
+        self.hang_up(MARKED)
+        page.has("document.title", "Grace Hopper")
+        page.lacks("[data-pending]")
+        page.use("#recent-clear")
+        page.use("#clear-yes")
+        page.shows("#recent-none")
+
+    def colleagues(self) -> None:
+        office, page = self.office, self.page
+        page.choose_list("people")
+        page.use(f"#colleagues [data-number$='{ZOE}'] + button")
+        page.shows("#favourites li:focus-within", "free")
+        office.ask(f"{KENJI} dial {ZOE}")
+        page.shows("#favourites", "ringing")
+        office.picks_up(ZOE)
+        page.shows("#favourites li:focus-within", "in a call")
+        page.check("colleagues")
+        self.hang_up(ZOE)
+        page.use("#favourites .person")
+        office.picks_up(ZOE)
+        page.use("#favourites [data-do=remove_favourite]")
+        page.shows("#favourites-none")
+        self.hang_up(ZOE)
+        page.choose_list("recent")
+
+    def hold_and_keypad(self) -> None:
+        office, page = self.office, self.page
+        self.dial("weiß")
+        office.picks_up(ZOE)
+        page.use("[data-do=hold]")
+        office.phone_is(GRACE, "held")
+        page.use("[data-do=resume]:focus", ALT + "h")
+        page.use("[data-do=digits]", ALT + "k")
+        page.use("#keys [value='1']")
+        page.press(*"42")
+        page.check("keypad")
+        until("the keys arrive in order", lambda: office.ask(f"{ZOE} state")["calls"][0]["digits"] == "142")
+        page.press(ESCAPE)
+        page.use("[data-do=end]", ALT + "x")
+        self.hang_up()
+
+    def transfer_now(self) -> None:
+        self.talk_to_zoe()
+        self.page.use("[data-do=transfer]", ALT + "t")
+        self.page.use(f"#number-found [data-number$='{KENJI}']")
+        self.page.check("transfer")
+        self.page.use("[value=transfer_now]")
+        self.office.phone_is(GRACE)
+        self.office.picks_up(KENJI)
+        self.hang_up(ZOE)
+        # The same before the call is answered.
+        self.office.ask(f"{ZOE} dial {GRACE}")
+        self.page.use("[data-state=incoming] [data-do=transfer]", ALT + "t")
+        self.page.paste(KENJI, ENTER)
+        self.office.phone_is(KENJI, "ringing")
+        self.hang_up(ZOE)
+
+    def ask_first(self) -> None:
+        office, page = self.office, self.page
+        self.talk_to_zoe()
+        self.ask_kenji("transfer", "t")
+        page.check("consultation")
+        for name in ("Zoë", "Kenji"):
+            page.use("[data-do=swap]")
+            page.shows("[data-state=talking]:has([data-do=swap])", name)
+        page.use("[data-do=reconnect]")
+        office.phone_is(KENJI)
+        page.shows("[data-state=talking]:only-child", "Zoë")
+        self.ask_kenji("transfer", "t")
+        page.use("[data-do=connect]")
+        office.phone_is(GRACE)
+        office.phone_is(KENJI, "up")
+        self.hang_up(ZOE)
+
+    def conference(self) -> None:
+        self.talk_to_zoe()
+        self.ask_kenji("invite", "c")
+        self.page.use("[data-do=conference]")
+        self.page.shows("[data-state=talking]:only-child", "Conference of 3")
+        for phone in (GRACE, ZOE, KENJI):
+            self.office.phone_is(phone, "up")
+        self.office.ask(f"{KENJI} hangup")
+        self.page.shows("#calls h2", "Zoë")
+        self.hang_up(ZOE)
+
+    def failed_calls(self) -> None:
+        # The last digit decides how an outside number of the lab behaves.
+        for number, reason in {"0305553": "This number does not exist", "0305551": "Busy"}.items():
+            self.dial(number)
+            self.page.shows("#call-failed", f"{reason}\n{number}")
+            self.hang_up()
+        before = self.office.ask("dialled")["0305551"]
+        self.page.use("#call-failed button")
+        until("the number is dialled again", lambda: self.office.ask("dialled")["0305551"] == before + 1)
+        self.hang_up()
+        self.page.check("busy")
+
+    def forwarding_and_voicemail(self) -> None:
+        office, page = self.office, self.page
+        page.use("#forward")
+        page.paste("sato", ENTER)
+        office.stores("CF", KENJI)
+        office.ask(f"{GRACE} dial *72{ZOE}")
+        office.stores("CF", ZOE)
+        self.hang_up()
+        page.use("#quiet", " ")
+        office.stores("DND", "YES")
+        office.ask(f"cli database put CFB {GRACE} {KENJI}")
+        (office.inbox / "msg0000.txt").write_text("[message]\n")
+        # Asterisk reports none of this. The page asks when it gets the focus.
+        page.has("dispatchEvent(new Event('focus')) && !document.getElementById('voicemail').hidden")
+        page.shows("#forward-says", f"To {ZOE} · If busy: to {KENJI}")
+        page.check("forwarded")
+        office.ask(f"cli database del CFB {GRACE}")
+        (office.inbox / "msg0000.txt").unlink()
+        page.use("#quiet", " ")
+        page.shows("#quiet-says", "Off: your phone rings")
+        page.use("#forward")
+        office.stores("CF", None)
+        page.has("dispatchEvent(new Event('focus')) && document.getElementById('voicemail').hidden")
+
+    def links(self) -> None:
+        office, page = self.office, self.page
+        before = office.ask("dialled")
+        # A click that arrives together with the link, and an Enter that is still held.
+        page.run("addEventListener('hashchange', () => document.getElementById('link-call').click(), { once: true })")
+        page.run("location.hash = arguments[0]", f"dial={quote('tel:030%20555-0')}")
+        page.shows("#link-number", "0305550")
+        page.shows("#link-call[aria-disabled=false]:focus")
+        page.devtools("Input.dispatchKeyEvent", type="keyDown", key="Enter", text="\r", windowsVirtualKeyCode=13, autoRepeat=True)
+        page.check("link")
+        assert office.ask("dialled") == before
+        page.use("#link-call[aria-disabled=false]")
+        page.shows("[data-state=talking]", "0305550")
+        assert office.ask("dialled")["0305550"] == before.get("0305550", 0) + 1
+        page.has("location.hash", "")
+        self.hang_up(GRACE)
+
+    def tokens_and_help(self) -> None:
+        page = self.page
+        page.use("#own-settings")
+        page.check("settings")
+        page.use("#own-tokens-open")
+        page.paste(MARKUP, ENTER)
+        page.shows("#own-tokens", MARKUP)
+        page.check("tokens")
+        token = page.run("return document.activeElement.value")
+        assert post(f"{PAGE}/api/v1/phone/dial", {"number": ZOE}, token) == 200
+        self.office.phone_is(ZOE, "ringing")
+        self.hang_up(GRACE)
+        page.use("#own-tokens button")
+        page.lacks("#own-tokens li")
+        assert post(f"{PAGE}/api/v1/phone/dial", {"number": ZOE}, token) == 401
+        page.press(ESCAPE, ESCAPE)
+        page.use("#own-help")
+        page.use("summary")
+        page.shows("#own-guide", "Ask first")
+        page.check("help")
+        page.use("summary")
+        page.press(ESCAPE)
+
+    def numbers_in_links(self) -> None:
+        for link, text in {
+            "tel:+49 (0)30/555-0": "+49305550",
+            "TEL:+19005550100;ext=5102": "+19005550100 ext. 5102",
+            "tel:555-0100;phone-context=+1-425": "+14255550100",
+            "*72%23": "*72#",
+            "\uff15\uff11": "51",
+            "sip:5102@contoso.com": None,
+            "5102\u202e0090": None,
+            "1" * 33: None,
+            "%": None,
+            "": None,
+        }.items():
+            self.page.has(f"(await import('/page/phone_link.js')).parse_link('{quote(link)}')?.text", text)
+
+    def several_tabs(self) -> None:
+        office, page = self.office, self.page
+        second = page.devtools("Target.createTarget", url=PAGE)["targetId"]
+        page.switch_to(second)
+        page.shows("#own-status[data-status=ready]")
+        office.ask(f"{ZOE} dial {GRACE}")
+        page.shows("[data-state=incoming]")
+        page.notifies(ZOE_CALLS)
+        page.click_notification("answer")
+        office.phone_is(ZOE, "up")
+        self.hang_up(ZOE)
+        # The second tab rests in the background, until the first one is closed.
+        page.switch_to(page.first_tab)
+        page.devtools("Page.bringToFront")
+        page.open(f"{PAGE}/livez")
+        office.ask(f"{ZOE} dial {GRACE}")
+        page.notifies(ZOE_CALLS)
+        office.picks_up(GRACE)
+        page.notifies()
+        self.hang_up(ZOE)
+        # No page is open during this call.
+        page.devtools("Target.closeTarget", targetId=second)
+        office.ask(f"{GRACE} dial 0305558")
+        office.phone_is(GRACE, "up")
+        self.hang_up(GRACE)
+        page.open(PAGE)
+        page.shows(f"{NEWEST_CALL}[data-result=answered]", "0305558")
+
+    def app(self) -> None:
+        page = self.page
+        assert page.devtools("Page.getInstallabilityErrors") == {"installabilityErrors": []}
+        parsed = page.devtools("Page.getAppManifest")
+        assert parsed["errors"] == []
+        assert parsed["manifest"]["protocolHandlers"] == [{"protocol": "tel", "url": f"{PAGE}/phone#dial=%s"}]
+        page.use("#own-settings")
+        page.shows("#install")
+        page.devtools("Page.setRPHRegistrationMode", mode="autoAccept")
+        page.use("#take-links")
+        page.shows("#take-links-says", "confirm")
+        page.open(CRM)
+        page.run("document.body.append(Object.assign(document.createElement('a'), { href: 'tel:+49-30-5550', text: 'call' }))")
+        page.click("a")
+        page.shows("#link-number", "+49305550")
+        page.press(ESCAPE)
+        # The second link reaches the open window of the app.
+        app = f"{PAGE}/phone"
+        page.devtools("PWA.install", manifestId=app, installUrlOrBundleUrl=app)
+        page.devtools("PWA.changeAppUserSettings", manifestId=app, displayMode="standalone")
+        windows = set()
+        for number in (ZOE, KENJI):
+            windows.add(page.devtools("PWA.launch", manifestId=app, url=f"{app}#dial=tel%3A{number}")["targetId"])
+            page.switch_to(page.target("/phone"))
+            page.shows("#link-number", number)
+        [window] = windows
+        page.switch_to(page.first_tab)
+        page.devtools("Target.closeTarget", targetId=window)
+
+    def phone_without_remote_control(self) -> None:
+        self.sign_out()
+        self.sign_in(WITHOUT_REMOTE_CONTROL)
+        self.office.ask(f"{ZOE} dial {WITHOUT_REMOTE_CONTROL}")
+        self.page.notifies(["Zoë Weiß is calling", "Decline"])
+        self.page.lacks("[data-do=answer]")
+        self.page.lacks("#change-phone")
+        self.page.use("[data-do=end]")
+        self.hang_up()
+        self.sign_out()
+        self.sign_in(GRACE)
+
+    def no_text_is_missing(self) -> None:
+        texts = self.page.run("return (await import('/page/phone_language.js')).LANGUAGES")
+        forms = [{key: sorted(re.findall(r"\{\w+\}", text)) for key, text in one.items() if text} for one in texts.values()]
+        assert forms == [forms[0]] * 3, "each language has every text, with the same placeholders"
+
+    def languages(self) -> None:
+        page = self.page
+        for accepted, wrong, model, today, notification in [
+            ("fr,de-AT,en", "Passwort ist falsch", "KI-Modell", "heute", ["Zoë Weiß ruft an", "Annehmen", "Ablehnen"]),
+            ("ja", "パスワードが違う", "AI モデル", "今日", ["Zoë Weiß から着信", "応答", "拒否"]),
+        ]:
+            page.devtools("Emulation.setUserAgentOverride", userAgent="", acceptLanguage=accepted)
+            self.sign_out()
+            page.paste(GRACE, TAB, "x", ENTER)
+            page.shows("#phone-sign-in-problem", wrong)
+            page.check(f"sign-in-{accepted}")
+            page.paste(PASSWORD, ENTER)
+            page.shows("footer", model)
+            self.office.ask(f"{ZOE} dial {GRACE}")
+            page.notifies(notification)
+            page.use("[data-do=answer]")
+            page.shows("[data-state=talking]")
+            page.check(f"call-{accepted}")
+            self.hang_up(ZOE)
+            page.has("(await import('/page/phone_language.js')).day_text(Date.now())", today)
+
+
+AT_BOTH_WIDTHS = [
+    Steps.notifications,
+    Steps.crm_and_missed_call,
+    Steps.colleagues,
+    Steps.hold_and_keypad,
+    Steps.transfer_now,
+    Steps.ask_first,
+    Steps.conference,
+    Steps.failed_calls,
+    Steps.forwarding_and_voicemail,
+    Steps.links,
+    Steps.tokens_and_help,
+]
+CHEAP = [Steps.numbers_in_links, Steps.no_text_is_missing]
+COSTLY = [Steps.several_tabs, Steps.app, Steps.phone_without_remote_control, Steps.languages]
+ALL = AT_BOTH_WIDTHS + CHEAP + COSTLY
+
+
+def main() -> None:
+    wanted = sys.argv[1:]
+    if unknown := set(wanted) - {step.__name__ for step in ALL}:
+        raise SystemExit(f"there is no step {unknown}")
+    if wanted or "LYNCPIN_LONG" in os.environ:
+        plan = {"desk": AT_BOTH_WIDTHS, "phone": ALL}
+    else:
+        plan = {"desk": AT_BOTH_WIDTHS[::2], "phone": AT_BOTH_WIDTHS[1::2] + CHEAP}
+    work = Path(tempfile.gettempdir())
+    with closing(Office(work)) as office:
+        start_driver(work)
+        steps = Steps(office, Page())
+        for screen, listed in plan.items():
+            steps.page.set_screen(is_at_desk=screen == "desk")
+            for step in listed:
+                if not wanted or step.__name__ in wanted:
+                    print(f"{screen}: {step.__name__}", flush=True)
+                    step(steps)
+    print("these steps passed, and axe-core found nothing")
+
+
+if __name__ == "__main__":
+    main()
