@@ -120,7 +120,7 @@ impl Phones {
         self.change_record(user, adopt).await
     }
 
-    /// A token pauses where a sign-in would end, because nobody is there to sign in again. A new password keeps it.
+    /// A token pauses where a sign-in would end, because a program cannot sign in again. It survives a new password.
     async fn suspend_tokens(&self, user: &str, phone: &PersonalPhone, review: &Review) -> Result<(), NotDone> {
         for token in &phone.tokens.all {
             let (Some(holder), Some(id)) = (&token.holder, token.domain()) else { continue };
