@@ -43,6 +43,16 @@ pub(in crate::actor) struct Table {
 struct Endpoint {
     session: SessionId,
     began: Moment,
+    /// The user signed in at this process, so `began` is from its clock.
+    has_begun_here: bool,
+}
+
+impl Endpoint {
+    /// The commit of a sign-in can end after that of the client's next one, so the order of starts proves nothing. But a
+    /// sign-in always replaces a resumed session, whose time may be from a clock that is ahead.
+    fn is_later_than(&self, claimant: &Self) -> bool {
+        self.began > claimant.began && (self.has_begun_here || !claimant.has_begun_here)
+    }
 }
 
 /// The result of [`Routes::enter`].
@@ -59,7 +69,7 @@ impl Routes {
     }
 
     /// Registers a session, or its new address after a restart. `is_new`: the user has just signed in. If two
-    /// resumed sessions have the same endpoint, the one that began later stays.
+    /// sessions have the same endpoint, the one that began later stays.
     pub fn enter(&self, session: &Session, recipients: SessionMail, is_new: bool) -> Entered {
         let mut table = self.write();
         let previous = table.former(&session.id);
@@ -284,12 +294,14 @@ impl Table {
     fn take_endpoint(&mut self, session: &Session, handle: SessionHandle, is_new: bool) -> Option<SessionHandle> {
         let endpoint = endpoint_key(session)?;
         let other = self.endpoints.get(endpoint.as_str()).filter(|held| held.session != session.id);
-        let other = other.and_then(|held| Some((held.began, self.router.running().get(&held.session)?.clone())));
-        if !is_new && other.as_ref().is_some_and(|(started_at, _)| *started_at > session.began) {
-            return Some(handle);
-        }
-        self.endpoints.insert(endpoint.into(), Endpoint { session: session.id.clone(), began: session.began });
-        other.map(|(_, older)| older)
+        let other = other.and_then(|held| Some((held, self.router.running().get(&held.session)?.clone())));
+        let claimant = Endpoint { session: session.id.clone(), began: session.began, has_begun_here: is_new };
+        let older = match other {
+            Some((held, _)) if held.is_later_than(&claimant) => return Some(handle),
+            other => other.map(|(_, older)| older),
+        };
+        self.endpoints.insert(endpoint.into(), claimant);
+        older
     }
 }
 
@@ -305,4 +317,25 @@ pub fn endpoint_key(session: &Session) -> Option<String> {
 fn endpoint_of(session: &Session, device: &str) -> Option<String> {
     let epid = session.dialog.epid.as_deref()?;
     Some(format!("{}\n{epid}\n{device}", session.appearance.sip.to_ascii_lowercase()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn endpoint(began_ms: u64, has_begun_here: bool) -> Endpoint {
+        Endpoint { session: SessionId::new(began_ms.to_string()), began: Moment(began_ms), has_begun_here }
+    }
+
+    #[test]
+    fn a_sign_in_that_is_committed_late_does_not_replace_the_next_one() {
+        let held = endpoint(5, true);
+        assert_eq!([4, 5, 6].map(|began_ms| held.is_later_than(&endpoint(began_ms, true))), [true, false, false]);
+    }
+
+    #[test]
+    fn only_a_sign_in_replaces_a_resumed_session_whose_clock_was_ahead() {
+        let held = endpoint(9, false);
+        assert_eq!([true, false].map(|is_new| held.is_later_than(&endpoint(5, is_new))), [false, true]);
+    }
 }
