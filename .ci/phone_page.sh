@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Uses every function of the phone page in Chromium, with a real Asterisk and axe-core. Needs root on Debian.
-#   .ci/phone_page.sh [STEP...]    the steps of tests/phone_page/steps.py, or only these. LYNCPIN_LONG=1 adds the costly ones
+#   .ci/phone_page.sh [STEP...]    the steps of tests/phone_page/steps.py, or only these. LYNCPIN_LONG=1 runs all at both widths
 #   .ci/phone_page.sh --install    only installs the programs
 # LYNCPIN names the program, and LYNCPIN_SCREENSHOTS a folder for pictures.
 set -euo pipefail
@@ -16,9 +16,15 @@ tests/asterisk/lab.py --installed || tests/asterisk/lab.py --install
 [ "${1:-}" != --install ] || exit 0
 
 export LYNCPIN=${LYNCPIN:-target/${LYNCPIN_PROFILE:-release}/lyncpin} PYTHONPATH=tests/setup
-TMPDIR=$(mktemp -d)
-export TMPDIR
-trap 'rm -rf "$TMPDIR"' EXIT
-# In these namespaces all ports are free, the browser reaches no other machine, and every process ends with the test.
-unshare --net --pid --mount-proc --kill-child sh -c 'ip link set lo up && python3 -B tests/phone_page/steps.py "$@"' - "$@" ||
-    { tail -n 30 "$TMPDIR/node.log" && exit 1; }
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+# Some steps change the browser for good, so each width of a full run has its own.
+screens=(alternating)
+[ -z "${LYNCPIN_LONG:-}$*" ] || screens=(desk phone)
+for screen in "${screens[@]}"; do
+    export TMPDIR=$work/$screen
+    mkdir "$TMPDIR"
+    # In these namespaces all ports are free, the browser reaches no other machine, and every process ends with the test.
+    unshare --net --pid --mount-proc --kill-child sh -c 'ip link set lo up && python3 -B tests/phone_page/steps.py "$@"' - "$screen" "$@" ||
+        { tail -n 30 "$TMPDIR/node.log"; exit 1; }
+done

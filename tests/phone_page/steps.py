@@ -1,9 +1,8 @@
 """Every function of the phone page: at a desk with the keyboard alone, then at a phone's width with clicks.
 
-To save processor time, each step runs at one width, and those that load many pages do not run. LYNCPIN_LONG=1 runs all.
+To save processor time, each step runs at one width, and those that load many pages do not run. LYNCPIN_LONG=1 runs all at both.
 """
 
-import os
 import re
 import sys
 import tempfile
@@ -384,7 +383,7 @@ class Steps:
             page.has("(await import('/page/phone_language.js')).day_text(Date.now())", today)
 
 
-AT_BOTH_WIDTHS = [
+DAILY = [
     Steps.notifications,
     Steps.crm_and_missed_call,
     Steps.colleagues,
@@ -399,17 +398,14 @@ AT_BOTH_WIDTHS = [
 ]
 CHEAP = [Steps.numbers_in_links, Steps.no_text_is_missing]
 COSTLY = [Steps.several_tabs, Steps.app, Steps.phone_without_remote_control, Steps.languages]
-ALL = AT_BOTH_WIDTHS + CHEAP + COSTLY
+ALL = DAILY + CHEAP + COSTLY
 
 
 def main() -> None:
-    wanted = sys.argv[1:]
+    screens, *wanted = sys.argv[1:]
     if unknown := set(wanted) - {step.__name__ for step in ALL}:
         raise SystemExit(f"there is no step {unknown}")
-    if wanted or "LYNCPIN_LONG" in os.environ:
-        plan = {"desk": AT_BOTH_WIDTHS, "phone": ALL}
-    else:
-        plan = {"desk": AT_BOTH_WIDTHS[::2], "phone": AT_BOTH_WIDTHS[1::2] + CHEAP}
+    plan = {"desk": DAILY[::2], "phone": DAILY[1::2] + CHEAP} if screens == "alternating" else {screens: ALL}
     work = Path(tempfile.gettempdir())
     with closing(Office(work)) as office:
         start_driver(work)
