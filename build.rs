@@ -1,6 +1,6 @@
-//! Names the commit that is built, for `--version` and the status.
+//! Names the commit that is built, for `--version` and the status, and chooses the allocator.
 //!
-//! `LYNCPIN_COMMIT` overrides it. Set that where the sources have no `.git`, or to avoid a rebuild after each commit.
+//! `LYNCPIN_COMMIT` overrides the commit. Set it where the sources have no `.git`, or to avoid a rebuild after each commit.
 
 use std::env;
 use std::path::Path;
@@ -10,6 +10,18 @@ fn main() {
     println!("cargo::rerun-if-env-changed=LYNCPIN_COMMIT");
     let commit = env::var("LYNCPIN_COMMIT").ok().filter(|commit| !commit.is_empty()).or_else(checked_out);
     println!("cargo::rustc-env=LYNCPIN_COMMIT={}", commit.as_deref().unwrap_or("unknown"));
+    choose_allocator();
+}
+
+/// Cargo ignores `.cargo/config.toml` if it runs in another folder, and its `CFLAGS` if that variable is already set.
+fn choose_allocator() {
+    println!("cargo::rerun-if-env-changed=CFLAGS");
+    println!("cargo::rustc-check-cfg=cfg(has_mimalloc_settings)");
+    if env::var("CFLAGS").is_ok_and(|flags| flags.contains("-DMI_DEFAULT_ARENA_EAGER_COMMIT=0")) {
+        println!("cargo::rustc-cfg=has_mimalloc_settings");
+    } else {
+        println!("cargo::warning=CFLAGS lacks the settings of .cargo/config.toml, so a slower allocator is used");
+    }
 }
 
 fn checked_out() -> Option<String> {

@@ -5,6 +5,12 @@ use std::process::ExitCode;
 
 use lyncpin::cli;
 
+/// Messages and records are allocated on one thread and freed on another. glibc's allocator takes a lock for that, which
+/// sessions and consensus would share.
+#[cfg(has_mimalloc_settings)]
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
 fn main() -> ExitCode {
     match cli::run(cli::parse()) {
         Ok(code) => code,

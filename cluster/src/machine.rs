@@ -7,6 +7,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
+use crate::body::Body;
 use crate::mutant::{Mutant, mutant};
 use crate::record::{Change, Claims, Incarnation, Record, Refusal, SITE};
 
@@ -182,17 +183,23 @@ impl Machine {
     }
 
     pub fn restore(snapshot: Snapshot) -> Self {
-        let mut machine = Self {
+        let (mut claims, mut bytes) = (Vec::new(), 0);
+        // A tree is built much faster from all its keys than by inserting each.
+        let records = snapshot.records.into_iter().map(|mut record| {
+            record.claims = record.claims.sharing(&record.key);
+            claims.extend(record.claims.iter().map(|claim| (claim.name.clone(), record.key.clone())));
+            bytes += size(&record);
+            (record.key.clone(), record)
+        });
+        Self {
             revision: snapshot.revision,
             incarnation: snapshot.incarnation,
             feature_level: snapshot.feature_level,
             live: snapshot.live.into_iter().collect(),
-            ..Self::default()
-        };
-        for record in snapshot.records {
-            machine.insert(record);
+            records: records.collect(),
+            claims: claims.into_iter().collect(),
+            bytes,
         }
-        machine
     }
 
     fn join(&mut self, node: Arc<str>) -> Reply {
@@ -269,31 +276,17 @@ impl Machine {
         match change {
             Change::Put { writer, key, expected, claims, body } => {
                 self.check_writer(writer, &key, expected, true)?;
-                let version = self.revision + u64::from(!mutant(Mutant::VersionReused));
-                // Most puts change no claim: skip the check and keep the index.
-                if let Some(record) = self.records.get_mut(&key).filter(|record| record.claims == claims) {
-                    let next = Record { version, body, ..record.clone() };
-                    self.bytes = self.bytes - size(record) + size(&next);
-                    self.revision = version;
-                    return Ok(Some(std::mem::replace(record, next)));
-                }
-                self.check_claims(&key, &claims)?;
-                self.revision = version;
-                let previous = self.remove(&key);
-                self.insert(Record { key, owner: writer, version, claims, body });
-                Ok(previous)
+                self.put(writer, key, claims, body)
             }
             Change::Amend { writer, key, expected, claims, body } => {
-                self.check_writer(writer, &key, expected, true)?;
-                let record = self.records.get(&key).ok_or(Refusal::Stale { version: 0 })?;
+                let record = self.check_writer(writer, &key, expected, true)?.ok_or(Refusal::Stale { version: 0 })?;
                 // A version has one content, so only a delta made from another version cannot be applied.
                 let body = body.onto(&record.body).ok_or(Refusal::Stale { version: record.version })?;
                 let claims = claims.unwrap_or_else(|| record.claims.clone());
-                self.change(Change::Put { writer, key, expected, claims, body })
+                self.put(writer, key, claims, body)
             }
             Change::Delete { writer, key, expected } => {
-                self.check_writer(writer, &key, expected, true)?;
-                self.check_present(&key)?;
+                self.check_writer(writer, &key, expected, true)?.ok_or(Refusal::Stale { version: 0 })?;
                 self.revision += 1;
                 Ok(self.remove(&key))
             }
@@ -310,25 +303,51 @@ impl Machine {
         }
     }
 
+    /// The caller has checked the writer.
+    fn put(
+        &mut self,
+        writer: Incarnation,
+        key: Arc<str>,
+        claims: Claims,
+        body: Body,
+    ) -> Result<Option<Record>, Refusal> {
+        let version = self.revision + u64::from(!mutant(Mutant::VersionReused));
+        // Most puts change no claim: skip the check and keep the index.
+        if let Some(record) = self.records.get_mut(&key).filter(|record| record.claims == claims) {
+            let next = Record { version, body, ..record.clone() };
+            self.bytes = self.bytes - size(record) + size(&next);
+            self.revision = version;
+            return Ok(Some(std::mem::replace(record, next)));
+        }
+        self.check_claims(&key, &claims)?;
+        self.revision = version;
+        let previous = self.remove(&key);
+        self.insert(Record { key, owner: writer, version, claims, body });
+        Ok(previous)
+    }
+
     fn check_live(&self, incarnation: Incarnation) -> Result<(), Refusal> {
         let is_live = self.live.contains_key(&incarnation) || mutant(Mutant::NoFence);
         if is_live { Ok(()) } else { Err(Refusal::Fenced { incarnation }) }
     }
 
-    fn check_writer(&self, writer: Incarnation, key: &str, expected: u64, must_own: bool) -> Result<(), Refusal> {
+    /// Returns the present record.
+    fn check_writer(
+        &self,
+        writer: Incarnation,
+        key: &str,
+        expected: u64,
+        must_own: bool,
+    ) -> Result<Option<&Record>, Refusal> {
         self.check_live(writer)?;
         let Some(record) = self.records.get(key) else {
-            return if expected == 0 { Ok(()) } else { Err(Refusal::Stale { version: 0 }) };
+            return if expected == 0 { Ok(None) } else { Err(Refusal::Stale { version: 0 }) };
         };
         if must_own && record.owner != writer && !mutant(Mutant::NoFence) {
             return Err(Refusal::NotOwner { owner: record.owner });
         }
         let is_expected = record.version == expected || mutant(Mutant::StaleVersionAccepted);
-        if is_expected { Ok(()) } else { Err(Refusal::Stale { version: record.version }) }
-    }
-
-    fn check_present(&self, key: &str) -> Result<(), Refusal> {
-        if self.records.contains_key(key) { Ok(()) } else { Err(Refusal::Stale { version: 0 }) }
+        if is_expected { Ok(Some(record)) } else { Err(Refusal::Stale { version: record.version }) }
     }
 
     fn check_claims(&self, key: &str, claims: &Claims) -> Result<(), Refusal> {
