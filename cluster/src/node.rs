@@ -2,6 +2,7 @@
 
 mod ending;
 pub mod failure_detector;
+mod grace;
 mod housekeeping;
 mod join;
 mod listener;

@@ -1,9 +1,10 @@
 //! A pair without a fault, beside processes that use all processor time. Every takeover is a false one.
 
+use std::process::Command;
 use std::time::{Duration, Instant};
 
-use anyhow::{Result, ensure};
-use lyncpin::lab::pair::{Addresses, log_of};
+use anyhow::{Context, Result, ensure};
+use lyncpin::lab::pair::{Addresses, WITNESS, log_of};
 use lyncpin::lab::process::{Launch, Process};
 
 use super::place::{Build, Place, command};
@@ -14,10 +15,12 @@ const USERS: usize = 200;
 const COMMAND_INTERVAL: Duration = Duration::from_millis(50);
 /// A busy loop that ends with this process, also after `kill -9`.
 const SPIN: &str = "while kill -0 $PPID; do :; done";
+const UNIT: &str = include_str!("../../../deploy/systemd/lyncpin.service");
 
 pub async fn measure(build: &Build, duration: Duration, table: &mut Table) -> Result<()> {
     let place = Place::start(build, USERS, Addresses::free()?).await?;
     place.sign_in(&place.pair.addresses.sip).await?;
+    set_priority_of_unit(&place)?;
     tokio::spawn(place.pair.keep_running());
     let before = incidents(build, &place)?;
     let (arguments, log) = (vec!["-c".to_owned(), SPIN.to_owned()], build.folder.join("busy.log"));
@@ -43,6 +46,20 @@ pub async fn measure(build: &Build, duration: Duration, table: &mut Table) -> Re
     table.add("busy machine: commands done", Goal::None, [times.len() as f64]);
     table.add("busy machine: commands refused or unanswered", Goal::None, [failed]);
     table.add("busy machine: longest command, ms", Goal::None, [percentile(times, 100)]);
+    Ok(())
+}
+
+/// Linux has a priority for each thread. New threads inherit it.
+fn set_priority_of_unit(place: &Place) -> Result<()> {
+    let nice = UNIT.lines().find_map(|line| line.strip_prefix("Nice=")).context("the unit sets no priority")?;
+    for id in 1..=WITNESS {
+        let pid = place.pair.pid(id).context("a voter has exited")?;
+        for thread in std::fs::read_dir(format!("/proc/{pid}/task"))? {
+            let thread = thread?;
+            let status = Command::new("renice").args([nice, "-p"]).arg(thread.file_name()).output()?.status;
+            ensure!(status.success() || !thread.path().exists(), "only root can set the unit's priority");
+        }
+    }
     Ok(())
 }
 

@@ -71,7 +71,7 @@ enum Part {
     Scale,
     /// Memory, processor time and disk in drills with 1,000 and 25,000 users; this build only.
     Sizes,
-    /// False takeovers beside 40 busy processes; this build only.
+    /// False takeovers beside 40 busy processes, at the priority of the systemd units; this build only. Needs root.
     Busy,
     /// The pause at a planned switchover.
     Switchover,

@@ -14,6 +14,7 @@ use tokio::sync::mpsc;
 use tokio::time::{Instant, sleep_until, timeout};
 
 use super::LocalNode;
+use super::grace::Grace;
 use crate::machine::{Command, Reply};
 use crate::mutant::{Mutant, mutant};
 use crate::raft::Role;
@@ -40,7 +41,10 @@ struct FailureDetector {
     seen: BTreeMap<Incarnation, Instant>,
     /// Incarnations that could not be fenced at once. Logged once each.
     unfenced: BTreeSet<Incarnation>,
+    /// When a silent incarnation was last found to own no record.
+    loading: BTreeMap<Incarnation, Instant>,
     leads_since: Option<Instant>,
+    grace: Grace,
     /// When each former leader last answered, since this node led.
     led: BTreeMap<u64, Instant>,
     campaigned: Option<Instant>,
@@ -54,7 +58,9 @@ pub async fn watch(local: Arc<LocalNode>, mut stop_notices: mpsc::Receiver<(u64,
         ended: BTreeSet::new(),
         seen: BTreeMap::new(),
         unfenced: BTreeSet::new(),
+        loading: BTreeMap::new(),
         leads_since: None,
+        grace: Grace::default(),
         led: BTreeMap::new(),
         campaigned: None,
     };
@@ -148,6 +154,14 @@ impl FailureDetector {
         }
     }
 
+    /// Whether a silent incarnation may still be starting. The check visits all records, so it holds for one lease.
+    fn is_loading(&mut self, incarnation: Incarnation, silence: Duration) -> bool {
+        if !self.loading.contains_key(&incarnation) && !self.local.replica().records().machine().owns(incarnation) {
+            self.loading.insert(incarnation, Instant::now());
+        }
+        silence < Duration::from_millis(LOADING_MS) && self.loading.contains_key(&incarnation)
+    }
+
     async fn look(&mut self) {
         let replica = self.local.replica().clone();
         if !replica.is_leader() || self.local.replica().role() == Role::Witness {
@@ -160,6 +174,7 @@ impl FailureDetector {
                 }
             }
             self.seen.clear();
+            self.grace = Grace::default();
             return self.follow().await;
         }
         let members = replica.members();
@@ -178,6 +193,7 @@ impl FailureDetector {
             return;
         }
         self.seen.retain(|incarnation, _| members.iter().any(|member| member.incarnation == *incarnation));
+        self.loading.retain(|_, checked_at| checked_at.elapsed() < replica.timers().lease());
         self.unfenced.retain(|incarnation| members.iter().any(|member| member.incarnation == *incarnation));
         self.ended.retain(|incarnation| members.iter().any(|member| member.incarnation == *incarnation));
         let acks = {
@@ -188,6 +204,7 @@ impl FailureDetector {
                 .map(|(id, at)| (id, at.map(|at| at.elapsed())))
                 .collect::<BTreeMap<u64, Option<Duration>>>()
         };
+        let is_sparing = self.grace.observe(Instant::now(), replica.may_act(), replica.timers().lease());
         for Member { incarnation, node } in members {
             if incarnation == successor {
                 continue;
@@ -200,11 +217,10 @@ impl FailureDetector {
             let has_left = self.ended.contains(&incarnation);
             let silence = silence.unwrap_or(Duration::MAX).min(observed_for);
             // `leads_since` counts, too: every running node must have had time to answer this leader's first heartbeat.
-            let is_loading =
-                || silence < Duration::from_millis(LOADING_MS) && !replica.records().machine().owns(incarnation);
-            let is_silent = silence > lease + margin && leads_since.elapsed() > margin && !is_loading();
+            let is_silent =
+                silence > lease + margin && leads_since.elapsed() > margin && !self.is_loading(incarnation, silence);
             let is_hurried = mutant(Mutant::FenceWithoutLease) && silence * 4 > lease + margin;
-            if id.is_none() || has_left || is_silent || is_hurried {
+            if id.is_none() || has_left || (is_silent && !is_sparing) || is_hurried {
                 self.local.set_lost(incarnation, Instant::now().checked_sub(silence).unwrap_or_else(Instant::now));
                 let command = Command::Fence { incarnation, successor };
                 let reason = match (id, has_left) {
