@@ -61,6 +61,11 @@ impl Drill {
                 progress_at += PROGRESS_INTERVAL;
             }
         };
+        let standby = fs::read_to_string(folder.join("node2.log"))?;
+        self.takeovers = standby.split_inclusive('\n').filter(|line| line.contains("taken over")).collect();
+        // Otherwise node 1 was fenced earlier, and the figures are not those of a takeover of all users.
+        let has_moved_all = self.logged("moved=") >= f64::from(users);
+        ensure!(has_moved_all || !status.success(), "the fault has not moved all users; the machine may be too busy");
         if (status.success() || build.is_reference)
             && let Ok(report) = serde_json::from_slice(&fs::read(report)?)
         {
@@ -68,8 +73,6 @@ impl Drill {
         }
         ensure!(status.success(), "after {} s: {}", began.elapsed().as_secs(), reason(&fs::read_to_string(&log)?));
         ensure!(self.report.is_object(), "its report cannot be read");
-        let standby = fs::read_to_string(folder.join("node2.log"))?;
-        self.takeovers = standby.split_inclusive('\n').filter(|line| line.contains("taken over")).collect();
         Ok(())
     }
 

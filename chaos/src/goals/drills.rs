@@ -85,6 +85,9 @@ impl Drills<'_> {
         ] {
             table.add(&format!("{users} users: {what}"), Goal::None, values);
         }
+        // Released builds do not report this.
+        let exited = drills.figures("/exited_ms").into_iter().take(1);
+        table.add(&format!("{users} users: the kernel has ended the killed process, ms"), Goal::None, exited);
         for (build, drills) in self.builds.iter().zip(&drills.0) {
             table.note(drills[0].usage(&format!("{users} users ({})", build.name)));
         }

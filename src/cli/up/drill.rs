@@ -21,9 +21,10 @@ const KILLED_AFTER: Duration = Duration::from_secs(1);
 const LOAD: LoadMix = LoadMix { asking: 100, working: 10, pause_ms: 50, round: 0 };
 
 pub async fn run(site: &mut Site, fault: Fault, out: &mut Screen<'_>) -> io::Result<Report> {
-    let node = 1;
-    // On a busy machine a node may have been fenced and restarted since the users signed in.
+    // On a busy machine a node may have been fenced and restarted since the users signed in. Then the other one has them.
     site.until_both_serve().await?;
+    let starts = |id| site.pair.voter(id, |voter| voter.starts);
+    let node = if starts(1) > starts(2) { 2 } else { 1 };
     let calls_before = calls(site).await?;
     let traffic_before = site.users.status().await?.wire;
     let history_before = site.pbx_control.history_end().await?;
@@ -60,6 +61,7 @@ pub async fn run(site: &mut Site, fault: Fault, out: &mut Screen<'_>) -> io::Res
         Fault::Switchover => site.pair.ctl(node, "switchover").await?,
         Fault::Links => site.pbx_control.restart().await?,
     }
+    let exited_ms = (fault == Fault::Kill).then(|| hit.elapsed().as_millis());
     let mut records_moved = None;
     let is_taken_over = matches!(fault, Fault::Kill | Fault::Freeze);
     while is_taken_over && records_moved.is_none() && hit.elapsed() < WATCHED - KILLED_AFTER {
@@ -108,6 +110,7 @@ pub async fn run(site: &mut Site, fault: Fault, out: &mut Screen<'_>) -> io::Res
         questions: asked.iter().map(|asked| asked.answered + asked.unanswered).sum(),
         unanswered: asked.iter().map(|asked| asked.unanswered).sum(),
         longest_pause: Pause::of(asked.iter().map(|asked| asked.longest_pause_ms).collect()),
+        exited_ms,
         records_moved_ms: records_moved.map(|took| took.as_millis()),
         monitors_back_ms: (fault == Fault::Links).then(|| monitors_back_ms(&history)).flatten(),
         all_answered_ms: roll_call.answered_ms,

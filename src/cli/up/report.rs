@@ -35,6 +35,8 @@ pub struct Report {
     pub questions: usize,
     pub unanswered: usize,
     pub longest_pause: Pause,
+    /// From `kill -9` until the kernel had ended the process. Only then do the other voters learn of it.
+    pub exited_ms: Option<u128>,
     /// From the fault until the other node owned the records.
     pub records_moved_ms: Option<u128>,
     /// From the first new monitor until the snapshot of the last phone.
@@ -147,6 +149,7 @@ mod tests {
             questions: 5_000,
             unanswered: 0,
             longest_pause: Pause::of((1..=100).collect()),
+            exited_ms: Some(10),
             records_moved_ms: Some(30),
             monitors_back_ms: None,
             all_answered_ms: 12,
