@@ -300,6 +300,11 @@ impl<H: Clone> Router<H> {
             && our_tag(request).is_some_and(|session| self.relays.is_unsettled(&session, flow, request))
     }
 
+    /// The flow of this response's request, if that was relayed before its session moved here.
+    pub(crate) fn flow_awaiting(&self, session: &SessionId, response: &Message) -> Option<FlowId> {
+        self.relays.flow_awaiting(session, response)
+    }
+
     /// Whether [`Router::may_answer`] needs to be asked.
     pub fn has_relayed(&self) -> bool {
         !self.relays.is_empty()

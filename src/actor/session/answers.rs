@@ -66,6 +66,9 @@ impl SessionActor {
         ctx: &mut Context<Self>,
     ) {
         let Node { routes, flows, .. } = &*self.node;
+        // The record names a flow of the former owner, also if this node had relayed the request.
+        let awaiting = routes.read().router.flow_awaiting(&self.session.id, message);
+        let flow = awaiting.filter(|_| flows.if_open(flow) == FlowId::GONE).unwrap_or(flow);
         let may_answer = |flow, answer: &Message| routes.may_answer(self.now(), flow, answer);
         let is_sent = |(flow, copy): &&(FlowId, Message)| may_answer(*flow, copy) && flows.send(*flow, copy.to_bytes());
         let is_elsewhere = others.iter().filter(is_sent).count() > 0;

@@ -26,7 +26,7 @@ const GUIDES = new Map([
   ["TRUNK", "Trunk"],
   ["WEBHOOKS", "Webhooks"],
   ["RUNBOOK", "Alerts"],
-  ["SIZING", "Several pairs"],
+  ["SIZING", "Sizing"],
   ["UPGRADE", "Upgrade and backup"],
   ["SECURITY", "Security"],
   ["REFERENCE", "Reference"],

@@ -9,6 +9,7 @@ use super::{View, is_out_of_dialog};
 use crate::id::{Moment, SessionId};
 use crate::machine::input::FlowId;
 use crate::machine::transaction::client_branch;
+use crate::sip::transaction::branch;
 use crate::sip::{CSeq, Message};
 
 /// Most requests kept. Any further ones are relayed, but not repeated.
@@ -108,6 +109,16 @@ impl Relays {
     pub fn is_unsettled(&self, session: &str, flow: FlowId, request: &Message) -> bool {
         let mut relayed = self.by_session.get(session).into_iter().flatten();
         relayed.any(|one| one.is_that(flow, request) && !matches!(one.stage, Stage::Answered))
+    }
+
+    /// The flow of a request that an owner has received, and that waits for this response. A copy from another front
+    /// end has another Via, and needs its own response.
+    pub fn flow_awaiting(&self, session: &SessionId, response: &Message) -> Option<FlowId> {
+        let awaits_it = |one: &&Relayed| match &one.stage {
+            Stage::WithOwner(queued) => one.is_that(one.flow, response) && branch(&queued.message) == branch(response),
+            Stage::InHand | Stage::Answered => false,
+        };
+        self.by_session.get(session)?.iter().rfind(awaits_it).map(|one| one.flow)
     }
 
     /// A request was received on this flow. If it is a retransmission, it may be answered again.

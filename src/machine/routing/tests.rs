@@ -401,3 +401,15 @@ fn a_service_whose_relay_is_not_confirmed_is_unsettled_and_the_one_behind_it_is_
     assert_eq!(router.tick(&known), [1, 2].map(|cseq| refuse(cseq, NotRouted::Later(TryLater::OwnerAway))));
     assert_eq!([1, 2].map(|cseq| router.is_unsettled(FLOW, &info(cseq))), [true, false]);
 }
+
+#[test]
+fn a_request_that_was_relayed_before_its_session_moved_here_is_answered_on_its_flow() {
+    let (mut router, mut known) = (Router::default(), Known::owned_by(Owner::Node(OWNER)));
+    assert_eq!(receive(&mut router, &known, 1), [relay(1, OWNER)]);
+    router.step(&known, &session(), taken(1, OWNER, true));
+    known.owner = Owner::ThisNode;
+    assert_eq!([1, 2].map(|cseq| router.flow_awaiting(&session(), &answer(cseq, 200))), [Some(FLOW), None]);
+    assert!(router.may_answer(known.now, FLOW, &answer(1, 200)));
+    known.fenced = Some(OWNER);
+    assert_eq!(router.moved_all(&known), [], "it is not repeated");
+}

@@ -148,6 +148,8 @@ impl Session {
             EventBody::Offered { connection, .. } | EventBody::Delivered { connection, .. } if is_local(connection) => {
                 matches!(call.local, LocalState::Initiated | LocalState::Alerting)
             }
+            // Its Originated was lost. The client may know this call only from the answer to MakeCall.
+            EventBody::NetworkReached { .. } if call.local == LocalState::Initiated => false,
             EventBody::Offered { .. } | EventBody::Delivered { .. } | EventBody::NetworkReached { .. } => !is_answered,
             EventBody::Held { connection, .. } if is_local(connection) => call.local == LocalState::Connected,
             EventBody::Retrieved { connection, .. } if is_local(connection) => call.local == LocalState::Hold,
