@@ -16,6 +16,8 @@ use tokio::task::JoinHandle;
 /// Interval and time-out of the health checks.
 const REQUEST_INTERVAL_MS: u64 = 50;
 const ANSWER_MS: u64 = 250;
+/// A change of a node's health is known after this time.
+pub(super) const DETECTION: Duration = Duration::from_millis(REQUEST_INTERVAL_MS + ANSWER_MS);
 /// How long a connection waits for a healthy node.
 const NO_BACKEND_MS: u64 = 2_000;
 

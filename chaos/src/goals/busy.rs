@@ -29,6 +29,9 @@ pub async fn measure(build: &Build, duration: Duration, table: &mut Table) -> Re
     busy.iter_mut().try_for_each(Process::start)?;
     let (began, mut times, mut failed) = (Instant::now(), Vec::new(), 0.0);
     for (nth, user) in place.users.iter().cycle().enumerate().take_while(|_| began.elapsed() < duration) {
+        if user.refresh_in().is_some_and(|left| left.is_zero()) && user.refresh().await.is_err() {
+            failed += 1.0;
+        }
         match command(user, (nth / USERS).is_multiple_of(2)).await {
             Ok(ms) => times.push(ms),
             Err(_) => failed += 1.0,

@@ -63,9 +63,9 @@ impl Drill {
         };
         let standby = fs::read_to_string(folder.join("node2.log"))?;
         self.takeovers = standby.split_inclusive('\n').filter(|line| line.contains("taken over")).collect();
-        // Otherwise node 1 was fenced earlier, and the figures are not those of a takeover of all users.
-        let has_moved_all = self.logged("moved=") >= f64::from(users);
-        ensure!(has_moved_all || !status.success(), "the fault has not moved all users; the machine may be too busy");
+        // Version 0.2.0 does not log this number in these lines.
+        let has_moved_too_few = self.logged("moved=") < f64::from(users);
+        ensure!(!has_moved_too_few || !status.success(), "node 1 did not have all users at the fault");
         if (status.success() || build.is_reference)
             && let Ok(report) = serde_json::from_slice(&fs::read(report)?)
         {
