@@ -244,11 +244,21 @@ impl Pair {
 
     /// Runs `lyncpin ctl` for one voter, and waits for its end. `Err`: it failed, with what it printed.
     pub async fn ctl(&self, id: u32, what: &str) -> io::Result<()> {
+        self.ctl_output(id, what).await.map(drop)
+    }
+
+    /// The number of sessions that a node serves.
+    pub(crate) async fn sessions(&self, id: u32) -> io::Result<u64> {
+        let status: serde_json::Value = serde_json::from_slice(&self.ctl_output(id, "--json status").await?)?;
+        status["node"]["service"]["sessions"].as_u64().ok_or_else(|| io::Error::other(format!("voter {id} is no node")))
+    }
+
+    async fn ctl_output(&self, id: u32, what: &str) -> io::Result<Vec<u8>> {
         let mut command = self.ctl_command(id);
         command.args(what.split(' '));
         let run = tokio::task::spawn_blocking(move || command.output()).await.map_err(io::Error::other)??;
         match run.status.success() {
-            true => Ok(()),
+            true => Ok(run.stdout),
             false => Err(io::Error::other(format!("ctl {what}: {}", String::from_utf8_lossy(&run.stderr).trim()))),
         }
     }

@@ -262,6 +262,7 @@ fn a_drill_keeps_every_promise_and_reports_it_as_json() {
     for (key, value) in expected.as_object().unwrap() {
         assert_eq!(&report[key], value, "{key} {json}");
     }
+    assert!(report["users_hit"].as_u64() > Some(0), "{json}");
     let commands = &report["commands"];
     assert!(commands["done"].as_u64() > Some(0), "{json}");
     assert_eq!(

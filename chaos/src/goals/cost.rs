@@ -12,7 +12,8 @@ use super::table::{Goal, Table, median};
 use crate::usage::processor_s;
 
 const RUN: Duration = Duration::from_secs(2);
-const ROUNDS: usize = 3;
+/// Single rounds differ by a fifth.
+const ROUNDS: usize = 9;
 const CALLERS: usize = 64;
 
 #[derive(Clone, Copy)]

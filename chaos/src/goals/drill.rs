@@ -29,7 +29,7 @@ struct Used {
 pub struct Drill {
     /// Null if this build has broken a promise: then it meets no goal.
     report: Value,
-    /// The lines about takeovers in the standby's log.
+    /// The lines about takeovers in the logs of the standby and the witness.
     takeovers: String,
     signed_in_s: Option<f64>,
     took_s: Option<f64>,
@@ -62,10 +62,10 @@ impl Drill {
             }
         };
         let standby = fs::read_to_string(folder.join("node2.log"))?;
-        self.takeovers = standby.split_inclusive('\n').filter(|line| line.contains("taken over")).collect();
-        // Version 0.2.0 does not log this number in these lines.
-        let has_moved_too_few = self.logged("moved=") < f64::from(users);
-        ensure!(!has_moved_too_few || !status.success(), "node 1 did not have all users at the fault");
+        // The leader logs the fence, and the witness may lead.
+        self.takeovers = takeovers(&(standby + &fs::read_to_string(folder.join("witness.log"))?));
+        let has_moved_all = self.logged("moved=") >= f64::from(users);
+        ensure!(has_moved_all || !status.success(), "not all users were taken over");
         if (status.success() || build.is_reference)
             && let Ok(report) = serde_json::from_slice(&fs::read(report)?)
         {
@@ -98,7 +98,7 @@ impl Drill {
         self.report.pointer(pointer).and_then(Value::as_f64).unwrap_or(f64::NAN)
     }
 
-    /// The highest value of a field, such as `moved=`, that the standby has logged about a takeover.
+    /// The highest value of a field, such as `moved=`, that was logged about a takeover.
     pub fn logged(&self, field: &str) -> f64 {
         let values = self.takeovers.split_whitespace().filter_map(|word| word.strip_prefix(field)?.parse().ok());
         values.fold(f64::NAN, f64::max)
@@ -130,6 +130,10 @@ impl Drill {
         }
         text + &format!("\n| all | {:.1} | | |", self.used.iter().map(|used| used.processor_s).sum::<f64>())
     }
+}
+
+fn takeovers(log: &str) -> String {
+    log.split_inclusive('\n').filter(|line| line.contains("taken over") || line.contains("was fenced")).collect()
 }
 
 fn pid_in(output: &str, name: &str) -> Option<u32> {

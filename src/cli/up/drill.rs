@@ -21,10 +21,7 @@ const KILLED_AFTER: Duration = Duration::from_secs(1);
 const LOAD: LoadMix = LoadMix { asking: 100, working: 10, pause_ms: 50, round: 0 };
 
 pub async fn run(site: &mut Site, fault: Fault, out: &mut Screen<'_>) -> io::Result<Report> {
-    // On a busy machine a node may have been fenced and restarted since the users signed in. Then the other one has them.
-    site.until_both_serve().await?;
-    let starts = |id| site.pair.voter(id, |voter| voter.starts);
-    let node = if starts(1) > starts(2) { 2 } else { 1 };
+    let (node, users_hit) = busiest_node(site).await?;
     let calls_before = calls(site).await?;
     let traffic_before = site.users.status().await?.wire;
     let history_before = site.pbx_control.history_end().await?;
@@ -32,7 +29,7 @@ pub async fn run(site: &mut Site, fault: Fault, out: &mut Screen<'_>) -> io::Res
     let mix = site.users.work(LOAD).await?;
     writeln!(
         out,
-        "\nDrill: {} node {node} (pid {}),\nwhich serves all users, while {} users ask all the time and {} place, answer,\n\
+        "\nDrill: {} node {node} (pid {}),\nwhich serves {users_hit} users, while {} users ask all the time and {} place, answer,\n\
          hold and end calls ...",
         match fault {
             Fault::Kill => "kill -9 of",
@@ -99,6 +96,7 @@ pub async fn run(site: &mut Site, fault: Fault, out: &mut Screen<'_>) -> io::Res
     Ok(Report {
         fault,
         users: site.users_count,
+        users_hit,
         users_kept: site.users_count - users_lost,
         sign_ins: traffic.sign_ins - traffic_before.sign_ins,
         re_invites: traffic.re_invites - traffic_before.re_invites,
@@ -117,6 +115,13 @@ pub async fn run(site: &mut Site, fault: Fault, out: &mut Screen<'_>) -> io::Res
         node_back_ms: back.map(|took| took.as_millis()),
         breaches,
     })
+}
+
+/// The node with the most sessions, and their number. On a busy machine the balancer may have chosen the second node.
+async fn busiest_node(site: &Site) -> io::Result<(u32, u64)> {
+    site.until_both_serve().await?;
+    let (first, second) = tokio::try_join!(site.pair.sessions(1), site.pair.sessions(2))?;
+    Ok(if first >= second { (1, first) } else { (2, second) })
 }
 
 async fn calls(site: &Site) -> io::Result<BTreeSet<String>> {

@@ -21,6 +21,8 @@ const LEGEND: &str = "  re-INVITE    a client had to repair its session
 pub struct Report {
     pub fault: Fault,
     pub users: usize,
+    /// Users of the node that had the fault.
+    pub users_hit: u64,
     pub users_kept: usize,
     /// INVITEs for a new dialog.
     pub sign_ins: usize,
@@ -138,6 +140,7 @@ mod tests {
         Report {
             fault: Fault::Kill,
             users: 200,
+            users_hit: 200,
             users_kept: 200,
             sign_ins: 0,
             re_invites: 0,

@@ -98,7 +98,7 @@ pub async fn run(options: LoadGeneratorOptions) -> io::Result<()> {
     while !join_all(options.nodes.iter().map(|node| balancer::serves(*node))).await.iter().all(|serves| *serves) {
         tokio::time::sleep(POLL_INTERVAL).await;
     }
-    // Otherwise the balancer may know only the second node yet, and a drill would hit a node without users.
+    // Otherwise the balancer may know only the second node yet, and divide the users of a drill.
     tokio::time::sleep(balancer::DETECTION).await;
     let generator = LoadGenerator::new(&options).await?;
     let control = TcpListener::bind(options.control).await?;
