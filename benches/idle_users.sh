@@ -63,10 +63,10 @@ PY
 }
 
 measure "four shared connections" --connections 4
-# Each connection is a file of the gateway and one of the client.
+# Each connection is a file of the gateway and one of the client. The gateway keeps some files in reserve.
 files=$(ulimit -n)
-if [ "$users" -gt $((files - 128)) ]; then
-    users=$((files - 128))
+if [ "$users" -gt $((files - 512)) ]; then
+    users=$((files - 512))
     echo "this shell may open $files files: $users users"
 fi
 measure "one TCP connection each" --own-connections
