@@ -31,7 +31,6 @@ modules! {
     Channel: "func_channel", "Without it, transferred callers continue in the dial plan after their call";
     CallRecords: "func_cdr", "Without it, a hold on a phone without remote control adds call records";
     DialPlan: "func_dialplan", "Without it, clients cannot transfer, redirect or forward";
-    EvalExten: "func_evalexten", "Asterisk has it from 16.26 and 18.12 on. Without it, a transfer to a number that only a catch-all matches is not refused";
     Mute: "res_mutestream", "Without it, clients cannot hold calls on phones without remote control";
     Music: "res_musiconhold", "Without it, held callers hear silence";
     BridgeAdd: "app_bridgeaddchan", "Without it, clients cannot make conferences";

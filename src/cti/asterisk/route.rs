@@ -128,7 +128,7 @@ impl Route {
 }
 
 /// Whether these arguments of `Playback` tell the caller that the number is wrong or barred.
-pub fn is_rejection(sounds: &str) -> bool {
+fn is_rejection(sounds: &str) -> bool {
     REJECTIONS.iter().any(|rejection| sounds.contains(rejection))
 }
 

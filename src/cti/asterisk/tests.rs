@@ -185,32 +185,6 @@ fn a_call_answered_a_moment_ago_is_transferred_once_its_ends_are_joined() {
 }
 
 #[test]
-fn a_number_is_refused_only_if_a_catch_all_rejects_it() {
-    for (priorities, is_refused) in [
-        (&["", "", "1", "silence/1&cannot-complete-as-dialed,noanswer"][..], true),
-        (&["Wrong number NUMBER", "pbx-invalid"], true),
-        (&["CDR(userfield)=barred", "20"], true),
-        (&["PJSIP/NUMBER@trunk,60"], false),
-        (&["CALLERID(num)=0301", "dial-out,s,1(NUMBER)"], false),
-        (&["route.agi", "pbx-invalid"], false),
-        (&["", "NUMBER"], false),
-    ] {
-        let mut site = answered_call();
-        ["5101", "5102"].iter().for_each(|device| enter_bridge(&mut site, device));
-        site.set("DIALPLAN_EXISTS(from-internal", "1");
-        for number in ["4444", "4444lyncpin"] {
-            for (priority, data) in (1..).zip(priorities) {
-                site.set(&format!("EVAL_EXTEN(from-internal,{number},{priority})"), &data.replace("NUMBER", number));
-            }
-        }
-        let transfer =
-            Service::SingleStepTransferCall { active: ConnectionId::new("5101.1", "5101"), to: "4444".into() };
-        let refusal = [answer(1, Outcome::Failed(Failure::invalid_destination()))];
-        assert_eq!(site.ask(1, &transfer) == refusal, is_refused, "{priorities:?}");
-    }
-}
-
-#[test]
 fn a_hold_whose_channel_does_not_begin_leaves_the_phone_unmuted() {
     let mut site = answered_call();
     ["5101", "5102"].iter().for_each(|device| enter_bridge(&mut site, device));

@@ -17,14 +17,15 @@ fn a_phone_that_may_only_call_inside_reaches_the_provider_in_no_way() {
             let barred = format!("tel:{number}");
             ann.shows_call(&done(ann.make_call(&barred).await), Failed).await;
             ann.shows(&[]).await;
-            assert_eq!(refused(ann.forward(Some(&barred)).await), "invalidForwardingDestination");
 
-            bob.at_phone(&format!("dial {}", ann.phone));
-            let call = ann.shows_one(Alerting).await;
-            assert_eq!(refused(ann.deflect(&call, &barred).await), "invalidDestination");
-            done(ann.answer(&call).await);
-            assert_eq!(refused(ann.blind_transfer(&call, &barred).await), "invalidDestination");
-            done(bob.hang_up(&bob.talks_to(&[ann]).await).await);
+            let customer = ann.customer();
+            customer.dial(&ann.phone);
+            done(ann.deflect(&ann.shows_one(Alerting).await, &barred).await);
+            customer.has(&[]).await;
+            ann.shows(&[]).await;
+            let (customer, call) = ann.takes_call("").await;
+            done(ann.blind_transfer(&call, &barred).await);
+            customer.has(&[]).await;
             assert_eq!(site.dialled(&number), 0);
             done(ann.forward(Some(&bob.line())).await);
         });
@@ -36,7 +37,7 @@ fn a_phone_that_may_only_call_inside_reaches_the_provider_in_no_way() {
 fn a_transfer_uses_the_transfer_context_of_the_channel() {
     with_all(at(&[("4103", 4103)]), async |_, [ann, bob]| {
         let (customer, call) = ann.takes_call("").await;
-        assert_eq!(refused(ann.blind_transfer(&call, "tel:008841030").await), "invalidDestination");
+        assert_eq!(refused(ann.blind_transfer(&call, "tel:*15000").await), "invalidDestination");
         done(ann.blind_transfer(&call, &bob.line()).await);
         bob.shows_one(Alerting).await;
         customer.act("hangup");

@@ -130,20 +130,20 @@ fn a_ringing_call_is_deflected() {
     });
 }
 
-/// Only the catch-all matches the number. The caller would get its announcement, and be lost.
+/// Not even the catch-all matches the number. Asterisk would drop the caller.
 #[test]
 #[ignore = "needs Asterisk and root"]
 fn a_call_is_not_lost_to_a_number_that_does_not_exist() {
     with("", async |_, [ann, bob]| {
         let (call, theirs) = talk(ann, bob).await;
-        assert!(!ann.blind_transfer(&call, "tel:4999").await.unwrap().is_done());
+        assert!(!ann.blind_transfer(&call, "tel:*4999").await.unwrap().is_done());
         ann.shows_one(Talking).await;
         bob.phone_has(&["up"]).await;
         done(bob.hang_up(&theirs).await);
 
         ann.at_phone(&format!("dial {}", bob.phone));
         let rings = bob.shows_one(Alerting).await;
-        assert!(!bob.deflect(&rings, "tel:4999").await.unwrap().is_done());
+        assert!(!bob.deflect(&rings, "tel:*4999").await.unwrap().is_done());
         bob.phone_has(&["ringing"]).await;
         done(bob.answer(&rings).await);
         done(bob.hang_up(&bob.shows_one(Talking).await).await);

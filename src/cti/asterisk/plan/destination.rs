@@ -5,12 +5,6 @@ use crate::csta::Failure;
 use crate::cti::asterisk::actions::{read, read_on};
 use crate::cti::asterisk::channel::Channel;
 use crate::cti::asterisk::modules::Module;
-use crate::cti::asterisk::route::is_rejection;
-
-/// FreePBX's context for numbers that nothing else matches.
-const BAD_NUMBER: &str = "bad-number";
-/// A rejection has its announcement within this many priorities.
-const PRIORITIES_MAX: u32 = 8;
 
 impl<'a> Planner<'a> {
     /// The context in which the phone dials.
@@ -44,41 +38,11 @@ impl<'a> Planner<'a> {
         Ok(exists == "1")
     }
 
-    /// Whether a caller who is sent to this number is served there. Asterisk would drop or reject the caller otherwise.
+    /// Whether a caller who is sent to this number finds an extension. Asterisk would drop the caller otherwise.
+    ///
+    /// A catch-all counts as an extension. Only running it would show that it rejects the number.
     pub(super) fn leads_somewhere(&self, context: &str, number: &str, caller: Option<&Channel>) -> Planned<bool> {
         self.loaded(Module::DialPlan)?;
-        if !self.exists(context, number, None)? {
-            return self.exists(context, number, caller);
-        }
-        Ok(self.missing.contains(&Module::EvalExten) || !self.is_rejected(context, number)?)
-    }
-
-    /// Whether only a catch-all matches the number, which plays an announcement or a tone.
-    ///
-    /// The manager's rights show the arguments of each priority, but not its application or its pattern. A pattern
-    /// with an open end also matches the number with letters after it, and gives the same arguments for it. The
-    /// comparison ends at the first argument that could route the call, so little of a real extension is evaluated.
-    fn is_rejected(&self, context: &str, number: &str) -> Planned<bool> {
-        let longer = format!("{number}lyncpin");
-        if !self.exists(context, &longer, None)? {
-            return Ok(false);
-        }
-        let arguments =
-            |context: &str, number: &str, priority| read(&format!("EVAL_EXTEN({context},{number},{priority})"));
-        for priority in 1..=PRIORITIES_MAX {
-            let [actual, other] =
-                self.ask([arguments(context, number, priority), arguments(context, &longer, priority)])?;
-            if actual != other.replace(&longer, number) {
-                return Ok(false);
-            }
-            let is_time = actual.bytes().all(|byte| byte.is_ascii_digit()) && actual.len() <= 2 && actual == other;
-            let is_remark = actual.contains([' ', '=']) && !actual.contains(['?', '@', ',']);
-            if !is_time && !is_remark {
-                let is_freepbx = self.exists(BAD_NUMBER, number, None)?;
-                return Ok(is_rejection(actual)
-                    || (is_freepbx && self.ask([arguments(BAD_NUMBER, number, priority)])? == [actual]));
-            }
-        }
-        Ok(true)
+        Ok(self.exists(context, number, None)? || self.exists(context, number, caller)?)
     }
 }
