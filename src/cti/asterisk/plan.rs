@@ -8,6 +8,7 @@ mod answering;
 mod calls;
 mod contacts;
 mod destination;
+mod digits;
 mod features;
 mod holding;
 mod joining;

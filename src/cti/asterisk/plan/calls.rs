@@ -1,11 +1,9 @@
-//! Dialling, clearing and digits.
+//! Dialling and clearing.
 
 use super::{Goal, Planned, Planner, Step, Steps, is_plain, setting};
 use crate::csta::{ConnectionId, Failure, LocalState};
 use crate::cti::asterisk::actions::{NORMAL_CLEARING, hang_up, read_on};
-use crate::cti::asterisk::block::Action;
 use crate::cti::asterisk::channel::{Channel, Stage};
-use crate::cti::asterisk::channels::End;
 use crate::cti::asterisk::dial_plan::local_pair;
 use crate::cti::asterisk::number::caller_id;
 use crate::cti::asterisk::originated::{call_id, hang_up_id, is_join_of};
@@ -13,9 +11,6 @@ use crate::cti::asterisk::route::USER_BUSY;
 
 /// How long the user's own phone rings before the call is given up.
 const PROMPT_MS: u64 = 20_000;
-/// Duration of each digit.
-const DIGIT_MS: u64 = 100;
-pub const DIGITS_MAX: usize = 32;
 
 impl<'a> Planner<'a> {
     /// Calls the device's phone, which dials when it picks up. The channel id is made from the service's
@@ -99,35 +94,6 @@ impl<'a> Planner<'a> {
             !reach.has_room && self.channels.bridged_with(channel).any(|member| is_join_of(&channel.id, &member.id));
         let others = reach.parties().filter(|_| is_host).map(|party| hang_up(&party.id, NORMAL_CLEARING));
         Ok([vec![Step::Try(others.collect())], self.clear(call)?].concat())
-    }
-
-    /// Plays the digits to the other party. An application gets them as if the channel's party had pressed them.
-    pub(super) fn digits(&self, call: &ConnectionId, characters: &str) -> Steps {
-        let (leg, device_channel) = self.leg(call)?;
-        if leg.call.local != LocalState::Connected {
-            return Err(Failure::invalid_connection_state().into());
-        }
-        let is_digit = |c: char| c.is_ascii_digit() || matches!(c, '*' | '#' | 'A'..='D');
-        if characters.is_empty() || characters.len() > DIGITS_MAX || !characters.chars().all(is_digit) {
-            return Err(Failure::invalid_parameter_value().into());
-        }
-        let reach = self.channels.reach(device_channel);
-        let (channel, is_received) = match reach.ends[..] {
-            [End::Party(remote)] if !reach.has_room => (remote, false),
-            [End::DialPlan(channel)] => (channel, true),
-            _ => (device_channel, true),
-        };
-        let play = |digit: char| {
-            let play =
-                Action::new("PlayDTMF").with("Channel", &channel.id).with("Digit", digit.encode_utf8(&mut [0; 4]));
-            let play = play.with("Duration", &DIGIT_MS.to_string());
-            // Asterisk plays a digit to its end before it responds, but only queues a received one.
-            match is_received {
-                true => vec![Step::Send(vec![play.with("Receive", "true")]), Step::Pause(DIGIT_MS)],
-                false => vec![Step::Send(vec![play])],
-            }
-        };
-        Ok(characters.chars().flat_map(play).collect())
     }
 }
 
