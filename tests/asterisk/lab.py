@@ -13,6 +13,7 @@ the Unix socket that the first line of output names; its answer is a line of JSO
   outside:0301 dial 5101  the same from one person outside, who also gets the calls to that number
   storm 5100 100, calm    hundred phones call each other at the same moment, later they hang up
   dialled                 how often each outside number was called
+  relayed                 the actions, functions and applications that were sent to the manager's second port, see relay.py
   states                  what every phone's calls are doing
   channels                Asterisk's state of every call
   variable DB(CF/5101)    the value of a dial plan function
@@ -116,6 +117,7 @@ async def run(options: argparse.Namespace, version: int, root: Path) -> None:
             node.configure()
             stack.push_async_callback(node.close)
             await node.wire.open()
+            stack.callback((await node.relay.open()).close)
         await asyncio.gather(*(node.start() for node in nodes))
         lab, control = Lab(nodes), folder / "control"
         server = await asyncio.start_unix_server(lab.connected, control)

@@ -9,6 +9,7 @@ from typing import Any
 
 from manager import Manager
 from phones import Wire
+from relay import Relay
 from softphone import Softphone
 
 CONF = Path(__file__).parent / "conf"
@@ -26,6 +27,7 @@ class Node:
         self.inside = "/" + str(folder.relative_to(root))
         self.wire = Wire(host, PHONES_PORT)
         self.manager = Manager(host)
+        self.relay = Relay(host)
         self.softphones: dict[str, Softphone] = {}
         self.process: asyncio.subprocess.Process | None = None
 
@@ -146,6 +148,8 @@ class Node:
                 return self.wire.calm()
             case "dialled", []:
                 return self.wire.dialled
+            case "relayed", []:
+                return {"names": sorted(self.relay.names), "without_channel": sorted(self.relay.without_channel)}
             case "cli", [*words]:
                 return await self.cli(" ".join(words))
             case "stop", []:

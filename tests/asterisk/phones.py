@@ -340,8 +340,8 @@ class Wire(asyncio.DatagramProtocol):
     def sdp(self, direction: str, port: int) -> str:
         address = f"IN IP4 {self.host}"
         return (
-            f"v=0\r\no=- 1 {next(_count)} {address}\r\ns=-\r\nc={address}\r\nt=0 0\r\nm=audio {port} RTP/AVP 0 101\r\n"
-            f"a=rtpmap:0 PCMU/8000\r\na=rtpmap:101 telephone-event/8000\r\na={direction}\r\n"
+            f"v=0\r\no=- 1 {next(_count)} {address}\r\ns=-\r\nc={address}\r\nt=0 0\r\nm=audio {port} RTP/AVP 0 18 101\r\n"
+            f"a=rtpmap:0 PCMU/8000\r\na=rtpmap:18 G729/8000\r\na=rtpmap:101 telephone-event/8000\r\na={direction}\r\n"
         )
 
     def own_headers(self, phone: Phone, body: str, kind: str) -> Headers:

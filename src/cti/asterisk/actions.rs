@@ -8,12 +8,31 @@ use super::channel::Channel;
 
 pub const NORMAL_CLEARING: u16 = 16;
 
+pub const NO_EXTENSION: &str = "Extension does not exist.";
+pub const NO_MODULE: &str = "Module not loaded";
+/// Messages of refusals that answer [`look_up`] and [`check_module`].
+pub const ANSWERS: [&str; 3] = [NO_EXTENSION, "Originate failed", NO_MODULE];
+
 /// `cause`: Q.850.
 pub fn hang_up(id: &str, cause: u16) -> Action {
     Action::new("Hangup").with("Channel", id).with("Cause", &cause.to_string())
 }
 
-/// Reads a function that needs no channel.
+/// Asks whether the context has an extension for this number and caller ID. If not, the answer is [`NO_EXTENSION`].
+///
+/// `Originate` looks the number up as for a phone's INVITE. It then fails without a channel, an event or a log line,
+/// because the technology `Surrogate` cannot call. With an application, it does not run the extension `failed` either.
+/// `DIALPLAN_EXISTS` is no alternative: it evaluates an `eswitch` on a dummy channel, which can crash Asterisk.
+pub fn look_up(context: &str, number: &str, caller_id: &str) -> Action {
+    let originate = Action::new("Originate").with("Channel", "Surrogate/lyncpin").with("Application", "NoOp");
+    originate.with("Context", context).with("Exten", number).with("Priority", "1").with("CallerID", caller_id)
+}
+
+pub fn check_module(file: &str) -> Action {
+    Action::new("ModuleCheck").with("Module", file)
+}
+
+/// Reads a function on a dummy channel, which has no technology. The function must not use its channel.
 pub fn read(function: &str) -> Action {
     Action::new("Getvar").with("Variable", function)
 }

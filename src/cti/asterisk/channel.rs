@@ -147,6 +147,8 @@ pub struct Channel {
     pub has_rung: bool,
     /// Its phone has put the call on hold.
     pub is_held: bool,
+    /// The number under which it waits in a parking lot.
+    pub parking_space: Option<Arc<str>>,
     /// When it last gained or lost a neighbour.
     pub moved_at: Option<Moment>,
 }
@@ -181,6 +183,7 @@ impl Channel {
             dial: None,
             has_rung: stage == Stage::Ringing,
             is_held: false,
+            parking_space: None,
             moved_at: None,
         }
     }

@@ -41,6 +41,14 @@ pub fn entering(originate: Action, channel: &str) -> (Vec<Action>, Action) {
     (writes, originate.with("Variable", &format!("LYNCPIN_HOST={channel}")))
 }
 
+/// Lets an originated channel take the channel with this name into a new bridge. That channel stays in its
+/// application, and with the option `x` it does not continue in the dial plan when the call ends.
+pub fn taking(originate: Action, channel: &str) -> (Vec<Action>, Action) {
+    let originate = originate.with("Context", CONTEXT).with("Exten", "take").with("Priority", "1");
+    let writes = extension("take", &[("Bridge", "${LYNCPIN_PEER},x")]);
+    (writes, originate.with("Variable", &format!("LYNCPIN_PEER={channel}")))
+}
+
 /// Opens a Local pair with one half in the bridge of each channel. It has call records, because a later transfer can
 /// send it to an outside line.
 pub fn joining_pair(id: &str, host: &str, added: &str) -> (Vec<Action>, Action) {

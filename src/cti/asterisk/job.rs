@@ -1,14 +1,18 @@
 //! A service that takes several exchanges: first the questions of its plan, then its steps.
+//!
+//! A service is done whole or refused whole. The plan refuses what it can foresee before the first step. If a step
+//! fails or the service times out, the job ends the channels that it has opened, and resumes the calls that it has held.
 
 use std::collections::{BTreeMap, VecDeque};
 
+use super::Output;
 use super::block::Action;
 use super::channel::{ChannelId, DialState, Stage};
 use super::channels::Channels;
 use super::monitors::Endpoint;
 use super::originated::Purpose;
 use super::refusal::Refusal;
-use crate::csta::{Failure, Outcome, Service};
+use crate::csta::{ConnectionId, Failure, Outcome, Service};
 use crate::id::Moment;
 use crate::machine::link::Ticket;
 
@@ -37,6 +41,8 @@ pub enum Step {
     Pause(u64),
     /// From here on, a failure sends these actions.
     OnFailure(Vec<Action>),
+    /// From here on, a failure must not leave this call on hold.
+    ResumeOnFailure(ConnectionId),
     /// Records that the call with this id is being sent to that number.
     Sent(String, String),
     /// Plans the service again.
@@ -53,6 +59,9 @@ pub enum Goal {
     Bridged(ChannelId),
     /// In the same bridge as the second channel.
     Together(ChannelId, ChannelId),
+    /// No longer in a call with the second channel. It is not enough that the second one has left the bridge: it
+    /// returns from a parking lot that is full.
+    Parted(ChannelId, ChannelId),
     /// This replacement has taken the call of the channel that it replaces.
     Replaced(ChannelId),
     Ended(ChannelId),
@@ -66,6 +75,7 @@ impl Goal {
         | Self::Resumed(id)
         | Self::Bridged(id)
         | Self::Together(id, _)
+        | Self::Parted(id, _)
         | Self::Replaced(id)
         | Self::Ended(id)) = self;
         id
@@ -74,7 +84,7 @@ impl Goal {
     /// The second channel on which it depends.
     fn other(&self) -> Option<&str> {
         match (self, Purpose::of(self.channel())) {
-            (Self::Together(_, other), _) => Some(other),
+            (Self::Together(_, other) | Self::Parted(_, other), _) => Some(other),
             (Self::Replaced(_), Some(Purpose::Replaces(replaced))) => Some(replaced),
             _ => None,
         }
@@ -96,6 +106,10 @@ impl Goal {
             Self::Resumed(_) => !channel?.is_held,
             Self::Bridged(_) => channel?.bridge.is_some(),
             Self::Together(..) => channel?.bridge == other?.bridge && other?.bridge.is_some(),
+            Self::Parted(..) => match (channel.and_then(|channel| channel.bridge.as_ref()), other) {
+                (Some(bridge), Some(other)) => other.bridge.as_ref().is_some_and(|entered| entered != bridge),
+                _ => true,
+            },
             Self::Replaced(_) if channel?.stage == Stage::Up => channel?.is_attached(),
             Self::Replaced(_) => {
                 return other.filter(|replaced| !replaced.dial_is(DialState::Cancelled)).map(|_| false);
@@ -109,6 +123,7 @@ impl Goal {
         match self {
             Self::Replaced(_) if self.other().is_some_and(is_there) => Refusal::no_auto_answer(),
             Self::Begun(_) => Refusal::no_events(),
+            Self::Parted(..) => Failure::resource_busy().into(),
             _ if is_late => Failure::device_out_of_service().into(),
             _ => Failure::invalid_connection_id().into(),
         }
@@ -150,6 +165,12 @@ pub struct Job {
     /// Deadline of the current step, if it has one.
     pub until: Option<Moment>,
     pub on_failure: Vec<Action>,
+    /// The calls that a failure must not leave on hold.
+    pub held: Vec<ConnectionId>,
+    /// Set when the service has failed. The remaining steps undo it.
+    pub failure: Option<Failure>,
+    /// No session waits for the outcome any more.
+    pub is_abandoned: bool,
 }
 
 impl Job {
@@ -164,18 +185,41 @@ impl Job {
             refusal: None,
             until: None,
             on_failure: Vec::new(),
+            held: Vec::new(),
+            failure: None,
+            is_abandoned: false,
         }
     }
 
-    /// Encodes the actions, and waits for their responses.
-    pub fn send(&mut self, ticket: Ticket, actions: Vec<Action>) -> Vec<u8> {
+    pub fn has_steps_to_undo(&self) -> bool {
+        !self.on_failure.is_empty() || !self.held.is_empty()
+    }
+
+    /// Replaces the remaining steps by those that undo the service. They begin with the next tick.
+    pub fn undo(&mut self, failure: Failure, now: Moment) {
+        self.steps = [Step::Pause(0), Step::Try(std::mem::take(&mut self.on_failure)), Step::Replan].into();
+        self.until = Some(now);
+        self.failure = Some(failure);
+        self.finish = None;
+        self.refusal = None;
+        self.answers.clear();
+        self.open.clear();
+    }
+
+    /// Writes the actions, and waits for their responses.
+    pub fn send(&mut self, ticket: Ticket, actions: Vec<Action>, now: Moment) -> Output {
         let mut bytes = Vec::new();
         for action in actions {
             self.sent += 1;
             bytes.extend(action.clone().written(&format!("{}.{}", ticket.0, self.sent)));
             self.open.insert(self.sent, action);
         }
-        bytes
+        if !self.is_abandoned {
+            return Output::WriteFor { ticket, bytes };
+        }
+        // The time-out of the service no longer ends this job.
+        self.until = Some(now.after_ms(STEP_TIMEOUT_MS));
+        Output::WriteToAct(bytes)
     }
 
     pub fn insert(&mut self, steps: Vec<Step>) {

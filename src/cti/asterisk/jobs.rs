@@ -1,11 +1,11 @@
 //! Executes services step by step.
 
+use super::actions::ANSWERS;
 use super::block::Block;
 use super::channel::ChannelId;
 use super::job::{Fallback, Finish, Goal, Job, PHONE_TIMEOUT_MS, STEP_TIMEOUT_MS, Step, ticket_of};
 use super::plan::{Planner, Stop, device_of};
 use super::refusal::Refusal;
-use super::watch::UNANSWERED;
 use super::{AsteriskDriver, Output, Received, Ticket};
 use crate::csta::{Event, Failure, Outcome, Service};
 use crate::id::Moment;
@@ -30,11 +30,11 @@ impl AsteriskDriver {
             let timeout_ms = match step {
                 Step::Send(actions) | Step::Try(actions) if !actions.is_empty() => {
                     let actions = std::mem::take(actions);
-                    return outputs.push(Output::WriteFor { ticket, bytes: job.send(ticket, actions) });
+                    return outputs.push(job.send(ticket, actions, now));
                 }
                 Step::Command(action, ..) => {
                     let actions = vec![action.clone()];
-                    return outputs.push(Output::WriteFor { ticket, bytes: job.send(ticket, actions) });
+                    return outputs.push(job.send(ticket, actions, now));
                 }
                 Step::Replan => {
                     self.plan(ticket, now, outputs);
@@ -46,9 +46,10 @@ impl AsteriskDriver {
                 }
                 Step::Until(_) => STEP_TIMEOUT_MS,
                 Step::AwaitPhone(..) => PHONE_TIMEOUT_MS,
-                Step::Send(_) | Step::Try(_) | Step::OnFailure(_) | Step::Sent(..) => {
+                Step::Send(_) | Step::Try(_) | Step::OnFailure(_) | Step::ResumeOnFailure(_) | Step::Sent(..) => {
                     match job.steps.pop_front() {
                         Some(Step::OnFailure(actions)) => job.on_failure = actions,
+                        Some(Step::ResumeOnFailure(call)) => job.held.push(call),
                         Some(Step::Sent(call, to)) => self.monitors.sends(device_of(&job.service), &call, &to),
                         _ => {}
                     }
@@ -64,7 +65,7 @@ impl AsteriskDriver {
                 }
                 None => {
                     let refusal = goal.refusal(&self.channels, false);
-                    return self.fail(ticket, refusal, outputs);
+                    return self.fail(ticket, refusal, now, outputs);
                 }
             }
         }
@@ -75,8 +76,14 @@ impl AsteriskDriver {
         let Some(job) = self.jobs.get(&ticket) else { return };
         let (link, channels, phones, answers) = (&self.link, &self.channels, &self.phones, &job.answers);
         let planner = Planner { link, channels, phones, missing: &self.login.missing_modules, answers, ticket, now };
-        let plan = planner.plan(&job.service).and_then(|plan| {
-            self.examination.as_ref().map_or(Ok(()), |examination| examination.of_service(&planner, &job.service))?;
+        let plan = match &job.failure {
+            Some(failure) => planner.undo(&job.held, failure),
+            None => planner.plan(&job.service),
+        };
+        let plan = plan.and_then(|plan| {
+            if let (Some(examination), None) = (&self.examination, &job.failure) {
+                examination.of_service(&planner, &job.service)?;
+            }
             Ok(plan)
         });
         let Some(job) = self.jobs.get_mut(&ticket) else { return };
@@ -84,7 +91,7 @@ impl AsteriskDriver {
             Ok((steps, finish)) => (job.steps, job.finish) = (steps.into(), Some(finish)),
             Err(Stop::Ask(questions)) => job.insert(vec![Step::Send(questions)]),
             Err(Stop::Await(goal)) => job.insert(vec![Step::Until(goal)]),
-            Err(Stop::Refuse(refusal)) => self.fail(ticket, refusal, outputs),
+            Err(Stop::Refuse(refusal)) => self.fail(ticket, refusal, now, outputs),
         }
     }
 
@@ -102,31 +109,35 @@ impl AsteriskDriver {
         match value {
             Ok(value) if job.finish.is_none() => drop(job.answers.insert(action, value.to_owned())),
             Ok(_) => {}
+            Err(message) if job.finish.is_none() && ANSWERS.contains(&message) => {
+                job.answers.insert(action, message.to_owned());
+            }
             Err(message) => drop(job.refusal.get_or_insert_with(|| Refusal::of_message(message))),
         }
         if !job.open.is_empty() {
             return;
         }
+        job.until = None;
         match (job.steps.pop_front(), job.refusal.take()) {
             (Some(Step::Command(_, goal, fallback)), None) => job.insert(vec![Step::AwaitPhone(goal, fallback)]),
             (Some(Step::Command(_, goal, fallback)), Some(_)) if goal.is_reached(&self.channels).is_some() => {
                 return self.fall_back(ticket, fallback, now, outputs);
             }
             (Some(Step::Try(_)), _) | (_, None) => {}
-            (_, Some(refusal)) => return self.fail(ticket, refusal, outputs),
+            (_, Some(refusal)) => return self.fail(ticket, refusal, now, outputs),
         }
         self.advance(ticket, now, outputs);
     }
 
     /// Handles `OriginateResponse`. If it reports a failure and the channel does not exist, there is no call.
-    pub(super) fn originated(&mut self, block: &Block, outputs: &mut Vec<Output>) {
+    pub(super) fn originated(&mut self, block: &Block, now: Moment, outputs: &mut Vec<Output>) {
         let Some((ticket, _)) = ticket_of(block.get("ActionID")) else { return };
         let id = ChannelId::from(block.get("Uniqueid"));
         let is_missing = block.get("Response") != "Success" && self.channels.get(&id).is_none();
         // The event may come before the response to the action, and after the channel has begun and ended.
         let waits = |step: &Step| matches!(step, Step::Until(Goal::Begun(awaited)) if *awaited == id);
         if is_missing && self.jobs.get(&ticket).is_some_and(|job| job.steps.iter().any(waits)) {
-            self.fail(ticket, Failure::calling_device_out_of_service().into(), outputs);
+            self.fail(ticket, Failure::calling_device_out_of_service().into(), now, outputs);
         }
     }
 
@@ -135,10 +146,14 @@ impl AsteriskDriver {
         let due: Vec<Ticket> = self.jobs.iter().filter(|(_, job)| is_due(job)).map(|(ticket, _)| *ticket).collect();
         for ticket in due {
             let Some(job) = self.jobs.get_mut(&ticket) else { continue };
+            if !job.open.is_empty() {
+                self.jobs.remove(&ticket);
+                continue;
+            }
             job.until = None;
             match job.steps.pop_front() {
                 Some(Step::AwaitPhone(_, fallback)) => self.fall_back(ticket, fallback, now, outputs),
-                Some(Step::Until(goal)) => self.fail(ticket, goal.refusal(&self.channels, true), outputs),
+                Some(Step::Until(goal)) => self.fail(ticket, goal.refusal(&self.channels, true), now, outputs),
                 _ => self.advance(ticket, now, outputs),
             }
         }
@@ -147,21 +162,39 @@ impl AsteriskDriver {
     fn fall_back(&mut self, ticket: Ticket, fallback: Fallback, now: Moment, outputs: &mut Vec<Output>) {
         match (fallback, self.jobs.get_mut(&ticket)) {
             (Ok(steps), Some(job)) => job.insert(steps),
-            (Err(refusal), _) => self.fail(ticket, refusal, outputs),
+            (Err(refusal), _) => self.fail(ticket, refusal, now, outputs),
             (Ok(_), None) => {}
         }
         self.advance(ticket, now, outputs);
     }
 
-    fn fail(&mut self, ticket: Ticket, refusal: Refusal, outputs: &mut Vec<Output>) {
-        let Some(job) = self.jobs.remove(&ticket) else { return };
-        outputs.extend(job.on_failure.into_iter().map(|action| Output::WriteToAct(action.written(UNANSWERED))));
+    /// Refuses the service, after undoing the steps that it has taken.
+    fn fail(&mut self, ticket: Ticket, refusal: Refusal, now: Moment, outputs: &mut Vec<Output>) {
+        let Some(job) = self.jobs.get_mut(&ticket) else { return };
         outputs.extend(refusal.advice.map(Output::Advise));
-        outputs.push(Output::Received(Received::Answer { ticket, outcome: Outcome::Failed(refusal.failure) }));
+        if job.failure.is_none() && job.has_steps_to_undo() {
+            return job.undo(refusal.failure, now);
+        }
+        let failure = job.failure.take().unwrap_or(refusal.failure);
+        job.finish = Some(Finish::Is(Outcome::Failed(failure)));
+        self.finish(ticket, now, outputs);
+    }
+
+    /// The service has timed out. The last action that was sent may still take effect.
+    pub(super) fn give_up(&mut self, ticket: Ticket, now: Moment) {
+        match self.jobs.get_mut(&ticket) {
+            Some(job) if job.has_steps_to_undo() => {
+                job.is_abandoned = true;
+                job.undo(Failure::device_out_of_service(), now);
+            }
+            _ => drop(self.jobs.remove(&ticket)),
+        }
     }
 
     fn finish(&mut self, ticket: Ticket, now: Moment, outputs: &mut Vec<Output>) {
-        let Some(Job { service, finish: Some(finish), .. }) = self.jobs.remove(&ticket) else { return };
+        let Some(Job { service, finish: Some(finish), is_abandoned: false, .. }) = self.jobs.remove(&ticket) else {
+            return;
+        };
         let device = device_of(&service);
         let mut answer = |outcome| outputs.push(Output::Received(Received::Answer { ticket, outcome }));
         match finish {

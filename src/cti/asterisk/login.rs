@@ -3,6 +3,7 @@
 
 use std::collections::BTreeSet;
 
+use super::actions::{NO_MODULE, check_module};
 use super::block::{Action, Block};
 use super::channels::VARIABLES;
 use super::modules::Module;
@@ -98,8 +99,11 @@ impl Login {
                 if block.get("Message") == "Permission denied" {
                     self.missing_rights.extend(right);
                 }
-                let module = Module::ALL.iter().find(|module| module.file() == id);
-                let module = *module.filter(|_| block.get("Message") == "Module not loaded")?;
+                let message = block.get("Message");
+                if message != NO_MODULE && !message.starts_with("Invalid/unknown command") {
+                    return None;
+                }
+                let module = *Module::ALL.iter().find(|module| module.file() == id)?;
                 self.missing_modules.insert(module);
                 Some(Output::Advise(module.advice()))
             }
@@ -127,7 +131,11 @@ impl Login {
     fn check_modules(&mut self) -> Output {
         self.boots_until = None;
         self.missing_modules.clear();
-        let check = |module: &Module| Action::new("ModuleCheck").with("Module", module.file()).written(module.file());
+        let check = |module: &Module| match module {
+            // Without its file it declines to load, and `ModuleCheck` still finds it. The action lacks its parameters.
+            Module::Notify => Action::new("PJSIPNotify").written(module.file()),
+            _ => check_module(module.file()).written(module.file()),
+        };
         Output::Write(Module::ALL.iter().flat_map(check).chain(Action::new("Ping").written(MODULES_CHECKED)).collect())
     }
 

@@ -151,7 +151,7 @@ impl AsteriskDriver {
         }
         self.changed(&change, now, outputs);
         if event == "OriginateResponse" {
-            self.originated(block, outputs);
+            self.originated(block, now, outputs);
         }
     }
 
@@ -292,9 +292,8 @@ impl Driver for AsteriskDriver {
         }
     }
 
-    /// The last action that was sent may still take effect. The steps after it are dropped.
-    fn abandon(&mut self, ticket: Ticket, _: Moment) {
-        self.jobs.remove(&ticket);
+    fn abandon(&mut self, ticket: Ticket, now: Moment) {
+        self.give_up(ticket, now);
     }
 
     fn deadline(&self) -> Option<Moment> {

@@ -28,9 +28,8 @@ modules! {
     DeviceStateEvents: "res_manager_devicestate", "Without it, clients miss changes of registration, forwarding and do-not-disturb";
     DeviceState: "func_devstate", "Without it, the lamps of forwarding and do-not-disturb are not set";
     CallerId: "func_callerid", "Without it, withheld numbers may be shown";
-    Channel: "func_channel", "Without it, transferred callers continue in the dial plan after their call";
+    Channel: "func_channel", "Without it, transferred callers continue in the dial plan after their call, held callers hear silence, and clients cannot make conferences";
     CallRecords: "func_cdr", "Without it, a hold on a phone without remote control adds call records";
-    DialPlan: "func_dialplan", "Without it, clients cannot transfer, redirect or forward";
     Mute: "res_mutestream", "Without it, clients cannot hold calls on phones without remote control";
     Music: "res_musiconhold", "Without it, held callers hear silence";
     BridgeAdd: "app_bridgeaddchan", "Without it, clients cannot make conferences";

@@ -6,6 +6,7 @@
 
 mod answering;
 mod calls;
+mod codecs;
 mod contacts;
 mod destination;
 mod digits;
@@ -75,6 +76,9 @@ impl<'a> Planner<'a> {
             }
             Service::ConsultationCall { existing, consulted, correlator } => {
                 let is_held = self.leg(existing)?.0.call.local == LocalState::Hold;
+                if !self.may_dial(&existing.device, consulted)? {
+                    return Err(Failure::invalid_called_device_id().into());
+                }
                 let hold = if is_held { Vec::new() } else { self.hold(existing)? };
                 let (dial, id) = self.dial(&existing.device, consulted, correlator.as_deref(), false)?;
                 let initiated = ConnectionId::new(id, existing.device.as_str());
@@ -110,6 +114,18 @@ impl<'a> Planner<'a> {
             Service::GetCstaFeatures { line: Some(device) } => self.features(device),
             _ => Err(Failure::service_not_supported().into()),
         }
+    }
+
+    /// Resumes the call that a failed service has held, unless the user is in another call by now.
+    pub fn undo(&self, held: &[ConnectionId], failure: &Failure) -> Plan {
+        let mut steps = Vec::new();
+        if let Some(call) = held.last() {
+            let legs = view(self.channels, &call.device, self.now).legs;
+            if legs.values().all(|leg| matches!(leg.call.local, LocalState::Hold | LocalState::Alerting)) {
+                steps = self.retrieve(call, false)?;
+            }
+        }
+        Ok((steps, Finish::Is(Outcome::Failed(failure.clone()))))
     }
 
     /// Asterisk's answers, which are asked for together.

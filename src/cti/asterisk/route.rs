@@ -21,6 +21,8 @@ pub const NO_CIRCUIT: u16 = 34;
 const ANSWERING: &str = "agentrequest authenticate background chanspy confbridge controlplayback dictate directory \
     disa echo extenspy meetme milliwatt musiconhold page park parkedcall read readexten record sayalpha saydigits \
     saynumber sayunixtime voicemail voicemailmain waitexten";
+/// Applications that can take long, for example in a look-up, but cannot talk to the caller.
+const SILENT: [&str; 9] = ["execif", "gosubif", "gotoif", "mset", "noop", "set", "system", "trysystem", "verbose"];
 const DIALLING: [&str; 3] = ["dial", "retrydial", "followme"];
 /// Parts of the names of the sounds with which dial plans reject a number.
 const REJECTIONS: [&str; 8] =
@@ -104,7 +106,7 @@ impl Route {
                 self.reaches(Progress::Answered);
             }
             "playback" if data.contains("noanswer") || is_rejection(data) => self.unclear_since = None,
-            dial if DIALLING.contains(&dial) => self.unclear_since = None,
+            other if DIALLING.contains(&other) || SILENT.contains(&other) => self.unclear_since = None,
             other if ANSWERING.split_whitespace().any(|candidate| candidate == other) => {
                 self.reaches(Progress::Answered)
             }
@@ -169,6 +171,7 @@ mod tests {
             (&["Playback welcome", "AGI menu.agi", "AGI menu.agi"], Answered),
             (&["Playback sorry,noanswer", "Playback sorry,noanswer", "Playback sorry,noanswer"], Dialling),
             (&["Playback pbx-invalid", "Playback pbx-invalid", "Playback pbx-invalid", "Congestion"], Failed),
+            (&["System look-up", "System look-up", "Set NAME=", "Set NAME=", "Dial PJSIP/5101"], Dialling),
             (&["Busy 8"], Failed),
             (&["Read PIN", "Busy 8"], Answered),
         ] {

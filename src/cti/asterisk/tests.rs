@@ -2,6 +2,7 @@
 
 mod replay;
 mod site;
+mod undoing;
 
 use self::site::Site;
 use super::*;
@@ -176,7 +177,6 @@ fn a_name_that_could_change_a_function_or_an_action_is_no_device() {
 #[test]
 fn a_call_answered_a_moment_ago_is_transferred_once_its_ends_are_joined() {
     let mut site = answered_call();
-    site.set("DIALPLAN_EXISTS(from-internal,5103,1)", "1");
     site.ask(1, &Service::SingleStepTransferCall { active: ConnectionId::new("5101.1", "5101"), to: "5103".into() });
     enter_bridge(&mut site, "5102");
     assert_eq!(site.take_commands(), [""; 0]);

@@ -1,5 +1,6 @@
-//! Users and phones act in a random order. After each action every client must show what Asterisk has, and no party
-//! may be gone that had no reason to. `SEED=7` runs another sequence, `STEPS=500` a longer one.
+//! Users and phones act in a random order, on a dial plan that is drawn as well. After each action every client must
+//! show what Asterisk has, and no party may be gone that had no reason to. `SEED=7` runs another sequence on another
+//! plan, `STEPS=500` a longer one.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -7,15 +8,17 @@ use lyncpin::client::Phase::{self, Alerting, Held, Ringing, Talking};
 use lyncpin::lab::random::Rng;
 use serde_json::Value;
 
+use super::generated::{PARK, Plan, ROUTES, assert_unharmed};
+use super::requests::assert_only_listed_requests;
 use super::rig::{Person, Site, Wanted, with_wanted};
 use super::site::channels;
-use crate::support::asterisk::{lab, lab_command};
+use crate::support::asterisk::lab_command;
 use crate::support::wait::{Lazy, until};
 
 /// Calls of one person, beyond which only ending calls is drawn.
 const CALLS_MAX: usize = 2;
 
-fn setting(name: &str, default: u64) -> u64 {
+pub fn setting(name: &str, default: u64) -> u64 {
     std::env::var(name).map_or(default, |value| value.parse().unwrap())
 }
 
@@ -89,12 +92,11 @@ async fn act(random: &mut Rng, site: &Site<'_>, person: &Person<'_>) -> (&'stati
         [Alerting, Talking, Held, Ringing].map(|phase: Phase| person.view().in_phase(phase));
     let count = person.view().calls().len();
     let (active, may_call) = (talking.clone().or(ringing), count < CALLS_MAX);
+    let outside = format!("tel:{}{}", random.pick(&ROUTES).unwrap(), person.customer().number);
     // The client may be refused: a phone without remote control cannot resume what it holds itself.
-    let (name, answer) = match (random.between(0, 14), other, &alerting, &talking, &held, &active) {
+    let (name, answer) = match (random.between(0, 18), other, &alerting, &talking, &held, &active) {
         (0 | 1, Some(other), None, _, _, None) if may_call => ("call", person.make_call(&other.line()).await),
-        (2, _, None, _, _, None) if may_call => {
-            ("call outside", person.make_call(&format!("tel:{}", person.customer().number)).await)
-        }
+        (2, _, None, _, _, None) if may_call => ("call outside", person.make_call(&outside).await),
         (3, Some(other), None, _, None, None) => {
             person.at_phone(&format!("dial {}", other.phone));
             person.shows_one(Ringing).await;
@@ -129,6 +131,18 @@ async fn act(random: &mut Rng, site: &Site<'_>, person: &Person<'_>) -> (&'stati
             super::rig::done(person.hang_up(&call).await);
             return ("hang up", 1);
         }
+        (14, _, Some(call), ..) => ("deflect to outside", person.deflect(call, &outside).await),
+        (14, _, _, Some(call), ..) => ("blind transfer", person.blind_transfer(call, &outside).await),
+        (15, _, None, Some(call), ..) => ("park", person.blind_transfer(call, &format!("tel:{PARK}")).await),
+        (16, _, None, Some(call), ..) => {
+            // The catch-all ends the call, as after the same mistake at the phone.
+            let is_done = person.blind_transfer(call, "tel:4999").await.unwrap().is_done();
+            return if is_done { ("transfer to a wrong number", 1) } else { ("refused", 0) };
+        }
+        (17, _, None, Some(_), ..) => {
+            super::rig::done(person.forward(Some(&outside)).await);
+            ("forward", person.forward(None).await)
+        }
         _ => return ("", 0),
     };
     let reply = answer.unwrap();
@@ -139,14 +153,26 @@ async fn act(random: &mut Rng, site: &Site<'_>, person: &Person<'_>) -> (&'stati
 #[test]
 #[ignore = "needs Asterisk and root"]
 fn clients_show_what_asterisk_has_and_no_party_is_dropped() {
-    let lab = lab(&[]);
-    let (seed, steps) = (setting("SEED", 1), setting("STEPS", 120) as usize);
-    with_wanted(&lab, Wanted { phones: 6, cti: "side_effects = [\"answer\"]", ..Wanted::default() }, async |site| {
+    run("ulaw", 120);
+}
+
+#[test]
+#[ignore = "needs Asterisk and root"]
+fn no_party_is_dropped_if_asterisk_cannot_translate_the_codec() {
+    run("g729", 80);
+}
+
+fn run(codec: &'static str, steps: u64) {
+    let (seed, steps) = (setting("SEED", 1), setting("STEPS", steps) as usize);
+    let mut random = Rng::new(seed);
+    let lab = Plan::drawn(&mut random, codec).start();
+    let cti = "side_effects = [\"answer\", \"resume\"]";
+    with_wanted(&lab, Wanted { phones: 6, is_relayed: true, cti, ..Wanted::default() }, async |site| {
         for person in &site.people[3..] {
             lab_command(&lab, &format!("phone {} brittle", person.phone));
         }
         site.sign_in().await;
-        let (mut random, mut log, mut names) = (Rng::new(seed), vec![format!("SEED={seed}")], BTreeSet::new());
+        let (mut log, mut names) = (vec![format!("SEED={seed}")], BTreeSet::new());
         let mut before = settled(site, &log).await;
         while log.len() <= steps {
             let person = random.pick(&site.people).unwrap();
@@ -158,7 +184,10 @@ fn clients_show_what_asterisk_has_and_no_party_is_dropped() {
             names.insert(name);
             let after = settled(site, &log).await;
             let own = format!("PJSIP/{}-", person.phone);
-            let may_leave = matches!(name, "hang up" | "transfer" | "blind transfer" | "conference");
+            let may_leave = name.contains("transfer") || matches!(name, "hang up" | "park" | "conference");
+            // A call that is resumed by a second call has another channel at the user's phone.
+            let count = |all: &BTreeMap<String, bool>| all.keys().filter(|channel| channel.starts_with(&own)).count();
+            let may_leave = may_leave || matches!(name, "retrieve" | "alternate") && count(&before) == count(&after);
             let is_dropped = |(channel, rings): &(&String, &bool)| {
                 !(after.contains_key(*channel) || **rings || may_leave && channel.starts_with(&own))
             };
@@ -169,4 +198,6 @@ fn clients_show_what_asterisk_has_and_no_party_is_dropped() {
         assert!(names.len() >= 12, "only {names:?} were drawn");
         site.people.iter().for_each(|person| assert_eq!(person.violations(), [], "{} after {log:#?}", person.phone));
     });
+    assert_unharmed(&lab);
+    assert_only_listed_requests(&lab);
 }

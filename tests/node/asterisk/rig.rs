@@ -8,6 +8,7 @@ use lyncpin::lab::accounts::{account, line_of};
 use lyncpin::lab::workload;
 
 use super::gateway::Gateway;
+use super::requests::assert_only_listed_requests;
 use super::site::Phone;
 use crate::support::asterisk::{PATIENCE, lab_command, numbers, shared};
 use crate::support::asterisk_lab::{Lab, PhoneCall};
@@ -21,6 +22,8 @@ pub struct Wanted<'a> {
     pub mode: &'a str,
     /// `ami`, or `amis` for TLS.
     pub scheme: &'a str,
+    /// Whether the link goes through `relay.py`, so that the test can check what the gateway has sent.
+    pub is_relayed: bool,
     /// The AMI account.
     pub account: &'a str,
     pub secret: &'a str,
@@ -32,7 +35,16 @@ pub struct Wanted<'a> {
 
 impl Default for Wanted<'_> {
     fn default() -> Self {
-        Self { phones: 2, mode: "", scheme: "ami", account: "lyncpin", secret: "lab", cti: "", special: &[] }
+        Self {
+            phones: 2,
+            mode: "",
+            scheme: "ami",
+            is_relayed: false,
+            account: "lyncpin",
+            secret: "lab",
+            cti: "",
+            special: &[],
+        }
     }
 }
 
@@ -67,13 +79,19 @@ pub fn with<const N: usize>(mode: &str, test: impl AsyncFnOnce(&Site<'_>, &[Pers
 
 /// Like `with`, for any set-up.
 pub fn with_all<const N: usize>(wanted: Wanted<'_>, test: impl AsyncFnOnce(&Site<'_>, &[Person<'_>; N])) {
-    let lab = shared();
-    with_wanted(lab, Wanted { phones: N - wanted.special.len(), ..wanted }, async |site| {
+    with_on(shared(), wanted, test);
+}
+
+/// Like `with_all`, on this node. The gateway may only send what the guide lists.
+pub fn with_on<const N: usize>(lab: &Lab, wanted: Wanted<'_>, test: impl AsyncFnOnce(&Site<'_>, &[Person<'_>; N])) {
+    let is_relayed = wanted.scheme == "ami";
+    with_wanted(lab, Wanted { phones: N - wanted.special.len(), is_relayed, ..wanted }, async |site| {
         site.sign_in().await;
         let people = site.people.as_slice().try_into().expect("as many as wanted");
         test(site, people).await;
         site.is_quiet().await;
     });
+    assert_only_listed_requests(lab);
 }
 
 /// Runs a test with a separate gateway. The link need not come up.
@@ -136,8 +154,8 @@ impl Site<'_> {
 }
 
 /// A `[[cti]]` table.
-pub fn link(name: &str, lab: &Lab, Wanted { scheme, account, cti, .. }: Wanted<'_>) -> String {
-    let host = &lab.hosts[0];
+pub fn link(name: &str, lab: &Lab, Wanted { scheme, is_relayed, account, cti, .. }: Wanted<'_>) -> String {
+    let host = format!("{}{}", lab.hosts[0], if is_relayed { ":5040" } else { "" });
     format!(
         "[[cti]]\nname = \"{name}\"\naddress = \"{scheme}://{account}@{host}\"\npassword_file = \"secret\"\n\
          backoff_min_ms = 50\nbackoff_max_ms = 500\nastdb = \"freepbx\"\n{cti}\n"

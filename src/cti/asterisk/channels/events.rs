@@ -39,6 +39,7 @@ impl Channels {
             "BridgeLeave" => Self::left,
             "Hold" | "Unhold" => |channels, id, block, _| channels.set_held(id, block.get("Event") == "Hold"),
             "BlindTransfer" => Self::transferred,
+            "ParkedCall" => |channels, _, block, _| channels.set_parking_space(block),
             "OriginateResponse" => |channels, id, block, _| channels.set_dialled(id, block.get("Exten")),
             "SoftHangupRequest" => |channels, id, _, _| channels.is_ending(id),
             "MusicOnHoldStart" => |channels, _, block, _| channels.note_if_parked(block),
@@ -240,6 +241,7 @@ impl Channels {
         let is_in = |channel: &&mut Channel| channel.bridge.as_deref() == Some(block.get("BridgeUniqueid"));
         let Some(channel) = self.all.get_mut(id).filter(is_in) else { return };
         channel.linked = block.get("Linkedid").into();
+        channel.parking_space = None;
         if let Some(route) = channel.route.as_mut().filter(|route| !route.is_open()) {
             route.is_over = true;
         }
@@ -273,6 +275,12 @@ impl Channels {
         let is_sent = block.get("Result") == "Success" && block.get("ReplaceUniqueid").is_empty();
         if let Some(transferee) = self.all.get_mut(block.get("TransfereeUniqueid")).filter(|_| is_sent) {
             transferee.route = Some(Route::transferred_to(number(block.get("Extension")).unwrap_or_default()));
+        }
+    }
+
+    fn set_parking_space(&mut self, block: &Block) {
+        if let Some(parked) = self.all.get_mut(block.get("ParkeeUniqueid")) {
+            parked.parking_space = number(block.get("ParkingSpace")).map(Arc::from);
         }
     }
 

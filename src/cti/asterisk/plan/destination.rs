@@ -2,9 +2,10 @@
 
 use super::{Planned, Planner, is_plain, setting};
 use crate::csta::Failure;
-use crate::cti::asterisk::actions::{read, read_on};
+use crate::cti::asterisk::actions::{NO_EXTENSION, look_up, read_on};
 use crate::cti::asterisk::channel::Channel;
 use crate::cti::asterisk::modules::Module;
+use crate::cti::asterisk::number::{caller_id, number};
 
 impl<'a> Planner<'a> {
     /// The context in which the phone dials.
@@ -28,21 +29,22 @@ impl<'a> Planner<'a> {
         if context.is_empty() || self.link.context_for_all().is_some() { self.context(device) } else { Ok(context) }
     }
 
-    /// Whether the number exists in the context, for the caller ID of this channel or for all.
-    pub(super) fn exists(&self, context: &str, number: &str, caller: Option<&Channel>) -> Planned<bool> {
-        if !is_plain(number) {
-            return Ok(false);
-        }
-        let function = format!("DIALPLAN_EXISTS({context},{number},1)");
-        let [exists] = self.ask([caller.map_or_else(|| read(&function), |caller| read_on(&caller.id, &function))])?;
-        Ok(exists == "1")
-    }
-
-    /// Whether a caller who is sent to this number finds an extension. Asterisk would drop the caller otherwise.
+    /// Whether the context has an extension for the number, for the caller ID of this channel or for all. Asterisk
+    /// drops a caller who is sent to any other number.
     ///
     /// A catch-all counts as an extension. Only running it would show that it rejects the number.
-    pub(super) fn leads_somewhere(&self, context: &str, number: &str, caller: Option<&Channel>) -> Planned<bool> {
-        self.loaded(Module::DialPlan)?;
-        Ok(self.exists(context, number, None)? || self.exists(context, number, caller)?)
+    pub(super) fn exists(&self, context: &str, called: &str, caller: Option<&Channel>) -> Planned<bool> {
+        self.exists_for(context, called, caller.and_then(|caller| number(&caller.number)).unwrap_or_default())
+    }
+
+    /// Whether the device's phone could dial this number.
+    pub(super) fn may_dial(&self, device: &str, called: &str) -> Planned<bool> {
+        let context = self.context(device)?;
+        let [configured_id] = self.ask([setting(device, "callerid")])?;
+        self.exists_for(context, called, caller_id(configured_id).1.unwrap_or(device))
+    }
+
+    fn exists_for(&self, context: &str, called: &str, calling: &str) -> Planned<bool> {
+        Ok(is_plain(called) && self.ask([look_up(context, called, &format!("<{calling}>"))])? != [NO_EXTENSION])
     }
 }

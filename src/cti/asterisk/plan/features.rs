@@ -155,7 +155,7 @@ impl<'a> Planner<'a> {
         let (_, family, lamp) = supported.ok_or_else(Failure::invalid_forwarding_type)?;
         let extension = self.user(device)?;
         if let Some(to) = to
-            && !self.leads_somewhere(self.context(device)?, to, None)?
+            && !self.may_dial(device, to)?
         {
             return Err(Failure::invalid_forwarding_destination().into());
         }

@@ -2,6 +2,7 @@
 //!
 //! For any other phone, Asterisk mutes its channel, and a Local channel joins the bridge and plays the music. No
 //! channel leaves its application, so queue logs, call records and recordings continue as in a hold at the phone.
+//! If Asterisk cannot mix the call's codec, the Local channel stays outside, and the other party hears silence.
 
 use super::answering::{notify, second_call};
 use super::calls::end;
@@ -11,7 +12,7 @@ use crate::csta::{ConnectionId, DeviceRef, Failure, LocalState};
 use crate::cti::asterisk::actions::{NORMAL_CLEARING, bridge, hang_up, mute, read_on, set_on};
 use crate::cti::asterisk::channel::{Channel, ChannelId, Stage};
 use crate::cti::asterisk::channels::{BridgeKind, End};
-use crate::cti::asterisk::dial_plan::{entering, local_pair};
+use crate::cti::asterisk::dial_plan::{entering, local_pair, taking};
 use crate::cti::asterisk::modules::Module;
 use crate::cti::asterisk::originated::{hold_id, second_half};
 use crate::cti::asterisk::party::named;
@@ -26,11 +27,13 @@ impl Planner<'_> {
             return Err(Failure::invalid_connection_state().into());
         }
         self.settled(channel)?;
-        if !self.obeys(channel)? {
-            return self.hold_in_asterisk(channel, &call.device);
-        }
-        let by_asterisk = fallback(self.hold_in_asterisk(channel, &call.device))?;
-        Ok(vec![Step::Command(notify(channel, "hold"), Goal::Held(channel.id.clone()), by_asterisk)])
+        let hold = if self.obeys(channel)? {
+            let by_asterisk = fallback(self.hold_in_asterisk(channel, &call.device))?;
+            vec![Step::Command(notify(channel, "hold"), Goal::Held(channel.id.clone()), by_asterisk)]
+        } else {
+            self.hold_in_asterisk(channel, &call.device)?
+        };
+        Ok([vec![Step::ResumeOnFailure(call.clone())], hold].concat())
     }
 
     fn hold_in_asterisk(&self, channel: &Channel, device: &str) -> Steps {
@@ -40,7 +43,7 @@ impl Planner<'_> {
         // In a conference the others go on talking, and an application needs no music.
         let can_play = self.loaded(Module::BridgeAdd).and(self.loaded(Module::Music)).is_ok();
         let listener = match reach.ends[..] {
-            [End::Party(remote)] if !reach.has_room && can_play => Some(remote),
+            [End::Party(remote)] if !reach.has_room && can_play && self.can_mix(channel)? => Some(remote),
             _ => None,
         };
         let (writes, originate, goal) = if let Some(listener) = listener.filter(|_| channel.bridge.is_some()) {
@@ -105,7 +108,8 @@ impl Planner<'_> {
         Ok(steps)
     }
 
-    /// Only the phone can end its own hold. So a second call joins the bridge, and the held channel ends.
+    /// Only the phone can end its own hold. So a second call joins the bridge, and the held channel ends. If Asterisk
+    /// cannot mix the three, the second call takes the other party into a new bridge.
     fn replace_held(&self, leg: &Leg, channel: &Channel, device: &str) -> Steps {
         self.allowed(SideEffect::Resume)?;
         self.loaded(Module::BridgeAdd)?;
@@ -113,7 +117,11 @@ impl Planner<'_> {
             return Err(Failure::request_incompatible_with_connection().into());
         }
         let presented = leg.call.parties.keys().next().map_or(DeviceRef::NotKnown, |party| named(party));
-        let (writes, originate) = entering(self.call_phone(device, Some(channel), true)?, &channel.name);
+        let originate = self.with_codecs_of(channel, self.call_phone(device, Some(channel), true)?)?;
+        let (writes, originate) = match self.channels.bridged_with(channel).next() {
+            Some(peer) if !self.can_mix(channel)? => taking(originate, &peer.name),
+            _ => entering(originate, &channel.name),
+        };
         Ok([vec![Step::Send(writes)], second_call(originate, channel, &presented), end([channel], NORMAL_CLEARING)]
             .concat())
     }

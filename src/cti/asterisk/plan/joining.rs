@@ -4,10 +4,11 @@
 //! as a queue or a recording, continues as after a transfer with the phone's own key.
 
 use super::calls::end;
+use super::codecs::no_translator;
 use super::{Finish, Goal, Plan, Planned, Planner, Step, Steps, setting};
 use crate::config::SideEffect;
 use crate::csta::{ConnectionId, Failure, LocalState, Outcome};
-use crate::cti::asterisk::actions::{NORMAL_CLEARING, bridge, read_on, set_on};
+use crate::cti::asterisk::actions::{NORMAL_CLEARING, bridge, hang_up, read_on, set_on};
 use crate::cti::asterisk::block::Action;
 use crate::cti::asterisk::channel::{Channel, ChannelId, DialState};
 use crate::cti::asterisk::channels::BridgeKind;
@@ -61,7 +62,7 @@ impl<'a> Planner<'a> {
             (one, other) => {
                 self.may_leave(first.local).and_then(|()| self.may_leave(second.local))?;
                 let join = if let ([one], [other]) = (one, other) {
-                    connect(one, other)
+                    self.connect(one, other)?
                 } else {
                     self.join(second.local, first.local)?
                 };
@@ -84,24 +85,34 @@ impl<'a> Planner<'a> {
             return Err(Failure::request_incompatible_with_connection().into());
         };
         let send = self.send_to(caller, self.context(device)?, number)?;
-        let mut steps = end([target.local], ANSWERED_ELSEWHERE);
+        let held = ConnectionId::new(&*caller.local.call, device);
+        let mut steps = [vec![Step::ResumeOnFailure(held)], end([target.local], ANSWERED_ELSEWHERE)].concat();
         let ringing = self.channels.ringing_for(target.local);
         steps.extend(ringing.iter().map(|phone| Step::Until(Goal::Ended(phone.id.clone()))));
         steps.extend((!ringing.is_empty()).then_some(Step::Pause(FREE_AFTER_MS)));
-        Ok([steps, send].concat())
+        let (Some(space), [peer]) = (&target.local.parking_space, &caller.peers[..]) else {
+            return Ok([steps, send].concat());
+        };
+        // The user has heard the number of this parking space. The wish for it must not outlast the transfer.
+        let wish = |space: &str| vec![set_on(&peer.id, "PARKINGEXTEN", space)];
+        let before = vec![Step::OnFailure(wish("")), Step::Send(wish(space))];
+        let after = vec![Step::AwaitPhone(Goal::Bridged(peer.id.clone()), Ok(Vec::new())), Step::Try(wish(""))];
+        Ok([steps, before, send, after].concat())
     }
 
     fn send_to(&self, side: &Side<'a>, context: &str, number: &str) -> Steps {
         let Some(peer) = side.peers.first() else { return Err(Failure::request_incompatible_with_connection().into()) };
-        if !self.leads_somewhere(context, number, Some(peer))? {
+        if !self.exists(context, number, Some(peer))? {
             return Err(Failure::invalid_destination().into());
         }
         let transfer =
             Action::new("BlindTransfer").with("Channel", &side.local.id).with("Context", context).with("Exten", number);
         let sent = Step::Sent(side.local.call.to_string(), number.to_owned());
+        // Asterisk parks a caller only after its response, and drops the caller if the user's channel has ended.
+        let parted = Step::Until(Goal::Parted(side.local.id.clone(), peer.id.clone()));
+        let steps = vec![Step::Send(vec![transfer]), sent, parted];
         // With the channel that plays the music, Asterisk would transfer the call as a conference.
-        Ok([self.release(side.local), vec![Step::Send(vec![transfer]), sent], end([side.local], NORMAL_CLEARING)]
-            .concat())
+        Ok([self.release(side.local), steps, end([side.local], NORMAL_CLEARING)].concat())
     }
 
     pub(super) fn single_step_transfer(&self, active: &ConnectionId, to: &str) -> Plan {
@@ -126,7 +137,7 @@ impl<'a> Planner<'a> {
             self.allowed(SideEffect::Redirect)?;
         }
         let context = self.context_of_call(channel, "FORWARD_CONTEXT")?;
-        if !self.leads_somewhere(context, to, Some(caller))? {
+        if !self.exists(context, to, Some(caller))? {
             return Err(Failure::invalid_destination().into());
         }
         let redirect = Action::new("Redirect").with("Channel", &caller.id).with("Context", context).with("Exten", to);
@@ -163,26 +174,34 @@ impl<'a> Planner<'a> {
     /// Puts one half of a Local pair into the bridge of each channel.
     fn join(&self, host: &Channel, added: &Channel) -> Steps {
         self.loaded(Module::BridgeAdd)?;
+        if !self.can_mix(host)? || !self.can_mix(added)? {
+            return Err(no_translator().into());
+        }
         let device = host.device().ok_or_else(Failure::invalid_connection_id)?;
         let [caller_id] = self.ask([setting(device, "callerid")])?;
         let id: ChannelId = join_id(&host.id, &added.id).into();
         let (writes, originate) = joining_pair(&id, &host.name, &added.name);
         Ok(vec![
             Step::Send(writes),
+            Step::OnFailure(vec![hang_up(&id, NORMAL_CLEARING)]),
             Step::Send(vec![originate.with("CallerID", caller_id)]),
             Step::Until(Goal::Begun(id.clone())),
             Step::Until(Goal::Together(id.clone(), host.id.clone())),
             Step::Until(Goal::Together(second_half(&id).into(), added.id.clone())),
+            Step::OnFailure(Vec::new()),
         ])
     }
-}
 
-/// Moves two channels from their bridges into a new one. Both stay in their applications. After `Bridge` they would
-/// continue in the dial plan when the call ends, for example to voicemail.
-fn connect(one: &Channel, other: &Channel) -> Vec<Step> {
-    let ends_with_call = |channel: &Channel| set_on(&channel.id, "CHANNEL(after_bridge_goto)", "");
-    vec![
-        Step::Send(vec![bridge(one, other), ends_with_call(one), ends_with_call(other)]),
-        Step::Until(Goal::Together(one.id.clone(), other.id.clone())),
-    ]
+    /// Moves two channels from their bridges into a new one. Both stay in their applications. After `Bridge` they
+    /// would continue in the dial plan when the call ends, for example to voicemail.
+    fn connect(&self, one: &Channel, other: &Channel) -> Steps {
+        if !self.can_connect(one, other)? {
+            return Err(no_translator().into());
+        }
+        let ends_with_call = |channel: &Channel| set_on(&channel.id, "CHANNEL(after_bridge_goto)", "");
+        Ok(vec![
+            Step::Send(vec![bridge(one, other), ends_with_call(one), ends_with_call(other)]),
+            Step::Until(Goal::Together(one.id.clone(), other.id.clone())),
+        ])
+    }
 }

@@ -62,8 +62,9 @@ impl Site {
 
     /// The names of the actions since the last call, without questions.
     pub fn take_commands(&mut self) -> Vec<String> {
-        let names = self.actions.drain(..).map(|action| action.get("Action").to_owned());
-        names.filter(|name| !matches!(name.as_str(), "Getvar" | "Status" | "DBGet")).collect()
+        let commands = self.actions.drain(..).filter(|action| !action.get("Channel").starts_with("Surrogate/"));
+        let names = commands.map(|action| action.get("Action").to_owned());
+        names.filter(|name| !matches!(name.as_str(), "Getvar" | "Status" | "DBGet" | "ModuleCheck")).collect()
     }
 
     /// Responds to the actions among the outputs. Returns all other outputs, and those that follow.

@@ -1,0 +1,38 @@
+//! A service is done whole or refused whole, also if Asterisk is late.
+
+use super::*;
+
+fn call() -> ConnectionId {
+    ConnectionId::new("5101.1", "5101")
+}
+
+fn connected_call() -> Site {
+    let mut site = answered_call();
+    ["5101", "5102"].iter().for_each(|device| enter_bridge(&mut site, device));
+    site.take_commands();
+    site
+}
+
+#[test]
+fn the_users_channel_ends_only_when_the_caller_is_parked() {
+    let mut site = connected_call();
+    site.ask(1, &Service::SingleStepTransferCall { active: call(), to: "70".into() });
+    site.receive(&event("BridgeLeave", "5102", "6", "BridgeUniqueid: b1\n"));
+    assert_eq!(site.take_commands(), ["BlindTransfer"]);
+    site.receive(&event("BridgeEnter", "5102", "6", "BridgeUniqueid: lot\nBridgeTechnology: holding_bridge\n"));
+    assert_eq!(site.take_commands(), ["Hangup"]);
+}
+
+#[test]
+fn a_consultation_that_times_out_resumes_the_caller() {
+    let mut site = connected_call();
+    site.set("PJSIP_HEADER(read,Allow-Events)", "talk, hold");
+    site.ask(1, &Service::ConsultationCall { existing: call(), consulted: "5103".into(), correlator: None });
+    site.receive(&event("Hold", "5101", "6", ""));
+    site.take_commands();
+    site.driver.abandon(Ticket(1), NOW);
+    site.wait_until(NOW.after_ms(1));
+    assert_eq!(site.actions.last().map(|notify| notify.get("Variable")), Some("Event=talk"));
+    assert_eq!(site.receive(&event("Unhold", "5101", "6", "")), []);
+    assert!(site.driver.jobs.is_empty());
+}

@@ -1,0 +1,53 @@
+"""A second port of the manager interface, which notes the actions, functions and applications that pass through it."""
+
+import asyncio
+import re
+
+PORT = 5040
+# `CHANNEL` is many functions in one, so its argument belongs to its name.
+FUNCTION = re.compile(r"CHANNEL\([^)]*\)|[A-Z_]+(?=\()")
+# Text that Asterisk could expand. It counts as a name, except in the fixed extensions of the gateway's own context.
+EXPANSION = re.compile(r"\$[{\[].*")
+
+
+class Relay:
+    def __init__(self, host: str) -> None:
+        self.host = host
+        self.names: set[str] = set()
+        # The functions that Asterisk has run on a dummy channel, or on none.
+        self.without_channel: set[str] = set()
+
+    async def open(self) -> asyncio.Server:
+        return await asyncio.start_server(self.connected, self.host, PORT)
+
+    def note(self, action: str) -> None:
+        fields = [line.partition(": ")[::2] for line in action.split("\r\n")]
+        for key, value in fields:
+            functions = FUNCTION.findall(value) if key in ("Variable", "Variables", "Data", "ApplicationData") else []
+            self.names.update(functions)
+            if key in ("Action", "Application"):
+                self.names.add(value)
+            if key != "ApplicationData":
+                self.names.update(EXPANSION.findall(value))
+            if not dict(fields).get("Channel") and key == "Variable":
+                self.without_channel.update(functions)
+
+    async def to_asterisk(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+        try:
+            while True:
+                action = await reader.readuntil(b"\r\n\r\n")
+                self.note(action.decode())
+                writer.write(action)
+        except (asyncio.IncompleteReadError, ConnectionError):
+            writer.close()
+
+    async def connected(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+        try:
+            from_asterisk, asterisk = await asyncio.open_connection(self.host, 5038)
+            async with asyncio.TaskGroup() as tasks:
+                tasks.create_task(self.to_asterisk(reader, asterisk))
+                while data := await from_asterisk.read(65_536):
+                    writer.write(data)
+                writer.close()
+        except* ConnectionError:
+            writer.close()
