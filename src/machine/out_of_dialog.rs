@@ -5,6 +5,7 @@ use super::dialog_kind::DialogKind;
 use super::input::FlowId;
 use super::refusal::TryLater;
 use super::rules::Rules;
+use super::session::unknown_extension;
 use super::transaction::OpenRequest;
 use crate::mutant::{Mutant, mutant};
 use crate::sip::{Message, Uri, reason_of};
@@ -81,6 +82,16 @@ fn decide(rules: &Rules, flow: FlowId, request: &Message, node: NodeState<'_>) -
         return Outside::Cancel(open);
     }
     if method == "OPTIONS" && to.tag().is_none() {
+        // RFC 3261 §8.2.2.1, §8.2.2.3.
+        if request.request_uri().is_some_and(Uri::has_unknown_scheme) {
+            return Outside::Answer(answer(416));
+        }
+        let unknown = unknown_extension(request);
+        if !unknown.is_empty() {
+            let mut response = answer(420);
+            response.headers.push("Unsupported", unknown.join(", "));
+            return Outside::Answer(response);
+        }
         if node.is_red {
             return Outside::Answer(TryLater::NoConnections.response(rules, &open));
         }

@@ -20,6 +20,12 @@ pub struct Uri {
 }
 
 impl Uri {
+    /// Whether a Request-URI has another scheme than `sip`, `sips` or `tel`.
+    pub(crate) fn has_unknown_scheme(text: &str) -> bool {
+        let is_known = |scheme: &str| ["sip", "sips", "tel"].iter().any(|known| known.eq_ignore_ascii_case(scheme));
+        text.split_once(':').is_some_and(|(scheme, _)| !is_known(scheme))
+    }
+
     /// Escapes stay as written; an invalid one (`%4`) is ordinary text. A URI with two `@` is rejected, because
     /// parsers disagree on where its host begins.
     pub fn parse(text: &str) -> Result<Self, Malformed> {
